@@ -38,7 +38,8 @@ export class Health {
     const endMs = this.#leaseEnd(voters);
     host.leaseUntil(endMs);
     const hasMajority = nowMs < endMs;
-    if (!hasMajority) this.#cutOffMs = nowMs;
+    // Where nobody has had a slot yet, nobody can have taken one over.
+    if (!hasMajority && voters.length > 0) this.#cutOffMs = nowMs;
     const served = nodes.all.reduce(
       (sum, node) => sum + (node.is(NODE_FAIL) ? 0 : node.slotCount),
       0,
