@@ -77,7 +77,10 @@ export class SnapshotFile {
   save(done: Done): void {
     const { context, disk, isBlocking, locked, soon } = this.parts;
     if (isBlocking) {
-      locked(() => this.saveLocked(done), () => {});
+      locked(
+        () => this.saveLocked(done),
+        () => {},
+      );
       return;
     }
     let changes = 0;
@@ -100,7 +103,12 @@ export class SnapshotFile {
   /** Saves at once: all shards are locked, and the disk calls back before it returns. */
   saveLocked(done: Done): void {
     const changes = this.parts.context.stats.sum("dirty");
-    this.write(this.parts.lockedDisk, this.path, false, this.begin(() => changes, done));
+    this.write(
+      this.parts.lockedDisk,
+      this.path,
+      false,
+      this.begin(() => changes, done),
+    );
   }
 
   /**

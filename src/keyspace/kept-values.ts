@@ -17,6 +17,7 @@
  * Everything runs under the lock of the key's shard.
  */
 import type { Args } from "../base/args.ts";
+import { assert } from "../base/assert.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
 import { copyBytes, copyLong } from "../base/bytes.ts";
 import {
@@ -33,7 +34,6 @@ import {
   UNIT_MASK,
 } from "../memory/layout.ts";
 import { RdbWriter } from "../rdb/writer.ts";
-import { assert } from "../base/assert.ts";
 import { Elements } from "../structures/element.ts";
 import { KEPT } from "../structures/record.ts";
 import { eachRecord } from "../structures/table-walks.ts";

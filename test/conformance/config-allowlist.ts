@@ -24,7 +24,12 @@ export const NEWER_NAMES: readonly string[] = [
 export const OURS: readonly string[] = [
   ...["threads", "shards", "memory-chunk", "admin-port", "rdb-write-version"],
   ...["shard-owners", "shard-owners-port", "shard-owners-announce-port"],
-  ...["shard-owners-cross-slot", "shard-owners-keyspace", "shard-owners-tls-port", "snapshot-copy-limit"],
+  ...[
+    "shard-owners-cross-slot",
+    "shard-owners-keyspace",
+    "shard-owners-tls-port",
+    "snapshot-copy-limit",
+  ],
   ...["replica-max-staleness-ms", "replica-name"],
   ...["repl-reconnect-min-ms", "repl-reconnect-max-ms"],
   ...["quorum-node-id", "quorum-peers", "quorum-port", "quorum-bind", "quorum-secret"],
