@@ -54,9 +54,14 @@ function replaceIfChanged(path: string, content: Uint8Array, executable: boolean
 }
 
 /** An older Node would only say that something is not a function. */
-const NODE_CHECK =
-  "if (process.getBuiltinModule === undefined) " +
-  "throw 'zerohop needs Node 20.19 or later; this is ' + process.version;";
+function nodeCheck(entry: Entry): string {
+  const text = "'zerohop needs Node 20.19 or later; this is ' + process.version";
+  const refusal =
+    entry.bin === undefined
+      ? `throw new Error(${text});`
+      : `console.error(${text}); process.exit(1);`;
+  return `if (process.getBuiltinModule === undefined) { ${refusal} }`;
+}
 
 /** What goes before a bundle: CommonJS packages inside one ask for Node's modules by `require`. */
 function banner(entry: Entry): string {
@@ -67,7 +72,7 @@ function banner(entry: Entry): string {
     lines.push('import { createRequire } from "node:module";');
     lines.push("const require = createRequire(import.meta.url);");
   }
-  if (entry.commonJs !== "door") lines.push(NODE_CHECK);
+  if (entry.commonJs !== "door") lines.push(nodeCheck(entry));
   return lines.join("\n");
 }
 

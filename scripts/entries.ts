@@ -29,7 +29,9 @@ export type Entry = {
 };
 
 const ENTRIES: readonly Entry[] = [
-  { name: "main", source: "src/main.ts", bin: "zerohop" },
+  { name: "main", source: "src/bin.ts", bin: "zerohop" },
+  { name: "server", source: "src/main.ts" },
+  { name: "cluster-tool", source: "src/cluster-tool.ts" },
   { name: "cli", source: "src/cli.ts" },
   { name: "engine", source: "src/engine.ts", commonJs: "engine" },
   { name: "thread", source: "src/thread.ts", commonJs: "door" },

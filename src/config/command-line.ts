@@ -10,24 +10,20 @@ export type CommandLine =
   | { kind: "version" }
   | { kind: "run"; file: string | null; stdin: boolean; settings: string[] };
 
-export const HELP = `Usage: zerohop [/path/to/redis.conf] [options] [-]
-       zerohop - (read config from stdin)
-       zerohop -v or --version
-       zerohop cli [options] [command], see zerohop cli --help
-       zerohop -h or --help
+export const HELP = `ZeroHop, a server for Redis clients. Speaks Redis 7.4.
 
-Every directive of redis.conf is an option: --name value ...
-and a variable of the environment: ZEROHOP_NAME, with _ for -.
-The command line counts before the environment, and that before files.
+  zerohop [FILE] [--NAME VALUE ...]     start a server; FILE is a redis.conf, NAME a directive
+  zerohop cluster                       start a whole cluster on this machine
+  zerohop cluster VERB ADDRESS ...      look after a Redis, Valkey or ZeroHop cluster
+  zerohop console [ADDRESS]             look at a server or a cluster in the browser
+  zerohop cli [-c] [-p PORT] [COMMAND]  send commands
 
-Examples:
-       zerohop (run the server with default conf)
-       echo 'maxmemory 128mb' | zerohop -
-       zerohop /etc/redis/6379.conf
-       zerohop --port 7777
-       zerohop --port 7777 --threads 4 --shard-owners yes
-       zerohop /etc/myredis.conf --loglevel verbose -
-       ZEROHOP_MAXMEMORY=1gb zerohop
+  --port 6379     --bind 127.0.0.1     --maxmemory 100mb     --threads 4     --shard-owners 4
+  --appendonly yes     --replicaof "HOST PORT"     --admin-port 7090
+
+In the environment: ZEROHOP_PORT=6379. From standard input: zerohop -
+The command line overrides the environment, which overrides files.
+More: zerohop cluster --help, zerohop console --help, zerohop cli --help, zerohop --version
 `;
 
 export function parseCommandLine(argv: readonly string[]): CommandLine {

@@ -299,7 +299,7 @@ test("help and version are printed", () => {
   const version = load(new FakeSource({ argv: ["-v"] }));
   assert.deepEqual(version, { kind: "print", text: "ZeroHop server v=7.4.1\n" });
   const help = load(new FakeSource({ argv: ["--help"] }));
-  assert.match(help.kind === "print" ? help.text : "", /^Usage: zerohop .*--port 7777/s);
+  assert.match(help.kind === "print" ? help.text : "", /--port 6379/);
 });
 
 test("values of our own", () => {
