@@ -23,6 +23,7 @@ const STEPS: readonly (readonly string[])[] = [
   ["replication"],
   ["cluster", "quorum"],
   ["scopes"],
+  ["node"],
   ["embed", "admin"],
 ];
 /** Rooms beside the server: they know only these. */

@@ -115,7 +115,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   save(text: string, mustSync: boolean, done: (error: string | null) => void): void {
     const { config, disk } = this.parts;
-    saveFile(disk, { path: config.text("cluster-config-file"), text, mustSync }, done);
+    const path = config.host.resolvePath(config.dir, config.text("cluster-config-file"));
+    saveFile(disk, { path, text, mustSync }, done);
   }
 
   follow(primary: ClusterNode | null): void {

@@ -9,6 +9,7 @@ import type { ServerFacts, Session } from "../commands/session.ts";
 import type { CommandTable } from "../commands/table.ts";
 import { Config } from "../config/config.ts";
 import { systemConfigHost } from "../env/config-host.ts";
+import { waitingDisk } from "../env/disk.ts";
 import type { LoopUse } from "../env/env.ts";
 import type { OomScoreFile } from "../env/oom-score.ts";
 import { openChannel } from "../env/store-channel.ts";
@@ -26,6 +27,7 @@ import {
 } from "../env/system.ts";
 import { hasEnded, nodeThread, onWorkerEnd, ownThread } from "../env/thread-life.ts";
 import { systemUsage, type Usage } from "../env/usage.ts";
+import { type Devices, systemWorld } from "../env/world.ts";
 import { filePersistence } from "../journal/persistence.ts";
 import { freeLooseOf, unpinAllOf } from "../keyspace/big-string.ts";
 import { disownGarbage, freeGarbageSlice, hasGarbage } from "../keyspace/flush.ts";
@@ -116,6 +118,7 @@ export class StoreThread implements ThreadHost {
   private readonly locks: StoreLocks;
   readonly bells: Int32Array;
   readonly isBlocking: true = true;
+  readonly devices: Devices = { ...systemWorld(0), disk: waitingDisk };
   readonly server: ServerThread;
   readonly reply: Reply;
   readonly clientId: number;

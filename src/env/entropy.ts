@@ -38,10 +38,14 @@ export function randomHex(bytes: number): string {
   return Buffer.from(randomBytes(bytes)).toString("hex");
 }
 
-/** Each number straight from the system: for keys, not for loops. */
+const BATCH_BYTES = 512;
+let batch: number[] = [];
+
+/** Numbers straight from the system, a batch at a time: not for hot loops. */
 export const entropy: RandomSource = {
   u32(): number {
-    return new DataView(randomBytes(4).buffer).getUint32(0);
+    if (batch.length === 0) batch = [...new Uint32Array(randomBytes(BATCH_BYTES).buffer)];
+    return batch.pop()!;
   },
   below(n: number): number {
     return Math.floor((entropy.u32() / 2 ** 32) * n);

@@ -1,19 +1,14 @@
-/** What the parts that keep files have in common. */
-import type { Disk } from "../env/disk.ts";
 import type { PersistenceParts } from "../server/persistence.ts";
 import type { Locked } from "./rdb-file.ts";
 
 export type FileParts = PersistenceParts & {
-  readonly disk: Disk;
-  /** Calls back before it returns: for what happens while shards are locked. */
-  readonly lockedDisk: Disk;
   readonly locked: Locked;
   /** Absolute path of a file in `dir`. */
   pathOf(name: string): string;
   unixSeconds(): number;
 };
 
-export function fileParts(parts: PersistenceParts, disk: Disk, lockedDisk: Disk): FileParts {
+export function fileParts(parts: PersistenceParts): FileParts {
   const { context, isBlocking, locks, soon } = parts;
   const { config, store } = context;
   const locked: Locked = (run, after) => {
@@ -31,8 +26,6 @@ export function fileParts(parts: PersistenceParts, disk: Disk, lockedDisk: Disk)
   };
   return {
     ...parts,
-    disk,
-    lockedDisk,
     locked,
     pathOf: (name) => config.host.resolvePath(config.dir, name),
     unixSeconds: () => Math.floor(store.clock.unixMs / 1000),

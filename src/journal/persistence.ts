@@ -3,7 +3,7 @@
  * changes; the one that loaded the dataset also keeps the journal and its files.
  */
 import type { EndOptions } from "../commands/server/host.ts";
-import { backgroundDisk, type Disk, type Done, waitingDisk } from "../env/disk.ts";
+import type { Done } from "../env/disk.ts";
 import { emptyDatabase } from "../keyspace/flush.ts";
 import { SLOTS } from "../limits.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
@@ -37,9 +37,8 @@ export class FilePersistence implements Persistence {
   /** The journal is written to its end. */
   private isFinishing = false;
 
-  /** `lockedDisk` calls back before it returns. */
-  constructor(parts: PersistenceParts, disk: Disk, lockedDisk: Disk) {
-    this.parts = fileParts(parts, disk, lockedDisk);
+  constructor(parts: PersistenceParts) {
+    this.parts = fileParts(parts);
     this.snapshot = new SnapshotFile(this.parts);
     this.appendOnly = new AppendOnly(this.parts, this.snapshot);
   }
@@ -292,5 +291,5 @@ export class FilePersistence implements Persistence {
 }
 
 export function filePersistence(parts: PersistenceParts): Persistence {
-  return new FilePersistence(parts, parts.isBlocking ? waitingDisk : backgroundDisk, waitingDisk);
+  return new FilePersistence(parts);
 }

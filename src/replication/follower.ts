@@ -4,8 +4,6 @@
  * is missing.
  */
 import type { ShownPrimary, UpstreamState } from "../commands/server/replication-host.ts";
-import { backgroundDisk } from "../env/disk.ts";
-import { type Network, systemNetwork } from "../env/network.ts";
 import type { FileParts } from "../journal/file-parts.ts";
 import type { StreamLog } from "../journal/stream-log.ts";
 import { statIndex } from "../observe/counters.ts";
@@ -36,7 +34,6 @@ type Place = { readonly host: string; readonly port: number };
 export class Follower implements UpstreamHost {
   private readonly parts: FileParts;
   private readonly host: FollowerHost;
-  private readonly network: Network;
   private place: Place | null = null;
   private state: UpstreamState = "connect";
   private upstream: Upstream | null = null;
@@ -53,7 +50,6 @@ export class Follower implements UpstreamHost {
   constructor(parts: FileParts, host: FollowerHost) {
     this.parts = parts;
     this.host = host;
-    this.network = systemNetwork(parts.context.config.tcpKeepalive);
   }
 
   /** The database of the stream while it comes, else -1. */
@@ -108,7 +104,7 @@ export class Follower implements UpstreamHost {
     this.heardMs = this.nowMs;
     this.setState("connecting");
     context.log("notice", `Connecting to MASTER ${place.host}:${place.port}`);
-    this.giveUp = this.network.connect(place, (link) => {
+    this.giveUp = this.parts.network.connect(place, (link) => {
       this.giveUp = () => {};
       if (link === null) {
         this.lost("Error condition on socket for SYNC");
@@ -185,7 +181,7 @@ export class Follower implements UpstreamHost {
   }
 
   openFile(): ReturnType<UpstreamHost["openFile"]> {
-    const opened = backgroundDisk.openOutput(this.path, 0);
+    const opened = this.parts.disk.openOutput(this.path, 0);
     return opened.ok ? opened.file : opened.error;
   }
 

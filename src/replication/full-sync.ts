@@ -8,19 +8,18 @@
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import type { InputFile } from "../env/disk.ts";
-import { randomHex } from "../env/entropy.ts";
 import type { FileParts } from "../journal/file-parts.ts";
 import type { Journal } from "../journal/journal.ts";
 import { beginRdb, newRdbWriter } from "../journal/rdb-file.ts";
 import { saveAll } from "../journal/rdb-saver.ts";
 import { writeFact, writeFileEnd } from "../rdb/file.ts";
 import { FileTransfer } from "./file-transfer.ts";
+import { newHistoryId } from "./history.ts";
 import type { Replica } from "./replica.ts";
 
 const PIECE_BYTES = 1 << 20;
 const NEWLINE: Uint8Array = latin1Bytes("\n");
 const ALIVE_EVERY_MS = 1000;
-const MARK_BYTES = 40;
 
 export type FullSyncHost = {
   readonly journal: () => Journal;
@@ -146,7 +145,7 @@ export class FullSync {
     const { context } = this.parts;
     const { client, options } = replica;
     const isUnsized = options.takesUnsized && context.config.flag("repl-diskless-sync");
-    const mark = isUnsized ? randomHex(MARK_BYTES / 2) : "";
+    const mark = isUnsized ? newHistoryId(context.random) : "";
     const say = (text: string): void => client.stream(latin1Bytes(text), 0, text.length);
     replica.state = "send_bulk";
     if (!replica.isOld) say(`+FULLRESYNC ${context.replication.id} ${replica.offset}\r\n`);

@@ -7,7 +7,6 @@ import type {
   ReplicaWait,
   WantedPart,
 } from "../commands/server/replication-host.ts";
-import { backgroundDisk, waitingDisk } from "../env/disk.ts";
 import { type AcceptedHandle, SocketLink } from "../env/socket-link.ts";
 import { fileParts } from "../journal/file-parts.ts";
 import { FilePersistence } from "../journal/persistence.ts";
@@ -96,12 +95,7 @@ function makeKeeper(parts: ReplicationParts): Keeper {
     const refusal = keeper.primary.attach(session, replica.wanted, replica.options);
     if (refusal !== null) session.refuse(refusal);
   };
-  const keeper = new Keeper(
-    parts,
-    fileParts(parts, backgroundDisk, waitingDisk),
-    persistence,
-    connect,
-  );
+  const keeper = new Keeper(parts, fileParts(parts), persistence, connect);
   return keeper;
 }
 

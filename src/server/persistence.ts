@@ -2,6 +2,7 @@
 import type { PersistenceHost } from "../commands/server/host.ts";
 import type { ReplicationView } from "../commands/server/replication-host.ts";
 import type { Change } from "../config/config.ts";
+import type { Devices } from "../env/world.ts";
 import type { ThreadContext } from "./context.ts";
 import type { Dispatcher } from "./dispatch/dispatcher.ts";
 import type { DispatchLocks } from "./dispatch/shard-locks.ts";
@@ -33,7 +34,7 @@ export type SharedReasons = {
   publishConfig(changes: Change[]): void;
 };
 
-export type PersistenceParts = {
+export type PersistenceParts = Devices & {
   readonly context: ThreadContext;
   readonly locks: DispatchLocks;
   readonly dispatcher: Dispatcher;

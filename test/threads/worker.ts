@@ -16,6 +16,7 @@ import { Config } from "../../src/config/config.ts";
 import { testConfigHost } from "../../src/config/test-host.ts";
 import { makeSharedBuffer, SystemClock, systemWaiting } from "../../src/env/system.ts";
 import { TakingLink } from "../../src/env/test-link.ts";
+import { systemWorld } from "../../src/env/world.ts";
 import { checkHeap } from "../../src/keyspace/check/heap-check.ts";
 import { BELL_WORDS, ringBell, takeBellBack } from "../../src/memory/doorbell.ts";
 import { H_GARBAGE, LOCK_WORD, SHARD_ROW_WORDS, SHARDS_AT } from "../../src/memory/layout.ts";
@@ -208,6 +209,7 @@ class Worker {
 
   #makeHost(bus: Bus): ThreadHost {
     return {
+      devices: systemWorld(0),
       askMain: () => assert.fail("there is no main thread"),
       ordered: () => assert.fail("the control log is not used here"),
       postControl: (entry) => bus.postControl(entry),

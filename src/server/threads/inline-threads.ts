@@ -12,6 +12,7 @@ import type { CommandTable } from "../../commands/table.ts";
 import { Config } from "../../config/config.ts";
 import type { Clock, Link, RandomSource } from "../../env/env.ts";
 import type { Usage } from "../../env/usage.ts";
+import { systemWorld } from "../../env/world.ts";
 import type { Waiting } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
 import { Topology, type TopologyNode } from "../../topology/slot-map.ts";
@@ -150,6 +151,7 @@ export class InlineHost {
 
   private threadHost(thread: number, bus: Bus): ThreadHost {
     return {
+      devices: systemWorld(0),
       ordered: (run) => run(),
       postControl: (entry) => bus.postControl(entry),
       takeControl: () => bus.takeControl(),

@@ -9,12 +9,12 @@ import { entropy } from "../../env/entropy.ts";
 import { type Listener, listenTcp, listenUnix } from "../../env/listen.ts";
 import type { AcceptedHandle } from "../../env/socket-link.ts";
 import {
-  CLUSTER_PORT_OFFSET,
   OWNER_PORT_TRIES,
   OWNER_PORTS_FROM,
   OWNER_PORTS_TO,
   UNIX_PATH_BYTES_MAX,
 } from "../../limits.ts";
+import type { Member, MemberPlan } from "./decider.ts";
 
 /** What a listener is for: an owner's port, or -1. */
 export type Purpose = { readonly owner: number; readonly isUnix: boolean };
@@ -195,7 +195,7 @@ export type BindAll = {
   /** Makes what listens on the admin port, null if there is none. */
   readonly makeAdmin: (() => Server) | null;
   /** Listens for the cluster bus, null if there is none. Throws the system's error. */
-  readonly openBus: ((host: string, port: number) => Opened) | null;
+  readonly bus: (MemberPlan & Member) | null;
 };
 
 /** Binds all that the configuration names for clients. */
@@ -227,13 +227,13 @@ export type BoundAll = {
 };
 
 /** The bus listens where clients are served. Beside a port that the system chose it has any. */
-async function bindBus({ config, openBus }: BindAll): Promise<number> {
-  if (openBus === null) return 0;
+async function bindBus({ config, bus }: BindAll): Promise<number> {
+  if (bus === null) return 0;
   const { bind, port } = config;
-  const wanted = config.number("cluster-port");
-  const follows = port > 0 ? port + CLUSTER_PORT_OFFSET : 0;
-  const [first] = await bindPort("cluster-port", wanted || follows, bind, async (host, chosen) =>
-    openBus(host, chosen),
+  const wanted = config.number(bus.portDirective);
+  const follows = port > 0 ? port + bus.portOffset : 0;
+  const [first] = await bindPort(bus.portDirective, wanted || follows, bind, async (host, chosen) =>
+    bus.network.listen({ host, port: chosen }, bus.accept),
   );
   return first!.port;
 }

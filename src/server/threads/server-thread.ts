@@ -10,8 +10,8 @@ import type { ProcessHost } from "../../commands/server/host.ts";
 import type { Services } from "../../commands/services.ts";
 import { runLeftOvers } from "../../commands/under-shard.ts";
 import type { Link, LoopUse } from "../../env/env.ts";
-import type { Network } from "../../env/network.ts";
 import type { OomScoreFile } from "../../env/oom-score.ts";
+import type { Devices } from "../../env/world.ts";
 import { SideTables } from "../../keyspace/side-table.ts";
 import type { LockCounters, Waiting } from "../../memory/lock.ts";
 import { MAIL_INVALIDATION, MAIL_PUBLISHED } from "../../memory/mail-kinds.ts";
@@ -71,20 +71,24 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     heapUsed(): number;
     loopUse(): LoopUse;
     readonly oomScore: OomScoreFile;
-    /** Missing where calls cannot wait for others. */
-    readonly network?: Network;
+    readonly devices: Devices;
   };
 
-export type ThreadParts = Omit<ContextParts, "controlLog" | "log"> & {
-  readonly host: ThreadHost;
-  readonly clientMemory: SharedArrayBuffer;
-  readonly mailboxes: SharedArrayBuffer;
-  readonly waiting: Waiting;
-  readonly counters: LockCounters;
+/** The rooms above this one, which `node/rooms.ts` lists. */
+export type Rooms = {
   readonly makePersistence: MakePersistence;
-  readonly makeScripts: MakeScripts;
   readonly makeReplication: MakeReplication;
+  readonly makeScripts: MakeScripts;
 };
+
+export type ThreadParts = Rooms &
+  Omit<ContextParts, "controlLog" | "log"> & {
+    readonly host: ThreadHost;
+    readonly clientMemory: SharedArrayBuffer;
+    readonly mailboxes: SharedArrayBuffer;
+    readonly waiting: Waiting;
+    readonly counters: LockCounters;
+  };
 
 export class ServerThread {
   readonly context: ThreadContext;
@@ -219,8 +223,12 @@ export class ServerThread {
 
   private persistenceParts(): PersistenceParts {
     const { context, dispatcher, host, registry, settings } = this;
+    const { disk, lockedDisk, network } = host.devices;
     return {
       context,
+      disk,
+      lockedDisk,
+      network,
       locks: dispatcher.locks,
       dispatcher,
       settings,
@@ -308,9 +316,9 @@ export class ServerThread {
         publish: (channel, message, isSharded) => this.spread({ channel, message, isSharded }),
       },
       peers:
-        host.network === undefined
+        host.isBlocking === true
           ? NO_PEERS
-          : new Peers(host.network, (ms, run) => host.after(ms, run)),
+          : new Peers(host.devices.network, (ms, run) => host.after(ms, run)),
       clients: this.registry,
       settings: this.settings,
       process: {
@@ -355,6 +363,25 @@ export class ServerThread {
     settings.careChanged();
     // Not from here: a turn may be under way.
     if (registry.pause.hasWaiting) host.soon(() => registry.pause.release());
+  }
+
+  /**
+   * Starts to serve. With a dataset to load, every thread refuses commands until the first one has
+   * loaded it; that one calls `loaded` with null, or with the reason why the server must not start.
+   */
+  begin(isLoading: boolean, loaded: (problem: string | null) => void): void {
+    if (!isLoading) {
+      this.replication.begin();
+      return;
+    }
+    this.settings.apply({ kind: "reason", reason: LOADING, on: true, text: "" });
+    if (this.context.thread !== JOURNAL_THREAD) return;
+    this.host.soon(() =>
+      this.persistence.load((problem) => {
+        if (problem === null) this.replication.begin();
+        loaded(problem);
+      }),
+    );
   }
 
   /** Takes a new connection; its handler, or null when it was refused. */

@@ -27,7 +27,6 @@ import {
   PASS_UNIX_CONNECTION,
 } from "../../env/handle-pipe.ts";
 import { writeLog } from "../../env/log.ts";
-import type { Listening, Network } from "../../env/network.ts";
 import type { AcceptedHandle } from "../../env/socket-link.ts";
 import {
   collectGarbage,
@@ -37,22 +36,16 @@ import {
   systemWaiting,
 } from "../../env/system.ts";
 import { THREAD_CODE_MB, THREAD_YOUNG_MB } from "../../limits.ts";
-import { H_CONTROL_LOCK, H_CONTROL_SERIAL, H_SERVED_UNTIL } from "../../memory/layout.ts";
+import { H_CONTROL_LOCK, H_CONTROL_SERIAL } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
 import { Stats } from "../../observe/counters.ts";
 import { allRows } from "../../observe/rows.ts";
 import type { TopologyNode } from "../../topology/slot-map.ts";
-import { Answerer, Asker, LISTEN } from "./asks.ts";
+import { LISTEN } from "./asks.ts";
 import type { BusMessage } from "./bus.ts";
-import {
-  CLUSTER,
-  type ClusterPlace,
-  type ClusterPort,
-  type ClusterThreads,
-  JOB,
-  SPREAD,
-} from "./cluster-port.ts";
+import type { ControlEntry } from "./control-entry.ts";
+import { Decider, type MemberPlan } from "./decider.ts";
 import {
   BindError,
   type Bound,
@@ -108,11 +101,8 @@ export type Plan = {
   hasDataset(): boolean;
   /** Everything is bound, and nobody is served yet. */
   bound(): void;
-  /** Null unless the process is a node of a Redis Cluster. */
-  cluster: {
-    readonly network: Network;
-    open(place: ClusterPlace, threads: ClusterThreads): ClusterPort;
-  } | null;
+  /** Null for a server on its own. */
+  member: MemberPlan | null;
   /** Null without an admin port. */
   openAdmin: ((view: AdminView) => Promise<AdminPort>) | null;
 };
@@ -127,8 +117,7 @@ const BIND_ERROR: ListenError = {
 };
 
 export class Supervisor {
-  /** What threads ask main. */
-  readonly answerer: Answerer = new Answerer();
+  private readonly decider: Decider;
   private readonly plan: Plan;
   private readonly config: Config;
   private readonly threads: Thread[] = [];
@@ -160,14 +149,7 @@ export class Supervisor {
   /** For the admin port: chunks that threads made or dropped. */
   private readonly chunkMessages: ChunkMessage[] = [];
   private nodes: TopologyNode[] | null = null;
-  private cluster: ClusterPort | null = null;
-  /** What was asked of the node before it was there: a thread serves already, and others do not. */
-  private readonly beforeCluster: (() => void)[] = [];
   private busPort = 0;
-  /** Questions to the first thread. */
-  private readonly first = new Asker((question) =>
-    this.order(this.threads[0]!.worker, { kind: "question", question }),
-  );
   private isReady = false;
 
   constructor(plan: Plan) {
@@ -177,12 +159,11 @@ export class Supervisor {
     this.channelName = `zerohop ${process.pid} ${plan.facts(0, [], "").runId}`;
     this.channel = new BroadcastChannel(this.channelName);
     this.channel.onmessage = (event) => this.busMessage((event as { data: BusMessage }).data);
-    this.answerer.on(LISTEN, (place, done) => this.move(place, done));
-    this.answerer.on(CLUSTER, (order, done) => this.withCluster((node) => node.ask(order, done)));
-    this.answerer.on(SPREAD, (messages, done) => {
-      this.withCluster((node) => node.publish(messages));
-      done(null);
+    this.decider = new Decider(plan.shared, {
+      publish: (entry) => this.publish(entry),
+      askFirst: (question) => this.order(this.threads[0]!.worker, { kind: "question", question }),
     });
+    this.decider.answerer.on(LISTEN, (place, done) => this.move(place, done));
     this.watchdog = new Watchdog(new Int32Array(plan.shared.control), (text) =>
       this.log("warning", text),
     );
@@ -207,7 +188,7 @@ export class Supervisor {
     await connected;
     for (const { purpose, handle } of this.early.splice(0)) this.pass(purpose, handle);
     await serving;
-    this.openCluster();
+    this.decider.open(this.plan.member, { port: this.plain.port, busPort: this.busPort });
     const addresses = this.addresses(this.ownerPorts());
     this.handOver();
     const problem = isLoading ? await loaded : null;
@@ -227,7 +208,7 @@ export class Supervisor {
       reusePort: plan.reusePort,
       connected,
       makeAdmin: this.admin?.makeServer ?? null,
-      openBus: plan.cluster === null ? null : (host, port) => this.openBus(host, port),
+      bus: plan.member && { ...plan.member, accept: (link) => this.decider.accept(link) },
     });
     this.bound = bound.clients;
     this.plain = { port: bound.clients.find(isPlain)?.listener.port ?? 0, bind: config.bind };
@@ -235,44 +216,13 @@ export class Supervisor {
     this.busPort = bound.busPort;
   }
 
-  private openBus(host: string, port: number): Listening {
-    return this.plan.cluster!.network.listen({ host, port }, (link) => {
-      // Other nodes try again.
-      return this.cluster?.accept(link) ?? null;
-    });
-  }
-
-  private withCluster(run: (node: ClusterPort) => void): void {
-    if (this.cluster === null) this.beforeCluster.push(() => this.withCluster(run));
-    else run(this.cluster);
-  }
-
-  private openCluster(): void {
-    const { busPort, plan } = this;
-    if (plan.cluster === null) return;
-    const control = new Int32Array(plan.shared.control);
-    const times = new Float64Array(plan.shared.control);
-    this.cluster = plan.cluster.open(
-      { port: this.plain.port, busPort },
-      {
-        publish: (entry) => {
-          const counters = newLockCounters();
-          while (
-            !acquire(control, H_CONTROL_LOCK, this.threads.length, systemWaiting, 1, counters)
-          );
-          this.channel.postMessage({ to: "control", entry } satisfies BusMessage);
-          Atomics.add(control, H_CONTROL_SERIAL, 1);
-          release(control, H_CONTROL_LOCK);
-        },
-        run: (job, done) => this.first.ask(JOB, job, done),
-        ask: (topic, question, done) => this.first.ask(topic, question, done),
-        deliver: (message) => this.first.ask(SPREAD, [message], () => {}),
-        serveUntil: (unixMs) => {
-          times[H_SERVED_UNTIL / 2] = unixMs;
-        },
-      },
-    );
-    for (const run of this.beforeCluster.splice(0)) run();
+  private publish(entry: ControlEntry): void {
+    const control = new Int32Array(this.plan.shared.control);
+    const counters = newLockCounters();
+    while (!acquire(control, H_CONTROL_LOCK, this.threads.length, systemWaiting, 1, counters));
+    this.channel.postMessage({ to: "control", entry } satisfies BusMessage);
+    Atomics.add(control, H_CONTROL_SERIAL, 1);
+    release(control, H_CONTROL_LOCK);
   }
 
   private startWorkers(): Promise<unknown> {
@@ -329,9 +279,9 @@ export class Supervisor {
       if (message.kind === "loaded") this.loaded(message.problem);
       if (message.kind === "shutdown") this.end("User requested shutdown...");
       if (message.kind === "closed" && ++this.closed === this.threads.length) this.allClosed();
-      if (message.kind === "answer") this.first.answered(message.answer);
+      if (message.kind === "answer") this.decider.first.answered(message.answer);
       if (message.kind === "question") {
-        this.answerer.asked(thread, message.question, (answer) =>
+        this.decider.asked(thread, message.question, (answer) =>
           this.order(worker, { kind: "answer", answer }),
         );
       }

@@ -24,7 +24,6 @@ import type { LoopUse } from "../../env/env.ts";
 import { PASS_LISTENER, PASS_UNIX_CONNECTION, receiveHandles } from "../../env/handle-pipe.ts";
 import { type ListeningHandle, takeConnections } from "../../env/listen.ts";
 import { writeLog } from "../../env/log.ts";
-import { type Network, systemNetwork } from "../../env/network.ts";
 import { type OomScoreFile, systemOomScore } from "../../env/oom-score.ts";
 import { type AcceptedHandle, SocketLink } from "../../env/socket-link.ts";
 import {
@@ -41,20 +40,17 @@ import {
   whenRung,
 } from "../../env/system.ts";
 import { systemUsage, type Usage } from "../../env/usage.ts";
+import { type Devices, systemWorld } from "../../env/world.ts";
 import { BELL_WORDS, ringBell, takeBellBack } from "../../memory/doorbell.ts";
 import { H_CONTROL_LOCK } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
 import { Topology, type TopologyNode } from "../../topology/slot-map.ts";
-import { LOADING } from "../dispatch/gate.ts";
-import type { MakePersistence } from "../persistence.ts";
-import type { MakeReplication } from "../replication.ts";
-import type { MakeScripts } from "../scripts.ts";
 import { acceptsPeer, PROTECTED_MODE_ERROR } from "../session/protected-mode.ts";
 import type { Answer, Question } from "./asks.ts";
 import { Bus, type BusMessage } from "./bus.ts";
 import { flightRecord } from "./flight-recorder.ts";
-import { ServerThread, type ThreadHost } from "./server-thread.ts";
+import { type Rooms, ServerThread, type ThreadHost } from "./server-thread.ts";
 import { newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
 
 const LEAVE_MS = 5;
@@ -107,13 +103,6 @@ type OwnListener = { listener: ListeningHandle; isPlain: boolean };
 
 type Early = { kind: number; owner: number; handle: AcceptedHandle | null };
 
-/** The rooms above this one, which the entry of a thread knows. */
-export type Rooms = {
-  readonly makePersistence: MakePersistence;
-  readonly makeReplication: MakeReplication;
-  readonly makeScripts: MakeScripts;
-};
-
 /** Runs the thread that this worker was started for. */
 export function runThread(commandsOf: (renames: Renames) => CommandTable, rooms: Rooms): void {
   const start = workerData as ThreadStart;
@@ -128,7 +117,7 @@ export function runThread(commandsOf: (renames: Renames) => CommandTable, rooms:
 
 class WorkerThread implements ThreadHost {
   readonly oomScore: OomScoreFile = systemOomScore;
-  readonly network: Network = systemNetwork(0);
+  readonly devices: Devices;
   private readonly start: ThreadStart;
   private readonly port: MessagePort;
   private readonly commands: CommandTable;
@@ -154,6 +143,7 @@ class WorkerThread implements ThreadHost {
     this.control = new Int32Array(start.shared.control);
     this.config = new Config(systemConfigHost());
     this.config.apply(start.config);
+    this.devices = systemWorld(this.config.tcpKeepalive);
     this.config.file = start.configFile;
     const channel = new BroadcastChannel(start.channel);
     (channel as unknown as { unref(): void }).unref();
@@ -211,23 +201,11 @@ class WorkerThread implements ThreadHost {
       ...this.rooms,
     });
     const { server } = this;
-    if (message.isLoading) this.load(server);
-    else server.replication.begin();
+    server.begin(message.isLoading, (problem) => this.post({ kind: "loaded", problem }));
     this.keepHouse(server);
     this.listenForBell();
     for (const { kind, owner, handle } of this.early.splice(0)) this.received(kind, owner, handle);
     this.post({ kind: "serving" });
-  }
-
-  /** Every thread refuses commands until the first one has loaded the dataset. */
-  private load(server: ServerThread): void {
-    server.settings.apply({ kind: "reason", reason: LOADING, on: true, text: "" });
-    if (this.start.thread > 0) return;
-    const loaded = (problem: string | null): void => {
-      if (problem === null) server.replication.begin();
-      this.post({ kind: "loaded", problem });
-    };
-    soon(() => server.persistence.load(loaded));
   }
 
   private chunkDropped(): void {

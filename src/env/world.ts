@@ -1,0 +1,34 @@
+/** Everything that a node needs from outside, in one object: the system's, or a simulated one. */
+import { backgroundDisk, type Disk, waitingDisk } from "./disk.ts";
+import { entropy } from "./entropy.ts";
+import type { Clock, RandomSource, Timers } from "./env.ts";
+import { type Network, systemNetwork } from "./network.ts";
+import { SystemClock, soon, systemTimers } from "./system.ts";
+
+export type Devices = {
+  readonly network: Network;
+  readonly disk: Disk;
+  /** The same files, but it calls back before it returns: for work under the shards' locks. */
+  readonly lockedDisk: Disk;
+};
+
+export type World = Devices & {
+  readonly clock: Clock;
+  /** Good enough for identities. */
+  readonly random: RandomSource;
+  readonly timers: Timers;
+  /** Runs something once the current turn is over. */
+  soon(run: () => void): void;
+};
+
+export function systemWorld(keepAliveSeconds: number): World {
+  return {
+    network: systemNetwork(keepAliveSeconds),
+    disk: backgroundDisk,
+    lockedDisk: waitingDisk,
+    clock: new SystemClock(),
+    random: entropy,
+    timers: systemTimers,
+    soon,
+  };
+}

@@ -1,0 +1,58 @@
+/**
+ * Chooses the member that the directives ask for. The server's main thread, a node in one thread
+ * and an embedded store all get theirs here.
+ */
+import { ClusterMember } from "../cluster/member.ts";
+import { parseNodesConf } from "../cluster/state/nodes-conf.ts";
+import type { Config } from "../config/config.ts";
+import type { World } from "../env/world.ts";
+import { CLUSTER_PORT_OFFSET } from "../limits.ts";
+import { ReplicationFacts } from "../observe/replication-facts.ts";
+import { newHistoryId } from "../replication/history.ts";
+import { CLUSTER, SPREAD } from "../server/threads/cluster-port.ts";
+import type { MemberPlan } from "../server/threads/decider.ts";
+
+type Log = (level: string, text: string) => void;
+
+/** Reads the member's files. Returns null for a server on its own, or why it must not start. */
+export function planMember(config: Config, world: World, log: Log): MemberPlan | string | null {
+  if (config.flag("cluster-enabled")) return planCluster(config, world, log);
+  return null;
+}
+
+function planCluster(config: Config, world: World, log: Log): MemberPlan | string {
+  const name = config.text("cluster-config-file");
+  const read = world.disk.readText(config.host.resolvePath(config.dir, name));
+  if (!read.ok && !read.isMissing) return `cluster-config-file ${name}: ${read.error}`;
+  // Redis: an empty file is one that was never written.
+  const saved = read.ok && read.file !== "" ? parseNodesConf(read.file, false) : null;
+  if (typeof saved === "string") {
+    return (
+      `Unrecoverable error: corrupted cluster config file "${name}", ${saved}. ` +
+      "Put back a copy, or remove the file to start as a new node."
+    );
+  }
+  return {
+    network: world.network,
+    portDirective: "cluster-port",
+    portOffset: CLUSTER_PORT_OFFSET,
+    open({ answerer, place, shared, threads }) {
+      const member = new ClusterMember({
+        ...world,
+        config,
+        place,
+        threads,
+        saved,
+        facts: new ReplicationFacts(shared.replication),
+        newId: () => newHistoryId(world.random),
+        log,
+      });
+      answerer.on(CLUSTER, (order, done) => member.ask(order, done));
+      answerer.on(SPREAD, (messages, done) => {
+        member.publish(messages);
+        done(null);
+      });
+      return member;
+    },
+  };
+}

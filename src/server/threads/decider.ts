@@ -1,0 +1,86 @@
+/**
+ * The part of the main thread that decides: it answers the threads' questions and holds the member,
+ * which speaks for this server among others. It knows nothing of real threads, so a node that runs
+ * in one thread has the same object.
+ */
+import type { Link, LinkHandler } from "../../env/env.ts";
+import type { Network } from "../../env/network.ts";
+import { H_SERVED_UNTIL } from "../../memory/layout.ts";
+import { type Answer, Answerer, Asker, type Question } from "./asks.ts";
+import { type ClusterPlace, type ClusterThreads, JOB, SPREAD } from "./cluster-port.ts";
+import type { ControlEntry } from "./control-entry.ts";
+import type { SharedState } from "./shared-state.ts";
+
+export type Member = {
+  /** Another member has connected to the bus port. */
+  accept(link: Link): LinkHandler | null;
+};
+
+export type MemberSeat = {
+  readonly place: ClusterPlace;
+  readonly shared: SharedState;
+  readonly threads: ClusterThreads;
+  /** The member registers its topics here. */
+  readonly answerer: Answerer;
+};
+
+/** A member whose files are read and whose ports are not bound yet. */
+export type MemberPlan = {
+  readonly network: Network;
+  /** The directive that names the bus port. If it is 0, the bus is `portOffset` above `port`. */
+  readonly portDirective: string;
+  readonly portOffset: number;
+  open(seat: MemberSeat): Member;
+};
+
+export type DeciderHost = {
+  /** Appends to the control log. */
+  publish(entry: ControlEntry): void;
+  /** Passes a question to the first thread, whose answer goes to `Decider.first`. */
+  askFirst(question: Question): void;
+};
+
+export class Decider {
+  readonly answerer: Answerer = new Answerer();
+  /** Questions to the first thread. */
+  readonly first: Asker;
+  private readonly shared: SharedState;
+  private readonly host: DeciderHost;
+  private member: Member | null = null;
+  /** Questions of threads that serve before the member exists; null once it does. */
+  private early: (() => void)[] | null = [];
+
+  constructor(shared: SharedState, host: DeciderHost) {
+    this.shared = shared;
+    this.host = host;
+    this.first = new Asker((question) => host.askFirst(question));
+  }
+
+  asked(thread: number, question: Question, send: (answer: Answer) => void): void {
+    if (this.early === null) this.answerer.asked(thread, question, send);
+    else this.early.push(() => this.asked(thread, question, send));
+  }
+
+  /** Refuses a connection to the bus until the member exists: the other side tries again. */
+  accept(link: Link): LinkHandler | null {
+    return this.member?.accept(link) ?? null;
+  }
+
+  /** All ports are bound and all threads serve. */
+  open(plan: MemberPlan | null, place: ClusterPlace): void {
+    const { answerer, early, first, host, shared } = this;
+    const times = new Float64Array(shared.control);
+    const threads: ClusterThreads = {
+      publish: (entry) => host.publish(entry),
+      run: (job, done) => first.ask(JOB, job, done),
+      ask: (topic, question, done) => first.ask(topic, question, done),
+      deliver: (message) => first.ask(SPREAD, [message], () => {}),
+      serveUntil: (unixMs) => {
+        times[H_SERVED_UNTIL / 2] = unixMs;
+      },
+    };
+    this.member = plan?.open({ place, shared, threads, answerer }) ?? null;
+    this.early = null;
+    for (const ask of early ?? []) ask();
+  }
+}
