@@ -3,26 +3,20 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { Store } from "../src/embed/store.ts";
 import { repositoryRoot } from "../test/support/environment.ts";
+import { filesBelow } from "./files.ts";
 import { methodsOf, PAGE, render, typesOf } from "./generate-embed-docs.ts";
 
 test("the page of the embedded store is what its sources say", () => {
   assert.equal(readFileSync(`${repositoryRoot}/${PAGE}`, "utf8"), render());
 });
 
-/** Neither constructors nor what the sources mark as internal. */
-const HIDDEN: ReadonlySet<string> = new Set([
-  "constructor",
-  "shown",
-  "expireBy",
-  "popBuffer",
-  "popText",
-  "pushTo",
-  "times",
-  "expireFields",
-  "beginGet",
-  "thread",
-  "closeAll",
-]);
+const SOURCES = filesBelow(repositoryRoot, "src/embed")
+  .map((path) => readFileSync(`${repositoryRoot}/${path}`, "utf8"))
+  .join("");
+
+function isInternal(name: string): boolean {
+  return new RegExp(`@internal.*\\s*\\*/\\n  (\\w+ )*${name}[(<]`).test(SOURCES);
+}
 
 test("every method has a row", () => {
   const page = render();
@@ -30,7 +24,7 @@ test("every method has a row", () => {
   for (; prototype !== Object.prototype; prototype = Object.getPrototypeOf(prototype) as object) {
     for (const name of Object.getOwnPropertyNames(prototype)) {
       const hasRow = page.includes(`\n| \`${name}(`) || page.includes(`\n| \`${name}: `);
-      assert.equal(hasRow, !HIDDEN.has(name), name);
+      assert.equal(hasRow, !isInternal(name), name);
     }
   }
 });

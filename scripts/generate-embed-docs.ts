@@ -28,42 +28,21 @@ const SECTIONS: readonly (readonly [title: string, file: string, className: stri
   ["Sorted sets", "methods/sorted-set", "SortedSetMethods"],
   ["Geo", "methods/geo", "GeoMethods"],
   ["Streams", "methods/stream", "StreamMethods"],
+  ["Stream groups", "methods/stream-groups", "StreamGroupMethods"],
+  ["Waiting", "methods/blocking", "BlockingMethods"],
   ["Sorting", "methods/sort", "SortMethods"],
   ["Keys", "methods/keys", "KeyMethods"],
-  ["Any command", "store", "Database"],
+  ["Any command, transactions", "store", "Database"],
   ["The store", "store", "Store"],
 ];
 
 const TYPE_FILES: readonly string[] = [
   "types",
+  "sessions/multi",
   ...SECTIONS.map(([, file]) => file).filter((file) => file.startsWith("methods/")),
 ];
 /** Named after their directives. */
 const OTHER_OPTIONS = "OtherOption";
-
-/** Methods whose names are not those of their commands. */
-const COMMAND_OF: ReadonlyMap<string, string | null> = new Map([
-  ["setGetBuffer", "SET"],
-  ["lcsLength", "LCS"],
-  ["scanIterator", "SCAN"],
-  ["scanBufferIterator", "SCAN"],
-  ["hscanIterator", "HSCAN"],
-  ["hscanBufferIterator", "HSCAN"],
-  ["hrandfieldWithValues", "HRANDFIELD"],
-  ["hrandfieldWithValuesBuffer", "HRANDFIELD"],
-  ["sscanIterator", "SSCAN"],
-  ["sscanBufferIterator", "SSCAN"],
-  ["zscanIterator", "ZSCAN"],
-  ["zscanBufferIterator", "ZSCAN"],
-  ["geosearchWith", "GEOSEARCH"],
-  ["geosearchWithBuffer", "GEOSEARCH"],
-  ["sortStore", "SORT"],
-  ["objectEncoding", "OBJECT ENCODING"],
-  ["objectIdletime", "OBJECT IDLETIME"],
-  ["objectFreq", "OBJECT FREQ"],
-  ["objectRefcount", "OBJECT REFCOUNT"],
-  ...["call", "callBuffer", "db", "handle", "listen", "close"].map((name) => [name, null] as const),
-]);
 
 export type Method = { readonly name: string; readonly signature: string; readonly about: string };
 
@@ -98,20 +77,17 @@ function signature(name: string, rest: string): string {
   return name === "handle" ? `handle${bare.slice(2)}` : `${name}${bare}`;
 }
 
-function commandOf(name: string): string | null {
-  const special = COMMAND_OF.get(name);
-  return special === undefined ? name.replace(/Buffer$/, "").toUpperCase() : special;
-}
-
 function row({ name, signature: text, about }: Method): string {
-  const command = commandOf(name);
-  return `| \`${text.replaceAll("|", "\\|")}\` | ${command === null ? "" : link(command)} | ${about} |`;
+  return `| \`${text.replaceAll("|", "\\|")}\` | ${commandLink(name)} | ${about} |`;
 }
 
-function link(name: string): string {
-  const group = COMMANDS.find((spec) => spec.name === name)?.group;
-  if (group === undefined) throw new Error(`no command ${name}`);
-  return `[${name}](commands.md#${group})`;
+/** The first words of a method's name are its command: `objectFreq`, `scanBufferIterator`. */
+function commandLink(method: string): string {
+  const [first, second] = method.split(/(?=[A-Z])/).map((word) => word.toUpperCase());
+  const spec =
+    COMMANDS.find(({ name }) => name === `${first} ${second}`) ??
+    COMMANDS.find(({ name }) => name === first);
+  return spec === undefined ? "" : `[${spec.name}](commands.md#${spec.group})`;
 }
 
 /** Declarations of exported types, with their comments. */

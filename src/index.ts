@@ -8,6 +8,8 @@
 import { serverCommands } from "./commands/all.ts";
 import type { CommandTable } from "./commands/table.ts";
 import { StoreBroken, StoreError } from "./embed/errors.ts";
+import type { BitfieldStep, BitRange } from "./embed/methods/bitmap.ts";
+import type { Keys, WaitOptions } from "./embed/methods/blocking.ts";
 import type {
   Found,
   GeoaddOptions,
@@ -50,6 +52,7 @@ import type {
 } from "./embed/methods/stream-groups.ts";
 import type { ExpiryOptions, GetexOptions, Pairs, SetOptions } from "./embed/methods/string.ts";
 import { openStore } from "./embed/open.ts";
+import type { Multi, Watch } from "./embed/sessions/multi.ts";
 import type { Database, Store } from "./embed/store.ts";
 import type {
   EvictionPolicy,
@@ -76,6 +79,8 @@ export function open(options: OpenOptions = {}): Store {
 }
 
 export type {
+  BitfieldStep,
+  BitRange,
   BufferFields,
   ClaimedEntries,
   CombineOptions,
@@ -93,11 +98,13 @@ export type {
   GetexOptions,
   GroupInfo,
   HsetexOptions,
+  Keys,
   LengthUnit,
   ListEnd,
   ListenAddress,
   ListenOptions,
   LposOptions,
+  Multi,
   OpenOptions,
   OptionValue,
   Pairs,
@@ -121,6 +128,8 @@ export type {
   Text,
   TextFields,
   TrimOptions,
+  WaitOptions,
+  Watch,
   Word,
   XaddOptions,
   XclaimOptions,

@@ -105,7 +105,7 @@ function waiter(times: number): (rows: Rows) => Body {
       if (row < 0) continue;
       const id = table.nextId();
       table.fill(client(row, thread.id, id));
-      table.setBlocked(row, id);
+      table.setBlocked(row);
       for (let look = 0; look < 3 && !table.isAskedToUnblock(row); look++);
       const taken = table.takeUnblock(row);
       thread.once(() => rows.taken.set(id, taken));

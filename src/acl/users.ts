@@ -6,7 +6,7 @@ import type { Args } from "../base/args.ts";
 import type { CommandCatalog, CommandFacts } from "../commands/catalog.ts";
 import { DEFAULT_USER } from "../commands/connection/client-names.ts";
 import { KeyList } from "../commands/key-specs.ts";
-import type { UserFacts, UsersHost } from "../commands/server/host.ts";
+import type { SessionUser, UserFacts, UsersHost } from "../commands/server/host.ts";
 import type { Config } from "../config/config.ts";
 import type { Denial } from "./selector.ts";
 import { joinSelectors, User } from "./user.ts";
@@ -16,6 +16,9 @@ export type UsersLog = {
   publishUser(name: string, rules: readonly string[]): void;
   publishUserGone(name: string): void;
 };
+
+/** The program that a store is embedded in. No rule binds it. */
+export const APPLICATION: SessionUser = { name: DEFAULT_USER, isFree: true };
 
 const FREE: readonly string[] = ["on", "nopass", "~*", "&*", "+@all"];
 

@@ -4,6 +4,7 @@
  * `take` again for the client that waits longest, in the same step: nobody else ever sees what it
  * took.
  */
+import type { WaitingClient } from "../keyspace/waiters.ts";
 import type { Args } from "../base/args.ts";
 import { parseDouble } from "../base/double.ts";
 import type { Database } from "../keyspace/database.ts";
@@ -82,6 +83,7 @@ function join(
     row: session.row,
     thread: server.thread,
     proto: session.proto,
+    ticket: server.clients.nextTicket(session.row),
   };
   const names: Args[] = [];
   for (let k = 0; k < wait.keys; k++) {
@@ -91,7 +93,7 @@ function join(
     const row = interest.need(shard, db.index, key.range(1));
     if (row === 0 || !waiters.add(shard, row, client, place, args, i)) {
       if (row !== 0) interest.dropIfUnused(shard, row);
-      leave(server, db.index, names, session.id);
+      leave(server, db.index, names, client);
       reply.error(OOM);
       return;
     }
@@ -100,12 +102,12 @@ function join(
   session.block({
     forMs: wait.forMs,
     timedOut: (to) => to.nilArray(),
-    ended: () => leave(server, db.index, names, session.id),
+    ended: () => leave(server, db.index, names, client),
   });
 }
 
 /** Takes a client out of the queues of its keys. */
-function leave(server: Server, database: number, keys: readonly Args[], id: number): void {
+function leave(server: Server, database: number, keys: readonly Args[], client: WaitingClient): void {
   const { store } = server;
   const { interest, waiters } = store;
   for (const key of keys) {
@@ -113,7 +115,7 @@ function leave(server: Server, database: number, keys: readonly Args[], id: numb
     soonUnderShard(server, shard, () => {
       const row = interest.find(shard, database, key.range(1));
       if (row === 0) return;
-      if (interest.word(row, I_FIRST) !== 0) waiters.removeOf(shard, row, id);
+      if (interest.word(row, I_FIRST) !== 0) waiters.removeOf(shard, row, client);
       interest.dropIfUnused(shard, row);
     });
   }

@@ -28,6 +28,7 @@ export type HouseholdHandle = {
   readonly endings: ReadonlySet<unknown>;
   /** Gives back what ended threads had. */
   bury(): void;
+  breakIfCutOff(): void;
   /** Runs what the event loop asks for. False if it could not be run. */
   guarded(run: () => void): boolean;
 };
@@ -59,6 +60,7 @@ export class Housekeeper {
   private beat(): void {
     const { thread } = this;
     const { server } = thread;
+    thread.breakIfCutOff();
     const isAlive = thread.guarded(() => {
       thread.bury();
       this.takeLease();

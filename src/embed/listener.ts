@@ -3,23 +3,21 @@
  * the server has. Nobody is there to catch what goes wrong in a callback of the system's: all of
  * them go through `guarded`, which breaks the store and not the application.
  */
+
 import { errorText } from "../env/config-host.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import { type Listener as Listening, listenTcp, listenUnix } from "../env/listen.ts";
 import { type AcceptedHandle, SocketLink } from "../env/socket-link.ts";
-import { systemTimers, whenRung } from "../env/system.ts";
+import { systemTimers } from "../env/system.ts";
 import { UNIX_PATH_BYTES_MAX } from "../limits.ts";
-import { BELL_WORDS, takeBellBack } from "../memory/doorbell.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import { acceptsPeer, PROTECTED_MODE_ERROR } from "../server/session/protected-mode.ts";
 import { StoreError } from "./errors.ts";
+import { hearBell } from "./sessions/bell.ts";
 import type { Ending, StoreThread } from "./store-thread.ts";
 
 /** How long closing waits for replies that are on their way. */
 const DRAIN_MS = 1000;
-
-/** Threads that wait for their bell already. */
-const hearing = new WeakSet<StoreThread>();
 
 /** What a session writes to: a socket whose callbacks go through `guarded`. */
 class GuardedLink implements Link {
@@ -163,7 +161,7 @@ export class Listener implements Ending {
     }
     thread.endings.add(this);
     if (listening.port !== 0 && place.node < 0) thread.listenPort = listening.port;
-    hear(thread);
+    hearBell(thread);
     return listening;
   }
 
@@ -234,21 +232,4 @@ export class Listener implements Ending {
     this.links.clear();
     this.allGone();
   }
-}
-
-/** Waits for the thread's doorbell as long as it listens: sessions may be parked behind a lock. */
-function hear(thread: StoreThread): void {
-  if (hearing.has(thread)) return;
-  hearing.add(thread);
-  const listen = (): void => {
-    const { bells, row, endings } = thread;
-    if (!thread.isOpen || endings.size === 0) {
-      hearing.delete(thread);
-      return;
-    }
-    takeBellBack(bells, row);
-    thread.guarded(() => thread.server.rung());
-    whenRung(bells, row * BELL_WORDS, listen);
-  };
-  listen();
 }

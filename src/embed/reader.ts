@@ -9,6 +9,7 @@
  *   errors       thrown as StoreError; within an array, the StoreError itself
  *   text that is longer than a string can be      StoreError, code TOOLONG
  */
+import { BIG_ARGUMENT_BYTES } from "../limits.ts";
 import type { Reply, SharedBytes } from "../protocol/reply.ts";
 import { StoreError } from "./errors.ts";
 import type { HeapWork } from "./request.ts";
@@ -172,6 +173,16 @@ export class ReplyReader {
     }
     if (value instanceof StoreError) throw value;
     return value;
+  }
+
+  /** Several replies, none with a piece in the heap. Strings are Buffers, errors are not thrown. */
+  all(): unknown[] {
+    const { reply } = this;
+    const values: unknown[] = [];
+    for (this.at = 0; this.at < reply.length; ) values.push(this.read(true));
+    if (reply.length > BIG_ARGUMENT_BYTES) reply.renew();
+    reply.length = 0;
+    return values;
   }
 
   private read(asBuffers: boolean): unknown {

@@ -48,6 +48,24 @@ export function commandName(name: string): CommandName {
   return (start << 16) | namesEnd;
 }
 
+export function nameOf(name: CommandName): string {
+  return String.fromCharCode(...names.subarray(name >>> 16, name & 0xffff));
+}
+
+/** Throws unless `word` can stand at this index of a request. */
+export function checkWord(word: unknown, index: number): void {
+  const kind = typeof word;
+  if (kind === "string" || kind === "number" || kind === "bigint" || isUint8Array(word)) return;
+  throw wrongWord(word, index);
+}
+
+function wrongWord(word: unknown, index: number): TypeError {
+  const kind = kindOf(word);
+  if (index === 0) return new TypeError(`the command is ${kind}: write call("GET", key)`);
+  const list = Array.isArray(word) ? "; spread a list with ..." : "";
+  return new TypeError(`argument ${index} is ${kind}: ${WORDS}${list}`);
+}
+
 /** A getter of every typed array, whatever its class says of itself. */
 function trueGetter<T>(name: string | symbol): (of: object) => T | undefined {
   const typedArray = Object.getPrototypeOf(Uint8Array.prototype) as object;
@@ -131,10 +149,7 @@ export class RequestWriter {
   private refuse(word: unknown): never {
     const { count } = this.args;
     this.finish();
-    const kind = kindOf(word);
-    if (count === 0) throw new TypeError(`the command is ${kind}: write call("GET", key)`);
-    const list = Array.isArray(word) ? "; spread a list with ..." : "";
-    throw new TypeError(`argument ${count} is ${kind}: ${WORDS}${list}`);
+    throw wrongWord(word, count);
   }
 
   private addText(text: string): void {

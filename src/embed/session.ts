@@ -2,6 +2,7 @@
  * The session of one view of a handle: what handlers see where a connection would be. It always
  * speaks RESP3, has no address, and cannot be put off, since a call returns its reply.
  */
+import { APPLICATION } from "../acl/users.ts";
 import { assert } from "../base/assert.ts";
 import { Subscriptions } from "../commands/pubsub/host.ts";
 import type { SessionUser } from "../commands/server/host.ts";
@@ -38,7 +39,7 @@ export class StoreSession implements Session {
   /** CLIENT PAUSE is for connections: a call would keep its thread from ever ending it. */
   readonly isPausable: boolean = false;
   replica: ReplicaOptions | null = null;
-  readonly user: SessionUser = { name: "default", isFree: true };
+  readonly user: SessionUser = APPLICATION;
   readonly isAuthenticated: boolean = true;
   readonly tracking: null = null;
   caching: boolean | null = null;

@@ -68,6 +68,7 @@ import { StoreWaiting, throwIfBroken } from "./waiting.ts";
 
 /** Attention word of a handle that must look before its next call. */
 const LOOK = -1;
+const STACK_OVERFLOW = "Maximum call stack size exceeded";
 /** Calls after which the statistics are brought up to date. */
 const COUNT_EVERY = 1024;
 /** Records of flushed databases that a call frees at once when memory is out. */
@@ -163,7 +164,12 @@ export class StoreThread implements ThreadHost {
     this.members = new Members(handle.members);
     this.locks = new StoreLocks(shared);
     this.undertaker = this.makeUndertaker();
-    const bury = (): number => buryEnded(this.undertaker);
+    const bury = (): number => {
+      for (const other of openHere) {
+        if (other !== this && other.about.channel === handle.channel) other.breakIfCutOff();
+      }
+      return buryEnded(this.undertaker);
+    };
     this.row = enter(this.control, this.members, bury);
     this.busyAt = busyWord(this.row);
     this.waiting = new StoreWaiting(this.control, this.locks, this.members, this.row, bury);
@@ -291,6 +297,7 @@ export class StoreThread implements ThreadHost {
   private execute(session: Session, args: Args): void {
     const { dispatcher } = this.server;
     const { words } = this.members;
+    if (words[this.busyAt] !== 0) this.failIfCutOff();
     this.waiting.begin();
     words[this.busyAt] = 1;
     try {
@@ -301,9 +308,28 @@ export class StoreThread implements ThreadHost {
       }
     } catch (error) {
       this.server.context.store.isTimeless = false;
+      // No calls: after a stack overflow there may be no room for one, and other threads must know.
+      if ((error as Error).message === STACK_OVERFLOW) {
+        this.fault = error;
+        this.control[H_BROKEN] = BROKEN_BY_FAULT;
+        this.control[H_ATTENTION]!++;
+      }
       throw this.failed(error);
     }
     words[this.busyAt] = 0;
+  }
+
+  /**
+   * A time-out of `node:vm` ends a call without running its `catch`, so the handle stays marked as
+   * busy. Only for places where none of its calls can be under way.
+   */
+  breakIfCutOff(): void {
+    if (this.members.words[this.busyAt] !== 0) breakStore(this.control, BROKEN_BY_FAULT);
+  }
+
+  private failIfCutOff(): void {
+    this.breakIfCutOff();
+    throwIfBroken(this.control, this.fault);
   }
 
   /** Memory was out while that of flushed databases was not freed yet: frees it and tries again. */
@@ -346,6 +372,7 @@ export class StoreThread implements ThreadHost {
   work<T>(run: () => T): T {
     if (this.control[H_ATTENTION] !== this.attention) this.attend();
     const { words } = this.members;
+    if (words[this.busyAt] !== 0) this.failIfCutOff();
     this.waiting.begin();
     words[this.busyAt] = 1;
     try {
@@ -374,7 +401,7 @@ export class StoreThread implements ThreadHost {
       this.attention = LOOK;
       return error;
     }
-    if (!locks.isHeldBy(row)) {
+    if (!locks.isHeldBy(row) && (error as Error).message !== STACK_OVERFLOW) {
       members.words[this.busyAt] = 0;
       return error;
     }
@@ -497,6 +524,7 @@ export class StoreThread implements ThreadHost {
   /** Closes the handle. True if it was the last one. */
   close(): boolean {
     if (!this.isOpen) return false;
+    this.breakIfCutOff();
     this.saveLast();
     const { control, members, server } = this;
     this.halt();

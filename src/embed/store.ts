@@ -1,19 +1,25 @@
 /**
  * The embedded store as an application sees it: an open handle, and views of its databases.
  */
+
 import { unixUrl } from "../env/unix-path.ts";
 import { Caller } from "./caller.ts";
 import { checkOptions, checkPlace, kindOf, optionKinds } from "./checks.ts";
 import { StoreError } from "./errors.ts";
 import type { WholeHandle } from "./handle.ts";
-import { SortMethods } from "./methods/sort.ts";
+import { BlockingMethods } from "./methods/blocking.ts";
+import { commandName } from "./request.ts";
+import { beginMulti, beginWatch, type Multi, type Watch } from "./sessions/multi.ts";
+import { Subscriber } from "./sessions/subscriber.ts";
 import type { StoreThread } from "./store-thread.ts";
-import type { ListenAddress, ListenOptions, StoreHandle, Word } from "./types.ts";
+import type { ListenAddress, ListenOptions, StoreHandle, Text, Word } from "./types.ts";
 
+const PUBLISH = commandName("PUBLISH");
+const SPUBLISH = commandName("SPUBLISH");
 const LISTEN_OPTIONS = optionKinds(["port", "host", "path"], []);
 
 /** One database of a store. */
-export class Database extends SortMethods {
+export class Database extends BlockingMethods {
   /**
    * Runs any command. Replies are as of RESP3: strings, numbers (bigint when a number would not be
    * exact), booleans, null, arrays, and Map for maps. SELECT changes the database of this view.
@@ -26,6 +32,16 @@ export class Database extends SortMethods {
   callBuffer(command: string, ...words: Word[]): unknown {
     return this.caller.call(command, words, true);
   }
+
+  /** Begins a transaction: `multi().incr("a").get("b").exec()`. */
+  multi(): Multi {
+    return beginMulti(this.caller);
+  }
+
+  /** Watches keys for one transaction, which runs only if none of them changes. */
+  watch(...keys: Text[]): Watch {
+    return beginWatch(this.caller, keys);
+  }
 }
 
 /** An open handle of a store; its own methods are for database 0. */
@@ -34,8 +50,12 @@ export class Store extends Database {
   private closing: Promise<void> | null = null;
 
   /** @internal */
+  declare private readonly subscriber: Subscriber;
+
+  /** @internal */
   constructor(thread: StoreThread) {
     super(new Caller(thread, 0));
+    Object.defineProperty(this, "subscriber", { value: new Subscriber(thread) });
     this.caller.session.publishAll();
   }
 
@@ -47,6 +67,38 @@ export class Store extends Database {
   /** @internal */
   private get thread(): StoreThread {
     return this.caller.thread;
+  }
+
+  /** Sends a message and returns how many connections and handles receive it. */
+  publish(channel: Text, message: Text): number {
+    return this.caller.integer(PUBLISH, channel, message) as number;
+  }
+
+  /** Like `publish`, on a shard channel. */
+  spublish(channel: Text, message: Text): number {
+    return this.caller.integer(SPUBLISH, channel, message) as number;
+  }
+
+  /**
+   * Calls the listener with every message from now on, never from inside a call of the store. Returns
+   * the function that ends the subscription; until then the process stays alive.
+   */
+  subscribe(channel: Text, listener: (message: string, channel: string) => void): () => void {
+    return this.subscriber.add("", channel, String, listener);
+  }
+
+  subscribeBuffer(channel: Text, listener: (message: Buffer, channel: Buffer) => void): () => void {
+    return this.subscriber.add("", channel, (bytes) => bytes, listener);
+  }
+
+  /** Like `subscribe`, for all channels that match a glob pattern. */
+  psubscribe(pattern: Text, listener: (message: string, channel: string) => void): () => void {
+    return this.subscriber.add("p", pattern, String, listener);
+  }
+
+  /** Like `subscribe`, for a shard channel. */
+  ssubscribe(channel: Text, listener: (message: string, channel: string) => void): () => void {
+    return this.subscriber.add("s", channel, String, listener);
   }
 
   /** A view of another database. It is a part of this handle and closed with it. */
@@ -126,6 +178,7 @@ export class Store extends Database {
   private async closeAll(): Promise<void> {
     const { thread } = this;
     const { endings } = thread;
+    this.subscriber.close();
     // Without them, the handle is closed when this returns.
     if (endings.size > 0) await Promise.all([...endings].map((ending) => ending.close()));
     thread.close();
@@ -137,6 +190,7 @@ export class Store extends Database {
 
   /** Closes at once; connections are cut. */
   [Symbol.dispose](): void {
+    this.subscriber.close();
     this.thread.close();
   }
 }

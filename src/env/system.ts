@@ -78,6 +78,12 @@ export const systemTimers: Timers = {
   },
 };
 
+/** Keeps the thread's event loop alive until the returned function is called. */
+export function holdProcess(): () => void {
+  const timer = setInterval(() => {}, 0x7fffffff);
+  return () => clearInterval(timer);
+}
+
 /** Runs something once what is under way is done. */
 export function soon(run: () => void): void {
   setImmediate(run);

@@ -4,7 +4,8 @@
  * the key can run it:
  *
  *   i32 next | i32 row of the client | i32 thread | i32 protocol | f64 id of the client
- *   i32 command | i32 which argument is the key | i32 arguments | i32 end of each | the arguments
+ *   i32 command | i32 which argument is the key | i32 arguments | i32 ticket of the wait
+ *   i32 end of each argument | the arguments
  *
  * Whether it still waits is told by the client's row alone (see ClientTable.claim): a waiter whose
  * client is gone is dropped by whoever meets it. Everything runs under the shard's lock.
@@ -22,7 +23,8 @@ const ID = 4;
 const COMMAND = 6;
 const KEY = 7;
 const COUNT = 8;
-const ENDS = 9;
+const TICKET = 9;
+const ENDS = 10;
 
 /** A client that waits, and with which command. */
 export type WaitingClient = {
@@ -30,6 +32,7 @@ export type WaitingClient = {
   readonly row: number;
   readonly thread: number;
   readonly proto: number;
+  readonly ticket: number;
 };
 
 /** A key that somebody waits for has changed. It is argument 1. */
@@ -75,6 +78,7 @@ export class Waiters {
     heap.view[p >>> CHUNK_SHIFT]!.setFloat64(start + ID * 4, client.id, true);
     this.setWord(p, COMMAND, command);
     this.setWord(p, KEY, key);
+    this.setWord(p, TICKET, client.ticket);
     this.setWord(p, COUNT, args.count);
     const to = heap.u8[p >>> CHUNK_SHIFT]!;
     let at = start + header;
@@ -97,6 +101,10 @@ export class Waiters {
   idOf(p: number): number {
     const at = ((p & UNIT_MASK) << 3) + ID * 4;
     return this.heap.view[p >>> CHUNK_SHIFT]!.getFloat64(at, true);
+  }
+
+  ticketOf(p: number): number {
+    return this.word(p, TICKET);
   }
 
   rowOf(p: number): number {
@@ -147,12 +155,12 @@ export class Waiters {
   }
 
   /** Takes the waiters of a client out of a row's queue. */
-  removeOf(shard: number, row: number, id: number): void {
+  removeOf(shard: number, row: number, { id, ticket }: WaitingClient): void {
     let before = 0;
     let p = this.interest.word(row, I_FIRST);
     while (p !== 0) {
       const next = this.next(p);
-      if (this.idOf(p) === id) this.remove(shard, row, before, p);
+      if (this.idOf(p) === id && this.ticketOf(p) === ticket) this.remove(shard, row, before, p);
       else before = p;
       p = next;
     }

@@ -10,7 +10,8 @@
  *   64  texts, each u16 length and bytes: remote, local, name, library, its version
  *   832 i32 free query buffer bytes 836 i32 class                  840 i32 file descriptor, -1 none
  *   844 i32 1 if it is killed because clients take too much memory
- *   848 i32 block word: low 30 bits of the client id, then 2 bits; 0 if it is not blocked
+ *   848 i32 block word: the ticket of its wait, then 2 bits; 0 if it is not blocked
+ *   852 i32 the last ticket given in this row
  *   856 text: name of the user
  *
  * A reader may see a row in the middle of a change; it checks the id before and after.
@@ -45,6 +46,10 @@ const BLOCKED = 1;
 export const UNBLOCK_BY_TIMEOUT = 2;
 export const UNBLOCK_BY_ERROR = 3;
 const BLOCK_BITS = 3;
+/** Tickets are 1 to this. They tell one wait from the next, whose old places in queues may remain. */
+const TICKETS = 1 << 28;
+/** The block word of a client whose answer is on its way. */
+const SERVED = -4;
 
 /** Classes of clients, as CLIENT LIST TYPE and client-output-buffer-limit tell them apart. */
 export const CLASS_NORMAL = 0;
@@ -63,6 +68,7 @@ const CLASS_AT = 836;
 const DESCRIPTOR_AT = 840;
 const EVICTED_AT = 844;
 const BLOCK_AT = 848;
+const TICKET_AT = 852;
 const USER_AT = 856;
 /** What counts more than this is shown as this. */
 const COUNT_MAX = 0x7fffffff;
@@ -388,9 +394,17 @@ export class ClientTable {
     return this.i32[this.word(row) + 1] === (id | 0);
   }
 
+  /** The ticket that `setBlocked` gives next. */
+  nextTicket(row: number): number {
+    return (this.i32[this.word(row) + (TICKET_AT >> 2)]! % TICKETS) + 1;
+  }
+
   /** The client's command waits, and CLIENT UNBLOCK may end that. */
-  setBlocked(row: number, id: number): void {
-    Atomics.store(this.i32, this.word(row) + (BLOCK_AT >> 2), (id << 2) | BLOCKED);
+  setBlocked(row: number): void {
+    const at = this.word(row);
+    const ticket = this.nextTicket(row);
+    this.i32[at + (TICKET_AT >> 2)] = ticket;
+    Atomics.store(this.i32, at + (BLOCK_AT >> 2), (ticket << 2) | BLOCKED);
   }
 
   /** It waits no more. Returns what was asked for last: one of the UNBLOCK constants, else less. */
@@ -398,25 +412,39 @@ export class ClientTable {
     return Atomics.exchange(this.i32, this.word(row) + (BLOCK_AT >> 2), 0) & BLOCK_BITS;
   }
 
+  /** Like `takeUnblock`, but changes nothing and returns -1 if another thread has claimed the wait. */
+  cancelBlocked(row: number): number {
+    const at = this.word(row) + (BLOCK_AT >> 2);
+    for (;;) {
+      const word = Atomics.load(this.i32, at);
+      if (word !== 0 && (word & BLOCK_BITS) === CLAIMED) return -1;
+      if (Atomics.compareExchange(this.i32, at, word, 0) === word) return word & BLOCK_BITS;
+    }
+  }
+
   /**
-   * What the client waits for is there: from now on nothing else answers it but who calls this.
-   * False if it has been answered, is asked to be, or is killed.
+   * Takes the right to answer a wait; `settleClaim` must follow. "contested": another thread has
+   * that right and may still give it back.
    */
-  claimBlocked(row: number, id: number): boolean {
-    const word = this.word(row) + (BLOCK_AT >> 2);
-    const blocked = (id << 2) | BLOCKED;
-    if (this.isKilled(row, id)) return false;
-    return Atomics.compareExchange(this.i32, word, blocked, (id << 2) | CLAIMED) === blocked;
+  claimBlocked(row: number, id: number, ticket: number): "claimed" | "contested" | "over" {
+    const at = this.word(row);
+    if (this.f64[(at >> 1) + 1] !== id || this.isKilled(row, id)) return "over";
+    const claimed = (ticket << 2) | CLAIMED;
+    const blocked = (ticket << 2) | BLOCKED;
+    const was = Atomics.compareExchange(this.i32, at + (BLOCK_AT >> 2), blocked, claimed);
+    return was === blocked ? "claimed" : was === claimed ? "contested" : "over";
   }
 
-  /** It was nothing for that client, which waits on. */
-  unclaimBlocked(row: number, id: number): void {
-    Atomics.store(this.i32, this.word(row) + (BLOCK_AT >> 2), (id << 2) | BLOCKED);
+  /** The client has its answer, or waits on. */
+  settleClaim(row: number, ticket: number, isServed: boolean): void {
+    const at = this.word(row) + (BLOCK_AT >> 2);
+    const word = isServed ? SERVED : (ticket << 2) | BLOCKED;
+    Atomics.compareExchange(this.i32, at, (ticket << 2) | CLAIMED, word);
   }
 
-  isClaimed(row: number): boolean {
-    const word = Atomics.load(this.i32, this.word(row) + (BLOCK_AT >> 2));
-    return word !== 0 && (word & BLOCK_BITS) === CLAIMED;
+  /** The client's own thread has the answer. */
+  setServed(row: number): void {
+    Atomics.store(this.i32, this.word(row) + (BLOCK_AT >> 2), SERVED);
   }
 
   isAskedToUnblock(row: number): boolean {
@@ -433,9 +461,10 @@ export class ClientTable {
       if (this.f64[(at >> 1) + 1] !== id) continue;
       const thread = this.i32[at]! - 1;
       const word = at + (BLOCK_AT >> 2);
-      const blocked = (id << 2) | BLOCKED;
-      // By the id in it: another client may have come to this row meanwhile.
-      const was = Atomics.compareExchange(this.i32, word, blocked, (id << 2) | how);
+      const blocked = Atomics.load(this.i32, word);
+      // Another client may have come to this row meanwhile.
+      if ((blocked & BLOCK_BITS) !== BLOCKED || this.f64[(at >> 1) + 1] !== id) return -1;
+      const was = Atomics.compareExchange(this.i32, word, blocked, (blocked & ~BLOCK_BITS) | how);
       return was === blocked ? thread : -1;
     }
     return -1;

@@ -16,7 +16,7 @@ import type { DispatchLocks } from "./shard-locks.ts";
 /** What became of the first of those that wait. */
 const SERVED = 0;
 const PASSED_OVER = 1;
-/** Another shard is needed, which was locked: later. */
+/** Another shard is needed, and is locked, or another thread has claimed the client. */
 const LATER = 2;
 
 /** What is taken is told in words of its own, never as the request that waited. */
@@ -132,16 +132,19 @@ export class Serving {
     if (destination !== undefined) store.kept.keep(db.index, args, destination);
     const row = waiters.rowOf(p);
     const id = waiters.idOf(p);
-    let outcome = SERVED;
-    if (clients.claimBlocked(row, id)) {
+    const ticket = waiters.ticketOf(p);
+    const claim = clients.claimBlocked(row, id, ticket);
+    let outcome = claim === "contested" ? LATER : SERVED;
+    if (claim === "claimed") {
       reply.discard();
       reply.proto = waiters.protoOf(p);
-      if (take(db, args, at, 1, reply)) {
+      const isServed = take(db, args, at, 1, reply);
+      clients.settleClaim(row, ticket, isServed);
+      if (isServed) {
         const slot = destination === undefined ? key.args.slot[1]! : NO_SLOT;
         store.effects?.commit(NO_COMMAND, db.index, slot, args);
         services.clients.serve({ thread: waiters.threadOf(p), id }, reply.copy());
       } else {
-        clients.unclaimBlocked(row, id);
         outcome = PASSED_OVER;
       }
     }

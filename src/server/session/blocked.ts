@@ -53,7 +53,7 @@ export class BlockedSessions {
     const endMs = context.store.clock.monotonicMs() + block.forMs;
     const entry: Entry = { block, endMs, cancelTimer: noTimer };
     this.entries.set(session, entry);
-    context.clients.setBlocked(session.row, session.id);
+    context.clients.setBlocked(session.row);
     if (block.forMs > 0) {
       context.stats.add(TIMED, 1);
       this.arm(session, entry);
@@ -99,25 +99,31 @@ export class BlockedSessions {
     if (this.context.clients.isAskedToUnblock(session.row)) this.answer(session, entry);
   }
 
+  /** Ends a wait as if its time were up. */
+  interrupt(session: BlockedClient): void {
+    const entry = this.entries.get(session);
+    if (entry !== undefined) this.answer(session, entry);
+  }
+
   /** What it waits for has come: nothing else ends its wait. False if something has. */
   claim(session: BlockedClient): boolean {
     const entry = this.entries.get(session);
     if (entry === undefined) return false;
     entry.cancelTimer();
-    this.context.clients.takeUnblock(session.row);
+    this.context.clients.setServed(session.row);
     return true;
   }
 
   private answer(session: BlockedClient, entry: Entry): void {
     const { block } = entry;
-    if (this.context.clients.isClaimed(session.row)) {
+    const asked = this.context.clients.cancelBlocked(session.row);
+    if (asked < 0) {
       // Its answer is on the way, or it waits on after all.
       entry.cancelTimer();
       entry.cancelTimer = this.host.after(1, () => this.answer(session, entry));
       return;
     }
     // Who was answered that it gets the error must see it get that, though its time was up as well.
-    const asked = this.context.clients.takeUnblock(session.row);
     if (asked === UNBLOCK_BY_ERROR) session.unblock((reply: Reply) => reply.error(UNBLOCKED));
     else session.unblock((reply: Reply) => block.timedOut(reply));
   }

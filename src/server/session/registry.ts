@@ -3,7 +3,7 @@
  * that were killed, take too much memory or do nothing. What a session needs of its thread it finds
  * here.
  */
-import type { Users } from "../../acl/users.ts";
+import { APPLICATION, type Users } from "../../acl/users.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import type { ClientPlace, ClientsHost } from "../../commands/connection/host.ts";
 import type { Link } from "../../env/env.ts";
@@ -307,6 +307,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   usersChanged(): void {
     const users = this.context.services.users as Users;
     for (const session of this.sessions.values()) {
+      if (session.user === APPLICATION) continue;
       const user = users.find(session.user.name);
       const [channels, patterns, shardChannels] = session.subscriptions.names;
       const isHeard =

@@ -34,7 +34,7 @@ export class SessionState {
   kind: number = CLASS_NORMAL;
   isMonitoring = false;
   readonly isApplying: boolean = false;
-  readonly isPausable: boolean = true;
+  isPausable = true;
   replica: ReplicaOptions | null = null;
   user: SessionUser;
   isAuthenticated: boolean;

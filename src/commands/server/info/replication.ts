@@ -68,7 +68,7 @@ export const REPLICATION: Section = {
   inDefault: true,
   about: "Whom this server follows, and who follows it.",
   entries: [
-    field("role", "master, or slave while it follows another server.", ({ server }) =>
+    field("role", "`master`, or `slave` while it follows another server.", ({ server }) =>
       server.replication.primary === null ? "master" : "slave",
     ),
     family(

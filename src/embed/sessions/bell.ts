@@ -1,0 +1,23 @@
+/** A handle hears its doorbell only while it has sessions: its own calls wait in place. */
+import { whenRung } from "../../env/system.ts";
+import { BELL_WORDS, takeBellBack } from "../../memory/doorbell.ts";
+import type { StoreThread } from "../store-thread.ts";
+
+/** Threads that wait for their bell already. */
+const hearing = new WeakSet<StoreThread>();
+
+export function hearBell(thread: StoreThread): void {
+  if (hearing.has(thread)) return;
+  hearing.add(thread);
+  const listen = (): void => {
+    const { bells, row, endings } = thread;
+    if (!thread.isOpen || endings.size === 0) {
+      hearing.delete(thread);
+      return;
+    }
+    takeBellBack(bells, row);
+    thread.guarded(() => thread.server.rung());
+    whenRung(bells, row * BELL_WORDS, listen);
+  };
+  listen();
+}

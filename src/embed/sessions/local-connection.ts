@@ -1,0 +1,143 @@
+/**
+ * A connection of a handle to its own thread, without a socket. Calls that wait and subscriptions
+ * use one, so the server's sessions do all the waiting, in the same order as for any client.
+ */
+import { APPLICATION } from "../../acl/users.ts";
+import type { Link } from "../../env/env.ts";
+import { holdProcess } from "../../env/system.ts";
+import { MAX_CLIENTS } from "../../protocol/errors.ts";
+import { Reply } from "../../protocol/reply.ts";
+import { requestBytes } from "../../protocol/request.ts";
+import type { ClientSession } from "../../server/session/client-session.ts";
+import { StoreError } from "../errors.ts";
+import { ReplyReader } from "../reader.ts";
+import { checkWord } from "../request.ts";
+import type { Ending, StoreThread } from "../store-thread.ts";
+import type { Word } from "../types.ts";
+import { hearBell } from "./bell.ts";
+
+/** Called outside of the store's own work, so that they may use the store. */
+export type LocalEvents = {
+  /** Strings are Buffers, an error is a StoreError. */
+  reply(value: unknown): void;
+  closed(): void;
+};
+
+const scratch = new Reply();
+const reader = new ReplyReader(scratch, (run) => run());
+
+/** Throws a TypeError for what is no word. */
+export function requestOf(words: readonly Word[]): Uint8Array {
+  words.forEach(checkWord);
+  return requestBytes(
+    words.map((word) => (typeof word === "object" ? word : Buffer.from(`${word}`))),
+  );
+}
+
+export class LocalConnection implements Link, Ending {
+  readonly remote: string;
+  readonly local: string = "";
+  readonly descriptor: number = -1;
+  wasInterrupted = false;
+  private readonly thread: StoreThread;
+  private readonly events: LocalEvents;
+  private readonly session: ClientSession;
+  private readonly received: Uint8Array[] = [];
+  /** What must happen when it closes; null once it has. */
+  private onClose: (() => void)[] | null = null;
+
+  /** Keeps the process alive until it is closed. */
+  constructor(thread: StoreThread, db: number, events: LocalEvents) {
+    this.thread = thread;
+    this.events = events;
+    this.remote = `handle:${thread.row}`;
+    const session = thread.work(() => thread.server.registry.connect(this, -1, false));
+    if (session === null) throw new StoreError(MAX_CLIENTS);
+    this.session = session;
+    this.onClose = [holdProcess(), events.closed];
+    session.db = db;
+    session.proto = 3;
+    session.noEvict = true;
+    session.isPausable = false;
+    session.login(APPLICATION);
+    thread.endings.add(this);
+    hearBell(thread);
+  }
+
+  /** The command has run, or waits for its event, when this returns. */
+  send(request: Uint8Array): void {
+    const { session, thread } = this;
+    thread.work(() => {
+      session.onData(request, request.length);
+      while (session.waitsFor === "lock") thread.server.registry.resumeParked();
+    });
+  }
+
+  /** Ends the wait as if its time were up. A reply that is on its way still comes instead. */
+  interrupt(): void {
+    const { session, thread } = this;
+    this.wasInterrupted = true;
+    thread.guarded(() => thread.server.registry.blocked.interrupt(session));
+  }
+
+  /** Lets a call that waits have its reply first: it may have taken an element. */
+  async close(): Promise<void> {
+    const { onClose } = this;
+    if (onClose === null) return;
+    if (this.session.isBlocked) this.interrupt();
+    else this.halt();
+    await new Promise<void>((resolve) => onClose.push(resolve));
+  }
+
+  halt(): void {
+    this.destroy();
+    this.thread.guarded(() => this.session.destroy());
+  }
+
+  write(source: Uint8Array, start: number, end: number): boolean {
+    if (this.onClose === null) return true;
+    // A session writes whole replies before it returns, so none is cut when the microtask runs.
+    if (this.received.push(source.slice(start, end)) === 1) later(() => this.deliver());
+    return true;
+  }
+
+  writeShared(chunk: Uint8Array, done: () => void): void {
+    this.write(chunk, 0, chunk.length);
+    done();
+  }
+
+  private deliver(): void {
+    for (const bytes of this.received.splice(0)) scratch.raw(bytes);
+    for (const value of reader.all()) this.events.reply(value);
+  }
+
+  destroy(): void {
+    this.thread.endings.delete(this);
+    const { onClose } = this;
+    this.onClose = null;
+    later(() => {
+      for (const run of onClose ?? []) run();
+    });
+  }
+
+  end(): void {
+    if (this.onClose !== null) later(() => this.halt());
+  }
+
+  pending(): number {
+    return 0;
+  }
+
+  unsent(): number {
+    return 0;
+  }
+
+  pause(): void {}
+
+  resume(): void {}
+}
+
+/** A microtask, by a promise: the fake timers of test runners replace `queueMicrotask`. */
+export function later(run: () => void): void {
+  void Promise.resolve().then(run);
+}

@@ -1,0 +1,144 @@
+/**
+ * Transactions of the embedded store. Commands are collected here and reach the engine only in
+ * `exec`, so the handle stays usable meanwhile and a transaction that is dropped leaves nothing.
+ */
+import type { Watch as WatchedKey } from "../../commands/transactions/transaction.ts";
+import { endTransaction } from "../../commands/transactions/watch.ts";
+import type { Caller } from "../caller.ts";
+import { StoreError } from "../errors.ts";
+import { type Deferred, decoded, defer, type Verb, verbs } from "../methods/deferred.ts";
+import type { SortMethods } from "../methods/sort.ts";
+import { commandName } from "../request.ts";
+import type { Text, Word } from "../types.ts";
+
+const MULTI = commandName("MULTI");
+const EXEC = commandName("EXEC");
+const WATCH = commandName("WATCH");
+
+/** A method as a step of a transaction. TypeScript maps overloads only by naming each. */
+type Step<Method, Results extends unknown[], Failure> = Method extends {
+  (...args: infer A1): infer R1;
+  (...args: infer A2): infer R2;
+  (...args: infer A3): infer R3;
+}
+  ? {
+      (...args: A1): Multi<[...Results, R1 | StoreError], Failure>;
+      (...args: A2): Multi<[...Results, R2 | StoreError], Failure>;
+      (...args: A3): Multi<[...Results, R3 | StoreError], Failure>;
+    }
+  : never;
+
+/** A transaction: has every method of the store that stands for one command, and queues it. */
+export type Multi<Results extends unknown[] = [], Failure = never> = {
+  [V in Verb]: Step<SortMethods[V], Results, Failure>;
+} & {
+  call(command: string, ...words: Word[]): Multi<[...Results, unknown], Failure>;
+  /**
+   * Runs the commands atomically and returns their results. A command that fails has its StoreError
+   * as its result. If the store refuses to queue one, `exec` throws and none runs.
+   */
+  exec(): (Results extends [] ? unknown[] : Results) | Failure;
+};
+
+/** Keys that are watched for one transaction. */
+export type Watch = {
+  /** Its `exec` runs nothing and returns null if a watched key has changed. */
+  multi(): Multi<[], null>;
+  /** Ends the watch without a transaction. */
+  unwatch(): void;
+};
+
+/** `keys` is null once the watch has ended. */
+type Watching = { readonly caller: Caller; keys: WatchedKey[] | null };
+
+class Queue {
+  readonly #caller: Caller;
+  readonly #watching: Watching | null;
+  readonly #steps: Deferred[] = [];
+  /** Keeps the collector from ending the watch. */
+  readonly watch: Watch | null;
+
+  static {
+    for (const verb of verbs()) {
+      const value = function (this: Queue, ...args: unknown[]): Queue {
+        this.#steps.push(defer(verb, args));
+        return this;
+      };
+      Object.defineProperty(Queue.prototype, verb, { value });
+    }
+  }
+
+  constructor(caller: Caller, watching: Watching | null, watch: Watch | null) {
+    this.#caller = caller;
+    this.#watching = watching;
+    this.watch = watch;
+  }
+
+  call(command: string, ...words: Word[]): this {
+    this.#steps.push({ words: [command, ...words], result: decoded });
+    return this;
+  }
+
+  exec(): unknown[] | null {
+    const steps = this.#steps;
+    if (this.#watching !== null && !handOver(this.#watching)) {
+      throw new StoreError("ERR This watch has ended: call watch() again");
+    }
+    const replies = runAll(this.#caller, steps);
+    if (replies === null) return null;
+    return replies.map((reply, i) =>
+      reply instanceof StoreError ? reply : steps[i]!.result(reply),
+    );
+  }
+}
+
+function runAll(caller: Caller, steps: readonly Deferred[]): unknown[] | null {
+  const { session, thread } = caller;
+  thread.server.dispatcher.careFor(true);
+  try {
+    caller.reply(MULTI, false, []);
+    for (const { words } of steps) caller.call(words[0] as string, words.slice(1), false);
+    return caller.reply(EXEC, true, []) as unknown[] | null;
+  } finally {
+    thread.server.dispatcher.careFor(false);
+    thread.guarded(() => endTransaction(session));
+  }
+}
+
+/** Gives the watched keys back to the session. False if the watch has ended before. */
+function handOver(watching: Watching): boolean {
+  if (watching.keys === null) return false;
+  watching.caller.session.transaction.watches = watching.keys;
+  watching.keys = null;
+  return true;
+}
+
+function unwatch(watching: Watching): void {
+  const { session, thread } = watching.caller;
+  if (handOver(watching)) thread.guarded(() => endTransaction(session));
+}
+
+/** A watched key has a row in shared memory, which the collector cannot free by itself. */
+const forgotten = new FinalizationRegistry(unwatch);
+
+/** @internal */
+export function beginMulti(caller: Caller): Multi {
+  return new Queue(caller, null, null) as unknown as Multi;
+}
+
+/** @internal */
+export function beginWatch(caller: Caller, keys: readonly Text[]): Watch {
+  const { transaction } = caller.session;
+  const watching: Watching = { caller, keys: transaction.watches };
+  const watch: Watch = {
+    multi: () => new Queue(caller, watching, watch) as unknown as Multi<[], null>,
+    unwatch: () => unwatch(watching),
+  };
+  forgotten.register(watch, watching);
+  try {
+    caller.reply(WATCH, false, keys);
+  } finally {
+    transaction.watches = [];
+  }
+  return watch;
+}

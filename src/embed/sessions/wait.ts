@@ -1,0 +1,41 @@
+/** One call that waits, as a promise. */
+import type { Caller } from "../caller.ts";
+import { CLOSED, StoreError } from "../errors.ts";
+import type { Word } from "../types.ts";
+import { LocalConnection, requestOf } from "./local-connection.ts";
+
+/**
+ * The reply, with Buffers for strings; null when the time is up. An abort or the handle's end
+ * rejects, unless the command has taken something by then: no element is lost.
+ */
+export function waitFor(
+  caller: Caller,
+  words: readonly Word[],
+  signal?: AbortSignal,
+): Promise<unknown> {
+  signal?.throwIfAborted();
+  const { session, thread } = caller;
+  const request = requestOf(words);
+  return new Promise((resolve, reject) => {
+    const abort = (): void => connection.interrupt();
+    const connection = new LocalConnection(thread, session.db, {
+      reply(value) {
+        if (value instanceof StoreError) reject(value);
+        else if (value !== null || !connection.wasInterrupted) resolve(value);
+        else reject(signal?.aborted ? signal.reason : new StoreError(CLOSED));
+        connection.halt();
+      },
+      closed() {
+        signal?.removeEventListener("abort", abort);
+        try {
+          thread.attend();
+          reject(new StoreError("KILLED The wait was ended by CLIENT KILL"));
+        } catch (closedOrBroken) {
+          reject(closedOrBroken);
+        }
+      },
+    });
+    signal?.addEventListener("abort", abort);
+    connection.send(request);
+  });
+}
