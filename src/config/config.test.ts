@@ -186,7 +186,6 @@ describe("CONFIG SET", () => {
       error(["aof-timestamp-enabled", "YES"]),
       failure("aof-timestamp-enabled", "'yes' is not supported yet"),
     );
-    assert.equal(error(["requirepass", "x"]), failure("requirepass", "not supported yet"));
     set(fresh(), "save", "60 1", "aof-timestamp-enabled", "NO", "oom-score-adj", "no");
   });
 

@@ -231,18 +231,7 @@ describe("what is refused, with its place", () => {
     started({ ...two, env: { ...first, ZEROHOP_RDB_DEL_SYNC_FILES: "no" } });
     started({ argv: ["--slaveof", "a", "1"] });
     started({ argv: ["--slaveof", "no", "one"] });
-    refused(
-      { env: { ZEROHOP_REQUIREPASS: "secret" } },
-      "environment ZEROHOP_REQUIREPASS: requirepass: not supported yet " +
-        "(bind and protected-mode say who may connect)",
-    );
-    refused(withFile("user default on"), "r.conf line 1: user: not supported yet");
     refused(withFile("loadmodule x.so"), "r.conf line 1: loadmodule: not supported yet");
-    refused(
-      withFile("user a on\nuser b on\nrequirepass x"),
-      "r.conf line 2: user: not supported yet; r.conf line 3: requirepass: not supported yet " +
-        "(bind and protected-mode say who may connect)",
-    );
     refused(
       withFile("daemonize yes\nsupervised auto"),
       "r.conf line 1: daemonize: 'yes' is not supported yet " +

@@ -166,7 +166,7 @@ export class StoreThread implements ThreadHost {
     this.undertaker = this.makeUndertaker();
     const bury = (): number => {
       for (const other of openHere) {
-        if (other !== this && other.about.channel === handle.channel) other.breakIfCutOff();
+        if (other !== this && other.about.channel === this.about.channel) other.breakIfCutOff();
       }
       return buryEnded(this.undertaker);
     };

@@ -59,10 +59,7 @@ function filled(line: string, random: Random): string[] {
     if (letter === "F") return random.pick(["f1", "f2", "f3", "f4", "10"]);
     return letter === "T" ? String(random.between(1, 5000)) : String(random.between(1, 9));
   };
-  return random
-    .pick(RARE)
-    .split(" ")
-    .map((word) => word.replace(/\b[FTN]\b/g, fill));
+  return line.split(" ").map((word) => word.replace(/\b[FTN]\b/g, fill));
 }
 
 function syntaxOf({
@@ -95,6 +92,8 @@ export class WriteCalls {
     this.random = random;
     for (const { flagBits, name, spec } of new CommandTable(COMMANDS).list) {
       if ((flagBits & FLAG_WRITE) === 0 || name === "restore-asking") continue;
+      // These need a whole server.
+      if (name === "migrate" || spec.group === "scripting") continue;
       this.groups.set(name, spec.group);
       this.syntax.push({ words: name.split("|"), arguments: (spec.args ?? []).map(syntaxOf) });
     }

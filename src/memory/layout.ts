@@ -99,7 +99,7 @@ export const H_SCRIPTS = 148;
 /** Raised with every change of the libraries of functions. */
 export const H_LIBRARIES = 149;
 /** What runs under the script lock: see server/dispatch/running-script. */
-export const H_RUNNING = 150;
+export const H_RUNNING = 145;
 /** Lock line of scripts, which may take further shards while they run. */
 export const H_SCRIPT_LOCK = 160;
 /** Whether a snapshot is under way: a state of kept-values.ts. */

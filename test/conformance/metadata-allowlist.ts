@@ -231,6 +231,19 @@ export const ALLOWED: readonly Allowed[] = [
     reason: "active times of consumers",
   },
   {
+    commands: ["acl|deluser", "acl|save", "acl|setuser"],
+    path: "info.tips",
+    since: "7.4.0",
+    reason: "users are changed on all nodes",
+  },
+  { commands: ["acl|log"], path: "docs.history", since: "7.2.0", reason: "ids and times" },
+  {
+    commands: ["migrate"],
+    path: "docs.arguments[7].arguments*flags",
+    since: "7.2.0",
+    reason: "only the choice between AUTH and AUTH2 is optional",
+  },
+  {
     commands: ["xinfo|stream"],
     path: "docs.arguments[1]*",
     since: "7.2.0",

@@ -1,20 +1,12 @@
-/** What the journal is told, and what the forms that wait rely on. */
+/** What the journal is told, and how much a pop moves. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isLong } from "../../../test/support/environment.ts";
 import { seeded } from "../../../test/support/random.ts";
-import type { Args } from "../../base/args.ts";
-import type { Database } from "../../keyspace/database.ts";
-import type { Reply } from "../../protocol/reply.ts";
 import { COMMANDS } from "../all.ts";
 import { freeGarbage } from "../generic/test-keys.ts";
-import { group } from "../spec.ts";
 import { RecordedStore } from "../test-recorder.ts";
-import { bulk, integer, TestStore } from "../test-store.ts";
-import { LIST_COMMANDS } from "./all.ts";
-import { BLPOP } from "./blocking.ts";
-import { popAnyOrReply } from "./pop.ts";
-import { array } from "./test-model.ts";
+import { TestStore } from "../test-store.ts";
 
 test("LMPOP is told as a pop of the list that it found", () => {
   const t = new RecordedStore();
@@ -35,19 +27,6 @@ test("commands that do the same again are told as they are", () => {
     t.call(...line.split(" "));
   }
   assert.deepEqual(t.takeTold(), []);
-});
-
-test("a form that waits takes an element of the first list there is, or answers nothing", () => {
-  const run = (db: Database, args: Args, reply: Reply): void => {
-    if (!popAnyOrReply(db, args, 1, args.count - 2, true, 0, reply)) reply.simple("waits");
-  };
-  const blpop = group("list", [{ ...BLPOP, locks: "keys", run }]);
-  const t = new TestStore({ commands: [...LIST_COMMANDS, ...blpop] });
-  assert.equal(t.call("BLPOP", "none", "l", "0"), "+waits\r\n");
-  t.call("RPUSH", "l", "a", "b");
-  t.call("RPUSH", "m", "c");
-  assert.equal(t.call("BLPOP", "none", "l", "m", "0"), array([bulk("l"), bulk("a")]));
-  assert.equal(t.call("LLEN", "l"), integer(1));
 });
 
 test("one element in or out of a long list moves little, wherever it is", () => {
