@@ -4,11 +4,12 @@
  * `take` again for the client that waits longest, in the same step: nobody else ever sees what it
  * took.
  */
-import type { WaitingClient } from "../keyspace/waiters.ts";
+
 import type { Args } from "../base/args.ts";
 import { parseDouble } from "../base/double.ts";
 import type { Database } from "../keyspace/database.ts";
 import { I_FIRST } from "../keyspace/interest.ts";
+import type { WaitingClient } from "../keyspace/waiters.ts";
 import { OOM } from "../protocol/errors.ts";
 import type { Reply } from "../protocol/reply.ts";
 import type { Server, Session } from "./session.ts";
@@ -107,7 +108,12 @@ function join(
 }
 
 /** Takes a client out of the queues of its keys. */
-function leave(server: Server, database: number, keys: readonly Args[], client: WaitingClient): void {
+function leave(
+  server: Server,
+  database: number,
+  keys: readonly Args[],
+  client: WaitingClient,
+): void {
   const { store } = server;
   const { interest, waiters } = store;
   for (const key of keys) {

@@ -148,7 +148,11 @@ const writeCommands = serverCommands().list.filter(({ spec }) => spec.flags?.inc
 describe("the seam of changes", () => {
   test("has a case for every write command, and no other", () => {
     assert.ok(writeCommands.length > 20);
-    assert.deepEqual(Object.keys(CASES).sort(), writeCommands.map(({ name }) => name).sort());
+    // Functions are no keys, and MIGRATE needs a second server: test/cluster has its cases.
+    const names = writeCommands
+      .map(({ name }) => name)
+      .filter((name) => !/^(function|migrate)/.test(name));
+    assert.deepEqual(Object.keys(CASES).sort(), names.sort());
   });
 
   for (const [name, cases] of Object.entries(CASES)) {

@@ -40,7 +40,7 @@ export type Multi<Results extends unknown[] = [], Failure = never> = {
   exec(): (Results extends [] ? unknown[] : Results) | Failure;
 };
 
-/** Keys that are watched for one transaction. */
+/** Keys that are watched for one transaction. Each takes memory until `exec` or `unwatch`. */
 export type Watch = {
   /** Its `exec` runs nothing and returns null if a watched key has changed. */
   multi(): Multi<[], null>;
@@ -55,8 +55,6 @@ class Queue {
   readonly #caller: Caller;
   readonly #watching: Watching | null;
   readonly #steps: Deferred[] = [];
-  /** Keeps the collector from ending the watch. */
-  readonly watch: Watch | null;
 
   static {
     for (const verb of verbs()) {
@@ -68,10 +66,9 @@ class Queue {
     }
   }
 
-  constructor(caller: Caller, watching: Watching | null, watch: Watch | null) {
+  constructor(caller: Caller, watching: Watching | null) {
     this.#caller = caller;
     this.#watching = watching;
-    this.watch = watch;
   }
 
   call(command: string, ...words: Word[]): this {
@@ -118,12 +115,9 @@ function unwatch(watching: Watching): void {
   if (handOver(watching)) thread.guarded(() => endTransaction(session));
 }
 
-/** A watched key has a row in shared memory, which the collector cannot free by itself. */
-const forgotten = new FinalizationRegistry(unwatch);
-
 /** @internal */
 export function beginMulti(caller: Caller): Multi {
-  return new Queue(caller, null, null) as unknown as Multi;
+  return new Queue(caller, null) as unknown as Multi;
 }
 
 /** @internal */
@@ -131,10 +125,9 @@ export function beginWatch(caller: Caller, keys: readonly Text[]): Watch {
   const { transaction } = caller.session;
   const watching: Watching = { caller, keys: transaction.watches };
   const watch: Watch = {
-    multi: () => new Queue(caller, watching, watch) as unknown as Multi<[], null>,
+    multi: () => new Queue(caller, watching) as unknown as Multi<[], null>,
     unwatch: () => unwatch(watching),
   };
-  forgotten.register(watch, watching);
   try {
     caller.reply(WATCH, false, keys);
   } finally {
