@@ -269,8 +269,8 @@ export class StoreThread implements ThreadHost {
   }
 
   /**
-   * As `run`, for GET and SET without a time: the clock, which costs a tenth of either, is only read
-   * if the key has an expiry.
+   * As `run`, for GET and SET without a time: the clock, which costs a tenth of either, is only
+   * read if the key has an expiry.
    */
   runTimeless(session: Session, args: Args): void {
     if (this.control[H_ATTENTION] !== this.attention) this.attend();

@@ -80,8 +80,8 @@ export class Store extends Database {
   }
 
   /**
-   * Calls the listener with every message from now on, never from inside a call of the store. Returns
-   * the function that ends the subscription; until then the process stays alive.
+   * Calls the listener with every message from now on, never from inside a call of the store.
+   * Returns the function that ends the subscription; until then the process stays alive.
    */
   subscribe(channel: Text, listener: (message: string, channel: string) => void): () => void {
     return this.subscriber.add("", channel, String, listener);

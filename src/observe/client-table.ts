@@ -46,7 +46,9 @@ const BLOCKED = 1;
 export const UNBLOCK_BY_TIMEOUT = 2;
 export const UNBLOCK_BY_ERROR = 3;
 const BLOCK_BITS = 3;
-/** Tickets are 1 to this. They tell one wait from the next, whose old places in queues may remain. */
+/**
+ * Tickets are 1 to this. They tell one wait from the next, whose old places in queues may remain.
+ */
 const TICKETS = 1 << 28;
 /** The block word of a client whose answer is on its way. */
 const SERVED = -4;
@@ -412,7 +414,9 @@ export class ClientTable {
     return Atomics.exchange(this.i32, this.word(row) + (BLOCK_AT >> 2), 0) & BLOCK_BITS;
   }
 
-  /** Like `takeUnblock`, but changes nothing and returns -1 if another thread has claimed the wait. */
+  /**
+   * Like `takeUnblock`, but changes nothing and returns -1 if another thread has claimed the wait.
+   */
   cancelBlocked(row: number): number {
     const at = this.word(row) + (BLOCK_AT >> 2);
     for (;;) {

@@ -10,10 +10,14 @@ const BITPOS = commandName("BITPOS");
 const GETBIT = commandName("GETBIT");
 const SETBIT = commandName("SETBIT");
 
-/** Both ends are included. They count bytes unless the unit is "BIT", negative ones from the end. */
+/**
+ * Both ends are included. They count bytes unless the unit is "BIT", negative ones from the end.
+ */
 export type BitRange = [] | [start: number, end: number, unit?: "BYTE" | "BIT"];
 
-/** `type` is a sign and a width, such as "u8" or "i16". The offset "#2" means the third such field. */
+/**
+ * `type` is a sign and a width, such as "u8" or "i16". The offset "#2" means the third such field.
+ */
 export type BitfieldStep =
   | [verb: "GET", type: string, offset: number | string]
   | [verb: "SET" | "INCRBY", type: string, offset: number | string, value: number | bigint]

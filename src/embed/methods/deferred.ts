@@ -2,8 +2,8 @@
  * Splits a typed method into its request and the reading of its reply, for callers that get the
  * reply later: transactions, calls that wait, clients of a server.
  *
- * The method runs twice. The first run stops where it would call the store, and the second finds the
- * reply there. So every method calls the store exactly once, and does nothing before that which
+ * The method runs twice. The first run stops where it would call the store, and the second finds
+ * the reply there. So every method calls the store exactly once, and does nothing before that which
  * cannot be done twice.
  */
 import type { Caller } from "../caller.ts";
@@ -18,7 +18,9 @@ export type Verb = Exclude<keyof SortMethods, `${string}Iterator`>;
 export type Deferred = {
   /** The command's name, then its arguments. */
   readonly words: Word[];
-  /** What the method returns for a RESP3 reply whose strings are Buffers and whose maps are Maps. */
+  /**
+   * What the method returns for a RESP3 reply whose strings are Buffers and whose maps are Maps.
+   */
   result(reply: unknown): unknown;
 };
 
