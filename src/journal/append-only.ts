@@ -15,7 +15,7 @@ import type { Journal } from "./journal.ts";
 import { LogFiles } from "./log-files.ts";
 import { LogTaker } from "./log-taker.ts";
 import type { LogPart } from "./manifest.ts";
-import { SaveJob } from "./save-job.ts";
+import { saveSnapshot } from "./save-job.ts";
 import type { SnapshotFile } from "./snapshot-file.ts";
 
 const MISCONF = "MISCONF Errors writing to the AOF file: ";
@@ -125,7 +125,7 @@ export class AppendOnly {
 
   /** Writes a base alone, while changes are not logged. */
   rewriteAlone(): void {
-    const { context, disk } = this.parts;
+    const { context } = this.parts;
     const { files, log } = context;
     files.set("rewrite_asked", 0);
     files.set("rewriting_since", this.parts.unixSeconds());
@@ -142,7 +142,7 @@ export class AppendOnly {
     };
     const path = this.files.pathOf(base.name);
     if (problem !== null) end(problem);
-    else new SaveJob(this.parts, { disk, path, isBase: true, begun: () => {}, done }).begin();
+    else saveSnapshot(this.parts, { path, isBase: true, begun: () => {}, done });
   }
 
   /** Many times a second: rewrites the log when it was asked for or is due. */
@@ -166,7 +166,7 @@ export class AppendOnly {
 
   /** Writes a new base, and from now on a new part. */
   rewrite(journal: Journal, done: Done): void {
-    const { context, disk, unixSeconds } = this.parts;
+    const { context, unixSeconds } = this.parts;
     context.files.set("rewrite_asked", 0);
     context.files.set("rewriting_since", unixSeconds());
     this.triedAt = unixSeconds();
@@ -194,12 +194,14 @@ export class AppendOnly {
       journal.mark(() => this.turnOver(journal, part, () => half(null)));
     };
     const saved: Done = (error) => (hasBegun ? half(error) : end(error));
-    new SaveJob(this.parts, { disk, path, isBase: true, begun, done: saved }).begin();
+    saveSnapshot(this.parts, { path, isBase: true, begun, done: saved });
   }
 
   /** Everything behind this place of the log goes to a new part. */
   private turnOver(journal: Journal, part: LogPart, done: () => void): void {
     const path = this.files.pathOf(part.name);
+    // Each part is loaded from database 0 on.
+    journal.merge.forgetDatabase();
     if (journal.file === null) {
       journal.openFile(this.parts.disk, path, 0);
       done();

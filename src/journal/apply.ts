@@ -2,9 +2,18 @@
  * Runs the commands in the bytes of a log, which come in pieces: those of an append-only file, and
  * the stream of a primary.
  */
+
 import { Args } from "../base/args.ts";
 import { latin1 } from "../base/bytes.ts";
-import { COMPLETE, FAILED, NEED_MORE, Parser, type ParserLimits } from "../protocol/parser.ts";
+import { endTransaction } from "../commands/transactions/watch.ts";
+import {
+  COMPLETE,
+  FAILED,
+  NEED_MORE,
+  NO_ROOM,
+  Parser,
+  type ParserLimits,
+} from "../protocol/parser.ts";
 import { ODD, scan } from "../protocol/scan.ts";
 import type { Dispatcher } from "../server/dispatch/dispatcher.ts";
 import { AGAIN, DONE } from "../server/dispatch/outcome.ts";
@@ -64,9 +73,37 @@ export class LogApplier {
    * taken, which must come again: a lock was not had, or the bytes are no log.
    */
   take(chunk: Uint8Array, view: DataView, start: number, end: number): number {
+    const { dispatcher, session } = this.parts;
+    // Clients run between two calls, while a transaction of the log may be open.
+    session.careChanged();
     const at = this.takeSome(chunk, view, start, end);
+    dispatcher.careFor(false);
     this.before += at - start;
     return at;
+  }
+
+  /** Like `take`, as one turn of a thread that serves clients too. `chunk` is a whole buffer. */
+  takeLive(chunk: Uint8Array, start: number): number {
+    const { dispatcher, session } = this.parts;
+    const { store } = session.server;
+    session.server.countFor(-1);
+    dispatcher.readClock();
+    store.setApplying(true);
+    const at = this.take(chunk, new DataView(chunk.buffer), start, chunk.length);
+    store.setApplying(false);
+    dispatcher.count();
+    return at;
+  }
+
+  /** The last request has not run, even if all its bytes were taken. */
+  get isStuck(): boolean {
+    return this.hasRequest || this.problem !== "";
+  }
+
+  /** Frees a request or transaction that will never be whole. */
+  release(): void {
+    this.parser.release();
+    endTransaction(this.parts.session);
   }
 
   private takeSome(chunk: Uint8Array, view: DataView, start: number, end: number): number {
@@ -88,8 +125,8 @@ export class LogApplier {
       }
       const result = parser.feed(chunk, at, end, this.limits);
       at = parser.consumed;
-      if (result === NEED_MORE) break;
-      if (result !== COMPLETE) {
+      if (result === NEED_MORE || result === NO_ROOM) break;
+      if (result !== COMPLETE || parser.outOfMemory) {
         this.isGarbled = result === FAILED;
         this.problem = this.isGarbled ? parser.error : "there is no memory for a value";
         return at;

@@ -11,7 +11,7 @@ import type { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import type { CommandWriter, Effects } from "../keyspace/effects.ts";
 import type { Store } from "../keyspace/store.ts";
-import { EntryText } from "./entry-text.ts";
+import { RequestText } from "../protocol/request-text.ts";
 import { type RingWriter, SELECTS } from "./ring.ts";
 
 const MULTI: Uint8Array = latin1Bytes("*1\r\n$5\r\nMULTI\r\n");
@@ -21,7 +21,7 @@ const COMMANDS_AT = 16;
 const NOT_KNOWN = -2;
 
 /** Text of an entry that is whole with its first command. */
-class AsideText extends EntryText {
+class AsideText extends RequestText {
   private readonly whole: () => void;
 
   constructor(whole: () => void) {
@@ -48,7 +48,7 @@ export class JournalWriter implements Effects {
   private readonly host: WriterHost;
   /** What a request is called in the journal, by the id of its command. */
   private readonly names: readonly Uint8Array[];
-  private readonly entry: EntryText = new EntryText();
+  private readonly entry: RequestText = new RequestText();
   private readonly aside: AsideText = new AsideText(() => this.sendAside());
   /** Of the entry `aside`. */
   private asideDatabase = 0;
@@ -113,7 +113,7 @@ export class JournalWriter implements Effects {
     aside.clear();
   }
 
-  private send(text: EntryText, start: number, db: number, slot: number, flags: number): void {
+  private send(text: RequestText, start: number, db: number, slot: number, flags: number): void {
     const { bytes, length, view } = text;
     if (this.ring.append(bytes, view, start, length, db, slot, flags)) this.host.wake();
     if (this.ring.isWaiting) this.host.isFull();

@@ -72,7 +72,7 @@ export class LogTaker implements FileTaker {
       const isRead = !applier.isGarbled || bytes.subarray(at, end).some((byte) => byte !== 0);
       if (isRead) this.problem = applier.problem;
       next(end);
-    } else if (at === end) next(end);
+    } else if (at === end && !applier.isStuck) next(end);
     // A lock was not had.
     else soon(() => this.apply(bytes, view, at, end, next));
   }

@@ -1,20 +1,15 @@
 /** Writes and reads the snapshot in `dbfilename`: an RDB file that is replaced as a whole. */
+import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { Disk, Done, OutputFile } from "../env/disk.ts";
 import type { Store } from "../keyspace/store.ts";
-import { writeFact, writeFileEnd, writeFileHead } from "../rdb/file.ts";
+import { writeFact, writeFileEnd, writeFileHead, writeLibrary } from "../rdb/file.ts";
 import { RdbWriter } from "../rdb/writer.ts";
+import type { ThreadContext } from "../server/context.ts";
 import type { FileTaker } from "./file-feed.ts";
 import type { RdbLoader } from "./rdb-loader.ts";
 
 /** Runs something while all shards are locked, and then something when they are not. */
 export type Locked = (run: () => void, after: () => void) => void;
-
-export type SavedFacts = {
-  readonly redisVersion: string;
-  readonly unixMs: number;
-  /** It is the beginning of an append-only log. */
-  readonly isBase: boolean;
-};
 
 export function newRdbWriter(store: Store): RdbWriter {
   const writer = new RdbWriter();
@@ -22,14 +17,16 @@ export function newRdbWriter(store: Store): RdbWriter {
   return writer;
 }
 
-/** What stands in front of the keys. */
-export function beginRdb(store: Store, to: RdbWriter, facts: SavedFacts): void {
+/** Writes what precedes the keys; a base begins an append-only log. All shards are locked. */
+export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean): void {
+  const { facts, services, store } = context;
   writeFileHead(to, store.rdbWriteVersion);
   writeFact(to, "redis-ver", facts.redisVersion);
   writeFact(to, "redis-bits", "64");
-  writeFact(to, "ctime", String(Math.floor(facts.unixMs / 1000)));
+  writeFact(to, "ctime", String(Math.floor(store.clock.unixMs / 1000)));
   writeFact(to, "used-mem", String(store.heap.usedUnits() * 8));
-  writeFact(to, "aof-base", facts.isBase ? "1" : "0");
+  writeFact(to, "aof-base", isBase ? "1" : "0");
+  for (const { text } of services.functions.libraries()) writeLibrary(to, latin1Bytes(text));
 }
 
 /**
@@ -91,6 +88,12 @@ export class NewRdbFile {
     this.close();
     this.disk.remove(this.temporary);
   }
+}
+
+/** Loads a library of a snapshot. Returns what is wrong with it, or null. */
+export function loadLibrary(context: ThreadContext, code: Uint8Array): string | null {
+  const loaded = context.services.functions.load(latin1(code, 0, code.length), true);
+  return "error" in loaded ? `a library of functions: ${loaded.error}` : null;
 }
 
 /** Takes a snapshot from its file, with all locks given back between the pieces. */

@@ -1,14 +1,18 @@
-/** The snapshot in `dbfilename`: loads it, and writes it when asked to or when one is due. */
-import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { Disk, Done, InputFile, Opened } from "../env/disk.ts";
-import { writeLibrary } from "../rdb/file.ts";
 import { SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
 import { FileFeed } from "./file-feed.ts";
 import type { FileParts } from "./file-parts.ts";
-import { beginRdb, type Locked, NewRdbFile, newRdbWriter, RdbTaker } from "./rdb-file.ts";
+import {
+  beginRdb,
+  type Locked,
+  loadLibrary,
+  NewRdbFile,
+  newRdbWriter,
+  RdbTaker,
+} from "./rdb-file.ts";
 import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
-import { SaveJob } from "./save-job.ts";
+import { saveSnapshot } from "./save-job.ts";
 
 /** Bytes that are written at once. */
 const PIECE_BYTES = 1 << 20;
@@ -44,10 +48,7 @@ export class SnapshotFile {
         if (name === "redis-ver") log("notice", `Loading RDB produced by version ${value}`);
         if (name === "ctime") log("notice", `RDB age ${unixSeconds() - Number(value)} seconds`);
       },
-      library(code) {
-        const loaded = context.services.functions.load(latin1(code, 0, code.length), true);
-        return "error" in loaded ? `a library of functions: ${loaded.error}` : null;
-      },
+      library: (code) => loadLibrary(context, code),
       wants: () => true,
     });
     return new RdbTaker(loader, locked, (bytes) => context.files.set("loaded_bytes", bytes));
@@ -75,7 +76,7 @@ export class SnapshotFile {
   }
 
   save(done: Done): void {
-    const { context, disk, isBlocking, locked, soon } = this.parts;
+    const { context, isBlocking, locked, soon } = this.parts;
     if (isBlocking) {
       locked(
         () => this.saveLocked(done),
@@ -85,15 +86,14 @@ export class SnapshotFile {
     }
     let changes = 0;
     const ended = this.begin(() => changes, done);
-    const job = new SaveJob(this.parts, {
-      disk,
+    const plan = {
       path: this.path,
       isBase: false,
       begun: () => (changes = context.stats.sum("dirty")),
       done: ended,
-    });
+    };
     // Not from here: the session may not have said yet that it waits.
-    soon(() => job.begin());
+    soon(() => saveSnapshot(this.parts, plan));
   }
 
   private get path(): string {
@@ -154,11 +154,7 @@ export class SnapshotFile {
     const flushed = (error: string | null): void => {
       problem ??= error;
     };
-    const { unixMs } = store.clock;
-    beginRdb(store, writer, { redisVersion: facts.redisVersion, unixMs, isBase });
-    for (const { text } of context.services.functions.libraries()) {
-      writeLibrary(writer, latin1Bytes(text));
-    }
+    beginRdb(context, writer, isBase);
     saveAll(store, writer, () => {
       if (writer.length >= PIECE_BYTES && problem === null) file.flush(flushed);
     });

@@ -1,11 +1,12 @@
 /**
- * A snapshot of the whole dataset as of one moment, taken while others write: `begin` is that
+ * A snapshot of the chosen keys as of one moment, taken while others write: `begin` is that
  * moment, and `step` writes some of it as an RDB file has it, until all is written.
  *
  * Keys that others change meanwhile are kept for it as they were (see keyspace/kept-values.ts). It
  * walks over one shard after another and holds that shard's lock alone, for a few keys at a time; a
  * shard that is locked is left for later. Large values are written step by step.
  */
+
 import type { ViewedRange } from "../base/byte-range.ts";
 import { bigStart, pin, unpin } from "../keyspace/big-string.ts";
 import { type Database, SAVED } from "../keyspace/database.ts";
@@ -17,6 +18,7 @@ import {
   SNAPSHOT_NONE,
   SNAPSHOT_RUNS,
 } from "../keyspace/kept-values.ts";
+import { ALL_KEYS, type KeyChoice } from "../keyspace/key-choice.ts";
 import { saveKey, saveKeyHead } from "../keyspace/save-key.ts";
 import type { Store } from "../keyspace/store.ts";
 import {
@@ -61,6 +63,7 @@ export class Snapshot {
   problem = "";
   private readonly store: Store;
   private readonly locks: ShardLocks;
+  private readonly choice: KeyChoice;
   private readonly left: number[] = [];
   /** Large values of the shard under way that wait for their turn. */
   private readonly parts: Part[] = [];
@@ -71,7 +74,8 @@ export class Snapshot {
   /** Databases that the file has the sizes of. */
   private readonly sized: Set<number> = new Set();
 
-  constructor(store: Store, locks: ShardLocks) {
+  constructor(store: Store, locks: ShardLocks, choice: KeyChoice = ALL_KEYS) {
+    this.choice = choice;
     this.store = store;
     this.locks = locks;
   }
@@ -83,13 +87,23 @@ export class Snapshot {
     control[H_KEPT_MAX] = Math.min(Math.floor(keptMax / 8), 2 ** 32 - 1) | 0;
     for (let shard = 0; shard < shards; shard++) {
       const row = shardRow(shard);
-      control[row + S_SAVED_SLOT] = this.store.firstSlot(shard);
+      const end = this.store.firstSlot(shard + 1);
+      const first = this.chosenFrom(this.store.firstSlot(shard), end);
+      if (first === end) continue;
+      control[row + S_SAVED_SLOT] = first;
       control[row + S_SAVED_DATABASE] = 0;
       control[row + S_SAVED_HASH] = 0;
       control[row + S_INTEREST] = control[row + S_INTEREST]! | KEEPING;
       this.left.push(shard);
     }
-    Atomics.store(control, H_SNAPSHOT, SNAPSHOT_RUNS);
+    if (!this.isDone) Atomics.store(control, H_SNAPSHOT, SNAPSHOT_RUNS);
+  }
+
+  /** The first chosen slot in `first..end`, else `end`. */
+  private chosenFrom(first: number, end: number): number {
+    let slot = first;
+    while (slot < end && !this.choice.hasSlot(slot)) slot++;
+    return slot;
   }
 
   get shardsLeft(): number {
@@ -144,18 +158,18 @@ export class Snapshot {
     let slot = control[row + S_SAVED_SLOT]!;
     let index = control[row + S_SAVED_DATABASE]!;
     let hash = control[row + S_SAVED_HASH]! >>> 0;
-    const before = this.keys;
+    let left = KEYS_PER_LOCK;
     for (let looks = 0; slot < end && looks < SLOTS_PER_LOCK; looks++) {
       const db = databases[index]!;
-      const left = KEYS_PER_LOCK - (this.keys - before);
       if (left <= 0 || this.parts.length > 0 || this.bigs.length > 0) break;
       hash = scanTable(table, db.rootOf(slot), hash, left, (pointer) => {
+        left--;
         this.meet(shard, db, slot, pointer, to);
       });
       if (hash < HASH_END) continue;
       hash = 0;
       index = this.nextDatabase(index);
-      if (index === 0) slot++;
+      if (index === 0) slot = this.chosenFrom(slot + 1, end);
     }
     control[row + S_SAVED_SLOT] = slot;
     control[row + S_SAVED_DATABASE] = index;
@@ -178,6 +192,7 @@ export class Snapshot {
     const source = db.bytesOf(p);
     const start = db.keyAt(p);
     const end = start + db.keyLength(p);
+    if (!this.choice.hasName(source, start, end)) return;
     const key = { source, view: db.viewOf(p), start, end };
     if (control[shardRow(shard) + S_KEPT] !== 0 && kept.find(shard, db.index, key) !== 0) return;
     const kind = db.kindOf(p);
@@ -252,7 +267,7 @@ export class Snapshot {
   private writeKept(shard: number, row: number, to: RdbWriter): number {
     const { control, heap, kept } = this.store;
     return dismantle(kept.rows.table, shard, control, row + S_KEPT, KEYS_PER_LOCK, (p) => {
-      if (kept.blockOf(p) !== 0) {
+      if (kept.blockOf(p) !== 0 && kept.isChosen(p, this.choice)) {
         this.select(kept.databaseOf(p), to);
         this.writeBlock(p, to);
         this.keys++;

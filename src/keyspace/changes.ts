@@ -146,6 +146,7 @@ export abstract class Changes extends RecordWriter {
     if (tracked !== 0) store.tracker?.changed(tracked, key.source, key.start, key.end);
     store.effects?.removed(this.index, slot, key.source, key.start, key.end);
     if (hasInterest) store.interest.changed(shard, this.index, key);
-    store.listener?.changed(this.index, event, key.source, key.start, key.end, "");
+    if (event !== "")
+      store.listener?.changed(this.index, event, key.source, key.start, key.end, "");
   }
 }

@@ -203,6 +203,11 @@ export class StoreContext {
     this.setTime(this.clock.unixMs);
   }
 
+  /** Like `now`, but also while a log is applied: for times that are stored, not compared. */
+  get stampMs(): number {
+    return this.isApplying ? this.clock.unixMs : this.now;
+  }
+
   /** True if a time of expiry lies before the running command. */
   hasPassed(unixMs: number): boolean {
     if (this.isTimeless) this.readTime();

@@ -16,10 +16,12 @@
  *
  * Everything runs under the lock of the key's shard.
  */
+
 import type { Args } from "../base/args.ts";
 import { assert } from "../base/assert.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
 import { copyBytes, copyLong } from "../base/bytes.ts";
+import { keySlot } from "../base/crc16.ts";
 import {
   CHUNK_SHIFT,
   H_KEPT_MAX,
@@ -39,6 +41,7 @@ import { KEPT } from "../structures/record.ts";
 import { eachRecord } from "../structures/table-walks.ts";
 import type { Keeping, StoreContext } from "./context.ts";
 import { type Database, SAVED } from "./database.ts";
+import type { KeyChoice } from "./key-choice.ts";
 import { saveKey, saveRest } from "./save-key.ts";
 
 /** Bit of S_INTEREST: the snapshot under way has not seen all of the shard. */
@@ -257,6 +260,13 @@ export class KeptValues implements Keeping {
   /** Database of the key of a row. */
   databaseOf(row: number): number {
     return this.rows.viewOf(row).getUint16(this.rows.nameAt(row), true);
+  }
+
+  isChosen(row: number, choice: KeyChoice): boolean {
+    const source = this.rows.bytesOf(row);
+    const start = this.rows.nameAt(row) + DATABASE_BYTES;
+    const end = this.rows.nameAt(row) + this.rows.nameLength(row);
+    return choice.hasName(source, start, end) && choice.hasSlot(keySlot(source, start, end));
   }
 
   /** Removes the row that `find` has found, with its block. */

@@ -20,10 +20,10 @@ const FUNCTION = 245;
 const IDLE = 248;
 const FREQUENCY = 249;
 const FACT = 250;
-const RESIZE = 251;
-const EXPIRY_MS = 252;
+export const RESIZE = 251;
+export const EXPIRY_MS = 252;
 const EXPIRY_SECONDS = 253;
-const DATABASE = 254;
+export const DATABASE = 254;
 const END = 255;
 
 /**
@@ -31,6 +31,12 @@ const END = 255;
  */
 const VALKEY_VERSION_MAX = 80;
 const HEAD_BYTES = 9;
+
+/** The first version whose files have values of an RDB type; 0 for the old types. */
+export function versionOfType(rdbType: number): number {
+  if (rdbType > 21) return 12;
+  return rdbType > 19 ? 11 : 0;
+}
 
 export function writeFileHead(to: RdbWriter, version: number): void {
   const head = latin1Bytes(`REDIS${String(version).padStart(4, "0")}`);

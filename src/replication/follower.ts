@@ -7,7 +7,7 @@ import type { ShownPrimary, UpstreamState } from "../commands/server/replication
 import type { FileParts } from "../journal/file-parts.ts";
 import type { StreamLog } from "../journal/stream-log.ts";
 import { statIndex } from "../observe/counters.ts";
-import type { Agreement } from "./handshake.ts";
+import { type Agreement, loginWords } from "./handshake.ts";
 import { loadSnapshot } from "./snapshot-loader.ts";
 import { StreamApplier } from "./stream-applier.ts";
 import { Upstream, type UpstreamHost } from "./upstream.ts";
@@ -117,8 +117,7 @@ export class Follower implements UpstreamHost {
       this.upstream = new Upstream(
         link,
         {
-          user: config.text("masteruser"),
-          password: config.text("masterauth"),
+          login: loginWords(config),
           port,
           address: config.text("replica-announce-ip"),
           has,

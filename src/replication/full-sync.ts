@@ -1,23 +1,23 @@
 /**
  * Brings replicas to where the log can go on: one snapshot for all who wait, in a file that has no
- * name any more once it is sent. The snapshot is taken with all shards locked, so that the log
+ * name any more once it is sent. The snapshot begins with all shards locked, so that the log
  * splits exactly there: what is in front of that offset is in the file, what comes behind is kept.
  *
  *   $<bytes>\r\n <file>                  to a replica that wants a length
  *   $EOF:<40 bytes>\r\n <file> <40 bytes>  with `repl-diskless-sync`, to one that takes that
  */
+
 import { latin1Bytes } from "../base/bytes.ts";
 import type { InputFile } from "../env/disk.ts";
 import type { FileParts } from "../journal/file-parts.ts";
 import type { Journal } from "../journal/journal.ts";
-import { beginRdb, newRdbWriter } from "../journal/rdb-file.ts";
-import { saveAll } from "../journal/rdb-saver.ts";
-import { writeFact, writeFileEnd } from "../rdb/file.ts";
+import { saveSnapshot } from "../journal/save-job.ts";
+import { ALL_KEYS, keysOfSlots } from "../keyspace/key-choice.ts";
+import { writeFact } from "../rdb/file.ts";
 import { FileTransfer } from "./file-transfer.ts";
 import { newHistoryId } from "./history.ts";
 import type { Replica } from "./replica.ts";
 
-const PIECE_BYTES = 1 << 20;
 const NEWLINE: Uint8Array = latin1Bytes("\n");
 const ALIVE_EVERY_MS = 1000;
 
@@ -38,6 +38,8 @@ export class FullSync {
   private firstMs = 0;
   private aliveMs = 0;
   private files = 0;
+  /** Replicas whose snapshot is being written. */
+  private saving: readonly Replica[] = [];
 
   constructor(parts: FileParts, host: FullSyncHost) {
     this.parts = parts;
@@ -61,8 +63,9 @@ export class FullSync {
   /** Redis: only a snapshot that is not kept waits for others who may want it. */
   private get isDue(): boolean {
     const { config } = this.parts.context;
-    if (this.waiting.size === 0) return false;
-    if (!config.flag("repl-diskless-sync")) return true;
+    if (this.waiting.size === 0 || this.saving.length > 0) return false;
+    const wantsFile = [...this.waiting].some(({ options }) => !options.takesUnsized);
+    if (wantsFile || !config.flag("repl-diskless-sync")) return true;
     const most = config.number("repl-diskless-sync-max-replicas");
     if (most > 0 && this.waiting.size >= most) return true;
     return this.nowMs - this.firstMs >= config.number("repl-diskless-sync-delay") * 1000;
@@ -73,63 +76,46 @@ export class FullSync {
       this.begin();
     } else if (this.nowMs - this.aliveMs >= ALIVE_EVERY_MS) {
       this.aliveMs = this.nowMs;
-      for (const { client } of this.waiting) client.stream(NEWLINE, 0, NEWLINE.length);
+      for (const { client } of [...this.waiting, ...this.saving])
+        client.stream(NEWLINE, 0, NEWLINE.length);
     }
   }
 
   private begin(): void {
-    const { context, locked, pathOf } = this.parts;
-    const replicas = [...this.waiting];
-    this.waiting.clear();
+    const { context, pathOf } = this.parts;
+    const { wantsKeys } = [...this.waiting][0]!.options;
+    const replicas = [...this.waiting].filter(({ options }) => options.wantsKeys === wantsKeys);
+    for (const replica of replicas) this.waiting.delete(replica);
+    this.saving = replicas;
+    const journal = this.host.journal();
     const path = pathOf(`temp-${context.facts.processId}-${++this.files}.sync`);
-    context.log("notice", "Starting a snapshot for SYNC");
-    locked(
-      () => {
-        const problem = this.write(path);
-        this.host.journal().mark(() => this.start(replicas, path, problem));
-      },
-      () => {},
-    );
-  }
-
-  /** Writes the snapshot; all shards are locked. Returns what went wrong, or null. */
-  private write(path: string): string | null {
-    const { context, lockedDisk } = this.parts;
-    const { facts, store } = context;
-    const opened = lockedDisk.openOutput(path, 0);
-    if (!opened.ok) return opened.error;
-    const { file } = opened;
-    const writer = newRdbWriter(store);
-    let problem: string | null = null;
-    const flush = (): void => {
-      if (problem === null) {
-        file.append(writer.bytes.subarray(0, writer.length), (error) => (problem = error));
+    const keepChanges = (): void => {
+      journal.merge.forgetDatabase();
+      for (const replica of replicas.filter(({ isGone }) => !isGone)) {
+        replica.offset = journal.log.end;
+        journal.log.add(replica);
       }
-      writer.drain();
     };
-    const { redisVersion } = facts;
-    beginRdb(store, writer, { redisVersion, unixMs: store.clock.unixMs, isBase: false });
-    writeFact(writer, "repl-stream-db", String(Math.max(0, this.host.streamDatabase())));
-    saveAll(store, writer, () => {
-      if (writer.length >= PIECE_BYTES) flush();
+    context.log("notice", "Starting BGSAVE for SYNC with target: disk");
+    saveSnapshot(this.parts, {
+      path,
+      isBase: false,
+      choice: wantsKeys ? ALL_KEYS : keysOfSlots([]),
+      begun: (writer) => {
+        writeFact(writer, "repl-stream-db", String(Math.max(0, this.host.streamDatabase())));
+        journal.mark(keepChanges);
+      },
+      done: (problem) => journal.mark(() => this.start(replicas, path, problem)),
     });
-    writeFileEnd(writer);
-    flush();
-    file.close();
-    return problem;
   }
 
-  /** The log ends where the snapshot was taken. */
   private start(replicas: readonly Replica[], path: string, problem: string | null): void {
     const { context, disk } = this.parts;
-    const { log, merge } = this.host.journal();
-    merge.forgetDatabase();
+    this.saving = [];
     for (const replica of replicas) {
       if (replica.isGone) continue;
       const opened = disk.openInput(path);
       if (problem === null && opened.ok) {
-        replica.offset = log.end;
-        log.add(replica);
         this.send(replica, opened.file);
         continue;
       }

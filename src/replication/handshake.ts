@@ -3,12 +3,14 @@
  * in, requests out. Each request waits for the answer to the last one, since a redis-server refuses
  * PSYNC while it has something to send.
  */
+
 import { latin1Bytes } from "../base/bytes.ts";
 import type { WantedPart } from "../commands/server/replication-host.ts";
+import type { Config } from "../config/config.ts";
 
 export type Introduction = {
-  readonly user: string;
-  readonly password: string;
+  /** See `loginWords`. */
+  readonly login: readonly string[];
   /** Where this server listens, and the address it wants to be shown with, "" for its own. */
   readonly port: number;
   readonly address: string;
@@ -49,12 +51,16 @@ function anything(): null {
   return null;
 }
 
-function stepsOf({ address, password, port, user }: Introduction): Step[] {
+/** The arguments of AUTH towards another server; none without a password. */
+export function loginWords(config: Config): string[] {
+  const [user, password] = [config.text("masteruser"), config.text("masterauth")];
+  if (password === "") return [];
+  return user === "" ? [password] : [user, password];
+}
+
+function stepsOf({ address, login, port }: Introduction): Step[] {
   const steps: Step[] = [{ words: ["PING"], check: isThere }];
-  if (password !== "") {
-    const names = user === "" ? [] : [user];
-    steps.push({ words: ["AUTH", ...names, password], check: isLetIn });
-  }
+  if (login.length > 0) steps.push({ words: ["AUTH", ...login], check: isLetIn });
   steps.push({ words: ["REPLCONF", "listening-port", String(port)], check: anything });
   if (address !== "") steps.push({ words: ["REPLCONF", "ip-address", address], check: anything });
   steps.push({ words: ["REPLCONF", "capa", "eof", "capa", "psync2"], check: anything });

@@ -1,5 +1,11 @@
 /** Both sides of replication, on the thread that keeps the journal. */
-import { NO_ID, type ReplicationView } from "../commands/server/replication-host.ts";
+
+import {
+  NO_ID,
+  type ReplicaOptions,
+  type ReplicationView,
+  type WantedPart,
+} from "../commands/server/replication-host.ts";
 import type { AcceptedHandle } from "../env/socket-link.ts";
 import type { FileParts } from "../journal/file-parts.ts";
 import type { Journal } from "../journal/journal.ts";
@@ -7,7 +13,9 @@ import type { FilePersistence } from "../journal/persistence.ts";
 import type { LogReader } from "../journal/stream-log.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { ReplicationParts } from "../server/replication.ts";
+import type { StreamClient } from "../server/session/stream-client.ts";
 import type { Topic } from "../server/threads/asks.ts";
+import { Copies } from "./filtered/copies.ts";
 import { Follower } from "./follower.ts";
 import { type NewReplica, receiveReplicas } from "./handover.ts";
 import { newHistoryId } from "./history.ts";
@@ -49,6 +57,7 @@ export const FOLLOW: Topic<{ readonly host: string; readonly port: number } | nu
 
 export class Keeper {
   readonly primary: Primary;
+  readonly copies: Copies;
   private readonly parts: ReplicationParts;
   private readonly files: FileParts;
   /** How often the role has changed: what was begun for an earlier one is not gone on with. */
@@ -74,6 +83,10 @@ export class Keeper {
       closeJournal: () => this.closeJournal(),
       streamDatabase: () => this.follower.database,
       heard: () => this.waiters.look(),
+    });
+    this.copies = new Copies(files, () => {
+      this.primary.keepBacklog();
+      return this.openJournal();
     });
     this.waiters = new Waiters(context, answerer, {
       offset: (found) => this.findOffset(found),
@@ -103,6 +116,12 @@ export class Keeper {
     receiveReplicas(answerer, connect, (reason) =>
       context.log("warning", `A connection of a replica was lost: ${reason}`),
     );
+  }
+
+  /** Makes a client a replica. Returns the error, or null. */
+  attach(client: StreamClient, wanted: WantedPart | null, options: ReplicaOptions): string | null {
+    if (options.subscription !== "") return this.copies.attach(client, options.subscription);
+    return this.primary.attach(client, wanted, options);
   }
 
   private openJournal(): Journal {
@@ -150,6 +169,7 @@ export class Keeper {
     this.primary.keepBacklog();
     const journal = this.openJournal();
     follower.stop();
+    this.copies.closeAll();
     this.changeHistory({ primary: { ...place, state: "connect" } });
     settings.publishConfig([{ name: "replicaof", text: `${place.host} ${place.port}` }]);
     context.log("notice", `REPLICAOF ${place.host}:${place.port} enabled`);
@@ -175,6 +195,7 @@ export class Keeper {
     if (context.replication.primary === null) return;
     this.changes++;
     this.follower.stop();
+    this.primary.keepBacklog();
     const journal = this.openJournal();
     journal.merge.forgetDatabase();
     this.renameHistory(newHistoryId(context.random));
@@ -187,5 +208,6 @@ export class Keeper {
   tick(): void {
     this.primary.tick();
     this.follower.tick();
+    this.copies.tick();
   }
 }

@@ -146,7 +146,7 @@ export class Primary {
   /** From the first replica on there is a log, and a history that has a name of its own. */
   keepBacklog(): void {
     const { context, settings } = this.parts;
-    this.aloneSinceMs = 0;
+    this.aloneSinceMs = this.replicas.size === 0 ? this.nowMs : 0;
     this.journal = this.host.openJournal();
     if (context.replication.hasBacklog) return;
     const id = newHistoryId(context.random);

@@ -35,7 +35,7 @@ class ThreadReplication implements Replication {
 
   attach(id: number, wanted: WantedPart | null, options: ReplicaOptions): string | null {
     const client = this.parts.clients.sessions.get(id)!;
-    if (this.keeper !== null) return this.keeper.primary.attach(client, wanted, options);
+    if (this.keeper !== null) return this.keeper.attach(client, wanted, options);
     const handle = client.giveAway();
     if (handle === null) return "ERR this connection cannot be one to a replica";
     const path = client.isUnix ? client.local.replace(/:0$/, "") : "";
@@ -45,6 +45,7 @@ class ThreadReplication implements Replication {
 
   acknowledged(client: number, offset: number, synced: number): void {
     this.keeper?.primary.acknowledged(client, offset, synced);
+    this.keeper?.copies.acknowledged(client, offset);
   }
 
   acknowledge(): void {
@@ -92,7 +93,7 @@ function makeKeeper(parts: ReplicationParts): Keeper {
     link.handler = session;
     if (session === null) return;
     link.start();
-    const refusal = keeper.primary.attach(session, replica.wanted, replica.options);
+    const refusal = keeper.attach(session, replica.wanted, replica.options);
     if (refusal !== null) session.refuse(refusal);
   };
   const keeper = new Keeper(parts, fileParts(parts), persistence, connect);

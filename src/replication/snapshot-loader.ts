@@ -2,9 +2,9 @@
 import type { Done, InputFile } from "../env/disk.ts";
 import { FileFeed } from "../journal/file-feed.ts";
 import type { FileParts } from "../journal/file-parts.ts";
-import { RdbTaker } from "../journal/rdb-file.ts";
+import { loadLibrary, RdbTaker } from "../journal/rdb-file.ts";
 import { RdbLoader } from "../journal/rdb-loader.ts";
-import { emptyDatabase } from "../keyspace/flush.ts";
+import { emptyDatabase, keysInScope } from "../keyspace/flush.ts";
 import { SLOTS } from "../limits.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 
@@ -21,7 +21,7 @@ export function loadSnapshot(
     fact(name, value) {
       if (name === "repl-stream-db") database = Math.max(0, Number(value));
     },
-    library: () => "it has a library of functions, and there are no functions here",
+    library: (code) => loadLibrary(context, code),
     wants: () => true,
   });
   const taker = new RdbTaker(loader, locked, (bytes) => files.set("loaded_bytes", bytes));
@@ -39,9 +39,11 @@ export function loadSnapshot(
   store.setApplying(true);
   locked(
     () => {
+      context.services.functions.flush();
       for (const db of store.databases) {
         db.scopeFirst = 0;
         db.scopeLast = SLOTS - 1;
+        db.changesAll(keysInScope(db));
         emptyDatabase(db);
       }
     },

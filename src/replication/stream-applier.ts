@@ -73,15 +73,8 @@ export class StreamApplier {
   }
 
   private run(): void {
-    const { context, dispatcher } = this.parts;
-    const { store } = context;
     this.state = "running";
-    context.countFor(-1);
-    dispatcher.readClock();
-    store.setApplying(true);
-    const waitMs = this.runPieces(store.clock.monotonicMs() + BUDGET_MS);
-    store.setApplying(false);
-    dispatcher.count();
+    const waitMs = this.runPieces(this.parts.context.store.clock.monotonicMs() + BUDGET_MS);
     this.logRun();
     this.log.feedAll();
     if ((this.state as string) === "over") return;
@@ -97,12 +90,12 @@ export class StreamApplier {
     const { clock } = this.parts.context.store;
     while (this.next < this.pieces.length && (this.state as string) !== "over") {
       const piece = this.pieces[this.next]!;
-      const { bytes, run, view } = piece;
-      piece.run = this.applier.take(bytes, view, run, bytes.length);
+      const { bytes, run } = piece;
+      piece.run = this.applier.takeLive(bytes, run);
       this.waitingBytes -= piece.run - run;
       if (this.applier.problem !== "") return -1;
       // A lock was not had.
-      if (piece.run < bytes.length) return RETRY_MS;
+      if (piece.run < bytes.length || this.applier.isStuck) return RETRY_MS;
       this.next++;
       this.logRun();
       if (clock.monotonicMs() > endMs) return 0;
@@ -131,5 +124,6 @@ export class StreamApplier {
     if (this.state === "over") return;
     this.logRun();
     this.state = "over";
+    this.applier.release();
   }
 }

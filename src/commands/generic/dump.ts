@@ -15,6 +15,7 @@ import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { EXPIRY_MS_MAX } from "../../limits.ts";
 import { BUSYKEY, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { versionOfType } from "../../rdb/file.ts";
 import { isPayload, RdbReader } from "../../rdb/reader.ts";
 import { KEPT_BYTES, RdbWriter } from "../../rdb/writer.ts";
 import { int, key, opt, since, str, token } from "../grammar.ts";
@@ -39,12 +40,6 @@ const writer = new RdbWriter();
 const reader = new RdbReader();
 const loaded = new LoadedValue();
 
-/** The first version whose files have values of an RDB type. */
-function versionOf(rdbType: number): number {
-  if (rdbType > 21) return 12;
-  return rdbType > 19 ? 11 : 0;
-}
-
 /** A long payload stays in its buffer, which `clear` leaves to the reply. */
 function replyPayload(reply: Reply): void {
   const { bytes, length } = writer;
@@ -56,7 +51,7 @@ function replyPayload(reply: Reply): void {
 function writePayload(db: Database, p: number): void {
   const type = db.typeOf(p);
   const rdbType = type.rdbType!(db, p);
-  const version = Math.max(db.store.rdbWriteVersion, versionOf(rdbType));
+  const version = Math.max(db.store.rdbWriteVersion, versionOfType(rdbType));
   writer.clear();
   writer.isCompressing = db.store.rdbCompression;
   writer.byte(rdbType);
@@ -207,8 +202,6 @@ function restore(db: Database, args: Args, reply: Reply): void {
   reply.ok();
 }
 
-const ONLY_STRINGS = "Values of types that do not exist here yet are refused.";
-
 export const RESTORE: CommandSpec = {
   name: "RESTORE",
   since: "2.6.0",
@@ -236,6 +229,5 @@ export const RESTORE: CommandSpec = {
     ["5.0.0", "Added the `IDLETIME` and `FREQ` options."],
   ],
   locks: "keys",
-  differs: ONLY_STRINGS,
   run: restore,
 };

@@ -14,6 +14,8 @@ export type ReplicaOptions = {
   /** Of the snapshot it wants the keys, and the functions. */
   wantsKeys: boolean;
   wantsFunctions: boolean;
+  /** What a filtered replica asks for; "" for a replica of everything. */
+  subscription: string;
 };
 
 export function newReplicaOptions(): ReplicaOptions {
@@ -25,6 +27,7 @@ export function newReplicaOptions(): ReplicaOptions {
     wantsSnapshotOnly: false,
     wantsKeys: true,
     wantsFunctions: true,
+    subscription: "",
   };
 }
 

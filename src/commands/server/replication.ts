@@ -59,6 +59,9 @@ function takeOption(session: Session, args: Args, i: number, about: ReplicaOptio
       about.wantsSnapshotOnly = number === 1;
       return null;
     }
+    case "zerohop-filter":
+      about.subscription = args.text(value);
+      return null;
     case "rdb-filter-only":
       return takeFilter(args.text(value), about);
     default:

@@ -72,7 +72,7 @@ export function claim(
   id: StreamId,
   terms: Terms,
 ): Claim {
-  const { heap, now } = db.store;
+  const { heap, stampMs: now } = db.store;
   let pending = findPending(db, group, id);
   entries.begin(db, head, id, id);
   if (!entries.next()) {
@@ -82,7 +82,7 @@ export function claim(
     return "deleted";
   }
   if (pending !== 0) {
-    if (now - deliveredAt(heap, pending) < terms.idleMs) return "left";
+    if (Math.max(0, now - deliveredAt(heap, pending)) < terms.idleMs) return "left";
     if (!givePending(db, shard, pending, consumer)) return "full";
   } else {
     if (!terms.isForced) return "left";

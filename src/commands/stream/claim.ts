@@ -73,7 +73,7 @@ function optionsOrReply(args: Args, i: number, nowMs: number, terms: Terms, repl
 }
 
 function claimIds(db: Database, args: Args, reply: Reply): void {
-  const { heap, now } = db.store;
+  const { heap, stampMs: now } = db.store;
   const p = db.findRead(args, NAMES.key);
   const group = groupOrReply(db, args, p, reply);
   const idleMs = group === 0 ? Number.NaN : readIdle(args, "XCLAIM", reply);
@@ -114,7 +114,7 @@ function mostOrReply(args: Args, i: number, reply: Reply): number {
 }
 
 function claimOld(db: Database, args: Args, reply: Reply): void {
-  const { heap, now } = db.store;
+  const { heap, stampMs: now } = db.store;
   const idleMs = readIdle(args, "XAUTOCLAIM", reply);
   if (Number.isNaN(idleMs) || !boundOrReply(args, 5, reply, true, from)) return;
   const terms: Terms = { idleMs, unixMs: now, deliveries: -1, isQuiet: false, isForced: false };

@@ -46,7 +46,7 @@ export function askingConsumer(
   const { store } = db;
   const found = findNamed(db, group, args, names.consumer);
   if (found !== 0) {
-    setSeen(db, found, store.now);
+    setSeen(db, found, store.stampMs);
     return found;
   }
   const shard = store.shardOf(args.slot[names.key]!);
@@ -73,7 +73,7 @@ function give(
   if (pending === 0) pending = addPending(db, shard, head, group, consumer, id);
   else if (!givePending(db, shard, pending, consumer)) return false;
   if (pending === 0) return false;
-  setDelivery(db.store.heap, pending, db.store.now, 1);
+  setDelivery(db.store.heap, pending, db.store.stampMs, 1);
   return true;
 }
 
@@ -141,7 +141,7 @@ function replyNew(
   { count, noAck }: Wish,
   reply: Reply,
 ): boolean {
-  const { heap, now } = db.store;
+  const { heap, stampMs: now } = db.store;
   const shard = db.store.shardOf(args.slot[names.key]!);
   const { id } = entries;
   const mark = reply.beginArray();
@@ -177,7 +177,7 @@ function replyOld(
   count: number,
   reply: Reply,
 ): void {
-  const { heap, now } = db.store;
+  const { heap, stampMs: now } = db.store;
   const root = consumerTree(db, consumer);
   const mark = reply.beginArray();
   let replied = 0;

@@ -122,7 +122,7 @@ export function addConsumer(db: Database, shard: number, head: number, group: nu
   const consumer = addElement(db.store, shard, group, CONSUMER, CONSUMER_BYTES);
   if (consumer === 0) return 0;
   elements.viewOf(consumer).setInt32(elements.valueAt(consumer) + CONSUMER_TREE, 0, true);
-  setSeen(db, consumer, db.store.now);
+  setSeen(db, consumer, db.store.stampMs);
   setActive(db, consumer, -1);
   addParts(db.store.heap, head, 1);
   return consumer;

@@ -9,7 +9,7 @@ const HEAD_BYTES = 16;
 const STAR = 42;
 const DOLLAR = 36;
 
-export class EntryText implements CommandWriter {
+export class RequestText implements CommandWriter {
   bytes: Uint8Array = new Uint8Array(INITIAL_BYTES);
   view: DataView = new DataView(this.bytes.buffer);
   length = 0;
@@ -19,6 +19,14 @@ export class EntryText implements CommandWriter {
   clear(): void {
     this.length = 0;
     if (this.bytes.length > KEPT_BYTES) this.setBuffer(new Uint8Array(INITIAL_BYTES));
+  }
+
+  /** Removes the first bytes; the others move up. */
+  dropFirst(bytes: number): void {
+    if (bytes === 0) return;
+    this.bytes.copyWithin(0, bytes, this.length);
+    this.length -= bytes;
+    if (this.length === 0) this.clear();
   }
 
   private setBuffer(bytes: Uint8Array): void {

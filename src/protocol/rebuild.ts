@@ -1,0 +1,281 @@
+/**
+ * Turns saved keys into commands that build them again, each short enough not to hold up the server
+ * that runs it. The input is the part of an RDB file that has the keys, as this server writes it,
+ * cut anywhere.
+ *
+ *   string                              SET
+ *   list; large set, sorted set, hash   RPUSH, SADD, ZADD, HSET and HPEXPIREAT, in pieces
+ *   packed value, stream                RESTORE
+ *
+ * The receiver must not have the keys. The parser is a generator that yields when it needs bytes.
+ */
+import { assert } from "../base/assert.ts";
+import type { ViewedRange } from "../base/byte-range.ts";
+import { formatDouble } from "../base/double.ts";
+import { int64, int64ToNumber } from "../base/int64.ts";
+import { RDB_VERSION_DEFAULT } from "../limits.ts";
+import { DATABASE, EXPIRY_MS, RESIZE, versionOfType } from "../rdb/file.ts";
+import { RdbReader } from "../rdb/reader.ts";
+import { RdbWriter } from "../rdb/writer.ts";
+import { EntryText, entryEnd } from "../structures/entry.ts";
+import { RequestText } from "./request-text.ts";
+
+const STRING = 0;
+const SET = 2;
+const HASH = 4;
+const SORTED_SET = 5;
+const LIST = 18;
+const STREAM = 19;
+const STREAM_WITH_ACTIVITY = 21;
+const TIMED_HASH = 24;
+const TIMED_PACKED_HASH = 25;
+const PLAIN_NODE = 1;
+const ID_BYTES = 16;
+const TIME_BYTES = 8;
+
+/** A piece ends with this many elements, or once it has this many bytes. */
+const PIECE_ELEMENTS = 256;
+const PIECE_BYTES = 1 << 15;
+
+type Parsing<T = void> = Generator<void, T, void>;
+
+export class Rebuilder {
+  /** The commands so far; the caller takes them and clears it. */
+  readonly commands: RequestText = new RequestText();
+  /** Keys that are complete. */
+  keys = 0;
+  private readonly beforeCommand: () => void;
+  private readonly input: RequestText = new RequestText();
+  private readonly reader: RdbReader = new RdbReader();
+  private readonly parsing: Parsing = this.items();
+  /** The next byte of the input, and the start of a value that goes into one payload (-1: none). */
+  private at = 0;
+  private valueAt = -1;
+  private key: Uint8Array = new Uint8Array(0);
+  /** The words of the piece under way, without command and key. */
+  private readonly piece: RequestText = new RequestText();
+  private readonly entry: EntryText = new EntryText();
+  private readonly payload: RdbWriter = new RdbWriter();
+
+  constructor(beforeCommand: () => void = () => {}) {
+    this.beforeCommand = beforeCommand;
+  }
+
+  push(bytes: Uint8Array): void {
+    const used = this.valueAt < 0 ? this.at : this.valueAt;
+    this.input.dropFirst(used);
+    this.at -= used;
+    if (this.valueAt > 0) this.valueAt = 0;
+    this.input.raw(bytes);
+    this.parsing.next();
+  }
+
+  /** Opens the reader at the next byte. */
+  private get next(): RdbReader {
+    const { input, reader } = this;
+    reader.open(input.bytes, input.view, this.at, input.length);
+    return reader;
+  }
+
+  /** Moves behind what the reader has read, unless it ran out of bytes. */
+  private took(): boolean {
+    const { at, problem } = this.reader;
+    assert(problem === "none" || problem === "short", "saved keys cannot be read");
+    if (problem === "none") this.at = at;
+    return problem === "none";
+  }
+
+  private *read<T>(part: (from: RdbReader) => T): Parsing<T> {
+    for (;;) {
+      const found = part(this.next);
+      if (this.took()) return found;
+      yield;
+    }
+  }
+
+  private *items(): Parsing {
+    let expiryMs = 0;
+    for (;;) {
+      const code = yield* this.read(byte);
+      if (code === DATABASE) {
+        const database = yield* this.read(count);
+        this.begin("SELECT", 2).integer(database);
+      } else if (code === RESIZE) {
+        yield* this.read(counts(2));
+      } else if (code === EXPIRY_MS) {
+        expiryMs = yield* this.read(time);
+      } else {
+        const { source, start, end } = yield* this.read(text);
+        this.key = source.slice(start, end);
+        yield* this.value(code);
+        if (expiryMs > 0) this.aboutKey("PEXPIREAT", 1).integer(expiryMs);
+        expiryMs = 0;
+        this.keys++;
+      }
+    }
+  }
+
+  private begin(name: string, words: number): RequestText {
+    this.beforeCommand();
+    this.commands.begin(words);
+    this.commands.text(name);
+    return this.commands;
+  }
+
+  /** Begins a command that has `more` words behind the key. */
+  private aboutKey(name: string, more: number): RequestText {
+    this.begin(name, 2 + more).word(this.key, 0, this.key.length);
+    return this.commands;
+  }
+
+  private endPiece(name: string, words: number): void {
+    const { piece } = this;
+    this.aboutKey(name, words).raw(piece.bytes.subarray(0, piece.length));
+    piece.clear();
+  }
+
+  private *value(type: number): Parsing {
+    if (type === STRING) {
+      const value = yield* this.read(text);
+      put(this.aboutKey("SET", 1), value);
+    } else if (type === SET) yield* this.elements("SADD", 1, readMember);
+    else if (type === HASH) yield* this.elements("HSET", 2, readField);
+    else if (type === SORTED_SET) yield* this.elements("ZADD", 2, readScored);
+    else if (type === TIMED_HASH) yield* this.timedFields();
+    else if (type === LIST) yield* this.listNodes();
+    else yield* this.whole(type);
+  }
+
+  private *elements(name: string, width: number, read: typeof readMember): Parsing {
+    const { piece } = this;
+    let inPiece = 0;
+    for (let left = yield* this.read(count); left > 0; ) {
+      const before = piece.length;
+      read(this.next, piece);
+      if (!this.took()) {
+        piece.length = before;
+        yield;
+        continue;
+      }
+      left--;
+      if (++inPiece < PIECE_ELEMENTS && piece.length < PIECE_BYTES && left > 0) continue;
+      this.endPiece(name, inPiece * width);
+      inPiece = 0;
+    }
+  }
+
+  private *timedFields(): Parsing {
+    const earliestMs = yield* this.read(time);
+    for (let left = yield* this.read(count); left > 0; left--) {
+      const later = yield* this.read(count);
+      const { source, start, end } = yield* this.read(text);
+      const name = source.slice(start, end);
+      const value = yield* this.read(text);
+      this.aboutKey("HSET", 2).word(name, 0, name.length);
+      put(this.commands, value);
+      if (later === 0) continue;
+      const words = this.aboutKey("HPEXPIREAT", 4);
+      words.integer(earliestMs + later - 1);
+      words.text("FIELDS");
+      words.integer(1);
+      words.word(name, 0, name.length);
+    }
+  }
+
+  private *listNodes(): Parsing {
+    const { entry, piece, reader } = this;
+    for (let left = yield* this.read(count); left > 0; left--) {
+      if ((yield* this.read(count)) === PLAIN_NODE) {
+        const element = yield* this.read(text);
+        put(this.aboutKey("RPUSH", 1), element);
+        continue;
+      }
+      yield* this.read((from) => from.listpack());
+      let words = 0;
+      for (let at = reader.start; at < reader.end; at = entryEnd(reader.source, at)) {
+        entry.read(reader.source, reader.view, at);
+        put(piece, entry);
+        words++;
+      }
+      if (words > 0) this.endPiece("RPUSH", words);
+    }
+  }
+
+  private *whole(type: number): Parsing {
+    this.valueAt = this.at;
+    if (type === TIMED_PACKED_HASH) yield* this.read(time);
+    if (type === STREAM || type === STREAM_WITH_ACTIVITY) yield* this.skipStream(type);
+    else yield* this.read(text);
+    const { payload } = this;
+    payload.byte(type);
+    payload.raw(this.input.bytes, this.valueAt, this.at);
+    payload.footer(Math.max(RDB_VERSION_DEFAULT, versionOfType(type)));
+    this.valueAt = -1;
+    this.aboutKey("RESTORE", 2).integer(0);
+    this.commands.word(payload.bytes, 0, payload.length);
+    payload.clear();
+  }
+
+  /** The layout is in commands/stream/rdb-save.ts. */
+  private *skipStream(type: number): Parsing {
+    const consumerTimes = type === STREAM ? TIME_BYTES : 2 * TIME_BYTES;
+    for (let left = 2 * (yield* this.read(count)); left > 0; left--) yield* this.read(text);
+    yield* this.read(counts(8));
+    for (let groups = yield* this.read(count); groups > 0; groups--) {
+      yield* this.read(text);
+      yield* this.read(counts(3));
+      for (let pending = yield* this.read(count); pending > 0; pending--) {
+        yield* this.read((from) => from.raw(ID_BYTES + TIME_BYTES) && from.count());
+      }
+      for (let consumers = yield* this.read(count); consumers > 0; consumers--) {
+        yield* this.read((from) => from.string() && from.raw(consumerTimes));
+        yield* this.read((from) => from.raw(from.count() * ID_BYTES));
+      }
+    }
+  }
+}
+
+function put(to: RequestText, { source, view, start, end }: ViewedRange): void {
+  to.put(source, view, start, end);
+}
+
+function byte(from: RdbReader): number {
+  return from.byte();
+}
+
+function count(from: RdbReader): number {
+  return from.count();
+}
+
+function counts(numbers: number): (from: RdbReader) => void {
+  return (from) => {
+    for (let n = 0; n < numbers; n++) from.count();
+  };
+}
+
+function time(from: RdbReader): number {
+  from.int64();
+  return int64ToNumber(int64.hi, int64.lo);
+}
+
+function text(from: RdbReader): ViewedRange {
+  from.string();
+  return from;
+}
+
+function readMember(from: RdbReader, to: RequestText): void {
+  if (from.string()) put(to, from);
+}
+
+function readField(from: RdbReader, to: RequestText): void {
+  readMember(from, to);
+  readMember(from, to);
+}
+
+function readScored(from: RdbReader, to: RequestText): void {
+  from.string();
+  const score = from.double();
+  if (Number.isNaN(score)) return;
+  to.text(formatDouble(score));
+  put(to, from);
+}

@@ -1,0 +1,98 @@
+/** Both ends of all filtered replicas of this server, on the thread that keeps the journal. */
+import type { FileParts } from "../../journal/file-parts.ts";
+import type { Journal } from "../../journal/journal.ts";
+import { dropKeys } from "../../server/drop-keys.ts";
+import type { StreamClient } from "../../server/session/stream-client.ts";
+import { Feed } from "./feed.ts";
+import { choiceOf, type Filter, type Position, parseSubscription } from "./filter.ts";
+import { FilteredReplica, type FollowPlan } from "./filtered-replica.ts";
+
+export class Copies {
+  /** The error for a replica that must not have these keys from here, or null. */
+  refusal: (filter: Filter, name: string) => string | null = () => null;
+  /** Called when a replica has said how far it is. */
+  heard: () => void = () => {};
+  private readonly parts: FileParts;
+  private readonly useJournal: () => Journal;
+  private readonly feedsByClient: Map<number, Feed> = new Map();
+  private replicas: FilteredReplica[] = [];
+
+  /** `useJournal` starts the journal if need be, and renews the life of its backlog. */
+  constructor(parts: FileParts, useJournal: () => Journal) {
+    this.parts = parts;
+    this.useJournal = useJournal;
+  }
+
+  /** The filtered replicas that follow this server. */
+  get feeds(): readonly Feed[] {
+    return [...this.feedsByClient.values()];
+  }
+
+  follow(plan: FollowPlan): FilteredReplica {
+    const replica = new FilteredReplica(this.parts, plan);
+    this.replicas.push(replica);
+    return replica;
+  }
+
+  /** Finds the position in this server's log behind every write that has begun. */
+  here(done: (position: Position) => void): void {
+    const { context, locked, soon } = this.parts;
+    const journal = this.useJournal();
+    const found = (): void => {
+      journal.merge.forgetDatabase();
+      const position = { id: context.replication.id, offset: journal.log.end, database: 0 };
+      soon(() => done(position));
+    };
+    locked(
+      () => {},
+      () => journal.mark(found),
+    );
+  }
+
+  /** Deletes the keys of a filter that nobody follows or writes here any more. */
+  drop(filter: Filter, done: () => void): void {
+    dropKeys(this.parts.context.store, choiceOf(filter), this.parts, done);
+  }
+
+  /** Makes a client a filtered replica. Returns the error, or null. */
+  attach(client: StreamClient, subscription: string): string | null {
+    const { feedsByClient, parts } = this;
+    if (feedsByClient.has(client.id)) return null;
+    const wanted = parseSubscription(subscription);
+    if (wanted === null) return "ERR Invalid zerohop-filter";
+    if (parts.context.replication.primary !== null) return "ERR A replica serves no filter";
+    const refusal = this.refusal(wanted.filter, wanted.name);
+    if (refusal !== null) return refusal;
+    const feed = new Feed(parts, this.useJournal(), client, wanted);
+    feedsByClient.set(client.id, feed);
+    client.beginStream({
+      drained: () => feed.drained(),
+      closed: () => {
+        feedsByClient.delete(client.id);
+        feed.close();
+      },
+    });
+    parts.soon(() => feed.begin(wanted.from));
+    return null;
+  }
+
+  acknowledged(client: number, offset: number): void {
+    const feed = this.feedsByClient.get(client);
+    if (feed === undefined) return;
+    feed.heard(offset);
+    this.heard();
+  }
+
+  tick(): void {
+    if (this.feedsByClient.size > 0) this.useJournal();
+    for (const feed of this.feedsByClient.values()) feed.tick();
+    this.replicas = this.replicas.filter(({ state }) => state !== "stopped");
+    for (const replica of this.replicas) replica.tick();
+  }
+
+  /** The server becomes a replica as a whole. */
+  closeAll(): void {
+    for (const feed of this.feeds) feed.close();
+    for (const replica of this.replicas) replica.stop();
+  }
+}

@@ -1,0 +1,217 @@
+/** The source's end of a filtered replica: a copy of its keys, then their changes. */
+import { assert } from "../../base/assert.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
+import type { Done } from "../../env/disk.ts";
+import type { FileParts } from "../../journal/file-parts.ts";
+import type { Journal } from "../../journal/journal.ts";
+import { SnapshotJob } from "../../journal/snapshot-job.ts";
+import type { LogReader } from "../../journal/stream-log.ts";
+import { Rebuilder } from "../../protocol/rebuild.ts";
+import { requestBytes } from "../../protocol/request.ts";
+import { RdbWriter } from "../../rdb/writer.ts";
+import { OutputWatch } from "../../server/session/output-limit.ts";
+import type { StreamClient } from "../../server/session/stream-client.ts";
+import { UNSENT_MOST } from "../file-transfer.ts";
+import { isCommon } from "../history.ts";
+import { choiceOf, type Filter, type Position, type Subscription, takesKeyless } from "./filter.ts";
+import { Sieve } from "./sieve.ts";
+
+/** Bytes of the snapshot, or of the log, that make one frame: well under a millisecond of work. */
+const FRAME_BYTES = 1 << 15;
+/** Bytes of the log that one turn sifts, so that a replica far behind does not stall clients. */
+const TURN_BYTES = 1 << 20;
+const HEARTBEAT_MS = 1000;
+
+export class Feed implements LogReader {
+  offset = 0;
+  readonly mustHaveAll = true;
+  readonly name: string;
+  readonly filter: Filter;
+  /** The replica has applied the log up to here; -1 while it has no whole copy. */
+  acknowledged = -1;
+  private readonly parts: FileParts;
+  private readonly journal: Journal;
+  private readonly client: StreamClient;
+  private readonly watch: OutputWatch = new OutputWatch();
+  private state: "copying" | "streaming" | "closed" = "copying";
+  /** Null until the position of the copy in the log is known. */
+  private sieve: Sieve | null = null;
+  private whenDrained: (() => void) | null = null;
+  private siftedBytes = 0;
+  private heardMs: number;
+  private saidMs = 0;
+
+  constructor(parts: FileParts, journal: Journal, client: StreamClient, wanted: Subscription) {
+    this.parts = parts;
+    this.journal = journal;
+    this.client = client;
+    this.name = wanted.name;
+    this.filter = wanted.filter;
+    this.heardMs = parts.context.store.clock.monotonicMs();
+  }
+
+  begin(from: Position | null): void {
+    if (this.state === "closed") return;
+    const { start, end } = this.journal.log;
+    const isKept = from !== null && from.offset >= start && from.offset <= end;
+    if (isKept && isCommon(this.parts.context.replication, from.id, from.offset)) {
+      this.readFrom(from.offset, from.database);
+      this.stream();
+    } else {
+      this.copy();
+    }
+  }
+
+  private readFrom(offset: number, database: number): void {
+    if (this.state === "closed") return;
+    this.sieve = new Sieve(this.parts.context.commands, this.filter, offset, database);
+    this.offset = offset;
+    this.journal.log.add(this);
+  }
+
+  private stream(): void {
+    if (this.state === "closed") return;
+    this.state = "streaming";
+    this.sendChanges(new Uint8Array(0));
+    this.journal.log.feed(this);
+  }
+
+  private copy(): void {
+    const { filter, journal, parts } = this;
+    const writer = new RdbWriter();
+    writer.isCompressing = false;
+    const rebuilder = new Rebuilder();
+    const flush = (done: Done): void => this.sendKeys(writer, rebuilder, 0, done);
+    const end: Done = (error) => {
+      if (error === null) journal.mark(() => this.stream());
+      else this.fail(`its copy has failed: ${error}`);
+    };
+    journal.log.remove(this);
+    this.sieve = null;
+    const begun = (): void => {
+      this.send("+COPY");
+      if (takesKeyless(filter)) this.addFunctions(rebuilder);
+      journal.mark(() => {
+        journal.merge.forgetDatabase();
+        this.readFrom(journal.log.end, 0);
+      });
+    };
+    const done: Done = (error) => (error === null ? flush(end) : end(error));
+    const choice = choiceOf(filter);
+    new SnapshotJob(parts, { choice, writer, pieceBytes: FRAME_BYTES, begun, flush, done }).begin();
+  }
+
+  private addFunctions({ commands }: Rebuilder): void {
+    commands.raw(requestBytes(["FUNCTION", "FLUSH"]));
+    for (const { text } of this.parts.context.services.functions.libraries()) {
+      commands.raw(requestBytes(["FUNCTION", "LOAD", text]));
+    }
+  }
+
+  /** Sends the keys that the writer holds from byte `start` on, one frame a turn. */
+  private sendKeys(writer: RdbWriter, rebuilder: Rebuilder, start: number, done: Done): void {
+    if (this.state === "closed" || writer.isFull) {
+      done(writer.isFull ? "there is no memory for a value" : "the replica is gone");
+      return;
+    }
+    const { commands } = rebuilder;
+    const end = Math.min(writer.length, start + 2 * FRAME_BYTES);
+    rebuilder.push(writer.bytes.subarray(start, end));
+    this.send(
+      `+PART ${commands.length} ${rebuilder.keys}`,
+      commands.bytes.subarray(0, commands.length),
+    );
+    commands.clear();
+    const next = (): void => {
+      if (end < writer.length) {
+        this.sendKeys(writer, rebuilder, end, done);
+        return;
+      }
+      writer.clear();
+      done(null);
+    };
+    if (this.client.outputBytes < UNSENT_MOST) this.parts.soon(next);
+    else this.whenDrained = next;
+  }
+
+  private sendChanges(commands: Uint8Array): void {
+    const { database, offset } = this.sieve!;
+    const { id } = this.parts.context.replication;
+    this.send(`+AT ${commands.length} ${id} ${offset} ${database}`, commands);
+  }
+
+  private send(line: string, commands: Uint8Array = new Uint8Array(0)): void {
+    const frame = new Uint8Array(line.length + 2 + commands.length);
+    frame.set(latin1Bytes(`${line}\r\n`));
+    frame.set(commands, line.length + 2);
+    this.client.stream(frame, 0, frame.length);
+  }
+
+  take(source: Uint8Array, start: number, end: number): number {
+    const isBusy = this.client.outputBytes >= UNSENT_MOST || this.siftedBytes >= TURN_BYTES;
+    if (this.state !== "streaming" || isBusy) return 0;
+    const { context, soon } = this.parts;
+    const sieve = this.sieve!;
+    const before = sieve.offset;
+    const bytes = Math.min(end - start, FRAME_BYTES);
+    const commands = sieve.sift(source.subarray(start, start + bytes));
+    if (sieve.offset > before) this.sendChanges(commands);
+    this.siftedBytes += bytes;
+    if (this.siftedBytes >= TURN_BYTES) soon(() => this.nextTurn());
+    if (sieve.obstacle !== "" && this.state === "streaming") {
+      context.log("notice", `Filtered replica ${this.name} needs a new copy: ${sieve.obstacle}`);
+      this.state = "copying";
+      soon(() => this.begin(null));
+    }
+    return bytes;
+  }
+
+  private nextTurn(): void {
+    this.siftedBytes = 0;
+    if (this.state === "streaming") this.journal.log.feed(this);
+  }
+
+  lost(): void {
+    assert(false, "the log has dropped what a filtered replica lacks");
+  }
+
+  heard(offset: number): void {
+    this.acknowledged = offset;
+    this.heardMs = this.parts.context.store.clock.monotonicMs();
+  }
+
+  drained(): void {
+    if (this.whenDrained !== null) this.parts.soon(this.whenDrained);
+    this.whenDrained = null;
+    if (this.state === "streaming") this.journal.log.feed(this);
+  }
+
+  tick(): void {
+    const { config, store } = this.parts.context;
+    const nowMs = store.clock.monotonicMs();
+    const lacking = this.sieve === null ? 0 : this.journal.log.end - this.offset;
+    if (nowMs - this.heardMs > config.number("repl-timeout") * 1000) {
+      this.fail("it is silent");
+    } else if (this.watch.isOver(config.replicaLimit, lacking, store.clock.unixMs)) {
+      this.fail("it lags by more than client-output-buffer-limit allows a replica");
+    } else if (nowMs - this.saidMs >= HEARTBEAT_MS) {
+      this.saidMs = nowMs;
+      this.send("");
+    }
+  }
+
+  private fail(reason: string): void {
+    if (this.state === "closed") return;
+    this.parts.context.log("warning", `Closing filtered replica ${this.name}: ${reason}`);
+    this.close();
+  }
+
+  close(): void {
+    if (this.state === "closed") return;
+    this.state = "closed";
+    this.journal.log.remove(this);
+    this.client.destroy();
+    // A snapshot that waits for the link must learn that it is over.
+    this.drained();
+  }
+}

@@ -1,0 +1,223 @@
+/**
+ * Follows some keys of another server. It runs the source's commands as a client would, so this
+ * server's own file and replicas get them too. After a lost link it first applies the frames that
+ * have arrived, then asks for the rest.
+ */
+
+import type { Place } from "../../env/network.ts";
+import { LogApplier } from "../../journal/apply.ts";
+import { ApplySession } from "../../journal/apply-session.ts";
+import type { FileParts } from "../../journal/file-parts.ts";
+import { LOADING } from "../../server/dispatch/gate.ts";
+import { dropKeys } from "../../server/drop-keys.ts";
+import { loginWords } from "../handshake.ts";
+import { choiceOf, type Position, type Subscription } from "./filter.ts";
+import { type Frame, SourceLink } from "./source-link.ts";
+
+const TURN_MS = 1;
+const RETRY_MS = 1;
+const HEARTBEAT_MS = 1000;
+/** With this many bytes of frames waiting, the source has to keep the rest. */
+const WAITING_BYTES_MAX: number = 4 << 20;
+
+export type FollowPlan = Subscription & {
+  readonly place: Place;
+  /** `state` or `problem` has changed. */
+  changed?(): void;
+};
+
+export class FilteredReplica {
+  state: "connecting" | "copying" | "streaming" | "stopped" = "connecting";
+  /** The keys here are the source's as of this place in its log; null without a whole copy. */
+  position: Position | null;
+  /** Why the last connection ended; "" once another one works. */
+  problem = "";
+  /** Keys and bytes of the last copy, so far. */
+  keys = 0;
+  bytes = 0;
+  private readonly parts: FileParts;
+  private readonly plan: FollowPlan;
+  private applier: LogApplier;
+  private link: SourceLink | null = null;
+  private stopConnecting: (() => void) | null = null;
+  private readonly frames: Frame[] = [];
+  private waitingBytes = 0;
+  /** Bytes of the first frame that have run. */
+  private ranBytes = 0;
+  private waiters: { readonly offset: number; readonly done: () => void }[] = [];
+  private readonly whenStopped: (() => void)[] = [];
+  private heardMs = Number.NEGATIVE_INFINITY;
+  private saidMs = 0;
+  private waitMs = 0;
+
+  constructor(parts: FileParts, plan: FollowPlan) {
+    this.parts = parts;
+    this.plan = plan;
+    this.position = plan.from;
+    this.applier = this.newApplier();
+    this.tick();
+  }
+
+  private get nowMs(): number {
+    return this.parts.context.store.clock.monotonicMs();
+  }
+
+  private newApplier(): LogApplier {
+    const { context, dispatcher } = this.parts;
+    const failed = (command: string, error: string): void => {
+      this.applier.problem = `${command}: ${error}`;
+    };
+    return new LogApplier({ dispatcher, session: new ApplySession(context, dispatcher), failed });
+  }
+
+  /** Calls `done` once the keys are as of this offset of the source's log, or newer. */
+  whenAt(offset: number, done: () => void): void {
+    if (this.position !== null && this.position.offset >= offset) done();
+    else this.waiters.push({ offset, done });
+  }
+
+  /** Ends the link and keeps the keys. `done`: all that had arrived has run; `position` is final. */
+  stop(done: () => void = () => {}): void {
+    this.state = "stopped";
+    this.waiters = [];
+    this.disconnect();
+    if (this.frames.length === 0) done();
+    else this.whenStopped.push(done);
+  }
+
+  tick(): void {
+    if (this.state === "stopped") return;
+    const { config, gate } = this.parts.context;
+    const { nowMs } = this;
+    if (nowMs - this.saidMs >= HEARTBEAT_MS) this.acknowledge();
+    if (this.frames.length > 0) {
+      this.heardMs = nowMs;
+    } else if (this.link === null && this.stopConnecting === null) {
+      if (nowMs - this.heardMs >= this.waitMs && (gate.reasons & LOADING) === 0) this.connect();
+    } else if (nowMs - this.heardMs > config.number("repl-timeout") * 1000) {
+      this.lost("the source is silent");
+    }
+  }
+
+  private connect(): void {
+    const { context, network } = this.parts;
+    const { filter, name, place } = this.plan;
+    const subscription: Subscription = { filter, name, from: this.position };
+    const login = loginWords(context.config);
+    const requests = [
+      ...(login.length === 0 ? [] : [["AUTH", ...login]]),
+      ["REPLCONF", "zerohop-filter", JSON.stringify(subscription)],
+      ["PSYNC", "?", "-1"],
+    ];
+    this.heardMs = this.nowMs;
+    this.stopConnecting = network.connect(place, (link) => {
+      this.stopConnecting = null;
+      if (link === null) {
+        this.lost(`${place.host}:${place.port} cannot be reached`);
+        return null;
+      }
+      this.link = new SourceLink(link, requests, {
+        heard: () => (this.heardMs = this.nowMs),
+        frame: (frame) => this.received(frame),
+        lost: (reason) => this.lost(reason),
+      });
+      return this.link;
+    });
+  }
+
+  private disconnect(): void {
+    this.stopConnecting?.();
+    this.stopConnecting = null;
+    this.link?.close();
+    this.link = null;
+  }
+
+  private lost(reason: string): void {
+    const { config, log } = this.parts.context;
+    this.disconnect();
+    if (this.state === "stopped") return;
+    if (reason !== this.problem) log("notice", `Filtered replica ${this.plan.name}: ${reason}`);
+    const least = config.number("repl-reconnect-min-ms");
+    this.waitMs = Math.min(
+      Math.max(2 * this.waitMs, least),
+      config.number("repl-reconnect-max-ms"),
+    );
+    this.heardMs = this.nowMs;
+    this.state = "connecting";
+    this.problem = reason;
+    this.plan.changed?.();
+  }
+
+  private acknowledge(): void {
+    this.saidMs = this.nowMs;
+    this.link?.acknowledge(this.position?.offset ?? -1);
+  }
+
+  /** A turn is due for as long as there are frames. */
+  private received(frame: Frame): void {
+    this.waitingBytes += frame.commands.length;
+    this.link?.pause(this.waitingBytes > WAITING_BYTES_MAX);
+    if (this.frames.push(frame) === 1) this.parts.soon(() => this.turn());
+  }
+
+  private turn(): void {
+    const { frames, parts } = this;
+    if (frames[0]!.kind === "copy") {
+      [this.position, this.keys, this.bytes] = [null, 0, 0];
+      this.showState();
+      dropKeys(parts.context.store, choiceOf(this.plan.filter), parts, () => {
+        frames.shift();
+        this.endTurn();
+      });
+      return;
+    }
+    const isStuck = !this.runFrames();
+    const { problem } = this.applier;
+    if (problem !== "") {
+      // A frame has run in part, so only a new copy can help.
+      this.applier.release();
+      this.applier = this.newApplier();
+      [this.position, this.ranBytes, this.waitingBytes, frames.length] = [null, 0, 0, 0];
+      this.lost(problem);
+    }
+    this.endTurn(isStuck);
+  }
+
+  /** False if a command could not run. */
+  private runFrames(): boolean {
+    const { applier, frames } = this;
+    const endMs = this.nowMs + TURN_MS;
+    for (let frame = frames[0]; frame !== undefined && frame.kind !== "copy"; frame = frames[0]) {
+      const { commands } = frame;
+      this.ranBytes = applier.takeLive(commands, this.ranBytes);
+      if (this.ranBytes < commands.length || applier.isStuck) return false;
+      frames.shift();
+      this.ranBytes = 0;
+      this.waitingBytes -= commands.length;
+      if (frame.kind === "at") this.position = frame.position;
+      else [this.keys, this.bytes] = [frame.keys, this.bytes + commands.length];
+      if (this.nowMs >= endMs) break;
+    }
+    return true;
+  }
+
+  private endTurn(isStuck = false): void {
+    const { after, soon } = this.parts;
+    if (this.frames.length === 0) for (const done of this.whenStopped.splice(0)) done();
+    else if (isStuck) after(RETRY_MS, () => this.turn());
+    else soon(() => this.turn());
+    this.link?.pause(this.waitingBytes > WAITING_BYTES_MAX);
+    if (this.position !== null) this.acknowledge();
+    this.showState();
+    for (const { offset, done } of this.waiters.splice(0)) this.whenAt(offset, done);
+  }
+
+  private showState(): void {
+    const state = this.position === null ? "copying" : "streaming";
+    if (this.link === null || this.state === state) return;
+    if (state === "streaming") this.waitMs = 0;
+    this.state = state;
+    this.problem = "";
+    this.plan.changed?.();
+  }
+}

@@ -1,0 +1,177 @@
+/** Picks the commands about a filter's keys from the bytes of this server's log. */
+import { Args } from "../../base/args.ts";
+import { keySlot } from "../../base/crc16.ts";
+import type { Command } from "../../commands/command.ts";
+import { KEY_RO, KeyList } from "../../commands/key-specs.ts";
+import type { CommandTable } from "../../commands/table.ts";
+import type { KeyChoice } from "../../keyspace/key-choice.ts";
+import { requestBytes } from "../../protocol/request.ts";
+import { RequestText } from "../../protocol/request-text.ts";
+import { choiceOf, type Filter, takesKeyless } from "./filter.ts";
+
+const CR = 13;
+const ZERO = 48;
+const STAR = 42;
+const MULTI: Uint8Array = requestBytes(["MULTI"]);
+/** These treat each of their keys by itself, so a part of the request is a request. */
+const DIVISIBLE: ReadonlySet<string> = new Set(["mset", "msetnx", "del", "unlink"]);
+const CHANGES_ALL: ReadonlySet<string> = new Set(["flushall", "flushdb", "swapdb"]);
+
+export class Sieve {
+  /** The log is sifted up to here, which is never within a transaction. */
+  offset: number;
+  database: number;
+  /** A command behind `offset` that a filtered replica cannot run; "" while there is none. */
+  obstacle = "";
+  private readonly commands: CommandTable;
+  private readonly choice: KeyChoice;
+  private readonly takesKeyless: boolean;
+  private readonly input: RequestText = new RequestText();
+  private readonly output: RequestText = new RequestText();
+  private readonly args: Args = new Args();
+  private readonly keys: KeyList = new KeyList();
+  /** Offset of the first byte of the input, and the index of the next one to read. */
+  private inputOffset: number;
+  private at = 0;
+  /** Bytes of the output that belong in front of `offset`. */
+  private wholeBytes = 0;
+  private inputDatabase: number;
+  private outputDatabase = -1;
+  private transaction: "none" | "unsent" | "sent" = "none";
+
+  constructor(commands: CommandTable, filter: Filter, offset: number, database: number) {
+    this.commands = commands;
+    this.choice = choiceOf(filter);
+    this.takesKeyless = takesKeyless(filter);
+    this.offset = offset;
+    this.inputOffset = offset;
+    this.database = database;
+    this.inputDatabase = database;
+  }
+
+  /** Takes the next bytes of the log. Returns the commands between the old and the new `offset`. */
+  sift(bytes: Uint8Array): Uint8Array {
+    const { input, output } = this;
+    input.raw(bytes);
+    let start = 0;
+    for (this.at = 0; this.readRequest(); start = this.at) {
+      this.decide(start);
+      if (this.obstacle !== "") break;
+      if (this.transaction !== "none") continue;
+      this.offset = this.inputOffset + this.at;
+      this.database = this.inputDatabase;
+      this.wholeBytes = output.length;
+    }
+    input.dropFirst(start);
+    this.inputOffset += start;
+    const picked = output.bytes.slice(0, this.wholeBytes);
+    output.dropFirst(this.wholeBytes);
+    this.wholeBytes = 0;
+    return picked;
+  }
+
+  /** False if the input ends first. The log has well-formed requests only, of any size. */
+  private readRequest(): boolean {
+    const { args, input } = this;
+    if (this.at === input.length) return false;
+    const isRequest = input.bytes[this.at] === STAR;
+    const count = this.readLength();
+    if (!isRequest || count === 0) this.obstacle = "an offset within a command";
+    if (this.obstacle !== "" || count < 0) return false;
+    for (let i = 0; i < count; i++) {
+      const length = this.readLength();
+      if (length < 0 || this.at + length + 2 > input.length) return false;
+      args.reserve(i + 1);
+      args.start[i] = this.at;
+      args.end[i] = this.at + length;
+      this.at += length + 2;
+    }
+    args.count = count;
+    args.buffer = input.bytes;
+    args.view = input.view;
+    return true;
+  }
+
+  private readLength(): number {
+    const { bytes, length } = this.input;
+    let value = 0;
+    for (let at = this.at + 1; at + 1 < length; at++) {
+      if (bytes[at] === CR) {
+        this.at = at + 2;
+        return value;
+      }
+      value = value * 10 + bytes[at]! - ZERO;
+    }
+    return -1;
+  }
+
+  private decide(start: number): void {
+    const { args } = this;
+    const command = this.commands.resolve(args, 0) ?? this.commands.declared(args.lower(0));
+    if (command === null || !command.takes(args.count)) return;
+    const { name } = command;
+    if (command.hasKeys) this.decideByKeys(command, start);
+    else if (name === "select") this.inputDatabase = args.integer(1) ?? 0;
+    else if (name === "multi") this.transaction = "unsent";
+    else if (name === "exec") {
+      if (this.transaction === "sent") this.pass(start);
+      this.transaction = "none";
+    } else if (CHANGES_ALL.has(name)) this.obstacle = name;
+    else if (this.takesKeyless && name !== "ping" && name !== "replconf") this.pass(start);
+  }
+
+  private decideByKeys(command: Command, start: number): void {
+    const { keys } = this;
+    keys.clear();
+    command.keyPositions(this.args, keys);
+    let chosen = 0;
+    let isWritten = false;
+    for (let k = 0; k < keys.count; k++) {
+      if (!this.isChosen(keys.at[k]!)) continue;
+      chosen++;
+      isWritten ||= (keys.flags[k]! & KEY_RO) === 0;
+    }
+    if (!isWritten) return;
+    if (chosen === keys.count) this.pass(start);
+    else if (DIVISIBLE.has(command.name)) this.passPart(chosen, command.keyStep);
+    else this.obstacle = `${command.name} with keys outside of the filter`;
+  }
+
+  private isChosen(i: number): boolean {
+    const { args, choice } = this;
+    const start = args.start[i]!;
+    const end = args.end[i]!;
+    return (
+      choice.hasName(args.buffer, start, end) && choice.hasSlot(keySlot(args.buffer, start, end))
+    );
+  }
+
+  /** Writes the MULTI and the SELECT that the next command needs. */
+  private prepare(): void {
+    const { output } = this;
+    if (this.transaction === "unsent") {
+      this.transaction = "sent";
+      output.raw(MULTI);
+    }
+    if (this.outputDatabase === this.inputDatabase) return;
+    this.outputDatabase = this.inputDatabase;
+    output.raw(requestBytes(["SELECT", String(this.inputDatabase)]));
+  }
+
+  private pass(start: number): void {
+    this.prepare();
+    this.output.raw(this.input.bytes.subarray(start, this.at));
+  }
+
+  private passPart(chosen: number, wordsPerKey: number): void {
+    const { args, output } = this;
+    const put = (i: number): void =>
+      output.put(args.buffer, args.view, args.start[i]!, args.end[i]!);
+    this.prepare();
+    output.begin(1 + chosen * wordsPerKey);
+    put(0);
+    for (let i = 1; i < args.count; i += wordsPerKey) {
+      if (this.isChosen(i)) for (let n = 0; n < wordsPerKey; n++) put(i + n);
+    }
+  }
+}

@@ -1,0 +1,60 @@
+/** Deletes many keys without making anybody wait for long. */
+
+import type { Database } from "../keyspace/database.ts";
+import type { ShardLocks } from "../keyspace/flush.ts";
+import type { KeyChoice } from "../keyspace/key-choice.ts";
+import type { Store } from "../keyspace/store.ts";
+import { SLOTS } from "../limits.ts";
+import { HASH_END, scanTable } from "../structures/table-walks.ts";
+
+const KEYS_PER_LOCK = 64;
+const LOCKS_PER_TURN = 16;
+const RETRY_MS = 1;
+
+export type DropHost = {
+  readonly locks: ShardLocks;
+  soon(run: () => void): void;
+  after(ms: number, run: () => void): void;
+};
+
+/**
+ * Deletes the chosen keys, a few under each lock, and tells the journal. Nobody may add such keys
+ * meanwhile.
+ */
+export function dropKeys(store: Store, choice: KeyChoice, host: DropHost, done: () => void): void {
+  let [index, slot, hash] = [0, 0, 0];
+  const dropSome = (): void => {
+    const db = store.databases[index]!;
+    const end = store.firstSlot(store.shardOf(slot) + 1);
+    if (!db.isMade()) slot = SLOTS;
+    for (let met = 0; slot < end && met < KEYS_PER_LOCK; ) {
+      const found: number[] = [];
+      const root = choice.hasSlot(slot) ? db.rootOf(slot) : 0;
+      hash = scanTable(store.table, root, hash, KEYS_PER_LOCK, (p) => found.push(p));
+      for (const p of found) if (isNamed(choice, db, p)) db.drop(p, slot);
+      met += found.length;
+      if (hash >= HASH_END) [slot, hash] = [slot + 1, 0];
+    }
+  };
+  const turn = (): void => {
+    for (let n = 0; n < LOCKS_PER_TURN; n++) {
+      while (slot < SLOTS && !choice.hasSlot(slot)) slot++;
+      if (slot === SLOTS) {
+        [index, slot, hash] = [index + 1, 0, 0];
+        if (index < store.databases.length) continue;
+        done();
+        return;
+      }
+      if (host.locks.tryShard(store.shardOf(slot), dropSome)) continue;
+      host.after(RETRY_MS, turn);
+      return;
+    }
+    host.soon(turn);
+  };
+  turn();
+}
+
+function isNamed(choice: KeyChoice, db: Database, p: number): boolean {
+  const start = db.keyAt(p);
+  return choice.hasName(db.bytesOf(p), start, start + db.keyLength(p));
+}
