@@ -22,7 +22,6 @@ const STEPS: readonly (readonly string[])[] = [
   ["script", "journal"],
   ["replication"],
   ["cluster", "quorum"],
-  ["scopes"],
   ["node"],
   ["embed", "admin"],
 ];

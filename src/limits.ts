@@ -58,6 +58,16 @@ export const DATABASES_MAX = 1024;
 export const PORT_MAX = 65535;
 /** `quorum-port` when it is 0: the client port plus this. */
 export const QUORUM_PORT_OFFSET = 200;
+/** Every member sends every other a heartbeat for each scope. */
+export const QUORUM_MEMBERS_MAX = 32;
+export const SCOPES_MAX = 64;
+/** Connections of the quorum port, those that have not said who they are included. */
+export const QUORUM_LINKS_MAX = 128;
+export const QUORUM_MESSAGE_BYTES_MAX = 4096;
+/** A member that leaves more than this unread loses its link. */
+export const QUORUM_UNSENT_BYTES_MAX: number = 1 << 20;
+/** Finished moves that SCOPE MOVES lists. */
+export const SCOPE_MOVES_KEPT = 32;
 /** `cluster-port` when it is 0: the client port plus this. */
 export const CLUSTER_PORT_OFFSET = 10000;
 /** Where `shard-owners-port auto` looks. */

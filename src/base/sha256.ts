@@ -68,3 +68,14 @@ function takeBlock(state: Int32Array, words: Int32Array): void {
   }
   for (const [i, word] of [a, b, c, d, e, f, g, h].entries()) state[i] = state[i]! + word;
 }
+
+/** RFC 2104. */
+export function hmacSha256Hex(key: Uint8Array, message: Uint8Array): string {
+  const bytesOf = (hex: string): number[] =>
+    hex.match(/../g)!.map((pair) => Number.parseInt(pair, 16));
+  const block = new Uint8Array(64);
+  block.set(key.length > block.length ? bytesOf(sha256Hex(key)) : key);
+  const hash = (pad: number, rest: Iterable<number>): string =>
+    sha256Hex(Uint8Array.from([...block.map((byte) => byte ^ pad), ...rest]));
+  return hash(0x5c, bytesOf(hash(0x36, message)));
+}

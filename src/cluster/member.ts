@@ -1,12 +1,13 @@
 /**
- * This process as a node of a Redis Cluster, on its main thread: joins the rules of `state/` and the
- * bus to the directives, the file and the threads.
+ * This process as a node of a Redis Cluster, on its main thread: joins the rules of `state/` and
+ * the bus to the directives, the file and the threads.
  */
 import type { ClusterAnswer, ClusterOrder } from "../commands/cluster/host.ts";
 import type { Config } from "../config/config.ts";
 import type { Disk } from "../env/disk.ts";
 import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
+import { saveFile } from "../env/save-file.ts";
 import { SLOTS } from "../limits.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
 import { FOLLOW } from "../replication/keeper.ts";
@@ -19,7 +20,6 @@ import type {
 } from "../server/threads/cluster-port.ts";
 import { answerTo } from "./answers.ts";
 import { ClusterBus } from "./bus/bus.ts";
-import { saveFile } from "./save-file.ts";
 import { settingsOf } from "./settings.ts";
 import { SlotRows } from "./slot-rows.ts";
 import { ClusterState } from "./state/cluster-state.ts";

@@ -9,6 +9,7 @@ import { HASH_COMMANDS } from "./hash/all.ts";
 import { HYPERLOGLOG_COMMANDS } from "./hyperloglog/all.ts";
 import { LIST_COMMANDS } from "./list/all.ts";
 import { PUBSUB_COMMANDS } from "./pubsub/all.ts";
+import { QUORUM_COMMANDS } from "./quorum/all.ts";
 import type { Renames } from "./renames.ts";
 import { SCRIPTING_COMMANDS } from "./scripting/all.ts";
 import { SERVER_COMMANDS } from "./server/all.ts";
@@ -37,6 +38,7 @@ export const COMMANDS: readonly GroupedCommand[] = [
   ...CONNECTION_COMMANDS,
   ...SERVER_COMMANDS,
   ...CLUSTER_COMMANDS,
+  ...QUORUM_COMMANDS,
 ];
 
 export function serverCommands(renames: Renames = []): CommandTable {

@@ -4,10 +4,12 @@
  *
  * A part never names `Session`, whose type leads here: it takes plain values and callbacks.
  */
+
 import type { ClusterHost } from "./cluster/host.ts";
 import type { ClientsHost, TrackingHost } from "./connection/host.ts";
 import type { PeersHost } from "./generic/host.ts";
 import type { ChannelsHost } from "./pubsub/host.ts";
+import type { QuorumHost } from "./quorum/host.ts";
 import type { FunctionsHost, RunningHost, ScriptsHost } from "./scripting/host.ts";
 import type {
   MemoryUse,
@@ -25,6 +27,8 @@ export type Services = {
   readonly peers: PeersHost;
   /** Asked only where the process is a node of a Redis Cluster. */
   readonly cluster: ClusterHost;
+  /** Asked only where the process is a member of a quorum. */
+  readonly quorum: QuorumHost;
   readonly settings: SettingsHost;
   readonly process: ProcessHost;
   readonly persistence: PersistenceHost;

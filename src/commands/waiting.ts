@@ -43,12 +43,12 @@ export type WaitingSpec = {
 };
 
 /** All of them; a waiter names its own by its place here. */
-export const WAITING: WaitingSpec[] = [];
+export const WAITING: (WaitingSpec & { readonly isWrite: boolean })[] = [];
 
 export type WaitingCommand = DataCommand & { readonly waiting: WaitingSpec };
 
 export function waitingCommand(meta: CommandMeta, waiting: WaitingSpec): WaitingCommand {
-  const place = WAITING.push(waiting) - 1;
+  const place = WAITING.push({ ...waiting, isWrite: meta.flags.includes("write") }) - 1;
   return {
     ...meta,
     locks: "keys",

@@ -2,15 +2,17 @@
  * What directives demand of each other. Each rule is one function that gives one line, naming the
  * directives, or null. They run once, before the first port is bound.
  */
+
 import { CLUSTER_PORT_OFFSET, PORT_MAX, QUORUM_PORT_OFFSET } from "../limits.ts";
 import { AUTO_PORT, type Config } from "./config.ts";
+import { parseRoster } from "./roster.ts";
 
 /** A block of TCP ports that the process will listen on, and the directive that says so. */
 export type Listener = { directive: string; first: number; count: number };
 
 /** The first rule that is broken, or null. */
 export function checkConfig(config: Config): string | null {
-  for (const rule of [exclusions, needs, ownerPorts, otherPorts, collisions, reachable]) {
+  for (const rule of [exclusions, needs, ownerPorts, otherPorts, collisions, reachable, quorum]) {
     const broken = rule(config);
     if (broken !== null) return broken;
   }
@@ -68,6 +70,15 @@ function needs(config: Config): string | null {
   }
   if (config.text("scopes") !== "" && !peers) return "scopes needs quorum-peers";
   return null;
+}
+
+function quorum(config: Config): string | null {
+  const roster = parseRoster(config);
+  if (roster === null || typeof roster === "string") return roster;
+  // A lease is two heartbeats shorter than this time, and must outlast one that is lost.
+  if (config.number("quorum-down-after-ms") >= 5 * config.number("quorum-heartbeat-ms"))
+    return null;
+  return "quorum-down-after-ms must be at least 5 times quorum-heartbeat-ms";
 }
 
 function ownerPorts(config: Config): string | null {

@@ -121,6 +121,9 @@ export class StoreContext {
   touches = true;
   /** Clients are paused: see `hidesExpired`. */
   isHiding = false;
+  /** True for a key that another server writes: it is hidden past its time, never removed here. */
+  isForeign: ((slot: number, source: Uint8Array, start: number, end: number) => boolean) | null =
+    null;
   /** There are settings that this thread has not taken yet. */
   isBehind: () => boolean = () => false;
   /** Changes of a log are applied, which tell themselves of what expires. */

@@ -30,6 +30,8 @@ export const NOT_NOW = 3;
 
 /** Times that one call of `removeSome` draws anew. */
 const TRIES = 16;
+/** After this many keys of other writers in a row, nothing counts as evictable. */
+const FOREIGN_KEYS_MAX = 4096;
 /**
  * Keys are drawn for so many evictions at once: where some were drawn others cost little more. The
  * best of all these go, so the choice is no worse.
@@ -67,6 +69,8 @@ export class Eviction {
   private readonly drawn: EvictionSamples;
   private readonly pool: EvictionPool = new EvictionPool();
   private wantedBytes = 0;
+  /** Keys of other writers that were drawn since the last removal. */
+  private foreignKeys = 0;
   private samplesLeft = 0;
   /** Evictions for which keys were drawn already. */
   private evictionsDrawn = 0;
@@ -118,7 +122,17 @@ export class Eviction {
       if (this.removed === 0 && !this.isRandom) this.evictBest();
       if (!hasKeys && this.removed === 0) return NOTHING_LEFT;
     }
-    return this.removed > 0 ? REMOVED : NOT_NOW;
+    if (this.removed === 0 && this.foreignKeys < FOREIGN_KEYS_MAX) return NOT_NOW;
+    this.foreignKeys = 0;
+    return this.removed > 0 ? REMOVED : NOTHING_LEFT;
+  }
+
+  /** Only a key's writer evicts it. A thread that is behind may not know who that is. */
+  private passesOver(db: Database, p: number, slot: number): boolean {
+    if (this.store.isForeign === null) return false;
+    if (!db.isForeign(p, slot)) return this.store.isBehind();
+    this.foreignKeys++;
+    return true;
   }
 
   /** Sees to it that enough keys were drawn for one more eviction. False if there are none. */
@@ -188,6 +202,7 @@ export class Eviction {
     const { pool, drawn } = this;
     const { found } = drawn;
     const p = found.records[n]!;
+    if (this.passesOver(db, p, drawn.slots[n]!)) return;
     const entry = pool.offer(score, state, p);
     if (entry < 0) return;
     const slot = drawn.slots[n]!;
@@ -265,6 +280,7 @@ export class Eviction {
     // Its block may have gone to another key since.
     if (this.stateOf(db, p) !== pool.states[entry]!) return;
     if (this.policy.isVolatile && db.expiryOf(p) === 0) return;
+    if (this.passesOver(db, p, slot)) return;
     this.evictionsDrawn--;
     this.removed++;
     this.freedBytes += db.evictFound(p, slot, hash);
@@ -282,6 +298,7 @@ export class Eviction {
       const segment = found.segments[n]!;
       // It may have been drawn twice.
       if (!store.table.findPlaced(root, hash, segment, found.places[n]!, p)) continue;
+      if (this.passesOver(db, p, slot)) continue;
       const expiry = db.expiryOf(p);
       if (expiry !== 0 && store.now > expiry) {
         this.expire(db, slot, p);

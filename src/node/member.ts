@@ -2,14 +2,16 @@
  * Chooses the member that the directives ask for. The server's main thread, a node in one thread
  * and an embedded store all get theirs here.
  */
+
 import { ClusterMember } from "../cluster/member.ts";
 import { parseNodesConf } from "../cluster/state/nodes-conf.ts";
 import type { Config } from "../config/config.ts";
 import type { World } from "../env/world.ts";
-import { CLUSTER_PORT_OFFSET } from "../limits.ts";
+import { CLUSTER_PORT_OFFSET, QUORUM_PORT_OFFSET } from "../limits.ts";
 import { ReplicationFacts } from "../observe/replication-facts.ts";
+import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
-import { CLUSTER, SPREAD } from "../server/threads/cluster-port.ts";
+import { CLUSTER, QUORUM, SPREAD } from "../server/threads/cluster-port.ts";
 import type { MemberPlan } from "../server/threads/decider.ts";
 
 type Log = (level: string, text: string) => void;
@@ -17,7 +19,25 @@ type Log = (level: string, text: string) => void;
 /** Reads the member's files. Returns null for a server on its own, or why it must not start. */
 export function planMember(config: Config, world: World, log: Log): MemberPlan | string | null {
   if (config.flag("cluster-enabled")) return planCluster(config, world, log);
-  return null;
+  return config.text("quorum-peers") === "" ? null : planQuorum(config, world, log);
+}
+
+function planQuorum(config: Config, world: World, log: Log): MemberPlan | string {
+  const files = readQuorumFiles(config, world.disk);
+  if (typeof files === "string") return files;
+  const bind = config.get(["quorum-bind"])[1]!;
+  return {
+    network: world.network,
+    portDirective: "quorum-port",
+    portOffset: QUORUM_PORT_OFFSET,
+    bind: bind === "" ? config.bind : bind.split(" "),
+    open({ answerer, threads }) {
+      const newId = (): string => newHistoryId(world.random);
+      const member = new QuorumMember({ ...world, config, threads, files, newId, log });
+      answerer.on(QUORUM, (order, done) => member.ask(order, done));
+      return member;
+    },
+  };
 }
 
 function planCluster(config: Config, world: World, log: Log): MemberPlan | string {

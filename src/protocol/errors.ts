@@ -95,3 +95,6 @@ const TEXT_SHOWN_MAX = 128;
 export function oneLine(text: string): string {
   return text.replace(/[\r\n]+$/, "").replace(/[\r\n]/g, " ");
 }
+
+export const DEMOTED =
+  "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";

@@ -10,6 +10,9 @@
  *
  * A primary that meets a higher epoch while its lease holds stands again, in a higher one still. So
  * a member that stood in vain comes back under the primary that there is.
+ *
+ * A primary that resigns drops its lease first, which releases the promises: its heir may be
+ * elected at once, but only in the very next epoch, in which nobody else can have been promised.
  */
 import { assert } from "../base/assert.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
@@ -35,6 +38,8 @@ export type ElectionHost = {
   position(): Position;
   /** False: this member votes, but never becomes the primary. */
   isEligible(): boolean;
+  /** The member that wins ties, a scope's writer; empty for none. */
+  favourite(): string;
   /** Won: take writes while the lease holds, under a history of this generation. */
   lead(epoch: number): void;
   /** Take no writes, and follow this member; null: wait until one is known. */
@@ -70,6 +75,8 @@ export class Election {
   private phaseSinceMs = 0;
   private nextTryMs = 0;
   private isSaving = false;
+  /** The epoch in which this member stands as an heir. */
+  private heirEpoch = 0;
   /** The highest epoch of any message: who stands must be beyond it. */
   private highestEpoch: number;
 
@@ -117,9 +124,29 @@ export class Election {
       case "OFFER":
         this.heardOffer(from, message.epoch, message.position);
         return;
+      case "SUCCEED":
+        this.heardOffer(from, message.epoch, null);
+        return;
+      case "RESIGN":
+        this.heardResignation(message.epoch, message.position);
+        return;
       case "ACCEPT":
         this.heardAccept(from, message.epoch, message.isTrial);
     }
+  }
+
+  /** It stands as the heir of a primary that has resigned. */
+  get isSucceeding(): boolean {
+    return this.phase === "standing" && this.epoch === this.heirEpoch;
+  }
+
+  /** Gives up for good what this member leads in this epoch. False if it leads nothing. */
+  resign(): boolean {
+    if (this.phase !== "leading") return false;
+    // The heir gets as long as any primary before this member stands again.
+    this.primaryHeardMs = this.host.clock.monotonicMs();
+    this.yieldTo(null);
+    return true;
   }
 
   /** Members that were heard within the time after which one counts as down, this one included. */
@@ -170,7 +197,15 @@ export class Election {
     this.host.send(from, this.heartbeat(message.sentMs));
   }
 
-  private heardOffer(from: string, epoch: number, position: Position): void {
+  private heardResignation(epoch: number, position: Position): void {
+    if (epoch !== this.highestEpoch || !this.isSettled()) return;
+    if (comparePositions(this.host.position(), position) < 0) return;
+    this.heirEpoch = epoch + 1;
+    this.stand("planned hand-over");
+  }
+
+  /** An heir comes without a position: the primary that resigned has judged its data. */
+  private heardOffer(from: string, epoch: number, position: Position | null): void {
     if (this.isSaving || epoch < this.epoch) return;
     const accept = { verb: "ACCEPT", epoch, isTrial: false } as const;
     if (epoch === this.epoch) {
@@ -178,7 +213,7 @@ export class Election {
       if (this.votedFor === from && this.diskError === null) this.host.send(from, accept);
       return;
     }
-    if (!this.mayVoteFor(from, position)) return;
+    if (position !== null && !this.mayVoteFor(from, position)) return;
     this.epoch = epoch;
     this.votedFor = from;
     if (this.phase !== "following") this.yieldTo(null);
@@ -201,8 +236,14 @@ export class Election {
     if (this.diskError !== null || now - this.startedMs < downAfterMs) return false;
     if (this.lease.holds()) return false;
     if (candidate !== this.primary && now - this.primaryHeardMs < downAfterMs) return false;
-    // Who never leads does not insist on its data, or there might never be a primary again.
-    return !this.host.isEligible() || comparePositions(position, this.host.position()) >= 0;
+    const own = this.host.position();
+    if (comparePositions(position, own) >= 0) return true;
+    if (this.host.isEligible()) return false;
+    // A member that never leads cannot insist on its data, or there might never be a primary again.
+    // It only turns down a fallback that has not been following the last owner.
+    const favourite = this.host.favourite();
+    if (favourite === "" || candidate === favourite) return true;
+    return position.generation === own.generation && position.offset >= 0;
   }
 
   private shouldStand(now: number): boolean {
@@ -213,13 +254,14 @@ export class Election {
     return silence > downAfterMs + electionTimeoutMs || this.isBest(now);
   }
 
-  /** Nobody who seems to live has more data, or as much and a smaller id. */
+  /** Nobody who seems to live has more data, or as much and wins the tie. */
   private isBest(now: number): boolean {
     const own = this.host.position();
+    const rank = (id: string): string => (id === this.host.favourite() ? "" : id);
     for (const [id, peer] of this.peers) {
       if (!peer.isEligible || now - peer.heardMs > 3 * this.settings.heartbeatMs) continue;
       const order = comparePositions(peer.position, own);
-      if (order > 0 || (order === 0 && id < this.settings.id)) return false;
+      if (order > 0 || (order === 0 && rank(id) < rank(this.settings.id))) return false;
     }
     return true;
   }
@@ -250,7 +292,8 @@ export class Election {
     const position = this.host.position();
     if (this.phase === "asking") {
       this.broadcast({ verb: "PREVOTE", epoch: this.highestEpoch + 1, position });
-    } else this.broadcast({ verb: "OFFER", epoch: this.epoch, position });
+    } else if (this.isSucceeding) this.broadcast({ verb: "SUCCEED", epoch: this.epoch });
+    else this.broadcast({ verb: "OFFER", epoch: this.epoch, position });
   }
 
   private count(): void {
@@ -286,8 +329,8 @@ export class Election {
     this.phase = "following";
     this.primary = primary ?? "";
     this.lease.drop();
-    this.host.leaseUntil(this.lease.end);
     this.host.follow(primary);
+    this.host.leaseUntil(this.lease.end);
   }
 
   private enter(phase: Phase): void {

@@ -1,10 +1,8 @@
 /** What the members of a quorum tell each other. */
 
-/**
- * How far a member's data goes. `generation` is the epoch of the primary whose history the data
- * belong to, 0 for none; offsets say something only within one history.
- */
-export type Position = { readonly generation: number; readonly offset: number };
+import type { Origin, Position } from "../replication/seats/seat-data.ts";
+
+export type { Position };
 
 export type ElectionMessage =
   /** Each heartbeat interval, from who is not the primary; and at once in answer to an ANNOUNCE. */
@@ -28,8 +26,36 @@ export type ElectionMessage =
   | { readonly verb: "PREVOTE"; readonly epoch: number; readonly position: Position }
   /** I stand in this epoch. */
   | { readonly verb: "OFFER"; readonly epoch: number; readonly position: Position }
-  /** The answer to both: yes. There is no answer for no. */
+  /** To the heir: I have given up the lease of this epoch, and wrote nothing behind `position`. */
+  | { readonly verb: "RESIGN"; readonly epoch: number; readonly position: Position }
+  /** Like OFFER, from the heir of the primary of the epoch before. */
+  | { readonly verb: "SUCCEED"; readonly epoch: number }
+  /** The answer to PREVOTE, OFFER and SUCCEED: yes. There is no answer for no. */
   | { readonly verb: "ACCEPT"; readonly epoch: number; readonly isTrial: boolean };
+
+/** The last MOVE-SCOPE of a scope. An empty writer stands for the configured one. */
+export type Move = { readonly epoch: number; readonly writer: string; readonly from: string };
+
+/** How far the target of a hand-over is. */
+export type Progress = {
+  readonly position: Position;
+  readonly keys: number;
+  readonly bytes: number;
+  /** It knows itself as the scope's writer. */
+  readonly isWriter: boolean;
+  /** It takes writes. */
+  readonly isOpen: boolean;
+};
+
+export type SeatMessage =
+  | ElectionMessage
+  /** With each heartbeat of an owner whose data leads: follow me. */
+  | ({ readonly verb: "ORIGIN" } & Origin)
+  /** With each heartbeat, once a scope has moved. */
+  | ({ readonly verb: "WRITER" } & Move)
+  /** To the target of a hand-over: follow me, and answer with HAS. */
+  | { readonly verb: "COPY" }
+  | ({ readonly verb: "HAS" } & Progress);
 
 /** Positive if `a` has more than `b`. */
 export function comparePositions(a: Position, b: Position): number {

@@ -120,6 +120,7 @@ export class Member {
           this.call(life, () => done(isDiskBroken ? "No space left on device" : null)),
         );
       },
+      favourite: () => "",
       position: () => this.position,
       isEligible: () => this.isEligible,
       lead: (epoch: number) => this.world.won(this, epoch),

@@ -19,6 +19,7 @@ const WAITING_MOST: number = 32 << 20;
 
 export type FollowerHost = {
   readonly log: () => StreamLog;
+  readonly switchover: { readonly isPromoting: boolean; answered(isAccepted: boolean): void };
   /** The history has another name from here on: that of the primary. */
   renamed(id: string): void;
   /**
@@ -112,7 +113,11 @@ export class Follower implements UpstreamHost {
       }
       this.setState("handshake");
       const { config, replication } = context;
-      const has = { id: replication.id, offset: this.host.log().end };
+      const has = {
+        id: replication.id,
+        offset: this.host.log().end,
+        isFailover: this.host.switchover.isPromoting,
+      };
       const port = config.number("replica-announce-port") || context.tcpPort;
       this.upstream = new Upstream(
         link,
@@ -132,6 +137,7 @@ export class Follower implements UpstreamHost {
     const { config, log } = this.parts.context;
     log("warning", reason);
     this.close();
+    this.host.switchover.answered(false);
     if (this.place === null) return;
     const least = config.number("repl-reconnect-min-ms");
     const most = config.number("repl-reconnect-max-ms");
@@ -150,6 +156,7 @@ export class Follower implements UpstreamHost {
   agreed(how: Agreement): void {
     const { context } = this.parts;
     this.agreement = how;
+    this.host.switchover.answered(true);
     this.makeApplier();
     if (how.kind === "full") {
       context.log("notice", `Full resync from master: ${how.id}:${how.offset}`);

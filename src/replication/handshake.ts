@@ -89,8 +89,8 @@ export class Handshake {
     if (reason !== null) return { kind: "failed", reason };
     const next = this.steps[0];
     if (next !== undefined) return requestOf(next.words);
-    const { id, offset } = this.has;
-    return requestOf(["PSYNC", id, String(offset + 1)]);
+    const { id, isFailover, offset } = this.has;
+    return requestOf(["PSYNC", id, String(offset + 1), ...(isFailover ? ["FAILOVER"] : [])]);
   }
 
   private agree(line: string): Agreement {

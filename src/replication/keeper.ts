@@ -20,6 +20,9 @@ import { Follower } from "./follower.ts";
 import { type NewReplica, receiveReplicas } from "./handover.ts";
 import { newHistoryId } from "./history.ts";
 import { Primary } from "./primary.ts";
+import { serveSeats } from "./seats/seat-data.ts";
+import { WholeStream } from "./seats/whole-stream.ts";
+import { FAIL_OVER, Switchover } from "./switchover.ts";
 import { Waiters } from "./waits.ts";
 
 /** Tells all threads how far the log is. */
@@ -64,6 +67,7 @@ export class Keeper {
   private changes = 0;
   private readonly persistence: FilePersistence;
   private readonly waiters: Waiters;
+  private readonly switchover: Switchover;
   readonly follower: Follower;
   private journal: Journal | null = null;
   private watcher: LogWatcher | null = null;
@@ -82,7 +86,8 @@ export class Keeper {
       openJournal: () => this.openJournal(),
       closeJournal: () => this.closeJournal(),
       streamDatabase: () => this.follower.database,
-      heard: () => this.waiters.look(),
+      heard: () => this.heard(),
+      lead: () => this.lead(),
     });
     this.copies = new Copies(files, () => {
       this.primary.keepBacklog();
@@ -92,7 +97,9 @@ export class Keeper {
       offset: (found) => this.findOffset(found),
       askAll: () => this.primary.askAll(),
     });
+    this.switchover = this.openRoles();
     this.follower = new Follower(files, {
+      switchover: this.switchover,
       log: () => this.openJournal().log,
       renamed: (id) => this.renameHistory(id),
       emptied: () => {
@@ -124,6 +131,38 @@ export class Keeper {
     return this.primary.attach(client, wanted, options);
   }
 
+  /** Lets FAILOVER and the elections of a quorum change this server's role. */
+  private openRoles(): Switchover {
+    const { answerer, context } = this.parts;
+    const { files } = this;
+    const switchover = new Switchover(files, {
+      offset: (found) => this.findOffset(found),
+      askAll: () => this.primary.askAll(),
+      follow: (place) => this.follow(place),
+      lead: () => this.lead(),
+    });
+    answerer.on(FAIL_OVER, (order, answer) => answer(switchover.take(order)));
+    if (context.seats !== null) serveSeats(files, answerer, [new WholeStream(files, this)]);
+    return switchover;
+  }
+
+  private heard(): void {
+    this.waiters.look();
+    this.files.soon(() => this.switchover.look());
+  }
+
+  logEnd(): number {
+    return this.journal?.log.end ?? 0;
+  }
+
+  /** Like `lead`, but the history gets a new name even if this server has followed nobody. */
+  beginHistory(): void {
+    const { context } = this.parts;
+    this.primary.keepBacklog();
+    if (context.replication.primary === null) this.renameHistory(newHistoryId(context.random));
+    else this.lead();
+  }
+
   private openJournal(): Journal {
     if (this.journal === null) {
       this.journal = this.persistence.keepJournal();
@@ -143,7 +182,7 @@ export class Keeper {
   }
 
   /** Calls back with the offset behind all that was changed until now. */
-  private findOffset(found: (offset: number) => void): void {
+  findOffset(found: (offset: number) => void): void {
     const { journal } = this;
     if (journal === null) found(0);
     else journal.mark(() => found(journal.log.end));
@@ -171,7 +210,9 @@ export class Keeper {
     follower.stop();
     this.copies.closeAll();
     this.changeHistory({ primary: { ...place, state: "connect" } });
-    settings.publishConfig([{ name: "replicaof", text: `${place.host} ${place.port}` }]);
+    // CONFIG REWRITE must not write a directive that a member of a quorum refuses to start with.
+    if (context.seats === null)
+      settings.publishConfig([{ name: "replicaof", text: `${place.host} ${place.port}` }]);
     context.log("notice", `REPLICAOF ${place.host}:${place.port} enabled`);
     const number = ++this.changes;
     const begin = (): void => {
@@ -209,5 +250,6 @@ export class Keeper {
     this.primary.tick();
     this.follower.tick();
     this.copies.tick();
+    this.switchover.look();
   }
 }

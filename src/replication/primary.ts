@@ -2,6 +2,7 @@
  * This server as a primary: lets replicas in, sends them what they lack, and knows how far each is.
  * On the thread that keeps the journal.
  */
+
 import { latin1Bytes } from "../base/bytes.ts";
 import {
   NO_ID,
@@ -13,6 +14,7 @@ import type { Journal } from "../journal/journal.ts";
 import { statIndex } from "../observe/counters.ts";
 import { REPLICAS_MAX } from "../observe/replication-facts.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
+import { PRIMARY_SEAT } from "../topology/seat-map.ts";
 import { FullSync } from "./full-sync.ts";
 import { isCommon, newHistoryId } from "./history.ts";
 import { Replica } from "./replica.ts";
@@ -34,6 +36,7 @@ export type PrimaryHost = {
   streamDatabase(): number;
   /** A replica has said how far it is. */
   heard(): void;
+  lead(): void;
 };
 
 export class Primary {
@@ -66,8 +69,9 @@ export class Primary {
   attach(client: StreamClient, wanted: WantedPart | null, options: ReplicaOptions): string | null {
     const { context } = this.parts;
     if (this.replicas.has(client.id)) return null;
-    const { primary } = context.replication;
-    if (primary !== null && primary.state !== "connected") return NO_LINK;
+    if (wanted?.isFailover) this.host.lead();
+const refusal = this.refusal();
+    if (refusal !== null) return refusal;
     const row = this.freeRow();
     if (row < 0) return `ERR there are ${REPLICAS_MAX} replicas already`;
     const { unixMs } = context.store.clock;
@@ -86,6 +90,23 @@ export class Primary {
     this.fullSync.add(replica);
     this.show();
     return null;
+  }
+
+  private refusal(): string | null {
+    const { replication, seats } = this.parts.context;
+    const { failover, primary } = replication;
+    if (failover !== "no-failover" && seats === null)
+      return "NOMASTERLINK Can't SYNC while failing over";
+    if (primary !== null) return primary.state === "connected" ? null : NO_LINK;
+    // A primary that has restarted empty must not empty the members that still follow it.
+    return this.isUnelected ? NO_LINK : null;
+  }
+
+  /** A member of a quorum that follows nobody and has no lease. */
+  private get isUnelected(): boolean {
+    const { replication, seats } = this.parts.context;
+    if (seats === null || seats.isDivided || replication.primary !== null) return false;
+    return seats.leaseLeftMs(PRIMARY_SEAT) === 0;
   }
 
   private freeRow(): number {
@@ -161,7 +182,7 @@ export class Primary {
     const { context, settings } = this.parts;
     const ttlMs = context.config.number("repl-backlog-ttl") * 1000;
     const isKept = ttlMs === 0 || context.replication.primary !== null || this.aloneSinceMs === 0;
-    if (isKept || this.nowMs - this.aloneSinceMs < ttlMs) return;
+    if (isKept || context.seats !== null || this.nowMs - this.aloneSinceMs < ttlMs) return;
     this.aloneSinceMs = 0;
     const id = newHistoryId(context.random);
     settings.changeReplication({ hasBacklog: false, id, previousId: NO_ID, previousEnd: -1 });
@@ -205,7 +226,9 @@ export class Primary {
   acknowledged(client: number, offset: number, synced: number): void {
     const replica = this.replicas.get(client);
     if (replica === undefined) return;
-    this.hear(replica, offset, synced);
+    // Once the lease is over the replica may have voted, so what it gets now must not satisfy WAIT.
+    if (this.isUnelected) this.hear(replica, 0, 0);
+    else this.hear(replica, offset, synced);
     if (replica.state === "online" && !replica.isStreaming) {
       replica.isStreaming = true;
       this.drained(replica);
@@ -278,7 +301,8 @@ export class Primary {
     this.fullSync.tick();
     if (nowMs - this.pingedMs >= config.number("repl-ping-replica-period") * 1000) {
       this.pingedMs = nowMs;
-      this.say(PING);
+      // A primary that is ahead of its successor would need a full sync.
+      if (!this.parts.context.keepsKeys && !this.isUnelected) this.say(PING);
     }
     const silentMs = config.number("repl-timeout") * 1000;
     for (const replica of [...this.replicas.values()]) this.check(replica, silentMs);

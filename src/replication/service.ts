@@ -2,7 +2,9 @@
  * Replication as one thread of a server has it. The thread that keeps the journal does the work;
  * the others bring it connections and questions.
  */
+
 import type {
+  FailoverOrder,
   ReplicaOptions,
   ReplicaWait,
   WantedPart,
@@ -13,6 +15,7 @@ import { FilePersistence } from "../journal/persistence.ts";
 import type { Replication, ReplicationParts } from "../server/replication.ts";
 import { HandoverSender, type NewReplica } from "./handover.ts";
 import { FOLLOW, Keeper } from "./keeper.ts";
+import { FAIL_OVER } from "./switchover.ts";
 import { countReplicas, Waits } from "./waits.ts";
 
 /** The thread that keeps the journal of a server. */
@@ -58,6 +61,10 @@ class ThreadReplication implements Replication {
 
   stopFollowing(done: () => void): void {
     this.parts.journal.ask(FOLLOW, null, done);
+  }
+
+  failOver(order: FailoverOrder | null, done: (error: string | null) => void): void {
+    this.parts.journal.ask(FAIL_OVER, order, done);
   }
 
   levelNow(ofFiles: boolean): { files: number; replicas: number } {

@@ -3,11 +3,13 @@
  * reply under way. Data only. A part that must call back declares a host type with what it needs
  * (`LockHost`, `SessionHost`), so that none knows the whole thread.
  */
+
 import { newReplicationView, type ReplicationView } from "../commands/server/replication-host.ts";
 import type { Services } from "../commands/services.ts";
 import type { LeftOver, Server, ServerFacts } from "../commands/session.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
+import { rosterOf } from "../config/roster.ts";
 import type { RandomSource } from "../env/env.ts";
 import type { Store } from "../keyspace/store.ts";
 import type { ClientTable } from "../observe/client-table.ts";
@@ -22,6 +24,7 @@ import type { SlowLog } from "../observe/slow-log.ts";
 import { Reply } from "../protocol/reply.ts";
 import { ClusterMap } from "../topology/cluster-map.ts";
 import type { Router } from "../topology/redirect.ts";
+import { SeatMap } from "../topology/seat-map.ts";
 import type { Topology } from "../topology/slot-map.ts";
 import { Gate } from "./dispatch/gate.ts";
 import type { ControlEntry } from "./threads/control-entry.ts";
@@ -70,6 +73,7 @@ export class ThreadContext implements Server {
   readonly cluster: ClusterMap | null;
   /** Whichever of the two there is. */
   readonly router: Router | null;
+  readonly seats: SeatMap | null;
   readonly random: RandomSource;
   readonly facts: ServerFacts;
   readonly controlLog: ControlLog<ControlEntry>;
@@ -112,6 +116,13 @@ export class ThreadContext implements Server {
         })
       : null;
     this.router = this.topology ?? this.cluster;
+    const roster = rosterOf(parts.config);
+    const seats = roster === null ? null : new SeatMap(roster, parts.store.clock);
+    this.seats = seats;
+    if (seats !== null) {
+      this.store.isForeign = (_slot, source, start, end) =>
+        !seats.view.rows[seats.seatOf(source, start, end)]!.isOpen;
+    }
     this.random = parts.random;
     this.facts = parts.facts;
     this.controlLog = parts.controlLog;
@@ -144,6 +155,12 @@ export class ThreadContext implements Server {
       stats: this.allStats.filter(isOwn),
       commandStats: this.allCommandStats.filter(isOwn),
     };
+  }
+
+  /** No key expires here: the server is a replica, or about to become one. */
+  get keepsKeys(): boolean {
+    const { failover, primary } = this.replication;
+    return primary !== null || failover !== "no-failover";
   }
 
   get tcpPort(): number {

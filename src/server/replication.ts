@@ -38,6 +38,7 @@ export const withoutReplication: MakeReplication = () => ({
   acknowledge: () => {},
   follow: (_host, _port, done) => done(),
   stopFollowing: (done) => done(),
+  failOver: (_order, done) => done(NO_REPLICATION),
   levelNow: () => ({ files: 0, replicas: 0 }),
   wait: () => ({ count: () => 0, local: () => 0, end: () => {} }),
   tick: () => {},

@@ -29,7 +29,7 @@ export function liveField(db: Database, args: Args, p: number, i: number): numbe
   met.hash = p;
   met.field = field;
   if (field === 0 || !isPast(db, fieldTime(db, p, field))) return field;
-  if (!db.store.hidesExpired) {
+  if (!db.keepsExpired(p, args.slot[KEY]!)) {
     db.store.kept.keepRecord(db.index, args.slot[KEY]!, p);
     tellExpired(db, args, i);
     // What was kept has been walked over: the field must be the one found last.
@@ -72,7 +72,7 @@ const found = new Int32Array(512);
  */
 export function expireFields(db: Database, args: Args, p: number, most: number): number {
   met.hash = p;
-  if (db.store.hidesExpired || !isPast(db, earliestField(db, p))) return 0;
+  if (!isPast(db, earliestField(db, p)) || db.keepsExpired(p, args.slot[KEY]!)) return 0;
   db.store.kept.keepRecord(db.index, args.slot[KEY]!, p);
   const count = findPast(db, p, found.subarray(0, Math.min(most, found.length)));
   if (count === 0) return 0;

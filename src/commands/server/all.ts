@@ -1,10 +1,12 @@
 /** The commands on the server and on whole databases. */
+
 import { type GroupedCommand, group } from "../spec.ts";
 import { ACL_COMMANDS } from "./acl.ts";
 import { COMMAND_COMMANDS } from "./command.ts";
 import { CONFIG_COMMANDS } from "./config.ts";
 import { DBSIZE, FLUSHALL, FLUSHDB, SWAPDB } from "./databases.ts";
 import { DEBUG } from "./debug.ts";
+import { FAILOVER } from "./failover.ts";
 import { INFO, TIME } from "./info.ts";
 import { LATENCY_COMMANDS } from "./latency.ts";
 import { LOLWUT } from "./lolwut.ts";
@@ -25,6 +27,7 @@ export const SERVER_COMMANDS: readonly GroupedCommand[] = group("server", [
   ...CONFIG_COMMANDS,
   DBSIZE,
   DEBUG,
+  FAILOVER,
   FLUSHALL,
   FLUSHDB,
   INFO,

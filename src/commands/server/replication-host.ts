@@ -51,6 +51,16 @@ export type ShownPrimary = {
   readonly state: UpstreamState;
 };
 
+export type FailoverState = "no-failover" | "waiting-for-sync" | "failover-in-progress";
+
+export type FailoverOrder = {
+  /** Null for any replica. */
+  readonly to: { readonly host: string; readonly port: number } | null;
+  /** 0 for no limit. */
+  readonly timeoutMs: number;
+  readonly isForced: boolean;
+};
+
 /** The part that changes seldom; figures are in `ReplicationFacts`. */
 export type ReplicationView = {
   /** 40 hexadecimal digits that name the history of the data. */
@@ -63,6 +73,8 @@ export type ReplicationView = {
   readonly replicas: readonly ShownReplica[];
   /** Null for a server that follows nobody. */
   readonly primary: ShownPrimary | null;
+  /** Writes wait while a FAILOVER runs. */
+  readonly failover: FailoverState;
 };
 
 export const NO_ID: string = "0".repeat(40);
@@ -75,11 +87,17 @@ export function newReplicationView(id: string): ReplicationView {
     hasBacklog: false,
     replicas: [],
     primary: null,
+    failover: "no-failover",
   };
 }
 
 /** From where on a replica wants the changes: PSYNC. */
-export type WantedPart = { readonly id: string; readonly offset: number };
+export type WantedPart = {
+  readonly id: string;
+  readonly offset: number;
+  /** The asker was the primary until now, and the server that it asks takes its place. */
+  readonly isFailover?: boolean;
+};
 
 /** A wait for replicas; it ends when it is told to. */
 export type ReplicaWait = {
@@ -104,6 +122,8 @@ export type ReplicationHost = {
   follow(host: string, port: number, done: () => void): void;
   /** Follows nobody: this server's history goes on by itself. */
   stopFollowing(done: () => void): void;
+  /** Begins a FAILOVER, or with null aborts it; answers with the error, or null. */
+  failOver(order: FailoverOrder | null, done: (error: string | null) => void): void;
   /** Files here and replicas that have all that is in the log now. */
   levelNow(ofFiles: boolean): { readonly files: number; readonly replicas: number };
   /** Calls `reached` once so many replicas, and so many files here, have all that was changed. */

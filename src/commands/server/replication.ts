@@ -114,6 +114,14 @@ function attach(session: Session, wanted: WantedPart | null, reply: Reply): void
   if (refusal !== null) reply.error(refusal);
 }
 
+/** Why this server cannot change places with a primary of this history, or null. */
+function promotionRefusal({ server }: Session, id: string): string | null {
+  const { cluster, replication, seats } = server;
+  if (replication.primary === null) return "ERR PSYNC FAILOVER can't be sent to a master.";
+  if (id !== replication.id) return "ERR PSYNC FAILOVER replid must match my replid.";
+  return cluster === null && seats === null ? null : "ERR PSYNC FAILOVER not allowed where elections decide.";
+}
+
 export const PSYNC: CommandSpec = {
   name: "PSYNC",
   since: "2.8.0",
@@ -127,7 +135,10 @@ export const PSYNC: CommandSpec = {
     if (!int64OrReply(args, 2, reply)) return;
     // It names the first byte that it wants, and bytes are counted from 1.
     const offset = int64ToNumber(int64.hi, int64.lo) - 1;
-    attach(session, { id: args.text(1), offset }, reply);
+    const isFailover = args.count > 3 && args.is(3, "FAILOVER");
+    const refusal = isFailover ? promotionRefusal(session, args.lower(1)) : null;
+ if (refusal !== null) reply.error(refusal);
+ else     attach(session, { id: args.text(1), offset, isFailover }, reply);
   },
 };
 
@@ -149,6 +160,14 @@ function follow(session: Session, args: Args, reply: Reply): void {
   const { replication } = services;
   if (session.server.cluster !== null) {
     reply.error("ERR REPLICAOF not allowed in cluster mode.");
+    return;
+  }
+  if (session.server.seats !== null) {
+    reply.error("ERR REPLICAOF not allowed with quorum-peers. Use FAILOVER.");
+    return;
+  }
+  if (view.failover !== "no-failover") {
+    reply.error("ERR REPLICAOF not allowed while failing over.");
     return;
   }
   if (args.is(1, "NO") && args.is(2, "ONE")) {

@@ -294,7 +294,7 @@ export const QUORUM: readonly Directive[] = [
     type: text({ emptyIsUnset: true, check: memberNameError }),
     default: "",
     set: "fixed",
-    support: "default",
+    support: "works",
     summary: "Name of this member: 1 to 32 letters, digits, dots, hyphens and underscores.",
   },
   {
@@ -302,15 +302,15 @@ export const QUORUM: readonly Directive[] = [
     type: optionalText,
     default: "",
     set: "fixed",
-    support: "default",
-    summary: "All members, as id@host:port, with commas between.",
+    support: "works",
+    summary: "All members, as id@host:port or id@host:port@quorum-port, with commas between.",
   },
   {
     name: "quorum-port",
     type: integer(0, PORT_MAX),
     default: "0",
     set: "fixed",
-    support: "default",
+    support: "works",
     summary: "Port for the other members; 0 is port + 200.",
   },
   {
@@ -318,7 +318,7 @@ export const QUORUM: readonly Directive[] = [
     type: bindAddresses,
     default: "",
     set: "fixed",
-    support: "default",
+    support: "works",
     summary: "Addresses of quorum-port; by default those of bind.",
   },
   {
@@ -326,7 +326,7 @@ export const QUORUM: readonly Directive[] = [
     type: optionalText,
     default: "",
     set: "fixed",
-    support: "default",
+    support: "works",
     sensitive: true,
     summary: "Secret that members prove to each other.",
   },
@@ -335,7 +335,7 @@ export const QUORUM: readonly Directive[] = [
     type: integer(20, 10000),
     default: "200",
     set: "fixed",
-    support: "default",
+    support: "works",
     summary: "Milliseconds between heartbeats.",
   },
   {
@@ -343,7 +343,7 @@ export const QUORUM: readonly Directive[] = [
     type: integer(200, 600000),
     default: "5000",
     set: "fixed",
-    support: "default",
+    support: "works",
     summary: "Milliseconds of silence after which a member is down.",
   },
   {
@@ -351,7 +351,7 @@ export const QUORUM: readonly Directive[] = [
     type: integer(50, 60000),
     default: "3000",
     set: "fixed",
-    support: "default",
+    support: "works",
     summary: "Milliseconds after which an election is tried again.",
   },
   {

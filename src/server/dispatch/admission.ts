@@ -2,6 +2,7 @@
  * What stands before a command while the dispatcher is careful: rights, MONITOR, subscriptions, the
  * gate, a pause, and the queue of a transaction, in the order in which Redis looks at them.
  */
+
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
 import {
@@ -24,6 +25,7 @@ import type { MemoryGate } from "./memory-gate.ts";
 import type { NestedCalls } from "./nested-calls.ts";
 import { DONE, PARKED, POSTPONED } from "./outcome.ts";
 import { refusalFor } from "./permissions.ts";
+import { seatRefusal } from "./seat-check.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 /** The command is to run: no outcome yet. */
@@ -77,7 +79,7 @@ export class Admission {
 
   /** `PASSED`, or what became of a command that does not run now. */
   decide(session: Session, command: Command, args: Args, reply: Reply): number {
-    const { context, exec, host, pause } = this.parts;
+    const { exec, host, pause } = this.parts;
     const { flagBits } = command;
     const forbidden = session.progress === null ? refusalFor(session, command, args) : null;
     if (forbidden !== null) {
@@ -95,11 +97,12 @@ export class Admission {
     }
     // What visits one shard after another and has begun goes on.
     const isNew = session.progress === null;
-    const refusal = isNew && !session.isApplying ? context.gate.refusal(command) : null;
+    const refusal =
+      isNew && !session.isApplying ? this.refusalOfServer(session, command, args) : null;
     if (refusal !== null) {
       // Redis: a replica leads to its primary who wants to write.
       if (!this.refusesBeforePause(session, command, args, reply)) {
-        host.refuseNested(command, reply, refusal);
+        this.refuseUser(session, command, reply, refusal);
       }
       breakTransaction(session);
       return DONE;
@@ -112,6 +115,18 @@ export class Admission {
       return this.enqueue(session, session.transaction, command, args, reply);
     }
     return PASSED;
+  }
+
+  /** EXEC counts as a write if a write was queued: the server may have changed its role since. */
+  private refusalOfServer(session: Session, command: Command, args: Args): string | null {
+    const { context, exec } = this.parts;
+    const { flagBits } = command;
+    // In a cluster, EXEC leads to the new primary by itself.
+    const queued = session.node < 0 ? exec.flagBitsOf(session, command) & FLAG_WRITE : 0;
+    return (
+      context.gate.refusal(command, flagBits | queued) ??
+      seatRefusal(context, session, command, args)
+    );
   }
 
   private refuseUser(session: Session, command: Command, reply: Reply, text: string): void {

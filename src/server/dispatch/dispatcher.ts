@@ -308,7 +308,7 @@ export class Dispatcher implements ShardsHost {
     const { context, monitors, pause } = this;
     const { flagBits } = command;
     // What reads hides keys past their time, during a pause and on a replica, and keeps them.
-    const isKeeping = pause.isOn || context.replication.primary !== null;
+    const isKeeping = pause.isOn || context.keepsKeys;
     context.store.isHiding = isKeeping && (flagBits & FLAG_WRITE) === 0;
     const isShown = monitors.isOn && (flagBits & FLAGS_NOT_SHOWN) === 0;
     if (isShown) monitors.prepare(command, args);

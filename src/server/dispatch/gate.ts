@@ -43,11 +43,11 @@ export class Gate {
   }
 
   /** What is answered to a command instead of running it, or null. */
-  refusal({ flagBits, name }: Command): string | null {
+  refusal(command: Command, flagBits: number = command.flagBits): string | null {
     const { reasons } = this;
     // Redis: who asks whether the server is well is told.
     const isWrite = (flagBits & FLAG_WRITE) !== 0;
-    const isRefusedByDisk = isWrite || name === "ping";
+    const isRefusedByDisk = isWrite || command.name === "ping";
     if ((reasons & DISK) !== 0 && isRefusedByDisk) {
       return this.errors.get(reasons & SNAPSHOT_FAILS ? SNAPSHOT_FAILS : LOG_FAILS)!;
     }

@@ -3,6 +3,7 @@
  * what the script calls below them. Shards of other keys are taken when they are touched, and all
  * are kept until the end. So a script is atomic, though nobody knows before what it will do.
  */
+
 import type { Args } from "../../base/args.ts";
 import { type Command, LOCKS_CONTAINER, LOCKS_KEYS, LOCKS_NONE } from "../../commands/command.ts";
 import {
@@ -23,6 +24,7 @@ import { lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
 import { refusalInScript } from "./permissions.ts";
 import type { RunningScript } from "./running-script.ts";
+import { seatRefusal } from "./seat-check.ts";
 import type { Serving } from "./serving.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
@@ -227,6 +229,8 @@ export class ScriptCalls implements ScriptCaller {
     if (this.isReadOnly && (flagBits & FLAGS_CHANGING) !== 0) {
       return "ERR Write commands are not allowed from read-only scripts.";
     }
+    const misplaced = seatRefusal(this.parts.context, this.session!, command, args);
+    if (misplaced !== null) return misplaced;
     // What has begun to write goes on.
     if (this.hasWritten) return null;
     if (this.isOutOfMemory && (flagBits & FLAG_DENYOOM) !== 0) return OOM;

@@ -3,14 +3,17 @@
  * locks, so that nobody else ever sees it. The client that has waited longest goes first, of
  * whatever thread it is.
  */
+
 import { Args } from "../../base/args.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { WAITING } from "../../commands/waiting.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { I_FIRST } from "../../keyspace/interest.ts";
 import type { ReadyKey } from "../../keyspace/waiters.ts";
+import { DEMOTED } from "../../protocol/errors.ts";
 import { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
+import { READONLY } from "./gate.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 /** What became of the first of those that wait. */
@@ -100,11 +103,21 @@ export class Serving {
     // The clients' own threads take the row away, once these have left their other queues.
   }
 
+  /** Why a waiter must not change the key in argument `i`, or null. */
+  private refusal(i: number): string | null {
+    const { args } = this;
+    const { gate, seats } = this.context;
+    if ((gate.reasons & READONLY) !== 0) return DEMOTED;
+    if (seats === null) return null;
+    const seat = seats.seatOf(args.source(i), args.start[i]!, args.end[i]!);
+    return seats.mayWrite(seat) ? null : seats.refusal(seat);
+  }
+
   private serve(db: Database, key: ReadyKey, p: number, held: number): number {
     const { args, context, reply } = this;
     const { clients, services, store } = context;
     const { waiters } = store;
-    const { destination, isReady, take } = WAITING[waiters.commandOf(p)]!;
+    const { destination, isReady, isWrite, take } = WAITING[waiters.commandOf(p)]!;
     if (!isReady(db, db.find(key.args, 1))) return PASSED_OVER;
     waiters.load(p, args);
     const at = waiters.keyOf(p);
@@ -138,7 +151,9 @@ export class Serving {
     if (claim === "claimed") {
       reply.discard();
       reply.proto = waiters.protoOf(p);
-      const isServed = take(db, args, at, 1, reply);
+      const refusal = isWrite ? (this.refusal(at) ?? this.refusal(destination ?? at)) : null;
+      if (refusal !== null) reply.error(refusal);
+      const isServed = refusal !== null || take(db, args, at, 1, reply);
       clients.settleClaim(row, ticket, isServed);
       if (isServed) {
         const slot = destination === undefined ? key.args.slot[1]! : NO_SLOT;

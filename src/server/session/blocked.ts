@@ -5,9 +5,11 @@
  *
  * A session that is blocked runs nothing and goes on reading, as one that CLIENT PAUSE holds up.
  */
+
 import type { Block } from "../../commands/session.ts";
 import { UNBLOCK_BY_ERROR } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
+import { DEMOTED } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 
@@ -24,6 +26,7 @@ export type BlockedClient = {
   readonly row: number;
   /** Ends the block; `write` writes the answer. */
   unblock(write: (reply: Reply) => void): void;
+  closeAfterReply(): void;
 };
 
 export type BlockedHost = {
@@ -33,7 +36,12 @@ export type BlockedHost = {
 };
 
 /** The end is one of the monotonic clock: the system's may be set meanwhile. */
-type Entry = { readonly block: Block; readonly endMs: number; cancelTimer: () => void };
+type Entry = {
+  readonly block: Block;
+  readonly endMs: number;
+  cancelTimer: () => void;
+  isDismissed?: true;
+};
 
 function noTimer(): void {}
 
@@ -93,6 +101,14 @@ export class BlockedSessions {
     for (const session of this.entries.keys()) this.look(session);
   }
 
+  /** The server has become a replica. As in Redis, every wait fails and its connection closes. */
+  dismissAll(): void {
+    for (const [session, entry] of [...this.entries]) {
+      entry.isDismissed = true;
+      this.answer(session, entry);
+    }
+  }
+
   look(session: BlockedClient): void {
     const entry = this.entries.get(session);
     if (entry === undefined) return;
@@ -124,7 +140,13 @@ export class BlockedSessions {
       return;
     }
     // Who was answered that it gets the error must see it get that, though its time was up as well.
-    if (asked === UNBLOCK_BY_ERROR) session.unblock((reply: Reply) => reply.error(UNBLOCKED));
+    if (entry.isDismissed) {
+      session.unblock((reply: Reply) => {
+        reply.error(DEMOTED);
+        session.closeAfterReply();
+      });
+    } else if (asked === UNBLOCK_BY_ERROR)
+      session.unblock((reply: Reply) => reply.error(UNBLOCKED));
     else session.unblock((reply: Reply) => block.timedOut(reply));
   }
 }

@@ -73,6 +73,7 @@ export class SessionOutput {
     const { link, owner } = this;
     const { server } = owner;
     const { reply } = server;
+    if (server.seats?.takeLapse()) owner.destroy();
     if (this.isClosed || owner.phase === "linkGone") {
       reply.discard();
       return this.isClosed;

@@ -21,6 +21,8 @@ export class Pause {
   isOn = false;
   /** Whatever writes waits, without an end of its own: the process is about to save and end. */
   isFrozen = false;
+  /** Writes wait for the end of a FAILOVER; CLIENT UNPAUSE does not end that. */
+  isFailingOver = false;
   private isAll = false;
   private endMs = 0;
   private readonly waiting: Set<Postponed> = new Set();
@@ -52,6 +54,11 @@ export class Pause {
     if (!isFrozen) this.host.ended();
   }
 
+  failOver(isOn: boolean): void {
+    this.isFailingOver = isOn;
+    if (!isOn) this.host.ended();
+  }
+
   endIfOver(): void {
     if (this.isOn && this.host.nowMs() >= this.endMs) this.end();
   }
@@ -65,7 +72,10 @@ export class Pause {
   holds(flagBits: number): boolean {
     this.endIfOver();
     if (this.isOn && this.isAll) return true;
-    return (this.isOn || this.isFrozen) && (flagBits & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0;
+    return (
+      (this.isOn || this.isFrozen || this.isFailingOver) &&
+      (flagBits & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0
+    );
   }
 
   add(session: Postponed): void {

@@ -1,5 +1,7 @@
 /** Between the threads and the node of a Redis Cluster that the main thread has. */
+
 import type { ClusterAnswer, ClusterOrder } from "../../commands/cluster/host.ts";
+import type { QuorumAnswer, QuorumOrder } from "../../commands/quorum/host.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { Topic } from "./asks.ts";
 import type { ControlEntry } from "./control-entry.ts";
@@ -14,6 +16,8 @@ export type Spread = {
 
 /** To main: what CLUSTER asks. */
 export const CLUSTER: Topic<ClusterOrder, ClusterAnswer> = { name: "cluster" };
+/** To main, where it has a member of a quorum instead. */
+export const QUORUM: Topic<QuorumOrder, QuorumAnswer> = { name: "quorum" };
 /** Both ways, in the order in which they were published. */
 export const SPREAD: Topic<readonly Spread[], null> = { name: "spread" };
 /** To the first thread: returns how many keys it was about. */

@@ -1,7 +1,9 @@
 /** What the control log carries: changes of what is not keys, which every thread applies. */
+
 import type { ReplicationView } from "../../commands/server/replication-host.ts";
 import type { Change } from "../../config/config.ts";
 import type { ClusterRow } from "../../topology/cluster-map.ts";
+import type { SeatsView } from "../../topology/seat-map.ts";
 
 export type ControlEntry =
   | { kind: "config"; changes: Change[] }
@@ -27,6 +29,8 @@ export type ControlEntry =
   | { kind: "unpause" }
   /** All nodes of the Redis Cluster, this one first. */
   | { kind: "cluster"; nodes: readonly ClusterRow[] }
+  /** Who writes what among the members of a quorum. */
+  | { kind: "seats"; view: SeatsView }
   /** Slots that this shard had, and another has now. */
   | { kind: "slots-left"; slots: readonly number[] }
   /** So many sessions of a thread run MONITOR. */

@@ -30,6 +30,8 @@ export type MemberPlan = {
   /** The directive that names the bus port. If it is 0, the bus is `portOffset` above `port`. */
   readonly portDirective: string;
   readonly portOffset: number;
+  /** Addresses of the bus port, if not those of `bind`. */
+  readonly bind?: readonly string[];
   open(seat: MemberSeat): Member;
 };
 

@@ -229,7 +229,8 @@ export type BoundAll = {
 /** The bus listens where clients are served. Beside a port that the system chose it has any. */
 async function bindBus({ config, bus }: BindAll): Promise<number> {
   if (bus === null) return 0;
-  const { bind, port } = config;
+  const { port } = config;
+  const bind = bus.bind ?? config.bind;
   const wanted = config.number(bus.portDirective);
   const follows = port > 0 ? port + bus.portOffset : 0;
   const [first] = await bindPort(bus.portDirective, wanted || follows, bind, async (host, chosen) =>

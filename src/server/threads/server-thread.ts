@@ -36,7 +36,7 @@ import { Monitors } from "../session/monitors.ts";
 import { Pause } from "../session/pause.ts";
 import { SessionRegistry } from "../session/registry.ts";
 import { Answerer, Asker, askByMail, LISTEN, type Question } from "./asks.ts";
-import { CLUSTER, JOB, SPREAD, type Spread } from "./cluster-port.ts";
+import { CLUSTER, JOB, QUORUM, SPREAD, type Spread } from "./cluster-port.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import { type ControlChannel, ControlLog } from "./control-log.ts";
 import { Housekeeper } from "./housekeeper.ts";
@@ -315,6 +315,7 @@ export class ServerThread {
         ask: (order, done) => main.ask(CLUSTER, order, done),
         publish: (channel, message, isSharded) => this.spread({ channel, message, isSharded }),
       },
+      quorum: { ask: (order, done) => main.ask(QUORUM, order, done) },
       peers:
         host.isBlocking === true
           ? NO_PEERS
@@ -479,8 +480,7 @@ export class ServerThread {
 
   /** True if there are more keys to expire now; none does in a pause, and on a replica. */
   private expireDue(): boolean {
-    const isReplica = this.context.replication.primary !== null;
-    return !this.registry.pause.isOn && !isReplica && this.house.expireDue();
+    return !this.registry.pause.isOn && !this.context.keepsKeys && this.house.expireDue();
   }
 
   /** Once a second: idle clients, empty pages, figures that cost something. */

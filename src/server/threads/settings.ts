@@ -78,8 +78,10 @@ export class ThreadSettings implements SettingsHost {
         this.isCronPaused = entry.on;
         return;
       case "replication":
-        context.replication = { ...context.replication, ...entry.changes };
-        this.careChanged();
+        this.replicationChanged(entry.changes);
+        return;
+      case "seats":
+        context.seats!.view = entry.view;
         return;
       case "reason":
         context.gate.set(entry.reason, entry.on, entry.text);
@@ -118,7 +120,9 @@ export class ThreadSettings implements SettingsHost {
     }
   }
 
-  /** What the control log came to: entries that bring a thread that comes late to the same state. */
+  /**
+   * What the control log came to: entries that bring a thread that comes late to the same state.
+   */
   state(): ControlEntry[] {
     const { context, house, registry, users } = this.parts;
     const { monitors, pause } = registry;
@@ -129,12 +133,22 @@ export class ThreadSettings implements SettingsHost {
       { kind: "active-expire", on: house.isExpiring },
       { kind: "cron-paused", on: this.isCronPaused },
       { kind: "replication", changes: context.replication },
+      ...(context.seats === null ? [] : [{ kind: "seats" as const, view: context.seats.view }]),
       { kind: "pause", nowMs, ...pause.state },
       { kind: "journal", ...this.persistence.attached() },
       { kind: "freeze", on: pause.isFrozen },
       ...context.gate.state().map((reason) => ({ kind: "reason" as const, on: true, ...reason })),
       ...monitors.all().map((state) => ({ kind: "monitors" as const, ...state })),
     ];
+  }
+
+  private replicationChanged(changes: Partial<ReplicationView>): void {
+    const { context, host, registry } = this.parts;
+    const isDemoted = context.replication.primary === null && Boolean(changes.primary);
+    context.replication = { ...context.replication, ...changes };
+    if (changes.failover !== undefined) registry.pause.failOver(changes.failover !== "no-failover");
+    if (isDemoted) host.soon(() => registry.blocked.dismissAll());
+    this.careChanged();
   }
 
   private passwordChanged(): void {
@@ -171,12 +185,15 @@ export class ThreadSettings implements SettingsHost {
     const { context, dispatcher, host, registry } = this.parts;
     const { clientMemory, monitors, pause } = registry;
     const isReplica = context.replication.primary !== null;
-    const isRefusing = context.gate.reasons !== 0;
-    dispatcher.watch(pause.isOn || pause.isFrozen || monitors.isOn || isReplica || isRefusing);
-    if (!pause.isOn) context.store.isHiding = isReplica;
+    const isRefusing = context.gate.reasons !== 0 || context.seats !== null;
+    dispatcher.watch(
+      pause.isOn || pause.isFrozen || monitors.isOn || context.keepsKeys || isRefusing,
+    );
+    if (!pause.isOn) context.store.isHiding = context.keepsKeys;
     // Calls of an embedded store go on in a pause, so their limit does too.
     dispatcher.memory.isPaused =
       (pause.isOn && host.isBlocking !== true) ||
+      pause.isFailingOver ||
       (isReplica && context.config.flag("replica-ignore-maxmemory"));
     registry.hasTurnHooks = monitors.isOn || clientMemory.isLimited;
   }

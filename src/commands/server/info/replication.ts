@@ -1,5 +1,5 @@
 /** The section Replication: what this server follows, and who follows it. */
-import { family, field, idle, type Section } from "./section.ts";
+import { family, field, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
 
 function secondsSince(unixMs: number, { server }: InfoView): number {
@@ -85,7 +85,11 @@ export const REPLICATION: Section = {
         "for `min-replicas-to-write`.",
       replicaLines,
     ),
-    ...idle("There is no failover by command.", { master_failover_state: "no-failover" }),
+    field(
+      "master_failover_state",
+      "How far a FAILOVER is.",
+      ({ server }) => server.replication.failover,
+    ),
     field(
       "master_replid",
       "Name of the history of the data.",

@@ -26,6 +26,8 @@ export type Section = {
   inDefault: boolean;
   /** False: shown only when it is named. */
   inAll?: false;
+  /** For a section that only some servers have. */
+  isShown?(view: InfoView): boolean;
   about: string;
   entries: readonly (Field | Family)[];
 };

@@ -1,4 +1,5 @@
 /** All sections of INFO in the order in which they are shown, and which of them a call asks for. */
+import { QUORUM_SECTION } from "../../quorum/quorum.ts";
 import { CLIENTS } from "./clients.ts";
 import { MEMORY } from "./memory.ts";
 import { PERSISTENCE } from "./persistence.ts";
@@ -24,6 +25,7 @@ export const SECTIONS: readonly Section[] = [
   LATENCYSTATS,
   THREADS,
   CLUSTER,
+  QUORUM_SECTION,
   KEYSPACE,
   DEBUG,
 ];
@@ -43,6 +45,7 @@ function sectionsFor(words: readonly string[]): Section[] {
 
 export function writeInfo(view: InfoView, words: readonly string[]): string {
   return sectionsFor(words)
+    .filter((section) => section.isShown?.(view) ?? true)
     .map((section) => writeSection(section, view))
     .join("\r\n");
 }

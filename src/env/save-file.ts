@@ -1,5 +1,5 @@
 import { latin1Bytes } from "../base/bytes.ts";
-import type { Disk, Done } from "../env/disk.ts";
+import type { Disk, Done } from "./disk.ts";
 
 export type NewFile = {
   readonly path: string;

@@ -1,0 +1,245 @@
+/**
+ * This process as a member of a quorum, on its main thread: joins the seats to the directives, the
+ * files, the other members and the threads.
+ */
+import { latin1Bytes } from "../base/bytes.ts";
+import { sha256Hex } from "../base/sha256.ts";
+import type { QuorumAnswer, QuorumOrder, Shown } from "../commands/quorum/host.ts";
+import type { Config } from "../config/config.ts";
+import { hostAndPort, type ListedMember, type Roster, rosterOf } from "../config/roster.ts";
+import type { Disk } from "../env/disk.ts";
+import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
+import type { Network } from "../env/network.ts";
+import { SEAT_DATA } from "../replication/seats/seat-data.ts";
+import type { ClusterThreads } from "../server/threads/cluster-port.ts";
+import { type ElectionFacts, LEASE_DOUBLES, PRIMARY_SEAT } from "../topology/seat-map.ts";
+import { Assignment, contradiction, type SavedMove } from "./assignment.ts";
+import type { ElectionSettings } from "./election.ts";
+import { Mesh } from "./mesh.ts";
+import { type SavedSeat, Seat } from "./seat.ts";
+import { SeatFile } from "./seat-file.ts";
+import { Transfers } from "./transfers.ts";
+
+export type QuorumFiles = {
+  readonly votes: SeatFile<SavedSeat>;
+  readonly moves: SeatFile<SavedMove>;
+  readonly hasDataset: boolean;
+};
+
+export type QuorumParts = {
+  readonly config: Config;
+  readonly threads: Pick<ClusterThreads, "publish" | "ask">;
+  readonly files: QuorumFiles;
+  readonly network: Network;
+  readonly timers: Timers;
+  readonly clock: Clock;
+  readonly random: RandomSource;
+  newId(): string;
+  log(level: string, text: string): void;
+};
+
+const ROLES = {
+  leading: "primary",
+  following: "replica",
+  asking: "candidate",
+  standing: "candidate",
+} as const;
+
+/** What the member kept in `dir`, or why it must not start. */
+export function readQuorumFiles(config: Config, disk: Disk): QuorumFiles | string {
+  const pathOf = (name: string): string => config.host.resolvePath(config.dir, name);
+  const votes = new SeatFile<SavedSeat>(disk, pathOf("elect.meta"));
+  const moves = new SeatFile<SavedMove>(disk, pathOf("scopes.meta"));
+  let problem = votes.load() ?? moves.load();
+  for (const seat of rosterOf(config)!.seats) problem ??= contradiction(seat, moves);
+  const hasLog =
+    config.flag("appendonly") && disk.list(pathOf(config.text("appenddirname"))).length > 0;
+  const hasDataset = hasLog || disk.sizeOf(pathOf(config.text("dbfilename"))) > 0;
+  return problem ?? { votes, moves, hasDataset };
+}
+
+function termsOf({ members, seats }: Roster, settings: ElectionSettings): string {
+  const { downAfterMs, electionTimeoutMs, heartbeatMs } = settings;
+  const ids = members.map(({ id }) => id).sort();
+  const prefixes = sha256Hex(latin1Bytes(seats.map(({ prefix }) => prefix).join())).slice(0, 16);
+  return `timings ${heartbeatMs}/${downAfterMs}/${electionTimeoutMs}, members ${ids.join("/")}, prefixes ${prefixes}`;
+}
+
+function warningsOf({ members, seats }: Roster, secret: string): string[] {
+  const warnings: string[] = [];
+  if (members.length === 2) warnings.push("with two members, writes stop when either is down");
+  if (secret === "" && members.some(({ host }) => !/^(127\.[\d.]+|::1|localhost)$/.test(host))) {
+    warnings.push("without quorum-secret, anybody who reaches quorum-port can vote");
+  }
+  for (const { fallback, prefix, writer } of seats) {
+    if (writer === "" || fallback !== "") continue;
+    warnings.push(`scope '${prefix}' has no fallback: its writes stop while ${writer} is down`);
+  }
+  return warnings;
+}
+
+export class QuorumMember {
+  readonly seats: readonly Seat[];
+  private readonly parts: QuorumParts;
+  private readonly roster: Roster;
+  private readonly settings: ElectionSettings;
+  private readonly mesh: Mesh;
+  private readonly transfers: Transfers;
+  private readonly leases: Float64Array;
+  private readonly stopTicks: () => void;
+  /** What the threads were told last, for each seat. */
+  private readonly shown: string[] = [];
+  private isStopped = false;
+
+  constructor(parts: QuorumParts) {
+    const { config, log, threads, timers } = parts;
+    const roster = rosterOf(config)!;
+    const secret = config.text("quorum-secret");
+    this.parts = parts;
+    this.roster = roster;
+    this.settings = {
+      id: roster.self.id,
+      others: roster.members.filter((member) => member !== roster.self).map(({ id }) => id),
+      heartbeatMs: config.number("quorum-heartbeat-ms"),
+      downAfterMs: config.number("quorum-down-after-ms"),
+      electionTimeoutMs: config.number("quorum-election-timeout-ms"),
+    };
+    this.leases = new Float64Array(new SharedArrayBuffer(roster.seats.length * LEASE_DOUBLES * 8));
+    this.mesh = new Mesh({
+      ...parts,
+      roster,
+      secret,
+      terms: termsOf(roster, this.settings),
+      silenceMs: this.settings.downAfterMs,
+      heard: (from, seat, message) => {
+        this.seats[seat]!.heard(from, message);
+        this.show(seat);
+      },
+    });
+    this.seats = roster.seats.map((_, seat) => this.openSeat(seat));
+    this.transfers = new Transfers({
+      ...parts,
+      roster,
+      seats: this.seats,
+      absence: (id) => this.absence(id),
+      showFailover: (failover) => threads.publish({ kind: "replication", changes: { failover } }),
+    });
+    for (const warning of warningsOf(roster, secret)) log("warning", `Quorum: ${warning}`);
+    this.stopTicks = timers.every(this.settings.heartbeatMs, () => this.tick());
+    this.tick();
+  }
+
+  /** Another member has connected to the quorum port. */
+  accept(link: Link): LinkHandler {
+    return this.mesh.accept(link);
+  }
+
+  ask(order: QuorumOrder, done: (answer: QuorumAnswer) => void): void {
+    const { roster, transfers } = this;
+    if (order.kind === "move") transfers.move(order, done);
+    else if (order.kind === "forget") transfers.forget(order.prefix, done);
+    else if (order.kind === "abort") done(transfers.abort(order.prefix));
+    else if (order.kind === "moves") done({ maps: transfers.list() });
+    else if (order.kind === "members")
+      done({ maps: roster.members.map((one) => this.describe(one)) });
+    else {
+      const error = transfers.failOver(order.order);
+      done(error === null ? null : { error });
+    }
+  }
+
+  /** Leaves the quorum: no more writes here, and the others see this member fall silent. */
+  stop(): void {
+    this.isStopped = true;
+    this.stopTicks();
+    this.mesh.stop();
+    this.leases.fill(0);
+    for (const { transfer } of this.seats)
+      if (transfer?.isRunning) transfer.abort("this member is stopping");
+  }
+
+  private openSeat(seat: number): Seat {
+    const { clock, config, files, log, random, threads } = this.parts;
+    const listed = this.roster.seats[seat]!;
+    const name = listed.writer === "" ? "Quorum" : `Scope '${listed.prefix}'`;
+    return new Seat({
+      listed,
+      roster: this.roster,
+      settings: this.settings,
+      assignment: new Assignment(listed, files.moves),
+      votes: files.votes,
+      hasDataset: files.hasDataset,
+      lease: this.leases.subarray(seat * LEASE_DOUBLES, (seat + 1) * LEASE_DOUBLES),
+      clock,
+      random,
+      mayBePrimary: () => config.number("replica-priority") > 0,
+      send: (to, message) => this.mesh.send(to, seat, message),
+      order: (order, done) => {
+        if (this.isStopped) return;
+        threads.ask(SEAT_DATA, { seat, order }, (holding) => {
+          if (!this.isStopped) done(holding);
+        });
+      },
+      show: () => this.show(seat),
+      log: (text) => log("notice", `${name}: ${text}`),
+    });
+  }
+
+  private tick(): void {
+    this.mesh.tick();
+    for (const [index, seat] of this.seats.entries()) {
+      seat.tick();
+      this.show(index);
+    }
+    this.transfers.tick();
+  }
+
+  /** Tells the threads of all seats if this one has changed. */
+  private show(seat: number): void {
+    const { leases, seats } = this;
+    const election = this.electionFacts();
+    if (this.isStopped || JSON.stringify([seats[seat]!.row, election]) === this.shown[seat]) return;
+    const rows = seats.map(({ row }) => row);
+    for (const [index, row] of rows.entries()) this.shown[index] = JSON.stringify([row, election]);
+    this.parts.threads.publish({ kind: "seats", view: { rows, election, leases } });
+  }
+
+  private electionFacts(): ElectionFacts {
+    const { election } = this.seats[PRIMARY_SEAT]!;
+    const [problem] = this.mesh.problems.values();
+    const diskError = this.seats.map((seat) => seat.election.diskError).find((one) => one !== null);
+    return {
+      role: ROLES[election.phase],
+      votedFor: election.votedFor,
+      alive: election.countAlive(),
+      lastElectionMs: Math.ceil(election.lastElectionMs),
+      lastReason:
+        diskError === undefined ? (problem ?? election.lastReason) : `elect.meta: ${diskError}`,
+    };
+  }
+
+  private absence(id: string): string | null {
+    return this.mesh.isLinked(id) ? null : (this.mesh.problems.get(id) ?? `no link to ${id}`);
+  }
+
+  private describe({ host, id, port, quorumPort }: ListedMember): Shown {
+    const seat = this.seats[PRIMARY_SEAT]!;
+    const { epoch, peers, primary } = seat.election;
+    const nowMs = this.parts.clock.monotonicMs();
+    const peer =
+      id === this.settings.id
+        ? { heardMs: nowMs, epoch, position: seat.position() }
+        : peers.get(id);
+    const silenceMs = peer === undefined ? -1 : Math.floor(nowMs - peer.heardMs);
+    return {
+      id,
+      address: hostAndPort(host, port),
+      "quorum-address": hostAndPort(host, quorumPort),
+      role: id === primary ? "primary" : "replica",
+      state: peer === undefined ? "unknown" : silenceMs < this.settings.downAfterMs ? "up" : "down",
+      "last-seen-ms": silenceMs,
+      epoch: peer?.epoch ?? 0,
+      offset: Math.max(0, peer?.position.offset ?? 0),
+    };
+  }
+}

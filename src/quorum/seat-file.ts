@@ -1,0 +1,54 @@
+/** A file with one record for each seat, by prefix: `elect.meta` and `scopes.meta`. */
+import type { Disk, Done } from "../env/disk.ts";
+import { saveFile } from "../env/save-file.ts";
+import { metaText, metaValues } from "../topology/meta-text.ts";
+
+export class SeatFile<Entry> {
+  private readonly disk: Disk;
+  private readonly path: string;
+  private values = new Map<string, string>();
+  /** Callers whose change is not in the write under way. */
+  private readonly waiting: Done[] = [];
+  private isWriting = false;
+
+  constructor(disk: Disk, path: string) {
+    this.disk = disk;
+    this.path = path;
+  }
+
+  /** Reads the file if there is one. Returns why the member must not start, or null. */
+  load(): string | null {
+    const { path } = this;
+    const read = this.disk.readText(path);
+    if (!read.ok) return read.isMissing ? null : `${path}: ${read.error}`;
+    const values = metaValues(read.file);
+    if (typeof values === "string") {
+      return `${path} ${values} (remove it only while the other members have a primary)`;
+    }
+    this.values = values;
+    return null;
+  }
+
+  get(prefix: string): Entry | null {
+    return JSON.parse(this.values.get(`${prefix}*`) ?? "null") as Entry | null;
+  }
+
+  /** Calls back once the record is durable. Changes that come during a write share the next one. */
+  set(prefix: string, entry: Entry, done: Done): void {
+    this.values.set(`${prefix}*`, JSON.stringify(entry));
+    this.waiting.push(done);
+    this.write();
+  }
+
+  private write(): void {
+    if (this.isWriting || this.waiting.length === 0) return;
+    this.isWriting = true;
+    const callers = this.waiting.splice(0);
+    const file = { path: this.path, text: metaText(this.values), mustSync: true };
+    saveFile(this.disk, file, (error) => {
+      this.isWriting = false;
+      for (const done of callers) done(error);
+      this.write();
+    });
+  }
+}

@@ -1,0 +1,274 @@
+/**
+ * One seat as this member sees it: runs its election, and makes the seat's data lead or follow as
+ * the election decides. The seat opens for writes only when the data leads and a lease holds; it
+ * closes before the data follows anybody.
+ */
+import type { ListedSeat, Roster } from "../config/roster.ts";
+import type { Done } from "../env/disk.ts";
+import type { Clock, RandomSource } from "../env/env.ts";
+import type { DataOrder, Holding, Origin } from "../replication/seats/seat-data.ts";
+import type { SeatRow } from "../topology/seat-map.ts";
+import type { Assignment } from "./assignment.ts";
+import { Election, type ElectionHost, type ElectionSettings, type Vote } from "./election.ts";
+import type { LeaseEnd } from "./lease.ts";
+import type { Position, SeatMessage } from "./message.ts";
+import type { SeatFile } from "./seat-file.ts";
+import type { Transfer } from "./transfer.ts";
+
+/** A record of `elect.meta`: the vote, and which history the member's data files belong to. */
+export type SavedSeat = Vote & { readonly generation: number; readonly hasLed: boolean };
+
+export type SeatParts = {
+  readonly listed: ListedSeat;
+  readonly roster: Roster;
+  readonly settings: ElectionSettings;
+  readonly assignment: Assignment;
+  readonly votes: SeatFile<SavedSeat>;
+  /** The member starts with data from its files. */
+  readonly hasDataset: boolean;
+  /** This seat's part of `SeatsView.leases`. */
+  readonly lease: Float64Array;
+  readonly clock: Clock;
+  readonly random: RandomSource;
+  /** False with `replica-priority 0`. */
+  mayBePrimary(): boolean;
+  send(to: string, message: SeatMessage): void;
+  order(order: DataOrder, done: (holding: Holding) => void): void;
+  /** Tells every thread of the seat's row at once, if it has changed. */
+  show(): void;
+  log(text: string): void;
+};
+
+const NEW_SEAT: SavedSeat = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
+const NOTHING: Position = { generation: 0, offset: 0 };
+
+export class Seat implements ElectionHost {
+  readonly parts: SeatParts;
+  readonly clock: Clock;
+  readonly random: RandomSource;
+  readonly election: Election;
+  /** The last planned hand-over from this member, running or not. */
+  transfer: Transfer | null = null;
+  private stage: "closed" | "promoting" | "promoted" | "open" = "closed";
+  private promotions = 0;
+  private saved: SavedSeat;
+  private known: Position = NOTHING;
+  /** `known` is that of the files that this member started with. */
+  private isRestored: boolean;
+  private isTorn = false;
+  /** Where the history of the last owner begins, which may be this member. */
+  private reign: { readonly owner: string; readonly origin: Origin } | null = null;
+  /** The generation that the data was told to follow; 0 for none. */
+  private followed = 0;
+  /** The last write of an owner that resigned in favour of this member. */
+  private final: Position | null = null;
+  /** A member that has owned the seat keeps following it. */
+  private hasOwned = false;
+  /** The target of a move follows while the owner keeps asking for its progress. */
+  private guestUntilMs = 0;
+  private isLooking = false;
+
+  constructor(parts: SeatParts) {
+    this.parts = parts;
+    this.clock = parts.clock;
+    this.random = parts.random;
+    this.saved = parts.votes.get(parts.listed.prefix) ?? NEW_SEAT;
+    const { generation, hasLed } = this.saved;
+    // Files may lag, so they rank behind every running member of that history, the owner's first.
+    if (parts.hasDataset && generation > 0) this.known = { generation, offset: hasLed ? -1 : -2 };
+    // A server that brings its files into a new quorum ranks before the empty members.
+    else if (parts.hasDataset) this.known = { generation, offset: 1 };
+    this.isRestored = parts.hasDataset;
+    this.election = new Election(parts.settings, this, this.saved);
+  }
+
+  /** This member owns the seat, and no other can. */
+  get isHeld(): boolean {
+    return this.stage === "open" && this.election.lease.holds();
+  }
+
+  get isMoving(): boolean {
+    return this.transfer?.isRunning === true;
+  }
+
+  get row(): SeatRow {
+    const { election, stage, transfer } = this;
+    const { assignment, settings } = this.parts;
+    const { writer } = assignment;
+    const owner = election.primary;
+    const isArriving = election.isSucceeding || stage === "promoting" || stage === "promoted";
+    const heir = transfer?.heir || (isArriving ? settings.id : "");
+    let state: SeatRow["state"] =
+      writer === "" || owner === "" || owner === writer ? "stable" : "fallback";
+    if (transfer?.isRunning) {
+      if (transfer.plan.kind === "return") state = "returning";
+      else state = transfer.state === "copying" ? "copying" : "quiescing";
+    }
+    const { epoch } = election;
+    const { fallback } = assignment;
+    return { owner, writer, fallback, epoch, state, isOpen: stage === "open" && heir === "", heir };
+  }
+
+  tick(): void {
+    this.spreadMove();
+    this.election.tick();
+    this.spreadOrigin();
+    if (this.isLooking) return;
+    this.isLooking = true;
+    this.order({ kind: "look" }, () => {
+      this.isLooking = false;
+    });
+  }
+
+  spreadMove(): void {
+    const { assignment, send, settings } = this.parts;
+    if (assignment.move.epoch === 0) return;
+    for (const id of settings.others) send(id, { ...assignment.move, verb: "WRITER" });
+  }
+
+  heard(from: string, message: SeatMessage): void {
+    switch (message.verb) {
+      case "WRITER":
+        this.parts.assignment.heard(message);
+        return;
+      case "ORIGIN":
+        if (from === this.election.primary) this.reign = { owner: from, origin: message };
+        this.steer();
+        return;
+      case "RESIGN":
+        this.final = message.position;
+        this.election.heard(from, message);
+        return;
+      case "COPY":
+        this.report(from);
+        return;
+      case "HAS":
+        this.transfer?.heard(from, message);
+        return;
+      case "PREVOTE":
+      case "OFFER":
+        // A vote must weigh every write that this member has acknowledged.
+        this.order({ kind: "look" }, () => this.election.heard(from, message));
+        return;
+      default:
+        this.election.heard(from, message);
+    }
+  }
+
+  /** Gives the data an order and notes how far it is then. */
+  order(order: DataOrder, done: (holding: Holding) => void = () => {}): void {
+    this.parts.order(order, (holding) => {
+      const { generation, isTorn, offset } = holding;
+      const isGone = isTorn || order.kind === "drop";
+      this.isTorn = isTorn;
+      if (generation > 0 || isGone) this.isRestored = false;
+      if (!this.isRestored) this.known = generation > 0 ? { generation, offset } : NOTHING;
+      if ((generation > 0 || isGone) && generation !== this.saved.generation) {
+        this.keep({ generation, hasLed: holding.origin !== null }, () => {});
+      }
+      done(holding);
+      this.parts.show();
+    });
+  }
+
+  send(to: string, message: SeatMessage): void {
+    this.parts.send(to, message);
+  }
+
+  save(vote: Vote, done: Done): void {
+    this.keep(vote, done);
+  }
+
+  position(): Position {
+    return this.known;
+  }
+
+  favourite(): string {
+    return this.parts.assignment.writer;
+  }
+
+  /** Half a copy must never replace the whole one that a member which is down still has. */
+  isEligible(): boolean {
+    return this.isCandidate() && !this.isTorn;
+  }
+
+  private isCandidate(): boolean {
+    const { assignment, mayBePrimary, settings } = this.parts;
+    const { fallback, move, writer } = assignment;
+    if (writer === "") return mayBePrimary();
+    // The source of a move stands in until the target has begun a history of its own.
+    const isUnfinished = move.from === settings.id && this.saved.hasLed;
+    return settings.id === writer || settings.id === fallback || isUnfinished;
+  }
+
+  lead(epoch: number): void {
+    // An owner that is confirmed in a new epoch continues its history.
+    if (this.stage !== "closed") return;
+    const promotion = ++this.promotions;
+    this.stage = "promoting";
+    this.hasOwned = true;
+    this.reign = null;
+    this.followed = 0;
+    this.parts.log(`elected in epoch ${epoch} (${this.election.lastReason})`);
+    this.order({ kind: "lead", epoch, final: this.final }, ({ origin }) => {
+      if (this.stage !== "promoting" || promotion !== this.promotions) return;
+      this.stage = "promoted";
+      this.reign = { owner: this.parts.settings.id, origin: origin! };
+      this.spreadOrigin();
+      this.leaseUntil(this.election.lease.end);
+    });
+  }
+
+  follow(): void {
+    this.stage = "closed";
+    this.reign = null;
+    this.parts.show();
+  }
+
+  leaseUntil({ monotonicMs, unixMs }: LeaseEnd): void {
+    this.parts.lease[0] = monotonicMs;
+    this.parts.lease[1] = unixMs;
+    if (this.stage === "promoted" && monotonicMs > 0) this.stage = "open";
+  }
+
+  private spreadOrigin(): void {
+    const { send, settings } = this.parts;
+    if (this.reign?.owner !== settings.id) return;
+    for (const id of settings.others) send(id, { ...this.reign.origin, verb: "ORIGIN" });
+  }
+
+  /** Makes the data follow the owner, or drops a copy that this member does not need. */
+  private steer(): void {
+    const { assignment, log, roster } = this.parts;
+    const owner = roster.members.find(({ id }) => id === this.reign?.owner);
+    if (owner === undefined || owner === roster.self) return;
+    const isWanted =
+      roster.seats.length === 1 ||
+      roster.followed.includes(assignment.writer || owner.id) ||
+      this.hasOwned ||
+      this.isCandidate() ||
+      this.clock.monotonicMs() < this.guestUntilMs;
+    const { origin } = this.reign!;
+    const generation = isWanted ? origin.start.generation : 0;
+    if (generation === this.followed) return;
+    this.followed = generation;
+    log(isWanted ? `following ${owner.id}, elected in epoch ${generation}` : "dropping its keys");
+    const place = { host: owner.host, port: owner.port };
+    this.order(isWanted ? { kind: "follow", place, origin } : { kind: "drop" });
+  }
+
+  private report(to: string): void {
+    const { assignment, settings } = this.parts;
+    this.guestUntilMs = this.clock.monotonicMs() + settings.downAfterMs;
+    this.steer();
+    this.order({ kind: "look" }, ({ keys, bytes }) => {
+      const about = { isWriter: assignment.writer === settings.id, isOpen: this.isHeld };
+      this.send(to, { verb: "HAS", position: this.known, keys, bytes, ...about });
+    });
+  }
+
+  private keep(changes: Partial<SavedSeat>, done: Done): void {
+    this.saved = { ...this.saved, ...changes };
+    this.parts.votes.set(this.parts.listed.prefix, this.saved, done);
+  }
+}

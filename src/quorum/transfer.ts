@@ -1,0 +1,208 @@
+/**
+ * The planned hand-over of a seat, on its owner: FAILOVER, MOVE-SCOPE, and a fallback returning a
+ * scope to its writer.
+ *
+ *   copying     the target catches up
+ *   quiescing   writes have stopped; the target gets the last ones
+ *   committing  a move is written to scopes.meta; nobody can abort from here on
+ *   resigned    the owner has given up its lease; the target is elected in the next epoch
+ *
+ * The owner stops before the target starts. If either dies, an ordinary election fills the seat.
+ */
+import { assert } from "../base/assert.ts";
+import type { Timers } from "../env/env.ts";
+import type { Holding } from "../replication/seats/seat-data.ts";
+import type { Assignment } from "./assignment.ts";
+import type { Election, ElectionSettings } from "./election.ts";
+import { comparePositions, type Position, type Progress, type SeatMessage } from "./message.ts";
+
+const STATES = ["copying", "quiescing", "committing", "resigned", "committed", "aborted"] as const;
+export type TransferState = (typeof STATES)[number];
+
+/** While copying, the target counts as level when it lags by no more than one such interval. */
+const COPYING_POLL_MS = 10;
+const QUIESCED_POLL_MS = 1;
+
+export type TransferPlan = {
+  readonly kind: "failover" | "move" | "return";
+  readonly to: string;
+  /** Infinity for no limit. */
+  readonly timeoutMs: number;
+  readonly quiesceMs: number;
+  /** At the timeout, hands over whatever the target has. */
+  readonly isForced: boolean;
+  changed(transfer: Transfer): void;
+};
+
+export type TransferredSeat = {
+  readonly election: Election;
+  readonly isHeld: boolean;
+  readonly clock: { monotonicMs(): number };
+  readonly parts: {
+    readonly assignment: Assignment;
+    readonly settings: ElectionSettings;
+    show(): void;
+    log(text: string): void;
+  };
+  order(order: { kind: "look" | "settle" }, done: (holding: Holding) => void): void;
+  send(to: string, message: SeatMessage): void;
+  spreadMove(): void;
+};
+
+export class Transfer {
+  readonly plan: TransferPlan;
+  state: TransferState = "copying";
+  /** The target's last report. */
+  progress: Progress | null = null;
+  /** How long nobody took writes. */
+  silenceMs = 0;
+  error = "";
+  private readonly seat: TransferredSeat;
+  private readonly timers: Timers;
+  private readonly startedMs: number;
+  private heardMs: number;
+  private quiescedMs = 0;
+  private resignedMs = 0;
+  /** What the target must have for the next step; null while the data is being asked. */
+  private goal: Position | null = null;
+  private resignation: SeatMessage | null = null;
+  private cancelPoll: () => void = () => {};
+
+  constructor(seat: TransferredSeat, timers: Timers, plan: TransferPlan) {
+    this.seat = seat;
+    this.timers = timers;
+    this.plan = plan;
+    this.startedMs = seat.clock.monotonicMs();
+    this.heardMs = this.startedMs;
+    this.pollIn(0);
+  }
+
+  get isRunning(): boolean {
+    return this.state !== "committed" && this.state !== "aborted";
+  }
+
+  get mayAbort(): boolean {
+    return this.state === "copying" || this.state === "quiescing";
+  }
+
+  /** The target while writes are refused for its sake. FAILOVER pauses them instead. */
+  get heir(): string {
+    const { plan, state } = this;
+    return this.isRunning && state !== "copying" && plan.kind !== "failover" ? plan.to : "";
+  }
+
+  abort(why: string): void {
+    this.error = why;
+    this.advance("aborted");
+  }
+
+  heard(from: string, progress: Progress): void {
+    const { goal, plan, seat, state } = this;
+    if (from !== plan.to || !this.isRunning) return;
+    this.heardMs = seat.clock.monotonicMs();
+    this.progress = progress;
+    const isLevel = goal !== null && comparePositions(progress.position, goal) >= 0;
+    if (state === "resigned" && progress.isOpen) this.advance("committed");
+    else if (state === "quiescing" && isLevel) this.commit();
+    else if (state === "copying") {
+      if (plan.kind === "return" && !progress.isWriter) this.abort(`${from} names another writer`);
+      else if (isLevel) this.quiesce();
+      else this.findGoal("look");
+    }
+    this.pollIn(this.state === "copying" ? COPYING_POLL_MS : QUIESCED_POLL_MS);
+  }
+
+  private pollIn(ms: number): void {
+    this.cancelPoll();
+    if (this.isRunning) this.cancelPoll = this.timers.after(ms, () => this.poll());
+  }
+
+  private poll(): void {
+    const { plan, seat } = this;
+    this.checkTimes();
+    if (!this.isRunning) return;
+    if (this.resignation !== null) seat.send(plan.to, this.resignation);
+    seat.send(plan.to, { verb: "COPY" });
+    this.pollIn(seat.parts.settings.heartbeatMs);
+  }
+
+  private checkTimes(): void {
+    const { plan, seat, state } = this;
+    const { downAfterMs, electionTimeoutMs } = seat.parts.settings;
+    const nowMs = seat.clock.monotonicMs();
+    if (state === "resigned" && nowMs - this.resignedMs > downAfterMs + electionTimeoutMs) {
+      const later = plan.kind === "failover" ? "" : "; it gets the scope once it has caught up";
+      this.abort(`${plan.to} did not take over${later}`);
+    }
+    if (!this.mayAbort) return;
+    if (!seat.isHeld) this.abort("this member lost quorum");
+    else if (nowMs - this.startedMs > plan.timeoutMs) {
+      if (plan.isForced) this.resign({ generation: 0, offset: 0 });
+      else this.abort("timeout");
+    } else if (state === "quiescing" && nowMs - this.quiescedMs > plan.quiesceMs) {
+      this.abort("scope-quiesce-ms has passed");
+    } else if (plan.kind !== "failover" && !this.isTargetUp(nowMs - downAfterMs)) {
+      this.abort(`${plan.to} is down`);
+    }
+  }
+
+  /** A target that is busy loading reports late, but its heartbeats go on. */
+  private isTargetUp(sinceMs: number): boolean {
+    const beatMs = this.seat.election.peers.get(this.plan.to)?.heardMs ?? 0;
+    return Math.max(beatMs, this.heardMs) >= sinceMs;
+  }
+
+  private findGoal(kind: "look" | "settle"): void {
+    const { state } = this;
+    this.seat.order({ kind }, ({ generation, offset }) => {
+      if (this.state === state) this.goal = { generation, offset };
+    });
+  }
+
+  private quiesce(): void {
+    this.quiescedMs = this.seat.clock.monotonicMs();
+    this.goal = null;
+    this.advance("quiescing");
+    this.findGoal("settle");
+  }
+
+  private commit(): void {
+    const { plan, seat } = this;
+    const { assignment, settings } = seat.parts;
+    if (plan.kind !== "move") {
+      this.resign(this.goal!);
+      return;
+    }
+    this.advance("committing");
+    const move = { epoch: seat.election.epoch + 1, writer: plan.to, from: settings.id };
+    assignment.change(move, (error) => {
+      if (!this.isRunning) return;
+      if (error === null) this.resign(this.goal!);
+      else this.abort(`scopes.meta: ${error}`);
+    });
+  }
+
+  private resign(position: Position): void {
+    const { seat } = this;
+    const { epoch } = seat.election;
+    this.resignedMs = seat.clock.monotonicMs();
+    this.advance("resigned");
+    seat.spreadMove();
+    if (seat.election.resign()) this.resignation = { verb: "RESIGN", epoch, position };
+    this.poll();
+  }
+
+  private advance(state: TransferState): void {
+    const { plan, seat } = this;
+    const isForward = this.isRunning && STATES.indexOf(state) > STATES.indexOf(this.state);
+    assert(isForward, `a hand-over went from ${this.state} to ${state}`);
+    this.state = state;
+    if (this.quiescedMs > 0) this.silenceMs = seat.clock.monotonicMs() - this.quiescedMs;
+    seat.parts.show();
+    if (!this.isRunning) {
+      this.cancelPoll();
+      seat.parts.log(`${plan.kind} to ${plan.to} ${state}${this.error && `: ${this.error}`}`);
+    }
+    plan.changed(this);
+  }
+}

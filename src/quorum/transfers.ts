@@ -1,0 +1,215 @@
+/**
+ * Begins and lists hand-overs: those that operators order, and returns of scopes to their writers.
+ */
+import type { MoveOrder, QuorumAnswer, Shown } from "../commands/quorum/host.ts";
+import { FAILOVER_ERRORS } from "../commands/server/failover.ts";
+import type { FailoverOrder, FailoverState } from "../commands/server/replication-host.ts";
+import type { Config } from "../config/config.ts";
+import type { Roster } from "../config/roster.ts";
+import type { Clock, Timers } from "../env/env.ts";
+import { SCOPE_MOVES_KEPT } from "../limits.ts";
+import { PRIMARY_SEAT } from "../topology/seat-map.ts";
+import { comparePositions } from "./message.ts";
+import type { Seat } from "./seat.ts";
+import { Transfer, type TransferPlan } from "./transfer.ts";
+
+export type TransfersParts = {
+  readonly config: Config;
+  readonly roster: Roster;
+  readonly seats: readonly Seat[];
+  readonly timers: Timers;
+  readonly clock: Clock;
+  /** Why a member cannot be reached, or null. */
+  absence(id: string): string | null;
+  /** Writes wait on every thread unless the state is "no-failover". */
+  showFailover(state: FailoverState): void;
+};
+
+type Answer = (answer: QuorumAnswer) => void;
+type Job = {
+  readonly id: string;
+  readonly prefix: string;
+  readonly started: number;
+  readonly transfer: Transfer;
+};
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+export class Transfers {
+  private readonly parts: TransfersParts;
+  private readonly jobs: Job[] = [];
+  private begun = 0;
+  /** After a return has failed, the next one waits until then. */
+  private readonly nextReturnMs = new Map<Seat, number>();
+
+  constructor(parts: TransfersParts) {
+    this.parts = parts;
+  }
+
+  /** Returns each scope whose writer is back and in this member's history. */
+  tick(): void {
+    const { absence, clock, seats } = this.parts;
+    for (const seat of seats) {
+      const { assignment, settings } = seat.parts;
+      const to = assignment.writer;
+      const peer = seat.election.peers.get(to);
+      if (peer === undefined || !seat.isHeld || seat.isMoving || absence(to) !== null) continue;
+      if (peer.position.generation !== seat.position().generation) continue;
+      if (clock.monotonicMs() < (this.nextReturnMs.get(seat) ?? 0)) continue;
+      const changed = ({ state }: Transfer): void => {
+        if (state === "aborted")
+          this.nextReturnMs.set(seat, clock.monotonicMs() + 2 * settings.downAfterMs);
+      };
+      this.begin(seat, { kind: "return", to, timeoutMs: NEVER, changed });
+    }
+  }
+
+  list(): Shown[] {
+    return this.jobs.map(({ id, prefix, started, transfer }) => {
+      const { error, plan, progress, silenceMs, state } = transfer;
+      return {
+        id,
+        prefix,
+        from: this.parts.roster.self.id,
+        to: plan.to,
+        state: state === "committing" || state === "resigned" ? "quiescing" : state,
+        keys: progress?.keys ?? 0,
+        bytes: progress?.bytes ?? 0,
+        // The size of a scope is known only when its copy is whole.
+        "bytes-total": progress !== null && progress.position.generation > 0 ? progress.bytes : -1,
+        started,
+        "quiesce-ms": Math.ceil(silenceMs),
+        error,
+      };
+    });
+  }
+
+  move(order: MoveOrder, done: Answer): void {
+    const fail = (why: string): void => done({ error: `ERR MOVE-SCOPE: ${why}` });
+    const seat = this.checkMove(order);
+    if (typeof seat === "string") {
+      fail(seat);
+      return;
+    }
+    const changed = ({ error, isRunning }: Transfer): void => {
+      if (isRunning || order.isAsync) return;
+      if (error === "") done(null);
+      else fail(`aborted: ${error}`);
+    };
+    const id = this.begin(seat, {
+      kind: "move",
+      to: order.to,
+      timeoutMs: order.timeoutMs || NEVER,
+      changed,
+    });
+    if (order.isAsync) done({ text: id });
+  }
+
+  abort(prefix: string): QuorumAnswer {
+    const seat = this.scope(prefix);
+    const fail = (why: string): QuorumAnswer => ({ error: `ERR SCOPE ABORT: ${why}` });
+    if (typeof seat === "string") return fail(seat);
+    if (!seat.transfer?.isRunning) return fail("no move of this scope is running");
+    if (!seat.transfer.mayAbort) return fail("the move is being committed");
+    seat.transfer.abort("by SCOPE ABORT");
+    return null;
+  }
+
+  forget(prefix: string, done: Answer): void {
+    const seat = this.ownScope(prefix);
+    if (typeof seat === "string") {
+      done({ error: `ERR SCOPE FORGET: ${seat}` });
+      return;
+    }
+    const move = { epoch: seat.election.epoch + 1, writer: "", from: this.parts.roster.self.id };
+    seat.parts.assignment.change(move, (error) => {
+      seat.parts.show();
+      done(error === null ? null : { error: `ERR SCOPE FORGET: scopes.meta: ${error}` });
+    });
+  }
+
+  /** FAILOVER, or with null FAILOVER ABORT. Returns the error, or null. */
+  failOver(order: FailoverOrder | null): string | null {
+    const { seats, showFailover, timers } = this.parts;
+    const seat = seats[PRIMARY_SEAT]!;
+    if (seat.parts.listed.writer !== "")
+      return "ERR FAILOVER not allowed with a default scope. Use MOVE-SCOPE.";
+    if (order === null) {
+      if (!seat.transfer?.isRunning) return FAILOVER_ERRORS.none;
+      seat.transfer.abort("by FAILOVER ABORT");
+      return null;
+    }
+    if (seat.isMoving) return FAILOVER_ERRORS.running;
+    if (seat.election.phase !== "leading") return FAILOVER_ERRORS.replica;
+    if (!seat.isHeld) return FAILOVER_ERRORS.alone;
+    const target = this.chooseTarget(seat, order);
+    if (typeof target === "string") return target;
+    showFailover("waiting-for-sync");
+    seat.transfer = new Transfer(seat, timers, {
+      kind: "failover",
+      to: target.id,
+      timeoutMs: order.timeoutMs || NEVER,
+      quiesceMs: NEVER,
+      isForced: order.isForced,
+      changed: ({ isRunning, state }) => {
+        if (state === "resigned") showFailover("failover-in-progress");
+        if (!isRunning) showFailover("no-failover");
+      },
+    });
+    return null;
+  }
+
+  private chooseTarget(seat: Seat, { to }: FailoverOrder): { id: string } | string {
+    const { absence, roster } = this.parts;
+    const fit = [...seat.election.peers]
+      .filter(([id, peer]) => peer.isEligible && absence(id) === null)
+      .sort(([, a], [, b]) => comparePositions(b.position, a.position))
+      .map(([id]) => id);
+    if (to === null) return fit[0] === undefined ? FAILOVER_ERRORS.alone : { id: fit[0] };
+    const named = roster.members.find(({ host, port }) => host === to.host && port === to.port);
+    if (named === undefined || named === roster.self) return FAILOVER_ERRORS.stranger;
+    if (absence(named.id) !== null) return FAILOVER_ERRORS.offline;
+    return fit.includes(named.id) ? named : "ERR FAILOVER target has replica-priority 0.";
+  }
+
+  private checkMove({ from, prefix, to }: MoveOrder): Seat | string {
+    const { members, self } = this.parts.roster;
+    if (from !== self.id) return `from-id '${from}' is not this node ('${self.id}')`;
+    if (!members.some(({ id }) => id === to)) return `unknown member '${to}'`;
+    const seat = this.ownScope(prefix);
+    if (typeof seat === "string") return seat;
+    if (to === from) return `'${to}' owns this scope already`;
+    const absence = this.parts.absence(to);
+    return absence === null ? seat : `target is not reachable: ${absence}`;
+  }
+
+  private scope(prefix: string): Seat | string {
+    const seat = this.parts.seats.find(({ parts }) => parts.listed.prefix === prefix);
+    return seat === undefined || seat.parts.listed.writer === ""
+      ? `no such scope '${prefix}'`
+      : seat;
+  }
+
+  private ownScope(prefix: string): Seat | string {
+    const seat = this.scope(prefix);
+    if (typeof seat === "string") return seat;
+    if (seat.isMoving) return "a move of this scope is running";
+    return seat.isHeld ? seat : `this node does not own '${prefix}'`;
+  }
+
+  /** Returns the id of the job. */
+  private begin(seat: Seat, plan: Omit<TransferPlan, "quiesceMs" | "isForced">): string {
+    const { clock, config, roster, timers } = this.parts;
+    const { jobs } = this;
+    const quiesceMs = config.number("scope-quiesce-ms");
+    const transfer = new Transfer(seat, timers, { ...plan, quiesceMs, isForced: false });
+    seat.transfer = transfer;
+    seat.parts.show();
+    const id = `${roster.self.id}-${seat.election.epoch}-${++this.begun}`;
+    clock.refresh();
+    jobs.push({ id, prefix: seat.parts.listed.prefix, started: clock.unixMs, transfer });
+    const ended = jobs.filter((job) => !job.transfer.isRunning);
+    if (ended.length > SCOPE_MOVES_KEPT) jobs.splice(jobs.indexOf(ended[0]!), 1);
+    return id;
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * The quorum port speaks RESP arrays of bulk strings: the verb, the number of a seat, then the
+ * fields that `FIELDS` lists for the verb. A position takes two words.
+ */
+import { QUORUM_MESSAGE_BYTES_MAX } from "../limits.ts";
+import type { Position, SeatMessage } from "./message.ts";
+
+type Kind = "number" | "flag" | "text" | "position";
+type Fields = {
+  readonly [Message in SeatMessage as Message["verb"]]: Record<
+    Exclude<keyof Message, "verb">,
+    Kind
+  >;
+};
+
+const FIELDS: Fields = {
+  HB: { epoch: "number", answers: "number", position: "position", isEligible: "flag" },
+  ANNOUNCE: { epoch: "number", sentMs: "number", position: "position" },
+  PREVOTE: { epoch: "number", position: "position" },
+  OFFER: { epoch: "number", position: "position" },
+  ACCEPT: { epoch: "number", isTrial: "flag" },
+  RESIGN: { epoch: "number", position: "position" },
+  SUCCEED: { epoch: "number" },
+  ORIGIN: { id: "text", start: "position", base: "position", isFinal: "flag" },
+  COPY: {},
+  HAS: { position: "position", keys: "number", bytes: "number", isWriter: "flag", isOpen: "flag" },
+  WRITER: { epoch: "number", writer: "text", from: "text" },
+};
+
+export function messageWords(seat: number, message: SeatMessage): string[] {
+  const words = [message.verb, String(seat)];
+  for (const [name, kind] of Object.entries<Kind>(FIELDS[message.verb])) {
+    const value = (message as Record<string, unknown>)[name];
+    if (kind === "position") {
+      const { generation, offset } = value as Position;
+      words.push(String(generation), String(offset));
+    } else words.push(String(kind === "flag" ? Number(value) : value));
+  }
+  return words;
+}
+
+/** Null for an unknown verb, a wrong number of words or a word that should be a number. */
+export function parseMessage(
+  words: readonly string[],
+): { seat: number; message: SeatMessage } | null {
+  const verb = words[0] as SeatMessage["verb"];
+  if (!Object.hasOwn(FIELDS, verb)) return null;
+  let at = 1;
+  let isValid = true;
+  const number = (): number => {
+    const word = words[at++] ?? "";
+    isValid &&= /^-?\d{1,15}$/.test(word);
+    return Number(word);
+  };
+  const seat = number();
+  const message: Record<string, unknown> = { verb };
+  for (const [name, kind] of Object.entries<Kind>(FIELDS[verb])) {
+    if (kind === "position") message[name] = { generation: number(), offset: number() };
+    else if (kind === "text") message[name] = words[at++];
+    else message[name] = kind === "flag" ? number() !== 0 : number();
+  }
+  return isValid && at === words.length ? { seat, message: message as SeatMessage } : null;
+}
+
+/** Cuts a stream into arrays of words. No word of this protocol contains a line break. */
+export class WordReader {
+  private rest = "";
+
+  /** The arrays that are whole by now; null if the stream is malformed or an array is too long. */
+  read(text: string): string[][] | null {
+    const lines = (this.rest + text).split("\r\n");
+    const whole = lines.length - 1;
+    const arrays: string[][] = [];
+    let at = 0;
+    while (at < whole) {
+      if (!/^\*[1-9]\d?$/.test(lines[at]!)) return null;
+      const end = at + 1 + 2 * Number(lines[at]!.slice(1));
+      if (end > whole) break;
+      const words: string[] = [];
+      for (at++; at < end; at += 2) {
+        if (lines[at] !== `$${lines[at + 1]!.length}`) return null;
+        words.push(lines[at + 1]!);
+      }
+      arrays.push(words);
+    }
+    this.rest = lines.slice(at).join("\r\n");
+    return this.rest.length > QUORUM_MESSAGE_BYTES_MAX ? null : arrays;
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * The data behind the seats of a quorum, on the thread that keeps the journal: carries out what the
+ * elections decide, one order after another, and says how far each seat's data goes.
+ */
+import type { Place } from "../../env/network.ts";
+import type { FileParts } from "../../journal/file-parts.ts";
+import { LOADING } from "../../server/dispatch/gate.ts";
+import type { Answerer, Topic } from "../../server/threads/asks.ts";
+
+/**
+ * How far a member's data goes. `generation` is the epoch of the owner whose history the data
+ * belongs to, 0 for none; offsets compare only within one generation.
+ */
+export type Position = { readonly generation: number; readonly offset: number };
+
+/** Where an owner's history begins. A member whose data is at `base` follows it without a copy. */
+export type Origin = {
+  /** The owner's log, and the beginning in it. */
+  readonly id: string;
+  readonly start: Position;
+  readonly base: Position;
+  /** The previous owner resigned, so it wrote nothing behind `base`. */
+  readonly isFinal: boolean;
+};
+
+export type DataOrder =
+  /** `final`: the last write of an owner that has resigned. */
+  | { readonly kind: "lead"; readonly epoch: number; readonly final: Position | null }
+  | { readonly kind: "follow"; readonly place: Place; readonly origin: Origin }
+  /** Stops following and deletes the seat's keys. */
+  | { readonly kind: "drop" }
+  /** Both change nothing; "settle" answers once every write that has begun is in the log. */
+  | { readonly kind: "look" | "settle" };
+
+export type Holding = Position & {
+  /** Null unless the data leads. */
+  readonly origin: Origin | null;
+  /** A copy has replaced some of the keys and is not finished. */
+  readonly isTorn: boolean;
+  /** What has arrived of the last copy. */
+  readonly keys: number;
+  readonly bytes: number;
+};
+
+export const SEAT_DATA: Topic<{ readonly seat: number; readonly order: DataOrder }, Holding> = {
+  name: "seat-data",
+};
+
+/** The replicated history of one seat's keys. */
+export type SeatStream = {
+  holding(): Holding;
+  /** Calls back when every write that has begun is in the log. */
+  settle(done: () => void): void;
+  /** Runs after `settle`. */
+  obey(order: DataOrder, done: () => void): void;
+};
+
+type Task = { readonly order: DataOrder; readonly done: (holding: Holding) => void };
+
+const RETRY_MS = 5;
+
+function work(parts: FileParts, stream: SeatStream, queue: Task[]): void {
+  const { controlLog, gate } = parts.context;
+  const unlessLoading = (run: () => void): void => {
+    if ((gate.reasons & LOADING) === 0) run();
+    else parts.after(RETRY_MS, () => work(parts, stream, queue));
+  };
+  const { order, done } = queue[0]!;
+  const end = (): void => {
+    done(stream.holding());
+    queue.shift();
+    if (queue.length > 0) work(parts, stream, queue);
+  };
+  controlLog.take();
+  unlessLoading(() => stream.settle(() => unlessLoading(() => stream.obey(order, end))));
+}
+
+export function serveSeats(
+  parts: FileParts,
+  answerer: Answerer,
+  streams: readonly SeatStream[],
+): void {
+  const queues = streams.map((): Task[] => []);
+  answerer.on(SEAT_DATA, ({ seat, order }, done) => {
+    if (order.kind === "look") done(streams[seat]!.holding());
+    else if (queues[seat]!.push({ order, done }) === 1) work(parts, streams[seat]!, queues[seat]!);
+  });
+}

@@ -1,0 +1,114 @@
+/**
+ * FAILOVER without a quorum, on the primary. Writes wait; once a replica has them all, this server
+ * follows it and says `PSYNC … FAILOVER`, which promotes it. If that fails, this server leads
+ * again.
+ */
+import { failoverRefusal, isAt } from "../commands/server/failover.ts";
+import type { FailoverOrder, FailoverState } from "../commands/server/replication-host.ts";
+import type { Place } from "../env/network.ts";
+import type { FileParts } from "../journal/file-parts.ts";
+import type { Topic } from "../server/threads/asks.ts";
+
+/** A null order aborts. The answer is an error, or null. */
+export const FAIL_OVER: Topic<FailoverOrder | null, string | null> = { name: "fail-over" };
+
+export type SwitchoverHost = {
+  /** Calls back with the offset behind all finished writes. */
+  offset(found: (offset: number) => void): void;
+  askAll(): void;
+  follow(place: Place): void;
+  lead(): void;
+};
+
+type Attempt = { readonly order: FailoverOrder; readonly endMs: number; offset: number };
+
+export class Switchover {
+  private readonly parts: FileParts;
+  private readonly host: SwitchoverHost;
+  private attempt: Attempt | null = null;
+
+  constructor(parts: FileParts, host: SwitchoverHost) {
+    this.parts = parts;
+    this.host = host;
+  }
+
+  /** The next PSYNC must promote the server that it goes to. */
+  get isPromoting(): boolean {
+    return (
+      this.attempt !== null && this.parts.context.replication.failover === "failover-in-progress"
+    );
+  }
+
+  take(order: FailoverOrder | null): string | null {
+    const refusal = failoverRefusal(this.parts.context.replication, order);
+    if (refusal !== null) return refusal;
+    if (order === null) this.abort("Failover manually aborted");
+    else this.begin(order);
+    return null;
+  }
+
+  /** Time has passed, or a replica has come further. */
+  look(): void {
+    const { attempt } = this;
+    if (attempt === null || this.isPromoting) return;
+    const { replication, replicationFacts: facts, store } = this.parts.context;
+    const { isForced, to } = attempt.order;
+    const level = replication.replicas.find(
+      (one) =>
+        one.state === "online" &&
+        facts.appliedBy(one.row) >= attempt.offset &&
+        (to === null || isAt(one, to)),
+    );
+    if (level !== undefined) this.promote({ host: level.address, port: level.port });
+    else if (store.clock.monotonicMs() < attempt.endMs) return;
+    else if (isForced) this.promote(to!);
+    else this.abort("Replica never caught up before timeout");
+  }
+
+  /** The target has answered PSYNC, or cannot be reached. */
+  answered(isAccepted: boolean): void {
+    if (!this.isPromoting) return;
+    if (isAccepted) this.show("no-failover");
+    else this.abort("Failover target rejected psync request");
+  }
+
+  private begin(order: FailoverOrder): void {
+    const { context, locked } = this.parts;
+    const never = Number.POSITIVE_INFINITY;
+    const endMs = context.store.clock.monotonicMs() + (order.timeoutMs || never);
+    const attempt = { order, endMs, offset: never };
+    this.attempt = attempt;
+    context.log("notice", `FAILOVER requested to ${this.target}.`);
+    this.show("waiting-for-sync");
+    const found = (offset: number): void => {
+      attempt.offset = offset;
+      this.host.askAll();
+    };
+    locked(
+      () => {},
+      () => this.host.offset(found),
+    );
+  }
+
+  private get target(): string {
+    const { to } = this.attempt!.order;
+    return to === null ? "any replica" : `${to.host}:${to.port}`;
+  }
+
+  private promote(place: Place): void {
+    this.parts.context.log("notice", `Failing over to ${place.host}:${place.port}.`);
+    this.show("failover-in-progress");
+    this.host.follow(place);
+  }
+
+  private abort(why: string): void {
+    this.parts.context.log("notice", `FAILOVER to ${this.target} aborted: ${why}`);
+    if (this.isPromoting) this.host.lead();
+    this.show("no-failover");
+  }
+
+  private show(failover: FailoverState): void {
+    if (failover === "no-failover") this.attempt = null;
+    this.parts.settings.changeReplication({ failover });
+  }
+}

@@ -1,0 +1,145 @@
+/** Members of a quorum as real processes. */
+import type { TestContext } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
+import { figure, until } from "../replication/support.ts";
+import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
+import type { Argument, RespClient } from "../support/resp.ts";
+import { type Options, type Server, startZeroHop } from "../support/servers.ts";
+
+/** Long enough that a busy machine causes no election of its own. */
+export const TIMINGS: Options = {
+  "quorum-heartbeat-ms": 50,
+  "quorum-down-after-ms": 2500,
+  "quorum-election-timeout-ms": 1000,
+};
+
+/** The reply's bytes on one line, without the lengths of bulk strings. */
+export async function line(client: RespClient, ...words: Argument[]): Promise<string> {
+  const { raw } = await client.call(...words);
+  return raw
+    .toString("latin1")
+    .replace(/\$\d+\r\n/g, "")
+    .trimEnd()
+    .replaceAll("\r\n", " ");
+}
+
+export class Member {
+  readonly id: string;
+  readonly port: number;
+  readonly quorumPort: number;
+  readonly dir: string = temporaryFolder();
+  options: Options = {};
+  server!: Server;
+  client!: RespClient;
+
+  constructor(id: string, port: number, quorumPort: number) {
+    this.id = id;
+    this.port = port;
+    this.quorumPort = quorumPort;
+  }
+
+  get address(): string {
+    return `127.0.0.1:${this.port}`;
+  }
+
+  async start(): Promise<void> {
+    this.server = await startZeroHop({
+      ...{ threads: 2, save: "", "enable-debug-command": "yes", "repl-diskless-sync-delay": 0 },
+      ...{
+        port: this.port,
+        dir: this.dir,
+        "quorum-node-id": this.id,
+        "quorum-port": this.quorumPort,
+      },
+      ...TIMINGS,
+      ...this.options,
+    });
+    this.client = await this.server.connect();
+  }
+
+  async kill(): Promise<void> {
+    await this.server?.end("SIGKILL");
+  }
+
+  say(command: string): Promise<string> {
+    return line(this.client, ...command.split(" "));
+  }
+
+  figure(name: string): Promise<string> {
+    return figure(this.client, name);
+  }
+
+  /** Repeats a command until it gets this reply. */
+  async untilSays(command: string, wanted: string | RegExp): Promise<void> {
+    let reply = "";
+    await until(`${this.id}> ${command}: ${wanted}`, async () => {
+      reply = await this.say(command);
+      return typeof wanted === "string" ? reply === wanted : wanted.test(reply);
+    }).catch((error: Error) => {
+      throw new Error(`${error.message}, but ${reply}\n${this.server.output().slice(-3000)}`);
+    });
+  }
+}
+
+export type Trio = [a: Member, b: Member, c: Member];
+
+/** Members a, b and c, not started yet, which end with the test. */
+export async function planTrio(t: TestContext, options: Options = {}): Promise<Trio> {
+  const members: Member[] = [];
+  for (const id of ["a", "b", "c"])
+    members.push(new Member(id, await freePort(), await freePort()));
+  const peers = members.map((one) => `${one.id}@${one.address}@${one.quorumPort}`).join();
+  for (const member of members)
+    member.options = { "quorum-peers": peers, "quorum-secret": "s3cret", ...options };
+  t.after(async () => {
+    await Promise.all(members.map((member) => member.kill()));
+    for (const { dir } of members) removeFolder(dir);
+  });
+  return members as Trio;
+}
+
+export async function startTrio(t: TestContext, options: Options = {}): Promise<Trio> {
+  const members = await planTrio(t, options);
+  await Promise.all(members.map((member) => member.start()));
+  return members;
+}
+
+/** Waits until one of these takes a write of the key; returns them with that one first. */
+export async function writerFirst<T extends Member[]>(members: [...T], key = "probe"): Promise<T> {
+  let writer: Member | undefined;
+  await until(`a member writes ${key}`, async () => {
+    for (const member of members) if ((await member.say(`DEL ${key}`)) === ":0") writer = member;
+    return writer !== undefined;
+  });
+  return [writer, ...members.filter((member) => member !== writer)] as T;
+}
+
+export async function untilEqual(members: readonly Member[]): Promise<void> {
+  await until("all members have the same data", async () => {
+    const all = await Promise.all(members.map((member) => member.say("DEBUG DIGEST")));
+    return all.every((digest) => digest === all[0] && digest.startsWith("+"));
+  });
+}
+
+/** Increments a key on whichever member takes it; `stop` returns the number of acknowledgements. */
+export async function count(
+  members: readonly Member[],
+  key: string,
+): Promise<{ stop(): Promise<number> }> {
+  const clients = await Promise.all(members.map(({ server }) => server.connect()));
+  let isOver = false;
+  let counted = 0;
+  const loops = clients.map(async (client) => {
+    while (!isOver) {
+      if ((await line(client, "INCR", key)).startsWith(":")) counted++;
+      else await delay(1);
+    }
+  });
+  return {
+    async stop() {
+      isOver = true;
+      await Promise.all(loops);
+      return counted;
+    },
+  };
+}
