@@ -70,7 +70,7 @@ export class Primary {
     const { context } = this.parts;
     if (this.replicas.has(client.id)) return null;
     if (wanted?.isFailover) this.host.lead();
-const refusal = this.refusal();
+    const refusal = this.refusal();
     if (refusal !== null) return refusal;
     const row = this.freeRow();
     if (row < 0) return `ERR there are ${REPLICAS_MAX} replicas already`;

@@ -119,7 +119,9 @@ function promotionRefusal({ server }: Session, id: string): string | null {
   const { cluster, replication, seats } = server;
   if (replication.primary === null) return "ERR PSYNC FAILOVER can't be sent to a master.";
   if (id !== replication.id) return "ERR PSYNC FAILOVER replid must match my replid.";
-  return cluster === null && seats === null ? null : "ERR PSYNC FAILOVER not allowed where elections decide.";
+  return cluster === null && seats === null
+    ? null
+    : "ERR PSYNC FAILOVER not allowed where elections decide.";
 }
 
 export const PSYNC: CommandSpec = {
@@ -137,8 +139,8 @@ export const PSYNC: CommandSpec = {
     const offset = int64ToNumber(int64.hi, int64.lo) - 1;
     const isFailover = args.count > 3 && args.is(3, "FAILOVER");
     const refusal = isFailover ? promotionRefusal(session, args.lower(1)) : null;
- if (refusal !== null) reply.error(refusal);
- else     attach(session, { id: args.text(1), offset, isFailover }, reply);
+    if (refusal !== null) reply.error(refusal);
+    else attach(session, { id: args.text(1), offset, isFailover }, reply);
   },
 };
 
