@@ -1,70 +1,216 @@
-/**
- * A cluster in the test's own thread: one store, whose shard owners each listen on a port. Clients
- * see slots, MOVED and CROSSSLOT as of three servers.
- */
-import { keySlot } from "../base/crc16.ts";
+/** A cluster for a test: whole nodes with a bus, replicas and elections. */
+import { NODE_MYSELF } from "../cluster/bus/packet.ts";
+import { parseNodesConf, type SavedNode } from "../cluster/state/nodes-conf.ts";
 import { StoreError } from "../embed/errors.ts";
-import { openStore } from "../embed/open.ts";
-import type { Store } from "../embed/store.ts";
 import type { Text } from "../embed/types.ts";
-import { randomHex } from "../env/entropy.ts";
-import { OWNERS_MAX } from "../limits.ts";
-import { ownerNodes } from "../topology/shard-owners.ts";
-import type { TopologyNode } from "../topology/slot-map.ts";
-import { allCommands } from "./server.ts";
-import type { Address, ClusterOptions, TestCluster, TestNode } from "./types.ts";
+import { binary, type Dataset, datasetOf, readDataset, slotOf, writeDataset } from "./dataset.ts";
+import { found, founderOf } from "./founding.ts";
+import { readSettings, takeSnapshot } from "./moments.ts";
+import { HOST, type Runner, type Site } from "./runner.ts";
+import { type Origin, running, Server, siteOf } from "./server.ts";
+import { unrest, until } from "./settling.ts";
+import type { Address, ClusterOptions, MoveStage, Snapshot, TestCluster, TestNode } from "./types.ts";
 
-const HOST = "127.0.0.1";
+const NODES_MAX = 64;
+const STAGES: readonly MoveStage[] = ["importing", "migrating", "half", "done"];
+const MIGRATE_MS = 30_000;
 
-export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
-  const { primaries = 3, ...directives } = options;
-  if (!Number.isInteger(primaries) || primaries < 1 || primaries > OWNERS_MAX) {
-    throw new StoreError(`OPTION primaries: a whole number from 1 to ${OWNERS_MAX}`);
-  }
-  // The store reads their ports from here, once the system has chosen them.
-  const nodes = ownerNodes(randomHex(20), primaries, 0);
-  const store = openStore(directives, allCommands(), nodes);
+/** `program` is the server's executable, for `process: true`. */
+export async function startCluster(options: ClusterOptions = {}, program = ""): Promise<TestCluster> {
+  const { primaries = 3, replicas = 1, ...rest } = options;
+  const { data, dir, port, requirepass } = options;
+  const count = countNodes(primaries, replicas);
+  const { site, words } = siteOf({ masterauth: requirepass, clusterAnnounceIp: HOST, ...rest, clusterEnabled: true }, program);
+  const dataset = await datasetOf(data ?? {});
+  const runners = Array.from({ length: count }, (_, index) => site.newRunner(dir === undefined ? null : `${dir}/node-${index + 1}`));
   try {
-    for (const [index, node] of nodes.entries()) {
-      const { port } = await store.listenAs(index, false, { host: HOST });
-      nodes[index] = { ...node, port };
-    }
+    const starts = runners.map((runner, index) => runner.start([...words, ...portWords(runner, port ? port + index : 0)]));
+    await Promise.allSettled(starts);
+    await Promise.all(starts);
+    const founders = await Promise.all(runners.map(founderOf));
+    const isNew = founders.every((founder) => founder.isNew);
+    if (isNew) await found(site, founders, primaries);
+    else if (founders.some((founder) => founder.isNew)) throw new StoreError(`OPTION dir: ${dir} holds a cluster of fewer than ${count} nodes`);
+    await until(site, () => unrest(runners));
+    const settings = await readSettings(runners[0]!);
+    const origins = founders.map(({ runner, busPort }) => ({ site, runner, dataset, settings, words: [...words, "--cluster-port", String(busPort)] }));
+    const cluster = new Cluster(site, origins, founders.map(({ id }) => id));
+    if (data !== undefined) await cluster.restore();
+    return cluster;
   } catch (error) {
-    await store.close();
+    await Promise.all(runners.map((runner) => runner.stop()));
     throw error;
   }
-  return new LocalCluster(store, nodes.map(testNode));
 }
 
-function testNode({ id, port, firstSlot, lastSlot }: TopologyNode): TestNode {
-  return { host: HOST, port, url: `redis://${HOST}:${port}`, id, firstSlot, lastSlot };
+function countNodes(primaries: number, replicas: number): number {
+  if (!Number.isInteger(primaries) || primaries < 1 || primaries > NODES_MAX) {
+    throw new StoreError(`OPTION primaries: a whole number from 1 to ${NODES_MAX}`);
+  }
+  const most = Math.floor(NODES_MAX / primaries) - 1;
+  if (!Number.isInteger(replicas) || replicas < 0 || replicas > most) {
+    throw new StoreError(`OPTION replicas: a whole number from 0 to ${most}, for each primary`);
+  }
+  return primaries * (1 + replicas);
 }
 
-class LocalCluster implements TestCluster {
-  readonly store: Store;
+/** A node's own line of its nodes.conf, which it writes before it tells anybody of a change. */
+function ownLine(runner: Runner): SavedNode | undefined {
+  const saved = parseNodesConf(runner.readFile("nodes.conf"), false);
+  return typeof saved === "string" ? undefined : saved.nodes.find(({ flags }) => flags & NODE_MYSELF);
+}
+
+/** A node that has run before goes back to its ports: the others look for it there. */
+function portWords(runner: Runner, port: number): string[] {
+  const line = ownLine(runner);
+  if (line === undefined) return ["--port", String(port || "auto")];
+  return ["--port", String(line.tcpPort), "--cluster-port", String(line.busPort)];
+}
+
+class ClusterServer extends Server implements TestNode {
+  readonly id: string;
+  readonly #runner: Runner;
+
+  constructor(origin: Origin, id: string) {
+    super(origin);
+    this.id = id;
+    this.#runner = origin.runner;
+  }
+
+  get isPrimary(): boolean {
+    return ownLine(this.#runner)?.primaryId === "";
+  }
+
+  protected override async replaceData(dataset: Dataset): Promise<void> {
+    if (!this.isPrimary) return;
+    const slots = new Set(ownLine(this.#runner)!.slots);
+    await writeDataset(this.#runner, dataset, (key) => slots.has(slotOf(key)));
+  }
+}
+
+class Cluster implements TestCluster {
   readonly nodes: readonly TestNode[];
+  readonly #site: Site;
+  readonly #origins: readonly Origin[];
+  /** Nodes that no group of the partition names are together on side -1. */
+  #groups: readonly Runner[][] = [];
 
-  constructor(store: Store, nodes: readonly TestNode[]) {
-    this.store = store;
-    this.nodes = nodes;
+  constructor(site: Site, origins: readonly Origin[], ids: readonly string[]) {
+    this.#site = site;
+    this.#origins = origins;
+    this.nodes = origins.map((origin, index) => new ClusterServer(origin, ids[index]!));
   }
 
   get seeds(): Address[] {
     return this.nodes.map(({ host, port, url }) => ({ host, port, url }));
   }
 
+  #runnerOf(node: TestNode): Runner {
+    const origin = this.#origins[this.nodes.indexOf(node)];
+    if (origin === undefined) throw new TypeError("expected one of cluster.nodes");
+    return origin.runner;
+  }
+
+  #sideOf(runner: Runner): number {
+    return this.#groups.findIndex((group) => group.includes(runner));
+  }
+
+  /** The running nodes on the side of the partition that has most primaries. */
+  #reachable(): TestNode[] {
+    const up = this.nodes.filter((node) => this.#runnerOf(node).phase === "running");
+    const sides = [-1, ...this.#groups.keys()].map((side) => up.filter((node) => this.#sideOf(this.#runnerOf(node)) === side));
+    const weight = (side: TestNode[]): number => side.filter((node) => node.isPrimary).length;
+    return sides.sort((a, b) => weight(b) - weight(a))[0]!;
+  }
+
   primaryOf(key: Text): TestNode {
-    const bytes = typeof key === "string" ? Buffer.from(key, "utf8") : key;
-    const slot = keySlot(bytes, 0, bytes.length);
-    return this.nodes.find(({ lastSlot }) => slot <= lastSlot)!;
+    const slot = slotOf(binary(key));
+    const epochs = this.#origins.map(({ runner }) => {
+      const line = ownLine(runner);
+      return line?.slots.includes(slot) ? Number(line.configEpoch) : -1;
+    });
+    const newest = Math.max(...epochs);
+    if (newest < 0) throw new StoreError(`CLUSTERDOWN No node has slot ${slot}`);
+    return this.nodes[epochs.indexOf(newest)]!;
   }
 
-  async flush(): Promise<void> {
-    this.store.flushall();
+  replicasOf(key: Text): TestNode[] {
+    const { id } = this.primaryOf(key);
+    return this.nodes.filter((node) => ownLine(this.#runnerOf(node))?.primaryId === id);
   }
 
-  stop(): Promise<void> {
-    return this.store.close();
+  settled(): Promise<void> {
+    return until(this.#site, () => unrest(this.#reachable().map((node) => this.#runnerOf(node))));
+  }
+
+  async move(key: Text, to: TestNode, stage: MoveStage = "done"): Promise<void> {
+    if (!STAGES.includes(stage)) throw new TypeError(`a move stops at one of: ${STAGES.join(", ")}`);
+    const from = this.primaryOf(key);
+    if (from === to) return;
+    const source = running(this.#runnerOf(from));
+    const target = running(this.#runnerOf(to));
+    const slot = slotOf(binary(key));
+    const password = this.#origins[0]!.settings.directives.get("requirepass");
+    const migrate = ["MIGRATE", HOST, to.port, "", 0, MIGRATE_MS, ...(password ? ["AUTH", password] : []), "KEYS"];
+    await target.send([["CLUSTER", "SETSLOT", slot, "IMPORTING", from.id]]);
+    if (stage === "importing") return;
+    await source.send([["CLUSTER", "SETSLOT", slot, "MIGRATING", to.id]]);
+    if (stage === "migrating") return;
+    for (let keys = [binary(key)]; keys.length > 0; ) {
+      const values = await source.send([[...migrate, ...keys], ["CLUSTER", "GETKEYSINSLOT", slot, 1000]]);
+      if (stage === "half") return;
+      keys = values[1] as string[];
+    }
+    for (const end of [target, source]) await end.send([["CLUSTER", "SETSLOT", slot, "NODE", to.id]]);
+    await this.settled();
+  }
+
+  async failover(to: TestNode): Promise<void> {
+    const runner = running(this.#runnerOf(to));
+    await this.settled();
+    if (to.isPrimary) return;
+    await runner.send([["CLUSTER", "FAILOVER"]]);
+    await until(this.#site, async () => (to.isPrimary ? null : `${to.port} was not elected`));
+    await this.settled();
+  }
+
+  partition(...groups: TestNode[][]): void {
+    const sides = groups.map((group) => group.map((node) => this.#runnerOf(node)));
+    this.#site.partition((runner) => this.#sideOf(runner));
+    this.#groups = sides;
+  }
+
+  heal(): void {
+    if (this.#groups.length > 0) this.partition();
+  }
+
+  snapshot(): Promise<Snapshot> {
+    const primaries = this.#reachable().filter((node) => node.isPrimary);
+    return takeSnapshot(primaries.map((node) => this.#runnerOf(node)));
+  }
+
+  async restore(snapshot?: Snapshot): Promise<void> {
+    this.heal();
+    for (const node of this.nodes) {
+      node.resume();
+      if (this.#runnerOf(node).phase === "down") await node.restart();
+    }
+    await this.settled();
+    for (const node of this.nodes) {
+      const runner = this.#runnerOf(node);
+      const { importing, migrating } = ownLine(runner)!;
+      await runner.send([...importing, ...migrating].map(([slot]) => ["CLUSTER", "SETSLOT", slot, "STABLE"]));
+      await node.restore(snapshot);
+    }
+    await this.settled();
+  }
+
+  advance(ms: number): Promise<void> {
+    return this.nodes[0]!.advance(ms);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.nodes.map((node) => node.stop()));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

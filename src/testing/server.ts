@@ -1,57 +1,130 @@
 /** One server for a test: in the test's own thread, or in a process of its own. */
-
-import { Connection, errorOf } from "../client/connection.ts";
-import { serverCommands } from "../commands/all.ts";
-import type { CommandTable } from "../commands/table.ts";
 import { StoreError } from "../embed/errors.ts";
-import { openStore } from "../embed/open.ts";
 import { directiveOf, textOf } from "../embed/options.ts";
-import type { Store } from "../embed/store.ts";
-import type { OptionValue, StoreOptions } from "../embed/types.ts";
-import { type ServerProcess, startServerProcess } from "../env/server-process.ts";
-import type { ServerOptions, TestServer } from "./types.ts";
+import { realTime } from "../env/real-time.ts";
+import { type Dataset, datasetOf, readDataset, writeDataset } from "./dataset.ts";
+import { LocalSite } from "./local-site.ts";
+import { momentOf, readSettings, type Settings, takeSnapshot, writeSettings } from "./moments.ts";
+import { processSite } from "./process-site.ts";
+import { HOST, type Runner, type Site } from "./runner.ts";
+import type { ServerOptions, Snapshot, TestServer, TestStore } from "./types.ts";
 
-const HOST = "127.0.0.1";
+const DEFAULTS = ["--bind", HOST, "--threads", "1", "--repl-diskless-sync-delay", "0"];
+/** While a server is down the system may lend its port to somebody's outgoing connection. */
+const REBIND_TRIES = 50;
+const REBIND_MS = 100;
 
-let commands: CommandTable | null = null;
+/** What a server was started with. */
+export type Origin = {
+  readonly site: Site;
+  readonly runner: Runner;
+  /** The command line, without ports. */
+  readonly words: readonly string[];
+  readonly dataset: Dataset;
+  readonly settings: Settings;
+};
 
-export function allCommands(): CommandTable {
-  commands ??= serverCommands();
-  return commands;
+/** The site and the command line that the options ask for. `program` is the server's executable. */
+export function siteOf(options: ServerOptions, program: string): { site: Site; words: string[] } {
+  const { process: isApart, port: _port, data: _data, dir: _dir, ...directives } = options;
+  const site = isApart === true ? processSite(program) : new LocalSite();
+  const words = [...DEFAULTS, ...site.defaults];
+  for (const [option, value] of Object.entries(directives)) {
+    if (value === undefined) continue;
+    const text = textOf(value);
+    if (text === null) throw new StoreError(`OPTION ${option}: must be text, a number or a boolean`);
+    words.push(`--${directiveOf(option)}`, text);
+  }
+  return { site, words };
 }
 
-/** `program` is the server's executable, for `process: true`. */
-export async function startServer(options: ServerOptions, program: string): Promise<TestServer> {
-  const { port = 0, process: isApart, ...directives } = options;
-  if (isApart === true) return startApart(program, port, directives);
-  const store = openStore(directives as StoreOptions, allCommands());
+export async function startServer(options: ServerOptions = {}, program = ""): Promise<TestServer> {
+  const { data, dir, port } = options;
+  const { site, words } = siteOf(options, program);
+  let dataset = await datasetOf(data ?? {});
+  const runner = site.newRunner(dir ?? null);
   try {
-    const address = await store.listenAs(-1, false, { host: HOST, port });
-    return new LocalServer(store, address);
+    await runner.start([...words, "--port", String(port || "auto")]);
+    if (data !== undefined) await writeDataset(runner, dataset);
+    else if (dir !== undefined) dataset = await readDataset([runner]);
+    return new Server({ site, runner, words, dataset, settings: await readSettings(runner) });
   } catch (error) {
-    await store.close();
+    await runner.stop();
     throw error;
   }
 }
 
-class LocalServer implements TestServer {
+/** Clients read every property of a server as an option, so all others are `#private`. */
+export class Server implements TestServer {
   readonly host: string = HOST;
   readonly port: number;
   readonly url: string;
-  readonly store: Store;
+  readonly #origin: Origin;
 
-  constructor(store: Store, address: { port: number; url: string }) {
-    this.store = store;
-    this.port = address.port;
-    this.url = address.url;
+  constructor(origin: Origin) {
+    this.#origin = origin;
+    this.port = origin.runner.port;
+    this.url = `redis://${HOST}:${this.port}`;
   }
 
-  async flush(): Promise<void> {
-    this.store.flushall();
+  get store(): TestStore | null {
+    return this.#origin.runner.store;
+  }
+
+  async snapshot(): Promise<Snapshot> {
+    return await takeSnapshot([running(this.#origin.runner)]);
+  }
+
+  async restore(snapshot?: Snapshot): Promise<void> {
+    const origin = this.#origin;
+    const runner = running(origin.runner);
+    const { dataset, settings } = snapshot === undefined ? origin : await momentOf(snapshot);
+    await writeSettings(runner, settings ?? origin.settings);
+    if (snapshot === undefined) await runner.send([["SCRIPT", "FLUSH"]]);
+    await this.replaceData(dataset);
+  }
+
+  protected replaceData(dataset: Dataset): Promise<void> {
+    return writeDataset(this.#origin.runner, dataset);
+  }
+
+  async advance(ms: number): Promise<void> {
+    if (!Number.isFinite(ms) || ms < 0) throw new RangeError("advance() takes milliseconds, 0 or more");
+    const { site } = this.#origin;
+    // Requests that clients have sent already belong to the time before the jump.
+    await realTime.sleep(1);
+    await site.pass(0);
+    site.advance(ms);
+    await site.pass(0);
+  }
+
+  pause(): void {
+    this.#origin.runner.pause();
+  }
+
+  resume(): void {
+    this.#origin.runner.resume();
+  }
+
+  kill(): Promise<void> {
+    return this.#origin.runner.kill();
+  }
+
+  async restart(): Promise<void> {
+    const { runner, words } = this.#origin;
+    await runner.kill();
+    for (let tries = 1; ; tries++) {
+      try {
+        return await runner.start([...words, "--port", String(this.port)]);
+      } catch (error) {
+        if (tries === REBIND_TRIES || !/already in use/i.test(String(error))) throw error;
+        await realTime.sleep(REBIND_MS);
+      }
+    }
   }
 
   stop(): Promise<void> {
-    return this.store.close();
+    return this.#origin.runner.stop();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -59,52 +132,9 @@ class LocalServer implements TestServer {
   }
 }
 
-async function startApart(
-  program: string,
-  port: number,
-  directives: Readonly<Record<string, OptionValue | undefined>>,
-): Promise<TestServer> {
-  const words = ["--port", port === 0 ? "auto" : String(port), "--bind", HOST, "--threads", "1"];
-  for (const [option, value] of Object.entries(directives)) {
-    if (value === undefined) continue;
-    const text = textOf(value);
-    if (text === null)
-      throw new StoreError(`OPTION ${option}: must be text, a number or a boolean`);
-    words.push(`--${directiveOf(option)}`, text);
-  }
-  const server = await startServerProcess(program, words);
-  const bound = Number(/tcp=\S+?:(\d+)/.exec(server.listeners)?.[1]);
-  return new ApartServer(server, bound, textOf(directives["requirepass"]) ?? "");
-}
-
-class ApartServer implements TestServer {
-  readonly host: string = HOST;
-  readonly port: number;
-  readonly url: string;
-  readonly store: null = null;
-  private readonly server: ServerProcess;
-  private readonly password: string;
-
-  constructor(server: ServerProcess, port: number, password: string) {
-    this.server = server;
-    this.password = password;
-    this.port = port;
-    this.url = `redis://${HOST}:${port}`;
-  }
-
-  async flush(): Promise<void> {
-    const connection = await Connection.open(this);
-    if (this.password !== "") await connection.call("AUTH", this.password);
-    const error = errorOf(await connection.call("FLUSHALL"));
-    connection.close();
-    if (error !== null) throw new StoreError(error);
-  }
-
-  stop(): Promise<void> {
-    return this.server.end("SIGTERM");
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.stop();
-  }
+/** Throws for a server that would never answer. */
+export function running(runner: Runner): Runner {
+  if (runner.phase === "running") return runner;
+  const remedy = runner.phase === "paused" ? "resume()" : "restart()";
+  throw new StoreError(`CLOSED The server on port ${runner.port} is ${runner.phase}: ${remedy} it first`);
 }

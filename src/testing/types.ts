@@ -1,5 +1,5 @@
 /** What tests see of the kit. Imports nothing of the inside: its declarations are published. */
-import type { Store } from "../embed/store.ts";
+import type { Database } from "../embed/store.ts";
 import type { OptionValue, StoreOptions, Text } from "../embed/types.ts";
 
 /**
@@ -13,46 +13,86 @@ export interface Address {
   readonly url: string;
 }
 
-/**
- * Directives in camelCase; a process of its own takes all of them, the test's own those of `open`.
- */
-export type ServerOptions =
-  | (StoreOptions & { port?: number | undefined; process?: false | undefined })
-  | { process: true; port?: number; [directive: string]: OptionValue | undefined };
+/** An RDB file; a real dump.rdb will do. */
+export type Snapshot = Uint8Array;
 
-export type ClusterOptions = StoreOptions & {
-  /** How many nodes share the slots; 3 if not said. */
+/** A snapshot, or keys with their values: strings, lists, sets and hashes. */
+export type Data = Snapshot | Record<string, Text | Text[] | Set<Text> | Record<string, Text>>;
+
+/** Every directive of redis.conf in camelCase, and the kit's own options. */
+export interface ServerOptions extends StoreOptions {
+  /** The system chooses if this is missing. The nodes of a cluster count up from it. */
+  port?: number | undefined;
+  data?: Data | undefined;
+  /** A process of its own for each server, instead of the test's thread. */
+  process?: boolean | undefined;
+  [directive: string]: OptionValue | Data | undefined;
+}
+
+export interface ClusterOptions extends ServerOptions {
+  /** How many nodes share the slots; 3 by default. */
   primaries?: number | undefined;
-};
+  /** Replicas of each primary; 1 by default. */
+  replicas?: number | undefined;
+}
+
+/** The methods of the embedded store, on database 0 of a server. */
+export interface TestStore extends Database {
+  db(index: number): Database;
+}
 
 export interface TestServer extends Address {
-  /** The data without a client; null where the server is a process of its own. */
-  readonly store: Store | null;
-  /** Removes all keys of all databases. */
-  flush(): Promise<void>;
-  /** Ends the server; clients are answered first. */
+  /** The data without a client; null with `process`. */
+  readonly store: TestStore | null;
+  snapshot(): Promise<Snapshot>;
+  /** Data, functions, settings and users as in a snapshot, or as at the start. Clients stay. */
+  restore(snapshot?: Snapshot): Promise<void>;
+  /** Moves the clock, which all nodes of a cluster share. What is due on the way happens in order. */
+  advance(ms: number): Promise<void>;
+  /** Answers nobody and closes nothing, as after SIGSTOP. */
+  pause(): void;
+  resume(): void;
+  /** Drops all connections and saves nothing, as SIGKILL does. */
+  kill(): Promise<void>;
+  /** Kills the server if it runs, and starts it on the same port with the files that it has left. */
+  restart(): Promise<void>;
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-export interface TestNode extends Address {
+export interface TestNode extends TestServer {
   /** As CLUSTER MYID has it. */
   readonly id: string;
-  readonly firstSlot: number;
-  readonly lastSlot: number;
+  /** What the node itself believes, or believed when it was killed. */
+  readonly isPrimary: boolean;
 }
+
+/** At "half" the named key has moved, and the other keys of its slot have not. */
+export type MoveStage = "importing" | "migrating" | "half" | "done";
 
 export interface TestCluster {
   /** What cluster clients start with: `new Cluster(seeds)`, `createCluster({ rootNodes: seeds })`. */
   readonly seeds: Address[];
+  /** The first primaries, then their replicas. */
   readonly nodes: readonly TestNode[];
-  /** The data of all nodes, without a client. */
-  readonly store: Store;
-  /** The node that serves a key. */
   primaryOf(key: Text): TestNode;
-  /** Removes all keys. */
-  flush(): Promise<void>;
-  /** Ends all nodes; clients are answered first. */
+  replicasOf(key: Text): TestNode[];
+  /**
+   * Resolves when the running nodes agree, serve every slot, and replicas have everything; in a
+   * partition, those of the majority. Rejects with the reason if that cannot happen.
+   */
+  settled(): Promise<void>;
+  /** Moves the slot of a key. Stop on the way to see ASK and TRYAGAIN; call it again to go on. */
+  move(key: Text, to: TestNode, until?: MoveStage): Promise<void>;
+  /** Makes a replica the primary without losing a write. */
+  failover(to: TestNode): Promise<void>;
+  /** Nodes reach only their own group; the rest form one more. Clients still reach all nodes. */
+  partition(...groups: TestNode[][]): void;
+  heal(): void;
+  snapshot(): Promise<Snapshot>;
+  /** Heals, resumes and restarts all nodes, then restores them. Roles and slots stay as they are. */
+  restore(snapshot?: Snapshot): Promise<void>;
+  advance(ms: number): Promise<void>;
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }

@@ -1,0 +1,30 @@
+/** What the methods of a database run on: a handle of an embedded store, or a node of the kit. */
+import type { Args } from "../base/args.ts";
+import type { Session } from "../commands/session.ts";
+import type { Reply } from "../protocol/reply.ts";
+import type { ServerThread } from "../server/threads/server-thread.ts";
+
+/** A listener or a connection, which ends with its handle. */
+export type Ending = { halt(): void; close(): Promise<void> };
+
+export type CallHost = {
+  readonly server: ServerThread;
+  readonly reply: Reply;
+  readonly row: number;
+  readonly clientId: number;
+  readonly clientRow: number;
+  readonly endings: Set<Ending>;
+  /** Runs the request in `args`; its reply is in `reply` then. */
+  run(session: Session, args: Args): void;
+  runTimeless(session: Session, args: Args): void;
+  /** Runs something on the heap that belongs to a call. */
+  work<T>(run: () => T): T;
+  /** Like `work`, for the event loop: returns false instead of throwing. */
+  guarded(run: () => void): boolean;
+  /** Throws if no call can run any more. */
+  attend(): void;
+  /** Does the work that waits for the event loop, until `isDone` or until none is left. */
+  hurry(isDone: () => boolean): void;
+  /** Answers the doorbell for as long as there are `endings`. */
+  hearBell(): void;
+};

@@ -1,0 +1,151 @@
+/**
+ * A whole server in the calling thread: its threads, journal, replication and member, on whatever
+ * network, disk and clock it is given. The test kit, `zerohop cluster` and the simulator run these.
+ */
+import { Random } from "../base/random.ts";
+import type { CommandTable } from "../commands/table.ts";
+import type { Config } from "../config/config.ts";
+import { errorText } from "../env/config-host.ts";
+import type { Link, LinkHandler } from "../env/env.ts";
+import type { Network } from "../env/network.ts";
+import type { ProcessFacts } from "../env/process-facts.ts";
+import type { World } from "../env/world.ts";
+import { STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
+import type { Waiting } from "../memory/lock.ts";
+import { newHistoryId } from "../replication/history.ts";
+import { LISTEN } from "../server/threads/asks.ts";
+import type { ClusterPlace } from "../server/threads/cluster-port.ts";
+import type { MemberPlan } from "../server/threads/decider.ts";
+import type { ServerThread } from "../server/threads/server-thread.ts";
+import { ThreadGroup } from "../server/threads/thread-group.ts";
+import { REDIS_VERSION, VERSION } from "../version.ts";
+import { busPortOf, planMember } from "./member.ts";
+import { OwnedWorld } from "./owned-world.ts";
+import { ROOMS } from "./rooms.ts";
+
+export type NodeOptions = {
+  readonly commands: CommandTable;
+  readonly config: Config;
+  /** The address to listen on, in numbers. */
+  readonly host: string;
+  readonly world: World;
+  readonly process: ProcessFacts;
+  readonly checked: boolean;
+  log(level: string, text: string): void;
+  /** DEBUG SLEEP. */
+  sleep(ms: number): void;
+  /** The dataset is loaded. With a problem it is not, and the node has ended. */
+  ready(problem: string | null): void;
+  /** SHUTDOWN has ended the node. */
+  ended(): void;
+};
+
+export class InlineNode {
+  readonly place: ClusterPlace;
+  readonly servers: readonly ServerThread[];
+  /** Pauses, resumes and kills the node. */
+  readonly life: OwnedWorld;
+  private readonly options: NodeOptions;
+
+  /** Throws, with nothing left open, if a port is taken or the member's file is damaged. */
+  constructor(options: NodeOptions) {
+    const { config, log } = options;
+    this.options = options;
+    this.life = new OwnedWorld(options.world);
+    const { world } = this.life;
+    world.clock.refresh();
+    if (config.flag("cluster-enabled")) config.apply([{ name: "databases", text: "1" }]);
+    const plan = planMember(config, world, log);
+    if (typeof plan === "string") throw new Error(plan);
+    this.place = this.bind(plan, (link) => decider.accept(link));
+    config.apply([{ name: "port", text: String(this.place.port), shownOnly: true }]);
+    config.clientsMax = config.maxclients;
+    const { decider, servers } = this.makeThreads();
+    this.servers = servers;
+    decider.answerer.on(LISTEN, ({ bind }, done) =>
+      done({ directive: bind === null ? "port" : "bind", reason: "A server without a process of its own stays where it listens." }),
+    );
+    for (const server of servers) {
+      server.begin(true, (problem) => {
+        if (problem !== null) this.life.close();
+        options.ready(problem);
+      });
+      const turn = (): void => void world.timers.after(server.housekeeper.turn(), turn);
+      turn();
+    }
+    decider.open(plan, this.place);
+  }
+
+  private bind(plan: MemberPlan | null, toBus: (link: Link) => LinkHandler | null): ClusterPlace {
+    const { config, host } = this.options;
+    const listen = (network: Network, port: number, accepted: typeof toBus): number => {
+      try {
+        return network.listen({ host, port }, accepted).port;
+      } catch (error) {
+        this.life.close();
+        throw new Error(`cannot listen on ${host}:${port}: ${errorText(error)}`, { cause: error });
+      }
+    };
+    // Only the first thread can serve a replica: nobody passes a connection on here.
+    const toClients: typeof toBus = (link) => this.servers[0]!.connect(link, -1, false);
+    return {
+      port: listen(this.life.world.network, Math.max(config.port, 0), toClients),
+      busPort: plan === null ? 0 : listen(plan.network, busPortOf(plan, config), toBus),
+    };
+  }
+
+  private makeThreads(): ThreadGroup {
+    const { checked, commands, config, log, sleep } = this.options;
+    const { world } = this.life;
+    const facts = {
+      ...this.options.process,
+      version: VERSION,
+      redisVersion: REDIS_VERSION,
+      runId: newHistoryId(world.random),
+      nodeId: newHistoryId(world.random),
+      startedMs: world.clock.unixMs,
+      archBits: 64,
+      tcpPort: this.place.port,
+      ownerPorts: [],
+      acceptMode: "single",
+      oomScoreBefore: null,
+    };
+    return new ThreadGroup(
+      {
+        checked, commands, config, facts,
+        clock: world.clock,
+        random: new Random(newHistoryId(world.random)),
+        nodes: null,
+        clientRows: config.maxclients,
+        slowLogBytes: STORE_SLOW_LOG_BYTES,
+        ringBytes: STORE_RING_BYTES,
+      },
+      {
+        log, sleep,
+        rooms: ROOMS,
+        waiting: noWaiting(),
+        devices: world,
+        soon: world.soon,
+        after: world.timers.after,
+        shutdown: () => world.soon(() => this.end()),
+      },
+    );
+  }
+
+  private end(): void {
+    for (const server of this.servers) server.end();
+    this.life.close();
+    this.options.ended();
+  }
+}
+
+/** Nobody can release a lock while this thread waits for it, so every wait times out at once. */
+function noWaiting(): Waiting {
+  let waitedMs = 0;
+  return {
+    wait(_words, _index, _value, timeoutMs) {
+      waitedMs += Math.ceil(timeoutMs);
+    },
+    now: () => waitedMs,
+  };
+}

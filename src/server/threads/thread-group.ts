@@ -1,0 +1,147 @@
+/**
+ * Any number of "threads" and their main thread in one: the same objects as real threads have.
+ * Doorbells, questions and answers are tasks that the host runs soon.
+ */
+import type { ServerFacts } from "../../commands/session.ts";
+import type { CommandTable } from "../../commands/table.ts";
+import { Config } from "../../config/config.ts";
+import type { Clock, RandomSource } from "../../env/env.ts";
+import type { Usage } from "../../env/usage.ts";
+import { H_CONTROL_SERIAL } from "../../memory/layout.ts";
+import type { Waiting } from "../../memory/lock.ts";
+import type { ChunkMessage } from "../../memory/pool.ts";
+import { Topology, type TopologyNode } from "../../topology/slot-map.ts";
+import { Bus, type BusMessage } from "./bus.ts";
+import { Decider } from "./decider.ts";
+import { type Rooms, ServerThread, type ThreadHost } from "./server-thread.ts";
+import { makeSharedState, newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
+
+export type GroupOptions = {
+  commands: CommandTable;
+  /** Main's own, which follows CONFIG SET. Each thread gets a copy. */
+  config: Config;
+  clock: Clock;
+  random: RandomSource;
+  facts: ServerFacts;
+  /** Owner nodes; null without shard owners. */
+  nodes: readonly TopologyNode[] | null;
+  checked: boolean;
+  clientRows: number;
+  /** Sizes other than those of a server: of the slow log, and of the ring of each mailbox. */
+  slowLogBytes?: number;
+  ringBytes?: number;
+};
+
+export type GroupHost = Pick<ThreadHost, "after" | "devices" | "log" | "shutdown" | "sleep" | "soon"> & { readonly rooms: Rooms; readonly waiting: Waiting };
+
+const NO_USAGE: Usage = {
+  userSeconds: 0,
+  systemSeconds: 0,
+  residentBytes: 0,
+  systemMemoryBytes: 0,
+  mainThread: null,
+};
+
+export class ThreadGroup {
+  readonly servers: ServerThread[] = [];
+  readonly shared: SharedState;
+  readonly decider: Decider;
+  private readonly options: GroupOptions;
+  private readonly host: GroupHost;
+  private readonly inboxes: BusMessage[][] = [];
+
+  constructor(options: GroupOptions, host: GroupHost) {
+    this.options = options;
+    this.host = host;
+    const { memoryChunk, shards, threads } = options.config;
+    this.shared = makeSharedState({
+      ...options,
+      threads,
+      shards,
+      commands: options.commands.list.length,
+      owners: options.nodes?.length ?? 0,
+      chunkBytes: memoryChunk,
+      memoryLimit: 0,
+      unixMs: options.clock.unixMs,
+    });
+    const control = new Int32Array(this.shared.control);
+    this.decider = new Decider(this.shared, {
+      publish: (entry) => {
+        this.post(null, { to: "control", entry });
+        control[H_CONTROL_SERIAL]!++;
+      },
+      askFirst: (question) =>
+        host.soon(() =>
+          this.servers[0]!.answerer.asked(-1, question, (answer) =>
+            host.soon(() => this.decider.first.answered(answer)),
+          ),
+        ),
+    });
+    for (let thread = 0; thread < threads; thread++) this.inboxes.push([]);
+    for (let thread = 0; thread < threads; thread++) this.servers.push(this.makeServer(thread));
+  }
+
+  private post(sender: BusMessage[] | null, message: BusMessage): void {
+    for (const inbox of this.inboxes) if (inbox !== sender) inbox.push(message);
+    if (message.to === "control" && message.entry.kind === "config") {
+      this.options.config.apply(message.entry.changes);
+    }
+  }
+
+  private makeServer(thread: number): ServerThread {
+    const { options, shared } = this;
+    const { clock, random } = options;
+    const { rooms, waiting } = this.host;
+    const inbox = this.inboxes[thread]!;
+    const bus = new Bus({ post: (message) => this.post(inbox, message), take: () => inbox.shift() ?? null });
+    const counters = newLockCounters();
+    const pool = {
+      thread,
+      waiting,
+      counters,
+      publish: (message: ChunkMessage) => bus.postChunk(message),
+      receive: () => bus.nextChunk(),
+      makeBuffer: (bytes: number) => new SharedArrayBuffer(bytes),
+    };
+    const config = new Config(options.config.host);
+    config.apply(options.config.changes());
+    config.clientsMax = options.config.clientsMax;
+    const view = viewShared(shared, thread, config.databases, { clock, random, pool }, null);
+    return new ServerThread({
+      ...view,
+      ...rooms,
+      host: this.threadHost(thread, bus),
+      commands: options.commands,
+      config,
+      topology: options.nodes === null ? null : new Topology(view.slots, options.nodes, config, ""),
+      random,
+      facts: options.facts,
+      thread,
+      threads: config.threads,
+      waiting,
+      counters,
+    });
+  }
+
+  private threadHost(thread: number, bus: Bus): ThreadHost {
+    const { decider, host, servers } = this;
+    return {
+      ...host,
+      ordered: (run) => run(),
+      postControl: (entry) => bus.postControl(entry),
+      takeControl: () => bus.takeControl(),
+      ring: (other) => host.soon(() => servers[other]?.rung()),
+      isThread: () => true,
+      askMain: (question) =>
+        host.soon(() =>
+          decider.asked(thread, question, (answer) =>
+            host.soon(() => servers[thread]!.main.answered(answer)),
+          ),
+        ),
+      heapUsed: () => 0,
+      loopUse: () => ({ cycles: 0, activeMs: 0 }),
+      oomScore: { read: () => null, write: () => "there is no process" },
+      usage: () => NO_USAGE,
+    };
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * Data on its way between snapshots and servers. It travels as commands, so that replicas, the
+ * append-only file and waiting clients learn of it, and so that each key can go to its own node.
+ */
+import { keySlot } from "../base/crc16.ts";
+import { StoreError } from "../embed/errors.ts";
+import type { Text } from "../embed/types.ts";
+import type { Request } from "./exchange.ts";
+import { type LocalRunner, LocalSite } from "./local-site.ts";
+import { HOST, type Runner } from "./runner.ts";
+import type { Data, Snapshot } from "./types.ts";
+
+/** A command that makes one key, which is its first argument. */
+type Entry = { readonly db: number; readonly request: Request };
+
+export type Dataset = {
+  readonly entries: readonly Entry[];
+  /** What FUNCTION DUMP gave. */
+  readonly functions: string | null;
+};
+
+export function binary(text: Text): string {
+  return Buffer.from(text).toString("latin1");
+}
+
+export function slotOf(key: string): number {
+  return keySlot(Buffer.from(key, "latin1"), 0, key.length);
+}
+
+export async function datasetOf(data: Data): Promise<Dataset> {
+  if (data instanceof Uint8Array || ArrayBuffer.isView(data)) {
+    return await withScratchServer(data as Snapshot, (runner) => readDataset([runner]));
+  }
+  const entries = Object.entries(data).map(([key, value]) => ({ db: 0, request: requestFor(key, value) }));
+  // A collection without elements is no key.
+  return { entries: entries.filter(({ request }) => request.length > 2), functions: null };
+}
+
+function isText(value: unknown): value is Text {
+  return typeof value === "string" || ArrayBuffer.isView(value);
+}
+
+function requestFor(key: string, value: unknown): Request {
+  const request = (command: string, words: unknown[]): Request => {
+    if (words.every(isText)) return [command, ...[key, ...words].map(binary)];
+    throw new StoreError(`OPTION data: ${key} must be text, or an array, a Set or an object of text`);
+  };
+  if (isText(value) || typeof value !== "object" || value === null) return request("SET", [value]);
+  if (Array.isArray(value)) return request("RPUSH", value);
+  if (Symbol.iterator in value) return request("SADD", [...(value as Set<unknown>)]);
+  return request("HSET", Object.entries(value).flat());
+}
+
+/** Keys keep the time that they have left, not the moment of their end. */
+export async function readDataset(runners: readonly Runner[]): Promise<Dataset> {
+  const entries: Entry[] = [];
+  let functions: string | null = null;
+  for (const runner of runners) {
+    const [info, dump] = await runner.send([["INFO", "keyspace", "cluster"], ["FUNCTION", "DUMP"]]);
+    functions ??= dump as string;
+    // A node shows the keys of a slot that it imports only after ASKING.
+    const isInCluster = String(info).includes("cluster_enabled:1");
+    const asking = [isInCluster ? "ASKING" : "PING"];
+    for (const [, digits] of String(info).matchAll(/^db(\d+):/gm)) {
+      const db = Number(digits);
+      const select = isInCluster ? ["READONLY"] : ["SELECT", db];
+      const keys = (await runner.send([select, ["KEYS", "*"]]))[1] as string[];
+      const asked = keys.flatMap((key) => [asking, ["PTTL", key], asking, ["DUMP", key]]);
+      const values = await runner.send([select, ...asked]);
+      keys.forEach((key, index) => {
+        const leftMs = Number(values[4 * index + 2]);
+        const payload = values[4 * index + 4];
+        if (typeof payload !== "string" || leftMs === 0) return;
+        entries.push({ db, request: ["RESTORE", key, Math.max(leftMs, 0), payload, "REPLACE"] });
+      });
+    }
+  }
+  return { entries, functions };
+}
+
+/** Replaces the data of a server by the keys for which `isHere` is true. */
+export async function writeDataset(runner: Runner, { entries, functions }: Dataset, isHere: (key: string) => boolean = () => true): Promise<void> {
+  const requests: Request[] = [["FLUSHALL"], ["FUNCTION", "FLUSH"]];
+  if (functions !== null) requests.push(["FUNCTION", "RESTORE", functions]);
+  let selected = 0;
+  for (const { db, request } of entries) {
+    if (!isHere(request[1] as string)) continue;
+    if (db !== selected) requests.push(["SELECT", (selected = db)]);
+    requests.push(request);
+  }
+  await runner.send(requests);
+}
+
+export function snapshotOf(dataset: Dataset): Promise<Snapshot> {
+  return withScratchServer(null, async (runner) => {
+    await writeDataset(runner, dataset);
+    await runner.send([["SAVE"]]);
+    return Buffer.from(runner.readFile("dump.rdb"), "latin1");
+  });
+}
+
+/** A server that lives only to read or write an RDB file. */
+async function withScratchServer<T>(file: Snapshot | null, use: (runner: LocalRunner) => Promise<T>): Promise<T> {
+  const site = new LocalSite();
+  const runner = site.newRunner(null);
+  if (file !== null) runner.writeFile("dump.rdb", file);
+  await runner.start([...site.defaults, "--port", "auto", "--bind", HOST, "--threads", "1", "--databases", "256"]);
+  try {
+    return await use(runner);
+  } finally {
+    await runner.kill();
+  }
+}

@@ -1,0 +1,67 @@
+/** The kit's own requests: one pipeline on a connection of its own, so that no client lingers. */
+import { ReplyReader, type ServerReply } from "../client/reply-reader.ts";
+import { StoreError } from "../embed/errors.ts";
+import type { Network, Place } from "../env/network.ts";
+import { realTime } from "../env/real-time.ts";
+
+/** Text is binary in requests and replies: one character for each byte. */
+export type Request = readonly (string | number)[];
+export type Value = string | null | Value[];
+
+const ANSWER_MS = 60_000;
+
+export function encodeRequests(requests: readonly Request[]): Buffer {
+  let text = "";
+  for (const words of requests) {
+    text += `*${words.length}\r\n`;
+    for (const word of words) text += `$${String(word).length}\r\n${word}\r\n`;
+  }
+  return Buffer.from(text, "latin1");
+}
+
+export function valueOf(reply: ServerReply): Value {
+  if (reply.mark === "nil") return null;
+  return "items" in reply ? reply.items.map(valueOf) : reply.bytes.toString("latin1");
+}
+
+/** Rejects with the first error among the replies. */
+export function exchange(network: Network, place: Place, requests: readonly Request[]): Promise<Value[]> {
+  if (requests.length === 0) return Promise.resolve([]);
+  return new Promise((resolve, reject) => {
+    const values: Value[] = [];
+    const reader = new ReplyReader();
+    const end = (error: string | null): void => {
+      release();
+      close();
+      if (error === null) resolve(values);
+      else reject(new StoreError(error));
+    };
+    const lost = (): void => end(`CLOSED The server on port ${place.port} does not answer`);
+    const release = realTime.hold(ANSWER_MS, lost);
+    let close = network.connect(place, (link) => {
+      if (link === null) {
+        lost();
+        return null;
+      }
+      close = () => link.destroy();
+      const bytes = encodeRequests(requests);
+      link.write(bytes, 0, bytes.length);
+      const onData = (chunk: Uint8Array, length: number): void => {
+        reader.push(Buffer.from(chunk.subarray(0, length)));
+        for (let reply = reader.next(); reply !== null; reply = reader.next()) {
+          if (reply.mark === "-") end(reply.bytes.toString());
+          else if (values.push(valueOf(reply)) === requests.length) end(null);
+        }
+      };
+      const onClose = (): void => {
+        if (values.length < requests.length) lost();
+      };
+      return { onData, onDrain: () => {}, onEnd: onClose, onClose };
+    });
+  });
+}
+
+/** A field of INFO or CLUSTER INFO; empty if it is missing. */
+export function fieldOf(info: Value | undefined, name: string): string {
+  return new RegExp(`^${name}:(.*)$`, "m").exec(String(info))?.[1] ?? "";
+}

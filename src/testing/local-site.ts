@@ -1,0 +1,234 @@
+/**
+ * Servers in the test's own thread. Clients reach them on real ports; among themselves they use a
+ * network in memory, which is why the test can cut it and run their time forward.
+ */
+import { serverCommands } from "../commands/all.ts";
+import type { CommandTable } from "../commands/table.ts";
+import type { Config } from "../config/config.ts";
+import { load } from "../config/load.ts";
+import { StoreError } from "../embed/errors.ts";
+import { systemConfigHost } from "../env/config-host.ts";
+import { type Disk, deferredDisk, waitingDisk } from "../env/disk.ts";
+import { entropy } from "../env/entropy.ts";
+import { writeLog } from "../env/log.ts";
+import { type Network, systemNetwork } from "../env/network.ts";
+import { isChecked, processFacts } from "../env/process-facts.ts";
+import { realTime } from "../env/real-time.ts";
+import { block } from "../env/system.ts";
+import type { World } from "../env/world.ts";
+import { InlineNode } from "../node/inline-node.ts";
+import { exchange, type Request, type Value } from "./exchange.ts";
+import { LiveTime } from "./machine/live-time.ts";
+import { MemoryDisk } from "./machine/memory-disk.ts";
+import { MemoryNetwork } from "./machine/memory-network.ts";
+import { NodeStore } from "./node-store.ts";
+import { HOST, type Phase, type Runner, type Site } from "./runner.ts";
+
+/** The address of the kit's own way in, which needs no password and exists only in memory. */
+const BACK_DOOR = "kit";
+/** `advance` runs at least this long tick by tick, at each end. */
+const EDGE_MS = 5000;
+/** Directives that need a process, with the value that turns them off. */
+const NEED_A_PROCESS: Readonly<Record<string, string>> = {
+  "admin-port": "0",
+  "shard-owners": "no",
+  "tls-port": "0",
+  bind: HOST,
+  threads: "1",
+  unixsocket: "",
+};
+
+let commands: CommandTable | null = null;
+
+export class LocalSite implements Site {
+  readonly defaults: readonly string[] = [
+    ...["--cluster-node-timeout", "500", "--loglevel", "nothing"],
+    ...["--maxclients", "1000", "--memory-chunk", "64mb"],
+  ];
+  readonly time: LiveTime = new LiveTime();
+  readonly network: MemoryNetwork = new MemoryNetwork(this.time);
+  edgeMs: number = EDGE_MS;
+
+  newRunner(dir: string | null): LocalRunner {
+    return new LocalRunner(this, dir);
+  }
+
+  pass(ms: number): Promise<void> {
+    this.time.run(ms);
+    return new Promise((resolve) => realTime.wake(0, resolve));
+  }
+
+  advance(ms: number): void {
+    this.time.advance(ms, this.edgeMs);
+  }
+
+  partition(sideOf: (runner: Runner) => number): void {
+    this.network.cut((from, to) => sideOf(from as LocalRunner) !== sideOf(to as LocalRunner));
+  }
+}
+
+export class LocalRunner implements Runner {
+  readonly host: string = HOST;
+  port = 0;
+  phase: Phase = "down";
+  private readonly site: LocalSite;
+  private readonly dir: string;
+  private readonly world: World;
+  private node: InlineNode | null = null;
+  private nodeStore: NodeStore | null = null;
+
+  constructor(site: LocalSite, dir: string | null) {
+    const { time } = site;
+    const soon = (run: () => void): void => void time.after(0, run);
+    const lockedDisk: Disk = dir === null ? new MemoryDisk().view((run) => run()) : waitingDisk;
+    const host = systemConfigHost();
+    this.site = site;
+    this.dir = host.resolvePath(host.cwd, Buffer.from(dir ?? ".").toString("latin1"));
+    lockedDisk.makeFolder(this.dir);
+    this.world = {
+      clock: time.clock,
+      timers: time.timers,
+      random: entropy,
+      network: this.bothNetworks(),
+      // No write may be under way in another thread when the node is killed.
+      disk: deferredDisk(lockedDisk, soon),
+      lockedDisk,
+      soon,
+    };
+  }
+
+  private bothNetworks(): Network {
+    const { network, time } = this.site;
+    const inner = network.of(this);
+    const outer = systemNetwork(0, false);
+    return {
+      connect: (place, opened) => (network.knows(place) ? inner : outer).connect(place, opened),
+      listen(place, accepted) {
+        if (place.host === BACK_DOOR) return inner.listen(place, accepted);
+        const real = outer.listen(place, (link) => {
+          const handler = accepted(link)!;
+          const onData = (chunk: Uint8Array, length: number): void => {
+            time.catchUp();
+            handler.onData(chunk, length);
+          };
+          return { ...handler, onData };
+        });
+        const twin = inner.listen({ ...place, port: real.port }, accepted);
+        const close = (): void => {
+          real.close();
+          twin.close();
+        };
+        return { port: real.port, close };
+      },
+    };
+  }
+
+  get store(): NodeStore {
+    const { node, site } = this;
+    const attend = (): void => {
+      if (node === null || this.node !== node) throw new StoreError("CLOSED The server is down");
+      site.time.catchUp();
+    };
+    attend();
+    this.nodeStore ??= new NodeStore(node!.servers[0]!, attend);
+    return this.nodeStore;
+  }
+
+  async start(words: readonly string[]): Promise<void> {
+    const config = configOf(words, this.dir);
+    this.site.edgeMs = Math.max(EDGE_MS, 3 * config.number("cluster-node-timeout"));
+    const release = realTime.hold(2 ** 30, () => {});
+    const problem = await new Promise<string | null>((ready) => this.boot(config, ready)).finally(release);
+    if (problem === null) return;
+    this.ended();
+    throw new StoreError(`DATA ${problem}`);
+  }
+
+  private boot(config: Config, ready: (problem: string | null) => void): void {
+    commands ??= serverCommands();
+    const node = new InlineNode({
+      commands,
+      config,
+      ready,
+      host: HOST,
+      world: this.world,
+      process: processFacts(),
+      checked: isChecked(),
+      log: (level, text) => writeLog(config, level, `[${this.port}] ${text}`),
+      sleep: block,
+      ended: () => this.ended(),
+    });
+    this.node = node;
+    this.port = node.place.port;
+    this.phase = "running";
+    node.life.world.network.listen({ host: BACK_DOOR, port: this.port }, (link) => {
+      const session = node.servers[0]!.connect(link, -1, false);
+      session?.login({ name: "default", isFree: true });
+      return session;
+    });
+  }
+
+  send(requests: readonly Request[]): Promise<Value[]> {
+    const { network, time } = this.site;
+    time.catchUp();
+    return exchange(network.of(this), { host: BACK_DOOR, port: this.port }, requests);
+  }
+
+  private pathOf(name: string): string {
+    return systemConfigHost().resolvePath(this.dir, name);
+  }
+
+  readFile(name: string): string {
+    const read = this.world.disk.readText(this.pathOf(name));
+    return read.ok ? read.file : "";
+  }
+
+  /** Only for files in memory, where writing cannot fail. */
+  writeFile(name: string, bytes: Uint8Array): void {
+    const opened = this.world.lockedDisk.openOutput(this.pathOf(name), 0);
+    if (opened.ok) opened.file.append(bytes, () => opened.file.close());
+  }
+
+  pause(): void {
+    if (this.phase === "running") this.phase = "paused";
+    this.node?.life.pause();
+  }
+
+  resume(): void {
+    if (this.phase === "paused") this.phase = "running";
+    this.node?.life.resume();
+  }
+
+  async kill(): Promise<void> {
+    this.node?.life.close();
+    this.ended();
+  }
+
+  private ended(): void {
+    this.node = null;
+    this.nodeStore = null;
+    this.phase = "down";
+  }
+
+  async stop(): Promise<void> {
+    this.resume();
+    const options = { saves: "as-configured", forces: true } as const;
+    let isSaved = false;
+    this.node?.servers[0]!.persistence.prepareEnd(options, () => (isSaved = true));
+    while (this.node !== null && !isSaved) await this.site.pass(10);
+    await this.kill();
+  }
+}
+
+function configOf(words: readonly string[], dir: string): Config {
+  const argv = words.map((word) => Buffer.from(word).toString("latin1"));
+  const loaded = load({ ...systemConfigHost(), cwd: dir, argv, env: {}, version: "" }, () => "needs a process of its own");
+  if (loaded.kind !== "start") {
+    const text = loaded.kind === "error" ? loaded.message : loaded.text;
+    throw new StoreError(`OPTION ${text.replace(/^zerohop: (command line: )?/, "")}`);
+  }
+  for (const [name, off] of Object.entries(NEED_A_PROCESS)) {
+    if (loaded.config.text(name) !== off) throw new StoreError(`OPTION ${name}: needs a process of its own`);
+  }
+  return loaded.config;
+}

@@ -1,0 +1,122 @@
+/** Files in memory. They outlive a node that is killed, as those of a real disk do. */
+import type { Disk, InputFile, Opened, OutputFile } from "../../env/disk.ts";
+
+const MISSING = { ok: false, error: "No such file or directory", isMissing: true } as const;
+
+export class MemoryFile {
+  size = 0;
+  /** The first so many bytes would outlive a power cut. */
+  synced = 0;
+  private buffer = Buffer.alloc(0);
+
+  get bytes(): Buffer {
+    return this.buffer.subarray(0, this.size);
+  }
+
+  append(bytes: Uint8Array): void {
+    const size = this.size + bytes.length;
+    if (size > this.buffer.length) this.buffer = Buffer.concat([this.bytes], 2 * size);
+    this.buffer.set(bytes, this.size);
+    this.size = size;
+  }
+
+  truncate(size: number): void {
+    this.size = Math.min(this.size, size);
+    this.synced = Math.min(this.synced, size);
+  }
+}
+
+type Later = (run: () => void) => void;
+
+export class MemoryDisk {
+  files: Map<string, MemoryFile> = new Map();
+
+  /** The disk as a node sees it. `later` runs the slow calls, and so decides how long they take. */
+  view(later: Later): Disk {
+    return {
+      readText: (path) => this.open(path, (file) => file.bytes.toString("latin1")),
+      openInput: (path) => this.open(path, (file) => input(file, later)),
+      openOutput: (path, kept) => ({ ok: true, file: this.output(path, kept, later) }),
+      rename: (from, to, done) => {
+        const error = this.move(from, to);
+        later(() => done(error ?? this.syncName(to)));
+      },
+      sizeOf: (path) => this.files.get(path)?.size ?? 0,
+      move: (from, to) => this.move(from, to),
+      remove: (path) => {
+        this.files.delete(path);
+        return null;
+      },
+      list: (folder) =>
+        [...this.files.keys()]
+          .filter((path) => folderOf(path) === folder)
+          .map((path) => path.slice(folder.length + 1)),
+      makeFolder: () => null,
+    };
+  }
+
+  protected append(file: MemoryFile, bytes: Uint8Array): string | null {
+    file.append(bytes);
+    return null;
+  }
+
+  protected sync(file: MemoryFile): string | null {
+    file.synced = file.size;
+    return null;
+  }
+
+  /** Syncs the folder that has this path. */
+  protected syncName(_path: string): string | null {
+    return null;
+  }
+
+  private open<File>(path: string, make: (file: MemoryFile) => File): Opened<File> {
+    const file = this.files.get(path);
+    return file === undefined ? MISSING : { ok: true, file: make(file) };
+  }
+
+  private output(path: string, kept: number, later: Later): OutputFile {
+    const file = this.files.get(path) ?? new MemoryFile();
+    this.files.set(path, file);
+    file.truncate(kept);
+    let isOpen = true;
+    // A call of a killed node must not reach the file after the next node has opened it.
+    const slow = (work: () => string | null, done: (error: string | null) => void): void =>
+      later(() => done(isOpen ? work() : "Bad file descriptor"));
+    return {
+      size: file.size,
+      append: (bytes, done) => slow(() => this.append(file, bytes), done),
+      sync: (done) => slow(() => this.sync(file), done),
+      close() {
+        isOpen = false;
+      },
+    };
+  }
+
+  private move(from: string, to: string): string | null {
+    const file = this.files.get(from);
+    if (file === undefined) return MISSING.error;
+    this.files.delete(from);
+    this.files.set(to, file);
+    return null;
+  }
+}
+
+export function folderOf(path: string): string {
+  return path.slice(0, path.lastIndexOf("/"));
+}
+
+function input(file: MemoryFile, later: Later): InputFile {
+  let at = 0;
+  return {
+    size: file.size,
+    read: (into, done) =>
+      later(() => {
+        const bytes = file.bytes.subarray(at, at + into.length);
+        into.set(bytes);
+        at += bytes.length;
+        done(bytes.length, null);
+      }),
+    close: () => {},
+  };
+}

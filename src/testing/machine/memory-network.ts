@@ -1,0 +1,216 @@
+/**
+ * TCP between machines that share a thread. A link keeps its order and loses nothing: bytes that
+ * meet a cut wait for its end, as retransmitted ones do, and the sender notices only the silence.
+ */
+import type { Link, LinkHandler } from "../../env/env.ts";
+import type { Network, Place } from "../../env/network.ts";
+import type { Scheduler } from "./scheduler.ts";
+
+/** Bytes that the systems at both ends buffer. Beyond it a write is pending. */
+const WINDOW_BYTES = 256 << 10;
+const READ_BYTES = 64 << 10;
+const FIRST_PORT = 32_768;
+
+/** Cuts go by the identity of these objects, so machines may share an address. */
+export type Machine = { readonly host: string };
+
+type Port = { readonly machine: Machine; accepted: ((link: Link) => LinkHandler | null) | null };
+type Segment = Uint8Array | "fin" | "reset";
+
+export class MemoryNetwork {
+  readonly scheduler: Scheduler;
+  readonly links: Set<MemoryLink> = new Set();
+  /** How long the next delivery takes. */
+  delayMs: () => number = () => 0;
+  /** How many of the bytes that wait the next read gets. */
+  readBytes: (waiting: number) => number = (waiting) => waiting;
+  private isCut: (from: Machine, to: Machine) => boolean = () => false;
+  /** Every place that was ever listened on. */
+  private readonly ports: Map<string, Port> = new Map();
+  private readonly stalled: Set<() => void> = new Set();
+  private lastPort = 0;
+
+  constructor(scheduler: Scheduler) {
+    this.scheduler = scheduler;
+  }
+
+  /** From now on nothing passes in the directions for which `isCut` is true. */
+  cut(isCut: (from: Machine, to: Machine) => boolean): void {
+    this.isCut = isCut;
+    for (const retry of this.stalled) this.scheduler.after(this.delayMs(), retry);
+    this.stalled.clear();
+  }
+
+  /** Calls `arrived` when a packet has made its way. */
+  carry(from: Machine, to: Machine, arrived: () => void): void {
+    const attempt = (): void => {
+      if (this.isCut(from, to)) this.stalled.add(attempt);
+      else arrived();
+    };
+    this.scheduler.after(this.delayMs(), attempt);
+  }
+
+  knows({ host, port }: Place): boolean {
+    return this.ports.has(`${host}:${port}`);
+  }
+
+  /** The network as one machine sees it. */
+  of(machine: Machine): Network {
+    return {
+      listen: (place, accepted) => {
+        const port = place.port || this.freePort();
+        const entry: Port = { machine, accepted };
+        this.ports.set(`${place.host}:${port}`, entry);
+        return { port, close() { entry.accepted = null; } };
+      },
+      connect: (place, opened) => this.connect(machine, `${place.host}:${place.port}`, opened),
+    };
+  }
+
+  private freePort(): number {
+    return FIRST_PORT + (this.lastPort++ % FIRST_PORT);
+  }
+
+  private connect(from: Machine, address: string, opened: Parameters<Network["connect"]>[1]): () => void {
+    const to = this.ports.get(address)?.machine ?? from;
+    let isWanted = true;
+    const answered = (): void => {
+      if (!isWanted) return;
+      const accepted = this.ports.get(address)?.accepted;
+      if (!accepted) {
+        opened(null, true);
+        return;
+      }
+      const source = `${from.host}:${this.freePort()}`;
+      const near = new MemoryLink(this, from, source, address);
+      const far = new MemoryLink(this, to, address, source);
+      near.peer = far;
+      far.peer = near;
+      far.start(accepted(far));
+      near.start(opened(near, false));
+    };
+    this.carry(from, to, () => this.carry(to, from, answered));
+    return () => {
+      isWanted = false;
+    };
+  }
+}
+
+/** One end of a connection. */
+export class MemoryLink implements Link {
+  readonly machine: Machine;
+  readonly local: string;
+  readonly remote: string;
+  readonly descriptor: number = -1;
+  peer!: MemoryLink;
+  private readonly network: MemoryNetwork;
+  private handler: LinkHandler | null = null;
+  /** Written here, and not read by the peer yet. */
+  private segments: Segment[] = [];
+  private bytes = 0;
+  private isCarrying = false;
+  private phase: "reading" | "paused" | "closed" = "reading";
+
+  constructor(network: MemoryNetwork, machine: Machine, local: string, remote: string) {
+    this.network = network;
+    this.machine = machine;
+    this.local = local;
+    this.remote = remote;
+    network.links.add(this);
+  }
+
+  start(handler: LinkHandler | null): void {
+    this.handler = handler;
+    if (handler === null) this.destroy();
+  }
+
+  write(source: Uint8Array, start: number, end: number): boolean {
+    if (this.phase === "closed" || start === end) return true;
+    this.bytes += end - start;
+    this.send(new Uint8Array(source.subarray(start, end)));
+    return this.pending() === 0;
+  }
+
+  writeShared(chunk: Uint8Array, done: () => void): void {
+    this.write(chunk, 0, chunk.length);
+    done();
+  }
+
+  pending(): number {
+    return Math.max(0, this.bytes - WINDOW_BYTES);
+  }
+
+  unsent(): number {
+    return this.pending();
+  }
+
+  pause(): void {
+    if (this.phase === "reading") this.phase = "paused";
+  }
+
+  resume(): void {
+    if (this.phase !== "paused") return;
+    this.phase = "reading";
+    this.peer.carry();
+  }
+
+  end(): void {
+    if (this.close()) this.send("fin");
+  }
+
+  destroy(): void {
+    this.end();
+  }
+
+  /** Breaks the connection: bytes that are on their way from here are lost. */
+  reset(): void {
+    this.close();
+    this.segments = [];
+    this.bytes = 0;
+    this.send("reset");
+  }
+
+  private close(): boolean {
+    if (this.phase === "closed") return false;
+    this.phase = "closed";
+    this.network.links.delete(this);
+    this.network.scheduler.after(0, () => this.handler?.onClose());
+    this.peer.carry();
+    return true;
+  }
+
+  private send(segment: Segment): void {
+    this.segments.push(segment);
+    this.carry();
+  }
+
+  private carry(): void {
+    if (this.isCarrying || this.segments.length === 0) return;
+    this.isCarrying = true;
+    this.network.carry(this.machine, this.peer.machine, () => {
+      const wasPending = this.pending() > 0;
+      while (this.peer.phase !== "paused" && this.deliver());
+      this.isCarrying = false;
+      if (wasPending && this.pending() === 0 && this.phase !== "closed") this.handler?.onDrain();
+      if (this.peer.phase !== "paused") this.carry();
+    });
+  }
+
+  /** One read of the peer. True if the next segment arrives with this one. */
+  private deliver(): boolean {
+    const { peer, segments } = this;
+    const segment = segments.shift();
+    if (segment === undefined) return false;
+    if (typeof segment === "string") {
+      if (segment === "reset") peer.close();
+      else if (peer.phase !== "closed") peer.handler?.onEnd();
+      return false;
+    }
+    const length = this.network.readBytes(Math.min(segment.length, READ_BYTES));
+    if (length < segment.length) segments.unshift(segment.subarray(length));
+    this.bytes -= length;
+    if (peer.phase === "closed") peer.send("reset");
+    else peer.handler?.onData(segment.slice(0, length), length);
+    return length === segment.length;
+  }
+}

@@ -1,0 +1,60 @@
+/** What `snapshot()` notes and `restore()` brings back: the data, the settings and the users. */
+import { findDirective } from "../config/table.ts";
+import { type Dataset, datasetOf, readDataset, snapshotOf } from "./dataset.ts";
+import type { Request } from "./exchange.ts";
+import type { Runner } from "./runner.ts";
+import type { Snapshot } from "./types.ts";
+
+export type Settings = {
+  readonly directives: ReadonlyMap<string, string>;
+  /** The lines of ACL LIST. */
+  readonly users: readonly string[];
+};
+
+/** An RDB file has no settings: null stands for those of the start. */
+export type Moment = { readonly dataset: Dataset; readonly settings: Settings | null };
+
+/** These say which server it is, and a snapshot may go to another one. */
+const OF_ONE_SERVER = /^(port|bind|replicaof|(cluster|replica)-announce-.*)$/;
+
+const moments = new WeakMap<Snapshot, Moment>();
+
+export async function takeSnapshot(runners: readonly Runner[]): Promise<Snapshot> {
+  const dataset = await readDataset(runners);
+  const snapshot = await snapshotOf(dataset);
+  moments.set(snapshot, { dataset, settings: await readSettings(runners[0]!) });
+  return snapshot;
+}
+
+export async function momentOf(snapshot: Snapshot): Promise<Moment> {
+  const moment = moments.get(snapshot) ?? { dataset: await datasetOf(snapshot), settings: null };
+  moments.set(snapshot, moment);
+  return moment;
+}
+
+export async function readSettings(runner: Runner): Promise<Settings> {
+  const [pairs, users] = (await runner.send([["CONFIG", "GET", "*"], ["ACL", "LIST"]])) as [string[], string[]];
+  const directives = new Map<string, string>();
+  for (let at = 0; at < pairs.length; at += 2) directives.set(pairs[at]!, pairs[at + 1]!);
+  return { directives, users };
+}
+
+/** Changes only what differs, so that clients stay logged in. */
+export async function writeSettings(runner: Runner, wanted: Settings): Promise<void> {
+  const now = await readSettings(runner);
+  const requests: Request[] = [["CLIENT", "UNPAUSE"]];
+  for (const [name, text] of wanted.directives) {
+    if (now.directives.get(name) === text || OF_ONE_SERVER.test(name)) continue;
+    const { row } = findDirective(name)!;
+    if (row.name === name && row.set === "live") requests.push(["CONFIG", "SET", name, text]);
+  }
+  const nameOf = (line: string): string => line.split(" ")[1]!;
+  const names = wanted.users.map(nameOf);
+  for (const name of now.users.map(nameOf)) {
+    if (!names.includes(name)) requests.push(["ACL", "DELUSER", name]);
+  }
+  for (const line of wanted.users) {
+    if (!now.users.includes(line)) requests.push(["ACL", "SETUSER", nameOf(line), "reset", ...line.split(" ").slice(2)]);
+  }
+  await runner.send(requests);
+}

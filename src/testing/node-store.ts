@@ -1,0 +1,68 @@
+/** `server.store`: the methods of the embedded store on a node that runs in this thread. */
+import type { CallHost } from "../embed/call-host.ts";
+import { Caller } from "../embed/caller.ts";
+import { StoreError } from "../embed/errors.ts";
+import { Database, databaseOf } from "../embed/store.ts";
+import { REPLY_BYTES_MAX } from "../limits.ts";
+import { DONE } from "../server/dispatch/outcome.ts";
+import type { ServerThread } from "../server/threads/server-thread.ts";
+import type { LiveTime } from "./machine/live-time.ts";
+import type { TestStore } from "./types.ts";
+
+/** How much of the node's time a call lets pass while it waits for a lock or an answer. */
+const PATIENCE_MS = 5000;
+
+export class NodeStore extends Database implements TestStore {
+  constructor(host: CallHost) {
+    super(new Caller(host, 0));
+    this.caller.session.publishAll();
+  }
+
+  db(index: number): Database {
+    return databaseOf(this.caller.thread, index);
+  }
+}
+
+export function callHostOf(server: ServerThread, time: LiveTime, isUp: () => boolean): CallHost {
+  const { context, dispatcher, registry } = server;
+  const { clients, reply, store } = context;
+  const attend = (): void => {
+    if (!isUp()) throw new StoreError("CLOSED The server of this store has ended");
+  };
+  const run: CallHost["run"] = (session, args) => {
+    attend();
+    for (let waitedMs = 0; ; waitedMs++) {
+      dispatcher.readClock();
+      store.touches = !session.noTouch;
+      reply.proto = 3;
+      reply.limit = REPLY_BYTES_MAX;
+      if (dispatcher.execute(session, args, reply) === DONE) break;
+      if (waitedMs === PATIENCE_MS) throw new StoreError("TIMEOUT The server is busy or paused");
+      time.run(1);
+    }
+    store.blockCopy.finish();
+    dispatcher.memory.release();
+    if (registry.hasTurnHooks) registry.afterTurn();
+  };
+  clients.enter(Number.POSITIVE_INFINITY);
+  return {
+    server, reply, attend, run,
+    runTimeless: run,
+    row: 0,
+    clientRow: clients.claim(0),
+    clientId: clients.nextId(),
+    endings: new Set(),
+    work(task) {
+      attend();
+      return task();
+    },
+    guarded(task) {
+      if (isUp()) task();
+      return isUp();
+    },
+    hurry(isDone) {
+      for (let waitedMs = 0; waitedMs < PATIENCE_MS && !isDone(); waitedMs++) time.run(1);
+    },
+    hearBell: () => {},
+  };
+}

@@ -1,0 +1,77 @@
+/** Servers in processes of their own: `process: true`. */
+import { StoreError } from "../embed/errors.ts";
+import { systemNetwork } from "../env/network.ts";
+import { realTime } from "../env/real-time.ts";
+import { ServerFolder, type ServerProcess, startServerProcess } from "../env/server-process.ts";
+import { exchange, type Request, type Value } from "./exchange.ts";
+import { HOST, type Phase, type Runner, type Site } from "./runner.ts";
+
+export function processSite(program: string): Site {
+  const refuse = (method: string): never => {
+    throw new StoreError(`OPTION process: ${method}() needs servers in the test's own process`);
+  };
+  return {
+    defaults: ["--cluster-node-timeout", "2000"],
+    newRunner: (dir) => new ProcessRunner(program, new ServerFolder(dir)),
+    pass: realTime.sleep,
+    advance: () => refuse("advance"),
+    partition: () => refuse("partition"),
+  };
+}
+
+class ProcessRunner implements Runner {
+  readonly store = null;
+  port = 0;
+  phase: Phase = "down";
+  private readonly program: string;
+  private readonly folder: ServerFolder;
+  private server: ServerProcess | null = null;
+  private login: Request[] = [];
+
+  constructor(program: string, folder: ServerFolder) {
+    this.program = program;
+    this.folder = folder;
+  }
+
+  async start(words: readonly string[]): Promise<void> {
+    const password = words.findLast((_, at) => words[at - 1] === "--requirepass");
+    this.login = password ? [["AUTH", Buffer.from(password).toString("latin1")]] : [];
+    this.server = await startServerProcess(this.program, ["--dir", this.folder.path, ...words], () => {
+      this.phase = "down";
+    });
+    this.port = Number(/tcp=\S+?:(\d+)/.exec(this.server.listeners)?.[1]);
+    this.phase = "running";
+  }
+
+  async send(requests: readonly Request[]): Promise<Value[]> {
+    const { login, port } = this;
+    const values = await exchange(systemNetwork(0), { host: HOST, port }, [...login, ...requests]);
+    return values.slice(login.length);
+  }
+
+  readFile(name: string): string {
+    return this.folder.read(name);
+  }
+
+  pause(): void {
+    if (this.phase !== "running") return;
+    this.phase = "paused";
+    this.server?.signal("SIGSTOP");
+  }
+
+  resume(): void {
+    if (this.phase !== "paused") return;
+    this.phase = "running";
+    this.server?.signal("SIGCONT");
+  }
+
+  async kill(): Promise<void> {
+    await this.server?.end("SIGKILL");
+  }
+
+  async stop(): Promise<void> {
+    this.resume();
+    await this.server?.end(this.folder.isKept ? "SIGTERM" : "SIGKILL");
+    this.folder.drop();
+  }
+}

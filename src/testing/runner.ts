@@ -1,0 +1,37 @@
+/** What the kit needs of a server, wherever it runs. Everything else is done with commands. */
+import type { Request, Value } from "./exchange.ts";
+import type { TestStore } from "./types.ts";
+
+export const HOST = "127.0.0.1";
+
+export type Phase = "running" | "paused" | "down";
+
+export type Runner = {
+  /** Known after the first start. */
+  readonly port: number;
+  readonly phase: Phase;
+  readonly store: TestStore | null;
+  /** Starts the server with these words of a command line, on the files of the last run. */
+  start(words: readonly string[]): Promise<void>;
+  send(requests: readonly Request[]): Promise<Value[]>;
+  /** A file of the server's folder; empty if it is missing. */
+  readFile(name: string): string;
+  pause(): void;
+  resume(): void;
+  kill(): Promise<void>;
+  /** Ends the server as SIGTERM does, and drops its files unless the test has named their folder. */
+  stop(): Promise<void>;
+};
+
+/** Where the servers of one `startServer` or `startCluster` run. */
+export type Site = {
+  /** Directives that suit this site, as words of a command line. */
+  readonly defaults: readonly string[];
+  /** `dir` is null for files that nobody wants to keep. */
+  newRunner(dir: string | null): Runner;
+  /** Lets so much of the servers' time pass, as fast as the site can. */
+  pass(ms: number): Promise<void>;
+  advance(ms: number): void;
+  /** Runners reach only those on their own side. */
+  partition(sideOf: (runner: Runner) => number): void;
+};

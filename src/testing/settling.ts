@@ -1,0 +1,67 @@
+/** Finds out whether a cluster has come to rest, by asking its nodes. */
+import { StoreError } from "../embed/errors.ts";
+import { realTime } from "../env/real-time.ts";
+import { fieldOf, type Value } from "./exchange.ts";
+import type { Runner, Site } from "./runner.ts";
+
+const STEP_MS = 100;
+/** Of the servers' own time. */
+const GIVE_UP_MS = 90_000;
+
+/** Lets time pass until `obstacle` finds none. Throws with the last one if that never happens. */
+export async function until(site: Site, obstacle: () => Promise<string | null>): Promise<void> {
+  for (let passedMs = 0; ; ) {
+    const reason = await obstacle();
+    if (reason === null) return;
+    if (passedMs > GIVE_UP_MS) throw new StoreError(`TIMEOUT The cluster does not settle: ${reason}`);
+    const ms = Math.max(STEP_MS, passedMs / 8);
+    await site.pass(ms);
+    passedMs += ms;
+  }
+}
+
+type Range = [first: string, last: string, ...nodes: [host: string, port: string][]];
+
+/** Why these nodes are not at rest, or null. All other nodes are down, paused or cut off. */
+export async function unrest(runners: readonly Runner[]): Promise<string | null> {
+  const ports = runners.map(({ port }) => String(port));
+  const infos = new Map<string, Value>();
+  let agreed: string | null = null;
+  for (const runner of runners) {
+    const [state, slots, info] = await runner.send([["CLUSTER", "INFO"], ["CLUSTER", "SLOTS"], ["INFO", "replication"]]);
+    const { port } = runner;
+    if (fieldOf(state, "cluster_state") !== "ok") return `${port} says that it is down`;
+    const ranges = (slots as Range[]).map(([first, last, primary, ...replicas]) => ({
+      slots: `${first}-${last}`,
+      primary: primary![1],
+      replicas: replicas.map((node) => node[1]).sort(),
+    }));
+    const gone = ranges.flatMap(({ primary, replicas }) => [primary, ...replicas]).find((other) => !ports.includes(other));
+    if (gone !== undefined) return `${port} still counts on ${gone}`;
+    agreed ??= JSON.stringify(ranges);
+    if (agreed !== JSON.stringify(ranges)) return `${ports[0]} and ${port} disagree about the slots`;
+    const range = ranges.find(({ primary }) => primary === fieldOf(info, "master_port"));
+    if (range?.replicas.includes(String(port)) === false) return `${port} is not listed as a replica`;
+    const isOwner = ranges.some(({ primary }) => primary === String(port));
+    if (isOwner && fieldOf(info, "role") !== "master") return `${port} has not taken over yet`;
+    infos.set(String(port), info!);
+  }
+  for (const runner of runners) {
+    const primary = runners[ports.indexOf(fieldOf(infos.get(String(runner.port)), "master_port"))];
+    if (fieldOf(infos.get(String(runner.port)), "role") === "master") continue;
+    if (primary === undefined || !(await hasAll(runner, primary))) return `${runner.port} is behind its primary`;
+  }
+  return null;
+}
+
+async function hasAll(replica: Runner, primary: Runner): Promise<boolean> {
+  // A change takes up to a millisecond to reach the log, and so the offset.
+  await realTime.sleep(2);
+  const [sent] = await primary.send([["INFO", "replication"]]);
+  const [had] = await replica.send([["INFO", "replication"]]);
+  return (
+    fieldOf(had, "master_link_status") === "up" &&
+    fieldOf(had, "master_replid") === fieldOf(sent, "master_replid") &&
+    Number(fieldOf(had, "slave_repl_offset")) >= Number(fieldOf(sent, "master_repl_offset"))
+  );
+}
