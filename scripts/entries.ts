@@ -34,6 +34,7 @@ const ENTRIES: readonly Entry[] = [
   { name: "cluster-tool", source: "src/cluster-tool.ts" },
   { name: "cli", source: "src/cli.ts" },
   { name: "engine", source: "src/engine.ts", commonJs: "engine" },
+  { name: "local-cluster", source: "src/local-cluster.ts", commonJs: "door" },
   { name: "thread", source: "src/thread.ts", commonJs: "door" },
   { name: "admin", source: "src/admin.ts", bundles: true },
   { name: "index", source: "src/index.ts", commonJs: "door", subpath: "." },

@@ -8,13 +8,14 @@ type Program = { main(words: readonly string[]): Promise<void> };
 const HELP_WORDS = ["-h", "--help"];
 
 function load(bundle: string): Promise<Program> {
-  return import(new URL(`${bundle}.js`, import.meta.url).href) as Promise<Program>;
+  const file = bundle.endsWith(".cjs") ? bundle : `${bundle}.js`;
+  return import(new URL(file, import.meta.url).href) as Promise<Program>;
 }
 
 /** `zerohop cluster` starts a cluster, unless a verb or a request for help follows. */
 function clusterBundle([first]: readonly string[]): string {
   const starts = first === undefined || (first.startsWith("-") && !HELP_WORDS.includes(first));
-  return starts ? "local-cluster" : "cluster-tool";
+  return starts ? "local-cluster.cjs" : "cluster-tool";
 }
 
 const [first = "", ...rest] = process.argv.slice(2);

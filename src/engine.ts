@@ -5,11 +5,13 @@ import { openStore } from "./embed/open.ts";
 import { ROOMS } from "./node/rooms.ts";
 import { runThread } from "./server/threads/worker.ts";
 import { startCluster } from "./testing/cluster.ts";
+import { runLocalCluster } from "./testing/cluster-command.ts";
 import { startServer } from "./testing/server.ts";
 
 export {
   openStore,
   ROOMS,
+  runLocalCluster,
   runThread,
   StoreBroken,
   StoreError,

@@ -1,14 +1,18 @@
 /** `zerohop/testing`: servers and clusters for tests. */
 /// <reference types="node" preserve="true" />
-import { startCluster } from "./testing/cluster.ts";
+import { startCluster as startNodes } from "./testing/cluster.ts";
 import { startServer as start } from "./testing/server.ts";
 import type {
   Address,
   ClusterOptions,
+  Data,
+  MoveStage,
   ServerOptions,
+  Snapshot,
   TestCluster,
   TestNode,
   TestServer,
+  TestStore,
 } from "./testing/types.ts";
 
 /**
@@ -19,5 +23,20 @@ export function startServer(options: ServerOptions = {}): Promise<TestServer> {
   return start(options, `${import.meta.dirname}/main.js`);
 }
 
-export type { Address, ClusterOptions, ServerOptions, TestCluster, TestNode, TestServer };
-export { startCluster };
+/** Like `startServer`, for a cluster. It resolves when all nodes serve and replicas are in step. */
+export function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
+  return startNodes(options, `${import.meta.dirname}/main.js`);
+}
+
+export type {
+  Address,
+  ClusterOptions,
+  Data,
+  MoveStage,
+  ServerOptions,
+  Snapshot,
+  TestCluster,
+  TestNode,
+  TestServer,
+  TestStore,
+};

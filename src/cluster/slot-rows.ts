@@ -24,7 +24,7 @@ export class SlotRows {
   readonly #indices = new Map<ClusterNode, number>();
   readonly #taken = new Set<number>([0]);
   #next = 0;
-  #ready = 0;
+  #ready = "";
   /** Slots of this shard. */
   readonly #own = new Set<number>();
   /** What the threads were told last. */
@@ -38,7 +38,7 @@ export class SlotRows {
   /** Replicas are announced once they have data, of which no message makes a change. */
   look(): void {
     const { all } = this.#view.nodes;
-    const ready = all.reduce((count, node) => count + (node.offset > 0 ? 1 : 0), 0);
+    const ready = all.map((node) => this.#offsetOf(node) > 0).join();
     if (ready === this.#ready) return;
     this.#ready = ready;
     this.update([]);
@@ -87,8 +87,12 @@ export class SlotRows {
     return this.#next;
   }
 
+  #offsetOf(node: ClusterNode): number {
+    return node === this.#view.myself ? this.#view.host.replicationOffset() : node.offset;
+  }
+
   #rowOf(node: ClusterNode): ClusterRow {
-    const { id, shardId, ip, hostname, tcpPort, tlsPort, offset, primary } = node;
+    const { id, shardId, ip, hostname, tcpPort, tlsPort, primary } = node;
     return {
       index: this.#indexOf(node),
       id,
@@ -99,7 +103,7 @@ export class SlotRows {
       tlsPort,
       primary: node.isReplica ? (primary === null ? INDICES : this.#indexOf(primary)) : -1,
       hasFailed: node.is(NODE_FAIL),
-      offset: node === this.#view.myself ? this.#view.host.replicationOffset() : offset,
+      offset: this.#offsetOf(node),
     };
   }
 

@@ -3,21 +3,21 @@
  * so a call makes nothing but what it returns.
  */
 import { OOM } from "../protocol/errors.ts";
+import type { CallHost } from "./call-host.ts";
 import { StoreError } from "./errors.ts";
 import { ReplyReader } from "./reader.ts";
 import { refusalOf } from "./refusals.ts";
 import { type CommandName, RequestWriter } from "./request.ts";
 import { StoreSession } from "./session.ts";
-import type { StoreThread } from "./store-thread.ts";
 import type { Word } from "./types.ts";
 
 export class Caller {
-  readonly thread: StoreThread;
+  readonly thread: CallHost;
   readonly session: StoreSession;
   readonly reader: ReplyReader;
   private readonly request: RequestWriter;
 
-  constructor(thread: StoreThread, db: number) {
+  constructor(thread: CallHost, db: number) {
     const { server, clientId: id, clientRow: row } = thread;
     this.thread = thread;
     this.session = new StoreSession(server.context, { id, row, db });
@@ -93,6 +93,7 @@ export class Caller {
     }
     thread.server.dispatcher.count();
     this.run();
+    this.session.awaitHeld((isDone) => thread.hurry(isDone));
     return this.reader.value(asBuffers);
   }
 }

@@ -12,9 +12,10 @@ import { systemTimers } from "../env/system.ts";
 import { UNIX_PATH_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import { acceptsPeer, PROTECTED_MODE_ERROR } from "../server/session/protected-mode.ts";
+import type { Ending } from "./call-host.ts";
 import { StoreError } from "./errors.ts";
 import { hearBell } from "./sessions/bell.ts";
-import type { Ending, StoreThread } from "./store-thread.ts";
+import type { StoreThread } from "./store-thread.ts";
 
 /** How long closing waits for replies that are on their way. */
 const DRAIN_MS = 1000;
@@ -115,10 +116,6 @@ export type Place = {
   readonly host: string;
   readonly port: number;
   readonly backlog: number;
-  /** Of the cluster that the port stands for; -1 is none. */
-  readonly node: number;
-  /** Keeps the process from ending. */
-  readonly holds: boolean;
 };
 
 export class Listener implements Ending {
@@ -154,13 +151,12 @@ export class Listener implements Ending {
       throw new StoreError(`LISTEN ${name}: ${errorText(error)}${hint}`, { cause: error });
     }
     this.listening = listening;
-    if (!place.holds) listening.handle.unref();
     if (!thread.isOpen) {
       this.halt();
       thread.attend();
     }
     thread.endings.add(this);
-    if (listening.port !== 0 && place.node < 0) thread.listenPort = listening.port;
+    if (listening.port !== 0) thread.listenPort = listening.port;
     hearBell(thread);
     return listening;
   }
@@ -170,7 +166,6 @@ export class Listener implements Ending {
     const { server } = thread;
     const { config } = server.context;
     const isUnix = place.path !== "";
-    if (!place.holds) handle.unref();
     const socket = new SocketLink(handle, isUnix ? place.path : null, config.tcpKeepalive);
     if (!acceptsPeer(config, socket.remote, isUnix)) {
       socket.write(PROTECTED_MODE_ERROR, 0, PROTECTED_MODE_ERROR.length);
@@ -180,7 +175,7 @@ export class Listener implements Ending {
     const link = new GuardedLink(thread, socket, (gone) => this.gone(gone));
     let session: ClientSession | null = null;
     const isSound = thread.guarded(() => {
-      session = server.connect(link, place.node, isUnix);
+      session = server.connect(link, -1, isUnix);
     });
     if (!isSound) socket.destroy();
     if (session === null) return;

@@ -9,8 +9,6 @@ import { isChecked, processFacts } from "../env/process-facts.ts";
 import { hasAddresses, makeSharedBuffer, SystemClock, systemWaiting } from "../env/system.ts";
 import { HANDLES_MAX, HEAP_SHARE, STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
 import { firstChunk, makeSharedState, type SharedState } from "../server/threads/shared-state.ts";
-import { fillSlots } from "../topology/shard-owners.ts";
-import type { TopologyNode } from "../topology/slot-map.ts";
 import { REDIS_VERSION, VERSION } from "../version.ts";
 import { kindOf } from "./checks.ts";
 import { StoreError } from "./errors.ts";
@@ -23,12 +21,7 @@ import type { OpenOptions, StoreOptions } from "./types.ts";
 
 const WRITE_HANDLE = "OPTION handle: write open({ handle: store.handle })";
 
-/** With `nodes`, ports that `listenAs` opens stand for nodes of a cluster. */
-export function openStore(
-  options: OpenOptions,
-  commands: CommandTable,
-  nodes: readonly TopologyNode[] = [],
-): Store {
+export function openStore(options: OpenOptions, commands: CommandTable): Store {
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
     const example = 'open({ maxmemory: "64mb" }) or open({ handle })';
     throw new TypeError(`options are ${kindOf(options)}: write them as in ${example}`);
@@ -37,7 +30,7 @@ export function openStore(
   // A handle that got lost on its way must not make another store, empty and shared by nobody.
   if ("handle" in options)
     return new Store(new StoreThread(given(options, options.handle), commands));
-  const thread = new StoreThread(newStore(options, commands, nodes), commands, nodes);
+  const thread = new StoreThread(newStore(options, commands), commands);
   thread.load();
   return new Store(thread);
 }
@@ -70,7 +63,6 @@ function tablesOf(
   clients: StoreOptions["maxclients"],
   unixMs: number,
   commands: CommandTable,
-  owners: number,
 ): SharedState {
   if (!hasAddresses(0)) throw new StoreError(NO_TABLES);
   try {
@@ -79,7 +71,7 @@ function tablesOf(
       shards: config.shards,
       commands: commands.list.length,
       clientRows: config.maxclients + HANDLES_MAX,
-      owners,
+      owners: 0,
       chunkBytes: config.memoryChunk,
       memoryLimit: Math.floor(memoryLimit() * HEAP_SHARE),
       unixMs,
@@ -98,15 +90,10 @@ function tablesOf(
   }
 }
 
-function newStore(
-  options: StoreOptions,
-  commands: CommandTable,
-  nodes: readonly TopologyNode[],
-): WholeHandle {
+function newStore(options: StoreOptions, commands: CommandTable): WholeHandle {
   const config = configOf(options);
   const clock = new SystemClock();
-  const shared = tablesOf(config, options.maxclients, clock.unixMs, commands, nodes.length);
-  fillSlots(new Int32Array(shared.slots), nodes);
+  const shared = tablesOf(config, options.maxclients, clock.unixMs, commands);
   const chunks = firstChunk(shared, { waiting: systemWaiting, makeBuffer: makeSharedBuffer });
   if (chunks === null) throw new StoreError("OOM The system has no memory for a first chunk");
   const runId = randomHex(20);
@@ -122,7 +109,7 @@ function newStore(
       version: VERSION,
       redisVersion: REDIS_VERSION,
       runId,
-      nodeId: nodes[0]?.id ?? randomHex(20),
+      nodeId: randomHex(20),
       startedMs: clock.unixMs,
       ...processFacts(),
       archBits: 64,

@@ -68,7 +68,7 @@ export function optionNames(): string[] {
   return DIRECTIVES.filter(({ name }) => TAKEN.has(name)).map(({ name }) => camelCase(name));
 }
 
-function camelCase(directive: string): string {
+export function camelCase(directive: string): string {
   return directive.replace(/-([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
 }
 

@@ -14,6 +14,12 @@ import type { Reply } from "../protocol/reply.ts";
 import type { ThreadContext } from "../server/context.ts";
 import { VERSION } from "../version.ts";
 
+type Held = { isLate: boolean; write: ((reply: Reply) => void) | null };
+
+function unanswered(reply: Reply): void {
+  reply.error("PENDING The command has begun, but a call cannot wait for its end");
+}
+
 export class StoreSession implements Session {
   readonly id: number;
   readonly server: ThreadContext;
@@ -49,6 +55,7 @@ export class StoreSession implements Session {
   readonly mayBlock: boolean = false;
   readonly isBlocked: boolean = false;
   progress: unknown = null;
+  private held: Held | null = null;
 
   constructor(server: ThreadContext, about: { id: number; row: number; db: number }) {
     this.server = server;
@@ -59,9 +66,25 @@ export class StoreSession implements Session {
     this.createdMs = server.store.clock.unixMs;
   }
 
-  /** What is waited for has happened before the call returns. */
   hold(): (write: (reply: Reply) => void) => void {
-    return (write) => write(this.server.reply);
+    const held: Held = { isLate: false, write: null };
+    this.held = held;
+    return (write) => {
+      held.write = write;
+      if (!held.isLate) write(this.server.reply);
+    };
+  }
+
+  /** Writes the reply of a command that has put it off, if `hurry` can bring it about. */
+  awaitHeld(hurry: (isDone: () => boolean) => void): void {
+    const { held } = this;
+    this.held = null;
+    if (held === null || held.write) return;
+    held.isLate = true;
+    hurry(() => held.write !== null);
+    const { reply } = this.server;
+    reply.proto = 3;
+    (held.write ?? unanswered)(reply);
   }
 
   block(_block: Block): void {

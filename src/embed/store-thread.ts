@@ -54,8 +54,8 @@ import { Answerer, LISTEN, type Question } from "../server/threads/asks.ts";
 import type { ControlEntry } from "../server/threads/control-entry.ts";
 import { ServerThread, type ThreadHost } from "../server/threads/server-thread.ts";
 import { newLockCounters, type ThreadView, viewShared } from "../server/threads/shared-state.ts";
-import { Topology, type TopologyNode } from "../topology/slot-map.ts";
 import { BROKEN_BY_FAULT, breakStore, buryEnded, type Undertaker } from "./burial.ts";
+import type { CallHost, Ending } from "./call-host.ts";
 import { CLOSED, StoreBroken, StoreError } from "./errors.ts";
 import { type StoreShared, type StoreState, sharedOf, type WholeHandle } from "./handle.ts";
 import { Housekeeper } from "./housekeeper.ts";
@@ -63,6 +63,7 @@ import { catchUp } from "./joining.ts";
 import { StoreLocks } from "./locks.ts";
 import { busyWord, Members } from "./members.ts";
 import { enter, leave } from "./membership.ts";
+import { hearBell } from "./sessions/bell.ts";
 import { StoreBus, type StoreMessage } from "./store-bus.ts";
 import { StoreWaiting, throwIfBroken } from "./waiting.ts";
 
@@ -108,10 +109,7 @@ const OF_SESSIONS: readonly number[] = [
   statIndex("clients_in_timeout_table"),
 ];
 
-/** What listens for a handle, as its end must know it. */
-export type Ending = { halt(): void; close(): Promise<void> };
-
-export class StoreThread implements ThreadHost {
+export class StoreThread implements CallHost, ThreadHost {
   readonly about: StoreShared;
   readonly members: Members;
   readonly row: number;
@@ -139,7 +137,6 @@ export class StoreThread implements ThreadHost {
   private readonly housekeeper: Housekeeper;
   private readonly forgetWorkers: () => void;
   private readonly busyAt: number;
-  private readonly nodes: readonly TopologyNode[];
   private attention = LOOK;
   private wantedSeen = 0;
   private calls = 0;
@@ -148,9 +145,8 @@ export class StoreThread implements ThreadHost {
   private fault: unknown;
 
   /** Joins the store, or throws with nothing left behind. */
-  constructor(handle: WholeHandle, commands: CommandTable, nodes: readonly TopologyNode[] = []) {
+  constructor(handle: WholeHandle, commands: CommandTable) {
     const { shared } = handle;
-    this.nodes = nodes;
     this.answerer.on(LISTEN, ({ bind }, done) =>
       done({
         directive: bind === null ? "port" : "bind",
@@ -241,16 +237,16 @@ export class StoreThread implements ThreadHost {
     commands: CommandTable,
     random: ReturnType<typeof systemRandom>,
   ): ServerThread {
-    const { about, nodes } = this;
+    const { about } = this;
     const { facts, shared } = about;
     return new ServerThread({
       ...view,
       host: this,
       commands,
       config,
-      topology: nodes.length === 0 ? null : new Topology(view.slots, nodes, config, ""),
+      topology: null,
       random,
-      facts: factsWithPorts(facts, () => this.listenPort, nodes),
+      facts: factsWithPort(facts, () => this.listenPort),
       thread: this.row,
       threads: shared.threads,
       waiting: this.waiting,
@@ -550,6 +546,12 @@ export class StoreThread implements ThreadHost {
     return isLast;
   }
 
+  hearBell(): void {
+    hearBell(this);
+  }
+
+  hurry(): void {}
+
   ring(thread: number): void {
     ringBell(this.bells, thread);
   }
@@ -625,19 +627,12 @@ export class StoreThread implements ThreadHost {
   }
 }
 
-/** Ports are known once something listens. */
-function factsWithPorts(
-  facts: ServerFacts,
-  port: () => number,
-  nodes: readonly TopologyNode[],
-): ServerFacts {
+/** The port is known once something listens. */
+function factsWithPort(facts: ServerFacts, port: () => number): ServerFacts {
   return {
     ...facts,
     get tcpPort(): number {
       return port();
-    },
-    get ownerPorts(): number[] {
-      return nodes.map((node) => node.port);
     },
   };
 }

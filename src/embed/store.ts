@@ -3,6 +3,7 @@
  */
 
 import { unixUrl } from "../env/unix-path.ts";
+import type { CallHost } from "./call-host.ts";
 import { Caller } from "./caller.ts";
 import { checkOptions, checkPlace, kindOf, optionKinds } from "./checks.ts";
 import { StoreError } from "./errors.ts";
@@ -44,6 +45,17 @@ export class Database extends BlockingMethods {
   }
 }
 
+/** @internal */
+export function databaseOf(thread: CallHost, index: number): Database {
+  thread.attend();
+  const { config } = thread.server.context;
+  if (typeof index !== "number") throw new TypeError(`index is ${kindOf(index)}: a number`);
+  if (!Number.isInteger(index) || index < 0 || index >= config.databases) {
+    throw new StoreError("ERR DB index is out of range");
+  }
+  return new Database(new Caller(thread, index));
+}
+
 /** An open handle of a store; its own methods are for database 0. */
 export class Store extends Database {
   /** @internal */
@@ -66,7 +78,7 @@ export class Store extends Database {
 
   /** @internal */
   private get thread(): StoreThread {
-    return this.caller.thread;
+    return this.caller.thread as StoreThread;
   }
 
   /** Sends a message and returns how many connections and handles receive it. */
@@ -103,14 +115,7 @@ export class Store extends Database {
 
   /** A view of another database. It is a part of this handle and closed with it. */
   db(index: number): Database {
-    const { thread } = this;
-    thread.attend();
-    const { config } = thread.server.context;
-    if (typeof index !== "number") throw new TypeError(`index is ${kindOf(index)}: a number`);
-    if (!Number.isInteger(index) || index < 0 || index >= config.databases) {
-      throw new StoreError("ERR DB index is out of range");
-    }
-    return new Database(new Caller(thread, index));
+    return databaseOf(this.thread, index);
   }
 
   /**
@@ -128,16 +133,7 @@ export class Store extends Database {
    * Serves RESP from this thread, on the same data: any Redis client may connect. Several places
    * may be listened on; all end with the handle.
    */
-  listen(options: ListenOptions = {}): Promise<ListenAddress> {
-    return this.listenAs(-1, true, options);
-  }
-
-  /**
-   * As `listen`, for the port of a cluster node (-1: none). What does not hold the process lets it
-   * end while it listens.
-   * @internal
-   */
-  async listenAs(node: number, holds: boolean, options: ListenOptions): Promise<ListenAddress> {
+  async listen(options: ListenOptions = {}): Promise<ListenAddress> {
     const { thread } = this;
     thread.attend();
     checkOptions(options, LISTEN_OPTIONS, "listen({ port: 7000 })");
@@ -150,8 +146,6 @@ export class Store extends Database {
       host: options.host ?? "127.0.0.1",
       backlog: config.tcpBacklog,
       path,
-      node,
-      holds,
       permissions: config.unixsocketPerm,
     });
     const { address: host, port } = await listener.open();

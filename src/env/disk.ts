@@ -264,3 +264,32 @@ export const backgroundDisk: Disk = systemDisk(IN_BACKGROUND);
 
 /** Calls come back before they return, and this thread does nothing else meanwhile. */
 export const waitingDisk: Disk = systemDisk(AT_ONCE);
+
+/** A disk that works as `disk` does, and leaves it to `later` to call back. */
+export function deferredDisk(disk: Disk, later: (run: () => void) => void): Disk {
+  const deferred =
+    <Values extends unknown[]>(done: (...values: Values) => void) =>
+    (...values: Values): void =>
+      later(() => done(...values));
+  return {
+    ...disk,
+    rename: (from, to, done) => disk.rename(from, to, deferred(done)),
+    openInput: (path) =>
+      mapOpened(disk.openInput(path), (file) => ({
+        size: file.size,
+        read: (into, done) => file.read(into, deferred(done)),
+        close: () => file.close(),
+      })),
+    openOutput: (path, kept) =>
+      mapOpened(disk.openOutput(path, kept), (file) => ({
+        size: file.size,
+        append: (bytes, done) => file.append(bytes, deferred(done)),
+        sync: (done) => file.sync(deferred(done)),
+        close: () => file.close(),
+      })),
+  };
+}
+
+export function mapOpened<File>(result: Opened<File>, wrap: (file: File) => File): Opened<File> {
+  return result.ok ? { ok: true, file: wrap(result.file) } : result;
+}

@@ -49,9 +49,13 @@ type TcpBinding = {
 
 const BACKLOG = 511;
 
-/** Keep-alive probes find dead peers that are never written to. */
-export function systemNetwork(keepAliveSeconds: number): Network {
+/**
+ * Keep-alive probes find dead peers that are never written to. Without `holds`, the process may
+ * end while ports and links are open.
+ */
+export function systemNetwork(keepAliveSeconds: number, holds = true): Network {
   const start = (handle: AcceptedHandle, handlerOf: (link: Link) => LinkHandler | null): void => {
+    if (!holds) handle.unref();
     const link = new SocketLink(handle, null, keepAliveSeconds);
     link.handler = handlerOf(link);
     if (link.handler === null) link.destroy();
@@ -66,7 +70,9 @@ export function systemNetwork(keepAliveSeconds: number): Network {
         ipv6Only: host.includes(":"),
         reusePort: false,
       };
-      return listenAt(place, (handle) => start(handle, accepted));
+      const listener = listenAt(place, (handle) => start(handle, accepted));
+      if (!holds) listener.handle.unref();
+      return listener;
     },
     connect(place, opened) {
       let dialled: TcpHandle | null = null;

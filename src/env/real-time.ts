@@ -1,5 +1,6 @@
 /** Timers and a clock that go on while a test runner fakes the global ones. */
-const { clearImmediate, clearTimeout, setImmediate, setTimeout } = process.getBuiltinModule("node:timers");
+const { clearImmediate, clearTimeout, setImmediate, setTimeout } =
+  process.getBuiltinModule("node:timers");
 
 export const realTime = {
   nowMs: (): number => process.uptime() * 1000,

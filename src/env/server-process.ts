@@ -1,12 +1,13 @@
-/** A server in a process of its own, in a temporary folder, for as long as this process lives. */
+/** A server in a process of its own, for as long as this process lives. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 export type ServerProcess = {
   /** The rest of the ready line: "tcp=127.0.0.1:7000 owners=127.0.0.1:7001-7003". */
   readonly listeners: string;
+  signal(signal: "SIGSTOP" | "SIGCONT"): void;
   /** Sends a signal. Resolves when the process has ended. */
   end(signal: "SIGTERM" | "SIGKILL"): Promise<void>;
 };
@@ -16,19 +17,62 @@ const LEASH = `import { isMainThread } from "node:worker_threads";
   if (isMainThread) process.stdin.once("end", () => process.kill(process.pid)).resume();`;
 const READY = /Ready to accept connections (.*)\n/;
 
+const cleanups = new Set<() => void>();
+
+function cleanUp(): void {
+  for (const run of [...cleanups].reverse()) run();
+}
+
+/** Returns the function that takes it back. */
+function atExit(run: () => void): () => void {
+  if (cleanups.size === 0) process.on("exit", cleanUp);
+  cleanups.add(run);
+  return () => {
+    cleanups.delete(run);
+    if (cleanups.size === 0) process.off("exit", cleanUp);
+  };
+}
+
+/** The folder of a server: a named one, or for null a new one that ends with this process. */
+export class ServerFolder {
+  readonly path: string;
+  readonly isKept: boolean;
+  private readonly forget: () => void = atExit(() => this.drop());
+
+  constructor(path: string | null) {
+    this.isKept = path !== null;
+    this.path = path ?? mkdtempSync(join(tmpdir(), "zerohop-"));
+    mkdirSync(this.path, { recursive: true });
+  }
+
+  /** Empty if the file is missing. */
+  read(name: string): string {
+    const path = join(this.path, name);
+    return existsSync(path) ? readFileSync(path, "latin1") : "";
+  }
+
+  drop(): void {
+    this.forget();
+    if (!this.isKept) rmSync(this.path, { recursive: true, force: true, maxRetries: 3 });
+  }
+}
+
 /** Runs a program of Node's until it is ready. Rejects with what it printed if it ends before. */
 export async function startServerProcess(
   program: string,
   words: readonly string[],
+  onEnd: () => void,
 ): Promise<ServerProcess> {
-  const folder = mkdtempSync(join(tmpdir(), "zerohop-"));
   const leash = ["--import", `data:text/javascript,${encodeURIComponent(LEASH)}`];
-  const child = spawn(process.execPath, [...leash, program, "--dir", folder, ...words], {
+  const child = spawn(process.execPath, [...leash, program, ...words], {
     stdio: ["pipe", "pipe", "pipe"],
   });
   const ended = new Promise<void>((resolve) => {
-    child.once("close", () => {
-      rmSync(folder, { recursive: true, force: true });
+    // A stopped process would not see the end of its input.
+    const forget = atExit(() => child.kill("SIGKILL"));
+    child.once("exit", () => {
+      forget();
+      onEnd();
       resolve();
     });
   });
@@ -36,6 +80,7 @@ export async function startServerProcess(
   release(child);
   return {
     listeners,
+    signal: (signal) => child.kill(signal),
     end(signal) {
       child.ref();
       child.kill(signal);

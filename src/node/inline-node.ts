@@ -15,11 +15,11 @@ import type { Waiting } from "../memory/lock.ts";
 import { newHistoryId } from "../replication/history.ts";
 import { LISTEN } from "../server/threads/asks.ts";
 import type { ClusterPlace } from "../server/threads/cluster-port.ts";
-import type { MemberPlan } from "../server/threads/decider.ts";
+import { busPortOf, type MemberPlan } from "../server/threads/decider.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { ThreadGroup } from "../server/threads/thread-group.ts";
 import { REDIS_VERSION, VERSION } from "../version.ts";
-import { busPortOf, planMember } from "./member.ts";
+import { planMember } from "./member.ts";
 import { OwnedWorld } from "./owned-world.ts";
 import { ROOMS } from "./rooms.ts";
 
@@ -63,7 +63,10 @@ export class InlineNode {
     const { decider, servers } = this.makeThreads();
     this.servers = servers;
     decider.answerer.on(LISTEN, ({ bind }, done) =>
-      done({ directive: bind === null ? "port" : "bind", reason: "A server without a process of its own stays where it listens." }),
+      done({
+        directive: bind === null ? "port" : "bind",
+        reason: "A server without a process of its own stays where it listens.",
+      }),
     );
     for (const server of servers) {
       server.begin(true, (problem) => {
@@ -112,7 +115,10 @@ export class InlineNode {
     };
     return new ThreadGroup(
       {
-        checked, commands, config, facts,
+        checked,
+        commands,
+        config,
+        facts,
         clock: world.clock,
         random: new Random(newHistoryId(world.random)),
         nodes: null,
@@ -121,7 +127,8 @@ export class InlineNode {
         ringBytes: STORE_RING_BYTES,
       },
       {
-        log, sleep,
+        log,
+        sleep,
         rooms: ROOMS,
         waiting: noWaiting(),
         devices: world,

@@ -3,7 +3,7 @@
  * does for a process: `pause` holds back every callback, and `close` ends all timers, ports, links
  * and files, after which the node is never called again.
  */
-import type { Disk } from "../env/disk.ts";
+import { type Disk, deferredDisk, mapOpened } from "../env/disk.ts";
 import type { Link, LinkHandler, Timers } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
 import type { World } from "../env/world.ts";
@@ -52,7 +52,9 @@ export class OwnedWorld {
     else if (this.phase === "paused") this.held.push(run);
   }
 
-  private gated<Values extends unknown[]>(run: (...values: Values) => void): (...values: Values) => void {
+  private gated<Values extends unknown[]>(
+    run: (...values: Values) => void,
+  ): (...values: Values) => void {
     return (...values) => this.call(() => run(...values));
   }
 
@@ -96,7 +98,8 @@ export class OwnedWorld {
       },
       connect: (place, opened) => {
         const giveUp = network.connect(place, (link, ...how) => {
-          const tell = (): LinkHandler | null => (this.closers.delete(giveUp) ? opened(link, ...how) : null);
+          const tell = (): LinkHandler | null =>
+            this.closers.delete(giveUp) ? opened(link, ...how) : null;
           if (link !== null) return this.adopt(link, tell);
           this.call(tell);
           return null;
@@ -129,31 +132,15 @@ export class OwnedWorld {
   }
 
   private disk(): Disk {
-    const { disk } = this.outer;
+    const disk = deferredDisk(this.outer.disk, (run) => this.call(run));
+    const owned = <File extends { close(): void }>(file: File): File => ({
+      ...file,
+      close: this.own(file.close),
+    });
     return {
       ...disk,
-      rename: (from, to, done) => disk.rename(from, to, this.gated(done)),
-      openInput: (path) => {
-        const opened = disk.openInput(path);
-        if (!opened.ok) return opened;
-        const { file } = opened;
-        const read: typeof file.read = (into, done) => file.read(into, this.gated(done));
-        return { ok: true, file: { size: file.size, read, close: this.own(() => file.close()) } };
-      },
-      openOutput: (path, kept) => {
-        const opened = disk.openOutput(path, kept);
-        if (!opened.ok) return opened;
-        const { file } = opened;
-        return {
-          ok: true,
-          file: {
-            size: file.size,
-            append: (bytes, done) => file.append(bytes, this.gated(done)),
-            sync: (done) => file.sync(this.gated(done)),
-            close: this.own(() => file.close()),
-          },
-        };
-      },
+      openInput: (path) => mapOpened(disk.openInput(path), owned),
+      openOutput: (path, kept) => mapOpened(disk.openOutput(path, kept), owned),
     };
   }
 }

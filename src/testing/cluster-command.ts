@@ -15,7 +15,7 @@ export async function runLocalCluster(words: readonly string[]): Promise<void> {
     const options = optionsOf(words);
     const cluster = await startCluster(options);
     const ended = endSignal();
-    terminal.print(binary(welcome(cluster, options.dir)));
+    terminal.print(binary(welcome(cluster, await cluster.describe(), options.dir)));
     await ended;
     await cluster.stop();
   } catch (error) {
@@ -34,27 +34,41 @@ function optionsOf(words: readonly string[]): ClusterOptions {
     if (!words[at]!.startsWith("--") || value === undefined || ["data", "process"].includes(name)) {
       throw new Error(`OPTION ${name}: write --NAME VALUE, as in zerohop cluster --help`);
     }
-    if (NUMBERS.includes(name) && !/^\d+$/.test(value)) throw new Error(`OPTION ${name}: a whole number`);
+    if (NUMBERS.includes(name) && !/^\d+$/.test(value))
+      throw new Error(`OPTION ${name}: a whole number`);
     options[camelCase(name)] = NUMBERS.includes(name) ? Number(value) : value;
   }
   return { ...DEFAULTS, appendonly: options.dir !== undefined, ...options };
 }
 
-function welcome({ nodes }: TestCluster, dir: string | undefined): string {
+function welcome({ nodes }: TestCluster, table: string, dir: string | undefined): string {
   const primaries = nodes.filter((node) => node.isPrimary).length;
   const count = (n: number, one: string, many: string): string => `${n} ${n === 1 ? one : many}`;
-  const kept = dir === undefined ? "Nothing is kept (--dir PATH keeps it)." : `All is kept in ${dir}.`;
+  const kept =
+    dir === undefined ? "Nothing is kept (--dir PATH keeps it)." : `All is kept in ${dir}.`;
   const lines = [
     `${count(primaries, "primary", "primaries")}, ${count(nodes.length - primaries, "replica", "replicas")}, ` +
       `ready in ${(realTime.nowMs() / 1000).toFixed(1)} s. Ctrl-C ends them all. ${kept}`,
   ];
   const rows = nodes.map((node) => {
-    const line = /^.* myself.*$/m.exec(String(node.store!.call("CLUSTER", "NODES")))![0].split(" ");
-    return { id: node.id, address: `${node.host}:${node.port}`, primary: line[3], slots: line.slice(8) };
+    const line = table
+      .split("\n")
+      .find((text) => text.startsWith(node.id))!
+      .split(" ");
+    return {
+      id: node.id,
+      address: `${node.host}:${node.port}`,
+      primary: line[3],
+      slots: line.slice(8),
+    };
   });
   for (const { id, address, slots } of rows.filter(({ primary }) => primary === "-")) {
-    const replicas = rows.filter(({ primary }) => primary === id).map((row) => `replica ${row.address}`);
-    lines.push(`  primary ${address}  slots ${(slots.join(",") || "none").padEnd(13)} ${replicas.join("  ")}`.trimEnd());
+    const replicas = rows
+      .filter(({ primary }) => primary === id)
+      .map((row) => `replica ${row.address}`);
+    lines.push(
+      `  primary ${address}  slots ${(slots.join(",") || "none").padEnd(13)} ${replicas.join("  ")}`.trimEnd(),
+    );
   }
   return `${lines.join("\n")}\nTry:  npx zerohop cli -c -p ${nodes[0]!.port} set user:1 ada\n`;
 }

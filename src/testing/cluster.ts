@@ -3,38 +3,63 @@ import { NODE_MYSELF } from "../cluster/bus/packet.ts";
 import { parseNodesConf, type SavedNode } from "../cluster/state/nodes-conf.ts";
 import { StoreError } from "../embed/errors.ts";
 import type { Text } from "../embed/types.ts";
-import { binary, type Dataset, datasetOf, readDataset, slotOf, writeDataset } from "./dataset.ts";
+import { binary, type Dataset, datasetOf, slotOf, writeDataset } from "./dataset.ts";
 import { found, founderOf } from "./founding.ts";
 import { readSettings, takeSnapshot } from "./moments.ts";
 import { HOST, type Runner, type Site } from "./runner.ts";
 import { type Origin, running, Server, siteOf } from "./server.ts";
 import { unrest, until } from "./settling.ts";
-import type { Address, ClusterOptions, MoveStage, Snapshot, TestCluster, TestNode } from "./types.ts";
+import type {
+  Address,
+  ClusterOptions,
+  MoveStage,
+  Snapshot,
+  TestCluster,
+  TestNode,
+} from "./types.ts";
 
 const NODES_MAX = 64;
 const STAGES: readonly MoveStage[] = ["importing", "migrating", "half", "done"];
 const MIGRATE_MS = 30_000;
 
 /** `program` is the server's executable, for `process: true`. */
-export async function startCluster(options: ClusterOptions = {}, program = ""): Promise<TestCluster> {
+export async function startCluster(options: ClusterOptions = {}, program = ""): Promise<Cluster> {
   const { primaries = 3, replicas = 1, ...rest } = options;
   const { data, dir, port, requirepass } = options;
   const count = countNodes(primaries, replicas);
-  const { site, words } = siteOf({ masterauth: requirepass, clusterAnnounceIp: HOST, ...rest, clusterEnabled: true }, program);
+  const { site, words } = siteOf(
+    { masterauth: requirepass, clusterAnnounceIp: HOST, ...rest, clusterEnabled: true },
+    program,
+  );
   const dataset = await datasetOf(data ?? {});
-  const runners = Array.from({ length: count }, (_, index) => site.newRunner(dir === undefined ? null : `${dir}/node-${index + 1}`));
+  const runners = Array.from({ length: count }, (_, index) =>
+    site.newRunner(dir === undefined ? null : `${dir}/node-${index + 1}`),
+  );
   try {
-    const starts = runners.map((runner, index) => runner.start([...words, ...portWords(runner, port ? port + index : 0)]));
+    const starts = runners.map((runner, index) =>
+      runner.start([...words, ...portWords(runner, port ? port + index : 0)]),
+    );
     await Promise.allSettled(starts);
     await Promise.all(starts);
     const founders = await Promise.all(runners.map(founderOf));
     const isNew = founders.every((founder) => founder.isNew);
     if (isNew) await found(site, founders, primaries);
-    else if (founders.some((founder) => founder.isNew)) throw new StoreError(`OPTION dir: ${dir} holds a cluster of fewer than ${count} nodes`);
+    else if (founders.some((founder) => founder.isNew))
+      throw new StoreError(`OPTION dir: ${dir} holds a cluster of fewer than ${count} nodes`);
     await until(site, () => unrest(runners));
     const settings = await readSettings(runners[0]!);
-    const origins = founders.map(({ runner, busPort }) => ({ site, runner, dataset, settings, words: [...words, "--cluster-port", String(busPort)] }));
-    const cluster = new Cluster(site, origins, founders.map(({ id }) => id));
+    const origins = founders.map(({ runner, busPort }) => ({
+      site,
+      runner,
+      dataset,
+      settings,
+      words: [...words, "--cluster-port", String(busPort)],
+    }));
+    const cluster = new Cluster(
+      site,
+      origins,
+      founders.map(({ id }) => id),
+    );
     if (data !== undefined) await cluster.restore();
     return cluster;
   } catch (error) {
@@ -57,7 +82,9 @@ function countNodes(primaries: number, replicas: number): number {
 /** A node's own line of its nodes.conf, which it writes before it tells anybody of a change. */
 function ownLine(runner: Runner): SavedNode | undefined {
   const saved = parseNodesConf(runner.readFile("nodes.conf"), false);
-  return typeof saved === "string" ? undefined : saved.nodes.find(({ flags }) => flags & NODE_MYSELF);
+  return typeof saved === "string"
+    ? undefined
+    : saved.nodes.find(({ flags }) => flags & NODE_MYSELF);
 }
 
 /** A node that has run before goes back to its ports: the others look for it there. */
@@ -88,7 +115,7 @@ class ClusterServer extends Server implements TestNode {
   }
 }
 
-class Cluster implements TestCluster {
+export class Cluster implements TestCluster {
   readonly nodes: readonly TestNode[];
   readonly #site: Site;
   readonly #origins: readonly Origin[];
@@ -105,6 +132,11 @@ class Cluster implements TestCluster {
     return this.nodes.map(({ host, port, url }) => ({ host, port, url }));
   }
 
+  /** What the first node answers to CLUSTER NODES. */
+  async describe(): Promise<string> {
+    return String(await this.#origins[0]!.runner.send([["CLUSTER", "NODES"]]));
+  }
+
   #runnerOf(node: TestNode): Runner {
     const origin = this.#origins[this.nodes.indexOf(node)];
     if (origin === undefined) throw new TypeError("expected one of cluster.nodes");
@@ -118,7 +150,9 @@ class Cluster implements TestCluster {
   /** The running nodes on the side of the partition that has most primaries. */
   #reachable(): TestNode[] {
     const up = this.nodes.filter((node) => this.#runnerOf(node).phase === "running");
-    const sides = [-1, ...this.#groups.keys()].map((side) => up.filter((node) => this.#sideOf(this.#runnerOf(node)) === side));
+    const sides = [-1, ...this.#groups.keys()].map((side) =>
+      up.filter((node) => this.#sideOf(this.#runnerOf(node)) === side),
+    );
     const weight = (side: TestNode[]): number => side.filter((node) => node.isPrimary).length;
     return sides.sort((a, b) => weight(b) - weight(a))[0]!;
   }
@@ -144,24 +178,38 @@ class Cluster implements TestCluster {
   }
 
   async move(key: Text, to: TestNode, stage: MoveStage = "done"): Promise<void> {
-    if (!STAGES.includes(stage)) throw new TypeError(`a move stops at one of: ${STAGES.join(", ")}`);
+    if (!STAGES.includes(stage))
+      throw new TypeError(`a move stops at one of: ${STAGES.join(", ")}`);
     const from = this.primaryOf(key);
     if (from === to) return;
     const source = running(this.#runnerOf(from));
     const target = running(this.#runnerOf(to));
     const slot = slotOf(binary(key));
     const password = this.#origins[0]!.settings.directives.get("requirepass");
-    const migrate = ["MIGRATE", HOST, to.port, "", 0, MIGRATE_MS, ...(password ? ["AUTH", password] : []), "KEYS"];
+    const migrate = [
+      "MIGRATE",
+      HOST,
+      to.port,
+      "",
+      0,
+      MIGRATE_MS,
+      ...(password ? ["AUTH", password] : []),
+      "KEYS",
+    ];
     await target.send([["CLUSTER", "SETSLOT", slot, "IMPORTING", from.id]]);
     if (stage === "importing") return;
     await source.send([["CLUSTER", "SETSLOT", slot, "MIGRATING", to.id]]);
     if (stage === "migrating") return;
     for (let keys = [binary(key)]; keys.length > 0; ) {
-      const values = await source.send([[...migrate, ...keys], ["CLUSTER", "GETKEYSINSLOT", slot, 1000]]);
+      const values = await source.send([
+        [...migrate, ...keys],
+        ["CLUSTER", "GETKEYSINSLOT", slot, 1000],
+      ]);
       if (stage === "half") return;
       keys = values[1] as string[];
     }
-    for (const end of [target, source]) await end.send([["CLUSTER", "SETSLOT", slot, "NODE", to.id]]);
+    for (const end of [target, source])
+      await end.send([["CLUSTER", "SETSLOT", slot, "NODE", to.id]]);
     await this.settled();
   }
 
@@ -199,7 +247,9 @@ class Cluster implements TestCluster {
     for (const node of this.nodes) {
       const runner = this.#runnerOf(node);
       const { importing, migrating } = ownLine(runner)!;
-      await runner.send([...importing, ...migrating].map(([slot]) => ["CLUSTER", "SETSLOT", slot, "STABLE"]));
+      await runner.send(
+        [...importing, ...migrating].map(([slot]) => ["CLUSTER", "SETSLOT", slot, "STABLE"]),
+      );
       await node.restore(snapshot);
     }
     await this.settled();

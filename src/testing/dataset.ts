@@ -31,7 +31,10 @@ export async function datasetOf(data: Data): Promise<Dataset> {
   if (data instanceof Uint8Array || ArrayBuffer.isView(data)) {
     return await withScratchServer(data as Snapshot, (runner) => readDataset([runner]));
   }
-  const entries = Object.entries(data).map(([key, value]) => ({ db: 0, request: requestFor(key, value) }));
+  const entries = Object.entries(data).map(([key, value]) => ({
+    db: 0,
+    request: requestFor(key, value),
+  }));
   // A collection without elements is no key.
   return { entries: entries.filter(({ request }) => request.length > 2), functions: null };
 }
@@ -43,7 +46,9 @@ function isText(value: unknown): value is Text {
 function requestFor(key: string, value: unknown): Request {
   const request = (command: string, words: unknown[]): Request => {
     if (words.every(isText)) return [command, ...[key, ...words].map(binary)];
-    throw new StoreError(`OPTION data: ${key} must be text, or an array, a Set or an object of text`);
+    throw new StoreError(
+      `OPTION data: ${key} must be text, or an array, a Set or an object of text`,
+    );
   };
   if (isText(value) || typeof value !== "object" || value === null) return request("SET", [value]);
   if (Array.isArray(value)) return request("RPUSH", value);
@@ -56,7 +61,10 @@ export async function readDataset(runners: readonly Runner[]): Promise<Dataset> 
   const entries: Entry[] = [];
   let functions: string | null = null;
   for (const runner of runners) {
-    const [info, dump] = await runner.send([["INFO", "keyspace", "cluster"], ["FUNCTION", "DUMP"]]);
+    const [info, dump] = await runner.send([
+      ["INFO", "keyspace", "cluster"],
+      ["FUNCTION", "DUMP"],
+    ]);
     functions ??= dump as string;
     // A node shows the keys of a slot that it imports only after ASKING.
     const isInCluster = String(info).includes("cluster_enabled:1");
@@ -79,7 +87,11 @@ export async function readDataset(runners: readonly Runner[]): Promise<Dataset> 
 }
 
 /** Replaces the data of a server by the keys for which `isHere` is true. */
-export async function writeDataset(runner: Runner, { entries, functions }: Dataset, isHere: (key: string) => boolean = () => true): Promise<void> {
+export async function writeDataset(
+  runner: Runner,
+  { entries, functions }: Dataset,
+  isHere: (key: string) => boolean = () => true,
+): Promise<void> {
   const requests: Request[] = [["FLUSHALL"], ["FUNCTION", "FLUSH"]];
   if (functions !== null) requests.push(["FUNCTION", "RESTORE", functions]);
   let selected = 0;
@@ -100,11 +112,24 @@ export function snapshotOf(dataset: Dataset): Promise<Snapshot> {
 }
 
 /** A server that lives only to read or write an RDB file. */
-async function withScratchServer<T>(file: Snapshot | null, use: (runner: LocalRunner) => Promise<T>): Promise<T> {
+async function withScratchServer<T>(
+  file: Snapshot | null,
+  use: (runner: LocalRunner) => Promise<T>,
+): Promise<T> {
   const site = new LocalSite();
   const runner = site.newRunner(null);
   if (file !== null) runner.writeFile("dump.rdb", file);
-  await runner.start([...site.defaults, "--port", "auto", "--bind", HOST, "--threads", "1", "--databases", "256"]);
+  await runner.start([
+    ...site.defaults,
+    "--port",
+    "auto",
+    "--bind",
+    HOST,
+    "--threads",
+    "1",
+    "--databases",
+    "256",
+  ]);
   try {
     return await use(runner);
   } finally {

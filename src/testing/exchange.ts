@@ -25,7 +25,11 @@ export function valueOf(reply: ServerReply): Value {
 }
 
 /** Rejects with the first error among the replies. */
-export function exchange(network: Network, place: Place, requests: readonly Request[]): Promise<Value[]> {
+export function exchange(
+  network: Network,
+  place: Place,
+  requests: readonly Request[],
+): Promise<Value[]> {
   if (requests.length === 0) return Promise.resolve([]);
   return new Promise((resolve, reject) => {
     const values: Value[] = [];

@@ -4,7 +4,12 @@ import { fieldOf, type Request } from "./exchange.ts";
 import { HOST, type Runner, type Site } from "./runner.ts";
 import { until } from "./settling.ts";
 
-export type Founder = { readonly runner: Runner; readonly id: string; readonly busPort: number; readonly isNew: boolean };
+export type Founder = {
+  readonly runner: Runner;
+  readonly id: string;
+  readonly busPort: number;
+  readonly isNew: boolean;
+};
 
 export async function founderOf(runner: Runner): Promise<Founder> {
   const text = String((await runner.send([["CLUSTER", "NODES"]]))[0]);
@@ -12,18 +17,28 @@ export async function founderOf(runner: Runner): Promise<Founder> {
   return { runner, id, busPort: Number(busPort), isNew: /^.* connected\n$/.test(text) };
 }
 
-/** The first `primaries` nodes share the slots as `redis-cli` would; the others follow them in turn. */
-export async function found(site: Site, nodes: readonly Founder[], primaries: number): Promise<void> {
+/** The first `primaries` nodes share the slots evenly; the others follow them in turn. */
+export async function found(
+  site: Site,
+  nodes: readonly Founder[],
+  primaries: number,
+): Promise<void> {
   const firstSlot = (index: number): number => Math.round((index * SLOTS) / primaries);
-  const all = (obstacle: (runner: Runner) => Promise<boolean>, among: readonly Founder[], what: string): Promise<void> =>
+  const all = (
+    obstacle: (runner: Runner) => Promise<boolean>,
+    among: readonly Founder[],
+    what: string,
+  ): Promise<void> =>
     until(site, async () => {
       for (const { runner } of among) if (await obstacle(runner)) return `${runner.port} ${what}`;
       return null;
     });
   for (const [index, { runner }] of nodes.entries()) {
     const requests: Request[] = [["CLUSTER", "SET-CONFIG-EPOCH", index + 1]];
-    if (index < primaries) requests.push(["CLUSTER", "ADDSLOTSRANGE", firstSlot(index), firstSlot(index + 1) - 1]);
-    for (const other of nodes.slice(0, index)) requests.push(["CLUSTER", "MEET", HOST, other.runner.port, other.busPort]);
+    if (index < primaries)
+      requests.push(["CLUSTER", "ADDSLOTSRANGE", firstSlot(index), firstSlot(index + 1) - 1]);
+    for (const other of nodes.slice(0, index))
+      requests.push(["CLUSTER", "MEET", HOST, other.runner.port, other.busPort]);
     await runner.send(requests);
   }
   const lacksNodes = async (runner: Runner): Promise<boolean> => {

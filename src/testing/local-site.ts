@@ -2,10 +2,13 @@
  * Servers in the test's own thread. Clients reach them on real ports; among themselves they use a
  * network in memory, which is why the test can cut it and run their time forward.
  */
+
+import { APPLICATION } from "../acl/users.ts";
 import { serverCommands } from "../commands/all.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
 import { load } from "../config/load.ts";
+import type { CallHost } from "../embed/call-host.ts";
 import { StoreError } from "../embed/errors.ts";
 import { systemConfigHost } from "../env/config-host.ts";
 import { type Disk, deferredDisk, waitingDisk } from "../env/disk.ts";
@@ -14,14 +17,14 @@ import { writeLog } from "../env/log.ts";
 import { type Network, systemNetwork } from "../env/network.ts";
 import { isChecked, processFacts } from "../env/process-facts.ts";
 import { realTime } from "../env/real-time.ts";
-import { block } from "../env/system.ts";
+import { block, holdProcess } from "../env/system.ts";
 import type { World } from "../env/world.ts";
 import { InlineNode } from "../node/inline-node.ts";
 import { exchange, type Request, type Value } from "./exchange.ts";
 import { LiveTime } from "./machine/live-time.ts";
 import { MemoryDisk } from "./machine/memory-disk.ts";
 import { MemoryNetwork } from "./machine/memory-network.ts";
-import { NodeStore } from "./node-store.ts";
+import { callHostOf, NodeStore } from "./node-store.ts";
 import { HOST, type Phase, type Runner, type Site } from "./runner.ts";
 
 /** The address of the kit's own way in, which needs no password and exists only in memory. */
@@ -75,6 +78,7 @@ export class LocalRunner implements Runner {
   private readonly dir: string;
   private readonly world: World;
   private node: InlineNode | null = null;
+  private calls: CallHost | null = null;
   private nodeStore: NodeStore | null = null;
 
   constructor(site: LocalSite, dir: string | null) {
@@ -125,20 +129,19 @@ export class LocalRunner implements Runner {
 
   get store(): NodeStore {
     const { node, site } = this;
-    const attend = (): void => {
-      if (node === null || this.node !== node) throw new StoreError("CLOSED The server is down");
-      site.time.catchUp();
-    };
-    attend();
-    this.nodeStore ??= new NodeStore(node!.servers[0]!, attend);
+    if (node === null) throw new StoreError("CLOSED The server is down: restart() it first");
+    this.calls ??= callHostOf(node.servers[0]!, site.time, () => this.node === node);
+    this.nodeStore ??= new NodeStore(this.calls);
     return this.nodeStore;
   }
 
   async start(words: readonly string[]): Promise<void> {
     const config = configOf(words, this.dir);
     this.site.edgeMs = Math.max(EDGE_MS, 3 * config.number("cluster-node-timeout"));
-    const release = realTime.hold(2 ** 30, () => {});
-    const problem = await new Promise<string | null>((ready) => this.boot(config, ready)).finally(release);
+    const release = holdProcess();
+    const problem = await new Promise<string | null>((ready) => this.boot(config, ready)).finally(
+      release,
+    );
     if (problem === null) return;
     this.ended();
     throw new StoreError(`DATA ${problem}`);
@@ -163,7 +166,7 @@ export class LocalRunner implements Runner {
     this.phase = "running";
     node.life.world.network.listen({ host: BACK_DOOR, port: this.port }, (link) => {
       const session = node.servers[0]!.connect(link, -1, false);
-      session?.login({ name: "default", isFree: true });
+      session?.login(APPLICATION);
       return session;
     });
   }
@@ -206,6 +209,8 @@ export class LocalRunner implements Runner {
 
   private ended(): void {
     this.node = null;
+    for (const ending of this.calls?.endings ?? []) ending.halt();
+    this.calls = null;
     this.nodeStore = null;
     this.phase = "down";
   }
@@ -214,7 +219,7 @@ export class LocalRunner implements Runner {
     this.resume();
     const options = { saves: "as-configured", forces: true } as const;
     let isSaved = false;
-    this.node?.servers[0]!.persistence.prepareEnd(options, () => (isSaved = true));
+    this.node?.servers[0]?.persistence.prepareEnd(options, () => (isSaved = true));
     while (this.node !== null && !isSaved) await this.site.pass(10);
     await this.kill();
   }
@@ -222,13 +227,17 @@ export class LocalRunner implements Runner {
 
 function configOf(words: readonly string[], dir: string): Config {
   const argv = words.map((word) => Buffer.from(word).toString("latin1"));
-  const loaded = load({ ...systemConfigHost(), cwd: dir, argv, env: {}, version: "" }, () => "needs a process of its own");
+  const loaded = load(
+    { ...systemConfigHost(), cwd: dir, argv, env: {}, version: "" },
+    () => "needs a process of its own",
+  );
   if (loaded.kind !== "start") {
     const text = loaded.kind === "error" ? loaded.message : loaded.text;
     throw new StoreError(`OPTION ${text.replace(/^zerohop: (command line: )?/, "")}`);
   }
   for (const [name, off] of Object.entries(NEED_A_PROCESS)) {
-    if (loaded.config.text(name) !== off) throw new StoreError(`OPTION ${name}: needs a process of its own`);
+    if (loaded.config.text(name) !== off)
+      throw new StoreError(`OPTION ${name}: needs a process of its own`);
   }
   return loaded.config;
 }

@@ -33,7 +33,10 @@ export async function momentOf(snapshot: Snapshot): Promise<Moment> {
 }
 
 export async function readSettings(runner: Runner): Promise<Settings> {
-  const [pairs, users] = (await runner.send([["CONFIG", "GET", "*"], ["ACL", "LIST"]])) as [string[], string[]];
+  const [pairs, users] = (await runner.send([
+    ["CONFIG", "GET", "*"],
+    ["ACL", "LIST"],
+  ])) as [string[], string[]];
   const directives = new Map<string, string>();
   for (let at = 0; at < pairs.length; at += 2) directives.set(pairs[at]!, pairs[at + 1]!);
   return { directives, users };
@@ -54,7 +57,8 @@ export async function writeSettings(runner: Runner, wanted: Settings): Promise<v
     if (!names.includes(name)) requests.push(["ACL", "DELUSER", name]);
   }
   for (const line of wanted.users) {
-    if (!now.users.includes(line)) requests.push(["ACL", "SETUSER", nameOf(line), "reset", ...line.split(" ").slice(2)]);
+    if (!now.users.includes(line))
+      requests.push(["ACL", "SETUSER", nameOf(line), "reset", ...line.split(" ").slice(2)]);
   }
   await runner.send(requests);
 }

@@ -46,7 +46,10 @@ export function callHostOf(server: ServerThread, time: LiveTime, isUp: () => boo
   };
   clients.enter(Number.POSITIVE_INFINITY);
   return {
-    server, reply, attend, run,
+    server,
+    reply,
+    attend,
+    run,
     runTimeless: run,
     row: 0,
     clientRow: clients.claim(0),

@@ -36,9 +36,13 @@ class ProcessRunner implements Runner {
   async start(words: readonly string[]): Promise<void> {
     const password = words.findLast((_, at) => words[at - 1] === "--requirepass");
     this.login = password ? [["AUTH", Buffer.from(password).toString("latin1")]] : [];
-    this.server = await startServerProcess(this.program, ["--dir", this.folder.path, ...words], () => {
-      this.phase = "down";
-    });
+    this.server = await startServerProcess(
+      this.program,
+      ["--dir", this.folder.path, ...words],
+      () => {
+        this.phase = "down";
+      },
+    );
     this.port = Number(/tcp=\S+?:(\d+)/.exec(this.server.listeners)?.[1]);
     this.phase = "running";
   }

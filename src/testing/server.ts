@@ -32,7 +32,8 @@ export function siteOf(options: ServerOptions, program: string): { site: Site; w
   for (const [option, value] of Object.entries(directives)) {
     if (value === undefined) continue;
     const text = textOf(value);
-    if (text === null) throw new StoreError(`OPTION ${option}: must be text, a number or a boolean`);
+    if (text === null)
+      throw new StoreError(`OPTION ${option}: must be text, a number or a boolean`);
     words.push(`--${directiveOf(option)}`, text);
   }
   return { site, words };
@@ -89,7 +90,8 @@ export class Server implements TestServer {
   }
 
   async advance(ms: number): Promise<void> {
-    if (!Number.isFinite(ms) || ms < 0) throw new RangeError("advance() takes milliseconds, 0 or more");
+    if (!Number.isFinite(ms) || ms < 0)
+      throw new RangeError("advance() takes milliseconds, 0 or more");
     const { site } = this.#origin;
     // Requests that clients have sent already belong to the time before the jump.
     await realTime.sleep(1);
@@ -136,5 +138,7 @@ export class Server implements TestServer {
 export function running(runner: Runner): Runner {
   if (runner.phase === "running") return runner;
   const remedy = runner.phase === "paused" ? "resume()" : "restart()";
-  throw new StoreError(`CLOSED The server on port ${runner.port} is ${runner.phase}: ${remedy} it first`);
+  throw new StoreError(
+    `CLOSED The server on port ${runner.port} is ${runner.phase}: ${remedy} it first`,
+  );
 }

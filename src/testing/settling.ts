@@ -13,7 +13,8 @@ export async function until(site: Site, obstacle: () => Promise<string | null>):
   for (let passedMs = 0; ; ) {
     const reason = await obstacle();
     if (reason === null) return;
-    if (passedMs > GIVE_UP_MS) throw new StoreError(`TIMEOUT The cluster does not settle: ${reason}`);
+    if (passedMs > GIVE_UP_MS)
+      throw new StoreError(`TIMEOUT The cluster does not settle: ${reason}`);
     const ms = Math.max(STEP_MS, passedMs / 8);
     await site.pass(ms);
     passedMs += ms;
@@ -28,7 +29,11 @@ export async function unrest(runners: readonly Runner[]): Promise<string | null>
   const infos = new Map<string, Value>();
   let agreed: string | null = null;
   for (const runner of runners) {
-    const [state, slots, info] = await runner.send([["CLUSTER", "INFO"], ["CLUSTER", "SLOTS"], ["INFO", "replication"]]);
+    const [state, slots, info] = await runner.send([
+      ["CLUSTER", "INFO"],
+      ["CLUSTER", "SLOTS"],
+      ["INFO", "replication"],
+    ]);
     const { port } = runner;
     if (fieldOf(state, "cluster_state") !== "ok") return `${port} says that it is down`;
     const ranges = (slots as Range[]).map(([first, last, primary, ...replicas]) => ({
@@ -36,12 +41,16 @@ export async function unrest(runners: readonly Runner[]): Promise<string | null>
       primary: primary![1],
       replicas: replicas.map((node) => node[1]).sort(),
     }));
-    const gone = ranges.flatMap(({ primary, replicas }) => [primary, ...replicas]).find((other) => !ports.includes(other));
+    const gone = ranges
+      .flatMap(({ primary, replicas }) => [primary, ...replicas])
+      .find((other) => !ports.includes(other));
     if (gone !== undefined) return `${port} still counts on ${gone}`;
     agreed ??= JSON.stringify(ranges);
-    if (agreed !== JSON.stringify(ranges)) return `${ports[0]} and ${port} disagree about the slots`;
+    if (agreed !== JSON.stringify(ranges))
+      return `${ports[0]} and ${port} disagree about the slots`;
     const range = ranges.find(({ primary }) => primary === fieldOf(info, "master_port"));
-    if (range?.replicas.includes(String(port)) === false) return `${port} is not listed as a replica`;
+    if (range?.replicas.includes(String(port)) === false)
+      return `${port} is not listed as a replica`;
     const isOwner = ranges.some(({ primary }) => primary === String(port));
     if (isOwner && fieldOf(info, "role") !== "master") return `${port} has not taken over yet`;
     infos.set(String(port), info!);
@@ -49,7 +58,8 @@ export async function unrest(runners: readonly Runner[]): Promise<string | null>
   for (const runner of runners) {
     const primary = runners[ports.indexOf(fieldOf(infos.get(String(runner.port)), "master_port"))];
     if (fieldOf(infos.get(String(runner.port)), "role") === "master") continue;
-    if (primary === undefined || !(await hasAll(runner, primary))) return `${runner.port} is behind its primary`;
+    if (primary === undefined || !(await hasAll(runner, primary)))
+      return `${runner.port} is behind its primary`;
   }
   return null;
 }

@@ -33,7 +33,7 @@ describe("startServer", needsOurs(), () => {
       assert.equal(server.store?.get("greeting"), isApart ? undefined : "hello");
       await redis.select(3);
       await redis.set("elsewhere", "1");
-      await server.flush();
+      await server.restore();
       assert.equal(await redis.dbsize(), 0);
       assert.equal(await other.dbSize(), 0);
       redis.disconnect();
@@ -56,7 +56,7 @@ describe("startServer", needsOurs(), () => {
     guest.disconnect();
     const redisApart = new Redis({ port: apart.port, password: "secret" });
     await redisApart.set("k", "v");
-    await apart.flush();
+    await apart.restore();
     assert.equal(await redisApart.dbsize(), 0);
     redisApart.disconnect();
     await apart.stop();
@@ -98,8 +98,8 @@ describe("startCluster", needsOurs(), () => {
       assert.equal(await node.cluster("MYID"), cluster.primaryOf(key).id);
       node.disconnect();
     }
-    await cluster.flush();
-    assert.equal(cluster.store.dbsize(), 0);
+    await cluster.restore();
+    for (const node of cluster.nodes) assert.equal(node.store?.dbsize(), 0);
     ioredis.disconnect();
     await redis.close();
     await cluster.stop();

@@ -1,12 +1,14 @@
 /** A handle hears its doorbell only while it has sessions: its own calls wait in place. */
 import { whenRung } from "../../env/system.ts";
 import { BELL_WORDS, takeBellBack } from "../../memory/doorbell.ts";
-import type { StoreThread } from "../store-thread.ts";
+import type { CallHost } from "../call-host.ts";
+
+type BellOwner = CallHost & { readonly bells: Int32Array; readonly isOpen: boolean };
 
 /** Threads that wait for their bell already. */
-const hearing = new WeakSet<StoreThread>();
+const hearing = new WeakSet<BellOwner>();
 
-export function hearBell(thread: StoreThread): void {
+export function hearBell(thread: BellOwner): void {
   if (hearing.has(thread)) return;
   hearing.add(thread);
   const listen = (): void => {

@@ -9,12 +9,11 @@ import { MAX_CLIENTS } from "../../protocol/errors.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import type { ClientSession } from "../../server/session/client-session.ts";
+import type { CallHost, Ending } from "../call-host.ts";
 import { StoreError } from "../errors.ts";
 import { ReplyReader } from "../reader.ts";
 import { checkWord } from "../request.ts";
-import type { Ending, StoreThread } from "../store-thread.ts";
 import type { Word } from "../types.ts";
-import { hearBell } from "./bell.ts";
 
 /** Called outside of the store's own work, so that they may use the store. */
 export type LocalEvents = {
@@ -39,7 +38,7 @@ export class LocalConnection implements Link, Ending {
   readonly local: string = "";
   readonly descriptor: number = -1;
   wasInterrupted = false;
-  private readonly thread: StoreThread;
+  private readonly thread: CallHost;
   private readonly events: LocalEvents;
   private readonly session: ClientSession;
   private readonly received: Uint8Array[] = [];
@@ -47,7 +46,7 @@ export class LocalConnection implements Link, Ending {
   private onClose: (() => void)[] | null = null;
 
   /** Keeps the process alive until it is closed. */
-  constructor(thread: StoreThread, db: number, events: LocalEvents) {
+  constructor(thread: CallHost, db: number, events: LocalEvents) {
     this.thread = thread;
     this.events = events;
     this.remote = `handle:${thread.row}`;
@@ -61,7 +60,7 @@ export class LocalConnection implements Link, Ending {
     session.isPausable = false;
     session.login(APPLICATION);
     thread.endings.add(this);
-    hearBell(thread);
+    thread.hearBell();
   }
 
   /** The command has run, or waits for its event, when this returns. */

@@ -3,6 +3,8 @@
  * which speaks for this server among others. It knows nothing of real threads, so a node that runs
  * in one thread has the same object.
  */
+
+import type { Config } from "../../config/config.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
 import { H_SERVED_UNTIL } from "../../memory/layout.ts";
@@ -34,6 +36,11 @@ export type MemberPlan = {
   readonly bind?: readonly string[];
   open(seat: MemberSeat): Member;
 };
+
+/** Beside a port that the system chooses, it chooses that of the bus too: 0. */
+export function busPortOf(plan: MemberPlan, config: Config): number {
+  return config.number(plan.portDirective) || (config.port > 0 ? config.port + plan.portOffset : 0);
+}
 
 export type DeciderHost = {
   /** Appends to the control log. */

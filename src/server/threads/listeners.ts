@@ -14,7 +14,7 @@ import {
   OWNER_PORTS_TO,
   UNIX_PATH_BYTES_MAX,
 } from "../../limits.ts";
-import type { Member, MemberPlan } from "./decider.ts";
+import { busPortOf, type Member, type MemberPlan } from "./decider.ts";
 
 /** What a listener is for: an owner's port, or -1. */
 export type Purpose = { readonly owner: number; readonly isUnix: boolean };
@@ -226,15 +226,14 @@ export type BoundAll = {
   readonly busPort: number;
 };
 
-/** The bus listens where clients are served. Beside a port that the system chose it has any. */
+/** The bus listens where clients are served. */
 async function bindBus({ config, bus }: BindAll): Promise<number> {
   if (bus === null) return 0;
-  const { port } = config;
-  const bind = bus.bind ?? config.bind;
-  const wanted = config.number(bus.portDirective);
-  const follows = port > 0 ? port + bus.portOffset : 0;
-  const [first] = await bindPort(bus.portDirective, wanted || follows, bind, async (host, chosen) =>
-    bus.network.listen({ host, port: chosen }, bus.accept),
+  const [first] = await bindPort(
+    bus.portDirective,
+    busPortOf(bus, config),
+    bus.bind ?? config.bind,
+    async (host, chosen) => bus.network.listen({ host, port: chosen }, bus.accept),
   );
   return first!.port;
 }

@@ -32,7 +32,10 @@ export type GroupOptions = {
   ringBytes?: number;
 };
 
-export type GroupHost = Pick<ThreadHost, "after" | "devices" | "log" | "shutdown" | "sleep" | "soon"> & { readonly rooms: Rooms; readonly waiting: Waiting };
+export type GroupHost = Pick<
+  ThreadHost,
+  "after" | "devices" | "log" | "shutdown" | "sleep" | "soon"
+> & { readonly rooms: Rooms; readonly waiting: Waiting };
 
 const NO_USAGE: Usage = {
   userSeconds: 0,
@@ -93,7 +96,10 @@ export class ThreadGroup {
     const { clock, random } = options;
     const { rooms, waiting } = this.host;
     const inbox = this.inboxes[thread]!;
-    const bus = new Bus({ post: (message) => this.post(inbox, message), take: () => inbox.shift() ?? null });
+    const bus = new Bus({
+      post: (message) => this.post(inbox, message),
+      take: () => inbox.shift() ?? null,
+    });
     const counters = newLockCounters();
     const pool = {
       thread,

@@ -61,7 +61,12 @@ export class MemoryNetwork {
         const port = place.port || this.freePort();
         const entry: Port = { machine, accepted };
         this.ports.set(`${place.host}:${port}`, entry);
-        return { port, close() { entry.accepted = null; } };
+        return {
+          port,
+          close() {
+            entry.accepted = null;
+          },
+        };
       },
       connect: (place, opened) => this.connect(machine, `${place.host}:${place.port}`, opened),
     };
@@ -71,7 +76,11 @@ export class MemoryNetwork {
     return FIRST_PORT + (this.lastPort++ % FIRST_PORT);
   }
 
-  private connect(from: Machine, address: string, opened: Parameters<Network["connect"]>[1]): () => void {
+  private connect(
+    from: Machine,
+    address: string,
+    opened: Parameters<Network["connect"]>[1],
+  ): () => void {
     const to = this.ports.get(address)?.machine ?? from;
     let isWanted = true;
     const answered = (): void => {
