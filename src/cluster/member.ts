@@ -137,9 +137,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   /** Threads stop by themselves at the end of the lease, should this one be held up. */
   private serve(): void {
-    const { clock, view } = this;
-    const leftMs = this.leaseMs - clock.monotonicMs();
-    this.parts.threads.serveUntil(view.isOk ? clock.unixMs + leftMs : 0);
+    this.parts.threads.serveUntil(this.view.isOk ? this.leaseMs : 0);
   }
 
   drop(slots: readonly number[]): void {

@@ -31,6 +31,7 @@ import { HOST, type Phase, type Runner, type Site } from "./runner.ts";
 const BACK_DOOR = "kit";
 /** `advance` runs at least this long tick by tick, at each end. */
 const EDGE_MS = 5000;
+const LATE_MS = 10;
 /** Directives that need a process, with the value that turns them off. */
 const NEED_A_PROCESS: Readonly<Record<string, string>> = {
   "admin-port": "0",
@@ -102,21 +103,14 @@ export class LocalRunner implements Runner {
   }
 
   private bothNetworks(): Network {
-    const { network, time } = this.site;
+    const { network } = this.site;
     const inner = network.of(this);
     const outer = systemNetwork(0, false);
     return {
       connect: (place, opened) => (network.knows(place) ? inner : outer).connect(place, opened),
       listen(place, accepted) {
         if (place.host === BACK_DOOR) return inner.listen(place, accepted);
-        const real = outer.listen(place, (link) => {
-          const handler = accepted(link)!;
-          const onData = (chunk: Uint8Array, length: number): void => {
-            time.catchUp();
-            handler.onData(chunk, length);
-          };
-          return { ...handler, onData };
-        });
+        const real = outer.listen(place, accepted);
         const twin = inner.listen({ ...place, port: real.port }, accepted);
         const close = (): void => {
           real.close();
@@ -137,6 +131,7 @@ export class LocalRunner implements Runner {
 
   async start(words: readonly string[]): Promise<void> {
     const config = configOf(words, this.dir);
+    if (config.flag("cluster-enabled")) this.site.time.lateMsMax = LATE_MS;
     this.site.edgeMs = Math.max(EDGE_MS, 3 * config.number("cluster-node-timeout"));
     const release = holdProcess();
     const problem = await new Promise<string | null>((ready) => this.boot(config, ready)).finally(
@@ -172,8 +167,7 @@ export class LocalRunner implements Runner {
   }
 
   send(requests: readonly Request[]): Promise<Value[]> {
-    const { network, time } = this.site;
-    time.catchUp();
+    const { network } = this.site;
     return exchange(network.of(this), { host: BACK_DOOR, port: this.port }, requests);
   }
 

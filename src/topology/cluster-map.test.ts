@@ -35,7 +35,7 @@ function cluster(settings: Record<string, string> = {}, own: ClusterRow = row(0)
   const control = new Int32Array(new SharedArrayBuffer(controlWords(1) * 4));
   const times = new Float64Array(control.buffer);
   times[H_SERVED_UNTIL / 2] = NOW + 1000;
-  const clock = { unixMs: NOW } as never;
+  const clock = { unixMs: 2 * NOW, monotonicMs: () => NOW } as never;
   const map = new ClusterMap(slots, control, {
     config,
     clock,

@@ -57,8 +57,11 @@ export class ClusterMap implements Router {
   readonly #catchUp: () => void;
   readonly #config: Config;
   readonly #clock: Clock;
-  /** At H_SERVED_UNTIL: unix milliseconds until which this node serves keys. */
+  /** At H_SERVED_UNTIL: until when this node serves keys, by the monotonic clock. */
   readonly #times: Float64Array;
+  /** The monotonic clock is read only when the wall clock, which is at hand, has moved. */
+  #seenUnixMs = 0;
+  #monotonicMs = 0;
   #byIndex = new Map<number, ClusterRow>();
 
   constructor(
@@ -87,7 +90,12 @@ export class ClusterMap implements Router {
 
   /** The main thread has said lately that a majority is there and every slot is served. */
   get isUp(): boolean {
-    return this.#clock.unixMs < this.#times[H_SERVED_UNTIL / 2]!;
+    const clock = this.#clock;
+    if (clock.unixMs !== this.#seenUnixMs) {
+      this.#seenUnixMs = clock.unixMs;
+      this.#monotonicMs = clock.monotonicMs();
+    }
+    return this.#monotonicMs < this.#times[H_SERVED_UNTIL / 2]!;
   }
 
   /** A row may name a node that this thread has not heard of yet. */

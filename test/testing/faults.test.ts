@@ -104,7 +104,7 @@ describe("a server", () => {
 describe("a cluster", () => {
   test("an order survives the death of its primary", async (t) => {
     const cluster = await owned(t, startCluster());
-    const redis = new Cluster(cluster.seeds).on("error", () => {});
+    const redis = new Cluster(cluster.seeds, { maxRedirections: 600 }).on("error", () => {});
     t.after(() => redis.disconnect());
     await redis.set("order:1", "paid");
     await cluster.settled();

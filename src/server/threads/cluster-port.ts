@@ -44,8 +44,8 @@ export type ClusterThreads = {
     question: Question,
     done: (answer: Answer) => void,
   ): void;
-  /** Unix milliseconds until which keys are served. */
-  serveUntil(unixMs: number): void;
+  /** Keys are served until this time of the monotonic clock. */
+  serveUntil(endMs: number): void;
 };
 
 /** Where the node is, as bound. */

@@ -84,8 +84,8 @@ export class Decider {
       run: (job, done) => first.ask(JOB, job, done),
       ask: (topic, question, done) => first.ask(topic, question, done),
       deliver: (message) => first.ask(SPREAD, [message], () => {}),
-      serveUntil: (unixMs) => {
-        times[H_SERVED_UNTIL / 2] = unixMs;
+      serveUntil: (endMs) => {
+        times[H_SERVED_UNTIL / 2] = endMs;
       },
     };
     this.member = plan?.open({ place, shared, threads, answerer }) ?? null;

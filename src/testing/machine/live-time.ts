@@ -1,8 +1,5 @@
 /**
  * The time of the servers in a test's thread: it follows the system's, and the test can push it.
- *
- * The monotonic clock leaves out the time in which the thread was blocked. A long computation, a
- * breakpoint or a busy machine stops all nodes together, so none of them takes another for dead.
  * The wall clock is `Date.now()`, which a test runner may fake, plus all that `advance` has added.
  */
 import type { Clock } from "../../env/env.ts";
@@ -10,17 +7,17 @@ import { realTime } from "../../env/real-time.ts";
 import { SystemClock } from "../../env/system.ts";
 import { Scheduler } from "./scheduler.ts";
 
-/** Nodes tick this often, so a longer gap between two readings of the clock is a stall. */
-const TICK_MS = 100;
-
 export class LiveTime extends Scheduler {
   readonly clock: Clock;
+  /**
+   * The monotonic clock waits for a task that is this late. So a long computation, a breakpoint or
+   * a busy machine stops all nodes of a cluster together, and none takes another for dead.
+   */
+  lateMsMax: number = Number.POSITIVE_INFINITY;
   private readonly wall = new SystemClock();
   private advancedMs = 0;
   private isAdvancing = false;
   private readMs = realTime.nowMs();
-  /** The wall clock minus the monotonic one, when `catchUp` last looked. */
-  private skewMs: number;
   private wakeMs = Number.POSITIVE_INFINITY;
   private cancelWake: () => void = () => {};
   private isRunning = false;
@@ -28,7 +25,6 @@ export class LiveTime extends Scheduler {
   constructor() {
     super();
     const { wall } = this;
-    this.skewMs = wall.unixMs - this.nowMs;
     this.clock = {
       unixMs: wall.unixMs,
       refresh: () => {
@@ -42,7 +38,7 @@ export class LiveTime extends Scheduler {
 
   private read(): number {
     const readMs = realTime.nowMs();
-    this.nowMs += Math.min(readMs - this.readMs, TICK_MS);
+    super.moveTo(Math.min(this.nowMs + readMs - this.readMs, this.nextMs + this.lateMsMax));
     this.readMs = readMs;
     return this.nowMs;
   }
@@ -86,20 +82,10 @@ export class LiveTime extends Scheduler {
     this.advancedMs = advancedMs;
   }
 
-  /** Before a client is served: if the wall clock has jumped, a tick renews the nodes' leases. */
-  catchUp(): void {
-    if (this.isRunning) return;
-    this.clock.refresh();
-    const skewMs = this.clock.unixMs - this.read();
-    const hasJumped = skewMs - this.skewMs > TICK_MS;
-    if (hasJumped) this.run(TICK_MS);
-    this.skewMs = hasJumped ? skewMs - TICK_MS : Math.min(skewMs, this.skewMs);
-  }
-
   /** Asks the event loop for a turn when the next task is due. */
   private arm(): void {
     if (this.isRunning || this.nextMs === Number.POSITIVE_INFINITY) return;
-    const ms = Math.min(this.nextMs - this.nowMs, TICK_MS / 2);
+    const ms = this.nextMs - this.nowMs;
     if (this.readMs + ms >= this.wakeMs) return;
     this.cancelWake();
     this.wakeMs = this.readMs + ms;
