@@ -7,11 +7,13 @@
  *   expired,       entries of their own, at once: in front of that of the command that met them
  *   evicted
  */
+
 import type { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import type { CommandWriter, Effects } from "../keyspace/effects.ts";
 import type { Store } from "../keyspace/store.ts";
 import { RequestText } from "../protocol/request-text.ts";
+import type { AcrossScopes } from "./across-scopes.ts";
 import { type RingWriter, SELECTS } from "./ring.ts";
 
 const MULTI: Uint8Array = latin1Bytes("*1\r\n$5\r\nMULTI\r\n");
@@ -43,6 +45,8 @@ export type WriterHost = {
 
 export class JournalWriter implements Effects {
   isMuted = false;
+  /** Set on a member with scopes. */
+  across: AcrossScopes | null = null;
   readonly ring: RingWriter;
   private readonly store: Store;
   private readonly host: WriterHost;
@@ -119,7 +123,7 @@ export class JournalWriter implements Effects {
     if (this.ring.isWaiting) this.host.isFull();
   }
 
-  commit(command: number, database: number, slot: number, args: Args): void {
+  commit(command: number, selected: number, slot: number, args: Args): void {
     const { store } = this;
     if (store.changes === this.seen) {
       if (this.commands !== this.before) this.forget();
@@ -130,6 +134,9 @@ export class JournalWriter implements Effects {
       this.forget();
       return;
     }
+    const database = this.across?.concerns(command, args)
+      ? this.tellValues(this.across, command, selected, args)
+      : selected;
     if (this.commands === this.before) this.request(command, args);
     if (this.slot === NOT_KNOWN) {
       this.database = database;
@@ -142,6 +149,15 @@ export class JournalWriter implements Effects {
     this.before = this.commands;
     this.mark = this.entry.length;
     if (!this.isOpen) this.close();
+  }
+
+  /**
+   * Replaces the running command's words, and returns the database of the new ones. Without memory
+   * for that the words stay, and the followers of both scopes copy them anew.
+   */
+  private tellValues(across: AcrossScopes, command: number, selected: number, args: Args): number {
+    const database = across.databaseOf(command, selected, args);
+    return across.tell(database, args, () => this.forget()) ? database : selected;
   }
 
   /** The running command has written something, and has changed nothing after all. */

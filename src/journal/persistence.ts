@@ -2,12 +2,14 @@
  * Keeps the dataset in files, as one thread does it. Every thread tells the journal what it
  * changes; the one that loaded the dataset also keeps the journal and its files.
  */
+
 import type { EndOptions } from "../commands/server/host.ts";
 import type { Done } from "../env/disk.ts";
 import { emptyDatabase } from "../keyspace/flush.ts";
 import { SLOTS } from "../limits.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
+import { AcrossScopes } from "./across-scopes.ts";
 import { AppendOnly } from "./append-only.ts";
 import { atOnce, type FileParts, fileParts } from "./file-parts.ts";
 import { Journal } from "./journal.ts";
@@ -79,7 +81,9 @@ export class FilePersistence implements Persistence {
     return this.openJournal();
   }
 
-  /** The journal. Without one, every thread is told to write to a new one that this thread reads. */
+  /**
+   * The journal. Without one, every thread is told to write to a new one that this thread reads.
+   */
   private openJournal(): Journal {
     if (this.journal !== null) return this.journal;
     const { after, context, ring, settings, soon } = this.parts;
@@ -139,6 +143,7 @@ export class FilePersistence implements Persistence {
       const names = requestNames(commands);
       const host = { wake: () => this.wakeKeeper(), isFull: () => this.flushLater() };
       this.writer = new JournalWriter(store, new RingWriter(ring, context.thread), names, host);
+      if (context.seats?.isDivided) this.writer.across = new AcrossScopes(context);
     }
     store.effects = ring === null ? null : this.writer;
   }

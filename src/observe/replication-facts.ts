@@ -2,6 +2,7 @@
  * Figures of replication that change all the time: doubles in shared memory, written by the thread
  * that keeps the journal and read by INFO, ROLE, WAIT and the gate of every thread.
  */
+import { QUORUM_MEMBERS_MAX } from "../limits.ts";
 
 const NAMES = [
   /** Offset of the first byte of the log that is still there, and of the one behind the last. */
@@ -23,11 +24,12 @@ export type ReplicationFact = (typeof NAMES)[number];
 
 const INDEX = new Map<ReplicationFact, number>(NAMES.map((name, i) => [name, i]));
 
-/** Replicas that can be attached at once. */
+/** Replicas that can be attached at once. Behind their rows, each member with scopes has one. */
 export const REPLICAS_MAX = 128;
 const ROW = 3;
 
-export const REPLICATION_FACTS_BYTES: number = (NAMES.length + REPLICAS_MAX * ROW) * 8;
+export const REPLICATION_FACTS_BYTES: number =
+  (NAMES.length + (REPLICAS_MAX + QUORUM_MEMBERS_MAX) * ROW) * 8;
 
 export class ReplicationFacts {
   private readonly values: Float64Array;

@@ -100,7 +100,7 @@ export class Transfer {
     const { goal, plan, seat, state } = this;
     if (from !== plan.to || !this.isRunning) return;
     this.heardMs = seat.clock.monotonicMs();
-    this.progress = progress;
+    if (state !== "resigned") this.progress = progress;
     const isLevel = goal !== null && comparePositions(progress.position, goal) >= 0;
     if (state === "resigned" && progress.isOpen) this.advance("committed");
     else if (state === "quiescing" && isLevel) this.commit();

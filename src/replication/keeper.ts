@@ -20,6 +20,7 @@ import { Follower } from "./follower.ts";
 import { type NewReplica, receiveReplicas } from "./handover.ts";
 import { newHistoryId } from "./history.ts";
 import { Primary } from "./primary.ts";
+import { openScopeStreams } from "./seats/scope-streams.ts";
 import { serveSeats } from "./seats/seat-data.ts";
 import { WholeStream } from "./seats/whole-stream.ts";
 import { FAIL_OVER, Switchover } from "./switchover.ts";
@@ -142,11 +143,13 @@ export class Keeper {
       lead: () => this.lead(),
     });
     answerer.on(FAIL_OVER, (order, answer) => answer(switchover.take(order)));
-    if (context.seats !== null) serveSeats(files, answerer, [new WholeStream(files, this)]);
+    const { seats } = context;
+    if (seats?.isDivided) serveSeats(files, answerer, openScopeStreams(files, seats, this));
+    else if (seats !== null) serveSeats(files, answerer, [new WholeStream(files, this)]);
     return switchover;
   }
 
-  private heard(): void {
+  heard(): void {
     this.waiters.look();
     this.files.soon(() => this.switchover.look());
   }

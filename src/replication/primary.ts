@@ -269,6 +269,11 @@ export class Primary {
     for (const { row, state } of this.replicas.values()) {
       if (state === "online" && facts.heardAt(row) >= oldest) good++;
     }
+    const { seats } = this.parts.context;
+    const members = seats?.isDivided ? seats.roster.members.length : 0;
+    for (let row = REPLICAS_MAX; row < REPLICAS_MAX + members; row++) {
+      if (facts.appliedBy(row) >= 0 && facts.heardAt(row) >= oldest) good++;
+    }
     facts.set("good_replicas", good);
   }
 
@@ -296,6 +301,7 @@ export class Primary {
     if (this.journal !== null) this.configure();
     if (this.replicas.size === 0) {
       this.dropBacklog();
+      if (this.parts.context.seats !== null) this.countGood();
       return;
     }
     this.fullSync.tick();

@@ -2,7 +2,9 @@
  * WAIT and WAITAOF. The thread of the client asks the one that keeps the journal for the offset
  * behind all that was changed until then, and then to be told when enough replicas have that.
  */
+
 import type { ReplicaWait } from "../commands/server/replication-host.ts";
+import { REPLICAS_MAX } from "../observe/replication-facts.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { Answerer, Asker, Topic } from "../server/threads/asks.ts";
 
@@ -34,6 +36,8 @@ export function countReplicas(context: ThreadContext, offset: number, ofFiles: b
     const has = ofFiles ? facts.syncedBy(row) : facts.appliedBy(row);
     if (state === "online" && has >= offset) count++;
   }
+  const members = context.seats?.isDivided && !ofFiles ? context.seats.roster.members.length : 0;
+  for (let i = 0; i < members; i++) if (facts.appliedBy(REPLICAS_MAX + i) >= offset) count++;
   return count;
 }
 

@@ -3,9 +3,11 @@
  * log. Leases are times in shared memory, so a thread stops writing by itself when the thread that
  * renews them stands still.
  */
+
 import { equalBytes, latin1Bytes } from "../base/bytes.ts";
 import { hostAndPort, type Roster } from "../config/roster.ts";
 import type { Clock } from "../env/env.ts";
+import { SCOPES_MAX } from "../limits.ts";
 
 /** The seat of the keys outside all scopes. Its owner is the primary. */
 export const PRIMARY_SEAT = 0;
@@ -41,6 +43,7 @@ export type SeatsView = {
   readonly leases: Float64Array;
 };
 
+const SEATS_MAX = SCOPES_MAX + 1;
 const READONLY = "READONLY You can't write against a read only replica.";
 const PRIMARY_FENCED = "NOREPLICAS primary lost quorum; writes fenced";
 const WRITER_FENCED = "NOREPLICAS scope writer lost quorum; writes fenced";
@@ -54,6 +57,8 @@ export class SeatMap {
   private admittedSeat = -1;
   private admittedUntilMs = 0;
   private admittedUntilUnixMs = 0;
+  /** By session: epoch * SEATS_MAX + seat of its last write. */
+  private readonly lastWrites = new WeakMap<object, number>();
 
   constructor(roster: Roster, clock: Clock) {
     this.roster = roster;
@@ -115,6 +120,21 @@ export class SeatMap {
       this.admittedUntilUnixMs = untilUnixMs;
     }
     return null;
+  }
+
+  noteWrite(session: object, seat: number): void {
+    this.lastWrites.set(session, this.view.rows[seat]!.epoch * SEATS_MAX + seat);
+  }
+
+  /**
+   * False if the session's last write was to a scope that has left, so WAIT cannot speak for it.
+   */
+  vouchesFor(session: object): boolean {
+    const { rows } = this.view;
+    const last = this.lastWrites.get(session);
+    if (last === undefined) return rows.some(({ isOpen }) => isOpen);
+    const { epoch, owner } = rows[last % SEATS_MAX]!;
+    return owner === this.roster.self.id && epoch === Math.floor(last / SEATS_MAX);
   }
 
   /** The error for a write that this member may not take. */

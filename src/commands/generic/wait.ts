@@ -69,7 +69,9 @@ export const WAIT: CommandSpec = {
     const forMs = timeoutOrReply(session.server.store.clock.unixMs, args, 2, reply);
     if (forMs === null) return;
     const wanted = { replicas, files: 0, ofFiles: false };
-    waitFor(session, wanted, forMs, reply, (to, _files, count) => to.integer(count));
+    waitFor(session, wanted, forMs, reply, (to, _files, count) =>
+      to.integer(session.server.seats?.vouchesFor(session) === false ? 0 : count),
+    );
   },
 };
 

@@ -75,6 +75,8 @@ export type ReplicationView = {
   readonly primary: ShownPrimary | null;
   /** Writes wait while a FAILOVER runs. */
   readonly failover: FailoverState;
+  /** With scopes: seats whose keys are being copied here, and must not be read meanwhile. */
+  readonly tornSeats: readonly number[];
 };
 
 export const NO_ID: string = "0".repeat(40);
@@ -88,6 +90,7 @@ export function newReplicationView(id: string): ReplicationView {
     replicas: [],
     primary: null,
     failover: "no-failover",
+    tornSeats: [],
   };
 }
 

@@ -370,7 +370,7 @@ export const SCOPES: readonly Directive[] = [
     type: optionalText,
     default: "",
     set: "fixed",
-    support: "default",
+    support: "works",
     summary: "Key prefixes with their writers, as prefix=writer|fallback, with commas between.",
   },
   {
@@ -378,7 +378,7 @@ export const SCOPES: readonly Directive[] = [
     type: integer(1, INT_MAX),
     default: "5000",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "Longest silence at the end of a move, in milliseconds.",
   },
   {
@@ -386,7 +386,7 @@ export const SCOPES: readonly Directive[] = [
     type: text(),
     default: "all",
     set: "fixed",
-    support: "default",
+    support: "works",
     summary: "Whose scopes this member replicates: all, none, or names with commas between.",
   },
 ];

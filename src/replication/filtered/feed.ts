@@ -38,7 +38,7 @@ export class Feed implements LogReader {
   private sieve: Sieve | null = null;
   private whenDrained: (() => void) | null = null;
   private siftedBytes = 0;
-  private heardMs: number;
+  heardMs: number;
   private saidMs = 0;
 
   constructor(parts: FileParts, journal: Journal, client: StreamClient, wanted: Subscription) {

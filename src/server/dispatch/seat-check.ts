@@ -2,12 +2,13 @@
 import type { Args } from "../../base/args.ts";
 import { type Command, LOCKS_QUEUED, LOCKS_SCRIPT } from "../../commands/command.ts";
 import { FLAG_READONLY, FLAG_WRITE } from "../../commands/flags.ts";
-import { KeyList } from "../../commands/key-specs.ts";
+import { KEY_RO, KeyList } from "../../commands/key-specs.ts";
 import type { Session } from "../../commands/session.ts";
-import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
+import { PRIMARY_SEAT, type SeatMap, type SeatRow } from "../../topology/seat-map.ts";
 import type { ThreadContext } from "../context.ts";
 
 const CROSSSCOPE = "CROSSSCOPE Keys in request belong to different writers";
+const COPYING = "LOADING This member is copying the scope from its writer";
 const ON_ALL_KEYS: ReadonlySet<string> = new Set(["flushall", "flushdb", "swapdb"]);
 const keys = new KeyList();
 
@@ -20,43 +21,65 @@ export function seatRefusal(
 ): string | null {
   const { commands, seats } = context;
   if (seats === null || session.isApplying) return null;
-  if (command.locks !== LOCKS_QUEUED) return refusalOfOne(seats, command, args);
+  if (command.locks !== LOCKS_QUEUED) return refusalOfOne(seats, session, command, args);
   const { transaction } = session;
   for (let index = 0; index < transaction.count; index++) {
     const queued = commands.list[transaction.commands[index]!]!;
-    const refusal = refusalOfOne(seats, queued, transaction.request(index));
+    const refusal = refusalOfOne(seats, session, queued, transaction.request(index));
     if (refusal !== null) return refusal;
   }
   return null;
 }
 
-function refusalOfOne(seats: SeatMap, command: Command, args: Args): string | null {
+function refusalOfOne(
+  seats: SeatMap,
+  session: Session,
+  command: Command,
+  args: Args,
+): string | null {
   const { flagBits } = command;
-  if (command.locks === LOCKS_SCRIPT) {
-    const mayWrite = seats.isDivided && (flagBits & FLAG_READONLY) === 0;
-    return mayWrite ? refusalOfKeys(seats, command, args) : null;
+  const isWrite = (flagBits & FLAG_WRITE) !== 0;
+  if (!seats.isDivided) return isWrite ? seats.admit(PRIMARY_SEAT) : null;
+  if (command.hasKeys) {
+    const mayWrite =
+      isWrite || (command.locks === LOCKS_SCRIPT && (flagBits & FLAG_READONLY) === 0);
+    if (!mayWrite && session.server.replication.tornSeats.length === 0) return null;
+    keys.clear();
+    command.keyPositions(args, keys);
+    return refusalOfKeys(seats, session, args, mayWrite);
   }
-  if ((flagBits & FLAG_WRITE) === 0) return null;
-  if (!seats.isDivided) return seats.admit(PRIMARY_SEAT);
-  if (command.hasKeys) return refusalOfKeys(seats, command, args);
+  if (!isWrite) return null;
   if (!ON_ALL_KEYS.has(command.name)) return seats.admit(PRIMARY_SEAT);
   if (seats.view.rows.every((_, seat) => seats.admit(seat) === null)) return null;
   return `ERR ${command.name.toUpperCase()} is not allowed while other members own scopes`;
 }
 
-function refusalOfKeys(seats: SeatMap, command: Command, args: Args): string | null {
+function refusalOfKeys(
+  seats: SeatMap,
+  session: Session,
+  args: Args,
+  mayWrite: boolean,
+): string | null {
   const { rows } = seats.view;
-  keys.clear();
-  command.keyPositions(args, keys);
-  let last = -1;
+  let written = -1;
+  let isTorn = false;
   let refusal: string | null = null;
   for (let k = 0; k < keys.count; k++) {
     const i = keys.at[k]!;
     const seat = seats.seatOf(args.source(i), args.start[i]!, args.end[i]!);
-    if (seat === last) continue;
-    if (last >= 0 && rows[seat]!.owner !== rows[last]!.owner) return CROSSSCOPE;
-    last = seat;
+    isTorn ||= session.server.replication.tornSeats.includes(seat);
+    if (!mayWrite || (keys.flags[k]! & KEY_RO) !== 0 || seat === written) continue;
+    if (written >= 0 && !isSameOwner(rows[seat]!, rows[written]!)) return CROSSSCOPE;
+    written = seat;
     refusal ??= seats.admit(seat);
   }
-  return refusal;
+  if (refusal !== null) return refusal;
+  if (isTorn) return COPYING;
+  if (written >= 0) seats.noteWrite(session, written);
+  return null;
+}
+
+/** A seat without an owner gets its own error, which tells the client to try again. */
+function isSameOwner(a: SeatRow, b: SeatRow): boolean {
+  return a.owner === b.owner || a.owner === "" || b.owner === "";
 }

@@ -1,0 +1,170 @@
+/**
+ * The keys of one seat on a member with scopes: written here, or followed by a filtered replica.
+ * Offsets are those of the owner's log. An owner serves only followers that name its generation,
+ * and closes their links before it follows anybody, so followed changes are never passed on.
+ */
+import type { Place } from "../../env/network.ts";
+import type { FileParts } from "../../journal/file-parts.ts";
+import type { Copies } from "../filtered/copies.ts";
+import type { Feed } from "../filtered/feed.ts";
+import type { Filter, Position as LogPosition } from "../filtered/filter.ts";
+import type { FilteredReplica } from "../filtered/filtered-replica.ts";
+import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-data.ts";
+
+/** After a hand-over, a follower has this long to get the last writes; else it copies anew. */
+const LINGER_MS = 250;
+/** A place in no log: it asks for a copy, and stays the replica's position until that begins. */
+const NOWHERE: LogPosition = { id: "", offset: -1, database: 0 };
+
+export type ScopeParts = {
+  readonly files: FileParts;
+  readonly copies: Copies;
+  readonly self: string;
+  readonly seat: number;
+  readonly filter: Filter;
+  logEnd(): number;
+  /** `isTorn` or `isLeading` may have changed. */
+  changed(): void;
+};
+
+/** `at` is null while a copy has replaced only some of the keys. */
+type Kept = { readonly generation: number; readonly at: LogPosition | null };
+
+type Role =
+  | { readonly kind: "idle" }
+  | { readonly kind: "leading"; readonly origin: Origin }
+  | { readonly kind: "following"; readonly origin: Origin; readonly replica: FilteredReplica };
+
+export class ScopeStream implements SeatStream {
+  private readonly parts: ScopeParts;
+  private role: Role = { kind: "idle" };
+  /** The data as it was when the role began. */
+  private before: Kept = { generation: 0, at: NOWHERE };
+
+  constructor(parts: ScopeParts) {
+    this.parts = parts;
+  }
+
+  get isLeading(): boolean {
+    return this.role.kind === "leading";
+  }
+
+  get isTorn(): boolean {
+    return this.kept.at === null;
+  }
+
+  /** True for the name of a follower of this seat in the generation that this member leads. */
+  serves(name: string): boolean {
+    const { role } = this;
+    return role.kind === "leading" && name.endsWith(this.nameOf("", role.origin));
+  }
+
+  get feeds(): Feed[] {
+    return this.parts.copies.feeds.filter(({ name }) => this.serves(name));
+  }
+
+  holding(): Holding {
+    const { role } = this;
+    const { keys, bytes } = role.kind === "following" ? role.replica : { keys: 0, bytes: 0 };
+    const origin = role.kind === "leading" ? role.origin : null;
+    return { ...this.position, origin, isTorn: this.isTorn, keys, bytes };
+  }
+
+  settle(done: () => void): void {
+    if (this.isLeading) this.parts.copies.here(() => done());
+    else done();
+  }
+
+  obey(order: DataOrder, done: () => void): void {
+    const { changed, copies, filter } = this.parts;
+    const end = (): void => {
+      changed();
+      done();
+    };
+    if (order.kind === "lead") this.rest(() => this.lead(order.epoch, order.final, end));
+    else if (order.kind === "follow") {
+      const { origin, place } = order;
+      this.linger(origin, LINGER_MS, () => this.rest(() => this.follow(place, origin, end)));
+    } else if (order.kind === "drop") {
+      this.rest(() => {
+        this.before = { generation: 0, at: NOWHERE };
+        copies.drop(filter, end);
+      });
+    } else done();
+  }
+
+  private nameOf(member: string, { start }: Origin): string {
+    return `${member}/${this.parts.seat}/${start.generation}`;
+  }
+
+  private get kept(): Kept {
+    const { before, role } = this;
+    if (role.kind === "idle") return before;
+    const { id, start } = role.origin;
+    const at =
+      role.kind === "leading"
+        ? { id, offset: this.parts.logEnd(), database: 0 }
+        : role.replica.position;
+    if (at === NOWHERE) return before;
+    if (at === null) return { generation: 0, at };
+    return { generation: at.offset >= start.offset ? start.generation : before.generation, at };
+  }
+
+  private get position(): Position {
+    const { at, generation } = this.kept;
+    return { generation, offset: Math.max(0, at?.offset ?? 0) };
+  }
+
+  /** Gives the last writes of an owner that has resigned some time to reach its followers. */
+  private linger(origin: Origin, leftMs: number, done: () => void): void {
+    const { base, isFinal } = origin;
+    const { generation, offset } = this.position;
+    const offsets = [offset, ...this.feeds.map(({ acknowledged }) => acknowledged)];
+    const isBehind = offsets.some((one) => one >= 0 && one < base.offset);
+    if (isFinal && generation === base.generation && isBehind && leftMs > 0) {
+      this.parts.files.after(2, () => this.linger(origin, leftMs - 2, done));
+    } else done();
+  }
+
+  /** Ends the role; `before` is final when `done` runs. */
+  private rest(done: () => void): void {
+    const rested = (): void => {
+      this.before = this.kept;
+      this.role = { kind: "idle" };
+      done();
+    };
+    for (const feed of this.feeds) feed.close();
+    if (this.role.kind === "following") this.role.replica.stop(rested);
+    else rested();
+  }
+
+  private lead(epoch: number, final: Position | null, done: () => void): void {
+    const own = this.position;
+    const isFinal =
+      final !== null && final.generation === own.generation && own.offset >= final.offset;
+    this.parts.copies.here(({ id, offset }) => {
+      const start = { generation: epoch, offset };
+      this.role = { kind: "leading", origin: { id, start, base: isFinal ? final : own, isFinal } };
+      done();
+    });
+  }
+
+  private follow(place: Place, origin: Origin, done: () => void): void {
+    const { changed, copies, filter, self } = this.parts;
+    const name = this.nameOf(self, origin);
+    const replica = copies.follow({ place, filter, name, from: this.resumption(origin), changed });
+    this.role = { kind: "following", origin, replica };
+    done();
+  }
+
+  /** Where the data is in the new owner's log. */
+  private resumption({ base, id, isFinal, start }: Origin): LogPosition | null {
+    const { at, generation } = this.before;
+    if (at === null) return null;
+    if (generation === 0 || generation !== base.generation) return NOWHERE;
+    // The same owner, elected again.
+    if (at.id === id) return at;
+    const isLevel = isFinal ? at.offset >= base.offset : at.offset === base.offset;
+    return isLevel ? { id, offset: start.offset, database: 0 } : NOWHERE;
+  }
+}

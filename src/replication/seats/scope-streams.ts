@@ -1,0 +1,83 @@
+/** The streams of all seats of a member with scopes, and what every thread must know of them. */
+import type { FileParts } from "../../journal/file-parts.ts";
+import { REPLICAS_MAX } from "../../observe/replication-facts.ts";
+import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
+import type { Copies } from "../filtered/copies.ts";
+import { ScopeStream } from "./scope-stream.ts";
+
+export type ScopesHost = {
+  readonly copies: Copies;
+  logEnd(): number;
+  /** A follower has come further. */
+  heard(): void;
+};
+
+export function openScopeStreams(
+  files: FileParts,
+  seats: SeatMap,
+  host: ScopesHost,
+): ScopeStream[] {
+  const { context, settings } = files;
+  const { copies } = host;
+  const { roster } = seats;
+  const heard = (): void => {
+    showAcknowledged(files, seats, streams);
+    host.heard();
+  };
+  const changed = (): void => {
+    const tornSeats = streams.flatMap(({ isTorn }, seat) => (isTorn ? [seat] : []));
+    if (tornSeats.join() !== context.replication.tornSeats.join())
+      settings.changeReplication({ tornSeats });
+    heard();
+  };
+  const streams: ScopeStream[] = roster.seats.map(({ prefix }, seat) => {
+    const isInverse = seat === PRIMARY_SEAT;
+    const prefixes = isInverse ? roster.seats.slice(1).map((one) => one.prefix) : [prefix];
+    const filter = { kind: "prefixes", prefixes, isInverse } as const;
+    return new ScopeStream({
+      files,
+      copies,
+      self: roster.self.id,
+      seat,
+      filter,
+      logEnd: () => host.logEnd(),
+      changed,
+    });
+  });
+  copies.heard = heard;
+  copies.refusal = (_filter, name) =>
+    streams.some((stream) => stream.serves(name)) ? null : "ERR This member does not own the scope";
+  return streams;
+}
+
+/**
+ * For WAIT, a member has an offset when it has it of every seat that is owned here. Without a lease
+ * nothing counts, since the follower may have voted for a member that lacks the write.
+ */
+function showAcknowledged(
+  { context }: FileParts,
+  seats: SeatMap,
+  streams: readonly ScopeStream[],
+): void {
+  const { clock } = context.store;
+  const nowMs = clock.monotonicMs();
+  for (const [index, { id }] of seats.roster.members.entries()) {
+    let heardMs = nowMs;
+    let offset = Number.POSITIVE_INFINITY;
+    for (const [seat, stream] of streams.entries()) {
+      if (!stream.isLeading) continue;
+      const feed = stream.feeds.findLast(({ name }) => name.startsWith(`${id}/`));
+      heardMs = Math.min(heardMs, feed?.heardMs ?? nowMs);
+      offset = Math.min(
+        offset,
+        feed === undefined || seats.leaseLeftMs(seat) === 0 ? -1 : feed.acknowledged,
+      );
+    }
+    context.replicationFacts.heard(
+      REPLICAS_MAX + index,
+      offset,
+      -1,
+      clock.unixMs - (nowMs - heardMs),
+    );
+  }
+}
