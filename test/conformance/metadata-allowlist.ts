@@ -251,6 +251,9 @@ export const ALLOWED: readonly Allowed[] = [
   },
 ];
 
+/** Commands and containers that no Redis has. */
+export const OUR_COMMANDS: readonly string[] = ["move-scope", "quorum", "scope"];
+
 /** Commands that redis-server 7.0.15 does not have. */
 export const NEWER: ReadonlyMap<string, string> = new Map([
   ["client|no-touch", "7.2.0"],
