@@ -6,7 +6,12 @@
  * test; the one that does not apply throws.
  */
 import type { Args } from "../base/args.ts";
-import { ROUTE_ASKING, ROUTE_CHANNEL, ROUTE_MIGRATE, ROUTE_WRITES } from "../topology/redirect.ts";
+import {
+  ROUTE_ASKING,
+  ROUTE_CHANNEL,
+  ROUTE_MIGRATE,
+  ROUTE_WRITES,
+} from "../topology/route-bits.ts";
 import {
   categoryBitsOf,
   FLAG_BLOCKING,

@@ -126,6 +126,10 @@ export class Follower implements UpstreamHost {
           port,
           address: config.text("replica-announce-ip"),
           has,
+          owners: context.topology && {
+            announced: context.topology.announcement,
+            heard: (primaryOwners) => this.parts.settings.changeReplication({ primaryOwners }),
+          },
         },
         this,
       );

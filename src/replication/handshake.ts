@@ -14,6 +14,8 @@ export type Introduction = {
   /** Where this server listens, and the address it wants to be shown with, "" for its own. */
   readonly port: number;
   readonly address: string;
+  /** Its shard owners, and who hears of the primary's; null without any. */
+  readonly owners: { readonly announced: string; heard(theirs: string): void } | null;
   /** What it has already. */
   readonly has: WantedPart;
 };
@@ -58,12 +60,19 @@ export function loginWords(config: Config): string[] {
   return user === "" ? [password] : [user, password];
 }
 
-function stepsOf({ address, login, port }: Introduction): Step[] {
+function stepsOf({ address, login, owners, port }: Introduction): Step[] {
   const steps: Step[] = [{ words: ["PING"], check: isThere }];
   if (login.length > 0) steps.push({ words: ["AUTH", ...login], check: isLetIn });
   steps.push({ words: ["REPLCONF", "listening-port", String(port)], check: anything });
   if (address !== "") steps.push({ words: ["REPLCONF", "ip-address", address], check: anything });
   steps.push({ words: ["REPLCONF", "capa", "eof", "capa", "psync2"], check: anything });
+  if (owners !== null) {
+    const check: Check = (line) => {
+      owners.heard(line.startsWith("+OK ") ? line.slice(4) : "");
+      return null;
+    };
+    steps.push({ words: ["REPLCONF", "zerohop-owners", owners.announced], check });
+  }
   return steps;
 }
 

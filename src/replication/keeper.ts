@@ -212,7 +212,7 @@ export class Keeper {
     const journal = this.openJournal();
     follower.stop();
     this.copies.closeAll();
-    this.changeHistory({ primary: { ...place, state: "connect" } });
+    this.changeHistory({ primary: { ...place, state: "connect" }, primaryOwners: null });
     // CONFIG REWRITE must not write a directive that a member of a quorum refuses to start with.
     if (context.seats === null)
       settings.publishConfig([{ name: "replicaof", text: `${place.host} ${place.port}` }]);

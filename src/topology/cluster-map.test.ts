@@ -5,13 +5,8 @@ import { testConfigHost } from "../config/test-host.ts";
 import { SLOTS } from "../limits.ts";
 import { controlWords, H_SERVED_UNTIL } from "../memory/layout.ts";
 import { ClusterMap, type ClusterRow } from "./cluster-map.ts";
-import {
-  ROUTE_ASKING,
-  ROUTE_CHANNEL,
-  ROUTE_MIGRATE,
-  ROUTE_WRITES,
-  redirectOf,
-} from "./redirect.ts";
+import { redirectOf } from "./redirect.ts";
+import { ROUTE_ASKING, ROUTE_CHANNEL, ROUTE_MIGRATE, ROUTE_WRITES } from "./route-bits.ts";
 import { SLOT_IMPORTING, SLOT_MIGRATING, SLOT_STABLE, slotRow } from "./slot-map.ts";
 
 const NOW = 1_700_000_000_000;

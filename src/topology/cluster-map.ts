@@ -14,13 +14,8 @@ import {
   moved,
   TRYAGAIN,
 } from "../protocol/errors.ts";
-import {
-  ROUTE_ASKING,
-  ROUTE_CHANNEL,
-  ROUTE_MIGRATE,
-  ROUTE_WRITES,
-  type Router,
-} from "./redirect.ts";
+import type { Router } from "./redirect.ts";
+import { ROUTE_ASKING, ROUTE_CHANNEL, ROUTE_MIGRATE, ROUTE_WRITES } from "./route-bits.ts";
 import {
   rowNode,
   rowState,
@@ -142,8 +137,8 @@ export class ClusterMap implements Router {
   }
 
   /**
-   * For a request that `explain` lets pass, with its slot on its way and locked: so many of its keys
-   * are here, and so many are not.
+   * For a request that `explain` lets pass, with its slot on its way and locked: so many of its
+   * keys are here, and so many are not.
    */
   decideOpen(slot: number, routing: number, here: number, missing: number): string | null {
     if (missing === 0 || (routing & (ROUTE_MIGRATE | ROUTE_CHANNEL)) !== 0) return null;

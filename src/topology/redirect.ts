@@ -10,15 +10,6 @@ import { SLOT_STABLE, TARGET_BITS, type Viewer } from "./slot-map.ts";
 /** State and node of a row, as `>>> TARGET_BITS` leaves them, for a stable slot of node 0. */
 const STABLE_AT_0: number = SLOT_STABLE << 15;
 
-/** What a request does, as far as redirects depend on it: bits of `Command.routing`. */
-export const ROUTE_WRITES = 1;
-/** It is about channels, not keys. */
-export const ROUTE_CHANNEL = 2;
-/** It comes from a node that gives the slot away, or after ASKING. */
-export const ROUTE_ASKING = 4;
-/** MIGRATE: it works on the keys that are here. */
-export const ROUTE_MIGRATE = 8;
-
 /** The topology of a mode: shard owners, or a Redis Cluster. */
 export type Router = {
   readonly slots: Int32Array;

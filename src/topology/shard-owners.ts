@@ -6,10 +6,10 @@
  *   its id is the node id for i = 0, else the first 40 hex digits of SHA-1("<node id>:<i>")
  *   its config epoch is i + 1
  */
+
 import { assert } from "../base/assert.ts";
-import { latin1Bytes } from "../base/bytes.ts";
-import { sha1Hex } from "../base/sha1.ts";
 import { OWNERS_MAX, PORT_MAX, SLOTS } from "../limits.ts";
+import { ownerId } from "./owner-sites.ts";
 import { SLOT_STABLE, slotRow, type TopologyNode } from "./slot-map.ts";
 
 export const NODE_ID_PATTERN: RegExp = /^[0-9a-f]{40}$/;
@@ -30,10 +30,6 @@ export function ownerNodes(nodeId: string, owners: number, firstPort: number): T
     });
   }
   return nodes;
-}
-
-export function ownerId(nodeId: string, index: number): string {
-  return index === 0 ? nodeId : sha1Hex(latin1Bytes(`${nodeId}:${index}`));
 }
 
 /** The least slot with `slot * owners >> 14 === index`; `owners` gives one past the last slot. */

@@ -6,9 +6,12 @@
  * Node rows are immutable; a change makes a new row. Modes differ in who fills the rows. What
  * becomes of a request is decided in `redirect.ts`, for all modes alike.
  */
+
 import type { Config, EndpointType } from "../config/config.ts";
-import { CLUSTERDOWN_UNBOUND, moved } from "../protocol/errors.ts";
+import { CLUSTERDOWN, CLUSTERDOWN_UNBOUND, moved } from "../protocol/errors.ts";
 import { EncodedReplies } from "./encoded-replies.ts";
+import type { Sites } from "./owner-sites.ts";
+import { ROUTE_CHANNEL, ROUTE_WRITES } from "./route-bits.ts";
 
 export const SLOT_NOBODY = 0;
 export const SLOT_STABLE = 1;
@@ -58,8 +61,12 @@ export function rowTarget(row: number): number {
 export class Topology {
   readonly slots: Int32Array;
   readonly nodes: readonly TopologyNode[];
-  /** The owners of one process are never without each other. */
-  readonly isUp: boolean = true;
+  /** The owners are primaries, so each serves its slots without a closer look. */
+  isUp = true;
+  /** A member of a quorum that does not know yet where the primary's owners are. */
+  isVacant = false;
+  sites: Sites = { primary: null, replicas: [] };
+  private siteChanges = 0;
   /** Replies that tell of the nodes, by protocol and address. */
   readonly encoded: EncodedReplies = new EncodedReplies();
   private readonly config: Config;
@@ -78,9 +85,29 @@ export class Topology {
     this.boundAddress = boundAddress;
   }
 
-  explain(viewer: Viewer, slot: number, row: number): string | null {
+  setSites(sites: Sites, isVacant: boolean): void {
+    this.sites = sites;
+    this.isVacant = isVacant;
+    this.isUp = sites.primary === null && !isVacant;
+    this.siteChanges++;
+  }
+
+  /** What this process tells a primary or a replica of its owners. */
+  get announcement(): string {
+    const first = this.nodes[0]!;
+    return `${this.announcedPort(first)} ${this.nodes.length} ${first.id}`;
+  }
+
+  explain(viewer: Viewer, slot: number, row: number, routing: number): string | null {
     if (rowState(row) === SLOT_NOBODY) return CLUSTERDOWN_UNBOUND;
     const node = this.nodes[rowNode(row)]!;
+    if (this.isVacant) return CLUSTERDOWN;
+    const { primary } = this.sites;
+    if (primary !== null) {
+      const mayRead = viewer.readonlyMode || (routing & ROUTE_CHANNEL) !== 0;
+      const isServed = node.index === viewer.node && mayRead && (routing & ROUTE_WRITES) === 0;
+      return isServed ? null : moved(slot, primary.host, primary.firstPort + node.index);
+    }
     if (node.index === viewer.node) return null;
     return moved(slot, this.endpoint(viewer) ?? "", this.announcedPort(node));
   }
@@ -90,8 +117,12 @@ export class Topology {
     return this.nodes[Math.max(viewer.node, 0)]!;
   }
 
+  /** The owner here that has this id, or the same slots as the owner elsewhere that has it. */
   nodeById(id: string): TopologyNode | undefined {
-    return this.nodes.find((node) => node.id === id);
+    const { primary, replicas } = this.sites;
+    return this.nodes.find((node) =>
+      [null, primary, ...replicas].some((site) => (site?.ids[node.index] ?? node.id) === id),
+    );
   }
 
   announcedPort(node: TopologyNode): number {
@@ -112,8 +143,8 @@ export class Topology {
   }
 
   /**
-   * The host that clients are to use, as CLUSTER SLOTS names it: "?" for a name that is not set, null
-   * for an unknown endpoint. MOVED and CLUSTER SHARDS have an empty host in place of null.
+   * The host that clients are to use, as CLUSTER SLOTS names it: "?" for a name that is not set,
+   * null for an unknown endpoint. MOVED and CLUSTER SHARDS have an empty host in place of null.
    */
   endpoint(viewer: Viewer): string | null {
     switch (this.config.endpointType) {
@@ -132,7 +163,7 @@ export class Topology {
 
   /** Changes whenever something that is announced may have changed. */
   get generation(): number {
-    return this.config.generation;
+    return this.config.generation + this.siteChanges;
   }
 }
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { OWNERS_MAX } from "../../limits.ts";
-import { ownerId } from "../../topology/shard-owners.ts";
+import { ownerId } from "../../topology/owner-sites.ts";
 import type { Command } from "../command.ts";
 import { LOCKS_NONE } from "../command.ts";
 import { FakeCluster, TEST_NODE_ID } from "./test-support.ts";

@@ -14,7 +14,15 @@ import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import { runShards as runClusterShards, runSlots as runClusterSlots } from "./cluster-replies.ts";
 import { aboutNode, plain } from "./orders.ts";
-import { HELP_LINES, infoText, nodesText, writeShards, writeSlots } from "./replies.ts";
+import {
+  copiesOf,
+  HELP_LINES,
+  infoText,
+  nodeLines,
+  nodesText,
+  writeShards,
+  writeSlots,
+} from "./replies.ts";
 import { inAnyCluster, inCluster, orOrder } from "./with-topology.ts";
 
 export const CLUSTER: CommandSpec = {
@@ -82,7 +90,7 @@ export const CLUSTER_NODES: CommandSpec = {
   flags: ["stale"],
   tips: ["nondeterministic_output"],
   differs:
-    "With shard-owners the nodes are the owners of this process: no bus, whose port is 0, no replica.",
+    "With shard-owners the nodes are the owners of this process and of its primary or replicas; the bus port is 0.",
   locks: "none",
   ...orOrder(runNodes, plain("nodes")),
 };
@@ -101,6 +109,10 @@ export const CLUSTER_INFO: CommandSpec = {
 };
 
 /** A shard is named by its master's id, as Redis names that of a node without a shard id. */
+function runMyShardId(topology: Topology, session: Session, _args: Args, reply: Reply): void {
+  reply.text(copiesOf(topology, session, topology.nodeOf(session))[0]!.id);
+}
+
 function runMyId(topology: Topology, session: Session, _args: Args, reply: Reply): void {
   reply.text(topology.nodeOf(session).id);
 }
@@ -123,7 +135,7 @@ export const CLUSTER_MYSHARDID: CommandSpec = {
   flags: ["stale"],
   tips: ["nondeterministic_output"],
   locks: "none",
-  run: inCluster(runMyId, (cluster, _session, _args, reply) => {
+  run: inCluster(runMyShardId, (cluster, _session, _args, reply) => {
     reply.text(cluster.nodes[0]!.shardId);
   }),
 };
@@ -150,8 +162,16 @@ function isKnownNode(topology: Topology, args: Args, reply: Reply): boolean {
   return false;
 }
 
-function runReplicas(topology: Topology, _session: Session, args: Args, reply: Reply): void {
-  if (isKnownNode(topology, args, reply)) reply.array(0);
+function runReplicas(topology: Topology, session: Session, args: Args, reply: Reply): void {
+  if (!isKnownNode(topology, args, reply)) return;
+  const id = args.text(2);
+  const [primary, ...replicas] = nodeLines(topology, session, topology.nodeById(id)!);
+  if (!primary!.startsWith(id)) {
+    reply.error("ERR The specified node is not a master");
+    return;
+  }
+  reply.array(replicas.length);
+  for (const line of replicas) reply.text(line);
 }
 
 export const CLUSTER_REPLICAS: CommandSpec = {

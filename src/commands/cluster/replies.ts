@@ -6,104 +6,106 @@
 import { SLOTS } from "../../limits.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { Topology, TopologyNode } from "../../topology/slot-map.ts";
+import { replyShown } from "../quorum/ask-member.ts";
 import type { Session } from "../session.ts";
 
-/** Array of [first, last, [endpoint, port, id, metadata]], in the order of the slots. */
+/** An owner of this process, or the one with the same slots in a primary or replica. */
+type Copy = {
+  readonly id: string;
+  readonly port: number;
+  readonly ip: string;
+  readonly hostname: string;
+  readonly endpoint: string | null;
+};
+
+/** The primary first. */
+export function copiesOf(topology: Topology, session: Session, node: TopologyNode): Copy[] {
+  const { primary, replicas } = topology.sites;
+  return [primary, ...replicas].map((site) => ({
+    id: site?.ids[node.index] ?? node.id,
+    port: site === null ? topology.announcedPort(node) : site.firstPort + node.index,
+    ip: site?.host ?? topology.ip(session),
+    hostname: site === null ? topology.hostname() : "",
+    endpoint: site?.host ?? topology.endpoint(session),
+  }));
+}
+
+/** Array of [first, last, [endpoint, port, id, metadata], ...], in the order of the slots. */
 export function writeSlots(topology: Topology, session: Session, reply: Reply): void {
-  const endpoint = topology.endpoint(session);
-  const metadata = slotsMetadata(topology, session);
   reply.array(topology.nodes.length);
   for (const node of topology.nodes) {
-    reply.array(3);
+    const copies = copiesOf(topology, session, node);
+    reply.array(2 + copies.length);
     reply.integer(node.firstSlot);
     reply.integer(node.lastSlot);
-    reply.array(4);
-    if (endpoint === null) reply.nil();
-    else reply.text(endpoint);
-    reply.integer(topology.announcedPort(node));
-    reply.text(node.id);
-    reply.map(metadata.length);
-    for (const [name, value] of metadata) {
-      reply.text(name);
-      reply.text(value);
+    for (const { endpoint, hostname, id, ip, port } of copies) {
+      reply.array(4);
+      if (endpoint === null) reply.nil();
+      else reply.text(endpoint);
+      reply.integer(port);
+      reply.text(id);
+      // The ways to reach the node beside the preferred one.
+      replyShown(reply, {
+        ...(topology.endpointType !== "ip" && { ip }),
+        ...(topology.endpointType !== "hostname" && hostname !== "" && { hostname }),
+      });
     }
   }
 }
 
-/** What else there is to know of a node's address beside the preferred endpoint. */
-function slotsMetadata(topology: Topology, session: Session): [name: string, value: string][] {
-  const metadata: [string, string][] = [];
-  const hostname = topology.hostname();
-  if (topology.endpointType !== "ip") metadata.push(["ip", topology.ip(session)]);
-  if (topology.endpointType !== "hostname" && hostname !== "") {
-    metadata.push(["hostname", hostname]);
-  }
-  return metadata;
-}
-
-/** Array of maps `slots` and `nodes`; every shard has its master alone. */
+/** Array of maps `slots` and `nodes`. */
 export function writeShards(topology: Topology, session: Session, reply: Reply): void {
-  const ip = topology.ip(session);
-  const endpoint = topology.endpoint(session) ?? "";
-  const hostname = topology.hostname();
   reply.array(topology.nodes.length);
   for (const node of topology.nodes) {
+    const copies = copiesOf(topology, session, node);
     reply.map(2);
     reply.text("slots");
     reply.array(2);
     reply.integer(node.firstSlot);
     reply.integer(node.lastSlot);
     reply.text("nodes");
-    reply.array(1);
-    reply.map(hostname === "" ? 7 : 8);
-    reply.text("id");
-    reply.text(node.id);
-    reply.text("port");
-    reply.integer(topology.announcedPort(node));
-    reply.text("ip");
-    reply.text(ip);
-    reply.text("endpoint");
-    reply.text(endpoint);
-    if (hostname !== "") {
-      reply.text("hostname");
-      reply.text(hostname);
+    reply.array(copies.length);
+    for (const [i, { endpoint, hostname, id, ip, port }] of copies.entries()) {
+      replyShown(reply, {
+        id,
+        port,
+        ip,
+        endpoint: endpoint ?? "",
+        ...(hostname !== "" && { hostname }),
+        role: i === 0 ? "master" : "replica",
+        "replication-offset": 0,
+        health: "online",
+      });
     }
-    reply.text("role");
-    reply.text("master");
-    reply.text("replication-offset");
-    reply.integer(0);
-    reply.text("health");
-    reply.text("online");
   }
 }
 
-/** One line a node: id, address, flags, master, pings, pongs, epoch, link, slots. */
 export function nodesText(topology: Topology, session: Session): string {
-  const myself = topology.nodeOf(session);
-  const ip = topology.ip(session);
-  let text = "";
-  for (const node of topology.nodes) text += nodeLine(topology, node, ip, node === myself);
-  return text;
+  return `${topology.nodes.flatMap((node) => nodeLines(topology, session, node)).join("\n")}\n`;
 }
 
-function nodeLine(topology: Topology, node: TopologyNode, ip: string, isMyself: boolean): string {
-  const hostname = topology.hostname();
-  const address = `${ip}:${topology.announcedPort(node)}@0${hostname === "" ? "" : `,${hostname}`}`;
-  const flags = isMyself ? "myself,master" : "master";
-  const { id, configEpoch, firstSlot, lastSlot } = node;
+/** One line for each copy: id, address, flags, master, pings, pongs, epoch, link, slots. */
+export function nodeLines(topology: Topology, session: Session, node: TopologyNode): string[] {
+  const { configEpoch, firstSlot, lastSlot } = node;
   const slots = firstSlot === lastSlot ? String(firstSlot) : `${firstSlot}-${lastSlot}`;
-  return `${id} ${address} ${flags} - 0 0 ${configEpoch} connected ${slots}\n`;
+  const copies = copiesOf(topology, session, node);
+  return copies.map(({ hostname, id, ip, port }, i) => {
+    const address = `${ip}:${port}@0${hostname === "" ? "" : `,${hostname}`}`;
+    const head = `${id} ${address} ${id === topology.nodeOf(session).id ? "myself," : ""}`;
+    const link = `0 0 ${configEpoch} connected`;
+    return i === 0 ? `${head}master - ${link} ${slots}` : `${head}slave ${copies[0]!.id} ${link}`;
+  });
 }
 
 export function infoText(topology: Topology, session: Session): string {
   const count = topology.nodes.length;
   const lines = [
-    "cluster_state:ok",
+    `cluster_state:${topology.isVacant ? "fail" : "ok"}`,
     `cluster_slots_assigned:${SLOTS}`,
     `cluster_slots_ok:${SLOTS}`,
     "cluster_slots_pfail:0",
     "cluster_slots_fail:0",
-    `cluster_known_nodes:${count}`,
+    `cluster_known_nodes:${count * (1 + topology.sites.replicas.length)}`,
     `cluster_size:${count}`,
     `cluster_current_epoch:${count}`,
     `cluster_my_epoch:${topology.nodeOf(session).configEpoch}`,

@@ -5,6 +5,8 @@ export type ReplicaOptions = {
   /** Where it listens, as it says; 0 and "" where it has said nothing. */
   port: number;
   address: string;
+  /** Its shard owners (topology/owner-sites.ts); empty without any. */
+  owners: string;
   /** It can take a snapshot whose length is not known beforehand. */
   takesUnsized: boolean;
   /** It understands another id behind +CONTINUE. */
@@ -22,6 +24,7 @@ export function newReplicaOptions(): ReplicaOptions {
   return {
     port: 0,
     address: "",
+    owners: "",
     takesUnsized: false,
     takesNewId: false,
     wantsSnapshotOnly: false,
@@ -38,6 +41,7 @@ export type ShownReplica = {
   readonly address: string;
   readonly port: number;
   readonly state: ReplicaState;
+  readonly owners: string;
   /** Of the table in `ReplicationFacts`. */
   readonly row: number;
 };
@@ -73,6 +77,8 @@ export type ReplicationView = {
   readonly replicas: readonly ShownReplica[];
   /** Null for a server that follows nobody. */
   readonly primary: ShownPrimary | null;
+  /** What the primary has said of its shard owners; null until it was asked. */
+  readonly primaryOwners: string | null;
   /** Writes wait while a FAILOVER runs. */
   readonly failover: FailoverState;
   /** With scopes: seats whose keys are being copied here, and must not be read meanwhile. */
@@ -89,6 +95,7 @@ export function newReplicationView(id: string): ReplicationView {
     hasBacklog: false,
     replicas: [],
     primary: null,
+    primaryOwners: null,
     failover: "no-failover",
     tornSeats: [],
   };

@@ -38,6 +38,9 @@ function takeOption(session: Session, args: Args, i: number, about: ReplicaOptio
       }
       about.address = args.text(value);
       return null;
+    case "zerohop-owners":
+      about.owners = args.text(value).slice(0, ADDRESS_BYTES_MAX);
+      return null;
     case "capa":
       if (args.is(value, "EOF")) about.takesUnsized = true;
       if (args.is(value, "PSYNC2")) about.takesNewId = true;
@@ -100,7 +103,9 @@ export const REPLCONF: CommandSpec = {
       if (problem !== UNANSWERED) reply.error(problem);
       return;
     }
-    reply.ok();
+    const { topology } = session.server;
+    const tellsOwners = topology !== null && args.count > 1 && args.is(1, "ZEROHOP-OWNERS");
+    reply.simple(tellsOwners ? `OK ${topology.announcement}` : "OK");
   },
 };
 

@@ -122,7 +122,8 @@ export class Admission {
     const { context, exec } = this.parts;
     const { flagBits } = command;
     // In a cluster, EXEC leads to the new primary by itself.
-    const queued = session.node < 0 ? exec.flagBitsOf(session, command) & FLAG_WRITE : 0;
+    const isRedirected = session.node >= 0 && context.topology?.isUp !== true;
+    const queued = !isRedirected ? exec.flagBitsOf(session, command) & FLAG_WRITE : 0;
     return (
       context.gate.refusal(command, flagBits | queued) ??
       seatRefusal(context, session, command, args)

@@ -7,7 +7,8 @@ import type { Command } from "../../commands/command.ts";
 import type { KeyList } from "../../commands/key-specs.ts";
 import type { Session } from "../../commands/session.ts";
 import { CLUSTERDOWN_UNBOUND, CROSSSLOT } from "../../protocol/errors.ts";
-import { ROUTE_ASKING, redirectOf } from "../../topology/redirect.ts";
+import { redirectOf } from "../../topology/redirect.ts";
+import { ROUTE_ASKING } from "../../topology/route-bits.ts";
 import { rowState, SLOT_NOBODY } from "../../topology/slot-map.ts";
 import type { ThreadContext } from "../context.ts";
 
@@ -52,7 +53,9 @@ export class Route {
     this.session = session;
   }
 
-  /** Takes the keys of a request into account. Returns an error that nothing can change any more. */
+  /**
+   * Takes the keys of a request into account. Returns an error that nothing can change any more.
+   */
   add(args: Args, keys: KeyList, routing: number): string | null {
     const { context, session } = this;
     const { cluster, config } = context;

@@ -2,6 +2,7 @@
  * What all threads must agree on and is not keys: publishes changes to the control log, and applies
  * those that any thread has published to the parts of this one.
  */
+
 import type { Users } from "../../acl/users.ts";
 import type { SettingsHost } from "../../commands/server/host.ts";
 import type { ReplicationView } from "../../commands/server/replication-host.ts";
@@ -19,6 +20,7 @@ import { NO_REPLICAS, READONLY, STALE } from "../dispatch/gate.ts";
 import type { SessionRegistry } from "../session/registry.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { Housekeeping } from "./housekeeping.ts";
+import { updateOwnerRoles } from "./owner-roles.ts";
 
 export type SettingsParts = {
   readonly context: ThreadContext;
@@ -52,6 +54,7 @@ export class ThreadSettings implements SettingsHost {
   constructor(parts: SettingsParts) {
     this.parts = parts;
     this.oomScoreBefore = parts.context.facts.oomScoreBefore;
+    updateOwnerRoles(parts.context);
     this.configChanged();
   }
 
@@ -82,6 +85,7 @@ export class ThreadSettings implements SettingsHost {
         return;
       case "seats":
         context.seats!.view = entry.view;
+        updateOwnerRoles(context);
         return;
       case "reason":
         context.gate.set(entry.reason, entry.on, entry.text);
@@ -147,6 +151,7 @@ export class ThreadSettings implements SettingsHost {
     const isDemoted = context.replication.primary === null && Boolean(changes.primary);
     context.replication = { ...context.replication, ...changes };
     if (changes.failover !== undefined) registry.pause.failOver(changes.failover !== "no-failover");
+    updateOwnerRoles(context);
     if (isDemoted) host.soon(() => registry.blocked.dismissAll());
     this.careChanged();
   }

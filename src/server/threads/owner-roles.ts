@@ -1,0 +1,17 @@
+/** Gives the shard owners of a process the role that replication and elections give the process. */
+import { siteOf } from "../../topology/owner-sites.ts";
+import { PRIMARY_SEAT } from "../../topology/seat-map.ts";
+import type { ThreadContext } from "../context.ts";
+
+export function updateOwnerRoles({ replication, seats, topology }: ThreadContext): void {
+  if (topology === null) return;
+  const { primary, primaryOwners, replicas } = replication;
+  const owners = topology.nodes.length;
+  const site = primary === null ? null : siteOf(primary.host, primaryOwners ?? "", owners);
+  const following = replicas
+    .filter(({ state }) => state === "online")
+    .flatMap((replica) => siteOf(replica.address, replica.owners, owners) ?? []);
+  const isElected = seats === null || seats.isDivided || seats.view.rows[PRIMARY_SEAT]!.isOpen;
+  const isVacant = !isElected && (primary === null || primaryOwners === null);
+  topology.setSites({ primary: site, replicas: site === null ? following : [null] }, isVacant);
+}

@@ -1,0 +1,8 @@
+/** What a request does, as far as redirects depend on it: bits of `Command.routing`. */
+export const ROUTE_WRITES = 1;
+/** It is about channels, not keys. */
+export const ROUTE_CHANNEL = 2;
+/** It comes from a node that gives the slot away, or after ASKING. */
+export const ROUTE_ASKING = 4;
+/** MIGRATE: it works on the keys that are here. */
+export const ROUTE_MIGRATE = 8;

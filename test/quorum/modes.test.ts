@@ -1,0 +1,112 @@
+/** Shard owners together with replicas, a quorum and scopes. `src/config` tests the refusals. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { Cluster } from "ioredis";
+import { follow, until } from "../replication/support.ts";
+import { type Server, startZeroHop } from "../support/servers.ts";
+import { line, startTrio, untilEqual, writerFirst } from "./members.ts";
+
+const OWNERS = { "shard-owners": 2, "shard-owners-port": "auto" };
+/** Of the key "foo", which the second of two owners has. */
+const SLOT = 12182;
+
+function clusterClient(t: TestContext, servers: readonly Server[]): Cluster {
+  const seeds = servers.map(({ ownerPorts }) => ({ host: "127.0.0.1", port: ownerPorts[0]! }));
+  const client = new Cluster(seeds, {
+    maxRedirections: 600,
+    retryDelayOnMoved: 100,
+    slotsRefreshTimeout: 20_000,
+  });
+  // It reports each lost connection, and these tests kill servers.
+  client.on("error", () => {});
+  t.after(() => client.disconnect());
+  return client;
+}
+
+async function write(client: Cluster, prefix: string): Promise<void> {
+  for (let i = 0; i < 20; i++) await client.set(`${prefix}${i}`, i);
+}
+
+function movedTo(server: Server): string {
+  return `-MOVED ${SLOT} 127.0.0.1:${server.ownerPorts[1]}`;
+}
+
+test("owners of a replica are replicas of the primary's owners, if there are as many", async (t) => {
+  const start = async (owners: number): Promise<Server> => {
+    const server = await startZeroHop({
+      ...OWNERS,
+      "shard-owners": owners,
+      threads: 2,
+      save: "",
+      "repl-diskless-sync-delay": 0,
+    });
+    t.after(() => server.end("SIGKILL"));
+    return server;
+  };
+  const [first, second, odd] = await Promise.all([start(2), start(2), start(1)]);
+  const primary = await first.connectTo(first.ownerPorts[1]!);
+  const replica = await second.connectTo(second.ownerPorts[1]!);
+  await follow(replica, first);
+  await follow(await odd.connect(), first);
+  await line(primary, "SET", "foo", "v");
+  assert.equal(await line(primary, "WAIT", 2, 0), ":2");
+
+  const [id, replicaId] = [
+    await line(primary, "CLUSTER", "MYID"),
+    await line(replica, "CLUSTER", "MYID"),
+  ];
+  assert.equal(
+    await line(primary, "CLUSTER", "REPLICAS", id),
+    `*1 ${replicaId} 127.0.0.1:${second.ownerPorts[1]}@0 slave ${id} 0 0 2 connected`,
+  );
+  assert.match(await line(primary, "CLUSTER", "INFO"), /cluster_known_nodes:4/);
+  for (const view of ["SLOTS", "SHARDS"]) {
+    assert.equal(await line(replica, "CLUSTER", view), await line(primary, "CLUSTER", view));
+  }
+  assert.equal(await line(replica, "GET", "foo"), movedTo(first));
+  await line(replica, "READONLY");
+  assert.equal(await line(replica, "GET", "foo"), "v");
+  assert.equal(await line(replica, "SET", "foo", "w"), movedTo(first));
+  assert.match(await line(await odd.connectTo(odd.ownerPorts[0]!), "DEL", "foo"), /^-READONLY/);
+
+  const client = clusterClient(t, [first]);
+  await write(client, "before");
+  assert.equal(await line(primary, "FAILOVER", "TO", "127.0.0.1", second.port), "+OK");
+  assert.equal(await line(primary, "SET", "foo", "w"), movedTo(second));
+  await write(client, "after");
+  assert.equal(await line(await second.connect(), "DBSIZE"), ":41");
+});
+
+test("after an election a cluster client goes on, and the old owners answer MOVED", async (t) => {
+  const [old, b, c] = await writerFirst(await startTrio(t, OWNERS));
+  await old.untilSays("WAIT 2 100", ":2");
+  const client = clusterClient(t, [old.server]);
+  await write(client, "before");
+  await old.untilSays("WAIT 2 100", ":2");
+  await old.kill();
+  await write(client, "after");
+  const [next] = await writerFirst([b, c]);
+  await old.start();
+  const owner = await old.server.connectTo(old.server.ownerPorts[1]!);
+  await until(
+    "it leads to the new owner",
+    async () => (await line(owner, "DEL", "foo")) === movedTo(next.server),
+  );
+  await untilEqual([old, b, c]);
+  assert.equal(await old.say("DBSIZE"), ":40");
+});
+
+test("with scopes each member's owners are a cluster that writes that member's scopes", async (t) => {
+  const [a, b, c] = await startTrio(t, { ...OWNERS, scopes: "bill:=a|b" });
+  await writerFirst([a], "bill:probe");
+  await write(clusterClient(t, [a.server]), "bill:before");
+  await untilEqual([a, b, c]);
+  await a.untilSays("WAIT 2 100", ":2");
+  const client = clusterClient(t, [b.server]);
+  await assert.rejects(client.set("bill:k", 1), { message: `MISDIRECTED writer is ${a.address}` });
+  await a.kill();
+  await writerFirst([b], "bill:probe");
+  await write(client, "bill:after");
+  await untilEqual([b, c]);
+  assert.equal(await b.say("DBSIZE"), ":40");
+});
