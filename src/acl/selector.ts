@@ -192,6 +192,11 @@ export class Selector {
     );
   }
 
+  mayReadAllKeys(command: string): boolean {
+    if (this.allowed[this.catalog.declared(command)!.id] !== 1) return false;
+    return this.hasAllKeys || this.keys.some(({ text, use }) => text === "*" && (use & READ) !== 0);
+  }
+
   /** Whether a channel may be used. A pattern must be one of the rules itself. */
   mayUse(channel: string, isPattern: boolean): boolean {
     if (this.hasAllChannels) return true;

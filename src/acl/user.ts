@@ -22,14 +22,14 @@ export class User {
   private own: Selector;
   private more: Selector[] = [];
   private readonly catalog: CommandCatalog;
-  private readonly hasAllChannels: boolean;
+  private readonly hasAllChannels: () => boolean;
 
   /** `hasAllChannels`: as `acl-pubsub-default` says for a new user. */
-  constructor(name: string, catalog: CommandCatalog, hasAllChannels: boolean) {
+  constructor(name: string, catalog: CommandCatalog, hasAllChannels: () => boolean) {
     this.name = name;
     this.catalog = catalog;
     this.hasAllChannels = hasAllChannels;
-    this.own = new Selector(catalog, hasAllChannels);
+    this.own = new Selector(catalog, hasAllChannels());
   }
 
   get isFree(): boolean {
@@ -47,6 +47,7 @@ export class User {
 
   /** Applies one rule. Returns what is wrong with it, or null. */
   apply(rule: string): string | null {
+    if (rule === "") return null;
     if (rule.startsWith("(")) return this.addSelector(rule);
     const value = rule.slice(1);
     switch (rule[0]) {
@@ -102,11 +103,11 @@ export class User {
     this.passwords = [];
     this.isSanitized = true;
     this.more = [];
-    this.own = new Selector(this.catalog, this.hasAllChannels);
+    this.own = new Selector(this.catalog, this.hasAllChannels());
   }
 
   private addSelector(rule: string): string | null {
-    const selector = new Selector(this.catalog, this.hasAllChannels);
+    const selector = new Selector(this.catalog, this.hasAllChannels());
     for (const word of rule.slice(1, -1).split(" ")) {
       if (word === "") continue;
       const wrong = selector.apply(word);
@@ -142,6 +143,10 @@ export class User {
       if (found === null || gotFurther(found, denial)) found = denial;
     }
     return found;
+  }
+
+  mayReadAllKeys(command: string): boolean {
+    return this.selectors.some((selector) => selector.mayReadAllKeys(command));
   }
 
   mayUseChannel(channel: string, isPattern: boolean): boolean {

@@ -2,12 +2,15 @@
  * The users as one thread knows them: every thread applies the same rules in the order of the
  * control log. A user stays the same object for as long as it exists, so that sessions can hold it.
  */
+
 import type { Args } from "../base/args.ts";
 import type { CommandCatalog, CommandFacts } from "../commands/catalog.ts";
 import { DEFAULT_USER } from "../commands/connection/client-names.ts";
 import { KeyList } from "../commands/key-specs.ts";
 import type { SessionUser, UserFacts, UsersHost } from "../commands/server/host.ts";
 import type { Config } from "../config/config.ts";
+import { splitWords } from "../config/quoting.ts";
+import { userLine } from "../config/special-types.ts";
 import type { Denial } from "./selector.ts";
 import { joinSelectors, User } from "./user.ts";
 
@@ -21,6 +24,9 @@ export type UsersLog = {
 export const APPLICATION: SessionUser = { name: DEFAULT_USER, isFree: true };
 
 const FREE: readonly string[] = ["on", "nopass", "~*", "&*", "+@all"];
+
+/** The users of the configuration are wrong: the server must not start. */
+export class BadUsers extends Error {}
 
 export class Users implements UsersHost {
   readonly initial: User;
@@ -37,14 +43,13 @@ export class Users implements UsersHost {
     this.initial = this.apply(DEFAULT_USER, FREE);
     const password = config.text("requirepass");
     if (password !== "") this.setDefaultPassword(password);
-    if (config.text("aclfile") === "") return;
-    const users = this.readFile();
-    if (typeof users === "string") throw new Error(`Aborting startup: ${users}`);
+    const users = config.text("aclfile") === "" ? this.readDirective() : this.readFile();
+    if (typeof users === "string") throw new BadUsers(users);
     for (const [name, rules] of users) this.apply(name, rules);
   }
 
   private make(name: string): User {
-    const hasAllChannels = this.config.text("acl-pubsub-default") === "allchannels";
+    const hasAllChannels = (): boolean => this.config.text("acl-pubsub-default") === "allchannels";
     return new User(name, this.catalog, hasAllChannels);
   }
 
@@ -137,11 +142,32 @@ export class Users implements UsersHost {
     return null;
   }
 
+  directive(): string {
+    if (this.config.text("aclfile") !== "") return "";
+    // A line for a default user that has only `requirepass` would override later edits of that.
+    const plain = this.make(DEFAULT_USER);
+    const password = this.config.text("requirepass");
+    for (const rule of [...FREE, password === "" ? "" : `>${password}`]) plain.apply(rule);
+    const lines = this.lines().filter((line) => line !== plain.describe());
+    return lines.map((line) => userLine(line.split(" ").slice(1))).join("\n");
+  }
+
+  private readDirective(): Map<string, readonly string[]> | string {
+    const users = new Map<string, readonly string[]>();
+    for (const line of this.config.text("user").split("\n")) {
+      const words = splitWords(line)!;
+      const error = line === "" ? null : this.readLine(words, users);
+      if (error !== null) return `Error in user declaration '${words[1]}': ${error}`;
+    }
+    return users;
+  }
+
   /** The rules of all users in `aclfile`; a text says what is wrong there. */
   private readFile(): Map<string, readonly string[]> | string {
     const { config } = this;
     const file = config.text("aclfile");
-    const read = config.host.readFile(file);
+    if (config.text("user") !== "") return "user and aclfile exclude each other";
+    const read = config.host.readFile(config.host.resolvePath(config.dir, file));
     if (!read.ok) return `Error loading ACLs, opening file '${file}': ${read.error}`;
     const users = new Map<string, readonly string[]>();
     const wrong: string[] = [];
@@ -182,7 +208,10 @@ export class Users implements UsersHost {
   save(): string | null {
     const { config } = this;
     const text = this.lines().join("\n");
-    const wrong = config.host.replaceFile(config.text("aclfile"), `${text}\n`);
+    const wrong = config.host.replaceFile(
+      config.host.resolvePath(config.dir, config.text("aclfile")),
+      `${text}\n`,
+    );
     return wrong === null
       ? null
       : "There was an error trying to save the ACLs. Please check the server logs for more " +

@@ -20,10 +20,35 @@ const STAT_METRICS: Readonly<Record<Counted, StatMetric | null>> = {
   ],
   connections_rejected: ["counter", "rejected_connections_total", "Refused because of maxclients."],
   connections_current: ["gauge", "connected_clients", "Clients connected now."],
+  pubsub_clients: ["gauge", "pubsub_clients", "Clients that subscribe to something."],
+  watching_clients: ["gauge", "watching_clients", "Clients that watch keys."],
+  tracking_clients: ["gauge", "tracking_clients", "Clients with tracking on."],
+  tracking_keys: [
+    "gauge",
+    "tracking_keys",
+    "Keys that tracking clients have read, counted by each thread.",
+  ],
+  tracking_items: [
+    "gauge",
+    "tracking_items",
+    "Pairs of a tracking client and a key that it has read.",
+  ],
+  tracking_prefixes: [
+    "gauge",
+    "tracking_prefixes",
+    "Prefixes that clients track, counted by each thread.",
+  ],
+  acl_denied_command: [
+    "counter",
+    "acl_denied_command_total",
+    "Commands that their user may not run.",
+  ],
+  acl_denied_key: ["counter", "acl_denied_key_total", "Commands refused for a key."],
+  acl_denied_channel: ["counter", "acl_denied_channel_total", "Commands refused for a channel."],
   blocked_clients: [
     "gauge",
     "blocked_clients",
-    "Clients whose command waits: for the end of CLIENT PAUSE, or WAIT.",
+    "Clients whose command waits: for a key, for replicas or for the end of CLIENT PAUSE.",
   ],
   clients_in_timeout_table: [
     "gauge",

@@ -2,6 +2,7 @@
  * This process as a node of a Redis Cluster, on its main thread: joins the rules of `state/` and
  * the bus to the directives, the file and the threads.
  */
+
 import type { ClusterAnswer, ClusterOrder } from "../commands/cluster/host.ts";
 import type { Config } from "../config/config.ts";
 import type { Disk } from "../env/disk.ts";
@@ -18,6 +19,7 @@ import type {
   ClusterThreads,
   Spread,
 } from "../server/threads/cluster-port.ts";
+import { clientPort } from "../topology/cluster-map.ts";
 import { answerTo } from "./answers.ts";
 import { ClusterBus } from "./bus/bus.ts";
 import { settingsOf } from "./settings.ts";
@@ -120,7 +122,13 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   follow(primary: ClusterNode | null): void {
-    const place = primary === null ? null : { host: primary.ip, port: primary.tcpPort };
+    const place =
+      primary === null
+        ? null
+        : {
+            host: primary.ip,
+            port: clientPort(primary, this.parts.config.flag("tls-replication")),
+          };
     this.parts.threads.ask(FOLLOW, place, () => {});
   }
 

@@ -32,7 +32,9 @@ export function settingsOf(config: Config, place: ClusterPlace): ClusterSettings
     get linkBufferLimit() {
       return config.number("cluster-link-sendbuf-limit");
     },
-    tlsCluster: false,
+    get tlsCluster() {
+      return config.flag("tls-cluster");
+    },
     get ip() {
       return config.announceIp;
     },
@@ -45,7 +47,9 @@ export function settingsOf(config: Config, place: ClusterPlace): ClusterSettings
     get tcpPort() {
       return config.number("cluster-announce-port") || place.port;
     },
-    tlsPort: 0,
+    get tlsPort() {
+      return config.number("cluster-announce-tls-port") || config.number("tls-port");
+    },
     get busPort() {
       return config.number("cluster-announce-bus-port") || place.busPort;
     },

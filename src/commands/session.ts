@@ -40,6 +40,8 @@ export type Session = {
   readonly remote: string;
   readonly local: string;
   readonly isUnix: boolean;
+  /** It came by TLS. */
+  readonly isSecure?: boolean;
   /** True if the peer is on a loopback address or a unix socket. */
   readonly isLocal: boolean;
   db: number;

@@ -6,13 +6,23 @@
 import { CLUSTER_PORT_OFFSET, PORT_MAX, QUORUM_PORT_OFFSET } from "../limits.ts";
 import { AUTO_PORT, type Config } from "./config.ts";
 import { parseRoster } from "./roster.ts";
+import { tlsProblem } from "./tls.ts";
 
 /** A block of TCP ports that the process will listen on, and the directive that says so. */
 export type Listener = { directive: string; first: number; count: number };
 
 /** The first rule that is broken, or null. */
 export function checkConfig(config: Config): string | null {
-  for (const rule of [exclusions, needs, ownerPorts, otherPorts, collisions, reachable, quorum]) {
+  for (const rule of [
+    exclusions,
+    needs,
+    ownerPorts,
+    otherPorts,
+    collisions,
+    reachable,
+    quorum,
+    tlsProblem,
+  ]) {
     const broken = rule(config);
     if (broken !== null) return broken;
   }
@@ -43,7 +53,8 @@ function quorumPort(config: Config): number {
 
 function clusterPort(config: Config): number {
   const port = config.number("cluster-port");
-  return port === 0 && config.port > 0 ? config.port + CLUSTER_PORT_OFFSET : port;
+  const base = config.flag("tls-cluster") ? config.number("tls-port") : config.port;
+  return port === 0 && base > 0 ? base + CLUSTER_PORT_OFFSET : port;
 }
 
 /** Pairs of modes that are never on together. */
@@ -68,6 +79,12 @@ function needs(config: Config): string | null {
   if (peers !== (config.text("quorum-node-id") !== "")) {
     return "quorum-node-id and quorum-peers need each other";
   }
+  if (
+    config.flag("cluster-enabled") &&
+    config.flag("tls-cluster") &&
+    config.number("tls-port") === 0
+  )
+    return "tls-cluster needs tls-port";
   if (config.text("scopes") !== "" && !peers) return "scopes needs quorum-peers";
   return null;
 }

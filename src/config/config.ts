@@ -39,6 +39,8 @@ export class Config {
   readonly host: ConfigHost;
   /** Counts the calls of `apply`. */
   generation = 0;
+  /** Counts the changes of `tls-` directives. */
+  tlsGeneration = 0;
   /** Absolute path of the file it was loaded from, or empty. */
   file = "";
   /** Connections the server has room for; CONFIG SET maxclients may not go beyond. */
@@ -143,6 +145,7 @@ export class Config {
   apply(changes: readonly Change[]): void {
     for (const { name, text, shownOnly } of changes) {
       assert(this.#texts.has(name), `no directive ${name}`);
+      if (name.startsWith("tls-")) this.tlsGeneration++;
       if (shownOnly === true) {
         this.#shown.set(name, text);
       } else {
@@ -163,6 +166,8 @@ export class Config {
       if (!/[[*?]/.test(pattern)) {
         const named = findDirective(pattern);
         const key = lowerText(pattern);
+        // Redis: users are for ACL LIST, which shows no password.
+        if (key === "user") continue;
         if (named !== undefined && !found.has(key)) found.set(key, { ...named, shown: pattern });
         continue;
       }
@@ -220,7 +225,9 @@ export class Config {
     }
     const changes: Change[] = [];
     for (const [name, text] of staged) {
-      if (text !== this.text(name)) changes.push({ name, text });
+      // Redis: naming the same file again is how a renewed certificate is loaded.
+      if (text !== this.text(name) || /^tls-.*-(file|dir)$/.test(name))
+        changes.push({ name, text });
     }
     return { ok: true, changes };
   }

@@ -155,7 +155,6 @@ function setByWords(state: State, place: Place, words: readonly string[], depth:
     case "rename-command":
       if (values.length !== 2) return `${place}: rename-command: wrong number of arguments`;
       return rename(state, place, values[0]!, values[1]!);
-    case "user":
     case "loadmodule":
     case "sentinel":
       setPlace(state, name, place);

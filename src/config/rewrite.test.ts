@@ -101,8 +101,8 @@ test("values that are unset or the default lose their lines", () => {
 
 test("lines that cannot be read become comments", () => {
   const config = loaded(new FakeSource());
-  const text = rewritten(config, 'nosuch 1\nlogfile "x\nuser default on\nport 1\n');
-  assert.match(text, /^# \?\?\? nosuch 1\n# \?\?\? logfile "x\nuser default on\nport 6379\n/);
+  const text = rewritten(config, 'nosuch 1\nlogfile "x\nloadmodule x\nport 1\n');
+  assert.match(text, /^# \?\?\? nosuch 1\n# \?\?\? logfile "x\nloadmodule x\nport 6379\n/);
 });
 
 test("auto stays auto", () => {

@@ -2,6 +2,7 @@
  * The types that one directive each has: lists with a form of their own, event classes, addresses,
  * a directory. Error texts are Redis's.
  */
+
 import { cString, lowerText } from "../base/bytes.ts";
 import { parseMemory } from "../base/memory-text.ts";
 import { BIND_ADDRESSES_MAX, HOSTNAME_BYTES_MAX, OWNERS_MAX } from "../limits.ts";
@@ -267,3 +268,19 @@ export function defragError(text: string): string | null {
     "modified Jemalloc like the one shipped by default with the Redis source distribution"
   );
 }
+
+export function userLine(words: readonly string[]): string {
+  return ["user", ...words.map((word) => (/^[!#-&(-~]+$/.test(word) ? word : quote(word)))].join(
+    " ",
+  );
+}
+
+/** Each line adds a user; the value is those lines. The rules are checked when users are made. */
+export const userLines: ValueType = {
+  label: "a name and rules",
+  several: true,
+  parse: (words, { adding, current }) =>
+    good(words[0] ? (adding ? `${current}\n` : "") + userLine(words) : current),
+  rewrite: (_name, text) =>
+    text === "" ? [] : text.split("\n").map((line) => ({ line, force: true })),
+};

@@ -11,7 +11,6 @@ import { type AcceptedHandle, SocketLink } from "../env/socket-link.ts";
 import { systemTimers } from "../env/system.ts";
 import { UNIX_PATH_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
-import { acceptsPeer, PROTECTED_MODE_ERROR } from "../server/session/protected-mode.ts";
 import type { Ending } from "./call-host.ts";
 import { StoreError } from "./errors.ts";
 import { hearBell } from "./sessions/bell.ts";
@@ -167,11 +166,6 @@ export class Listener implements Ending {
     const { config } = server.context;
     const isUnix = place.path !== "";
     const socket = new SocketLink(handle, isUnix ? place.path : null, config.tcpKeepalive);
-    if (!acceptsPeer(config, socket.remote, isUnix)) {
-      socket.write(PROTECTED_MODE_ERROR, 0, PROTECTED_MODE_ERROR.length);
-      socket.end();
-      return;
-    }
     const link = new GuardedLink(thread, socket, (gone) => this.gone(gone));
     let session: ClientSession | null = null;
     const isSound = thread.guarded(() => {

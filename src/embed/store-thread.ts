@@ -45,7 +45,7 @@ import {
 } from "../memory/layout.ts";
 import { acquire, release } from "../memory/lock.ts";
 import type { ChunkMessage } from "../memory/pool.ts";
-import { statIndex } from "../observe/counters.ts";
+import { SESSION_GAUGES, statIndex } from "../observe/counters.ts";
 import type { Reply } from "../protocol/reply.ts";
 import { luaScripts } from "../script/script-room.ts";
 import { DONE } from "../server/dispatch/outcome.ts";
@@ -101,13 +101,6 @@ export function asOfNow(handle: WholeHandle): WholeHandle {
   }
   return handle;
 }
-
-/** What a thread counts up and down: of one that is gone there is none left. */
-const OF_SESSIONS: readonly number[] = [
-  statIndex("connections_current"),
-  statIndex("blocked_clients"),
-  statIndex("clients_in_timeout_table"),
-];
 
 export class StoreThread implements CallHost, ThreadHost {
   readonly about: StoreShared;
@@ -467,7 +460,7 @@ export class StoreThread implements CallHost, ThreadHost {
   private giveBack(row: number): boolean {
     const { server } = this;
     server.context.clients.freeAllOf(row);
-    for (const gauge of OF_SESSIONS) server.context.stats.clear(row, gauge);
+    for (const gauge of SESSION_GAUGES) server.context.stats.clear(row, statIndex(gauge));
     Atomics.sub(this.control, H_RESERVED_UNITS, this.members.takeReserved(row));
     const { heap } = server.context.store;
     freeLooseOf(heap, row);

@@ -28,7 +28,9 @@ export type RandomSource = {
 };
 
 export type Timers = {
-  /** Calls `run` every `ms` until the returned function is called. Does not keep a process alive. */
+  /**
+   * Calls `run` every `ms` until the returned function is called. Does not keep a process alive.
+   */
   every(ms: number, run: () => void): () => void;
   after(ms: number, run: () => void): () => void;
 };
@@ -55,9 +57,12 @@ export type Link = {
   destroy(): void;
   /**
    * Reads no more, and gives what is below it away: to be sent to another thread, after which this
-   * link is to be destroyed. Missing where there is no such thing.
+   * link is to be destroyed. One that cannot move returns the name for a `RelayedLink`.
    */
-  giveAway?(): { close(): void; unref(): void };
+  giveAway?(): { close(): void; unref(): void } | string;
+  readonly isSecure?: true;
+  /** Reads what has arrived without the event loop, and returns the number of bytes. */
+  readNow?(into: Uint8Array): number;
   readonly remote: string;
   readonly local: string;
   /** The file descriptor, -1 if there is none. */

@@ -16,6 +16,7 @@ import { binding, lastWriteWasAsync, newWriteRequest } from "./stream-binding.ts
 export const PASS_CONNECTION = 1;
 export const PASS_UNIX_CONNECTION = 2;
 export const PASS_LISTENER = 3;
+export const PASS_TLS_CONNECTION = 4;
 
 type PipeHandle = AcceptedHandle & {
   open(fd: number): number;
@@ -92,9 +93,9 @@ function hubPath(name: string): string {
 }
 
 /**
- * The receiving end: connects to the hub and calls `received` with each handle, or with null for one
- * that the system had no descriptor for. Calls `failed` if it cannot connect: the hub is gone where
- * the start has failed meanwhile.
+ * The receiving end: connects to the hub and calls `received` with each handle, or with null for
+ * one that the system had no descriptor for. Calls `failed` if it cannot connect: the hub is gone
+ * where the start has failed meanwhile.
  */
 export function receiveHandles(
   path: string,
@@ -123,4 +124,19 @@ export function receiveHandles(
   request.oncomplete = connected;
   const status = pipe.connect(request, path);
   if (status !== 0) connected(status);
+}
+
+/**
+ * A handle for a connection that another thread has accepted, for a thread that cannot read its
+ * pipe. The other thread must never use or close its own handle again: the descriptor is the same.
+ */
+export function adoptHandle(descriptor: number, isUnix: boolean): AcceptedHandle | null {
+  type Opened = new (type: number) => PipeHandle;
+  const wrap = binding(isUnix ? "pipe_wrap" : "tcp_wrap") as {
+    Pipe: Opened;
+    TCP: Opened;
+    constants: { SOCKET: number };
+  };
+  const handle = new (isUnix ? wrap.Pipe : wrap.TCP)(wrap.constants.SOCKET);
+  return handle.open(descriptor) === 0 ? handle : null;
 }

@@ -2,7 +2,9 @@
  * Connections to other processes. `systemNetwork` is the real thing; the simulator and tests have
  * their own.
  */
+
 import { getSystemErrorName } from "node:util";
+import { PORT_MAX } from "../limits.ts";
 import type { Link, LinkHandler } from "./env.ts";
 import { listenAt } from "./listen.ts";
 import { type AcceptedHandle, SocketLink } from "./socket-link.ts";
@@ -25,8 +27,8 @@ export type Network = {
   listen(place: Place, accepted: (link: Link) => LinkHandler | null): Listening;
   /**
    * Opens a connection and calls back later: with the link, or with null and whether the other side
-   * has refused it, which says that the machine lives and the process does not. `opened` returns who
-   * hears what comes in; null gives the link back. The returned function gives up.
+   * has refused it, which says that the machine lives and the process does not. `opened` returns
+   * who hears what comes in; null gives the link back. The returned function gives up.
    */
   connect(
     place: Place,
@@ -83,6 +85,7 @@ export function systemNetwork(keepAliveSeconds: number, holds = true): Network {
       // Addresses in numbers come back at once.
       process.getBuiltinModule("node:dns").lookup(place.host, (error, address) => {
         if (error !== null) failed(error.code);
+        else if (place.port !== (place.port & PORT_MAX)) failed("EINVAL");
         else if (isWanted) {
           const handle = dial(address, place.port, (status) => {
             dialled = null;

@@ -8,6 +8,7 @@
  *
  * Reading, errors and closing are left to a net.Socket around the same handle.
  */
+import { readSync } from "node:fs";
 import { Socket } from "node:net";
 import type { Link, LinkHandler } from "./env.ts";
 import {
@@ -183,6 +184,15 @@ export class SocketLink implements Link {
 
   resume(): void {
     this.socket.resume();
+  }
+
+  readNow(into: Uint8Array): number {
+    try {
+      return this.socket.destroyed ? 0 : readSync(this.descriptor, into);
+    } catch {
+      // Nothing has come, or the connection has failed, which the event loop will find too.
+      return 0;
+    }
   }
 
   giveAway(): AcceptedHandle {

@@ -82,7 +82,7 @@ export abstract class Changes extends RecordWriter {
     }
     const tracked = store.control[shardRow(shard) + S_TRACKED]!;
     if (tracked !== 0) {
-      store.tracker?.changed(tracked, args.source(i), args.start[i]!, args.end[i]!);
+      store.tracker?.changed(tracked, args.source(i), args.start[i]!, args.end[i]!, true);
     }
     const { listener } = store;
     if (listener === null || event === "") return;
@@ -90,8 +90,8 @@ export abstract class Changes extends RecordWriter {
   }
 
   /**
-   * So many keys are about to change that nobody names one by one: all in the scope. With `other`, the
-   * two databases are exchanged. All shards are locked.
+   * So many keys are about to change that nobody names one by one: all in the scope. With `other`,
+   * the two databases are exchanged. All shards are locked.
    */
   changesAll(keys: number, other: Changes | null = null): void {
     const { store } = this;
@@ -106,7 +106,9 @@ export abstract class Changes extends RecordWriter {
     for (let shard = store.shardOf(this.scopeFirst); shard <= last; shard++) {
       if ((store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) === 0) continue;
       store.interest.eachKey(shard, this.index, (row, key) => {
-        if (!this.has(key) && other?.has(key) !== true) return;
+        // A watched key that has expired since has changed; one that arrives expired changes
+        // nothing.
+        if (!this.has(key, true) && other?.has(key, false) !== true) return;
         if (store.interest.raise(row)) this.ready(key);
       });
     }
@@ -123,14 +125,18 @@ export abstract class Changes extends RecordWriter {
     this.store.ready.push({ database: this.index, args });
   }
 
-  private has({ source, view, start, end }: ViewedRange): boolean {
+  private has({ source, view, start, end }: ViewedRange, countsExpired: boolean): boolean {
     const { table } = this.store;
     const slot = keySlot(source, start, end);
     if (slot < this.scopeFirst || slot > this.scopeLast) return false;
-    return table.find(this.rootOf(slot), table.hash(view, start, end), view, start, end) !== 0;
+    const p = table.find(this.rootOf(slot), table.hash(view, start, end), view, start, end);
+    const expiry = p === 0 || countsExpired ? 0 : this.expiryOf(p);
+    return p !== 0 && (expiry === 0 || expiry >= this.store.now);
   }
 
-  /** Redis: a key that expires or is evicted is told of, but is no change that a save is due for. */
+  /**
+   * Redis: a key that expires or is evicted is told of, but is no change that a save is due for.
+   */
   protected removes(event: string, p: number, slot: number): void {
     const { store, key } = this;
     store.kept.keepRecord(this.index, slot, p);
@@ -143,7 +149,7 @@ export abstract class Changes extends RecordWriter {
     key.view = this.viewOf(p);
     key.start = this.keyAt(p);
     key.end = key.start + this.keyLength(p);
-    if (tracked !== 0) store.tracker?.changed(tracked, key.source, key.start, key.end);
+    if (tracked !== 0) store.tracker?.changed(tracked, key.source, key.start, key.end, false);
     store.effects?.removed(this.index, slot, key.source, key.start, key.end);
     if (hasInterest) store.interest.changed(shard, this.index, key);
     if (event !== "")

@@ -60,7 +60,14 @@ export type Keeping = {
 
 /** Tells threads of this mask (modulo 32), whose clients keep values, of changes. */
 export type ChangeTracker = {
-  changed(threads: number, source: Uint8Array, start: number, end: number): void;
+  /** A key that expires or is evicted is not changed by the command under way. */
+  changed(
+    threads: number,
+    source: Uint8Array,
+    start: number,
+    end: number,
+    isByCommand: boolean,
+  ): void;
   changedAll(threads: number): void;
 };
 

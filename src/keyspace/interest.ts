@@ -15,7 +15,7 @@
 import type { ViewedRange } from "../base/byte-range.ts";
 import { copyBytes } from "../base/bytes.ts";
 import type { Heap } from "../memory/heap.ts";
-import { S_INTEREST, S_INTEREST_ROOT, shardRow } from "../memory/layout.ts";
+import { H_SHARDS, S_INTEREST, S_INTEREST_ROOT, shardRow } from "../memory/layout.ts";
 import { Elements } from "../structures/element.ts";
 import { INTEREST } from "../structures/record.ts";
 import type { Segments } from "../structures/segment.ts";
@@ -89,6 +89,20 @@ export class Interest {
 
   setWord(p: number, word: number, value: number): void {
     this.rows.viewOf(p).setInt32(this.rows.valueAt(p) + 4 * word, value, true);
+  }
+
+  /** Changes a shard's S_WATCHED_KEYS or S_AWAITED_KEYS. */
+  count(shard: number, counter: number, by: number): void {
+    this.heap.control[shardRow(shard) + counter]! += by;
+  }
+
+  /** Sum of such a counter over all shards; needs no lock. */
+  total(counter: number): number {
+    const { control } = this.heap;
+    let sum = 0;
+    for (let shard = 0; shard < control[H_SHARDS]!; shard++)
+      sum += control[shardRow(shard) + counter]!;
+    return sum;
   }
 
   /** A key has changed. True if somebody waits for it. */

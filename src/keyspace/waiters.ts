@@ -12,7 +12,7 @@
  */
 import type { Args } from "../base/args.ts";
 import type { Heap } from "../memory/heap.ts";
-import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
+import { CHUNK_SHIFT, S_AWAITED_KEYS, UNIT_MASK } from "../memory/layout.ts";
 import { I_FIRST, I_LAST, type Interest } from "./interest.ts";
 
 const NEXT = 0;
@@ -88,6 +88,7 @@ export class Waiters {
       this.setWord(p, ENDS + i, at - start);
     }
     const last = interest.word(row, I_LAST);
+    if (last === 0) interest.count(shard, S_AWAITED_KEYS, 1);
     if (last === 0) interest.setWord(row, I_FIRST, p);
     else this.setWord(last, NEXT, p);
     interest.setWord(row, I_LAST, p);
@@ -151,6 +152,7 @@ export class Waiters {
     if (before === 0) interest.setWord(row, I_FIRST, next);
     else this.setWord(before, NEXT, next);
     if (next === 0) interest.setWord(row, I_LAST, before);
+    if (before === 0 && next === 0) interest.count(shard, S_AWAITED_KEYS, -1);
     heap.free(shard, p);
   }
 

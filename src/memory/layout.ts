@@ -165,6 +165,9 @@ export const S_TRACKED = 20;
 export const S_SAVED_SLOT = 40;
 export const S_SAVED_DATABASE = 41;
 export const S_SAVED_HASH = 42;
+/** How many keys of the shard clients watch, and wait for. */
+export const S_WATCHED_KEYS = 45;
+export const S_AWAITED_KEYS = 46;
 /** Roots of the side shard's tables: three words. */
 export const S_SIDE_TABLES = 22;
 /** Lists of spans by the longest run of free pages, 1..8. */

@@ -6,6 +6,7 @@
 import { ClusterMember } from "../cluster/member.ts";
 import { parseNodesConf } from "../cluster/state/nodes-conf.ts";
 import type { Config } from "../config/config.ts";
+import { secured, type TlsSwitch } from "../config/tls.ts";
 import type { World } from "../env/world.ts";
 import { CLUSTER_PORT_OFFSET, QUORUM_PORT_OFFSET } from "../limits.ts";
 import { ReplicationFacts } from "../observe/replication-facts.ts";
@@ -18,8 +19,12 @@ type Log = (level: string, text: string) => void;
 
 /** Reads the member's files. Returns null for a server on its own, or why it must not start. */
 export function planMember(config: Config, world: World, log: Log): MemberPlan | string | null {
-  if (config.flag("cluster-enabled")) return planCluster(config, world, log);
-  return config.text("quorum-peers") === "" ? null : planQuorum(config, world, log);
+  const under = (directive: TlsSwitch): World => ({
+    ...world,
+    network: secured(world.network, config, directive, log),
+  });
+  if (config.flag("cluster-enabled")) return planCluster(config, under("tls-cluster"), log);
+  return config.text("quorum-peers") === "" ? null : planQuorum(config, under("tls-quorum"), log);
 }
 
 function planQuorum(config: Config, world: World, log: Log): MemberPlan | string {
@@ -45,7 +50,8 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
   const read = world.disk.readText(config.host.resolvePath(config.dir, name));
   if (!read.ok && !read.isMissing) return `cluster-config-file ${name}: ${read.error}`;
   // Redis: an empty file is one that was never written.
-  const saved = read.ok && read.file !== "" ? parseNodesConf(read.file, false) : null;
+  const saved =
+    read.ok && read.file !== "" ? parseNodesConf(read.file, config.flag("tls-cluster")) : null;
   if (typeof saved === "string") {
     return (
       `Unrecoverable error: corrupted cluster config file "${name}", ${saved}. ` +

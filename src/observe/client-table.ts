@@ -13,6 +13,7 @@
  *   848 i32 block word: the ticket of its wait, then 2 bits; 0 if it is not blocked
  *   852 i32 the last ticket given in this row
  *   856 text: name of the user
+ *   992 7 i32: see `ClientCounts`
  *
  * A reader may see a row in the middle of a change; it checks the id before and after.
  */
@@ -36,6 +37,10 @@ export const FLAG_BLOCKED: number = 1 << 6;
 export const FLAG_READING_PAUSED: number = 1 << 7;
 /** Its request waited, and somebody has asked that it be answered; shown instead of blocked. */
 export const FLAG_UNBLOCKED: number = 1 << 8;
+export const FLAG_SUBSCRIBED: number = 1 << 9;
+export const FLAG_IN_MULTI: number = 1 << 10;
+export const FLAG_TRACKING: number = 1 << 11;
+export const FLAG_BROADCAST: number = 1 << 12;
 
 /**
  * The low bits of a block word: its answer is being made, it is blocked, and what CLIENT UNBLOCK
@@ -72,6 +77,8 @@ const EVICTED_AT = 844;
 const BLOCK_AT = 848;
 const TICKET_AT = 852;
 const USER_AT = 856;
+const COUNTS_AT = 992;
+const COUNTS = 7;
 /** What counts more than this is shown as this. */
 const COUNT_MAX = 0x7fffffff;
 /** Longest text that fits each place. */
@@ -104,6 +111,17 @@ export type ClientRow = {
   libVersion: string;
   user: string;
 };
+
+/** `queued` and `redirect` are one more than CLIENT LIST shows, so that a new row has all 0. */
+export type ClientCounts = [
+  channels: number,
+  patterns: number,
+  shardChannels: number,
+  queued: number,
+  watches: number,
+  queuedBytes: number,
+  redirect: number,
+];
 
 /** How much a client holds beside what every one does, and whether it may be evicted for that. */
 export type ClientSize = {
@@ -219,6 +237,7 @@ export class ClientTable {
     this.f64[(base + 16) >> 3] = client.createdMs;
     this.i32[(base + 56) >> 2] = client.owner;
     this.i32[(base + DESCRIPTOR_AT) >> 2] = client.descriptor;
+    this.counts(client.row).fill(0);
     this.setState(client);
     this.setUse(client.row, client.createdMs, client.command, 0, 0, 0, 0);
     Atomics.store(this.i32, (base >> 2) + 1, ~client.id);
@@ -245,7 +264,7 @@ export class ClientTable {
     this.putText(base + NAME_AT, cString(client.name), NAME_BYTES_MAX);
     this.putText(base + LIBRARY_AT, cString(client.libName), LIBRARY_BYTES_MAX);
     this.putText(base + VERSION_AT, cString(client.libVersion), VERSION_BYTES_MAX);
-    this.putText(base + USER_AT, client.user, ROW_BYTES - USER_AT - 2);
+    this.putText(base + USER_AT, client.user, COUNTS_AT - USER_AT - 2);
   }
 
   /** The part of `setUse` that every turn changes. */
@@ -273,6 +292,12 @@ export class ClientTable {
     this.i32[at + 2] = Math.min(outputBytes, COUNT_MAX);
     this.i32[at + 4] = Math.min(argumentBytes, COUNT_MAX);
     this.i32[(base + QUERY_FREE_AT) >> 2] = Math.min(queryFreeBytes, COUNT_MAX);
+  }
+
+  /** A view of the row's counts. */
+  counts(row: number): ClientCounts {
+    const at = this.word(row) + (COUNTS_AT >> 2);
+    return this.i32.subarray(at, at + COUNTS) as unknown as ClientCounts;
   }
 
   /** Flags alone: what changes in the middle of a turn. */

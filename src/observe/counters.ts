@@ -7,6 +7,19 @@
  * belongs to one thread, so a row still has one writer.
  */
 
+/** What a thread counts up and down as its sessions come, change and go. */
+export const SESSION_GAUGES = [
+  "connections_current",
+  "blocked_clients",
+  "clients_in_timeout_table",
+  "pubsub_clients",
+  "watching_clients",
+  "tracking_clients",
+  "tracking_keys",
+  "tracking_items",
+  "tracking_prefixes",
+] as const;
+
 const NAMES = [
   "keyspace_hits",
   "keyspace_misses",
@@ -26,7 +39,6 @@ const NAMES = [
   /** As connections_received, but CONFIG RESETSTAT leaves it: the acceptor counts with it. */
   "connections_arrived",
   "connections_rejected",
-  "connections_current",
   "net_input_bytes",
   "net_output_bytes",
   "net_repl_input_bytes",
@@ -46,8 +58,9 @@ const NAMES = [
   "lock_hold_max_usec",
   "mailbox_messages",
   "parked_sessions",
-  "blocked_clients",
-  "clients_in_timeout_table",
+  "acl_denied_command",
+  "acl_denied_key",
+  "acl_denied_channel",
   "evicted_clients",
   "output_limit_disconnections",
   "query_limit_disconnections",
@@ -77,6 +90,7 @@ const NAMES = [
 export const ERROR_CODES = [
   "ASK",
   "BUSY",
+  "BUSYGROUP",
   "BUSYKEY",
   "CLUSTERDOWN",
   "CROSSSLOT",
@@ -86,6 +100,8 @@ export const ERROR_CODES = [
   "MASTERDOWN",
   "MOVED",
   "NOAUTH",
+  "NOGROUP",
+  "NOPERM",
   "NOPROTO",
   "NOREPLICAS",
   "NOSCRIPT",
@@ -102,21 +118,26 @@ export const ERROR_CODES = [
 
 type ErrorCode = (typeof ERROR_CODES)[number];
 
-export type StatName = (typeof NAMES)[number] | `errorstat_${ErrorCode}`;
+export type StatName =
+  | (typeof NAMES)[number]
+  | (typeof SESSION_GAUGES)[number]
+  | `errorstat_${ErrorCode}`;
 
 export function errorStat(code: ErrorCode): StatName {
   return `errorstat_${code}`;
 }
 
-export const STAT_NAMES: readonly StatName[] = [...NAMES, ...ERROR_CODES.map(errorStat)];
+export const STAT_NAMES: readonly StatName[] = [
+  ...NAMES,
+  ...SESSION_GAUGES,
+  ...ERROR_CODES.map(errorStat),
+];
 
 /** What is a state and not a count: CONFIG RESETSTAT leaves it alone. */
 export const GAUGES: ReadonlySet<StatName> = new Set<StatName>([
   "dirty",
   "connections_arrived",
-  "connections_current",
-  "blocked_clients",
-  "clients_in_timeout_table",
+  ...SESSION_GAUGES,
   "recent_input_buffer_max",
   "recent_output_buffer_max",
   "js_heap_used",

@@ -92,8 +92,11 @@ export class Channels implements ChannelsHost {
     return this.send(kind, args.take(channel), args.take(message));
   }
 
-  /** Sends a message to all who want it. Returns how many clients those are. */
-  send(kind: ChannelKind, channel: Uint8Array, message: Uint8Array): number {
+  /**
+   * Sends a message to all who want it. Returns how many clients those are. A key event has the
+   * `slot` of its key.
+   */
+  send(kind: ChannelKind, channel: Uint8Array, message: Uint8Array, slot = -1): number {
     const { post, tables, threads } = this.parts;
     const { receivers } = this;
     receivers.fill(0);
@@ -116,7 +119,7 @@ export class Channels implements ChannelsHost {
       });
     }
     if (total > 0) {
-      const bytes = packMessage(kind, channel, message);
+      const bytes = packMessage(kind, channel, message, slot);
       for (let thread = 0; thread < threads; thread++)
         if (receivers[thread] !== 0) post(thread, bytes);
     }
@@ -126,15 +129,15 @@ export class Channels implements ChannelsHost {
 
   /** A message for clients of this thread has come. */
   receive(bytes: Uint8Array): void {
-    const { kind, channel, message } = unpackMessage(bytes);
+    const { kind, channel, message, slot } = unpackMessage(bytes);
     const name = latin1(channel, 0, channel.length);
     const clients = this.clients[kind]!.get(name);
-    if (clients !== undefined) push(clients, [MESSAGE_WORDS[kind], channel, message]);
+    if (clients !== undefined) push(clients, slot, [MESSAGE_WORDS[kind], channel, message]);
     if (kind !== CHANNEL) return;
     for (const [pattern, matching] of this.clients[PATTERN]!) {
       const bytesOfPattern = latin1Bytes(pattern);
       if (!globMatch(bytesOfPattern, channel, 0, channel.length, false)) continue;
-      push(matching, [MESSAGE_WORDS[PATTERN], bytesOfPattern, channel, message]);
+      push(matching, slot, [MESSAGE_WORDS[PATTERN], bytesOfPattern, channel, message]);
     }
   }
 
@@ -196,9 +199,14 @@ function named(name: string): { source: Uint8Array; view: DataView; start: numbe
 }
 
 /** Sends the same words to many; both forms are written at most once. */
-function push(clients: ReadonlySet<Subscriber>, words: readonly (string | Uint8Array)[]): void {
+function push(
+  clients: ReadonlySet<Subscriber>,
+  slot: number,
+  words: readonly (string | Uint8Array)[],
+): void {
   const forms: (Uint8Array | undefined)[] = [];
   for (const client of clients) {
+    if (slot >= 0 && client.seesSlot?.(slot) === false) continue;
     const bytes = (forms[client.proto] ??= pushOf(words, client.proto));
     client.queuePush(bytes, 0, bytes.length);
   }

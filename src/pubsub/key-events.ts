@@ -2,7 +2,9 @@
  * Key events: what happened to a key, published on two channels as `notify-keyspace-events` asks.
  * They go out while the key's shard is locked, so in the order of the changes.
  */
+
 import { latin1Bytes } from "../base/bytes.ts";
+import { keySlot } from "../base/crc16.ts";
 import { CHANNEL } from "../commands/pubsub/host.ts";
 import type { ChangeListener } from "../keyspace/context.ts";
 import type { Channels } from "./channels.ts";
@@ -66,16 +68,17 @@ export class KeyEvents implements ChangeListener {
     const { channels, classes } = this;
     if (!classes.has(CLASS_OF.get(event) ?? "") || !channels.hasListeners) return;
     const key = source.slice(start, end);
+    const slot = keySlot(source, start, end);
     const name = latin1Bytes(event);
     if (classes.has("K")) {
       const head = latin1Bytes(`__keyspace@${database}__:`);
       const channel = new Uint8Array(head.length + key.length);
       channel.set(head);
       channel.set(key, head.length);
-      channels.send(CHANNEL, channel, name);
+      channels.send(CHANNEL, channel, name, slot);
     }
     if (classes.has("E")) {
-      channels.send(CHANNEL, latin1Bytes(`__keyevent@${database}__:${event}`), key);
+      channels.send(CHANNEL, latin1Bytes(`__keyevent@${database}__:${event}`), key, slot);
     }
   }
 }

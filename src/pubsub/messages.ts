@@ -1,22 +1,25 @@
 /**
  * Messages as clients get them, and as they go from thread to thread:
  *
- *   u8 kind of channel | u8 owner port + 1 of a key event, 0 for all | u32 bytes of the channel
+ *   u8 kind of channel | u32 bytes of the channel | i16 slot of a key event, else -1
  *   the channel | the message
  */
 import { latin1Bytes, writeLatin1 } from "../base/bytes.ts";
 import type { ChannelKind } from "../commands/pubsub/host.ts";
 
-const HEADER_BYTES = 6;
+const HEADER_BYTES = 7;
 
 export function packMessage(
   kind: ChannelKind,
   channel: Uint8Array,
   message: Uint8Array,
+  slot: number,
 ): Uint8Array {
   const bytes = new Uint8Array(HEADER_BYTES + channel.length + message.length);
   bytes[0] = kind;
-  new DataView(bytes.buffer).setUint32(2, channel.length, true);
+  const view = new DataView(bytes.buffer);
+  view.setUint32(1, channel.length, true);
+  view.setInt16(5, slot, true);
   bytes.set(channel, HEADER_BYTES);
   bytes.set(message, HEADER_BYTES + channel.length);
   return bytes;
@@ -26,11 +29,17 @@ export function unpackMessage(bytes: Uint8Array): {
   kind: ChannelKind;
   channel: Uint8Array;
   message: Uint8Array;
+  slot: number;
 } {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const middle = HEADER_BYTES + view.getUint32(2, true);
+  const middle = HEADER_BYTES + view.getUint32(1, true);
   const channel = bytes.subarray(HEADER_BYTES, middle);
-  return { kind: bytes[0] as ChannelKind, channel, message: bytes.subarray(middle) };
+  return {
+    kind: bytes[0] as ChannelKind,
+    channel,
+    message: bytes.subarray(middle),
+    slot: view.getInt16(5, true),
+  };
 }
 
 /** A push of these words and numbers: an array in RESP2. Only the first byte differs. */
@@ -54,17 +63,13 @@ export function pushOf(
 
 const CHANNEL_OF_CACHES = "__redis__:invalidate";
 
-/** Says that a key has changed, null for all: a push, or a message of a channel of its own. */
-export function invalidationOf(key: Uint8Array | null, proto: 2 | 3): Uint8Array {
+/** Says that keys have changed, null for all: a push, or a message of a channel of its own. */
+export function invalidationOf(keys: readonly string[] | null, proto: 2 | 3): Uint8Array {
   const head =
     proto === 3
       ? ">2\r\n$10\r\ninvalidate\r\n"
       : `*3\r\n$7\r\nmessage\r\n$${CHANNEL_OF_CACHES.length}\r\n${CHANNEL_OF_CACHES}\r\n`;
-  if (key === null) return latin1Bytes(head + (proto === 3 ? "_\r\n" : "*-1\r\n"));
-  const front = latin1Bytes(`${head}*1\r\n$${key.length}\r\n`);
-  const bytes = new Uint8Array(front.length + key.length + 2);
-  bytes.set(front);
-  bytes.set(key, front.length);
-  bytes.set([13, 10], front.length + key.length);
-  return bytes;
+  if (keys === null) return latin1Bytes(head + (proto === 3 ? "_\r\n" : "$-1\r\n"));
+  const bulks = keys.map((key) => `$${key.length}\r\n${key}\r\n`);
+  return latin1Bytes(`${head}*${keys.length}\r\n${bulks.join("")}`);
 }

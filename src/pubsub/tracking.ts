@@ -1,12 +1,10 @@
 /**
- * Client-side caches: clients that track are told when a key changes that they have read. Who they
- * are and what they have read is known to their thread alone; S_TRACKED of a shard says which
- * threads have such clients, and whoever changes a key there mails its name to these.
+ * Client-side caches: a client that tracks is told when a key that it has read changes. Only its
+ * own thread knows what it has read. S_TRACKED of a shard names the threads that have such clients,
+ * and a thread that changes keys mails their names to those, once a turn and before its replies.
  *
  * A read is remembered before it runs, and mail is taken between turns. So the message about a
- * change that came in between goes out behind the reply, and nobody keeps an old value.
- *
- *   the mail   f64 id of the client that made the change | the key; or u8 alone: all keys
+ * change that came in between goes out behind the reply, and no client keeps an old value.
  */
 import type { Args } from "../base/args.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";
@@ -14,20 +12,29 @@ import type { TrackingClient, TrackingHost, TrackingOptions } from "../commands/
 import type { KeyList } from "../commands/key-specs.ts";
 import type { ChangeTracker } from "../keyspace/context.ts";
 import { S_TRACKED, shardRow } from "../memory/layout.ts";
-import { invalidationOf } from "./messages.ts";
+import { type Stats, statIndex } from "../observe/counters.ts";
+import { invalidationOf, pushOf } from "./messages.ts";
 
-const ID_BYTES = 8;
-const ALL_KEYS: Uint8Array = Uint8Array.of(0);
-const BROKEN = "tracking-redir-broken";
+const KEYS = statIndex("tracking_keys");
+const ITEMS = statIndex("tracking_items");
+const PREFIXES = statIndex("tracking_prefixes");
+/** Changes in one piece of mail. */
+const BATCH_MAX = 1024;
+
+/** A key, null for all, and the id of the client that changed it if that one tracks. */
+type Change = readonly [key: string | null, writer: number];
 
 export type TrackingParts = {
   readonly thread: number;
   readonly threads: number;
   readonly shards: number;
   readonly control: Int32Array;
+  /** The thread's own row. */
+  readonly stats: Stats;
   /** Most keys that are remembered. */
   keysMax(): number;
-  /** Sends mail to a thread, which may be this one. */
+  soon(run: () => void): void;
+  /** Sends mail to another thread. */
   post(thread: number, bytes: Uint8Array): void;
   /** Sends a client of any thread what its protocol takes; false if it is gone. */
   push(
@@ -38,127 +45,177 @@ export type TrackingParts = {
 };
 
 export class Tracking implements TrackingHost, ChangeTracker {
-  /** Id of the client whose command runs, if it tracks keys; else 0. */
   writer = 0;
   private readonly parts: TrackingParts;
-  private readonly clients: Set<TrackingClient> = new Set();
-  /** Who has read a key since it changed last. */
+  /** The keys that each client has read. */
+  private readonly clients: Map<TrackingClient, Set<string>> = new Map();
+  private readonly broadcastClients: Set<TrackingClient> = new Set();
+  /** The clients that have read a key since it last changed, oldest key first. */
   private readonly readers: Map<string, Set<TrackingClient>> = new Map();
+  private readonly changes: Change[] = [];
+  /** Mask of the threads that `changes` go to. */
+  private receivers = 0;
 
   constructor(parts: TrackingParts) {
     this.parts = parts;
   }
 
-  get keys(): number {
-    return this.readers.size;
-  }
-
   begin(client: TrackingClient): void {
     const { control, shards, thread } = this.parts;
-    this.clients.add(client);
-    const bit = 1 << (thread & 31);
+    this.flush();
+    if (!this.clients.has(client)) this.clients.set(client, new Set());
+    if (client.tracking!.mode === "broadcast") this.broadcastClients.add(client);
+    this.countPrefixes();
     for (let shard = 0; shard < shards; shard++) {
-      Atomics.or(control, shardRow(shard) + S_TRACKED, bit);
+      Atomics.or(control, shardRow(shard) + S_TRACKED, 1 << (thread & 31));
     }
   }
 
   end(client: TrackingClient): void {
-    if (!this.clients.delete(client)) return;
-    for (const [key, readers] of this.readers) {
-      readers.delete(client);
-      if (readers.size === 0) this.readers.delete(key);
-    }
+    const keys = this.clients.get(client);
+    if (keys === undefined) return;
+    for (const key of keys) this.forget(key, client);
+    this.clients.delete(client);
+    if (this.broadcastClients.delete(client)) this.countPrefixes();
     const { control, shards, thread, threads } = this.parts;
-    // With more threads the bit is another's, too.
+    // Beyond 32 threads, several share a bit.
     if (this.clients.size > 0 || threads > 32) return;
     for (let shard = 0; shard < shards; shard++) {
       Atomics.and(control, shardRow(shard) + S_TRACKED, ~(1 << thread));
     }
   }
 
-  /** The client is about to read these keys. */
+  private countPrefixes(): void {
+    this.parts.stats.set(PREFIXES, new Set([...this.broadcastClients].flatMap(prefixesOf)).size);
+  }
+
   remember(client: TrackingClient, args: Args, keys: KeyList): void {
     const { mode } = client.tracking!;
     const isMeant =
       mode === "all" ||
       (mode === "optin" && client.caching === true) ||
       (mode === "optout" && client.caching !== false);
-    if (!isMeant) return;
+    const own = this.clients.get(client);
+    if (!isMeant || own === undefined) return;
     for (let k = 0; k < keys.count; k++) {
       const key = args.text(keys.at[k]!);
-      const readers = this.readers.get(key);
-      if (readers === undefined) this.readers.set(key, new Set([client]));
-      else readers.add(client);
+      if (own.has(key)) continue;
+      own.add(key);
+      this.readers.set(key, (this.readers.get(key) ?? new Set()).add(client));
+      this.parts.stats.add(ITEMS, 1);
     }
-    const most = this.parts.keysMax();
-    if (most === 0 || this.readers.size <= most) return;
-    // Redis: who is forgotten is told that the key has changed.
+    this.parts.stats.set(KEYS, this.readers.size);
+  }
+
+  trim(): void {
+    const most = this.readers.size === 0 ? 0 : this.parts.keysMax();
+    if (most === 0) return;
     for (const key of this.readers.keys()) {
-      this.invalidate(key, 0);
       if (this.readers.size <= most) return;
+      this.tellReaders([key, 0]);
     }
   }
 
-  changed(threads: number, source: Uint8Array, start: number, end: number): void {
-    const mail = new Uint8Array(ID_BYTES + end - start);
-    new DataView(mail.buffer).setFloat64(0, this.writer, true);
-    mail.set(source.subarray(start, end), ID_BYTES);
-    this.postAll(threads, mail);
+  private forget(key: string, client: TrackingClient): void {
+    const readers = this.readers.get(key)!;
+    readers.delete(client);
+    if (readers.size === 0) this.readers.delete(key);
+    this.clients.get(client)!.delete(key);
+    this.parts.stats.add(ITEMS, -1);
+    this.parts.stats.set(KEYS, this.readers.size);
+  }
+
+  changed(
+    threads: number,
+    source: Uint8Array,
+    start: number,
+    end: number,
+    isByCommand: boolean,
+  ): void {
+    this.note(threads, [latin1(source, start, end), isByCommand ? this.writer : 0]);
   }
 
   changedAll(threads: number): void {
-    this.postAll(threads, ALL_KEYS);
+    // FLUSHALL comes here for each database.
+    if (this.changes.at(-1)?.[0] === null && this.readers.size === 0) return;
+    this.note(threads, [null, 0]);
   }
 
-  private postAll(mask: number, mail: Uint8Array): void {
-    const { post, threads } = this.parts;
-    for (let thread = 0; thread < threads; thread++) {
-      if ((mask & (1 << (thread & 31))) !== 0) post(thread, mail);
+  private note(threads: number, change: Change): void {
+    this.tellReaders(change);
+    this.receivers |= threads;
+    const count = this.changes.push(change);
+    if (count === 1) this.parts.soon(() => this.flush());
+    else if (count === BATCH_MAX) this.flush();
+  }
+
+  flush(): void {
+    if (this.changes.length === 0) return;
+    const { post, thread, threads } = this.parts;
+    const changes = this.changes.splice(0);
+    let mail: Uint8Array | undefined;
+    for (let other = 0; other < threads; other++) {
+      if (other === thread || (this.receivers & (1 << (other & 31))) === 0) continue;
+      mail ??= latin1Bytes(JSON.stringify(changes));
+      post(other, mail);
     }
+    this.receivers = 0;
+    this.broadcast(changes);
   }
 
   receive(mail: Uint8Array): void {
-    if (mail.length < ID_BYTES) {
-      this.lost();
-      return;
-    }
-    const writer = new DataView(mail.buffer, mail.byteOffset).getFloat64(0, true);
-    const key = latin1(mail, ID_BYTES, mail.length);
-    this.invalidate(key, writer);
-    for (const client of this.clients) {
-      const { mode, prefixes } = client.tracking!;
-      if (mode !== "broadcast") continue;
-      if (prefixes.length === 0 || prefixes.some((prefix) => key.startsWith(prefix))) {
-        this.tell(client, key, writer);
-      }
-    }
+    const changes = JSON.parse(latin1(mail, 0, mail.length)) as Change[];
+    for (const change of changes) this.tellReaders(change);
+    this.broadcast(changes);
   }
 
   /** Whatever clients hold may be old. */
   lost(): void {
-    this.readers.clear();
-    for (const client of this.clients) this.tell(client, null, 0);
+    for (const [client, keys] of this.clients) {
+      for (const key of keys) this.forget(key, client);
+      this.tell(client, null);
+    }
   }
 
-  private invalidate(key: string, writer: number): void {
-    const readers = this.readers.get(key);
-    if (readers === undefined) return;
-    this.readers.delete(key);
-    for (const client of readers) this.tell(client, key, writer);
-  }
-
-  /** Tells a client of a key, null for all, that `writer` has changed. */
-  private tell(client: TrackingClient, key: string | null, writer: number): void {
-    const { isSilentOnOwn, redirect } = client.tracking!;
-    if (isSilentOnOwn && client.id === writer) return;
-    const bytes = key === null ? null : latin1Bytes(key);
-    const resp3 = invalidationOf(bytes, 3);
-    if (redirect === null) {
-      if (client.proto === 3) client.queuePush(resp3, 0, resp3.length);
+  private tellReaders([key, writer]: Change): void {
+    if (key === null) {
+      this.lost();
       return;
     }
-    if (this.parts.push(redirect, resp3, invalidationOf(bytes, 2)) || client.proto !== 3) return;
-    const broken = latin1Bytes(`>2\r\n$${BROKEN.length}\r\n${BROKEN}\r\n:${redirect.id}\r\n`);
-    client.queuePush(broken, 0, broken.length);
+    for (const client of this.readers.get(key) ?? []) {
+      this.forget(key, client);
+      if (wantsToHear(client, writer)) this.tell(client, [key]);
+    }
   }
+
+  /** Redis: one message for each prefix, with its keys in order. */
+  private broadcast(changes: readonly Change[]): void {
+    for (const client of this.broadcastClients) {
+      for (const prefix of prefixesOf(client)) {
+        const keys = new Set<string>();
+        for (const [key, writer] of changes) {
+          if (key?.startsWith(prefix) && wantsToHear(client, writer)) keys.add(key);
+        }
+        if (keys.size > 0) this.tell(client, [...keys].sort());
+      }
+    }
+  }
+
+  private tell(client: TrackingClient, keys: readonly string[] | null): void {
+    const { redirect } = client.tracking!;
+    let bytes = invalidationOf(keys, 3);
+    if (redirect !== null) {
+      if (this.parts.push(redirect, bytes, invalidationOf(keys, 2))) return;
+      bytes = pushOf(["tracking-redir-broken", redirect.id], 3);
+    }
+    if (client.proto === 3) client.queuePush(bytes, 0, bytes.length);
+  }
+}
+
+function wantsToHear({ id, tracking }: TrackingClient, writer: number): boolean {
+  return id !== writer || !tracking!.isSilentOnOwn;
+}
+
+function prefixesOf({ tracking }: TrackingClient): readonly string[] {
+  return tracking!.prefixes;
 }

@@ -118,7 +118,8 @@ export class Follower implements UpstreamHost {
         offset: this.host.log().end,
         isFailover: this.host.switchover.isPromoting,
       };
-      const port = config.number("replica-announce-port") || context.tcpPort;
+      const tlsPort = config.flag("tls-replication") ? config.number("tls-port") : 0;
+      const port = config.number("replica-announce-port") || tlsPort || context.tcpPort;
       this.upstream = new Upstream(
         link,
         {

@@ -9,10 +9,12 @@ import type {
   ReplicaWait,
   WantedPart,
 } from "../commands/server/replication-host.ts";
+import { RelayedLink } from "../env/relay.ts";
 import { type AcceptedHandle, SocketLink } from "../env/socket-link.ts";
 import { fileParts } from "../journal/file-parts.ts";
 import { FilePersistence } from "../journal/persistence.ts";
 import type { Replication, ReplicationParts } from "../server/replication.ts";
+import type { Topic } from "../server/threads/asks.ts";
 import { HandoverSender, type NewReplica } from "./handover.ts";
 import { FOLLOW, Keeper } from "./keeper.ts";
 import { FAIL_OVER } from "./switchover.ts";
@@ -20,6 +22,11 @@ import { countReplicas, Waits } from "./waits.ts";
 
 /** The thread that keeps the journal of a server. */
 const KEEPER = 0;
+
+/** A replica whose link stays with the thread that accepted it. */
+const RELAYED: Topic<NewReplica & { name: string; remote: string; local: string }, null> = {
+  name: "relayed-replica",
+};
 
 class ThreadReplication implements Replication {
   private readonly parts: ReplicationParts;
@@ -40,6 +47,12 @@ class ThreadReplication implements Replication {
     const client = this.parts.clients.sessions.get(id)!;
     if (this.keeper !== null) return this.keeper.attach(client, wanted, options);
     const handle = client.giveAway();
+    if (typeof handle === "string") {
+      const { local, remote } = client;
+      const replica = { wanted, options, path: "", name: handle, remote, local };
+      this.parts.journal.ask(RELAYED, replica, () => client.destroy());
+      return null;
+    }
     if (handle === null) return "ERR this connection cannot be one to a replica";
     const path = client.isUnix ? client.local.replace(/:0$/, "") : "";
     this.handover.send(handle, { wanted, options, path }, () => client.destroy());
@@ -95,8 +108,14 @@ function makeKeeper(parts: ReplicationParts): Keeper {
   if (!(persistence instanceof FilePersistence)) throw new Error("replication needs a journal");
   const connect = (handle: AcceptedHandle, replica: NewReplica): void => {
     const path = replica.path === "" ? null : replica.path;
-    const link = new SocketLink(handle, path, context.config.tcpKeepalive);
-    const session = clients.connect(link, -1, path !== null);
+    serve(new SocketLink(handle, path, context.config.tcpKeepalive), replica);
+  };
+  parts.answerer.on(RELAYED, (replica, answer) => {
+    serve(new RelayedLink(replica.name, replica.remote, replica.local), replica);
+    answer(null);
+  });
+  const serve = (link: SocketLink | RelayedLink, replica: NewReplica): void => {
+    const session = clients.connect(link, -1, replica.path !== "");
     link.handler = session;
     if (session === null) return;
     link.start();

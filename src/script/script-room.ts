@@ -2,6 +2,7 @@
  * Runs scripts and functions for the dispatcher, which has taken their locks. Compiled code and the
  * two Lua states belong to one thread.
  */
+
 import type { Args } from "../base/args.ts";
 import type { Command } from "../commands/command.ts";
 import type { FunctionsHost, ScriptCounts } from "../commands/scripting/host.ts";
@@ -22,6 +23,7 @@ import { Libraries } from "./libraries.ts";
 import { RedisCalls, redisOfScripts } from "./redis-library.ts";
 import { Registration } from "./registration.ts";
 import { type Problem, SharedScripts } from "./scripts.ts";
+import { parseShebang } from "./shebang.ts";
 
 const NOT_AN_INTEGER = "ERR value is not an integer or out of range";
 const NOSCRIPT = "NOSCRIPT No matching script. Please use EVAL.";
@@ -86,6 +88,14 @@ class LuaRoom implements ScriptRoom {
     if (typeof found !== "string") return found;
     reply.error(found);
     return null;
+  }
+
+  flagsOf({ name }: Command, args: Args): Script["flags"] | undefined {
+    if (name.startsWith("fcall")) return this.libraries.find(args.text(1))?.flags;
+    const found = name.startsWith("evalsha")
+      ? this.scripts.find(args.lower(1))
+      : parseShebang(args.head(1, 2) === "#!" ? args.text(1) : "");
+    return found === null || "error" in found ? undefined : found.flags;
   }
 
   private findScript(args: Args, isBySha: boolean): Runnable | string {

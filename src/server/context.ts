@@ -88,6 +88,7 @@ export class ThreadContext implements Server {
   readonly leftOvers: LeftOver[] = [];
   /** Set once the parts of the thread are made. */
   services!: Services;
+  private ownerPort = -1;
   private readonly allStats: readonly Stats[];
   private readonly allCommandStats: readonly CommandStats[];
   /** What `port` was set to at the start; its listener is in the facts. */
@@ -140,11 +141,21 @@ export class ThreadContext implements Server {
 
   /** Counts what follows for an owner's port, or for this thread's share of the others (-1). */
   countFor(ownerPort: number): void {
+    this.ownerPort = ownerPort;
     const row = portRow(this.threads, this.thread, ownerPort);
     this.stats = this.allStats[row]!;
     this.store.stats = this.stats;
     this.store.isInCluster = ownerPort >= 0 || this.cluster !== null;
     this.commandStats = this.allCommandStats[row]!;
+  }
+
+  /** Serves other sessions in the middle of a turn, which then goes on with its own rows. */
+  keepingRows(run: () => void): void {
+    const { ownerPort } = this;
+    const { proto } = this.reply;
+    run();
+    this.reply.proto = proto;
+    this.countFor(ownerPort);
   }
 
   /** The rows that this thread writes. */

@@ -31,6 +31,8 @@ export type ScriptRoom = ScriptsHost & {
   readonly functions: FunctionsHost;
   /** What a call of EVAL, FCALL and their like is to run; null with the error written. */
   find(command: Command, args: Args, reply: Reply): Script | null;
+  /** The flags of what `find` would find; undefined if it would find nothing. */
+  flagsOf(command: Command, args: Args): Script["flags"] | undefined;
   /** Runs what `find` has found, and writes its answer. */
   run(script: Script, args: Args, caller: ScriptCaller, reply: Reply): void;
 };

@@ -9,6 +9,8 @@ import { redirectOf } from "./redirect.ts";
 import { ROUTE_ASKING, ROUTE_CHANNEL, ROUTE_MIGRATE, ROUTE_WRITES } from "./route-bits.ts";
 import { SLOT_IMPORTING, SLOT_MIGRATING, SLOT_STABLE, slotRow } from "./slot-map.ts";
 
+const PLAIN = { node: 0, local: "", isUnix: false, readonlyMode: false };
+
 const NOW = 1_700_000_000_000;
 const DOWN = "CLUSTERDOWN The cluster is down";
 
@@ -89,12 +91,12 @@ test("under the locks the keys that are here decide about a slot on its way", ()
   const { map } = cluster();
   map.setNodes([row(0), row(1)]);
   const tryAgain = "TRYAGAIN Multiple keys request during rehashing of slot";
-  assert.equal(map.decideOpen(3, 0, 1, 0), null);
-  assert.equal(map.decideOpen(3, 0, 0, 1), "ASK 3 10.0.0.1:7001");
-  assert.equal(map.decideOpen(3, 0, 0, 2), "ASK 3 10.0.0.1:7001");
-  assert.equal(map.decideOpen(3, 0, 1, 1), tryAgain);
-  assert.equal(map.decideOpen(3, ROUTE_MIGRATE, 1, 1), null);
-  assert.equal(map.decideOpen(4, ROUTE_ASKING, 0, 1), null);
-  assert.equal(map.decideOpen(4, ROUTE_ASKING, 0, 2), tryAgain);
-  assert.equal(map.decideOpen(4, ROUTE_ASKING, 2, 0), null);
+  assert.equal(map.decideOpen(PLAIN, 3, 0, 1, 0), null);
+  assert.equal(map.decideOpen(PLAIN, 3, 0, 0, 1), "ASK 3 10.0.0.1:7001");
+  assert.equal(map.decideOpen(PLAIN, 3, 0, 0, 2), "ASK 3 10.0.0.1:7001");
+  assert.equal(map.decideOpen(PLAIN, 3, 0, 1, 1), tryAgain);
+  assert.equal(map.decideOpen(PLAIN, 3, ROUTE_MIGRATE, 1, 1), null);
+  assert.equal(map.decideOpen(PLAIN, 4, ROUTE_ASKING, 0, 1), null);
+  assert.equal(map.decideOpen(PLAIN, 4, ROUTE_ASKING, 0, 2), tryAgain);
+  assert.equal(map.decideOpen(PLAIN, 4, ROUTE_ASKING, 2, 0), null);
 });

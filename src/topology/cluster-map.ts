@@ -113,7 +113,7 @@ export class ClusterMap implements Router {
     const isRead = (routing & ROUTE_WRITES) === 0;
     const isReader = viewer.readonlyMode || (routing & ROUTE_CHANNEL) !== 0;
     if (isRead && isReader && this.nodes[0]?.primary === owner) return null;
-    return this.#lead(moved, slot, owner);
+    return this.#lead(viewer, moved, slot, owner);
   }
 
   /** Why a request cannot be served while the cluster is down; null if it can. */
@@ -126,9 +126,9 @@ export class ClusterMap implements Router {
     return (routing & ROUTE_WRITES) === 0 ? null : CLUSTERDOWN_READS;
   }
 
-  #lead(say: typeof moved, slot: number, index: number): string {
+  #lead(viewer: Viewer, say: typeof moved, slot: number, index: number): string {
     const node = this.#nodeAt(index);
-    return say(slot, this.endpoint(node) ?? "", this.port(node));
+    return say(slot, this.endpoint(node) ?? "", clientPort(node, viewer.isSecure));
   }
 
   /** Whether the slot is on its way: `decideOpen` has the last word. */
@@ -140,11 +140,17 @@ export class ClusterMap implements Router {
    * For a request that `explain` lets pass, with its slot on its way and locked: so many of its
    * keys are here, and so many are not.
    */
-  decideOpen(slot: number, routing: number, here: number, missing: number): string | null {
+  decideOpen(
+    viewer: Viewer,
+    slot: number,
+    routing: number,
+    here: number,
+    missing: number,
+  ): string | null {
     if (missing === 0 || (routing & (ROUTE_MIGRATE | ROUTE_CHANNEL)) !== 0) return null;
     const row = this.slots[slot]!;
     if (rowState(row) === SLOT_IMPORTING) return here + missing > 1 ? TRYAGAIN : null;
-    return here > 0 ? TRYAGAIN : this.#lead(ask, slot, rowTarget(row));
+    return here > 0 ? TRYAGAIN : this.#lead(viewer, ask, slot, rowTarget(row));
   }
 
   get endpointType(): EndpointType {
@@ -162,8 +168,12 @@ export class ClusterMap implements Router {
         return null;
     }
   }
+}
 
-  port(node: ClusterRow): number {
-    return node.tcpPort === 0 ? node.tlsPort : node.tcpPort;
-  }
+/** A node's port of the wanted kind, or its other one if it has none such. */
+export function clientPort(
+  { tcpPort, tlsPort }: Pick<ClusterRow, "tcpPort" | "tlsPort">,
+  isSecure = false,
+): number {
+  return isSecure ? tlsPort || tcpPort : tcpPort || tlsPort;
 }

@@ -23,6 +23,8 @@ const NODE_MASK = 0x7fff;
 
 /** Who looks at the topology: a client, by where it came in. */
 export type Viewer = {
+  /** It came by TLS, and is led to ports for TLS. */
+  readonly isSecure?: boolean;
   /** Index of the node that its port stands for; -1 if redirects do not concern it. */
   readonly node: number;
   readonly isUnix: boolean;

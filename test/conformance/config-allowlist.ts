@@ -27,6 +27,7 @@ export const OURS: readonly string[] = [
   ...[
     "shard-owners-cross-slot",
     "shard-owners-keyspace",
+    "script-busy-scope",
     "shard-owners-tls-port",
     "snapshot-copy-limit",
   ],

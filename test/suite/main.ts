@@ -68,6 +68,9 @@ async function run(args: readonly string[]): Promise<number> {
   return isExplained && comparison.stale.length === 0 ? 0 : 1;
 }
 
+// The cases expect -BUSY for every command.
+process.env["ZEROHOP_SCRIPT_BUSY_SCOPE"] = "process";
+
 try {
   process.exitCode = await run(process.argv.slice(2));
 } catch (error) {

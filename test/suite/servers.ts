@@ -37,7 +37,7 @@ const VALKEY_ONLY: readonly string[] = [
 /** Directives of the runner's configuration that are taken out of it: they are not known. */
 const NOT_KNOWN: Readonly<Record<ServerName, readonly string[]>> = {
   "redis-server": VALKEY_ONLY,
-  zerohop: [...VALKEY_ONLY, "notify-keyspace-events"],
+  zerohop: VALKEY_ONLY,
 };
 
 export type RunningServer = {

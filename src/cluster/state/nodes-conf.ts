@@ -10,6 +10,7 @@
  */
 
 import { CLUSTER_PORT_OFFSET, PORT_MAX, SLOTS } from "../../limits.ts";
+import { clientPort } from "../../topology/cluster-map.ts";
 import { isNodeId } from "../bus/codec.ts";
 import {
   NODE_FAIL,
@@ -85,7 +86,7 @@ export function describeNodes(
   const ranges = slotTexts(view);
   return nodes.map((node) => {
     const hostname = node.hostname === "" ? "" : `,${node.hostname}`;
-    const port = useTls ? node.tlsPort : node.tcpPort;
+    const port = clientPort(node, useTls);
     return nodeLine(view, node, port, hostname, ranges.get(node) ?? "");
   });
 }

@@ -2,9 +2,11 @@
  * CLUSTER SLOTS and SHARDS of a node of a Redis Cluster. Every thread answers them from what it was
  * sent, since all clients ask at once when something has changed.
  */
+
 import { SLOTS } from "../../limits.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ClusterMap, ClusterRow } from "../../topology/cluster-map.ts";
+import { clientPort } from "../../topology/cluster-map.ts";
 import { rowNode, rowState, SLOT_NOBODY } from "../../topology/slot-map.ts";
 import type { Session } from "../session.ts";
 
@@ -38,7 +40,12 @@ function isAvailable({ hasFailed, offset }: ClusterRow): boolean {
 }
 
 /** Array of [first, last, primary, replica, ...] with [endpoint, port, id, metadata] each. */
-function writeSlots(cluster: ClusterMap, reply: Reply): void {
+export function runSlots(
+  cluster: ClusterMap,
+  session: Session,
+  _args: unknown,
+  reply: Reply,
+): void {
   const { nodes } = cluster;
   const byIndex = new Map(nodes.map((node) => [node.index, node]));
   const ranges = rangesOf(cluster).filter(({ owner }) => byIndex.has(owner));
@@ -48,11 +55,17 @@ function writeSlots(cluster: ClusterMap, reply: Reply): void {
     reply.array(3 + replicas.length);
     reply.integer(first);
     reply.integer(last);
-    for (const node of [byIndex.get(owner)!, ...replicas]) writeSlotNode(cluster, node, reply);
+    for (const node of [byIndex.get(owner)!, ...replicas])
+      writeSlotNode(cluster, session, node, reply);
   }
 }
 
-function writeSlotNode(cluster: ClusterMap, node: ClusterRow, reply: Reply): void {
+function writeSlotNode(
+  cluster: ClusterMap,
+  session: Session,
+  node: ClusterRow,
+  reply: Reply,
+): void {
   const endpoint = cluster.endpoint(node);
   const { endpointType } = cluster;
   const metadata: [string, string][] = [];
@@ -63,22 +76,13 @@ function writeSlotNode(cluster: ClusterMap, node: ClusterRow, reply: Reply): voi
   reply.array(4);
   if (endpoint === null) reply.nil();
   else reply.text(endpoint);
-  reply.integer(cluster.port(node));
+  reply.integer(clientPort(node, session.isSecure));
   reply.text(node.id);
   reply.map(metadata.length);
   for (const [name, value] of metadata) {
     reply.text(name);
     reply.text(value);
   }
-}
-
-export function runSlots(
-  cluster: ClusterMap,
-  _session: Session,
-  _args: unknown,
-  reply: Reply,
-): void {
-  writeSlots(cluster, reply);
 }
 
 /** Array of maps `slots` and `nodes`, one for each primary with its replicas. */

@@ -24,10 +24,10 @@ export type ClusterOrder =
   | { readonly kind: "failover"; readonly mode: "default" | "force" | "takeover" }
   | { readonly kind: "reset"; readonly isHard: boolean }
   | { readonly kind: "save-config" }
-  | { readonly kind: "nodes" }
+  | { readonly kind: "nodes"; readonly isSecure?: boolean }
   | { readonly kind: "info" }
   | { readonly kind: "links" }
-  | { readonly kind: "replicas"; readonly id: string }
+  | { readonly kind: "replicas"; readonly id: string; readonly isSecure?: boolean }
   | { readonly kind: "count-failure-reports"; readonly id: string };
 
 /** A connection of the cluster bus. */

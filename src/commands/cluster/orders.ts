@@ -31,7 +31,8 @@ export function order(session: Session, args: Args, reply: Reply, parsed: Parsed
     return;
   }
   const answer = session.hold();
-  session.server.services.cluster.ask(parsed, (found) => answer((later) => write(later, found)));
+  const order = { ...parsed, isSecure: session.isSecure === true };
+  session.server.services.cluster.ask(order, (found) => answer((later) => write(later, found)));
 }
 
 /**

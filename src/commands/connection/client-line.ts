@@ -1,6 +1,5 @@
 /**
- * One client as CLIENT LIST and CLIENT INFO show it: the fields of Redis 7.4 in its order. What is
- * kept in no row is shown as a client has it that does nothing: subscriptions and transactions. The
+ * One client as CLIENT LIST and CLIENT INFO show it: the fields of Redis 7.4 in its order. The
  * buffers for replies belong to the thread, so no client has one of its own (rbs, rbp, obl).
  */
 
@@ -9,12 +8,16 @@ import {
   CLASS_REPLICA,
   type ClientRow,
   FLAG_BLOCKED,
+  FLAG_BROADCAST,
   FLAG_CLOSING,
+  FLAG_IN_MULTI,
   FLAG_MONITOR,
   FLAG_NO_EVICT,
   FLAG_NO_TOUCH,
   FLAG_READING_PAUSED,
   FLAG_READONLY,
+  FLAG_SUBSCRIBED,
+  FLAG_TRACKING,
   FLAG_UNBLOCKED,
   FLAG_UNIX,
   rowMemory,
@@ -23,7 +26,11 @@ import type { Server } from "../session.ts";
 
 const FLAG_LETTERS: readonly (readonly [flag: number, letter: string])[] = [
   [FLAG_MONITOR, "O"],
+  [FLAG_SUBSCRIBED, "P"],
+  [FLAG_IN_MULTI, "x"],
   [FLAG_BLOCKED, "b"],
+  [FLAG_TRACKING, "t"],
+  [FLAG_BROADCAST, "B"],
   [FLAG_CLOSING, "c"],
   [FLAG_UNBLOCKED, "u"],
   [FLAG_UNIX, "U"],
@@ -51,6 +58,9 @@ export function clientLine(server: Server, client: ClientRow): string {
   const now = server.store.clock.unixMs;
   const command = server.commands.list[client.command];
   const { queryBytes, queryFreeBytes, outputBytes, argumentBytes } = client;
+  const [sub, psub, ssub, queued, watches, queuedBytes, redirect] = server.clients.counts(
+    client.row,
+  );
   return [
     `id=${client.id}`,
     `addr=${client.remote}`,
@@ -61,17 +71,17 @@ export function clientLine(server: Server, client: ClientRow): string {
     `idle=${seconds(client.lastMs, now)}`,
     `flags=${flagLetters(client.flags, client.kind)}`,
     `db=${client.db}`,
-    "sub=0 psub=0 ssub=0 multi=-1 watch=0",
+    `sub=${sub} psub=${psub} ssub=${ssub} multi=${queued - 1} watch=${watches}`,
     `qbuf=${queryBytes}`,
     `qbuf-free=${queryFreeBytes}`,
     `argv-mem=${argumentBytes}`,
-    "multi-mem=0 rbs=0 rbp=0 obl=0",
+    `multi-mem=${queuedBytes} rbs=0 rbp=0 obl=0`,
     `oll=${outputBytes > 0 ? 1 : 0}`,
     `omem=${outputBytes}`,
     `tot-mem=${rowMemory(client)}`,
     `events=${events(client)}`,
     `cmd=${command === undefined ? "NULL" : command.name}`,
-    `user=${client.user} redir=-1`,
+    `user=${client.user} redir=${redirect - 1}`,
     `resp=${client.proto}`,
     `lib-name=${client.libName}`,
     `lib-ver=${client.libVersion}`,

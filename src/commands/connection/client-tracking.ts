@@ -130,6 +130,7 @@ export const CLIENT_TRACKING: CommandSpec = {
         return;
       }
       const { noLoop: isSilentOnOwn, redirect } = options;
+      if (options.bcast && options.prefixes.length === 0) options.prefixes.push("");
       const prefixes = [...new Set([...(session.tracking?.prefixes ?? []), ...options.prefixes])];
       session.track({ mode: modeOf(options), isSilentOnOwn, redirect, prefixes });
       reply.ok();

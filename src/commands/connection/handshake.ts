@@ -175,7 +175,7 @@ export const HELLO: CommandSpec = {
     reply.text("mode");
     reply.text(session.node >= 0 ? "cluster" : "standalone");
     reply.text("role");
-    reply.text("master");
+    reply.text(session.server.replication.primary === null ? "master" : "replica");
     reply.text("modules");
     reply.array(0);
   },

@@ -12,7 +12,7 @@ export type TrackingOptions = {
   readonly isSilentOnOwn: boolean;
   /** Another client that is told instead. */
   readonly redirect: (ClientPlace & { readonly row: number }) | null;
-  /** With "broadcast": of keys that begin with one of these. Empty: of all. */
+  /** With "broadcast": of keys that begin with one of these. */
   readonly prefixes: readonly string[];
 };
 
@@ -33,6 +33,10 @@ export type TrackingHost = {
   /** The client's options are set. */
   begin(client: TrackingClient): void;
   end(client: TrackingClient): void;
+  /** Passes the changes of this turn on. */
+  flush(): void;
+  /** Invalidates the oldest keys beyond `tracking-table-max-keys`. */
+  trim(): void;
 };
 
 /** What the commands of this group ask of the connections of all threads. */

@@ -3,6 +3,7 @@
  * are copied before anything is looked up. Patterns name keys that are known only then, so that a
  * call with some locks all shards.
  */
+
 import type { Args } from "../../base/args.ts";
 import type { Database, ValueType } from "../../keyspace/database.ts";
 import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
@@ -15,6 +16,8 @@ import { block, display, int, key, multipleToken, oneOf, opt, pattern, token } f
 import type { KeyList } from "../key-specs.ts";
 import { KEY_ACCESS, KEY_OW, KEY_RO, KEY_UPDATE } from "../key-specs.ts";
 import { appendText, beginList, finishList } from "../list/rdb-value.ts";
+import type { SessionUser } from "../server/host.ts";
+import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import { locksOfSort, optionsOrReply, type SortOptions } from "./sort-options.ts";
 import { sortElements } from "./sort-order.ts";
@@ -156,9 +159,14 @@ function buildList(
   return outcome === LOADED;
 }
 
-function sort(db: Database, args: Args, canStore: boolean, reply: Reply): void {
+function sort(db: Database, args: Args, canStore: boolean, reply: Reply, user?: SessionUser): void {
   const options = optionsOrReply(db, args, canStore, reply);
   if (options === null) return;
+  const option = options.by?.isConstant === false ? "BY" : options.gets.length > 0 ? "GET" : null;
+  if (option !== null && user?.mayReadAllKeys?.(canStore ? "sort" : "sort_ro") === false) {
+    reply.error(`ERR ${option} option of SORT denied due to insufficient ACL permissions.`);
+    return;
+  }
   const p = db.findRead(args, 1);
   const type = p === 0 ? null : db.typeOf(p);
   if (type !== null && type.eachElement === undefined) {
@@ -212,7 +220,8 @@ export const SORT: CommandSpec = {
   findKeys: findKeysOfSort,
   differs: ALPHA_DIFFERS,
   locks: locksOfSort,
-  run: (db: Database, args: Args, reply: Reply) => sort(db, args, true, reply),
+  run: (db: Database, args: Args, reply: Reply, session?: Session) =>
+    sort(db, args, true, reply, session?.user),
 };
 
 export const SORT_RO: CommandSpec = {
@@ -229,5 +238,6 @@ export const SORT_RO: CommandSpec = {
   findKeys: (_args, base, out) => out.push(base + 1, KEY_RO | KEY_ACCESS),
   differs: ALPHA_DIFFERS,
   locks: locksOfSort,
-  run: (db: Database, args: Args, reply: Reply) => sort(db, args, false, reply),
+  run: (db: Database, args: Args, reply: Reply, session?: Session) =>
+    sort(db, args, false, reply, session?.user),
 };

@@ -20,7 +20,8 @@ export class Subscriptions {
   }
 
   get isEmpty(): boolean {
-    return this.names.every((names) => names.size === 0);
+    const { names } = this;
+    return names[0].size + names[1].size + names[2].size === 0;
   }
 }
 
@@ -30,6 +31,8 @@ export type Subscriber = {
   readonly subscriptions: Subscriptions;
   /** Sends bytes that answer no request. */
   queuePush(bytes: Uint8Array, start: number, end: number): void;
+  /** Whether it is shown the key events of a slot; without this, of all. */
+  seesSlot?(slot: number): boolean;
   /** It subscribes to more, or to less. */
   subscriptionsChanged(): void;
   /** Closes it, because it has missed messages. */

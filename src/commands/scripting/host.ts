@@ -51,6 +51,10 @@ export type LateFunction = {
 
 /** The script or function that runs, on whatever thread. */
 export type RunningHost = {
+  /** -BUSY while it is past its time, else null. */
+  refusal(): string | null;
+  /** Like `refusal`, for commands that need none of its shards. */
+  refusalOfAll(): string | null;
   /** Makes it end if it is past its time. Null, or why that is not done. */
   kill(isFunction: boolean): string | null;
   /** The function that is past its time, or null; the error that is answered if it is a script. */

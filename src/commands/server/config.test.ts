@@ -29,7 +29,11 @@ class Desk {
         this.resets += 1;
       },
     };
-    const server = { config: this.config, services: { settings } };
+    const server = {
+      config: this.config,
+      tcpPort: 6379,
+      services: { users: { directive: () => "" }, settings },
+    };
     this.session = { server, isLocal } as unknown as Session;
   }
 

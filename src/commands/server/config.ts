@@ -1,9 +1,11 @@
 /** CONFIG: reading and changing directives. What a value may be is decided in `server/config/`. */
+
 import type { Args } from "../../base/args.ts";
 import { type Change, setError, splitAtBlanks } from "../../config/config.ts";
 import { concernsOomScore } from "../../config/oom-score.ts";
 import { rewriteConfig } from "../../config/rewrite.ts";
 import { findDirective } from "../../config/table.ts";
+import { tlsProblem } from "../../config/tls.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { block, multiple, str } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
@@ -54,16 +56,25 @@ function refusalOf(server: Server, changes: readonly Change[]): string | null {
   if (textOf(changes, "port") === "auto") {
     return setError("port", "argument couldn't be parsed into an integer");
   }
+  const tls = changes.find(({ name }) => name.startsWith("tls-"));
+  const problem = tls === undefined ? null : tlsProblem(server.config, changes);
+  if (problem !== null) {
+    server.log("warning", problem);
+    return setError(tls!.name, "Unable to update TLS configuration. Check server logs.");
+  }
   if (textOf(changes, "bind") === undefined || server.topology === null) return null;
   return setError("bind", "the owners' ports keep their addresses until a restart");
 }
 
 /** Where the changes want the server to listen; null if it is where it listens now. */
-function placeOf({ tcpPort }: Server, changes: readonly Change[]): ListenPlace | null {
-  const port = textOf(changes, "port");
+function placeOf({ config, tcpPort }: Server, changes: readonly Change[]): ListenPlace | null {
+  const port = Number(textOf(changes, "port") ?? tcpPort);
+  const tlsPort = Number(textOf(changes, "tls-port") ?? config.text("tls-port"));
   const bind = textOf(changes, "bind");
-  if (bind !== undefined) return { port: Number(port ?? tcpPort), bind: splitAtBlanks(bind) };
-  return port === undefined || Number(port) === tcpPort ? null : { port: Number(port), bind: null };
+  if (bind !== undefined) return { port, tlsPort, bind: splitAtBlanks(bind) };
+  return port === tcpPort && tlsPort === config.number("tls-port")
+    ? null
+    : { port, tlsPort, bind: null };
 }
 
 /** Nothing is changed before the server listens there, and the reply waits for it. */
@@ -187,7 +198,9 @@ const CONFIG_REWRITE: CommandSpec = {
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {
-    const error = rewriteConfig(session.server.config);
+    const { config, services } = session.server;
+    config.apply([{ name: "user", text: services.users.directive() }]);
+    const error = rewriteConfig(config);
     if (error === null) reply.ok();
     else reply.error(error);
   },

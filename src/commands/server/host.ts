@@ -31,8 +31,8 @@ export type PersistenceHost = {
   /** Writes a snapshot. */
   save(done: (error: string | null) => void): void;
   /**
-   * DEBUG RELOAD: takes the dataset from the file, which is written first if `saves`; the keys there
-   * are now go first if `empties`.
+   * DEBUG RELOAD: takes the dataset from the file, which is written first if `saves`; the keys
+   * there are now go first if `empties`.
    */
   reload(saves: boolean, empties: boolean, done: (error: string | null) => void): void;
   /** Makes the process ready to end: after it nothing changes any more. */
@@ -55,10 +55,17 @@ export type ProcessHost = {
 };
 
 /** Where to listen for the plain port; addresses as `bind` has them, null for those of now. */
-export type ListenPlace = { readonly port: number; readonly bind: readonly string[] | null };
+export type ListenPlace = {
+  readonly tlsPort: number;
+  readonly port: number;
+  readonly bind: readonly string[] | null;
+};
 
 /** What a CONFIG SET is answered when that is not possible. */
-export type ListenError = { readonly directive: "port" | "bind"; readonly reason: string };
+export type ListenError = {
+  readonly directive: "port" | "tls-port" | "bind";
+  readonly reason: string;
+};
 
 /** What ACL GETUSER tells; the first selector is the user's own. */
 export type UserFacts = {
@@ -69,6 +76,9 @@ export type UserFacts = {
 
 /** Who a session is logged in as. */
 export type SessionUser = {
+  /** For a command that reads keys which its arguments do not name. */
+  mayReadAllKeys?(command: string): boolean;
+
   readonly name: string;
   /** May do everything. */
   readonly isFree: boolean;
@@ -81,6 +91,8 @@ export type UsersHost = {
   names(): string[];
   /** As ACL LIST shows them. */
   lines(): string[];
+  /** The `user` directive that makes the users of now at the next start. */
+  directive(): string;
   facts(name: string): UserFacts | null;
   /** Makes or changes a user. */
   set(name: string, rules: readonly string[]): string | null;

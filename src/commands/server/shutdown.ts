@@ -56,7 +56,14 @@ export const SHUTDOWN: CommandSpec = {
       reply.error("ERR No shutdown in progress.");
       return;
     }
-    const { persistence, process } = session.server.services;
+    const { persistence, process, running } = session.server.services;
+    // Half of what a script does must not be saved.
+    const busy = running.refusal();
+    if (busy !== null) {
+      if (shutdown.saves === "nosave") process.shutdown();
+      else reply.error(busy);
+      return;
+    }
     const answer = session.hold();
     persistence.prepareEnd(shutdown, (error) =>
       answer((late) => {

@@ -70,6 +70,7 @@ const WATCH: CommandSpec = {
       reply.error(OOM);
       return;
     }
+    session.careChanged();
     reply.ok();
   },
 };

@@ -18,6 +18,7 @@ export type Watch = {
   /** The key is argument 1. */
   readonly args: Args;
   readonly key: ViewedRange;
+  readonly wasThere: boolean;
   readonly version: number;
 };
 

@@ -2,11 +2,13 @@
  * WATCH remembers the version of each key's row of interest, which every change raises. EXEC runs
  * only if all versions are as they were.
  */
+
 import type { Args } from "../../base/args.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { I_VERSION, I_WATCHERS } from "../../keyspace/interest.ts";
 import type { Store } from "../../keyspace/store.ts";
+import { S_WATCHED_KEYS } from "../../memory/layout.ts";
 import type { Session } from "../session.ts";
 import { soonUnderShard } from "../under-shard.ts";
 import type { Watch } from "./transaction.ts";
@@ -23,11 +25,13 @@ export function addWatch(db: Database, args: Args, i: number, watches: Watch[]):
     index === db.index && equalBytes(other, 0, other.length, source, 0, source.length);
   if (watches.some(isSame)) return true;
   // A key that has expired already breaks nothing when it goes.
-  db.find(args, i);
-  const row = interest.need(db.store.shardOf(args.slot[i]!), db.index, key);
+  const wasThere = db.find(args, i) !== 0;
+  const shard = db.store.shardOf(args.slot[i]!);
+  const row = interest.need(shard, db.index, key);
   if (row === 0) return false;
+  if (interest.word(row, I_WATCHERS) === 0) interest.count(shard, S_WATCHED_KEYS, 1);
   interest.setWord(row, I_WATCHERS, interest.word(row, I_WATCHERS) + 1);
-  watches.push({ db: db.index, args: own, key, version: interest.word(row, I_VERSION) });
+  watches.push({ db: db.index, args: own, key, wasThere, version: interest.word(row, I_VERSION) });
   return true;
 }
 
@@ -37,9 +41,9 @@ export function shardOfWatch(store: Store, watch: Watch): number {
 
 /** True if a watched key has changed, or has expired since. Its shard is locked. */
 export function hasChanged(store: Store, watch: Watch): boolean {
-  store.databases[watch.db]!.find(watch.args, KEY);
   const row = store.interest.find(shardOfWatch(store, watch), watch.db, watch.key);
-  return store.interest.word(row, I_VERSION) !== watch.version;
+  if (store.interest.word(row, I_VERSION) !== watch.version) return true;
+  return watch.wasThere && store.databases[watch.db]!.find(watch.args, KEY) === 0;
 }
 
 /** Ends a watch, whose shard is locked. */
@@ -48,16 +52,19 @@ export function dropWatch(store: Store, watch: Watch): void {
   const shard = shardOfWatch(store, watch);
   const row = interest.find(shard, watch.db, watch.key);
   interest.setWord(row, I_WATCHERS, interest.word(row, I_WATCHERS) - 1);
+  if (interest.word(row, I_WATCHERS) === 0) interest.count(shard, S_WATCHED_KEYS, -1);
   interest.dropIfUnused(shard, row);
 }
 
 /** Forgets what a session watches. */
-export function unwatch({ server, transaction }: Session): void {
+export function unwatch(session: Session): void {
+  const { server, transaction } = session;
   const { store } = server;
   for (const watch of transaction.watches) {
     soonUnderShard(server, shardOfWatch(store, watch), () => dropWatch(store, watch));
   }
   transaction.watches = [];
+  session.careChanged();
 }
 
 /** Ends a session's transaction, if there is one. */

@@ -103,7 +103,7 @@ export const CLUSTER: readonly Directive[] = [
     type: integer(0, PORT_MAX),
     default: "0",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "TLS port shown to cluster clients; 0 is the real one.",
   },
   {
@@ -359,7 +359,7 @@ export const QUORUM: readonly Directive[] = [
     type: yesNo,
     default: "no",
     set: "fixed",
-    support: "default",
+    support: "works",
     summary: "TLS between members.",
   },
 ];

@@ -182,7 +182,7 @@ export const TLS: readonly Directive[] = [
     type: integer(0, PORT_MAX),
     default: "0",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "TCP port for TLS; 0 listens on none.",
   },
   {
@@ -190,15 +190,15 @@ export const TLS: readonly Directive[] = [
     type: integer(0, INT_MAX),
     default: "20480",
     set: "live",
-    support: "default",
-    summary: "TLS sessions kept for resumption.",
+    support: "accepted",
+    summary: "TLS sessions kept for resumption; here clients keep them, as tickets.",
   },
   {
     name: "tls-session-cache-timeout",
     type: integer(0, INT_MAX),
     default: "300",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "Seconds a TLS session is kept.",
   },
   {
@@ -206,7 +206,7 @@ export const TLS: readonly Directive[] = [
     type: yesNo,
     default: "yes",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "Keeps TLS sessions for resumption.",
   },
   {
@@ -214,7 +214,7 @@ export const TLS: readonly Directive[] = [
     type: yesNo,
     default: "no",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "TLS on the cluster bus.",
   },
   {
@@ -222,15 +222,15 @@ export const TLS: readonly Directive[] = [
     type: yesNo,
     default: "no",
     set: "live",
-    support: "default",
-    summary: "TLS to the master.",
+    support: "works",
+    summary: "TLS to the primary.",
   },
   {
     name: "tls-auth-clients",
     type: oneOf(["no", "yes", "optional"]),
     default: "yes",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "Whether TLS clients must show a certificate.",
   },
   {
@@ -238,7 +238,7 @@ export const TLS: readonly Directive[] = [
     type: yesNo,
     default: "no",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "The server's order of ciphers counts.",
   },
   ...(
@@ -255,14 +255,14 @@ export const TLS: readonly Directive[] = [
       ["tls-ciphersuites", "Cipher suites of TLS 1.3."],
     ] as const
   ).map(([name, summary]): Directive => {
-    return { name, type: optionalText, default: "", set: "live", support: "default", summary };
+    return { name, type: optionalText, default: "", set: "live", support: "works", summary };
   }),
   {
     name: "tls-key-file-pass",
     type: optionalText,
     default: "",
     set: "live",
-    support: "default",
+    support: "works",
     sensitive: true,
     summary: "Password of the server's private key.",
   },
@@ -271,7 +271,7 @@ export const TLS: readonly Directive[] = [
     type: optionalText,
     default: "",
     set: "live",
-    support: "default",
+    support: "works",
     sensitive: true,
     summary: "Password of the private key for connections that the server makes.",
   },

@@ -277,6 +277,15 @@ export const PROCESS: readonly Directive[] = [
     summary: "Milliseconds after which a script makes other clients see BUSY.",
   },
   {
+    name: "script-busy-scope",
+    type: oneOf(["shards", "process"]),
+    default: "shards",
+    set: "live",
+    support: "works",
+    summary:
+      "Who sees BUSY: clients of the script's thread and commands that need its shards, or all, as in Redis.",
+  },
+  {
     name: "slowlog-log-slower-than",
     type: integer(-1, INT64_MAX),
     default: "10000",

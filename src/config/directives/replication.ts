@@ -1,7 +1,7 @@
 /** Directives about users and replication. */
 import { PORT_MAX } from "../../limits.ts";
 import type { Directive } from "../directive.ts";
-import { masterAddress } from "../special-types.ts";
+import { masterAddress, userLines } from "../special-types.ts";
 import {
   INT_MAX,
   INT64_MAX,
@@ -22,6 +22,16 @@ export const SECURITY: readonly Directive[] = [
     support: "works",
     sensitive: true,
     summary: "Password of the default user.",
+  },
+  {
+    name: "user",
+    type: userLines,
+    default: "",
+    set: "fixed",
+    support: "works",
+    hidden: true,
+    sensitive: true,
+    summary: "A user with the rules of ACL SETUSER; one line for each.",
   },
   {
     name: "aclfile",

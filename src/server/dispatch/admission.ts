@@ -6,6 +6,7 @@
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
 import {
+  FLAG_ALLOW_BUSY,
   FLAG_DENYOOM,
   FLAG_MAY_REPLICATE,
   FLAG_NO_MULTI,
@@ -79,8 +80,8 @@ export class Admission {
 
   /** `PASSED`, or what became of a command that does not run now. */
   decide(session: Session, command: Command, args: Args, reply: Reply): number {
-    const { exec, host, pause } = this.parts;
-    const { flagBits } = command;
+    const { context, exec, host, pause } = this.parts;
+    const flagBits = exec.flagBitsOfCall(command, args);
     const forbidden = session.progress === null ? refusalFor(session, command, args) : null;
     if (forbidden !== null) {
       this.refuseUser(session, command, reply, forbidden);
@@ -107,8 +108,14 @@ export class Admission {
       breakTransaction(session);
       return DONE;
     }
+    const mayBeBusy = isNew && !session.isApplying && (flagBits & FLAG_ALLOW_BUSY) === 0;
+    const busy = mayBeBusy ? context.services.running.refusalOfAll() : null;
+    if (busy !== null) {
+      this.refuseUser(session, command, reply, busy);
+      return DONE;
+    }
     const mayPause = isNew && !session.isMonitoring && session.isPausable;
-    if (mayPause && pause.holds(exec.flagBitsOf(session, command))) {
+    if (mayPause && pause.holds(exec.flagBitsOf(session, command, flagBits))) {
       return this.refusesBeforePause(session, command, args, reply) ? DONE : POSTPONED;
     }
     if (session.transaction.isOpen && isQueued(command)) {
@@ -120,12 +127,12 @@ export class Admission {
   /** EXEC counts as a write if a write was queued: the server may have changed its role since. */
   private refusalOfServer(session: Session, command: Command, args: Args): string | null {
     const { context, exec } = this.parts;
-    const { flagBits } = command;
+    const flagBits = exec.flagBitsOfCall(command, args);
     // In a cluster, EXEC leads to the new primary by itself.
     const isRedirected = session.node >= 0 && context.topology?.isUp !== true;
-    const queued = !isRedirected ? exec.flagBitsOf(session, command) & FLAG_WRITE : 0;
+    const bits = isRedirected ? flagBits : exec.flagBitsOf(session, command, flagBits);
     return (
-      context.gate.refusal(command, flagBits | queued) ??
+      context.gate.refusal(command, bits) ??
       seatRefusal(context, session, command, args)
     );
   }

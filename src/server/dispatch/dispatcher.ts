@@ -64,7 +64,7 @@ import type { MemoryGate } from "./memory-gate.ts";
 import { Naming } from "./naming.ts";
 import { isForKeys, lockSetOf, NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
-import { refusalFor } from "./permissions.ts";
+import { refusalInExec } from "./permissions.ts";
 import { lockedRedirectOfKey, routingOf } from "./routing.ts";
 import type { RunningScript } from "./running-script.ts";
 import { ScriptCalls } from "./script-calls.ts";
@@ -159,7 +159,15 @@ export class Dispatcher implements ShardsHost {
     const { locks, memory } = parts;
     this.serving = new Serving(context, locks);
     const { nested, serving } = this;
-    this.exec = new Exec({ context, locks, memory, nested, serving, host: this });
+    this.exec = new Exec({
+      context,
+      locks,
+      memory,
+      nested,
+      serving,
+      room: parts.scripts,
+      host: this,
+    });
     const { running, scripts: room } = parts;
     this.running = running;
     this.scripts = new ScriptCalls({
@@ -323,7 +331,8 @@ export class Dispatcher implements ShardsHost {
         ? this.runTimed(session, command, args, reply, this.weightOf(command, isLong))
         : this.runUntimed(session, command, args, reply);
     tracking.writer = 0;
-    if (command.name !== "client|caching") session.caching = null;
+    if (outcome === DONE && !session.transaction.isOpen && command.name !== "client|caching")
+      session.caching = null;
     const hasRun = this.commandsRun !== before || session.isBlocked;
     if (isShown && hasRun) monitors.ran(session);
     return outcome;
@@ -331,7 +340,7 @@ export class Dispatcher implements ShardsHost {
 
   /** A command of a transaction, below the locks of all. */
   runNested(session: Session, command: Command, args: Args, reply: Reply): void {
-    const forbidden = refusalFor(session, command, args);
+    const forbidden = refusalInExec(session, command, args);
     if (forbidden === null) this.runInside(session, command, args, reply, null);
     else this.refuseNested(command, reply, forbidden);
   }
@@ -413,6 +422,7 @@ export class Dispatcher implements ShardsHost {
     this.keyedRun = 0;
     this.locks.taken = 0;
     this.memory.release();
+    this.context.services.tracking.flush();
   }
 
   /** Shows the most that was done under one lock. */

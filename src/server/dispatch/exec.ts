@@ -2,6 +2,7 @@
  * EXEC: takes the locks of all queued commands and watched keys at once, and runs the commands
  * below them. If a lock is not had nothing has run, and the same EXEC is tried again.
  */
+
 import type { Args } from "../../base/args.ts";
 import type { ClusterOrder } from "../../commands/cluster/host.ts";
 import { orderAll } from "../../commands/cluster/orders.ts";
@@ -12,7 +13,7 @@ import {
   LOCKS_QUEUED,
   LOCKS_SCRIPT,
 } from "../../commands/command.ts";
-import { FLAG_DENYOOM } from "../../commands/flags.ts";
+import { FLAG_DENYOOM, FLAG_MAY_REPLICATE, FLAG_STALE, FLAG_WRITE } from "../../commands/flags.ts";
 import type { Session } from "../../commands/session.ts";
 import type { Transaction } from "../../commands/transactions/transaction.ts";
 import {
@@ -25,6 +26,7 @@ import { H_HELD } from "../../memory/layout.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
+import type { ScriptRoom } from "../scripts.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { isForKeys, lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
@@ -46,6 +48,7 @@ export type ExecParts = {
   readonly memory: MemoryGate;
   readonly nested: NestedCalls;
   readonly serving: Serving;
+  readonly room: ScriptRoom;
   readonly host: ExecHost;
 };
 
@@ -56,12 +59,29 @@ export class Exec {
     this.parts = parts;
   }
 
+  /** Redis: a script that declares flags counts as a command with those. */
+  flagBitsOfCall(command: Command, args: Args): number {
+    const { flagBits, locks } = command;
+    const flags = locks === LOCKS_SCRIPT ? this.parts.room.flagsOf(command, args) : undefined;
+    if (flags === undefined) return flagBits;
+    if (flags === null) return flagBits & ~FLAG_STALE;
+    return (
+      (flagBits & ~(FLAG_STALE | FLAG_MAY_REPLICATE)) |
+      (flags.has("allow-stale") ? FLAG_STALE : 0) |
+      (flags.has("no-writes") ? 0 : FLAG_WRITE)
+    );
+  }
+
   /** Flags of a command and, if it is EXEC, of what was queued for it. */
-  flagBitsOf({ transaction }: Session, command: Command): number {
-    let bits = command.flagBits;
+  flagBitsOf(
+    { transaction }: Session,
+    command: Command,
+    ownBits: number = command.flagBits,
+  ): number {
+    let bits = ownBits;
     if (command.locks !== LOCKS_QUEUED) return bits;
     for (let index = 0; index < transaction.count; index++) {
-      bits |= this.commandOf(transaction, index).flagBits;
+      bits |= this.flagBitsOfCall(this.commandOf(transaction, index), transaction.request(index));
     }
     return bits;
   }

@@ -16,6 +16,8 @@ export const NO_REPLICAS = 32;
 export const SNAPSHOT_FAILS = 64;
 /** The append-only file cannot be written. */
 export const LOG_FAILS = 128;
+/** A script is past its time, and `script-busy-scope` is "process". */
+export const BUSY = 1024;
 const DISK: number = SNAPSHOT_FAILS | LOG_FAILS;
 
 const NO_REPLICAS_ERROR = "NOREPLICAS Not enough good replicas to write.";
@@ -56,20 +58,6 @@ export class Gate {
     if ((reasons & STALE) !== 0 && (flagBits & FLAG_STALE) === 0) return STALE_ERROR;
     if ((reasons & LOADING) !== 0 && (flagBits & FLAG_LOADING) === 0) return LOADING_ERROR;
     return null;
-  }
-
-  /** What is answered to a script that says that it may write, or null. */
-  refusalOfScripts(): string | null {
-    const { reasons } = this;
-    if ((reasons & DISK) === 0) return null;
-    const blocked =
-      "but it's currently unable to persist to disk. Writable scripts are blocked. Use 'no-writes' " +
-      "flag for read only scripts.";
-    if ((reasons & SNAPSHOT_FAILS) !== 0) {
-      return `MISCONF Redis is configured to save RDB snapshots, ${blocked}`;
-    }
-    const why = this.errors.get(LOG_FAILS)!.replace(/^.*: /, "");
-    return `MISCONF Redis is configured to persist data to AOF, ${blocked} AOF error: ${why}`;
   }
 
   /** The reasons that hold, with their texts. */

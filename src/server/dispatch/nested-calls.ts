@@ -11,6 +11,7 @@ import {
   LOCKS_EACH,
   LOCKS_KEYS,
   LOCKS_NONE,
+  LOCKS_SCRIPT,
 } from "../../commands/command.ts";
 import { FLAG_FAST, FLAG_READONLY, FLAG_WRITE } from "../../commands/flags.ts";
 import { KeyList } from "../../commands/key-specs.ts";
@@ -82,11 +83,15 @@ export class NestedCalls {
   /** A client that keeps values is about to run this command. */
   remember(session: Session, command: Command, args: Args): void {
     if ((command.flagBits & FLAG_READONLY) === 0 || !command.hasKeys) return;
+    // Of a script, the commands that it calls count.
+    if (command.locks === LOCKS_SCRIPT) return;
     this.findKeys(command, args);
     this.context.services.tracking.remember(session, args, this.keys);
   }
 
-  /** Slot of the keys that `findKeys` found for a call with this lock set; -1 for several or none. */
+  /**
+   * Slot of the keys that `findKeys` found for a call with this lock set; -1 for several or none.
+   */
   slotOf(lockSet: number, args: Args): number {
     const { keys } = this;
     const isOne = lockSet === LOCKS_KEYS && keys.count > 0 && keys.areInOneSlot(args);

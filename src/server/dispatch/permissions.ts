@@ -1,4 +1,5 @@
 /** Whether the user of a session may send a request; refusals go into the log of ACL LOG. */
+import type { User } from "../../acl/user.ts";
 import type { Users } from "../../acl/users.ts";
 import { commandRefused } from "../../acl/users.ts";
 import type { Args } from "../../base/args.ts";
@@ -6,6 +7,7 @@ import type { Command } from "../../commands/command.ts";
 import { clientLine } from "../../commands/connection/client-line.ts";
 import { FLAG_NO_AUTH } from "../../commands/flags.ts";
 import type { Session } from "../../commands/session.ts";
+import { statIndex } from "../../observe/counters.ts";
 import type { ThreadContext } from "../context.ts";
 
 const NOAUTH = "NOAUTH Authentication required.";
@@ -18,8 +20,23 @@ export function mustLogIn({ isAuthenticated, server }: Session): boolean {
 /** What is answered to a request that the user may not send, or null. */
 export function refusalFor(session: Session, command: Command, args: Args): string | null {
   if (mustLogIn(session) && (command.flagBits & FLAG_NO_AUTH) === 0) return NOAUTH;
-  const text = denialOf(session, command, args, session.isNested ? "multi" : "toplevel");
+  const text = denialOf(session, command, args, session.transaction.isOpen ? "multi" : "toplevel");
   return text === null ? null : `NOPERM ${text}`;
+}
+
+/** Like `refusalFor`, for a command that was allowed when it was queued. */
+export function refusalInExec(session: Session, command: Command, args: Args): string | null {
+  const text = denialOf(session, command, args, "multi");
+  if (text === null) return null;
+  const what = text.endsWith("key")
+    ? "touch the specified keys"
+    : text.endsWith("channel")
+      ? "access one of the channels used as arguments"
+      : "execute the command or subcommand";
+  return (
+    "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC " +
+    `call. This command is no longer allowed for the following reason: no permission to ${what}`
+  );
 }
 
 /** As `refusalFor`, for a command that a script calls. */
@@ -32,9 +49,11 @@ function denialOf(session: Session, command: Command, args: Args, where: string)
   const { server, user } = session;
   if (user.isFree) return null;
   const users = server.services.users as Users;
-  const denial = users.deny(users.find(user.name)!, command, args);
+  const denial = users.deny(user as User, command, args);
   if (denial === null) return null;
   const { kind, object } = denial;
+  server.stats.add(statIndex(`acl_denied_${kind}`), 1);
+  if (!session.isNested) server.clients.setLast(session.row, server.store.clock.unixMs, command.id);
   logRefusal(server as ThreadContext, session, kind, object, user.name, where);
   return kind === "command"
     ? commandRefused(user.name, object)

@@ -77,7 +77,7 @@ export class Route {
   decide(): string | null {
     const { here, keys, routing, slot } = this;
     if (keys === 0) return null;
-    return this.context.cluster!.decideOpen(slot, routing, here, keys - here);
+    return this.context.cluster!.decideOpen(this.session, slot, routing, here, keys - here);
   }
 }
 
@@ -93,5 +93,5 @@ export function lockedRedirectOfKey(
   const redirect = redirectOf(router!, session, slot, routing);
   if (redirect !== null || cluster === null || !cluster.isOpen(slot)) return redirect;
   const here = store.databases[session.db]!.find(args, 1) === 0 ? 0 : 1;
-  return cluster.decideOpen(slot, routing, here, 1 - here);
+  return cluster.decideOpen(session, slot, routing, here, 1 - here);
 }

@@ -15,6 +15,20 @@ const IS_FUNCTION = 2;
 const IS_LATE = 4;
 const HAS_WRITTEN = 8;
 const MUST_END = 16;
+/** Above these bits: 8 for the thread, then a count that tells one run from the next. */
+const THREAD_SHIFT = 8;
+const RUN_SHIFT = 16;
+const DESK_EVERY_MS = 20;
+
+export function isScriptLate(control: Int32Array): boolean {
+  return (Atomics.load(control, H_RUNNING) & IS_LATE) !== 0;
+}
+
+/** A number for the run of a script that is under way on a thread, 0 if there is none. */
+export function scriptRunOn(control: Int32Array, thread: number): number {
+  const state = Atomics.load(control, H_RUNNING);
+  return state !== 0 && ((state >> THREAD_SHIFT) & 0xff) === thread ? (state >>> RUN_SHIFT) + 1 : 0;
+}
 
 const NOTBUSY = "NOTBUSY No scripts in execution right now.";
 const UNKILLABLE =
@@ -40,12 +54,16 @@ export type RunningParts = {
   readonly isBlocking: boolean;
   /** Makes the other threads answer those that wait. */
   ringAll(): void;
+  /** Answers the clients of this thread, most of them with this error. */
+  serveOwn(busy: string): void;
 };
 
 export class RunningScript implements RunningHost {
   private readonly parts: RunningParts;
   private readonly control: Int32Array;
   private beganMs = 0;
+  private servedMs = 0;
+  private runs = 0;
   private name = "";
   private args: Args | null = null;
 
@@ -59,7 +77,9 @@ export class RunningScript implements RunningHost {
     this.name = name;
     this.args = args;
     this.beganMs = this.parts.context.store.clock.monotonicMs();
-    Atomics.store(this.control, H_RUNNING, isFunction ? RUNS | IS_FUNCTION : RUNS);
+    this.runs = (this.runs + 1) & 0x3fff;
+    const run = (this.runs << RUN_SHIFT) | (this.parts.context.thread << THREAD_SHIFT);
+    Atomics.store(this.control, H_RUNNING, run | (isFunction ? RUNS | IS_FUNCTION : RUNS));
   }
 
   /** A command that writes is about to run. False if the script was killed before. */
@@ -75,6 +95,7 @@ export class RunningScript implements RunningHost {
     tables.lock();
     tables.clear(SIDE_RUNNING);
     tables.unlock();
+    this.parts.ringAll();
   }
 
   /** Writes down what runs, for other threads. */
@@ -106,7 +127,7 @@ export class RunningScript implements RunningHost {
   mustEnd(): boolean {
     const { context, isBlocking, ringAll } = this.parts;
     const state = Atomics.load(this.control, H_RUNNING);
-    if ((state & IS_LATE) !== 0) return (state & MUST_END) !== 0;
+    if ((state & IS_LATE) !== 0) return this.isKilled();
     const threshold = context.config.number("busy-reply-threshold");
     const ms = context.store.clock.monotonicMs() - this.beganMs;
     if (threshold <= 0 || ms < threshold) return false;
@@ -122,7 +143,22 @@ export class RunningScript implements RunningHost {
     return isBlocking && (state & HAS_WRITTEN) === 0;
   }
 
-  /** What is answered to a command that waits for a lock, or null while it is to wait. */
+  private isKilled(): boolean {
+    const { clock } = this.parts.context.store;
+    if (clock.monotonicMs() - this.servedMs >= DESK_EVERY_MS) {
+      this.parts.serveOwn(this.refusal()!);
+      this.servedMs = clock.monotonicMs();
+    }
+    return (Atomics.load(this.control, H_RUNNING) & MUST_END) !== 0;
+  }
+
+  refusalOfAll(): string | null {
+    const busy = this.refusal();
+    return busy !== null && this.parts.context.config.text("script-busy-scope") === "process"
+      ? busy
+      : null;
+  }
+
   refusal(): string | null {
     const state = this.control[H_RUNNING]!;
     if ((state & IS_LATE) === 0) return null;

@@ -11,6 +11,7 @@ import {
   FLAG_MAY_REPLICATE,
   FLAG_NOSCRIPT,
   FLAG_READONLY,
+  FLAG_STALE,
   FLAG_WRITE,
 } from "../../commands/flags.ts";
 import type { Session } from "../../commands/session.ts";
@@ -19,6 +20,7 @@ import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Script, ScriptCaller, ScriptRoom } from "../scripts.ts";
+import { STALE } from "./gate.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
@@ -171,14 +173,8 @@ export class ScriptCalls implements ScriptCaller {
       return "ERR Can not run script on cluster, 'no-cluster' flag is set.";
     }
     if (flags.has("no-writes")) return null;
-    const disk = context.gate.refusalOfScripts();
-    if (disk !== null) return disk;
     if (isReadCommand) return "ERR Can not execute a script with write flag using *_ro command.";
-    if (!isOutOfMemory || flags.has("allow-oom")) return null;
-    return (
-      "OOM allow-oom flag is not set on the script, can not run it when used memory > " +
-      "'maxmemory'"
-    );
+    return isOutOfMemory && !flags.has("allow-oom") ? OOM : null;
   }
 
   call(args: Args, reply: Reply): boolean {
@@ -231,6 +227,9 @@ export class ScriptCalls implements ScriptCaller {
     }
     const misplaced = seatRefusal(this.parts.context, this.session!, command, args);
     if (misplaced !== null) return misplaced;
+    if ((this.parts.context.gate.reasons & STALE) !== 0 && (flagBits & FLAG_STALE) === 0) {
+      return "ERR Can not execute the command on a stale replica";
+    }
     // What has begun to write goes on.
     if (this.hasWritten) return null;
     if (this.isOutOfMemory && (flagBits & FLAG_DENYOOM) !== 0) return OOM;

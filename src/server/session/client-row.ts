@@ -2,21 +2,32 @@
  * The row of the client table that shows a session to all threads: what it is, what it last did,
  * and how much memory it holds. The session says when that has changed.
  */
+
 import type { Session } from "../../commands/session.ts";
 import type { Link } from "../../env/env.ts";
 import {
+  type ClientCounts,
   FLAG_BLOCKED,
+  FLAG_BROADCAST,
   FLAG_CLOSING,
+  FLAG_IN_MULTI,
   FLAG_MONITOR,
   FLAG_NO_EVICT,
   FLAG_NO_TOUCH,
   FLAG_READING_PAUSED,
   FLAG_READONLY,
+  FLAG_SUBSCRIBED,
+  FLAG_TRACKING,
   FLAG_UNIX,
 } from "../../observe/client-table.ts";
+import { statIndex } from "../../observe/counters.ts";
 import type { ClientMemory, MemoryClient } from "./client-memory.ts";
 import type { SessionInput } from "./input.ts";
 import type { Phase, WaitsFor } from "./phase.ts";
+
+const SUBSCRIBED = statIndex("pubsub_clients");
+const WATCHING = statIndex("watching_clients");
+const TRACKING = statIndex("tracking_clients");
 
 /** A session, as its row shows it. */
 export type ShownSession = Session &
@@ -36,17 +47,23 @@ export class SessionRow {
   private readonly link: Link;
   /** The row says that the session holds no memory. */
   private isBare = false;
+  private readonly counts: ClientCounts;
 
   constructor(session: ShownSession, memory: ClientMemory, link: Link) {
     this.session = session;
     this.memory = memory;
     this.link = link;
+    this.counts = session.server.clients.counts(session.row);
   }
 
   private get flags(): number {
     const { session } = this;
     return (
       (session.isUnix ? FLAG_UNIX : 0) |
+      (session.subscriptions.isEmpty ? 0 : FLAG_SUBSCRIBED) |
+      (session.transaction.isOpen ? FLAG_IN_MULTI : 0) |
+      (session.tracking === null ? 0 : FLAG_TRACKING) |
+      (session.tracking?.mode === "broadcast" ? FLAG_BROADCAST : 0) |
       (session.noEvict ? FLAG_NO_EVICT : 0) |
       (session.noTouch ? FLAG_NO_TOUCH : 0) |
       (session.readonlyMode ? FLAG_READONLY : 0) |
@@ -68,6 +85,32 @@ export class SessionRow {
   publishFlags(): void {
     const { session } = this;
     if (session.phase !== "closed") session.server.clients.setFlags(session.row, this.flags);
+  }
+
+  /** Subscriptions, transaction and tracking. */
+  publishCounts(): void {
+    const { counts, session } = this;
+    if (session.phase === "closed") return;
+    const { subscriptions, tracking, transaction } = session;
+    this.countAmongAll(-1);
+    counts[0] = subscriptions.names[0].size;
+    counts[1] = subscriptions.names[1].size;
+    counts[2] = subscriptions.names[2].size;
+    counts[3] = transaction.isOpen ? transaction.count + 1 : 0;
+    counts[4] = transaction.watches.length;
+    counts[5] = transaction.size;
+    counts[6] = tracking === null ? 0 : (tracking.redirect?.id ?? 0) + 1;
+    this.countAmongAll(1);
+    this.publishFlags();
+  }
+
+  /** Adds the session, as its row shows it, to the numbers of INFO clients, or takes it out. */
+  countAmongAll(sign: 1 | -1): void {
+    const { counts } = this;
+    const { stats } = this.session.server;
+    if (counts[0] + counts[1] + counts[2] > 0) stats.add(SUBSCRIBED, sign);
+    if (counts[4] > 0) stats.add(WATCHING, sign);
+    if (counts[6] !== 0) stats.add(TRACKING, sign);
   }
 
   /** Everything about a new session. */

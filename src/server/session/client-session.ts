@@ -7,6 +7,7 @@
  * its client vanish: up to client-query-buffer-limit while it waits for a pause to end or for an
  * event, as in Redis; else it soon stops reading, which slows the client down.
  */
+
 import { assert } from "../../base/assert.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import { clientLine } from "../../commands/connection/client-line.ts";
@@ -22,19 +23,17 @@ import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { PARKED } from "../dispatch/outcome.ts";
 import { mustLogIn } from "../dispatch/permissions.ts";
-import { Backlog } from "./backlog.ts";
 import type { MemoryClient } from "./client-memory.ts";
 import { SessionRow, type ShownSession } from "./client-row.ts";
 import { SessionInput } from "./input.ts";
 import { type OutputOwner, SessionOutput } from "./output.ts";
 import { comesAfter, type Phase, type WaitsFor } from "./phase.ts";
+import { Pushes } from "./pushes.ts";
 import { ReplyMode } from "./reply-mode.ts";
 import type { RequestSession } from "./requests.ts";
 import type { SessionHost, SessionStart } from "./session-host.ts";
 import { SessionState } from "./session-state.ts";
 import type { StreamClient, StreamEvents } from "./stream-client.ts";
-
-const MINUS = 45;
 
 const NET_INPUT = statIndex("net_input_bytes");
 const REPLICA_OUTPUT = statIndex("net_repl_output_bytes");
@@ -47,8 +46,6 @@ const EVICTED = statIndex("evicted_clients");
 const KEEP_BUFFER_MS = 2000;
 /** Bytes of a request that is too long which the log shows. */
 const SHOWN_BYTES = 64;
-/** First buffer for what is pushed in one turn. */
-const PUSHED_BYTES = 1024;
 /** Input that is kept while nothing can be run, before reading stops: many may wait at once. */
 const INPUT_KEPT_BYTES = 128 << 10;
 
@@ -79,15 +76,11 @@ export class ClientSession
   private isSpecial = false;
   /** Its turn is under way. */
   private isRunning = false;
-  /** Bytes that answer no request, and wait for the end of a turn. */
-  private readonly pushed: Backlog = new Backlog(PUSHED_BYTES);
-  /** The finished reply to the command that waited, and how much of `pushed` goes before it. */
-  private served: Uint8Array | null = null;
-  private pushedBefore = 0;
+  private readonly pushes: Pushes = new Pushes();
   /** Who hears of the stream to a replica. */
   private streamEvents: StreamEvents | null = null;
   private readonly host: SessionHost<ClientSession>;
-  private readonly link: Link;
+  readonly link: Link;
   private readonly replies: ReplyMode = new ReplyMode();
   private readonly output: SessionOutput;
   private readonly shown: SessionRow;
@@ -98,11 +91,11 @@ export class ClientSession
     this.host = host;
     this.link = link;
     this.lastUseMs = this.createdMs;
-    this.careChanged();
     this.input = new SessionInput(context.store.heap);
     this.output = new SessionOutput(this, link);
     this.shown = new SessionRow(this, clientMemory, link);
     this.shown.publishAll();
+    this.careChanged();
     this.shown.publishUse();
   }
 
@@ -139,7 +132,10 @@ export class ClientSession
     const isTracking = this.tracking !== null;
     this.isSpecial =
       !mayAll || isTracking || this.isAsking || transaction.isOpen || !subscriptions.isEmpty;
-    if (this.isRunning) this.host.dispatcher.careFor(this.isSpecial);
+    this.shown.publishCounts();
+    if (!this.isRunning) return;
+    this.host.dispatcher.careFor(this.isSpecial);
+    this.host.parserLimits.unauthenticated = mustLogIn(this);
   }
 
   track(options: TrackingOptions | null): void {
@@ -179,6 +175,9 @@ export class ClientSession
 
   onData(chunk: Uint8Array, length: number): void {
     const { host, server } = this;
+    // A client that has seen the reply to a change elsewhere gets its message before the next
+    // reply.
+    if (this.isSpecial) host.deliverMail();
     server.countFor(this.ownerPort);
     server.stats.add(NET_INPUT, length);
     server.stats.add(READS, 1);
@@ -213,7 +212,10 @@ export class ClientSession
     server.store.touches = !this.noTouch;
     dispatcher.lastCommand = this.lastCommand;
     const at = host.requests.run(this, chunk, start, end, reply);
-    if (this.isSpecial) dispatcher.careFor(false);
+    if (this.isSpecial) {
+      dispatcher.careFor(false);
+      this.shown.publishCounts();
+    }
     host.parserLimits.unauthenticated = false;
     this.lastCommand = dispatcher.lastCommand;
     dispatcher.count();
@@ -245,7 +247,7 @@ export class ClientSession
   requestDone(reply: Reply, mark: number): boolean {
     if (this.waitsFor !== "nothing") return false;
     const { replies } = this;
-    if (replies.isMuted) reply.truncate(mark);
+    if (replies.isMuted && !this.hasPushed) reply.truncate(mark);
     if (this.isMonitoring) {
       this.host.monitors.deliver(this, replies.isMuted || this.isClosing ? null : reply);
     }
@@ -253,6 +255,33 @@ export class ClientSession
     this.output.limitReply();
     this.findAfterRequestWork();
     return true;
+  }
+
+  /** Redis: the answers of SUBSCRIBE and its like are pushes, which CLIENT REPLY does not mute. */
+  private get hasPushed(): boolean {
+    const command = this.server.commands.list[this.host.dispatcher.lastCommand];
+    return this.isRunning && command?.name.endsWith("subscribe") === true;
+  }
+
+  /** Its next request can be read and answered outside of a turn: see busy-desk.ts. */
+  get isBetweenRequests(): boolean {
+    const { input, waitsFor } = this;
+    const isFree =
+      !this.isRunning && (waitsFor === "nothing" || waitsFor === "lock") && this.progress === null;
+    return (
+      isFree &&
+      this.phase === "open" &&
+      !this.hasAfterRequestWork &&
+      this.streamEvents === null &&
+      input.parser.idle &&
+      !input.hasRequest
+    );
+  }
+
+  /** Its user may not go on. The reply under way is still sent. */
+  closeForUser(): void {
+    if (this.isRunning) this.closeAfterReply();
+    else this.destroy();
   }
 
   private findAfterRequestWork(): void {
@@ -323,37 +352,23 @@ export class ClientSession
    * has ended otherwise.
    */
   serve(reply: Uint8Array): boolean {
-    if (!this.isBlocked || this.isClosing || this.served !== null) return false;
+    if (!this.isBlocked || this.isClosing || this.pushes.served !== null) return false;
     if (!this.host.blocked.claim(this)) return false;
-    this.served = reply;
-    this.pushedBefore = this.pushed.length;
+    this.pushes.served = reply;
     this.host.due(this);
     return true;
   }
 
   /** Sends bytes that answer no request, together with others, when no turn is under way. */
   queuePush(bytes: Uint8Array, start: number, end: number): void {
-    if (this.isClosing || this.phase === "linkGone" || this.isMuted) return;
-    if (this.pushed.length === 0) this.host.due(this);
-    this.pushed.keep(bytes, start, end);
+    if (this.isClosing || this.phase === "linkGone") return;
+    if (this.pushes.messages.length === 0) this.host.due(this);
+    this.pushes.messages.keep(bytes, start, end);
   }
 
-  /** Sends what has come since the last turn, in the order in which it came. */
+  /** Sends what has come since the last turn. */
   sendDue(): void {
-    const { pushed, served } = this;
-    const { length } = pushed;
-    const bytes = pushed.take();
-    if (served === null) {
-      if (length > 0 && this.push(bytes, 0, length)) pushed.reuse(bytes);
-      return;
-    }
-    this.served = null;
-    this.unblock((reply) => {
-      reply.raw(bytes.subarray(0, this.pushedBefore));
-      if (served[0] === MINUS) reply.error(latin1(served, 1, served.length - 2));
-      else reply.raw(served);
-      reply.raw(bytes.subarray(this.pushedBefore, length));
-    });
+    this.pushes.sendTo(this);
   }
 
   private leaveBlock(): void {
@@ -492,7 +507,11 @@ export class ClientSession
 
   /** Sends lines that answer no request. True if the bytes may be used again at once. */
   push(bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.isClosing || this.phase === "linkGone" || this.isMuted) return true;
+    return this.isMuted || this.send(bytes, start, end);
+  }
+
+  send(bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.isClosing || this.phase === "linkGone") return true;
     this.server.countFor(this.ownerPort);
     const isFree = this.output.push(bytes, start, end);
     this.lastUseMs = this.server.store.clock.unixMs;
@@ -585,6 +604,7 @@ export class ClientSession
     endTransaction(this);
     this.server.services.channels.leave(this);
     this.server.services.tracking.end(this);
+    this.shown.countAmongAll(-1);
     this.host.closed(this);
     this.streamEvents?.closed();
   }
@@ -670,7 +690,7 @@ export class ClientSession
     this.turnDone();
   }
 
-  giveAway(): AcceptedHandle | null {
+  giveAway(): AcceptedHandle | string | null {
     const handle = this.link.giveAway?.() ?? null;
     if (handle !== null) this.hold();
     return handle;

@@ -1,8 +1,10 @@
 /**
  * Protected mode: without a password, only peers on this machine are let in.
  */
+
 import { latin1Bytes } from "../../base/bytes.ts";
-import type { Config } from "../../config/config.ts";
+import type { Server } from "../../commands/session.ts";
+import type { Link } from "../../env/env.ts";
 
 export const PROTECTED_MODE_ERROR: Uint8Array = latin1Bytes(
   "-DENIED Redis is running in protected mode because protected mode is enabled and no password " +
@@ -19,10 +21,12 @@ export const PROTECTED_MODE_ERROR: Uint8Array = latin1Bytes(
     "things in order for the server to start accepting connections from the outside.\r\n",
 );
 
-/** `remote` is "ip:port" or "[ip]:port". */
-export function acceptsPeer(config: Config, remote: string, isUnix: boolean): boolean {
-  if (!config.protectedMode || isUnix) return true;
-  return (
-    remote.startsWith("127.") || remote.startsWith("[::1]") || remote.startsWith("[::ffff:127.")
-  );
+const LOCAL = /^(127\.|\[::1\]|\[::ffff:127\.|handle:)/;
+
+export function acceptsPeer(
+  { config, services }: Server,
+  { remote }: Link,
+  isUnix: boolean,
+): boolean {
+  return !config.protectedMode || isUnix || LOCAL.test(remote) || !services.users.initial.isOpen;
 }

@@ -143,7 +143,7 @@ describe("pushed bytes", () => {
     assert.equal(taken(w.b), ">1 >2");
   });
 
-  test("keep their order with the reply to a command that waited", () => {
+  test("follow the reply to a command that waited, which may have caused them", () => {
     const w = world();
     w.b.say("WAIT 1 0");
     during(w, w.a, () => {
@@ -151,15 +151,15 @@ describe("pushed bytes", () => {
       serve(w, 0, w.b, ":7\r\n");
       push(w.b, ">behind\r\n");
     });
-    assert.equal(taken(w.b), ">before :7 >behind");
+    assert.equal(taken(w.b), ":7 >before >behind");
   });
 
-  test("do not come to a client that sees no replies", () => {
+  test("come to a client that sees no replies, as in Redis", () => {
     const w = world();
     w.b.say("CLIENT REPLY OFF");
     push(w.b, ">1\r\n");
     w.server.host.settle();
-    assert.equal(taken(w.b), "");
+    assert.equal(taken(w.b), ">1");
   });
 });
 

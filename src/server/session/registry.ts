@@ -3,6 +3,7 @@
  * that were killed, take too much memory or do nothing. What a session needs of its thread it finds
  * here.
  */
+
 import { APPLICATION, type Users } from "../../acl/users.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import type { ClientPlace, ClientsHost } from "../../commands/connection/host.ts";
@@ -18,10 +19,12 @@ import { Ahead } from "../dispatch/ahead.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { logRefusal } from "../dispatch/permissions.ts";
 import { BlockedSessions } from "./blocked.ts";
+import { BusyDesk } from "./busy-desk.ts";
 import { ClientMemory } from "./client-memory.ts";
 import { ClientSession } from "./client-session.ts";
 import type { Monitors } from "./monitors.ts";
 import type { Pause } from "./pause.ts";
+import { acceptsPeer, PROTECTED_MODE_ERROR } from "./protected-mode.ts";
 import { RequestRunner } from "./requests.ts";
 import type { SessionHost } from "./session-host.ts";
 
@@ -31,6 +34,9 @@ const REJECTED = statIndex("connections_rejected");
 const CURRENT = statIndex("connections_current");
 const PARKED = statIndex("parked_sessions");
 const ID_BYTES = 8;
+/** After so many failed logins, each further one delays the next command of its connection. */
+const FREE_LOGINS = 10;
+const LOGIN_DELAY_MS = 100;
 
 const HTTP_WARNING =
   "Possible SECURITY ATTACK detected. It looks like somebody is sending POST or Host: commands to " +
@@ -74,6 +80,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   private readonly parkedSessions: ClientSession[] = [];
   /** Sessions that something must be sent to. */
   private readonly dueSessions: ClientSession[] = [];
+  private desk: BusyDesk | null = null;
   private isSending = false;
   private readonly mailboxes: Mailboxes;
   private warnedOfHttpMs = 0;
@@ -118,6 +125,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     context.countFor(ownerPort);
     context.stats.add(RECEIVED, 1);
     if (controlLog.isBehind()) controlLog.take();
+    if (!acceptsPeer(context, link, isUnix)) {
+      this.refuse(link, PROTECTED_MODE_ERROR);
+      return null;
+    }
     if (!clients.enter(config.maxclients)) {
       this.refuse(link);
       return null;
@@ -138,11 +149,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return session;
   }
 
-  private refuse(link: Link): void {
+  private refuse(link: Link, line: Uint8Array = latin1Bytes(`-${MAX_CLIENTS}\r\n`)): void {
     const { stats } = this.context;
     stats.add(ARRIVED, 1);
     stats.add(REJECTED, 1);
-    const line = latin1Bytes(`-${MAX_CLIENTS}\r\n`);
     link.write(line, 0, line.length);
     link.end();
   }
@@ -256,7 +266,17 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   loginFailed(id: number, user: string): void {
-    logRefusal(this.context, this.sessions.get(id)!, "auth", "AUTH", user);
+    const session = this.sessions.get(id);
+    if (session === undefined) return;
+    logRefusal(this.context, session, "auth", "AUTH", user);
+    if (++session.failedLogins <= FREE_LOGINS) return;
+    // A transaction cannot be slowed down, and would let a client guess at full speed.
+    if (session.isNested || session.waitsFor !== "nothing") {
+      session.destroy();
+      return;
+    }
+    const goOn = session.hold();
+    this.host.after(LOGIN_DELAY_MS, () => goOn(() => {}));
   }
 
   clientBytes(): number {
@@ -279,6 +299,24 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     for (let n = 0; n < dueSessions.length; n++) dueSessions[n]!.sendDue();
     dueSessions.length = 0;
     this.isSending = false;
+  }
+
+  deliverMail(): void {
+    if (this.isInTurn) return;
+    this.mailboxes.take();
+    if (this.hasDue) this.sendDue();
+  }
+
+  /** A script of this thread is past its time. */
+  serveWhileBusy(busy: string): void {
+    if (this.desk === null) {
+      this.desk = new BusyDesk();
+      this.host.soon(() => {
+        this.desk = null;
+        for (const session of this.sessions.values()) session.resume();
+      });
+    }
+    for (const session of this.sessions.values()) this.desk.serve(session, busy);
   }
 
   beforeTurn(session: ClientSession): void {
@@ -315,7 +353,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
         [...channels, ...shardChannels].every((name) => user.mayUseChannel(name, false)) &&
         [...patterns].every((name) => user.mayUseChannel(name, true));
       if (isHeard) session.careChanged();
-      else session.closeKilled();
+      else session.closeForUser();
     }
   }
 

@@ -31,6 +31,8 @@ export type SessionHost<S> = {
   due(session: S): void;
   readonly hasDue: boolean;
   sendDue(): void;
+  /** Sends clients what other threads have mailed for them. */
+  deliverMail(): void;
   closed(session: S): void;
   /** A browser was led to the port. */
   warnOfHttp(remote: string): void;

@@ -21,6 +21,7 @@ export class SessionState {
   readonly local: string;
   readonly isUnix: boolean;
   readonly isLocal: boolean;
+  readonly isSecure: boolean;
   db = 0;
   proto = 2;
   name = "";
@@ -43,6 +44,7 @@ export class SessionState {
   readonly transaction: Transaction = new Transaction();
   readonly subscriptions: Subscriptions = new Subscriptions();
   isNested = false;
+  failedLogins = 0;
   progress: unknown = null;
 
   constructor(context: ThreadContext, link: Link, start: SessionStart) {
@@ -52,6 +54,7 @@ export class SessionState {
     this.ownerPort = start.ownerPort;
     this.node = context.cluster === null ? start.ownerPort : 0;
     this.isUnix = start.isUnix;
+    this.isSecure = link.isSecure === true;
     this.remote = link.remote;
     this.local = link.local;
     this.isLocal = start.isUnix || isLoopback(link.remote);
@@ -59,6 +62,14 @@ export class SessionState {
     const { initial } = context.services.users;
     this.user = initial;
     this.isAuthenticated = initial.isOpen;
+  }
+
+  /** An owner's port shows the keys of that owner only. */
+  seesSlot(slot: number): boolean {
+    const { config, topology } = this.server;
+    if (this.ownerPort < 0 || config.ownersSeeAll) return true;
+    const { firstSlot, lastSlot } = topology!.nodes[this.ownerPort]!;
+    return slot >= firstSlot && slot <= lastSlot;
   }
 
   /** RESET: as a new client has it, but for the name of its library. */

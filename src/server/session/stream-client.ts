@@ -13,7 +13,7 @@ export type StreamClient = {
   /**
    * The descriptor, for another thread: this one hears nothing of it any more. Null if it has none.
    */
-  giveAway(): AcceptedHandle | null;
+  giveAway(): AcceptedHandle | string | null;
   readonly local: string;
   readonly isUnix: boolean;
   /** Answers with an error, and closes. */

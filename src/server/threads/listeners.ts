@@ -17,7 +17,7 @@ import {
 import { busPortOf, type Member, type MemberPlan } from "./decider.ts";
 
 /** What a listener is for: an owner's port, or -1. */
-export type Purpose = { readonly owner: number; readonly isUnix: boolean };
+export type Purpose = { readonly owner: number; readonly isUnix: boolean; readonly isTls: boolean };
 
 export type Bound = Purpose & { readonly listener: Listener };
 
@@ -107,7 +107,7 @@ async function bindClientPort(
   port: number,
   owner: number,
 ): Promise<Bound[]> {
-  const purpose: Purpose = { owner, isUnix: false };
+  const purpose: Purpose = { owner, isUnix: false, isTls: directive === "tls-port" };
   const { reusePort, connected } = plan;
   const backlog = plan.config.tcpBacklog;
   const listeners = await bindPort(directive, port, plan.bind, (host, chosen) => {
@@ -157,7 +157,7 @@ async function bindUnix(config: Config, connected: Connected): Promise<Bound> {
   if (text.length > UNIX_PATH_BYTES_MAX) {
     throw new BindError(`unixsocket ${text}: longer than ${UNIX_PATH_BYTES_MAX} bytes`);
   }
-  const purpose: Purpose = { owner: -1, isUnix: true };
+  const purpose: Purpose = { owner: -1, isUnix: true, isTls: false };
   const { tcpBacklog: backlog, unixsocketPerm: permissions } = config;
   try {
     const place = { path: toPath(text), backlog, permissions };
@@ -185,6 +185,10 @@ export async function bindPlain(
     throw error;
   }
   return bound;
+}
+
+export async function bindTls(plan: BindPlan, port: number): Promise<Bound[]> {
+  return port === 0 || plan.bind.length === 0 ? [] : bindClientPort(plan, "tls-port", port, -1);
 }
 
 export type BindAll = {
@@ -216,6 +220,7 @@ async function bindClients(wanted: BindAll, bound: Bound[]): Promise<void> {
         : await bindOwners(alone, config.ownersPort, config.owners)),
     );
   }
+  bound.push(...(await bindTls(alone, config.number("tls-port"))));
   if (config.unixsocket !== "") bound.push(await bindUnix(config, connected));
 }
 

@@ -9,6 +9,7 @@ import { CHANNEL, SHARD_CHANNEL } from "../../commands/pubsub/host.ts";
 import type { ProcessHost } from "../../commands/server/host.ts";
 import type { Services } from "../../commands/services.ts";
 import { runLeftOvers } from "../../commands/under-shard.ts";
+import { secured } from "../../config/tls.ts";
 import type { Link, LoopUse } from "../../env/env.ts";
 import type { OomScoreFile } from "../../env/oom-score.ts";
 import type { Devices } from "../../env/world.ts";
@@ -67,6 +68,8 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     readonly isBlocking?: true;
     /** This thread has so many units of memory reserved now; see `MemoryHost`. */
     reserves?(units: number): void;
+    /** Takes new connections although the event loop stands still. */
+    acceptNow?(): void;
     log(level: string, text: string): void;
     heapUsed(): number;
     loopUse(): LoopUse;
@@ -135,6 +138,7 @@ export class ServerThread {
       tables,
       isBlocking: host.isBlocking === true,
       ringAll: () => this.ringOthers(),
+      serveOwn: (busy) => this.serveWhileBusy(busy),
     });
     this.dispatcher = this.openDispatcher(parts, { monitors, pause, running, scripts });
     const { dispatcher } = this;
@@ -228,7 +232,7 @@ export class ServerThread {
       context,
       disk,
       lockedDisk,
-      network,
+      network: secured(network, context.config, "tls-replication", context.log),
       locks: dispatcher.locks,
       dispatcher,
       settings,
@@ -274,8 +278,14 @@ export class ServerThread {
   private openUsers(): Users {
     const { commands, config } = this.context;
     return new Users(commands, config, {
-      publishUser: (name, rules) => this.settings.publishUser(name, rules),
-      publishUserGone: (name) => this.settings.publishUserGone(name),
+      publishUser: (name, rules) => {
+        this.settings.publishUser(name, rules);
+        this.ringOthers();
+      },
+      publishUserGone: (name) => {
+        this.settings.publishUserGone(name);
+        this.ringOthers();
+      },
     });
   }
 
@@ -287,10 +297,9 @@ export class ServerThread {
       shards,
       control: store.control,
       keysMax: () => config.number("tracking-table-max-keys"),
-      post: (to, bytes) => {
-        if (to === thread) tracking.receive(bytes);
-        else this.mailboxes.post(to, MAIL_INVALIDATION, bytes, bytes.length);
-      },
+      stats: this.context.stats,
+      soon: (run) => this.host.soon(run),
+      post: (to, bytes) => this.mailboxes.post(to, MAIL_INVALIDATION, bytes, bytes.length),
       push: (client, resp3, resp2) => this.registry.push(client, resp3, resp2),
     });
     store.tracker = tracking;
@@ -319,7 +328,10 @@ export class ServerThread {
       peers:
         host.isBlocking === true
           ? NO_PEERS
-          : new Peers(host.devices.network, (ms, run) => host.after(ms, run)),
+          : new Peers(
+              secured(host.devices.network, this.context.config, "tls-cluster", this.context.log),
+              (ms, run) => host.after(ms, run),
+            ),
       clients: this.registry,
       settings: this.settings,
       process: {
@@ -333,6 +345,13 @@ export class ServerThread {
       replication: this.replication,
       shards: this.dispatcher,
     };
+  }
+
+  private serveWhileBusy(busy: string): void {
+    this.context.keepingRows(() => {
+      this.host.acceptNow?.();
+      this.registry.serveWhileBusy(busy);
+    });
   }
 
   private ringOthers(): void {
@@ -409,6 +428,7 @@ export class ServerThread {
   rung(): void {
     const { controlLog } = this.context;
     if (controlLog.isBehind()) controlLog.take();
+    this.settings.lookAtScript();
     this.persistence.rung();
     this.registry.resumeParked();
     this.takeMail();
@@ -440,6 +460,7 @@ export class ServerThread {
     registry.pause.endIfOver();
     this.takeMail();
     registry.lookAtAll();
+    this.context.services.tracking.trim();
     registry.clientMemory.evict();
     store.blockCopy.tick();
     if (this.context.leftOvers.length > 0) runLeftOvers(this.context);

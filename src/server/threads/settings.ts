@@ -16,7 +16,7 @@ import type { Channels } from "../../pubsub/channels.ts";
 import { KeyEvents } from "../../pubsub/key-events.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
-import { NO_REPLICAS, READONLY, STALE } from "../dispatch/gate.ts";
+import { BUSY, NO_REPLICAS, READONLY, STALE } from "../dispatch/gate.ts";
 import type { SessionRegistry } from "../session/registry.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { Housekeeping } from "./housekeeping.ts";
@@ -182,6 +182,15 @@ export class ThreadSettings implements SettingsHost {
     clientMemory.setLimit(config.clientMemoryMax);
     this.careChanged();
     if (clientMemory.isLimited) host.soon(() => clientMemory.evict());
+  }
+
+  /** With `script-busy-scope process`, a script past its time stops this thread's clients too. */
+  lookAtScript(): void {
+    const { gate, services } = this.parts.context;
+    const isBusy = services.running.refusalOfAll() !== null;
+    if (isBusy === ((gate.reasons & BUSY) !== 0)) return;
+    gate.hold(BUSY, isBusy);
+    this.careChanged();
   }
 
   /** Whether commands and turns must take the longer path may have changed. */

@@ -5,6 +5,7 @@
  * An exception here is a fault of ours: if it left a lock held the others would wait for ever, so
  * the flight recorder goes to standard error and the process ends with SIGABRT.
  */
+
 import { writeSync } from "node:fs";
 import {
   BroadcastChannel,
@@ -13,15 +14,24 @@ import {
   receiveMessageOnPort,
   workerData,
 } from "node:worker_threads";
+import { BadUsers } from "../../acl/users.ts";
 import { forgetScratchRanges } from "../../base/byte-range.ts";
 import type { Renames } from "../../commands/renames.ts";
 import type { EndOptions } from "../../commands/server/host.ts";
 import type { ServerFacts } from "../../commands/session.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { type Change, Config } from "../../config/config.ts";
+import { acceptTls } from "../../config/tls.ts";
 import { systemConfigHost } from "../../env/config-host.ts";
-import type { LoopUse } from "../../env/env.ts";
-import { PASS_LISTENER, PASS_UNIX_CONNECTION, receiveHandles } from "../../env/handle-pipe.ts";
+import type { Link, LoopUse } from "../../env/env.ts";
+import {
+  adoptHandle,
+  PASS_CONNECTION,
+  PASS_LISTENER,
+  PASS_TLS_CONNECTION,
+  PASS_UNIX_CONNECTION,
+  receiveHandles,
+} from "../../env/handle-pipe.ts";
 import { type ListeningHandle, takeConnections } from "../../env/listen.ts";
 import { writeLog } from "../../env/log.ts";
 import { type OomScoreFile, systemOomScore } from "../../env/oom-score.ts";
@@ -46,7 +56,7 @@ import { H_CONTROL_LOCK } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
 import { Topology, type TopologyNode } from "../../topology/slot-map.ts";
-import { acceptsPeer, PROTECTED_MODE_ERROR } from "../session/protected-mode.ts";
+import type { Adoption } from "./acceptor.ts";
 import type { Answer, Question } from "./asks.ts";
 import { Bus, type BusMessage } from "./bus.ts";
 import { flightRecord } from "./flight-recorder.ts";
@@ -81,6 +91,7 @@ export type ThreadServe = {
 /** Messages to a thread once it serves. */
 export type ThreadOrder =
   | { kind: "end" }
+  | ({ kind: "adopt" } & Adoption)
   /** To the first thread: saves what is to be saved, and answers "shutdown". */
   | { kind: "prepare-end"; options: EndOptions; reason: string }
   | { kind: "question"; question: Question }
@@ -91,6 +102,8 @@ export type ThreadOrder =
 export type ToSupervisor =
   /** It cannot serve; nothing of what threads share was touched. */
   | { kind: "failed"; reason: string }
+  /** The configuration is wrong in a way that only a thread can see. */
+  | { kind: "refused"; reason: string }
   | { kind: "serving" }
   /** The dataset is loaded; or why it cannot be. */
   | { kind: "loaded"; problem: string | null }
@@ -240,12 +253,12 @@ class WorkerThread implements ThreadHost {
     }
     if (kind === PASS_LISTENER) {
       const listener = handle as ListeningHandle;
-      takeConnections(listener, (accepted) => this.connected(accepted, owner, false));
+      takeConnections(listener, (accepted) => this.connected(accepted, owner, PASS_CONNECTION));
       listener.listen(this.config.tcpBacklog);
       this.listeners.push({ listener, isPlain: owner < 0 });
       return;
     }
-    this.connected(handle, owner, kind === PASS_UNIX_CONNECTION);
+    this.connected(handle, owner, kind);
   }
 
   /** What was passed did not arrive: there was no descriptor for it. */
@@ -257,17 +270,32 @@ class WorkerThread implements ThreadHost {
     }
   }
 
-  private connected(handle: AcceptedHandle, owner: number, isUnix: boolean): void {
+  private connected(handle: AcceptedHandle, owner: number, kind: number): void {
+    const isUnix = kind === PASS_UNIX_CONNECTION;
     const { server } = this;
     if (server === null) return;
     const link = new SocketLink(handle, isUnix ? this.unixPath : null, this.config.tcpKeepalive);
-    if (!acceptsPeer(this.config, link.remote, isUnix)) {
-      link.write(PROTECTED_MODE_ERROR, 0, PROTECTED_MODE_ERROR.length);
-      link.end();
-      return;
+    const offer = (offered: Link) => server.connect(offered, owner, isUnix);
+    if (kind === PASS_TLS_CONNECTION) {
+      const { controlLog, log } = server.context;
+      if (controlLog.isBehind()) controlLog.take();
+      link.handler = acceptTls(this.config, log, link, offer);
+      if (link.handler === null) link.destroy();
+    } else {
+      link.handler = offer(link);
     }
-    link.handler = server.connect(link, owner, isUnix);
     if (link.handler !== null) link.start();
+  }
+
+  acceptNow(): void {
+    for (;;) {
+      const next = receiveMessageOnPort(this.port);
+      if (next === undefined) return;
+      const order = next.message as ThreadOrder;
+      if (order.kind === "adopt") this.obey(order);
+      // Right behind the script, and so before later orders.
+      else process.nextTick(() => this.obey(order));
+    }
   }
 
   /** Waits for the doorbell without keeping the event loop busy. */
@@ -324,6 +352,11 @@ class WorkerThread implements ThreadHost {
       case "end":
         this.end();
         return;
+      case "adopt": {
+        const { descriptor, owner, passed } = order;
+        this.received(passed, owner, adoptHandle(descriptor, passed === PASS_UNIX_CONNECTION));
+        return;
+      }
       case "prepare-end":
         this.prepareEnd(order.options, order.reason);
         return;
@@ -387,6 +420,10 @@ class WorkerThread implements ThreadHost {
   }
 
   die(error: unknown): void {
+    if (error instanceof BadUsers) {
+      this.post({ kind: "refused", reason: error.message });
+      return;
+    }
     const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);
     const lines = [
       `=== ZEROHOP BUG REPORT: thread ${this.start.thread} failed ===`,

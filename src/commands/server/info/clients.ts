@@ -1,4 +1,5 @@
 /** The section Clients: who is connected. */
+import { S_AWAITED_KEYS, S_WATCHED_KEYS } from "../../../memory/layout.ts";
 import { field, idle, type Section } from "./section.ts";
 
 export const CLIENTS: Section = {
@@ -24,23 +25,23 @@ export const CLIENTS: Section = {
     ),
     field(
       "blocked_clients",
-      "Clients whose command waits: for the end of `CLIENT PAUSE`, or `WAIT` and `WAITAOF`.",
+      "Clients whose command waits: for a key, for replicas or for the end of `CLIENT PAUSE`.",
       (view) => view.stat("blocked_clients"),
     ),
-    ...idle("No command watches, tracks or subscribes.", {
-      tracking_clients: 0,
-      pubsub_clients: 0,
-      watching_clients: 0,
-    }),
-    field(
-      "clients_in_timeout_table",
-      "Those of them whose `WAIT` or `WAITAOF` has a timeout.",
-      (view) => view.stat("clients_in_timeout_table"),
+    field("tracking_clients", "Clients with tracking on.", (view) => view.stat("tracking_clients")),
+    field("pubsub_clients", "Clients that subscribe to something.", (view) =>
+      view.stat("pubsub_clients"),
     ),
-    ...idle("No command watches keys or waits for one.", {
-      total_watched_keys: 0,
-      total_blocking_keys: 0,
-      total_blocking_keys_on_nokey: 0,
-    }),
+    field("watching_clients", "Clients that watch keys.", (view) => view.stat("watching_clients")),
+    field("clients_in_timeout_table", "Blocked clients whose command has a timeout.", (view) =>
+      view.stat("clients_in_timeout_table"),
+    ),
+    field("total_watched_keys", "Keys that clients watch.", ({ server }) =>
+      server.store.interest.total(S_WATCHED_KEYS),
+    ),
+    field("total_blocking_keys", "Keys that clients wait for.", ({ server }) =>
+      server.store.interest.total(S_AWAITED_KEYS),
+    ),
+    ...idle("Not counted apart.", { total_blocking_keys_on_nokey: 0 }),
   ],
 };

@@ -98,9 +98,23 @@ export const STATS: Section = {
       active_defrag_key_misses: 0,
       total_active_defrag_time: 0,
       current_active_defrag_time: 0,
-      tracking_total_keys: 0,
-      tracking_total_items: 0,
-      tracking_total_prefixes: 0,
+    }),
+    whole(
+      "tracking_total_keys",
+      "Keys that tracking clients have read, counted by each thread.",
+      "tracking_keys",
+    ),
+    whole(
+      "tracking_total_items",
+      "Pairs of a tracking client and a key that it has read.",
+      "tracking_items",
+    ),
+    whole(
+      "tracking_total_prefixes",
+      "Prefixes that clients track, counted by each thread.",
+      "tracking_prefixes",
+    ),
+    ...idle("Not counted.", {
       unexpected_error_replies: 0,
     }),
     counter("total_error_replies", "Error replies.", "error_replies"),
@@ -149,15 +163,9 @@ export const STATS: Section = {
         return cycles === 0 ? 0 : Math.round(server.stats.sum("eventloop_usec_per_sec") / cycles);
       },
     ),
-    counter(
-      "acl_access_denied_auth",
-      "Times that `AUTH` or `HELLO` named another user than `default`.",
-      errorStat("WRONGPASS"),
-    ),
-    ...idle("There are no users but `default`.", {
-      acl_access_denied_cmd: 0,
-      acl_access_denied_key: 0,
-      acl_access_denied_channel: 0,
-    }),
+    counter("acl_access_denied_auth", "Logins that failed.", errorStat("WRONGPASS")),
+    counter("acl_access_denied_cmd", "Commands that their user may not run.", "acl_denied_command"),
+    counter("acl_access_denied_key", "Commands refused for a key.", "acl_denied_key"),
+    counter("acl_access_denied_channel", "Commands refused for a channel.", "acl_denied_channel"),
   ],
 };

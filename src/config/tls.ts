@@ -1,0 +1,110 @@
+/**
+ * TLS as the directives describe it. Each thread reads the certificates when it first needs them,
+ * and again after any CONFIG SET of a `tls-` directive. Connections that are open keep the old
+ * ones.
+ */
+import type { Link, LinkHandler } from "../env/env.ts";
+import type { Network } from "../env/network.ts";
+import { loadTls, type TlsContexts, type TlsIdentity } from "../env/tls-context.ts";
+import { type TlsRole, withTls } from "../env/tls-link.ts";
+import type { Change, Config } from "./config.ts";
+
+type Log = (level: "warning", text: string) => void;
+type Offer = (link: Link) => LinkHandler | null;
+
+const BETWEEN_SERVERS = ["tls-replication", "tls-cluster", "tls-quorum"] as const;
+export type TlsSwitch = (typeof BETWEEN_SERVERS)[number];
+
+/** Null if nothing uses TLS. */
+function load(config: Config, changes: readonly Change[]): TlsContexts | string | null {
+  const text = (name: string): string =>
+    changes.find((one) => one.name === name)?.text ?? config.text(name);
+  const path = (name: string): string =>
+    text(name) && config.host.resolvePath(config.dir, text(name));
+  const isBetweenServers = BETWEEN_SERVERS.some((name) => text(name) === "yes");
+  if (!isBetweenServers && text("tls-port") === "0") return null;
+  const missing = ["tls-cert-file", "tls-key-file"].find((name) => text(name) === "");
+  if (missing !== undefined) return `No ${missing} configured!`;
+  const caFile = path("tls-ca-cert-file");
+  const caFolder = path("tls-ca-cert-dir");
+  if (caFile + caFolder === "" && (isBetweenServers || text("tls-auth-clients") !== "no")) {
+    return "tls-ca-cert-file or tls-ca-cert-dir is needed for TLS between servers, and unless tls-auth-clients is no";
+  }
+  const identity = (prefix: string): TlsIdentity => ({
+    cert: path(`${prefix}-cert-file`),
+    key: path(`${prefix}-key-file`),
+    password: text(`${prefix}-key-file-pass`),
+  });
+  return loadTls({
+    server: identity("tls"),
+    client: identity(text("tls-client-cert-file") === "" ? "tls" : "tls-client"),
+    caFile,
+    caFolder,
+    dhFile: path("tls-dh-params-file"),
+    protocols: text("tls-protocols"),
+    ciphers: text("tls-ciphers"),
+    suites: text("tls-ciphersuites"),
+    prefersOwnCiphers: text("tls-prefer-server-ciphers") === "yes",
+    sessionSeconds:
+      text("tls-session-caching") === "yes" ? Number(text("tls-session-cache-timeout")) : 0,
+  });
+}
+
+/** Why TLS cannot work with these changes, or null. */
+export function tlsProblem(config: Config, changes: readonly Change[] = []): string | null {
+  const result = load(config, changes);
+  return typeof result === "string" ? `Failed to configure TLS: ${result}` : null;
+}
+
+const loaded = new WeakMap<Config, { generation: number; contexts: TlsContexts }>();
+
+/** If the files have become unusable since they were checked, the contexts from before serve on. */
+function contextsOf(config: Config, log: Log): TlsContexts | undefined {
+  const generation = config.tlsGeneration;
+  if (loaded.get(config)?.generation !== generation) {
+    const contexts = load(config, []);
+    if (typeof contexts === "string") log("warning", `Failed to configure TLS: ${contexts}`);
+    else if (contexts !== null) loaded.set(config, { generation, contexts });
+  }
+  return loaded.get(config)?.contexts;
+}
+
+/** Offers a link with TLS on it, and returns the handler for the bare one; null to close that. */
+export function acceptTls(
+  config: Config,
+  log: Log,
+  link: Link,
+  offer: Offer,
+  asked: string = config.text("tls-auth-clients"),
+): LinkHandler | null {
+  const context = contextsOf(config, log)?.server;
+  if (context === undefined) return null;
+  const failed = (reason: string): void =>
+    log("warning", `Error accepting a TLS connection: ${reason}`);
+  return withTls(
+    link,
+    { context, clientCertificate: asked as TlsRole["clientCertificate"], failed },
+    offer,
+  );
+}
+
+/** The same network, with TLS while a directive says so. Both sides show certificates. */
+export function secured(network: Network, config: Config, directive: TlsSwitch, log: Log): Network {
+  const failed = (reason: string): void =>
+    log("warning", `Error opening a TLS connection: ${reason}`);
+  return {
+    listen: (place, accepted) =>
+      network.listen(place, (link) =>
+        config.flag(directive) ? acceptTls(config, log, link, accepted, "yes") : accepted(link),
+      ),
+    connect: (place, opened) =>
+      network.connect(place, (link, isRefused) => {
+        if (link === null || !config.flag(directive)) return opened(link, isRefused);
+        const context = contextsOf(config, log)?.client;
+        if (context === undefined) return opened(null, false);
+        return withTls(link, { context, clientCertificate: null, failed }, (safe) =>
+          opened(safe, false),
+        );
+      }),
+  };
+}

@@ -1,0 +1,73 @@
+/** Certificates and keys as OpenSSL needs them. Node's TLS is loaded only where it is used. */
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import type { SecureContext, SecureContextOptions, SecureVersion } from "node:tls";
+
+/** Paths are absolute, or empty. */
+export type TlsIdentity = {
+  readonly cert: string;
+  readonly key: string;
+  readonly password: string;
+};
+
+export type TlsSettings = {
+  readonly server: TlsIdentity;
+  readonly client: TlsIdentity;
+  readonly caFile: string;
+  readonly caFolder: string;
+  readonly dhFile: string;
+  /** Names with blanks between them; empty for TLS 1.2 and 1.3. */
+  readonly protocols: string;
+  readonly ciphers: string;
+  readonly suites: string;
+  readonly prefersOwnCiphers: boolean;
+  /** For how long a session can be resumed; 0: not at all. */
+  readonly sessionSeconds: number;
+};
+
+export type TlsContexts = { readonly server: SecureContext; readonly client: SecureContext };
+
+const VERSIONS: readonly SecureVersion[] = ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"];
+const SSL_OP_NO_TICKET = 0x4000;
+
+/** Reads the files. Returns what is wrong instead, if anything is. */
+export function loadTls(settings: TlsSettings): TlsContexts | string {
+  const { createSecureContext } = process.getBuiltinModule("node:tls");
+  try {
+    const common = commonOptions(settings);
+    const contextOf = ({ cert, key, password }: TlsIdentity): SecureContext =>
+      createSecureContext({ ...common, cert: read(cert), key: read(key), passphrase: password });
+    return { server: contextOf(settings.server), client: contextOf(settings.client) };
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+function read(path: string): Buffer {
+  return readFileSync(Buffer.from(path, "latin1"));
+}
+
+function commonOptions(settings: TlsSettings): SecureContextOptions {
+  const { caFile, caFolder, ciphers, dhFile, sessionSeconds, suites } = settings;
+  const names = new Set((settings.protocols || "TLSv1.2 TLSv1.3").toLowerCase().split(" "));
+  const versions = VERSIONS.filter((version) => names.has(version.toLowerCase()));
+  if (versions.length < names.size) throw new Error(`tls-protocols: some of ${VERSIONS.join(" ")}`);
+  const inFolder = caFolder === "" ? [] : readdirSync(caFolder).map((name) => join(caFolder, name));
+  const authorities = [caFile, ...inFolder.filter((path) => statSync(path).isFile())];
+  // Node takes the suites of TLS 1.3 and older ciphers in one list.
+  const usual = process.getBuiltinModule("node:tls").DEFAULT_CIPHERS.split(":");
+  const usualOf = (isSuite: boolean): string =>
+    usual.filter((name) => name.startsWith("TLS_") === isSuite).join(":");
+  return {
+    // Never undefined, for which Node would trust the public authorities.
+    ca: authorities.filter((path) => path !== "").map(read),
+    dhparam: dhFile === "" ? undefined : read(dhFile),
+    minVersion: versions[0],
+    maxVersion: versions.at(-1),
+    ciphers: `${suites || usualOf(true)}:${ciphers || usualOf(false)}`,
+    honorCipherOrder: settings.prefersOwnCiphers,
+    sessionIdContext: "zerohop",
+    sessionTimeout: sessionSeconds,
+    secureOptions: sessionSeconds === 0 ? SSL_OP_NO_TICKET : 0,
+  };
+}

@@ -1,0 +1,175 @@
+/**
+ * TLS over any other link. It can be written to at once; no byte of the application passes in
+ * either direction before the peer's certificate has been checked. As in Redis, a certificate must
+ * come from a trusted authority, and its names are not looked at.
+ */
+import { Duplex } from "node:stream";
+import type { SecureContext, TLSSocket } from "node:tls";
+import type { Link, LinkHandler } from "./env.ts";
+import { relayFrom } from "./relay.ts";
+import { systemTimers } from "./system.ts";
+
+const HANDSHAKE_MS = 30_000;
+
+export type TlsRole = {
+  readonly context: SecureContext;
+  /** Whether a client must show a certificate; null for the side that connects. */
+  readonly clientCertificate: "yes" | "optional" | "no" | null;
+  failed(reason: string): void;
+};
+
+/** Puts TLS on a link and offers the result. Returns the handler for the link below. */
+export function withTls(
+  below: Link,
+  role: TlsRole,
+  offer: (link: Link) => LinkHandler | null,
+): LinkHandler {
+  let drained: (() => void) | null = null;
+  const wire = new Duplex({
+    read: () => below.resume(),
+    write(chunk: Buffer, _encoding, done) {
+      if (below.write(chunk, 0, chunk.length) || below.pending() === 0) done();
+      else drained = done;
+    },
+    destroy(_error, done) {
+      below.destroy();
+      done(null);
+    },
+  });
+  const link = new TlsLink(below, wire, role);
+  link.handler = offer(link);
+  if (link.handler === null) link.end();
+  return {
+    onData(chunk, length) {
+      if (!wire.push(Buffer.from(chunk.subarray(0, length)))) below.pause();
+    },
+    onDrain() {
+      const done = drained;
+      drained = null;
+      done?.();
+    },
+    onEnd: () => wire.push(null),
+    onClose: () => wire.destroy(),
+  };
+}
+
+function openSocket(wire: Duplex, { clientCertificate, context }: TlsRole): TLSSocket {
+  const tls = process.getBuiltinModule("node:tls");
+  if (clientCertificate === null) {
+    return tls.connect({
+      socket: wire,
+      secureContext: context,
+      checkServerIdentity: () => undefined,
+    });
+  }
+  const socket = new tls.TLSSocket(wire, {
+    isServer: true,
+    secureContext: context,
+    requestCert: clientCertificate !== "no",
+    rejectUnauthorized: clientCertificate === "yes",
+  });
+  socket.disableRenegotiation();
+  return socket;
+}
+
+/** Node checks a client's certificate only in its own servers. */
+function distrustOf(socket: TLSSocket, { clientCertificate }: TlsRole): Error | null {
+  if (clientCertificate === "no") return null;
+  if (clientCertificate === "optional" && socket.getPeerX509Certificate() === undefined)
+    return null;
+  return (socket as unknown as { ssl: { verifyError(): Error | null } }).ssl.verifyError() ?? null;
+}
+
+class TlsLink implements Link {
+  readonly remote: string;
+  readonly local: string;
+  readonly descriptor: number;
+  readonly isSecure: true = true;
+  handler: LinkHandler | null = null;
+  private readonly socket: TLSSocket;
+  private isTrusted = false;
+  private isEnding = false;
+  private isRelayed = false;
+
+  constructor(below: Link, wire: Duplex, role: TlsRole) {
+    this.remote = below.remote;
+    this.local = below.local;
+    this.descriptor = below.descriptor;
+    const socket = openSocket(wire, role);
+    this.socket = socket;
+    const fail = (error: Error): void => {
+      if (!this.isTrusted) role.failed(`${error.message.trim()} (addr=${this.remote})`);
+      socket.destroy();
+    };
+    const stopTimer = systemTimers.after(HANDSHAKE_MS, () => fail(new Error("no handshake")));
+    socket.cork();
+    socket.on("error", fail);
+    // A socket that belongs to no server of Node's reports damaged records under this name only.
+    socket.on("_tlsError", () => socket.destroy());
+    socket.once(role.clientCertificate === null ? "secureConnect" : "secure", () => {
+      stopTimer();
+      const distrust = distrustOf(socket, role);
+      if (distrust === null) this.trust();
+      else fail(distrust);
+    });
+    socket.on("end", () => (this.isTrusted ? this.handler?.onEnd() : socket.destroy()));
+    socket.once("close", () => {
+      stopTimer();
+      wire.destroy();
+      this.handler?.onClose();
+    });
+  }
+
+  private trust(): void {
+    this.isTrusted = true;
+    this.socket.on("data", (chunk: Buffer) => {
+      this.handler?.onData(new Uint8Array(chunk), chunk.length);
+    });
+    this.socket.uncork();
+    if (this.isEnding) this.end();
+  }
+
+  write(source: Uint8Array, start: number, end: number): boolean {
+    this.socket.write(Buffer.from(source.subarray(start, end)), (error) => {
+      if (!error && this.pending() === 0) this.handler?.onDrain();
+    });
+    return true;
+  }
+
+  writeShared(chunk: Uint8Array, done: () => void): void {
+    this.write(chunk, 0, chunk.length);
+    done();
+  }
+
+  pending(): number {
+    return this.socket.writableLength;
+  }
+
+  unsent(): number {
+    return this.pending();
+  }
+
+  pause(): void {
+    this.socket.pause();
+  }
+
+  resume(): void {
+    this.socket.resume();
+  }
+
+  giveAway(): string {
+    this.isRelayed = true;
+    const { handler, name } = relayFrom(this, () => this.socket.destroy());
+    this.handler = handler;
+    return name;
+  }
+
+  end(): void {
+    this.isEnding = true;
+    if (this.isTrusted) this.socket.end(() => this.socket.destroy());
+  }
+
+  destroy(): void {
+    if (!this.isRelayed) this.socket.destroy();
+  }
+}

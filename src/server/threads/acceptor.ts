@@ -1,0 +1,254 @@
+/**
+ * The main thread's part in taking connections: owns the listeners for clients, and passes what
+ * they accept to the thread of the owner, or to the one with the fewest connections.
+ *
+ * A listener that belongs to one thread (an owner's port, the only thread's, one of several on a
+ * shared port) is given to that thread as well, as a descriptor of its own. Main goes on accepting
+ * there, so that a client can still connect while the thread is stuck in a script.
+ */
+import type { ListenError, ListenPlace } from "../../commands/server/host.ts";
+import type { Config } from "../../config/config.ts";
+import {
+  type HandleSender,
+  PASS_CONNECTION,
+  PASS_LISTENER,
+  PASS_TLS_CONNECTION,
+  PASS_UNIX_CONNECTION,
+} from "../../env/handle-pipe.ts";
+import { writeLog } from "../../env/log.ts";
+import type { AcceptedHandle } from "../../env/socket-link.ts";
+import { systemTimers } from "../../env/system.ts";
+import { Stats } from "../../observe/counters.ts";
+import { allRows } from "../../observe/rows.ts";
+import { scriptRunOn } from "../dispatch/running-script.ts";
+import {
+  BindError,
+  type Bound,
+  bindPlain,
+  bindTls,
+  type Connected,
+  closeAll,
+  type Purpose,
+} from "./listeners.ts";
+import type { SharedState } from "./shared-state.ts";
+
+/** How often a connection waits a millisecond for a script before its thread counts as stuck. */
+const SCRIPT_WAITS_MAX = 50;
+const CANNOT_LISTEN = "Unable to listen on this port. Check server logs.";
+const BIND_ERROR: ListenError = {
+  directive: "bind",
+  reason: "Failed to bind to specified addresses.",
+};
+
+/** A connection for a thread that cannot read its pipe: see `adoptHandle`. */
+export type Adoption = {
+  readonly passed: number;
+  readonly owner: number;
+  readonly descriptor: number;
+};
+
+export type AcceptorParts = {
+  readonly config: Config;
+  readonly shared: SharedState;
+  readonly reusePort: boolean;
+  adopt(thread: number, adoption: Adoption): void;
+  /** Has all threads close their listeners of the plain port. */
+  closePlainOfThreads(): Promise<void>;
+};
+
+export class Acceptor {
+  /** Where it listens for the plain port now; main's directives learn of a change later. */
+  plain: { port: number; bind: readonly string[] } = { port: 0, bind: [] };
+  readonly connected: Connected = (purpose, handle) => this.pass(purpose, handle);
+  private readonly parts: AcceptorParts;
+  private readonly stats: Stats;
+  private readonly control: Int32Array;
+  private bound: Bound[] = [];
+  private senders: readonly HandleSender[] = [];
+  /** Connections passed to each thread. */
+  private readonly passed: number[];
+  /** Connections that came before the threads could take them. */
+  private readonly early: [Purpose, AcceptedHandle][] = [];
+  private moves: Promise<void> = Promise.resolve();
+
+  constructor(parts: AcceptorParts) {
+    const { control, owners, stats, threads } = parts.shared;
+    this.parts = parts;
+    this.stats = new Stats(stats, allRows(threads, owners), 0);
+    this.control = new Int32Array(control);
+    this.passed = new Array(threads).fill(0);
+  }
+
+  take(bound: Bound[]): void {
+    this.bound = bound;
+    this.plain = { port: bound.find(isPlain)?.listener.port ?? 0, bind: this.parts.config.bind };
+  }
+
+  ownerPorts(): number[] {
+    const ports: number[] = [];
+    for (const { owner, listener } of this.bound) if (owner >= 0) ports[owner] = listener.port;
+    return ports;
+  }
+
+  /** The pipes to all threads are there. */
+  open(senders: readonly HandleSender[]): void {
+    this.senders = senders;
+    for (const [purpose, handle] of this.early.splice(0)) this.pass(purpose, handle);
+    this.share(this.bound);
+  }
+
+  close(): void {
+    closeAll(this.bound);
+  }
+
+  /** A unix socket is not shared: the system removes its path with the first handle that closes. */
+  private share(listeners: readonly Bound[]): void {
+    const { senders } = this;
+    const perAddress = new Map<string, number>();
+    for (const { isTls, isUnix, listener, owner } of listeners) {
+      if (isUnix || isTls || (owner < 0 && senders.length > 1 && !this.parts.reusePort)) continue;
+      const thread = owner >= 0 ? owner % senders.length : (perAddress.get(listener.address) ?? 0);
+      if (owner < 0) perAddress.set(listener.address, thread + 1);
+      senders[thread]!.send(PASS_LISTENER, owner, listener.handle, () => {});
+    }
+  }
+
+  private pass(purpose: Purpose, handle: AcceptedHandle, lastRun = 0, waits = 0): void {
+    const { control, senders } = this;
+    if (senders.length === 0) {
+      this.early.push([purpose, handle]);
+      return;
+    }
+    const { isTls, isUnix, owner } = purpose;
+    const isStuck = waits === SCRIPT_WAITS_MAX;
+    const thread = owner >= 0 ? owner % senders.length : this.leastLoaded(isStuck);
+    const run = scriptRunOn(control, thread);
+    const isInScript = run !== 0 && (waits === 0 || run === lastRun);
+    if (isInScript && !isStuck) {
+      systemTimers.after(1, () => this.pass(purpose, handle, run, waits + 1));
+      return;
+    }
+    // Those of owners arrive in rows of their own, and nobody chooses where they go.
+    if (owner < 0) this.passed[thread]!++;
+    const passed = isTls ? PASS_TLS_CONNECTION : isUnix ? PASS_UNIX_CONNECTION : PASS_CONNECTION;
+    const descriptor = handle.fd ?? -1;
+    if (isInScript && descriptor >= 0) this.parts.adopt(thread, { passed, owner, descriptor });
+    else senders[thread]!.send(passed, owner, handle, () => handle.close());
+  }
+
+  private leastLoaded(avoidsScript: boolean): number {
+    const loads = this.senders.map((_, thread) =>
+      avoidsScript && scriptRunOn(this.control, thread) !== 0
+        ? Number.POSITIVE_INFINITY
+        : this.loadOf(thread),
+    );
+    return loads.indexOf(Math.min(...loads));
+  }
+
+  /** Connections of a thread, those on their way to it included. */
+  private loadOf(thread: number): number {
+    for (;;) {
+      const arrived = this.stats.of(thread, "connections_arrived");
+      const current = this.stats.of(thread, "connections_current");
+      // One that arrived meanwhile would be in both or in neither.
+      if (this.stats.of(thread, "connections_arrived") !== arrived) continue;
+      // The thread may have accepted some by itself.
+      this.passed[thread] = Math.max(this.passed[thread]!, arrived);
+      return current + this.passed[thread] - arrived;
+    }
+  }
+
+  /** CONFIG SET of `port`, `tls-port` or `bind`; one after another. */
+  move(place: ListenPlace, done: (error: ListenError | null) => void): void {
+    this.moves = this.moves.then(() => this.moveBoth(place)).then(done);
+  }
+
+  private async moveBoth(place: ListenPlace): Promise<ListenError | null> {
+    const before = {
+      ...this.plain,
+      tlsPort: this.bound.find(({ isTls }) => isTls)?.listener.port ?? 0,
+    };
+    const error = await this.movePlain(place);
+    if (error !== null || (place.bind === null && place.tlsPort === before.tlsPort)) return error;
+    if ((await this.listenTls(place.tlsPort)) === null) return null;
+    await this.movePlain(before);
+    await this.listenTls(before.tlsPort);
+    return { directive: "tls-port", reason: CANNOT_LISTEN };
+  }
+
+  /**
+   * A new port is bound before the old one is closed, so that a failure changes nothing. New
+   * addresses may overlap the old, so these are closed first, and bound again after a failure.
+   */
+  private async movePlain({ port, bind }: ListenPlace): Promise<ListenError | null> {
+    const { plain } = this;
+    if (port !== plain.port) {
+      const error = await this.listenPlain(port, bind ?? plain.bind);
+      if (error === null) return null;
+      return bind !== null && error.startsWith("bind")
+        ? BIND_ERROR
+        : { directive: "port", reason: CANNOT_LISTEN };
+    }
+    if (bind === null) return null;
+    await this.closePlain();
+    if ((await this.listenPlain(port, bind)) === null) return null;
+    await this.listenPlain(port, plain.bind);
+    return BIND_ERROR;
+  }
+
+  private listenPlain(port: number, bind: readonly string[]): Promise<string | null> {
+    const { config, reusePort, shared } = this.parts;
+    const wanted = {
+      config,
+      bind,
+      port,
+      threads: shared.threads,
+      reusePort,
+      connected: this.connected,
+    };
+    return this.attempt(async () => {
+      const fresh = port !== 0 && bind.length > 0 ? await bindPlain(wanted) : [];
+      await this.closePlain();
+      this.bound.push(...fresh);
+      this.share(fresh);
+      this.plain = { port, bind };
+    });
+  }
+
+  private listenTls(port: number): Promise<string | null> {
+    const plan = {
+      config: this.parts.config,
+      bind: this.plain.bind,
+      reusePort: false,
+      connected: this.connected,
+    };
+    this.closeWhere(({ isTls }) => isTls);
+    return this.attempt(async () => void this.bound.push(...(await bindTls(plan, port))));
+  }
+
+  /** Null, or what the log was told. */
+  private async attempt(bind: () => Promise<void>): Promise<string | null> {
+    try {
+      await bind();
+      return null;
+    } catch (error) {
+      if (!(error instanceof BindError)) throw error;
+      writeLog(this.parts.config, "warning", error.message);
+      return error.message;
+    }
+  }
+
+  private closePlain(): Promise<void> {
+    this.closeWhere(isPlain);
+    return this.parts.closePlainOfThreads();
+  }
+
+  private closeWhere(isMeant: (bound: Bound) => boolean): void {
+    closeAll(this.bound.filter(isMeant));
+    this.bound = this.bound.filter((bound) => !isMeant(bound));
+  }
+}
+
+function isPlain({ owner, isTls, isUnix }: Bound): boolean {
+  return owner < 0 && !isUnix && !isTls;
+}

@@ -1,0 +1,221 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { copyFileSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, describe, test } from "node:test";
+import tls from "node:tls";
+import { Redis } from "ioredis";
+import { ask, clusterTool, startNode, untilAll } from "../cluster/nodes.ts";
+import { needs, requireTool } from "../support/environment.ts";
+import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
+import {
+  type Options,
+  runProgram,
+  type Server,
+  startRedis,
+  startZeroHop,
+} from "../support/servers.ts";
+
+const folder = temporaryFolder();
+const path = (name: string): string => join(folder, name);
+after(() => removeFolder(folder));
+
+function makeCertificate(name: string, ...signing: string[]): void {
+  const words = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2".split(" ");
+  const files = ["-subj", `/CN=${name}`, "-keyout", `${name}.key`, "-out", `${name}.crt`];
+  execFileSync(requireTool("openssl"), [...words, ...files, ...signing], {
+    cwd: folder,
+    stdio: "pipe",
+  });
+}
+
+async function directives(name = "first"): Promise<Options & { "tls-port": number }> {
+  return {
+    "tls-port": await freePort(22_768),
+    "tls-cert-file": path(`${name}.crt`),
+    "tls-key-file": path(`${name}.key`),
+    "tls-ca-cert-file": path("ca.crt"),
+  };
+}
+
+function clientOptions(name: string | null): tls.ConnectionOptions {
+  const own =
+    name === null
+      ? {}
+      : { cert: readFileSync(path(`${name}.crt`)), key: readFileSync(path(`${name}.key`)) };
+  return { ...own, ca: readFileSync(path("ca.crt")), checkServerIdentity: () => undefined };
+}
+
+/** The name in the server's certificate if it has counted this visit, else null. */
+function visit(
+  port: number,
+  name: string | null,
+  more: tls.ConnectionOptions = {},
+): Promise<unknown> {
+  return new Promise((resolve) => {
+    const socket = tls.connect({ host: "127.0.0.1", port, ...clientOptions(name), ...more });
+    socket.write("INCR visits\r\n");
+    socket.on("data", () => {
+      resolve(socket.getPeerCertificate().subject.CN);
+      socket.destroy();
+    });
+    socket.on("error", () => {}).on("close", () => resolve(null));
+  });
+}
+
+const CLI_TLS = [
+  "--tls",
+  "--cert",
+  path("first.crt"),
+  "--key",
+  path("first.key"),
+  "--cacert",
+  path("ca.crt"),
+];
+
+function untilShown(server: Server, line: string, text: string): Promise<void> {
+  return untilAll([server], async () => (await ask(server, line)).includes(text));
+}
+
+describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
+  before(() => {
+    for (const name of ["ca", "stranger"]) makeCertificate(name);
+    for (const name of ["first", "second", "live"])
+      makeCertificate(name, "-CA", "ca.crt", "-CAkey", "ca.key");
+  });
+
+  test("lets in whom tls-auth-clients says, and runs nothing of others", async () => {
+    const options = await directives();
+    const server = await startZeroHop({ ...options, threads: 2 });
+    const table = {
+      yes: ["first", null, null],
+      optional: ["first", "first", null],
+      no: ["first", "first", "first"],
+    };
+    for (const [mode, expected] of Object.entries(table)) {
+      await ask(server, `CONFIG SET tls-auth-clients ${mode}`);
+      for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
+        const visits = ["second", null, "stranger"].map((name) =>
+          visit(options["tls-port"], name, { maxVersion }),
+        );
+        assert.deepEqual(await Promise.all(visits), expected, `${mode} ${maxVersion}`);
+      }
+    }
+    const plain = await server.connectTo(options["tls-port"]);
+    plain.sendRaw("INCR visits\r\n");
+    await plain.closed;
+    assert.equal(await ask(server, "GET visits"), "12");
+    await untilShown(server, "INFO clients", "connected_clients:1\r");
+    await server.stop();
+  });
+
+  test("takes a new certificate, protocol and port while a client goes on", async () => {
+    const options = await directives("live");
+    const port = options["tls-port"];
+    const server = await startZeroHop({ ...options, threads: 1 });
+    const redis = new Redis({
+      host: "127.0.0.1",
+      port,
+      tls: clientOptions("first"),
+      retryStrategy: null,
+    });
+    const value = randomBytes(12 << 20);
+    await redis.set("long", value);
+    copyFileSync(path("second.crt"), path("live.crt"));
+    const reload = `CONFIG SET tls-cert-file ${path("live.crt")}`;
+    assert.match(await ask(server, reload), /Unable to update TLS configuration/);
+    assert.equal(await visit(port, "first"), "live");
+    copyFileSync(path("second.key"), path("live.key"));
+    assert.equal(await ask(server, reload), "OK");
+    assert.equal(await visit(port, "first"), "second");
+    const other = await freePort();
+    assert.equal(await ask(server, `CONFIG SET tls-protocols TLSv1.3 tls-port ${other}`), "OK");
+    assert.equal(await visit(port, "first"), null);
+    assert.equal(await visit(other, "first", { maxVersion: "TLSv1.2" }), null);
+    assert.equal(await visit(other, "first"), "second");
+    const copies = await Promise.all([redis.getBuffer("long"), redis.getBuffer("long")]);
+    assert.ok(copies.every((copy) => value.equals(copy!)));
+    redis.disconnect();
+    await server.stop();
+  });
+
+  test("carries replication from redis-server and to it, whichever thread has the link", async () => {
+    const [top, middle] = [await directives(), await directives()];
+    const following = (of: Options): Options => ({
+      "tls-replication": "yes",
+      replicaof: ["127.0.0.1", of["tls-port"] as number],
+    });
+    const common = { "repl-diskless-sync-delay": 0 };
+    const primary = await startRedis({ ...top, ...common });
+    await ask(primary, "SETRANGE long 3000000 x");
+    const ours = await startZeroHop({ ...middle, ...common, ...following(top), threads: 3 });
+    await untilShown(ours, "INFO replication", "link_status:up");
+    const replicas: Server[] = [];
+    for (let n = 0; n < 3; n++)
+      replicas.push(await startRedis({ ...(await directives()), ...following(middle) }));
+    for (const replica of replicas) await untilShown(replica, "STRLEN long", "3000001");
+    await ask(primary, "APPEND long y");
+    for (const replica of replicas) await untilShown(replica, "STRLEN long", "3000002");
+    for (const replica of replicas) await replica.stop();
+    await untilShown(ours, "INFO replication", "connected_slaves:0");
+    for (const server of [ours, primary]) await server.stop();
+  });
+
+  test("tells a primary that it does not trust nothing", async () => {
+    const options = await directives("stranger");
+    const primary = await startRedis(options);
+    const replicaof = ["127.0.0.1", options["tls-port"]];
+    const ours = await startZeroHop({
+      ...(await directives()),
+      "tls-replication": "yes",
+      replicaof,
+    });
+    await untilAll([ours], async () => ours.output().includes("Error opening a TLS connection"));
+    assert.doesNotMatch(await ask(primary, "INFO commandstats"), /ping|replconf/);
+    for (const server of [ours, primary]) await server.stop();
+  });
+
+  test("joins redis-server in a cluster, and leads each client to its kind of port", async () => {
+    const nodes: Server[] = [];
+    const ports: number[] = [];
+    for (const kind of ["ours", "ours", "theirs"] as const) {
+      const options = await directives();
+      ports.push(options["tls-port"]);
+      nodes.push(await startNode(kind, { ...options, "tls-cluster": "yes" }));
+    }
+    await clusterTool(
+      "create",
+      ...ports.map((port) => `127.0.0.1:${port}`),
+      "--cluster-yes",
+      ...CLI_TLS,
+    );
+    for (const node of nodes) await untilShown(node, "CLUSTER INFO", "state:ok");
+    const { stdout } = await runProgram(requireTool("redis-cli"), [
+      ...CLI_TLS,
+      "-p",
+      `${ports[0]}`,
+      "GET",
+      "a",
+    ]);
+    assert.equal(stdout.trim(), `MOVED 15495 127.0.0.1:${ports[2]}`);
+    assert.equal(await ask(nodes[0]!, "GET a"), `MOVED 15495 127.0.0.1:${nodes[2]!.port}`);
+    // This key is in slot 0.
+    await ask(nodes[0]!, "SET 06S moved");
+    const [from, to] = [await ask(nodes[0]!, "CLUSTER MYID"), await ask(nodes[2]!, "CLUSTER MYID")];
+    await clusterTool(
+      "reshard",
+      `127.0.0.1:${ports[0]}`,
+      "--cluster-from",
+      from,
+      "--cluster-to",
+      to,
+      "--cluster-slots",
+      1,
+      "--cluster-yes",
+      ...CLI_TLS,
+    );
+    assert.equal(await ask(nodes[2]!, "GET 06S"), "moved");
+    for (const node of nodes) await node.stop();
+  });
+});
