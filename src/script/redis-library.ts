@@ -1,6 +1,6 @@
 /**
- * The library `redis` of scripts: calls of commands, and what is about the script itself. Errors are
- * tables with the text in `err`, as those of commands are.
+ * The library `redis` of scripts: calls of commands, and what is about the script itself. Errors
+ * are tables with the text in `err`, as those of commands are.
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import { sha1Hex } from "../base/sha1.ts";
@@ -194,4 +194,9 @@ function writeLog(context: ThreadContext, values: readonly LuaValue[]): void {
   if (level === undefined) raise("Invalid log level.");
   const words = parts.map((part) => toText(part)).filter((word) => word !== undefined);
   context.log(level, words.join(" "));
+}
+
+/** `server` is Valkey's name for it, which the functions in its files use. */
+export function globalsOf(redis: LuaTable): Record<string, LuaTable> {
+  return { redis, server: redis };
 }

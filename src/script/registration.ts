@@ -15,6 +15,7 @@ import { parseLibraryHead, problemOfName } from "./library-head.ts";
 import {
   CONSTANTS,
   errorText,
+  globalsOf,
   logFunction,
   type RedisCalls,
   raise,
@@ -56,7 +57,7 @@ export class Registration {
     const any = { log: logFunction(context), register_function: register };
     const redis = libraryTable({ any, constants });
     refuseUnknown(redis);
-    this.bare = new LuaState({ libraries: { redis }, isBare: true });
+    this.bare = new LuaState({ libraries: globalsOf(redis), isBare: true });
     const { any: others, ...rest } = calls.library();
     const all = { ...others, register_function: register };
     this.full = make(libraryTable({ ...rest, any: all }));

@@ -20,7 +20,7 @@ import type {
 } from "../server/scripts.ts";
 import { writeScriptError, writeValue } from "./answer.ts";
 import { Libraries } from "./libraries.ts";
-import { RedisCalls, redisOfScripts } from "./redis-library.ts";
+import { globalsOf, RedisCalls, redisOfScripts } from "./redis-library.ts";
 import { Registration } from "./registration.ts";
 import { type Problem, SharedScripts } from "./scripts.ts";
 import { parseShebang } from "./shebang.ts";
@@ -60,7 +60,7 @@ class LuaRoom implements ScriptRoom {
   private makeState(redis: LuaTable, variables: readonly string[]): LuaState {
     const { services } = this.context;
     return new LuaState({
-      libraries: { redis },
+      libraries: globalsOf(redis),
       variables,
       clock: () => {
         const { systemSeconds, userSeconds } = services.process.usage();

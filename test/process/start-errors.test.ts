@@ -95,7 +95,7 @@ describe("a start that cannot be", needsOurs(), () => {
 
   test("what is not supported yet is refused by name", async () => {
     for (const args of [
-      ["--appendonly", "yes"],
+      ["--daemonize", "yes"],
       ["--replicaof", "127.0.0.1", "6379"],
       ["--cluster-enabled", "yes"],
     ]) {

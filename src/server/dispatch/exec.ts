@@ -13,7 +13,13 @@ import {
   LOCKS_QUEUED,
   LOCKS_SCRIPT,
 } from "../../commands/command.ts";
-import { FLAG_DENYOOM, FLAG_MAY_REPLICATE, FLAG_STALE, FLAG_WRITE } from "../../commands/flags.ts";
+import {
+  FLAG_DENYOOM,
+  FLAG_LOADING,
+  FLAG_MAY_REPLICATE,
+  FLAG_STALE,
+  FLAG_WRITE,
+} from "../../commands/flags.ts";
 import type { Session } from "../../commands/session.ts";
 import type { Transaction } from "../../commands/transactions/transaction.ts";
 import {
@@ -33,6 +39,9 @@ import { AGAIN, DONE, PARKED } from "./outcome.ts";
 import { Route, routingOf } from "./routing.ts";
 import type { Serving } from "./serving.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
+
+/** A transaction has these only if all of its commands have. */
+const FLAGS_OF_ALL: number = FLAG_STALE | FLAG_LOADING;
 
 /** What the dispatcher does around each command of a transaction. */
 export type ExecHost = {
@@ -81,7 +90,11 @@ export class Exec {
     let bits = ownBits;
     if (command.locks !== LOCKS_QUEUED) return bits;
     for (let index = 0; index < transaction.count; index++) {
-      bits |= this.flagBitsOfCall(this.commandOf(transaction, index), transaction.request(index));
+      const queued = this.flagBitsOfCall(
+        this.commandOf(transaction, index),
+        transaction.request(index),
+      );
+      bits = ((bits | queued) & ~FLAGS_OF_ALL) | (bits & queued);
     }
     return bits;
   }

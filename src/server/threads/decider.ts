@@ -39,7 +39,8 @@ export type MemberPlan = {
 
 /** Beside a port that the system chooses, it chooses that of the bus too: 0. */
 export function busPortOf(plan: MemberPlan, config: Config): number {
-  return config.number(plan.portDirective) || (config.port > 0 ? config.port + plan.portOffset : 0);
+  const port = config.flag("tls-cluster") ? config.number("tls-port") : config.port;
+  return config.number(plan.portDirective) || (port > 0 ? port + plan.portOffset : 0);
 }
 
 export type DeciderHost = {
