@@ -350,6 +350,13 @@ export class ClientTable {
     return this.f64[(base + 8) >> 3] === id ? client : null;
   }
 
+  /** True while this client has the row and takes what it is sent. */
+  isOpen(row: number, id: number): boolean {
+    const at = this.word(row);
+    const isClosing = (this.flagsAt(at) & FLAG_CLOSING) !== 0 || this.isKilled(row, id);
+    return this.f64[(at >> 1) + 1] === id && !isClosing;
+  }
+
   private flagsAt(at: number): number {
     const flags = this.i32[at + 9]!;
     const block = this.i32[at + (BLOCK_AT >> 2)]!;

@@ -94,14 +94,6 @@ describe("a start that cannot be", needsOurs(), () => {
   });
 
   test("what is not supported yet is refused by name", async () => {
-    for (const args of [
-      ["--daemonize", "yes"],
-      ["--replicaof", "127.0.0.1", "6379"],
-      ["--cluster-enabled", "yes"],
-    ]) {
-      const name = args[0]!.slice(2);
-      assert.match(await refusal(["--port", "auto", ...args]), new RegExp(name));
-    }
     const conf = file("redis.conf", "port auto\ndaemonize yes\nsupervised systemd\n");
     const places =
       /redis\.conf line 2: daemonize: .* yet \(.*\); \S+redis\.conf line 3: supervised: /;

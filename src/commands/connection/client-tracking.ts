@@ -190,7 +190,7 @@ function redirectionOf({ tracking }: Session): number {
 function flagsOf({ caching, server, tracking }: Session): string[] {
   if (tracking === null) return ["off"];
   const { isSilentOnOwn, mode, redirect } = tracking;
-  const isBroken = redirect !== null && server.clients.read(redirect.row)?.id !== redirect.id;
+  const isBroken = redirect !== null && !server.clients.isOpen(redirect.row, redirect.id);
   return [
     "on",
     ...(mode === "broadcast" ? ["bcast"] : []),

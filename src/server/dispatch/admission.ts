@@ -131,10 +131,7 @@ export class Admission {
     // In a cluster, EXEC leads to the new primary by itself.
     const isRedirected = session.node >= 0 && context.topology?.isUp !== true;
     const bits = isRedirected ? flagBits : exec.flagBitsOf(session, command, flagBits);
-    return (
-      context.gate.refusal(command, bits) ??
-      seatRefusal(context, session, command, args)
-    );
+    return context.gate.refusal(command, bits) ?? seatRefusal(context, session, command, args);
   }
 
   private refuseUser(session: Session, command: Command, reply: Reply, text: string): void {

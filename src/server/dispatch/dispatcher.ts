@@ -334,6 +334,8 @@ export class Dispatcher implements ShardsHost {
     if (outcome === DONE && !session.transaction.isOpen && command.name !== "client|caching")
       session.caching = null;
     const hasRun = this.commandsRun !== before || session.isBlocked;
+    // The commands of a transaction have taken the place of what was prepared for EXEC.
+    if (isShown && command.locks === LOCKS_QUEUED) monitors.prepare(command, args);
     if (isShown && hasRun) monitors.ran(session);
     return outcome;
   }

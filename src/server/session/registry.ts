@@ -250,7 +250,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     resp2: Uint8Array,
   ): boolean {
     const { context, mailboxes, sessions } = this;
-    if (context.clients.read(row)?.id !== id) return false;
+    if (!context.clients.isOpen(row, id)) return false;
     if (thread === context.thread) {
       const session = sessions.get(id);
       if (session !== undefined) pushTo(session, resp3, resp2);
