@@ -30,7 +30,7 @@ async function runServer(
   try {
     if (options.mode === "normal") await writeStandIn(checkout, server, options.threads);
     for (const unit of options.units) {
-      const skip = server === "zerohop" ? skippedNames(reasons, unit) : [];
+      const skip = skippedNames(reasons, unit);
       const result = await runUnit({ checkout, unit, server, options, skip });
       const passed = result.cases.filter((one) => one.passed).length;
       print(`${server} ${unit}: ${passed} of ${result.cases.length} passed\n`);

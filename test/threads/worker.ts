@@ -368,7 +368,7 @@ if (workerData !== null && "stages" in (workerData as object)) {
   try {
     parentPort?.postMessage(new Worker(start).run());
   } catch (error) {
-    // Only the first failure says what is wrong.
-    if (Atomics.add(start.stages, FAILED, 1) === 0) throw error;
+    Atomics.add(start.stages, FAILED, 1);
+    throw error;
   }
 }

@@ -63,7 +63,7 @@ async function runThreads(plan: Plan): Promise<WorkerEnd[]> {
   }));
   const ends = await Promise.allSettled(starts.map(runThread));
   const failures = ends.filter((end) => end.status === "rejected").map(({ reason }) => reason);
-  const first = failures.find(({ message }) => message !== ANOTHER_FAILED) ?? failures[0];
+  const first = failures.find(({ message }) => !message.startsWith(ANOTHER_FAILED)) ?? failures[0];
   if (first !== undefined) throw first;
   return ends.map((end) => (end as PromiseFulfilledResult<WorkerEnd>).value);
 }
