@@ -1,0 +1,155 @@
+/** Elections and hand-overs under faults that a seed draws. QUORUM_SEED=n runs one seed alone. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Lease } from "../../src/quorum/lease.ts";
+import { type Box, type Directives, DOWN_AFTER_MS, Group } from "./group.ts";
+import { Traffic } from "./traffic.ts";
+
+const SEEDS = process.env["ZEROHOP_LONG"] === "1" ? 400 : 12;
+const FAULTS = ["kill", "restart", "stopped", "asleep", "deaf", "mute", "apart", "full"] as const;
+
+type Run = (group: Group, traffic: Traffic) => void;
+
+function withGroup(seed: number, size: number, directives: Directives, run: Run): Traffic {
+  const group = new Group(seed, [..."abcde".slice(0, size)], directives);
+  // Only the writer and its fallback can be elected for a scope, so WAIT must include both.
+  const traffic =
+    "scopes" in directives
+      ? new Traffic(group, ["x:list", "y:list", "list"], size - 1)
+      : new Traffic(group, ["list"], 1);
+  group.explain(`seed ${seed}`, () => {
+    traffic.settle();
+    run(group, traffic);
+  });
+  return traffic;
+}
+
+function forSeeds(run: Run): void {
+  const only = Number(process.env["QUORUM_SEED"] ?? 0);
+  let changes = 0;
+  for (let seed = only || 1; seed <= (only || SEEDS); seed++) {
+    const directives = {
+      ...(seed % 2 === 0 && { scopes: "x:=a|b, y:=b|c" }),
+      ...(seed % 3 === 0 && { appendonly: "yes" }),
+    };
+    changes += withGroup(seed, seed % 10 === 4 ? 5 : 3, directives, run).changesOfWriter;
+  }
+  assert.ok(only > 0 || changes > 2 * SEEDS, `only ${changes} changes of a writer`);
+}
+
+function strike(group: Group, traffic: Traffic): void {
+  const { boxes, random } = group;
+  const box = (random.chance(0.7) && random.pick(traffic.lists).writer) || random.pick(boxes);
+  const fault = random.pick(FAULTS);
+  group.note(`${box.host}, ${box.state}: ${fault}`);
+  if (box.state === "down") restart(box);
+  else if (box.state !== "running") box.wake(() => traffic.round());
+  else if (fault === "stopped" || fault === "asleep") box.suspend(fault);
+  else if (fault === "full") box.disk.isFull = !box.disk.isFull;
+  else if (fault === "kill") box.kill();
+  else if (fault === "restart") restart(box);
+  else {
+    for (const { host } of boxes.filter(() => random.chance(0.8))) {
+      if (fault !== "deaf") group.cut(box.host, host);
+      if (fault !== "mute") group.cut(host, box.host);
+    }
+  }
+}
+
+function restart(box: Box): void {
+  box.kill();
+  box.disk.isFull = false;
+  box.start();
+}
+
+function handOver(group: Group, traffic: Traffic): void {
+  const { key, writer } = group.random.pick(traffic.lists);
+  if (writer?.state !== "running") return;
+  const to = group.random.pick(group.boxes.filter((box) => box !== writer)).host;
+  const command =
+    key === "list"
+      ? `FAILOVER TO ${to} 6379 TIMEOUT 1000`
+      : `MOVE-SCOPE ${key.slice(0, 2)} FROM ${writer.host} TO ${to} ASYNC`;
+  group.note(`${writer.host}> ${command}`);
+  writer.say(command);
+}
+
+const storm: Run = (group, traffic) => {
+  const { random } = group;
+  const slowestMs = random.pick([1, 10, 60]);
+  group.network.delayMs = () => 0.1 + slowestMs * random.float() ** 4;
+  for (let i = 0; i < 20; i++) {
+    if (random.chance(0.3)) group.mendNetwork();
+    if (random.chance(0.3)) handOver(group, traffic);
+    else strike(group, traffic);
+    // The next fault comes during a hand-over, during the vote, or after both.
+    traffic.run(random.pick([0, DOWN_AFTER_MS, 2 * DOWN_AFTER_MS]) + random.below(80));
+  }
+  traffic.settle();
+  traffic.check(null);
+};
+
+test("whatever fails, a key never has two writers, and all members end up equal", () => {
+  forSeeds(storm);
+});
+
+test("a planted fault is found: leases that last too long", (t) => {
+  const leases = Lease.prototype as unknown as { extend(sentMs: number): void };
+  const { extend } = leases;
+  leases.extend = function (sentMs) {
+    extend.call(this, sentMs + DOWN_AFTER_MS);
+  };
+  t.after(() => Object.assign(leases, { extend }));
+  assert.throws(() => {
+    for (let seed = 1; seed <= 100; seed++) withGroup(seed, 3, {}, storm);
+  }, /both write/);
+});
+
+test("a write that WAIT has confirmed outlives the failure of any one member", () => {
+  forSeeds((group, traffic) => {
+    for (let i = 0; i < 5; i++) {
+      traffic.run(50, 2);
+      strike(group, traffic);
+      traffic.run(group.random.below(4 * DOWN_AFTER_MS));
+      traffic.settle();
+    }
+    assert.ok(traffic.lists.every(({ confirmed }) => confirmed.length > 10));
+    traffic.check("confirmed");
+  });
+});
+
+test("planned hand-overs lose no write at all", () => {
+  forSeeds((group, traffic) => {
+    for (let i = 0; i < 8; i++) {
+      handOver(group, traffic);
+      traffic.run(group.random.below(120), 2);
+    }
+    traffic.settle();
+    traffic.check("accepted");
+  });
+});
+
+test("a move ends on one side, whenever its source or its target dies", () => {
+  const owners = new Set<string>();
+  for (let atMs = 0; atMs < 50; atMs += SEEDS > 100 ? 0.25 : 2) {
+    for (const victim of [0, 2]) {
+      withGroup(1, 3, { scopes: "x:=a|b" }, (group, traffic) => {
+        group.boxes[0]!.say("MOVE-SCOPE x: FROM a TO c ASYNC");
+        traffic.run(atMs, 1);
+        group.note(`member ${victim} dies after ${atMs} ms`);
+        group.boxes[victim]!.kill();
+        traffic.run(3 * DOWN_AFTER_MS, 100);
+        traffic.settle();
+        traffic.check("confirmed");
+        const { host } = traffic.lists[0]!.writer!;
+        for (const box of group.boxes)
+          assert.match(
+            box.say("SCOPE LIST"),
+            new RegExp(`writer ${host} .*owner ${host} .*stable`),
+          );
+        owners.add(`${victim} ${host}`);
+      });
+    }
+  }
+  assert.deepEqual([...owners].sort(), ["0 a", "0 c", "2 a", "2 c"]);
+});
