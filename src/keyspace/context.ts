@@ -134,7 +134,7 @@ export class StoreContext {
   /** There are settings that this thread has not taken yet. */
   isBehind: () => boolean = () => false;
   /** Changes of a log are applied, which tell themselves of what expires. */
-  private isApplying = false;
+  isApplying = false;
   /** The running command is a cluster client's, for whom there is no database but 0. */
   isInCluster = false;
   /** Longest string that APPEND and SETRANGE may make: `proto-max-bulk-len`. */

@@ -69,7 +69,7 @@ export class Eviction {
   private readonly drawn: EvictionSamples;
   private readonly pool: EvictionPool = new EvictionPool();
   private wantedBytes = 0;
-  /** Keys of other writers that were drawn since the last removal. */
+  /** Keys of other writers that were drawn for this removal. */
   private foreignKeys = 0;
   private samplesLeft = 0;
   /** Evictions for which keys were drawn already. */
@@ -117,14 +117,14 @@ export class Eviction {
     this.freedBytes = 0;
     this.wantedBytes = bytes;
     if (!this.evicts) return NOTHING_LEFT;
-    for (let n = 0; n < TRIES && this.removed === 0; n++) {
+    this.foreignKeys = 0;
+    for (let n = 0; n < TRIES + this.foreignKeys && this.removed === 0; n++) {
+      if (this.foreignKeys >= FOREIGN_KEYS_MAX) return NOTHING_LEFT;
       const hasKeys = this.isRandom ? this.drawSamples(1) : this.drawCandidates();
       if (this.removed === 0 && !this.isRandom) this.evictBest();
       if (!hasKeys && this.removed === 0) return NOTHING_LEFT;
     }
-    if (this.removed === 0 && this.foreignKeys < FOREIGN_KEYS_MAX) return NOT_NOW;
-    this.foreignKeys = 0;
-    return this.removed > 0 ? REMOVED : NOTHING_LEFT;
+    return this.removed > 0 ? REMOVED : NOT_NOW;
   }
 
   /** Only a key's writer evicts it. A thread that is behind may not know who that is. */

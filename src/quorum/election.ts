@@ -77,7 +77,7 @@ export class Election {
   private isSaving = false;
   /** The epoch in which this member stands as an heir. */
   private heirEpoch = 0;
-  /** The highest epoch of any message: who stands must be beyond it. */
+  /** The highest epoch that any member is in: a candidate must be beyond it. */
   private highestEpoch: number;
 
   constructor(settings: ElectionSettings, host: ElectionHost, vote: Vote) {
@@ -108,7 +108,8 @@ export class Election {
   }
 
   heard(from: string, message: ElectionMessage): void {
-    this.highestEpoch = Math.max(this.highestEpoch, message.epoch);
+    const isTrial = message.verb === "PREVOTE" || (message.verb === "ACCEPT" && message.isTrial);
+    if (!isTrial) this.highestEpoch = Math.max(this.highestEpoch, message.epoch);
     switch (message.verb) {
       case "HB":
         this.heardHeartbeat(from, message);

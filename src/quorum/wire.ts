@@ -49,7 +49,7 @@ export function parseMessage(
   let isValid = true;
   const number = (): number => {
     const word = words[at++] ?? "";
-    isValid &&= /^-?\d{1,15}$/.test(word);
+    isValid &&= /^-?\d{1,16}$/.test(word);
     return Number(word);
   };
   const seat = number();

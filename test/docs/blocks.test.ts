@@ -1,6 +1,8 @@
 /** Runs every code block of the README and of the documentation, page by page. See pages.ts. */
+
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
 import { parse as parseYaml } from "yaml";
 import { load } from "../../src/config/load.ts";
 import { FakeSource } from "../support/config-source.ts";
@@ -17,6 +19,8 @@ function loadConf(block: Block): { code: number; printed: string } {
   const loaded = load(source);
   return loaded.kind === "error" ? { code: 1, printed: loaded.message } : { code: 0, printed: "" };
 }
+
+const SOON_MS = 60_000;
 
 /** True if a later command of the page uses the file, so that it is not run by itself. */
 function isUsedLater(name: string, block: Block, all: readonly Block[]): boolean {
@@ -38,6 +42,11 @@ async function runBlock(block: Block, all: readonly Block[], shop: Workshop): Pr
     return;
   } else if (language === "sh" || language === "js" || language === "ts") {
     outcome = await shop.run(block);
+    for (const endMs = Date.now() + SOON_MS; block.isSoon && Date.now() < endMs; ) {
+      if (outcome.code === 0 && mismatch(output ?? "…\n", outcome.printed) === null) break;
+      await delay(500);
+      outcome = await shop.run(block);
+    }
   }
   const failed = outcome.code !== 0;
   assert.equal(failed, fails, `exit code ${outcome.code}, and it printed\n${outcome.printed}`);

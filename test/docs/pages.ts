@@ -12,6 +12,7 @@
  * A comment above a block says what is special about it:
  *
  *   <!-- not run: why -->   the block is only shown; the reason is printed
+ *   <!-- soon -->           the reader waits first, so the commands are repeated until they fit
  *   <!-- fails -->          the commands end with an error, or the configuration is refused
  */
 import { readFileSync } from "node:fs";
@@ -30,6 +31,7 @@ export type Block = {
   /** Why it is not run, or null. */
   readonly notRun: string | null;
   readonly fails: boolean;
+  readonly isSoon: boolean;
   /** What it prints, or null if the page does not say. */
   output: string | null;
 };
@@ -93,7 +95,7 @@ function* items(page: string, source: string): Generator<Block | "heading"> {
     }
     const own = lines.slice(first, at).map((each) => each.replace(indent, ""));
     const notRun = /^not run: (.+)$/.exec(mark)?.[1] ?? null;
-    if (mark !== "" && notRun === null && mark !== "fails") {
+    if (mark !== "" && notRun === null && mark !== "fails" && mark !== "soon") {
       throw new Error(`${page}:${first}: unknown mark "${mark}"`);
     }
     yield {
@@ -103,6 +105,7 @@ function* items(page: string, source: string): Generator<Block | "heading"> {
       text: own.map((each) => `${each}\n`).join(""),
       notRun,
       fails: mark === "fails",
+      isSoon: mark === "soon",
       output: null,
     };
   }

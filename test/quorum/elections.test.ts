@@ -1,8 +1,12 @@
 /** Elections among real processes. The simulator has the rare orders of events. */
+
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import net from "node:net";
 import { test } from "node:test";
 import { load, stopAll, until } from "../replication/support.ts";
-import { count, line, startTrio, untilEqual, writerFirst } from "./members.ts";
+import { freePort } from "../support/ports.ts";
+import { count, line, planTrio, startTrio, untilEqual, writerFirst } from "./members.ts";
 
 const READONLY = "-READONLY You can't write against a read only replica.";
 
@@ -64,4 +68,36 @@ test("FAILOVER goes round the members and loses no write", async (t) => {
   const counted = await counter.stop();
   assert.ok(counted > 0);
   for (const member of members) await member.untilSays("GET n", String(counted));
+});
+
+test("one-way loss: a primary that nobody hears has stopped when the next one writes", async (t) => {
+  const members = await planTrio(t);
+  let muted = "nobody";
+  const relay = (from: net.Socket, to: net.Socket): void => {
+    let hello = "";
+    from.on("error", () => to.destroy()).on("close", () => to.destroy());
+    from.on("data", (bytes) => {
+      hello ||= bytes.toString();
+      if (!hello.includes(`HELLO\r\n$1\r\n${muted}\r\n`)) to.write(bytes);
+    });
+  };
+  for (const member of members) {
+    const port = await freePort();
+    member.options["quorum-port"] = port;
+    const proxy = net.createServer((near) => {
+      const far = net.connect(port, "127.0.0.1");
+      relay(near, far);
+      relay(far, near);
+    });
+    await once(proxy.listen(member.quorumPort, "127.0.0.1"), "listening");
+    t.after(() => void proxy.close());
+  }
+  await Promise.all(members.map((member) => member.start()));
+  const [old, b, c] = await writerFirst(members);
+  muted = old.id;
+  const [next] = await writerFirst([b, c]);
+  assert.match(await old.say("SET k stale"), /^-(NOREPLICAS primary lost quorum|READONLY)/);
+  await next.untilSays("SET k new", "+OK");
+  muted = "nobody";
+  await old.untilSays("GET k", "new");
 });

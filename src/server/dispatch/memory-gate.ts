@@ -94,6 +94,8 @@ export type MemoryHost = {
 export class MemoryGate {
   /** Nothing is evicted or refused: a pause. */
   isPaused = false;
+  /** Changes to followed scopes pass whatever the limit: only their writers can evict them. */
+  admitsApplied = false;
   private readonly store: Store;
   private readonly control: Int32Array;
   private readonly clock: Clock;
@@ -277,7 +279,7 @@ export class MemoryGate {
   }
 
   private admitSlowly(need: number): number {
-    if (this.isPaused) return ADMITTED;
+    if (this.isPaused || (this.admitsApplied && this.store.isApplying)) return ADMITTED;
     const units = Math.ceil(need / UNIT_BYTES);
     // It may be the one for which so much is held.
     if (units >= this.held) this.unhold();

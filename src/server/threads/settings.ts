@@ -178,6 +178,7 @@ export class ThreadSettings implements SettingsHost {
     store.rdbWriteVersion = config.rdbWriteVersion;
     dispatcher.configure(config);
     dispatcher.memory.configure(config);
+    dispatcher.memory.admitsApplied = context.seats !== null;
     for (const stats of context.ownRows().commandStats) stats.track(config.latencyTracking);
     clientMemory.setLimit(config.clientMemoryMax);
     this.careChanged();

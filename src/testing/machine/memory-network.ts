@@ -92,7 +92,7 @@ export class MemoryNetwork {
       }
       const source = `${from.host}:${this.freePort()}`;
       const near = new MemoryLink(this, from, source, address);
-      const far = new MemoryLink(this, to, address, source);
+      const far = new MemoryLink(this, this.ports.get(address)!.machine, address, source);
       near.peer = far;
       far.peer = near;
       far.start(accepted(far));

@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { requestBytes } from "../protocol/request.ts";
+import type { SeatMessage } from "./message.ts";
+import { messageWords, parseMessage, WordReader } from "./wire.ts";
+
+test("messages arrive as they were sent, wherever the stream is cut", () => {
+  const position = { generation: 3, offset: 2 ** 52 };
+  const messages: SeatMessage[] = [
+    { verb: "HB", epoch: 7, answers: -1, position, isEligible: true },
+    { verb: "WRITER", epoch: 2, writer: "", from: "a" },
+    { verb: "COPY" },
+  ];
+  const text = Buffer.concat(messages.map((one) => requestBytes(messageWords(5, one)))).toString();
+  for (let at = 0; at <= text.length; at++) {
+    const reader = new WordReader();
+    const arrays = [...reader.read(text.slice(0, at))!, ...reader.read(text.slice(at))!];
+    assert.deepEqual(
+      arrays.map(parseMessage),
+      messages.map((message) => ({ seat: 5, message })),
+    );
+  }
+});
+
+test("anything else is refused", () => {
+  for (const line of ["GET 0", "toString 0", "COPY", "COPY 0 0", "SUCCEED 0 NaN", "WRITER 0 1 a"]) {
+    assert.equal(parseMessage(line.split(" ")), null, line);
+  }
+  for (const text of [
+    "PING\r\n",
+    "*0\r\n",
+    "*1\r\n$2\r\nabc\r\n",
+    `*1\r\n$9999\r\n${"x".repeat(5000)}`,
+  ]) {
+    assert.equal(new WordReader().read(text), null);
+  }
+});
