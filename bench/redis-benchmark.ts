@@ -4,7 +4,8 @@
  * One test per run: with `--cluster` several tests in one run skew the keys. Its rate is its own
  * clock's; with `--threads` that clock ticks in quarters of a second, so short runs with several
  * threads say little. It asks for CONFIG GET save and appendonly on connecting and only warns when
- * that fails. Keys are `key:` (INCR: `counter:`) and 12 digits, with `--cluster` a slot tag between.
+ * that fails. Keys are `key:` (INCR: `counter:`) and 12 digits, with `--cluster` a slot tag
+ * between.
  */
 import { execFile } from "node:child_process";
 import type { BenchCommand } from "./options.ts";
@@ -69,9 +70,22 @@ export function readResult(command: string, stdout: string): RedisBenchmarkResul
   };
 }
 
-export function runRedisBenchmark(plan: RedisBenchmarkPlan): Promise<RedisBenchmarkResult> {
-  const command = ["redis-benchmark", ...redisBenchmarkArgs(plan)];
-  const full = plan.cores === undefined ? command : ["taskset", "-c", plan.cores, ...command];
+export async function runRedisBenchmark(plan: RedisBenchmarkPlan): Promise<RedisBenchmarkResult> {
+  return readResult(plan.command, await run(redisBenchmarkArgs(plan), plan.cores));
+}
+
+/** Any request, in pipelines of 16; each "#" in its words is a random number below `keys`. */
+export function runWords(
+  plan: Pick<RedisBenchmarkPlan, "port" | "requests" | "keys" | "cores">,
+  words: string,
+): Promise<string> {
+  const load = `-h 127.0.0.1 -p ${plan.port} -n ${plan.requests} -r ${plan.keys} -P 16 --csv`;
+  return run(`${load} ${words.replaceAll("#", "__rand_int__")}`.split(" "), plan.cores);
+}
+
+function run(args: readonly string[], cores: string | undefined): Promise<string> {
+  const command = ["redis-benchmark", ...args];
+  const full = cores === undefined ? command : ["taskset", "-c", cores, ...command];
   return new Promise((resolve, reject) => {
     const limits = { timeout: 600_000, killSignal: "SIGKILL" as const, maxBuffer: 1 << 26 };
     const child = execFile(full[0]!, full.slice(1), limits, (error, stdout, stderr) => {
@@ -80,11 +94,7 @@ export function runRedisBenchmark(plan: RedisBenchmarkPlan): Promise<RedisBenchm
         reject(new Error(`${full.join(" ")}: ${words || error.message}`));
         return;
       }
-      try {
-        resolve(readResult(plan.command, stdout));
-      } catch (missing) {
-        reject(missing);
-      }
+      resolve(stdout);
     });
     trackChild(child);
   });

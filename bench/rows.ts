@@ -1,5 +1,7 @@
 /** The rows of the bench, in the order in which a full run prints them. */
+
 import type { Row } from "./row.ts";
+import { commands, sizes } from "./rows/commands.ts";
 import { cpu } from "./rows/cpu.ts";
 import { embedded } from "./rows/embedded.ts";
 import { eviction } from "./rows/eviction.ts";
@@ -9,11 +11,15 @@ import { lock } from "./rows/lock.ts";
 import { memory } from "./rows/memory.ts";
 import { owners } from "./rows/owners.ts";
 import { rest } from "./rows/rest.ts";
+import { sessions } from "./rows/sessions.ts";
 import { startup } from "./rows/startup.ts";
 import { work } from "./rows/work.ts";
 
 export const ROWS: readonly Row[] = [
   cpu,
+  commands,
+  sizes,
+  sessions,
   latency,
   memory,
   startup,

@@ -5,6 +5,7 @@
  */
 import {
   assertFits,
+  besideRedis,
   type Cell,
   type CellOptions,
   type CellResult,
@@ -12,12 +13,10 @@ import {
   loadKeys,
   measureCell,
   type Target,
-  withTargets,
 } from "../measure.ts";
 import { type BenchCommand, type Options, type PinPlan, pinPlan } from "../options.ts";
 import { allowedCores } from "../process-stats.ts";
 import { progress, type Row } from "../row.ts";
-import { planServer } from "../server.ts";
 import { formatCount, formatRatio, formatSummary, type Table } from "../table.ts";
 import { keyPrefix } from "../workload.ts";
 
@@ -54,11 +53,6 @@ function settings(options: Options): Setting[] {
   return found;
 }
 
-/** redis-server runs commands on one core, so it gets the first of the server's cores. */
-function firstCore(cores: string | undefined): string | undefined {
-  return cores?.split(",")[0];
-}
-
 async function measureGroup(
   options: Options,
   setting: Setting,
@@ -67,11 +61,7 @@ async function measureGroup(
   const { threads, keys, valueBytes, pin } = setting;
   const { generator, pairs, seconds, connections } = options;
   const cellOptions: CellOptions = { generator, pairs, seconds, pin };
-  const plans = [
-    planServer(options, options.subject, threads, pin.server),
-    planServer(options, "redis-server", 1, firstCore(pin.server)),
-  ];
-  return withTargets(plans, async ([subject, peer]) => {
+  return besideRedis(options, threads, async ([subject, peer]) => {
     const both = [subject as Target, peer as Target] as const;
     const common = { keys, valueBytes, threads, connections };
     for (const target of both) {

@@ -150,14 +150,19 @@ export function runBitfield(db: Database, args: Args, isReadOnly: boolean, reply
     hasGrown = made.hasGrown;
   }
   const range = writes.length === 0 ? found : stretched;
-  const changes = runAll(range, operations, reply);
+  const changes = runAll(range, operations, hasGrown, reply);
   if (changes === 0 && !hasGrown) return;
   db.changed("setbit", args, 1);
   db.changedMore(changes - 1);
 }
 
-/** Returns how many fields were written. */
-function runAll(range: ByteRange, operations: readonly FieldOperation[], reply: Reply): number {
+/** Returns how many fields have changed; in a string that has grown, all that are written. */
+function runAll(
+  range: ByteRange,
+  operations: readonly FieldOperation[],
+  hasGrown: boolean,
+  reply: Reply,
+): number {
   let changes = 0;
   reply.array(operations.length);
   for (const operation of operations) {
@@ -173,7 +178,7 @@ function runAll(range: ByteRange, operations: readonly FieldOperation[], reply: 
     }
     replyBigint(reply, operation.kind === "SET" ? old : next);
     writeField(range, operation.offset, operation.bits, next);
-    changes++;
+    if (hasGrown || next !== old) changes++;
   }
   return changes;
 }

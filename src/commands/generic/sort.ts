@@ -16,7 +16,6 @@ import { block, display, int, key, multipleToken, oneOf, opt, pattern, token } f
 import type { KeyList } from "../key-specs.ts";
 import { KEY_ACCESS, KEY_OW, KEY_RO, KEY_UPDATE } from "../key-specs.ts";
 import { appendText, beginList, finishList } from "../list/rdb-value.ts";
-import type { SessionUser } from "../server/host.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import { locksOfSort, optionsOrReply, type SortOptions } from "./sort-options.ts";
@@ -75,14 +74,15 @@ function choose(
   type: ValueType,
   options: SortOptions,
   elements: Texts,
+  isNested: boolean,
 ): Int32Array | string {
   const total = type.length(db, p);
   const skipped = Math.min(options.skipped, total);
   const count = options.count < 0 ? total - skipped : Math.min(options.count, total - skipped);
   const add = elements.add.bind(elements);
-  // A set has no order that it could keep: where it is stored all copies must get the same.
+  // A set has no order that it could keep: where it is stored, or a script reads it, it is sorted.
   const isSet = type.name === "set";
-  const isStoredSet = isSet && options.destination > 0;
+  const isStoredSet = isSet && (options.destination > 0 || isNested);
   if (options.isUnsorted && !isStoredSet) {
     const isReversed = options.isDescending && !isSet;
     const from = isReversed ? total - skipped - count : skipped;
@@ -159,11 +159,11 @@ function buildList(
   return outcome === LOADED;
 }
 
-function sort(db: Database, args: Args, canStore: boolean, reply: Reply, user?: SessionUser): void {
+function sort(db: Database, args: Args, canStore: boolean, reply: Reply, session?: Session): void {
   const options = optionsOrReply(db, args, canStore, reply);
   if (options === null) return;
   const option = options.by?.isConstant === false ? "BY" : options.gets.length > 0 ? "GET" : null;
-  if (option !== null && user?.mayReadAllKeys?.(canStore ? "sort" : "sort_ro") === false) {
+  if (option !== null && session?.user.mayReadAllKeys?.(canStore ? "sort" : "sort_ro") === false) {
     reply.error(`ERR ${option} option of SORT denied due to insufficient ACL permissions.`);
     return;
   }
@@ -174,7 +174,8 @@ function sort(db: Database, args: Args, canStore: boolean, reply: Reply, user?: 
     return;
   }
   const elements = new Texts();
-  const chosen = type === null ? NONE : choose(db, p, type, options, elements);
+  const chosen =
+    type === null ? NONE : choose(db, p, type, options, elements, session?.isNested === true);
   if (typeof chosen === "string" || elements.isFull) {
     reply.error(typeof chosen === "string" ? chosen : OOM);
     return;
@@ -221,7 +222,7 @@ export const SORT: CommandSpec = {
   differs: ALPHA_DIFFERS,
   locks: locksOfSort,
   run: (db: Database, args: Args, reply: Reply, session?: Session) =>
-    sort(db, args, true, reply, session?.user),
+    sort(db, args, true, reply, session),
 };
 
 export const SORT_RO: CommandSpec = {
@@ -239,5 +240,5 @@ export const SORT_RO: CommandSpec = {
   differs: ALPHA_DIFFERS,
   locks: locksOfSort,
   run: (db: Database, args: Args, reply: Reply, session?: Session) =>
-    sort(db, args, false, reply, session?.user),
+    sort(db, args, false, reply, session),
 };

@@ -84,8 +84,8 @@ function move(db: Database, args: Args, fromLeft: boolean, toLeft: boolean, repl
   if (effects === null || reply.errors !== before) return true;
   const words = effects.command("LMOVE", 5);
   for (let i = 1; i <= 2; i++) words.word(args.source(i), args.start[i]!, args.end[i]!);
-  words.text(fromLeft ? "LEFT" : "RIGHT");
-  words.text(toLeft ? "LEFT" : "RIGHT");
+  words.text(fromLeft ? "left" : "right");
+  words.text(toLeft ? "left" : "right");
   return true;
 }
 

@@ -142,7 +142,10 @@ export class Exec {
     const redirect = this.redirect(session, transaction);
     if (redirect === null) this.runLocked(session, transaction, reply);
     else reply.error(redirect);
-    if (context.store.ready.length > 0) serving.run(-1);
+    if (context.store.ready.length > 0) {
+      locks.renewTime();
+      serving.run(-1);
+    }
     locks.release();
     endTransaction(session);
     return DONE;

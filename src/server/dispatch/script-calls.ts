@@ -30,6 +30,7 @@ import { seatRefusal } from "./seat-check.ts";
 import type { Serving } from "./serving.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
+const MINUS = 45;
 const FLAGS_CHANGING: number = FLAG_WRITE | FLAG_MAY_REPLICATE;
 
 /** What the dispatcher does around scripts and what they call. */
@@ -148,7 +149,11 @@ export class ScriptCalls implements ScriptCaller {
     session.isNested = true;
     blockCopy.isOff = true;
     running.begin(script.name, script.isFunction, args);
+    const { errors, length } = reply;
     room.run(script, args, this, reply);
+    // An error of a command that ends the script is counted once, but both have failed.
+    if (reply.errors === errors && reply.buffer[length] === MINUS)
+      context.commandStats.failed(command.id);
     running.end();
     blockCopy.isOff = wasOff;
     session.isNested = isNested;

@@ -139,6 +139,13 @@ export class DispatchLocks implements ShardLocks {
     return -1;
   }
 
+  /** Time has stood still for a transaction, and goes on for what follows under its locks. */
+  renewTime(): void {
+    const { store } = this.context;
+    store.clock.refresh();
+    store.enterShards(this.list, this.count);
+  }
+
   release(): void {
     this.isHolding = false;
     this.releaseFirst(this.count);

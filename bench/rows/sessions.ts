@@ -1,0 +1,132 @@
+/** Row `sessions`: queues, messages and storms of connections beside redis-server. */
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+import { Control, encode } from "../control.ts";
+import { besideRedis, cpuUsOf, pairCells, type Target } from "../measure.ts";
+import { runWords } from "../redis-benchmark.ts";
+import { progress, type Row } from "../row.ts";
+import { median } from "../stats.ts";
+
+/** `scale` is 1, or less in a smoke run. */
+type Measure = (target: Target, scale: number) => Promise<number>;
+
+/** Opens connections, 400 at once, and keeps them while `use` runs. */
+async function withSockets(
+  port: number,
+  count: number,
+  greet: (socket: Socket) => unknown,
+  use: () => Promise<number>,
+): Promise<number> {
+  const sockets: Socket[] = [];
+  const open = async (): Promise<void> => {
+    const socket = connect(port, "127.0.0.1").resume();
+    sockets.push(socket);
+    await once(socket, "connect");
+    await greet(socket);
+  };
+  try {
+    while (sockets.length < count)
+      await Promise.all(
+        Array.from({ length: Math.min(400, Math.ceil(count - sockets.length)) }, open),
+      );
+    return await use();
+  } finally {
+    for (const socket of sockets) socket.destroy();
+  }
+}
+
+function saying(...words: string[]): (socket: Socket) => unknown {
+  return (socket) => socket.write(encode(words)) && once(socket, "data");
+}
+
+/** Two connections in a row come to different threads, if there are several. */
+const handOver: Measure = async ({ server }, scale) => {
+  const [waiter, pusher] = [await Control.connect(server.port), await Control.connect(server.port)];
+  const times: number[] = [];
+  for (let n = 0; n < 3000 * scale; n++) {
+    const popped = waiter.call("BLPOP", "queue", "0");
+    await pusher.call("PING");
+    await pusher.call("PING");
+    const began = performance.now();
+    const pushed = pusher.call("LPUSH", "queue", "x");
+    await popped;
+    times.push((performance.now() - began) * 1000);
+    await pushed;
+  }
+  for (const control of [waiter, pusher]) control.close();
+  return median(times);
+};
+
+const handOverAmongIdle: Measure = (target, scale) =>
+  withSockets(target.server.port, 8000 * scale, saying("PING"), () => handOver(target, scale));
+
+const publish: Measure = (target, scale) =>
+  withSockets(target.server.port, 50, saying("SUBSCRIBE", "news"), async () => {
+    const plan = { port: target.server.port, requests: 40_000 * scale, keys: 1, cores: undefined };
+    return (await cpuUsOf(target, () => runWords(plan, "PUBLISH news xxx"))) / plan.requests;
+  });
+
+function pingAfter(count: number, sent: string): Measure {
+  return ({ server }, scale) =>
+    withSockets(
+      server.port,
+      count * scale,
+      (socket) => socket.write(sent),
+      async () => {
+        const began = performance.now();
+        const control = await Control.connect(server.port);
+        await control.call("PING");
+        control.close();
+        return performance.now() - began;
+      },
+    );
+}
+
+const jobs: Measure = async ({ server }, scale) => {
+  const { Queue, Worker } = await import("bullmq");
+  const connection = { host: "127.0.0.1", port: server.port };
+  const count = 5000 * scale;
+  const began = performance.now();
+  const queue = new Queue("jobs", { connection });
+  await queue.addBulk(Array.from({ length: count }, (_, n) => ({ name: "job", data: { n } })));
+  const worker = new Worker("jobs", async () => {}, { connection, concurrency: 50 });
+  let done = 0;
+  await new Promise((resolve) => worker.on("completed", () => ++done === count && resolve(null)));
+  const seconds = (performance.now() - began) / 1000;
+  await Promise.all([queue.close(), worker.close()]);
+  return count / seconds;
+};
+
+const MEASURES: Readonly<Record<string, Measure>> = {
+  "BullMQ, jobs a second": jobs,
+  "BLPOP hand-over, p50 us": handOver,
+  "PUBLISH to 50, us of CPU": publish,
+  "PING after 400 connects, ms": pingAfter(400, ""),
+  "PING after 3,000 half requests, ms": pingAfter(3000, "*2\r\n$3\r\nGET\r\n$5\r\nk"),
+  "hand-over beside 8,000 idle, p50 us": handOverAmongIdle,
+};
+
+export const sessions: Row = {
+  name: "sessions",
+  summary: "BullMQ, blocked clients, subscribers and storms of connections beside redis-server",
+  defaults: { pairs: 3, threads: [1, 2] },
+  async run(options) {
+    const rows: string[][] = [];
+    for (const threads of options.threads) {
+      await besideRedis(options, threads, async (targets) => {
+        for (const [name, measure] of Object.entries(MEASURES)) {
+          progress(`${name}, ${threads} threads`);
+          const run = (target: Target): Promise<number> =>
+            measure(target, options.smoke ? 0.02 : 1);
+          rows.push([name, String(threads), ...(await pairCells(options, targets, run))]);
+        }
+      });
+    }
+    return {
+      title: "sessions: queues, messages and storms of connections",
+      columns: ["figure", "threads", "ours", "redis", "ratio"],
+      rows,
+      notes: [],
+    };
+  },
+};
