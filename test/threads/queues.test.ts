@@ -21,7 +21,7 @@ async function connections(t: TestContext, count: number): Promise<Redis[]> {
     for (const client of clients) client.disconnect();
     return server.stop();
   });
-  return clients;
+  return [...clients];
 }
 
 type Queue = {

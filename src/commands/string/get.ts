@@ -93,6 +93,7 @@ export const GETDEL: CommandSpec = {
     const p = db.findRead(args, 1);
     if (!getOrReply(db, p, reply) || p === 0) return;
     db.remove(args, 1, p);
+    tellDeletion(db, args, 1);
     db.changed("del", args, 1);
   },
 };

@@ -1,7 +1,8 @@
 /**
  * The section Memory. `used_memory` is what blocks of the heap take, at the size they were cut,
- * with tables, and is what `maxmemory` bounds; the roots of databases, of fixed size, are beside it.
- * The allocator's figures are spans of 64 KiB. JavaScript's own heaps are in the section Threads.
+ * with tables, and is what `maxmemory` bounds; the roots of databases, of fixed size, are beside
+ * it. The allocator's figures are spans of 64 KiB. JavaScript's own heaps are in the section
+ * Threads.
  */
 
 import { humanBytes } from "../../../base/memory-text.ts";
@@ -191,8 +192,10 @@ export const MEMORY: Section = {
     field("lazyfree_pending_objects", "Keys of flushed databases that wait.", ({ server }) =>
       Atomics.load(server.store.control, H_GARBAGE_COUNT),
     ),
-    field("lazyfreed_objects", "Keys of flushed databases that were freed.", ({ server }) =>
-      server.stats.sum("lazyfreed_objects"),
+    field(
+      "lazyfreed_objects",
+      "Large values and keys of flushed databases freed in the background.",
+      ({ server }) => server.stats.sum("lazyfreed_objects"),
     ),
   ],
 };
