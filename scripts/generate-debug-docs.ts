@@ -19,11 +19,10 @@ keys lock all shards while they do.
 
 /** Of Redis 7.4, by what they are about. */
 const MISSING: readonly (readonly [names: string, reason: string])[] = [
-  ["`AOF-FLUSH-SLEEP`, `REPLICATE`", "There is no log of commands and no replica."],
-  ["`LOADAOF`", "Refused with an error of its own: there is no log."],
+  ["`AOF-FLUSH-SLEEP`, `REPLICATE`", "The simulator brings such faults about."],
   ["`HTSTATS-KEY`, `LISTPACK`, `QUICKLIST`, `QUICKLIST-PACKED-THRESHOLD`", "Only strings."],
   ["`SCRIPT`, `SET-DISABLE-DENY-SCRIPTS`", "There are no scripts."],
-  ["`CLUSTERLINK`, `DROP-CLUSTER-PACKET-FILTER`", "There is no cluster bus."],
+  ["`CLUSTERLINK`, `DROP-CLUSTER-PACKET-FILTER`", "The simulator cuts links and drops packets."],
   ["`CLIENT-EVICTION`", "Clients are not kept in pools by size."],
   ["`CRASH-AND-RECOVER`, `RESTART`", "A supervisor or a container restarts the process."],
   ["`LEAK`, `MALLCTL`, `MALLCTL-STR`, `STRUCTSIZE`", "About Redis's allocator and structures."],

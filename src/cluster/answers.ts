@@ -9,6 +9,8 @@ import type { Operations, Refusal } from "./state/operations.ts";
 export type Answering = {
   readonly state: ClusterState;
   readonly bus: ClusterBus;
+  /** Slot migrations under way. */
+  readonly migrations: number;
   /** Counts the keys of slots; null: of all. */
   count(slots: readonly number[] | null, counted: (keys: number) => void): void;
   /** Calls back once all threads go by what they were told before. */
@@ -21,7 +23,7 @@ export type Answering = {
 const OK: ClusterAnswer = { kind: "status", text: "OK" };
 const ONLY_PRIMARIES = "ERR You can use SETSLOT only with masters.";
 
-export function answerTo(order: ClusterOrder, to: Answering): void {
+export function answerTo(order: Exclude<ClusterOrder, { kind: "migration" }>, to: Answering): void {
   const { bus, state } = to;
   const { view } = state;
   switch (order.kind) {
@@ -31,7 +33,7 @@ export function answerTo(order: ClusterOrder, to: Answering): void {
       return;
     }
     case "info":
-      to.done({ kind: "text", text: infoText(state, bus.overflows) });
+      to.done({ kind: "text", text: infoText(state, bus.overflows, to.migrations) });
       return;
     case "links":
       to.done({ kind: "links", links: linksOf(to) });
@@ -55,7 +57,7 @@ export function answerTo(order: ClusterOrder, to: Answering): void {
 
 type Change = Exclude<
   ClusterOrder,
-  { kind: "nodes" | "info" | "links" | "replicas" | "count-failure-reports" }
+  { kind: "migration" | "nodes" | "info" | "links" | "replicas" | "count-failure-reports" }
 >;
 
 function change(order: Change, to: Answering): void {
@@ -102,7 +104,12 @@ function change(order: Change, to: Answering): void {
       run(to, (node) => node.failover(order.mode));
       return;
     case "reset":
-      to.count(null, (keys) => run(to, (node) => node.reset(order.isHard, keys === 0)));
+      // Counting waits until a replica's keys are gone.
+      to.count(null, (keys) =>
+        run({ ...to, settled: (then) => to.count(null, then) }, (node) =>
+          node.reset(order.isHard, keys === 0),
+        ),
+      );
       return;
     case "save-config":
       run(to, () => null);

@@ -4,24 +4,17 @@
  */
 
 import type { ClusterAnswer, ClusterOrder } from "../commands/cluster/host.ts";
-import type { Config } from "../config/config.ts";
-import type { Disk } from "../env/disk.ts";
-import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
-import type { Network } from "../env/network.ts";
+import type { Clock, Link, LinkHandler, RandomSource } from "../env/env.ts";
 import { saveFile } from "../env/save-file.ts";
 import { SLOTS } from "../limits.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
 import { FOLLOW } from "../replication/keeper.ts";
 import { OFFSET } from "../replication/waits.ts";
-import type {
-  ClusterPlace,
-  ClusterPort,
-  ClusterThreads,
-  Spread,
-} from "../server/threads/cluster-port.ts";
+import type { ClusterPlace, ClusterPort, Spread } from "../server/threads/cluster-port.ts";
 import { clientPort } from "../topology/cluster-map.ts";
 import { answerTo } from "./answers.ts";
 import { ClusterBus } from "./bus/bus.ts";
+import { type MigrationParts, Migrations } from "./migration/migrations.ts";
 import { settingsOf } from "./settings.ts";
 import { SlotRows } from "./slot-rows.ts";
 import { ClusterState } from "./state/cluster-state.ts";
@@ -31,16 +24,11 @@ import type { SavedCluster } from "./state/nodes-conf.ts";
 import { newView, restoreView } from "./state/restore.ts";
 import type { View } from "./state/view.ts";
 
-export type MemberParts = {
-  readonly config: Config;
+export type MemberParts = MigrationParts & {
   readonly place: ClusterPlace;
   readonly facts: ReplicationFacts;
-  readonly threads: ClusterThreads;
   /** What nodes.conf says; null for a new node. */
   readonly saved: SavedCluster | null;
-  readonly network: Network;
-  readonly disk: Disk;
-  readonly timers: Timers;
   readonly clock: Clock;
   readonly random: RandomSource;
   newId(): string;
@@ -58,6 +46,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private readonly parts: MemberParts;
   private readonly view: View;
   private readonly rows: SlotRows;
+  /** Null until the state is made, which calls this host already. */
+  private readonly migrations: Migrations | null = null;
+  /** Slots whose keys go once the threads have stopped serving them. */
+  private lost: number[] = [];
   /** By the monotonic clock: until then nobody can have taken the place of this primary. */
   private leaseMs = 0;
 
@@ -71,7 +63,17 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
     const { primary } = this.view.myself;
+    this.migrations = new Migrations(this.state, parts);
     if (primary !== null) this.follow(primary);
+    else this.dropStrays();
+  }
+
+  /** The files may have keys of slots that this node lost just before it ended. */
+  private dropStrays(): void {
+    const { myself, slots } = this.view;
+    const isStray = (slot: number): boolean =>
+      !slots.isFree(slot) && slots.ownerOf(slot) !== myself && !slots.importing.has(slot);
+    this.parts.threads.run({ kind: "empty", slots: ALL_SLOTS.filter(isStray) }, () => {});
   }
 
   accept(link: Link): LinkHandler {
@@ -81,7 +83,18 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   ask(order: ClusterOrder, done: (answer: ClusterAnswer) => void): void {
     this.clock.refresh();
     const { threads, timers } = this.parts;
+    const migrations = this.migrations!;
+    const refusal = migrations.refusal(order);
+    if (refusal !== null) {
+      done({ kind: "error", text: refusal });
+      return;
+    }
+    if (order.kind === "migration") {
+      migrations.ask(order, done);
+      return;
+    }
     answerTo(order, {
+      migrations: migrations.running === null ? 0 : 1,
       state: this.state,
       bus: this.bus,
       count: (slots, counted) =>
@@ -112,7 +125,13 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   primarySilenceMs(): number {
     if (this.view.myself.isPrimary) return 0;
-    return this.clock.unixMs - this.parts.facts.get("primary_heard_at");
+    // Without the data of this primary, the link has been down since 1970.
+    const since = this.isReplicating() ? "primary_heard_at" : "primary_down_since";
+    return this.clock.unixMs - this.parts.facts.get(since);
+  }
+
+  isReplicating(): boolean {
+    return this.parts.facts.get("primary_is_up") !== 0;
   }
 
   save(text: string, mustSync: boolean, done: (error: string | null) => void): void {
@@ -130,6 +149,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
             port: clientPort(primary, this.parts.config.flag("tls-replication")),
           };
     this.parts.threads.ask(FOLLOW, place, () => {});
+    if (primary === null) this.migrations?.promoted();
   }
 
   leaseUntil(endMs: number): void {
@@ -139,8 +159,12 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   changed(slots: readonly number[]): void {
+    const { lost } = this;
+    this.lost = [];
     this.rows.update(slots);
     this.serve();
+    this.migrations?.running?.look();
+    if (lost.length > 0) this.parts.threads.run({ kind: "empty", slots: lost }, () => {});
   }
 
   /** Threads stop by themselves at the end of the lease, should this one be held up. */
@@ -149,7 +173,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   drop(slots: readonly number[]): void {
-    this.parts.threads.run({ kind: "empty", slots }, () => {});
+    this.lost = this.lost.concat(slots);
   }
 
   empty(): void {

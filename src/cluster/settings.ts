@@ -20,6 +20,9 @@ export function settingsOf(config: Config, place: ClusterPlace): ClusterSettings
     get replicaNoFailover() {
       return config.flag("cluster-replica-no-failover");
     },
+    get failsOverOnCrash() {
+      return config.flag("failover-on-crash");
+    },
     get migrationBarrier() {
       return config.number("cluster-migration-barrier");
     },

@@ -125,6 +125,8 @@ export type Block = {
   readonly forMs: number;
   /** Writes the answer for when nothing has happened: at that time, or after CLIENT UNBLOCK. */
   timedOut(reply: Reply): void;
+  /** The error that ends the wait because its keys are served elsewhere now, or null. */
+  redirect?(): string | null;
   /** The wait is over, in whatever way. */
   ended?(): void;
 };
@@ -134,6 +136,10 @@ export type LeftOver = { readonly shard: number; run(): void };
 
 /** The process as the thread that runs the command sees it. */
 export type Server = {
+  /** A shutdown is under way. */
+  readonly isFrozen: boolean;
+  /** With `appendfsync always`, the next reply reports a change that no command here has made. */
+  syncNextReply(): void;
   readonly commands: CommandCatalog;
   readonly config: Config;
   readonly store: Store;

@@ -24,6 +24,7 @@ export class RecordedStore extends TestStore {
       command,
       expired: (_database, _slot, name, words) => command(name, words),
       removed: () => {},
+      published: () => {},
       commit: () => {},
       open: () => {},
       close: () => {},

@@ -12,6 +12,8 @@ import { I_FIRST } from "../keyspace/interest.ts";
 import type { WaitingClient } from "../keyspace/waiters.ts";
 import { OOM } from "../protocol/errors.ts";
 import type { Reply } from "../protocol/reply.ts";
+import { redirectOf } from "../topology/redirect.ts";
+import { ROUTE_ASKING, ROUTE_WRITES } from "../topology/route-bits.ts";
 import type { Server, Session } from "./session.ts";
 import type { CommandMeta, DataCommand } from "./spec.ts";
 import { soonUnderShard } from "./under-shard.ts";
@@ -100,7 +102,10 @@ function join(
     }
     names.push(key);
   }
+  const routing = ROUTE_ASKING | (WAITING[place]!.isWrite ? ROUTE_WRITES : 0);
   session.block({
+    redirect: () =>
+      server.cluster && redirectOf(server.cluster, session, names[0]!.slot[1]!, routing),
     forMs: wait.forMs,
     timedOut: (to) => to.nilArray(),
     ended: () => leave(server, db.index, names, client),

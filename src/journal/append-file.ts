@@ -6,7 +6,9 @@
  * with `always` one sync serves all who wait. Where writing fails, the log keeps what is missing,
  * and a second later the file is cut back to what is known to be good and written on.
  */
+
 import { assert } from "../base/assert.ts";
+import { latin1Bytes } from "../base/bytes.ts";
 import type { Disk, Done, OutputFile } from "../env/disk.ts";
 import type { LogReader, StreamLog } from "./stream-log.ts";
 
@@ -52,9 +54,12 @@ export class AppendFile implements LogReader {
   private error: string | null = null;
   private triedMs = 0;
   private syncedMs: number;
+  private readonly notes: { readonly offset: number; readonly bytes: Uint8Array }[] = [];
+  /** The file has bytes that are not synced. */
+  private isDirty = false;
   private turnover: Turnover | null = null;
-  /** Called once everything is on the disk. */
-  private finished: Done | null = null;
+  /** Each is called once the log is on the disk up to its offset; in ascending order. */
+  private readonly waiters: { readonly offset: number; readonly done: Done }[] = [];
 
   /** Goes on behind the first `size` bytes of a file, with what the log gets from now on. */
   constructor(disk: Disk, log: StreamLog, path: string, size: number, host: AppendHost) {
@@ -81,24 +86,25 @@ export class AppendFile implements LogReader {
     this.file = null;
     if (this.error !== error) this.host.failed(error);
     this.error = error;
-    this.finished?.(error);
-    this.finished = null;
+    for (const { done } of this.waiters.splice(0)) done(error);
   }
 
   /** Begins what is to be done next. */
   private advance(): void {
     if (this.state !== "idle" || this.file === null) return;
-    if (this.isSyncDue()) this.sync(this.file);
-    else if (this.turnover?.offset === this.offset) this.turnOver(this.file, this.turnover);
+    const isAtEnd = this.turnover?.offset === this.offset;
+    const note = this.notes[0];
+    if (!isAtEnd && note?.offset === this.offset) this.write(note.bytes, () => this.notes.shift());
+    else if (this.isSyncDue()) this.sync(this.file);
+    else if (isAtEnd) this.turnOver(this.file, this.turnover!);
     else if (this.offset < this.log.end) this.log.feed(this);
-    else if (this.finished !== null) this.finish();
   }
 
   private isSyncDue(): boolean {
-    if (this.offset === this.syncedOffset) return false;
+    if (!this.isDirty) return this.offset > this.syncedOffset;
     // What is in the next file would be worth nothing without the end of this one.
     if (this.turnover?.offset === this.offset) return true;
-    if (this.finished !== null && this.offset === this.log.end) return true;
+    if (this.waiters.length > 0 && this.offset >= this.waiters[0]!.offset) return true;
     const { policy } = this.host;
     if (policy !== "everysec") return policy === "always";
     return this.host.nowMs() - this.syncedMs >= SYNC_EVERY_MS;
@@ -108,34 +114,68 @@ export class AppendFile implements LogReader {
     if (this.state !== "idle" || this.file === null) return 0;
     let most = end - start;
     if (this.turnover !== null) most = Math.min(most, this.turnover.offset - this.offset);
-    const aside = this.log.asideAt(this.offset);
-    if (aside !== null) {
-      if (aside.start <= this.offset) return Math.min(most, aside.end - this.offset);
-      most = Math.min(most, aside.start - this.offset);
+    if (this.notes.length > 0) most = Math.min(most, this.notes[0]!.offset - this.offset);
+    if (most > 0)
+      this.write(
+        this.withoutAsides(source.subarray(start, start + most)),
+        () => (this.offset += most),
+      );
+    // It counts once it is written: until then the log must keep it.
+    return 0;
+  }
+
+  /** The next bytes of the log, less the parts that are for replicas alone. */
+  private withoutAsides(bytes: Uint8Array): Uint8Array {
+    const { log, offset } = this;
+    const end = offset + bytes.length;
+    if ((log.asideAt(offset)?.start ?? end) >= end) return bytes;
+    const kept = new Uint8Array(bytes.length);
+    let length = 0;
+    for (let at = offset; at < end; ) {
+      const aside = log.asideAt(at) ?? { start: end, end };
+      const part = bytes.subarray(at - offset, Math.max(aside.start, at) - offset);
+      kept.set(part, length);
+      length += part.length;
+      at = aside.end;
     }
-    if (most === 0) return 0;
-    const bytes = source.subarray(start, start + most);
+    return kept.subarray(0, length);
+  }
+
+  /** Puts text that is no part of the log into the file, behind what the log has now. */
+  note(text: string): void {
+    this.notes.push({ offset: this.log.end, bytes: latin1Bytes(text) });
+    this.advance();
+  }
+
+  /** Bytes of the log that wait for a disk that works. */
+  get lag(): number {
+    return this.error === null ? this.log.end - this.offset : 0;
+  }
+
+  private write(bytes: Uint8Array, written: () => void): void {
     this.begin(
-      (done) => this.file?.append(bytes, done),
+      (done) => (bytes.length === 0 ? done(null) : this.file?.append(bytes, done)),
       () => {
-        this.offset += bytes.length;
+        written();
+        this.isDirty ||= bytes.length > 0;
         this.size += bytes.length;
         if (this.error !== null) this.host.failed(null);
         this.error = null;
       },
     );
-    // It counts once it is written: until then the log must keep it.
-    return 0;
   }
 
   private sync(file: OutputFile): void {
     const { offset } = this;
     this.syncedMs = this.host.nowMs();
     this.begin(
-      (done) => file.sync(done),
+      (done) => (this.isDirty ? file.sync(done) : done(null)),
       () => {
+        this.isDirty = false;
         this.syncedOffset = offset;
         this.host.synced(offset);
+        const { waiters } = this;
+        while (waiters.length > 0 && waiters[0]!.offset <= offset) waiters.shift()!.done(null);
       },
     );
   }
@@ -190,20 +230,17 @@ export class AppendFile implements LogReader {
   }
 
   /** Calls back once everything that the log has is on the disk, or cannot be written. */
-  whenFinished(done: Done): void {
-    assert(this.finished === null, "two wait for the end of a file");
-    if (this.file === null && this.state === "idle") {
+  whenSynced(done: Done): void {
+    const hasFailed = this.file === null && this.state === "idle";
+    if (
+      hasFailed ||
+      (this.syncedOffset === this.log.end && !this.isDirty && this.notes.length === 0)
+    ) {
       done(this.error);
       return;
     }
-    this.finished = done;
+    this.waiters.push({ offset: this.log.end, done });
     this.advance();
-  }
-
-  private finish(): void {
-    const done = this.finished!;
-    this.finished = null;
-    done(null);
   }
 
   close(): void {
@@ -211,5 +248,7 @@ export class AppendFile implements LogReader {
     if (this.state === "idle") this.file?.close();
     this.state = "closed";
     this.file = null;
+    for (const { done } of this.waiters.splice(0)) done(null);
+    this.turnover?.done();
   }
 }

@@ -5,6 +5,8 @@
  * later in a new part of the log. Until the base is written the old files and the new part are the
  * whole log.
  */
+
+import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
 import { LOG_FAILS } from "../server/dispatch/gate.ts";
 import { LogApplier } from "./apply.ts";
@@ -16,8 +18,10 @@ import { LogFiles } from "./log-files.ts";
 import { LogTaker } from "./log-taker.ts";
 import type { LogPart } from "./manifest.ts";
 import { saveSnapshot } from "./save-job.ts";
+import { positionOfNote } from "./saved-position.ts";
 import type { SnapshotFile } from "./snapshot-file.ts";
 
+const STOPPED = "the log was stopped";
 const MISCONF = "MISCONF Errors writing to the AOF file: ";
 /** Pause after a rewrite that has failed. */
 const RETRY_SECONDS = 5;
@@ -30,7 +34,11 @@ export class AppendOnly {
   private lastBytes = 0;
   private earlierBytes = 0;
   /** The files that the manifest names are all of the dataset. */
-  private isComplete = false;
+  isComplete = false;
+  /** Where the server ended that wrote the loaded log, if it said so. */
+  position: Position | null = null;
+  /** How often the log was stopped, which ends a rewrite that is under way. */
+  private stops = 0;
   private triedAt = 0;
 
   constructor(parts: FileParts, snapshot: SnapshotFile) {
@@ -46,6 +54,7 @@ export class AppendOnly {
     const left = [...this.files.parts];
     const began = store.clock.monotonicMs();
     files.set("loading_since", unixSeconds());
+    [this.earlierBytes, this.lastBytes] = [0, 0];
     store.setApplying(true);
     const next = (problem: string | null): void => {
       const part = left.shift();
@@ -82,9 +91,12 @@ export class AppendOnly {
     const taker = new LogTaker({ rdb: this.snapshot.makeTaker(locked), applier, soon });
     new FileFeed(opened.file, taker, (problem) => {
       this.lastBytes = taker.good;
+      this.position = positionOfNote(applier.lastNote);
+      const { isTorn } = taker;
+      applier.release();
       if (problem !== null) {
         done(`${name}: ${problem}, at offset ${taker.good}`);
-      } else if (!taker.isTorn) {
+      } else if (!isTorn) {
         done(null);
       } else if (isLast && config.flag("aof-load-truncated")) {
         log("warning", `!!! Warning: short read while loading the AOF file ${name}!!!`);
@@ -173,7 +185,9 @@ export class AppendOnly {
     const base = this.files.nextBase();
     const part = this.files.nextPart();
     const path = this.files.pathOf(base.name);
-    const end: Done = (error) => this.rewritten(journal, path, error, done);
+    const { stops } = this;
+    const stopped = (): string | null => (stops === this.stops ? null : STOPPED);
+    const end: Done = (error) => this.rewritten(journal, path, stopped() ?? error, done);
     const failure = this.files.makeFolder();
     if (failure !== null) {
       end(failure);
@@ -183,7 +197,7 @@ export class AppendOnly {
     let isHalf = false;
     let problem: string | null = null;
     const half: Done = (error) => {
-      problem ??= error;
+      problem ??= error ?? stopped();
       if (!isHalf) isHalf = true;
       else if (problem === null) this.files.rebase(base, part, end);
       else end(problem);
@@ -191,7 +205,7 @@ export class AppendOnly {
     let hasBegun = false;
     const begun = (): void => {
       hasBegun = true;
-      journal.mark(() => this.turnOver(journal, part, () => half(null)));
+      journal.mark(() => (stopped() ? half(null) : this.turnOver(journal, part, () => half(null))));
     };
     const saved: Done = (error) => (hasBegun ? half(error) : end(error));
     saveSnapshot(this.parts, { path, isBase: true, begun, done: saved });
@@ -200,8 +214,6 @@ export class AppendOnly {
   /** Everything behind this place of the log goes to a new part. */
   private turnOver(journal: Journal, part: LogPart, done: () => void): void {
     const path = this.files.pathOf(part.name);
-    // Each part is loaded from database 0 on.
-    journal.merge.forgetDatabase();
     if (journal.file === null) {
       journal.openFile(this.parts.disk, path, 0);
       done();
@@ -217,6 +229,7 @@ export class AppendOnly {
         done();
       },
     });
+    journal.beginPart();
   }
 
   private rewritten(journal: Journal, path: string, error: string | null, done: Done): void {
@@ -224,7 +237,8 @@ export class AppendOnly {
     const { files, log } = context;
     files.set("rewrite_seconds", unixSeconds() - files.get("rewriting_since"));
     files.set("rewriting_since", 0);
-    files.set("rewrite_failures", error === null ? 0 : files.get("rewrite_failures") + 1);
+    if (error !== STOPPED)
+      files.set("rewrite_failures", error === null ? 0 : files.get("rewrite_failures") + 1);
     if (error === null) {
       files.set("rewrites", files.get("rewrites") + 1);
       this.isComplete = true;
@@ -236,12 +250,18 @@ export class AppendOnly {
       log("warning", `Background AOF rewrite failed: ${error}`);
       // Without a base it would be no log.
       if (!this.isComplete) journal.closeFile();
+      if (
+        this.files.manifest.base === null ||
+        this.files.pathOf(this.files.manifest.base.name) !== path
+      )
+        disk.remove(path);
     }
     done(error);
   }
 
   /** The log is not written any more: what is in it is outdated with the next change. */
   stopped(): void {
+    this.stops++;
     this.isComplete = false;
     this.parts.context.files.set("log_on", 0);
   }

@@ -37,6 +37,8 @@ export class LogApplier {
   problem = "";
   /** That is because the bytes are no request. */
   isGarbled = false;
+  /** The last line about the log, unless a command has followed it. */
+  lastNote = "";
   private readonly parts: ApplyParts;
   private readonly args: Args = new Args();
   private readonly parser: Parser;
@@ -140,8 +142,11 @@ export class LogApplier {
   /** Lines that begin so are about the log, not for it. */
   private skipNote(chunk: Uint8Array, start: number, end: number): number {
     const line = chunk.subarray(start, end).indexOf(LF);
+    const after = line < 0 ? end : start + line + 1;
+    const text = latin1(chunk, start, Math.min(after, start + SHOWN_BYTES));
+    this.lastNote = this.isInNote ? this.lastNote + text : text;
     this.isInNote = line < 0;
-    return line < 0 ? end : start + line + 1;
+    return after;
   }
 
   /** Runs a request that ends so many bytes behind the start of the call. */
@@ -153,6 +158,7 @@ export class LogApplier {
     while (outcome === AGAIN) outcome = dispatcher.execute(session, request, reply);
     if (outcome !== DONE) return false;
     if (reply.errors !== errors) this.tellError(request, reply.buffer, reply.length);
+    this.lastNote = "";
     reply.discard();
     reply.errors = 0;
     if (this.hasRequest) this.parser.finish();

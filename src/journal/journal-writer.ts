@@ -14,9 +14,9 @@ import type { CommandWriter, Effects } from "../keyspace/effects.ts";
 import type { Store } from "../keyspace/store.ts";
 import { RequestText } from "../protocol/request-text.ts";
 import type { AcrossScopes } from "./across-scopes.ts";
-import { type RingWriter, SELECTS } from "./ring.ts";
+import { ASIDE, GROUP, type RingWriter, SELECTS } from "./ring.ts";
 
-const MULTI: Uint8Array = latin1Bytes("*1\r\n$5\r\nMULTI\r\n");
+export const MULTI: Uint8Array = latin1Bytes("*1\r\n$5\r\nMULTI\r\n");
 const EXEC: Uint8Array = latin1Bytes("*1\r\n$4\r\nEXEC\r\n");
 /** Room for MULTI in front of the commands, which begin at a multiple of 8. */
 const COMMANDS_AT = 16;
@@ -62,6 +62,8 @@ export class JournalWriter implements Effects {
   /** Commands in `entry`, and where those of the running command begin. */
   private commands = 0;
   private before = 0;
+  /** Those of the commands that publish a message. */
+  private messages = 0;
   private mark = COMMANDS_AT;
   /** Database and slot of what is in `entry`, and whether it selects others. */
   private database = 0;
@@ -89,6 +91,7 @@ export class JournalWriter implements Effects {
     this.mark = COMMANDS_AT;
     this.commands = 0;
     this.before = 0;
+    this.messages = 0;
     this.slot = NOT_KNOWN;
   }
 
@@ -138,6 +141,18 @@ export class JournalWriter implements Effects {
       ? this.tellValues(this.across, command, selected, args)
       : selected;
     if (this.commands === this.before) this.request(command, args);
+    this.added(database, slot);
+  }
+
+  published(name: string, database: number, args: Args): void {
+    if (this.isMuted) return;
+    const words = this.command(name, args.count);
+    for (let i = 1; i < args.count; i++) words.word(args.source(i), args.start[i]!, args.end[i]!);
+    this.messages++;
+    this.added(database, -1);
+  }
+
+  private added(database: number, slot: number): void {
     if (this.slot === NOT_KNOWN) {
       this.database = database;
       this.first = database;
@@ -203,7 +218,9 @@ export class JournalWriter implements Effects {
       entry.bytes.set(MULTI, start);
       entry.raw(EXEC);
     }
-    this.send(entry, start, first, this.slot, database === first ? 0 : SELECTS);
+    const flags = (this.commands > 1 ? GROUP : 0) | (database === first ? 0 : SELECTS);
+    const isAside = this.messages === this.commands && database === first;
+    this.send(entry, start, first, this.slot, isAside ? flags | ASIDE : flags);
     this.clear();
   }
 }

@@ -15,6 +15,8 @@ import { StreamLog } from "./stream-log.ts";
 const ENTRIES_PER_TURN = 20_000;
 /** How long it looks by itself after the last entry. */
 const AWAKE_MS = 100;
+/** With this many bytes waiting for the disk, the ring is left to fill, and writers wait. */
+const FILE_LAG_MAX: number = 64 << 20;
 
 export type JournalHost = {
   readonly context: ThreadContext;
@@ -25,6 +27,8 @@ export type JournalHost = {
   ringAll(mask: number): void;
   /** The append-only file cannot be written, for this reason; null: it can again. */
   failed(error: string | null): void;
+  /** More of the append-only file is on the disk. */
+  synced(): void;
 };
 
 export class Journal {
@@ -33,6 +37,9 @@ export class Journal {
   readonly merge: Merge;
   /** Null while there is only a log for replicas, or none is needed. */
   file: AppendFile | null = null;
+  /** On a replica, the database that the primary's stream is in; else -1. */
+  streamDatabase: () => number = () => -1;
+  private stampedAt = 0;
   private readonly reader: RingReader;
   private readonly host: JournalHost;
   private isScheduled = false;
@@ -80,6 +87,8 @@ export class Journal {
 
   /** Reads what is there, up to the end of a turn. Returns how many entries. */
   private read(): number {
+    if (this.file !== null && this.file.lag > FILE_LAG_MAX) return 0;
+    if (!this.reader.isEmpty) this.stamp();
     const taken = this.merge.take(ENTRIES_PER_TURN);
     const waiting = this.reader.release();
     if (waiting !== 0) this.host.ringAll(waiting);
@@ -90,17 +99,35 @@ export class Journal {
   /** Begins to write what comes from now on behind the first `size` bytes of a file. */
   openFile(disk: Disk, path: string, size: number): void {
     const { context, failed } = this.host;
-    // Who loads the file begins with database 0.
-    this.merge.forgetDatabase();
     this.file = new AppendFile(disk, this.log, path, size, {
       get policy() {
         return context.config.text("appendfsync") as SyncPolicy;
       },
       nowMs: () => this.nowMs,
-      synced: () => {},
+      synced: this.host.synced,
       failed,
     });
     this.log.add(this.file);
+    this.beginPart();
+  }
+
+  /** The file's next command must not depend on an earlier SELECT. */
+  beginPart(): void {
+    const database = String(this.streamDatabase());
+    this.merge.forgetDatabase();
+    this.stampedAt = 0;
+    if (database !== "-1")
+      this.file?.note(`*2\r\n$6\r\nSELECT\r\n$${database.length}\r\n${database}\r\n`);
+  }
+
+  /** `aof-timestamp-enabled`: commands are about to be logged. */
+  stamp(): void {
+    const { config, store } = this.host.context;
+    if (this.file === null || this.merge.isWithin || !config.flag("aof-timestamp-enabled")) return;
+    store.clock.refresh();
+    const seconds = Math.floor(store.clock.unixMs / 1000);
+    if (seconds !== this.stampedAt) this.file.note(`#TS:${seconds}\r\n`);
+    this.stampedAt = seconds;
   }
 
   closeFile(): void {
@@ -124,12 +151,8 @@ export class Journal {
 
   /** Calls back once all that was changed until now is on the disk, or cannot be. */
   flush(done: Done): void {
-    const { file } = this;
-    while (!this.reader.isEmpty && this.read() > 0);
-    if (file === null) done(null);
-    else if (this.reader.isEmpty) file.whenFinished(done);
-    // What a thread could not put into the ring yet comes with its next turn.
-    else this.host.after(1, () => this.flush(done));
+    this.mark(() => (this.file === null ? done(null) : this.file.whenSynced(done)));
+    while (!this.reader.isEmpty && this.merge.hasMarks && this.read() > 0);
   }
 
   stop(): void {

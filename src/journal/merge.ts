@@ -2,8 +2,10 @@
  * Brings the entries of all threads from the ring into the log, in their one order, with a SELECT
  * where the database changes.
  */
+
 import { latin1Bytes } from "../base/bytes.ts";
-import { MORE, type RingReader, SELECTS } from "./ring.ts";
+import { MULTI } from "./journal-writer.ts";
+import { ASIDE, GROUP, MORE, type RingReader, SELECTS } from "./ring.ts";
 import type { StreamLog } from "./stream-log.ts";
 
 const UNKNOWN = -1;
@@ -17,7 +19,7 @@ export class Merge {
   /** The one that the last command in the log was for. */
   private database: number = UNKNOWN;
   /** The last piece that was read is not the end of its entry. */
-  private isWithin = false;
+  isWithin = false;
   private readonly marks: Mark[] = [];
   /** For replicas, once the entry under way is whole. */
   private readonly unsaid: Uint8Array[] = [];
@@ -43,6 +45,10 @@ export class Merge {
     this.marks.push({ place, run });
   }
 
+  get hasMarks(): boolean {
+    return this.marks.length > 0;
+  }
+
   /** Does what is to be done here. */
   runMarks(): void {
     const { marks, ring } = this;
@@ -56,15 +62,27 @@ export class Merge {
     while (taken < most) {
       this.runMarks();
       if (!ring.read()) break;
-      if (!this.isWithin && ring.database !== this.database) this.select(ring.database);
-      log.append(ring.source, ring.view, ring.start, ring.end);
+      const start =
+        this.isWithin || ring.database === this.database ? ring.start : this.selectFirst();
+      log.append(ring.source, ring.view, start, ring.end);
+      if ((ring.flags & ASIDE) !== 0) log.setAside(ring.end - start);
       if ((ring.flags & SELECTS) !== 0) this.database = UNKNOWN;
       this.isWithin = (ring.flags & MORE) !== 0;
       ring.drop();
-      if (!this.isWithin) for (const text of this.unsaid.splice(0)) log.appendAside(text);
+      if (!this.isWithin && this.unsaid.length > 0)
+        for (const text of this.unsaid.splice(0)) log.appendAside(text);
       taken++;
     }
     return taken;
+  }
+
+  /** Selects the entry's database, behind its MULTI as in Redis. Returns where the rest begins. */
+  private selectFirst(): number {
+    const { database, flags, source, start, view } = this.ring;
+    const rest = (flags & (GROUP | ASIDE)) === GROUP ? start + MULTI.length : start;
+    this.log.append(source, view, start, rest);
+    this.select(database);
+    return rest;
   }
 
   private select(database: number): void {

@@ -4,16 +4,16 @@
  */
 
 import type { EndOptions } from "../commands/server/host.ts";
+import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
-import { emptyDatabase } from "../keyspace/flush.ts";
-import { SLOTS } from "../limits.ts";
-import { LOADING } from "../server/dispatch/gate.ts";
+import { JOURNAL_FULL, LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
 import { AcrossScopes } from "./across-scopes.ts";
 import { AppendOnly } from "./append-only.ts";
 import { atOnce, type FileParts, fileParts } from "./file-parts.ts";
 import { Journal } from "./journal.ts";
 import { JournalWriter } from "./journal-writer.ts";
+import { emptyStore } from "./rdb-file.ts";
 import { requestNames } from "./request-names.ts";
 import { makeRing, RingWriter } from "./ring.ts";
 import { SnapshotFile } from "./snapshot-file.ts";
@@ -22,6 +22,10 @@ import { SnapshotFile } from "./snapshot-file.ts";
 const POLL_MS = 2;
 
 export class FilePersistence implements Persistence {
+  /** Called when `log_synced` has changed. */
+  onSynced: () => void = () => {};
+  /** The place in the replication stream that the data had at the start, if the files say so. */
+  position: Position | null = null;
   private readonly parts: FileParts;
   private readonly snapshot: SnapshotFile;
   private readonly appendOnly: AppendOnly;
@@ -54,6 +58,9 @@ export class FilePersistence implements Persistence {
       done(problem);
     };
     const loaded: Done = (problem) => {
+      // Members of a quorum compare their data by elections, not by files.
+      if (context.seats === null)
+        this.position = this.appendOnly.position ?? this.snapshot.position;
       if (problem === null && isLogged) this.beginLog(end);
       else end(problem);
     };
@@ -88,7 +95,8 @@ export class FilePersistence implements Persistence {
     if (this.journal !== null) return this.journal;
     const { after, context, ring, settings, soon } = this.parts;
     const buffer = makeRing();
-    const journal = new Journal(buffer, 0, {
+    const journal = new Journal(buffer, this.position?.offset ?? 0, {
+      synced: () => this.showSynced(),
       context,
       soon,
       after,
@@ -104,6 +112,48 @@ export class FilePersistence implements Persistence {
     this.journal = journal;
     settings.setJournal(buffer, context.thread);
     return journal;
+  }
+
+  private showSynced(): void {
+    const { replicationFacts: facts } = this.parts.context;
+    const file = this.appendOnly.isComplete ? this.journal?.file : null;
+    const offset = file?.syncedOffset ?? -1;
+    if (offset === facts.get("log_synced")) return;
+    facts.set("log_synced", offset);
+    this.onSynced();
+  }
+
+  /** The offset behind all that was changed until now; on the journal's thread. */
+  findOffset(found: (offset: number) => void): void {
+    const { journal } = this;
+    if (journal === null) found(0);
+    else journal.mark(() => found(journal.log.end));
+  }
+
+  /** DEBUG LOADAOF, on the journal's thread. */
+  reloadLog(done: Done): void {
+    const { context, locked, settings, soon } = this.parts;
+    if (!this.appendOnly.isComplete || context.replication.primary !== null) {
+      done("there is no whole log of this server's own");
+      return;
+    }
+    const loaded: Done = (problem) => {
+      this.attach(this.ring, this.keeper);
+      settings.setReason(LOADING, false);
+      done(problem);
+    };
+    const load = (): void => {
+      context.store.effects = null;
+      locked(
+        () => emptyStore(context),
+        () => this.appendOnly.load(loaded),
+      );
+    };
+    settings.setReason(LOADING, true);
+    locked(
+      () => {},
+      () => this.syncLog(() => soon(load)),
+    );
   }
 
   /** There are no replicas any more that the journal was for. */
@@ -123,11 +173,18 @@ export class FilePersistence implements Persistence {
     );
   }
 
+  /** On the journal's thread: calls back once the append-only file, if any, has all changes. */
+  syncLog(done: Done): void {
+    if (this.journal === null) done(null);
+    else this.journal.flush(done);
+  }
+
   /** All data was replaced: the log begins anew, and so does its file. */
   restartLog(journal: Journal, offset: number): void {
     journal.closeFile();
     journal.log.restart(offset);
     if (this.isLogging) this.appendOnly.stopped();
+    this.showSynced();
     this.isLogging = false;
   }
 
@@ -160,14 +217,22 @@ export class FilePersistence implements Persistence {
   /** The ring had no room for all that this thread has changed. */
   private flushLater(): void {
     if (this.isFlushing) return;
-    this.isFlushing = true;
+    this.setFlushing(true);
     this.parts.soon(() => this.flushRing());
+  }
+
+  private setFlushing(isOn: boolean): void {
+    const { context, isBlocking, settings } = this.parts;
+    this.isFlushing = isOn;
+    if (isBlocking) return;
+    context.gate.hold(JOURNAL_FULL, isOn);
+    settings.careChanged();
   }
 
   private flushRing(): void {
     const { writer } = this;
     if (writer === null || writer.ring.flush()) {
-      this.isFlushing = false;
+      this.setFlushing(false);
       this.parts.resume();
       return;
     }
@@ -194,13 +259,7 @@ export class FilePersistence implements Persistence {
         problem = opened.error;
         return;
       }
-      if (empties) {
-        for (const db of context.store.databases) {
-          db.scopeFirst = 0;
-          db.scopeLast = SLOTS - 1;
-          emptyDatabase(db);
-        }
-      }
+      if (empties) emptyStore(context);
       this.snapshot.load(opened.file, atOnce, failed);
     };
     if (isBlocking) locked(run, () => done(problem));
@@ -218,10 +277,11 @@ export class FilePersistence implements Persistence {
   tick(): void {
     const { config, files } = this.parts.context;
     this.snapshot.tick();
+    this.showSynced();
     const isLogged = config.flag("appendonly");
     const { isLogging, journal } = this;
     if (isLogged && !isLogging) {
-      this.beginLog(() => {});
+      if (files.get("rewriting_since") === 0) this.beginLog(() => {});
     } else if (journal !== null && isLogging) {
       if (!isLogged) this.endLog(journal);
       else {
@@ -272,26 +332,40 @@ export class FilePersistence implements Persistence {
     });
   }
 
-  prepareEnd({ saves, forces }: EndOptions, done: Done): void {
+  prepareEnd({ saves, forces, isNow }: EndOptions, done: Done): void {
     const { context, settings } = this.parts;
     const isWanted =
       saves === "save" || (saves === "as-configured" && context.config.text("save") !== "");
     settings.freeze(true);
     const end: Done = (error) => {
+      if (!context.isFrozen) {
+        done("the shutdown was aborted");
+        return;
+      }
       if (error === null || forces) {
         this.finishLog(done);
         return;
       }
       context.log("warning", "Error trying to save the DB, can't exit.");
       settings.freeze(false);
+      if (context.replication.hasBacklog) context.services.replication.unsettle();
       done(error);
     };
-    if (!isWanted) {
-      end(null);
-      return;
-    }
-    context.log("notice", "Saving the final RDB snapshot before exiting.");
-    this.snapshot.save(end);
+    const save = (position: Position | null): void => {
+      // Half a dataset must not replace the file.
+      if (!isWanted || !context.isFrozen || (context.gate.reasons & LOADING) !== 0) {
+        end(null);
+        return;
+      }
+      context.log("notice", "Saving the final RDB snapshot before exiting.");
+      this.snapshot.save(end, position);
+    };
+    if (this.parts.isBlocking || !context.replication.hasBacklog) save(null);
+    else
+      context.services.replication.settle(
+        isNow ? 0 : context.config.number("shutdown-timeout") * 1000,
+        save,
+      );
   }
 }
 

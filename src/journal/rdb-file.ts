@@ -1,7 +1,10 @@
 /** Writes and reads the snapshot in `dbfilename`: an RDB file that is replaced as a whole. */
+
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { Disk, Done, OutputFile } from "../env/disk.ts";
+import { emptyDatabase } from "../keyspace/flush.ts";
 import type { Store } from "../keyspace/store.ts";
+import { SLOTS } from "../limits.ts";
 import { writeFact, writeFileEnd, writeFileHead, writeLibrary } from "../rdb/file.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import type { ThreadContext } from "../server/context.ts";
@@ -133,4 +136,20 @@ export class RdbTaker implements FileTaker {
   ended(): string {
     return "it ends too early";
   }
+}
+
+/** Removes all keys and functions before a file takes their place. All shards are locked. */
+export function emptyStore({ services, store }: ThreadContext): void {
+  const { changes } = store;
+  services.functions.flush();
+  for (const db of store.databases) {
+    db.scopeFirst = 0;
+    db.scopeLast = SLOTS - 1;
+    if (!db.isMade()) continue;
+    db.changesAll(0);
+    emptyDatabase(db);
+  }
+  store.kept.databasesChange();
+  // No command has made this change, so the journal must not take the next one for it.
+  store.changes = changes;
 }

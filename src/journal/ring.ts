@@ -36,6 +36,10 @@ const LENGTH_MASK = 0x1ffff;
 export const MORE: number = 1 << 17;
 /** Commands in it may select another database. */
 export const SELECTS: number = 1 << 18;
+/** It is for replicas alone. */
+export const ASIDE: number = 1 << 29;
+/** It begins with MULTI. */
+export const GROUP: number = 1 << 30;
 const DATABASE_SHIFT = 19;
 const DATABASE_MASK = 0x3ff;
 
@@ -213,7 +217,7 @@ export class RingReader extends RingEnd {
     this.start = (at + 2) << 2;
     this.end = this.start + length;
     this.database = (about >>> DATABASE_SHIFT) & DATABASE_MASK;
-    this.flags = about & (MORE | SELECTS);
+    this.flags = about & (MORE | SELECTS | ASIDE | GROUP);
     this.slot = this.words[at + 1]! - 1;
     return true;
   }

@@ -1,4 +1,6 @@
+import type { Position } from "../commands/server/replication-host.ts";
 import type { Disk, Done, InputFile, Opened } from "../env/disk.ts";
+import type { RdbWriter } from "../rdb/writer.ts";
 import { SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
 import { FileFeed } from "./file-feed.ts";
 import type { FileParts } from "./file-parts.ts";
@@ -13,6 +15,7 @@ import {
 import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
 import { saveSnapshot } from "./save-job.ts";
+import { positionOfFacts, writePosition } from "./saved-position.ts";
 
 /** Bytes that are written at once. */
 const PIECE_BYTES = 1 << 20;
@@ -26,6 +29,8 @@ const MISCONF =
   "Please check the Redis logs for details about the RDB error.";
 
 export class SnapshotFile {
+  /** Where the server was that wrote the loaded snapshot, if it said so. */
+  position: Position | null = null;
   private readonly parts: FileParts;
   /** The last snapshot has failed, and writes are refused for that. */
   private isRefusing = false;
@@ -40,11 +45,14 @@ export class SnapshotFile {
   }
 
   /** A loader that tells the log what it finds. */
-  makeTaker(locked: Locked): RdbTaker {
+  makeTaker(locked: Locked, facts: Map<string, string> = new Map()): RdbTaker {
     const { context, unixSeconds } = this.parts;
     const { log, store } = context;
     const loader = new RdbLoader(store, {
       fact(name, value) {
+        facts.set(name, value);
+        // Replicas will go on from this file, so they must be told when a key expires.
+        if (name === "repl-id") store.setApplying(true);
         if (name === "redis-ver") log("notice", `Loading RDB produced by version ${value}`);
         if (name === "ctime") log("notice", `RDB age ${unixSeconds() - Number(value)} seconds`);
       },
@@ -60,8 +68,11 @@ export class SnapshotFile {
     const began = store.clock.monotonicMs();
     files.set("loading_since", unixSeconds());
     files.set("loading_bytes", file.size);
-    const taker = this.makeTaker(locked);
+    const facts = new Map<string, string>();
+    const taker = this.makeTaker(locked, facts);
     new FileFeed(file, taker, (problem) => {
+      store.setApplying(false);
+      this.position = positionOfFacts(facts);
       const { expired, keys } = taker.loader;
       files.set("loading_since", 0);
       files.set("loaded_keys", keys);
@@ -75,7 +86,8 @@ export class SnapshotFile {
     });
   }
 
-  save(done: Done): void {
+  /** `position` must stay true until the snapshot has begun. */
+  save(done: Done, position: Position | null = null): void {
     const { context, isBlocking, locked, soon } = this.parts;
     if (isBlocking) {
       locked(
@@ -89,7 +101,10 @@ export class SnapshotFile {
     const plan = {
       path: this.path,
       isBase: false,
-      begun: () => (changes = context.stats.sum("dirty")),
+      begun(to: RdbWriter) {
+        changes = context.stats.sum("dirty");
+        if (position !== null) writePosition(to, position);
+      },
       done: ended,
     };
     // Not from here: the session may not have said yet that it waits.

@@ -87,16 +87,30 @@ export class StreamLog {
 
   /** As `append`, of something that says nothing about the data: files leave it out. */
   appendAside(source: Uint8Array): void {
-    const start = this.end;
     this.append(source, new DataView(source.buffer, source.byteOffset), 0, source.length);
-    this.asides.push({ start, end: this.end });
+    this.setAside(source.length);
   }
 
-  /** The part for replicas alone that ends behind an offset, or null. */
+  /** Marks the last bytes of the log as for replicas alone. */
+  setAside(bytes: number): void {
+    const { asides, end } = this;
+    const start = asides.at(-1)?.end === end - bytes ? asides.pop()!.start : end - bytes;
+    asides.push({ start, end });
+  }
+
+  /** The first part for replicas alone that ends behind an offset, or null. */
   asideAt(offset: number): { readonly start: number; readonly end: number } | null {
-    const { asides } = this;
-    while (asides.length > 0 && asides[0]!.end <= this.start) asides.shift();
-    return asides.find(({ end }) => end > offset) ?? null;
+    return this.asides[this.asidesUpTo(offset)] ?? null;
+  }
+
+  private asidesUpTo(offset: number): number {
+    let [low, high] = [0, this.asides.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (this.asides[middle]!.end <= offset) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 
   private addPiece(): void {
@@ -149,6 +163,7 @@ export class StreamLog {
     while (dropped < pieces.length - 1 && pieces[dropped + 1]!.offset <= needed) dropped++;
     if (dropped === 0) return;
     pieces.splice(0, dropped);
+    this.asides.splice(0, this.asidesUpTo(this.start));
     for (const reader of this.readers) {
       if (reader.offset >= this.start) continue;
       this.readers.delete(reader);

@@ -5,7 +5,7 @@
 import { Args } from "../base/args.ts";
 import { scratchViewedRange, type ViewedRange } from "../base/byte-range.ts";
 import { keySlot } from "../base/crc16.ts";
-import { S_INTEREST, S_TRACKED, shardRow } from "../memory/layout.ts";
+import { H_FLUSHES, S_INTEREST, S_TRACKED, shardRow } from "../memory/layout.ts";
 import { statIndex } from "../observe/counters.ts";
 import { I_FIRST, INTEREST_KEYS } from "./interest.ts";
 import { RecordWriter } from "./record-writer.ts";
@@ -97,6 +97,7 @@ export abstract class Changes extends RecordWriter {
     const { store } = this;
     if (other === null) store.kept.keepAll(this.index, this.scopeFirst, this.scopeLast, keys);
     else store.kept.databasesChange();
+    Atomics.add(store.control, H_FLUSHES, 1);
     store.stats.add(DIRTY, keys);
     store.changes++;
     const last = store.shardOf(this.scopeLast);

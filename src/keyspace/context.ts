@@ -135,6 +135,8 @@ export class StoreContext {
   isBehind: () => boolean = () => false;
   /** Changes of a log are applied, which tell themselves of what expires. */
   isApplying = false;
+  /** True for a slot whose keys are still coming from another node: clients do not see them. */
+  isArriving: ((slot: number) => boolean) | null = null;
   /** The running command is a cluster client's, for whom there is no database but 0. */
   isInCluster = false;
   /** Longest string that APPEND and SETRANGE may make: `proto-max-bulk-len`. */

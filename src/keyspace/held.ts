@@ -34,6 +34,13 @@ export function isKeyHeld(db: Database, args: Args, i: number): boolean {
   return true;
 }
 
+/** The version of a key that the caller holds. */
+export function heldVersion(db: Database, args: Args, i: number): number {
+  const { interest } = db.store;
+  const row = interest.find(db.store.shardOf(args.slot[i]!), db.index, args.range(i));
+  return interest.word(row, I_VERSION) & 0x7fffffff;
+}
+
 /** Lets go of a key. Returns its version, and whether somebody waits for it. */
 export function freeKey(
   db: Database,

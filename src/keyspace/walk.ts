@@ -13,18 +13,22 @@ export function lastSlotOf(db: Database, shard: number): number {
   return Math.min(db.store.firstSlot(shard + 1) - 1, db.scopeLast);
 }
 
+/** Root of a slot's table as clients see it. */
+export function shownRoot(db: Database, slot: number): number {
+  return db.store.isArriving?.(slot) ? 0 : db.rootOf(slot);
+}
+
 /** Keys of one slot, expired ones that nobody met included. */
 export function keysOfSlot(db: Database, slot: number): number {
-  return db.store.table.count(db.rootOf(slot));
+  return db.store.table.count(shownRoot(db, slot));
 }
 
 /** Keys of a shard within the scope, expired ones that nobody met included. */
 export function keysOfShard(db: Database, shard: number): number {
   const first = firstSlotOf(db, shard);
   const last = lastSlotOf(db, shard);
-  if (first === db.store.firstSlot(shard) && last === db.store.firstSlot(shard + 1) - 1) {
-    return db.shardKeys(shard);
-  }
+  const isWhole = first === db.store.firstSlot(shard) && last === db.store.firstSlot(shard + 1) - 1;
+  if (isWhole && db.store.isArriving === null) return db.shardKeys(shard);
   let keys = 0;
   for (let slot = first; slot <= last; slot++) keys += keysOfSlot(db, slot);
   return keys;

@@ -92,6 +92,8 @@ export const H_SERVED_UNTIL = 140;
 export const H_LISTENERS = 146;
 /** Keys that MIGRATE is sending away: see `keyspace/held.ts`. */
 export const H_HELD = 150;
+/** Raised whenever a database is emptied or swapped. */
+export const H_FLUSHES = 158;
 /** Large values that wait to be taken apart, in all shards. */
 export const H_REMOVED = 147;
 /** Raised with every change of the shared scripts. */

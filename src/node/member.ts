@@ -4,6 +4,7 @@
  */
 
 import { ClusterMember } from "../cluster/member.ts";
+import { readMove } from "../cluster/migration/task-file.ts";
 import { parseNodesConf } from "../cluster/state/nodes-conf.ts";
 import type { Config } from "../config/config.ts";
 import { secured, type TlsSwitch } from "../config/tls.ts";
@@ -49,15 +50,18 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
   const name = config.text("cluster-config-file");
   const read = world.disk.readText(config.host.resolvePath(config.dir, name));
   if (!read.ok && !read.isMissing) return `cluster-config-file ${name}: ${read.error}`;
-  // Redis: an empty file is one that was never written.
-  const saved =
-    read.ok && read.file !== "" ? parseNodesConf(read.file, config.flag("tls-cluster")) : null;
+  // Redis takes an empty file for none, and so silently becomes another node.
+  if (read.ok && read.file === "")
+    return `cluster-config-file ${name} is empty. Put back a copy, or remove the file to start as a new node.`;
+  const saved = read.ok ? parseNodesConf(read.file, config.flag("tls-cluster")) : null;
   if (typeof saved === "string") {
     return (
       `Unrecoverable error: corrupted cluster config file "${name}", ${saved}. ` +
       "Put back a copy, or remove the file to start as a new node."
     );
   }
+  const unfinished = readMove(config, world.disk);
+  if (typeof unfinished === "string") return unfinished;
   return {
     network: world.network,
     portDirective: "cluster-port",
@@ -69,6 +73,7 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
         place,
         threads,
         saved,
+        unfinished,
         facts: new ReplicationFacts(shared.replication),
         newId: () => newHistoryId(world.random),
         log,

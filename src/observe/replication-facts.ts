@@ -13,6 +13,10 @@ const NAMES = [
   /** Unix milliseconds: the primary was last heard of, the link to it went down (0: it is up). */
   "primary_heard_at",
   "primary_down_since",
+  /** 1 while the stream of the primary comes. */
+  "primary_is_up",
+  /** Unix milliseconds at which this replica last had applied all that its primary had sent. */
+  "level_at",
   /** Of the snapshot that a primary sends: its bytes (-1: not known yet) and those received. */
   "sync_bytes",
   "sync_received",

@@ -3,11 +3,14 @@
  * stream, and says how far it is. Between two connections it keeps what it has, and asks for what
  * is missing.
  */
-import type { ShownPrimary, UpstreamState } from "../commands/server/replication-host.ts";
+
+import type { Position, ShownPrimary, UpstreamState } from "../commands/server/replication-host.ts";
 import type { FileParts } from "../journal/file-parts.ts";
 import type { StreamLog } from "../journal/stream-log.ts";
 import { statIndex } from "../observe/counters.ts";
+import type { StreamClients } from "../server/replication.ts";
 import { type Agreement, loginWords } from "./handshake.ts";
+import { showPrimary } from "./primary-row.ts";
 import { loadSnapshot } from "./snapshot-loader.ts";
 import { StreamApplier } from "./stream-applier.ts";
 import { Upstream, type UpstreamHost } from "./upstream.ts";
@@ -18,6 +21,11 @@ const SECOND_MS = 1000;
 const WAITING_MOST: number = 32 << 20;
 
 export type FollowerHost = {
+  readonly clients: StreamClients;
+  /** A replica of this server wants heartbeats, which only the first primary can send. */
+  passesHeartbeats(): boolean;
+  /** See `Journal.stamp`. */
+  stamp(): void;
   readonly log: () => StreamLog;
   readonly switchover: { readonly isPromoting: boolean; answered(isAccepted: boolean): void };
   /** The history has another name from here on: that of the primary. */
@@ -39,9 +47,12 @@ export class Follower implements UpstreamHost {
   private state: UpstreamState = "connect";
   private upstream: Upstream | null = null;
   private giveUp: () => void = () => {};
+  private hideRow: () => void = () => {};
+  /** Where the data was at the start of the process. */
+  restored: Position | null = null;
   private applier: StreamApplier | null = null;
   /** The database that the stream was in when it broke off. */
-  private lastDatabase = 0;
+  lastDatabase = 0;
   private agreement: Agreement | null = null;
   private triedMs = Number.NEGATIVE_INFINITY;
   private waitMs = 0;
@@ -67,6 +78,7 @@ export class Follower implements UpstreamHost {
     this.waitMs = 0;
     this.triedMs = Number.NEGATIVE_INFINITY;
     this.setState("connect");
+    this.parts.context.replicationFacts.set("primary_down_since", 0);
     this.connect();
   }
 
@@ -81,6 +93,7 @@ export class Follower implements UpstreamHost {
     const { replicationFacts: facts, store } = context;
     const wasUp = this.state === "connected";
     this.state = state;
+    facts.set("primary_is_up", state === "connected" ? 1 : 0);
     if (state === "connected") facts.set("primary_down_since", 0);
     else if (wasUp) facts.set("primary_down_since", store.clock.unixMs);
     settings.changeReplication({ primary: { ...this.place!, state } satisfies ShownPrimary });
@@ -92,9 +105,10 @@ export class Follower implements UpstreamHost {
     this.giveUp = () => {};
     this.upstream = null;
     upstream?.stop();
+    this.hideRow();
     if (applier === null) return;
-    this.lastDatabase = applier.database;
     applier.stop();
+    this.lastDatabase = applier.database;
     this.applier = null;
   }
 
@@ -113,8 +127,12 @@ export class Follower implements UpstreamHost {
       }
       this.setState("handshake");
       const { config, replication } = context;
+      const { restored } = this;
+      const isUnchanged =
+        restored?.offset === this.host.log().end && restored.id === replication.previousId;
+      if (isUnchanged) this.lastDatabase = restored.database;
       const has = {
-        id: replication.id,
+        id: isUnchanged && !this.host.switchover.isPromoting ? restored.id : replication.id,
         offset: this.host.log().end,
         isFailover: this.host.switchover.isPromoting,
       };
@@ -124,6 +142,7 @@ export class Follower implements UpstreamHost {
         link,
         {
           login: loginWords(config),
+          name: config.text("replica-name") || config.text("quorum-node-id"),
           port,
           address: config.text("replica-announce-ip"),
           has,
@@ -174,15 +193,18 @@ export class Follower implements UpstreamHost {
   }
 
   private makeApplier(): void {
-    this.applier = new StreamApplier(this.parts, this.host.log(), (reason) =>
+    this.applier = new StreamApplier(this.parts, this.host.log(), this.lastDatabase, (reason) =>
       this.upstream?.fail(`The stream of the master cannot be run: ${reason}`),
     );
   }
 
   private goOn(database: number): void {
-    this.applier!.begin(database);
+    const upstream = this.upstream!;
+    this.hideRow = showPrimary(this.host.clients, upstream.link, () => upstream.onClose());
+    this.heard();
     this.setState("connected");
     this.waitMs = 0;
+    this.applier!.begin(database);
     this.acknowledge();
   }
 
@@ -221,6 +243,7 @@ export class Follower implements UpstreamHost {
     context.log("notice", "MASTER <-> REPLICA sync: Loading DB in memory");
     // Behind what was read already the primary keeps the stream.
     upstream.pause(true);
+    context.replicationFacts.set("primary_down_since", 0);
     this.host.emptied();
     loadSnapshot(this.parts, opened.file, (error, database) =>
       this.loaded(upstream, error, database),
@@ -244,6 +267,7 @@ export class Follower implements UpstreamHost {
     const { applier, upstream } = this;
     if (applier === null) return;
     this.parts.context.stats.add(REPL_INPUT, bytes.length);
+    this.host.stamp();
     applier.receive(bytes);
     if (applier.waitingBytes > WAITING_MOST) upstream?.pause(true);
   }
@@ -252,7 +276,11 @@ export class Follower implements UpstreamHost {
   acknowledge(): void {
     this.saidMs = this.nowMs;
     this.applier?.logRun();
-    this.upstream?.acknowledge(this.host.log().end, -1);
+    if (this.state !== "connected") return;
+    const { config, replicationFacts: facts } = this.parts.context;
+    const wantsHeartbeats =
+      config.number("replica-max-staleness-ms") > 0 || this.host.passesHeartbeats();
+    this.upstream?.acknowledge(this.host.log().end, facts.get("log_synced"), wantsHeartbeats);
   }
 
   tick(): void {
@@ -260,7 +288,8 @@ export class Follower implements UpstreamHost {
     const { config } = this.parts.context;
     const { nowMs, upstream } = this;
     if (this.state === "connect") {
-      if (nowMs - this.triedMs >= this.waitMs) this.connect();
+      const isLoading = this.parts.context.files.get("loading_since") !== 0;
+      if (nowMs - this.triedMs >= this.waitMs && !isLoading) this.connect();
       return;
     }
     if (nowMs - this.saidMs >= SECOND_MS) {

@@ -16,6 +16,7 @@ export type Introduction = {
   readonly address: string;
   /** Its shard owners, and who hears of the primary's; null without any. */
   readonly owners: { readonly announced: string; heard(theirs: string): void } | null;
+  readonly name: string;
   /** What it has already. */
   readonly has: WantedPart;
 };
@@ -60,11 +61,12 @@ export function loginWords(config: Config): string[] {
   return user === "" ? [password] : [user, password];
 }
 
-function stepsOf({ address, login, owners, port }: Introduction): Step[] {
+function stepsOf({ address, login, name, owners, port }: Introduction): Step[] {
   const steps: Step[] = [{ words: ["PING"], check: isThere }];
   if (login.length > 0) steps.push({ words: ["AUTH", ...login], check: isLetIn });
   steps.push({ words: ["REPLCONF", "listening-port", String(port)], check: anything });
   if (address !== "") steps.push({ words: ["REPLCONF", "ip-address", address], check: anything });
+  if (name !== "") steps.push({ words: ["REPLCONF", "zerohop-name", name], check: anything });
   steps.push({ words: ["REPLCONF", "capa", "eof", "capa", "psync2"], check: anything });
   if (owners !== null) {
     const check: Check = (line) => {

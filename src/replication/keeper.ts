@@ -1,5 +1,6 @@
 /** Both sides of replication, on the thread that keeps the journal. */
 
+import type { Position } from "../commands/server/replication-host.ts";
 import {
   NO_ID,
   type ReplicaOptions,
@@ -10,12 +11,15 @@ import type { AcceptedHandle } from "../env/socket-link.ts";
 import type { FileParts } from "../journal/file-parts.ts";
 import type { Journal } from "../journal/journal.ts";
 import type { FilePersistence } from "../journal/persistence.ts";
+import { noteOf } from "../journal/saved-position.ts";
 import type { LogReader } from "../journal/stream-log.ts";
 import type { ThreadContext } from "../server/context.ts";
+import { LOADING } from "../server/dispatch/gate.ts";
 import type { ReplicationParts } from "../server/replication.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
 import type { Topic } from "../server/threads/asks.ts";
 import { Copies } from "./filtered/copies.ts";
+import { SlotImport } from "./filtered/slot-import.ts";
 import { Follower } from "./follower.ts";
 import { type NewReplica, receiveReplicas } from "./handover.ts";
 import { newHistoryId } from "./history.ts";
@@ -24,7 +28,11 @@ import { openScopeStreams } from "./seats/scope-streams.ts";
 import { serveSeats } from "./seats/seat-data.ts";
 import { WholeStream } from "./seats/whole-stream.ts";
 import { FAIL_OVER, Switchover } from "./switchover.ts";
+import { SYNC } from "./syncs.ts";
 import { Waiters } from "./waits.ts";
+
+const SLOW_REPLICA_MS = 500;
+const RETRY_MS = 100;
 
 /** Tells all threads how far the log is. */
 class LogWatcher implements LogReader {
@@ -59,6 +67,11 @@ export const FOLLOW: Topic<{ readonly host: string; readonly port: number } | nu
   name: "follow",
 };
 
+export const TOKEN: Topic<null, string> = { name: "token" };
+export const RELOAD_LOG: Topic<null, string | null> = { name: "reload-log" };
+/** See `ReplicationHost.settle`; null undoes it. */
+export const SETTLE: Topic<number | null, Position | null> = { name: "settle" };
+
 export class Keeper {
   readonly primary: Primary;
   readonly copies: Copies;
@@ -70,6 +83,8 @@ export class Keeper {
   private readonly waiters: Waiters;
   private readonly switchover: Switchover;
   readonly follower: Follower;
+  /** Changes of role that wait until the dataset is loaded. */
+  private readonly orders: (() => void)[] = [];
   private journal: Journal | null = null;
   private watcher: LogWatcher | null = null;
 
@@ -94,6 +109,9 @@ export class Keeper {
       this.primary.keepBacklog();
       return this.openJournal();
     });
+    new SlotImport(files, this.copies, (done) => this.secure(SLOW_REPLICA_MS, done)).serve(
+      answerer,
+    );
     this.waiters = new Waiters(context, answerer, {
       offset: (found) => this.findOffset(found),
       askAll: () => this.primary.askAll(),
@@ -101,6 +119,9 @@ export class Keeper {
     this.switchover = this.openRoles();
     this.follower = new Follower(files, {
       switchover: this.switchover,
+      clients: parts.clients,
+      passesHeartbeats: () => this.primary.givesHeartbeats,
+      stamp: () => this.journal?.stamp(),
       log: () => this.openJournal().log,
       renamed: (id) => this.renameHistory(id),
       emptied: () => {
@@ -116,18 +137,86 @@ export class Keeper {
         this.changeHistory({ id });
       },
     });
-    answerer.on(FOLLOW, (place, answer) => {
-      if (place === null) this.lead();
-      else this.follow(place);
-      answer(null);
-    });
+    this.answerOthers();
     receiveReplicas(answerer, connect, (reason) =>
       context.log("warning", `A connection of a replica was lost: ${reason}`),
     );
   }
 
+  private answerOthers(): void {
+    const { after, answerer, context, soon } = this.parts;
+    const { persistence } = this;
+    const sync = (done: () => void): void =>
+      persistence.syncLog((error) => (error === null ? done() : after(RETRY_MS, () => sync(done))));
+    answerer.on(SYNC, (_, answer) => sync(() => answer(null)));
+    answerer.on(RELOAD_LOG, (_, answer) => persistence.reloadLog(answer));
+    answerer.on(SETTLE, (waitMs, answer) => this.settle(waitMs, answer));
+    answerer.on(TOKEN, (_, answer) => {
+      this.primary.keepBacklog();
+      this.findOffset((offset) => answer(`${context.replication.id}:${offset}`));
+    });
+    answerer.on(FOLLOW, (place, answer) => {
+      this.orders.push(() => {
+        if (place === null) this.lead();
+        else this.follow(place);
+        answer(null);
+      });
+      this.obey();
+    });
+    persistence.onSynced = () => {
+      this.waiters.look();
+      soon(() => this.follower.acknowledge());
+    };
+  }
+
+  private obey(): void {
+    if ((this.parts.context.gate.reasons & LOADING) !== 0) return;
+    for (const order of this.orders.splice(0)) order();
+  }
+
+  /** The dataset is loaded: goes on with the history that its files name. */
+  resume(): void {
+    const { position } = this.persistence;
+    if (position !== null) {
+      this.primary.keepBacklog();
+      this.changeHistory({ previousId: position.id, previousEnd: position.offset + 1 });
+      this.follower.restored = position;
+    }
+    this.obey();
+  }
+
+  private settle(waitMs: number | null, done: (position: Position | null) => void): void {
+    const { context } = this.parts;
+    const { follower, journal } = this;
+    const { primary } = context.replication;
+    if (waitMs === null) this.waiters.endOwn();
+    if (waitMs === null && primary !== null) this.follow(primary);
+    if (waitMs === null || journal === null || (context.gate.reasons & LOADING) !== 0) {
+      done(null);
+      return;
+    }
+    follower.stop();
+    const end = (offset: number): void => {
+      const position = { id: context.replication.id, offset, database: follower.lastDatabase };
+      journal.merge.forgetDatabase();
+      context.controlLog.take();
+      if (context.isFrozen) journal.file?.note(noteOf(position));
+      this.persistence.syncLog(() => done(position));
+    };
+    // The request for acknowledgements goes into the log in a turn of its own.
+    const secured = (): void => this.parts.soon(() => this.findOffset(end));
+    this.files.locked(
+      () => {},
+      () => this.secure(primary === null ? waitMs : 0, secured),
+    );
+  }
+
   /** Makes a client a replica. Returns the error, or null. */
   attach(client: StreamClient, wanted: WantedPart | null, options: ReplicaOptions): string | null {
+    // A connection that another thread has passed here is a new session.
+    const user = this.parts.context.services.users.find(options.user);
+    if (!user) return "NOAUTH Authentication required.";
+    client.login(user);
     if (options.subscription !== "") return this.copies.attach(client, options.subscription);
     return this.primary.attach(client, wanted, options);
   }
@@ -169,6 +258,7 @@ export class Keeper {
   private openJournal(): Journal {
     if (this.journal === null) {
       this.journal = this.persistence.keepJournal();
+      this.journal.streamDatabase = () => this.follower.database;
       this.watcher = new LogWatcher(this.parts.context, this.journal);
       this.journal.log.add(this.watcher);
     }
@@ -186,9 +276,20 @@ export class Keeper {
 
   /** Calls back with the offset behind all that was changed until now. */
   findOffset(found: (offset: number) => void): void {
-    const { journal } = this;
-    if (journal === null) found(0);
-    else journal.mark(() => found(journal.log.end));
+    this.persistence.findOffset(found);
+  }
+
+  /**
+   * Calls back when the file has all that was changed, and the replicas too unless they are slow.
+   */
+  private secure(waitMs: number, done: () => void): void {
+    const { after, context } = this.parts;
+    const replicas = context.replication.replicas.filter(({ state }) => state === "online").length;
+    this.persistence.syncLog(() => {
+      if (replicas === 0 || waitMs === 0) done();
+      else
+        this.findOffset((offset) => after(waitMs, this.waiters.waitHere(offset, replicas, done)));
+    });
   }
 
   private changeHistory(changes: Partial<ReplicationView>): void {
@@ -214,7 +315,7 @@ export class Keeper {
     this.copies.closeAll();
     this.changeHistory({ primary: { ...place, state: "connect" }, primaryOwners: null });
     // CONFIG REWRITE must not write a directive that a member of a quorum refuses to start with.
-    if (context.seats === null)
+    if (context.seats === null && context.cluster === null)
       settings.publishConfig([{ name: "replicaof", text: `${place.host} ${place.port}` }]);
     context.log("notice", `REPLICAOF ${place.host}:${place.port} enabled`);
     const number = ++this.changes;
@@ -250,6 +351,7 @@ export class Keeper {
   }
 
   tick(): void {
+    this.obey();
     this.primary.tick();
     this.follower.tick();
     this.copies.tick();

@@ -25,6 +25,9 @@ const SYNC_REFUSED = statIndex("sync_partial_err");
 
 const PING: Uint8Array = latin1Bytes("*1\r\n$4\r\nPING\r\n");
 const GETACK: Uint8Array = latin1Bytes("*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n");
+/** PINGs for a replica with a bound on staleness, and how long its wish for them holds. */
+const HEARTBEAT_MS = 250;
+const HEARTBEAT_WISH_MS = 10_000;
 const NO_LINK = "NOMASTERLINK Can't SYNC while not connected with my master";
 
 export type PrimaryHost = {
@@ -48,6 +51,7 @@ export class Primary {
   private pingedMs = 0;
   /** When the last replica went, 0 while there is one. */
   private aloneSinceMs = 0;
+  private heartbeatsUntilMs = 0;
   private isAsking = false;
 
   constructor(parts: FileParts, host: PrimaryHost) {
@@ -79,7 +83,7 @@ export class Primary {
     context.log("notice", `Replica ${replica.name} asks for synchronization`);
     const goesOn = wanted !== null && this.mayGoOn(replica, wanted);
     this.replicas.set(client.id, replica);
-    context.replicationFacts.heard(row, 0, 0, unixMs);
+    context.replicationFacts.heard(row, 0, -1, unixMs);
     client.beginStream({ drained: () => this.drained(replica), closed: () => this.gone(replica) });
     if (goesOn) {
       this.goOn(replica, wanted.offset);
@@ -210,7 +214,7 @@ export class Primary {
       return;
     }
     replica.state = "online";
-    this.hear(replica, 0, 0);
+    this.hear(replica, 0, -1);
     context.log("notice", `Synchronization with replica ${replica.name} succeeded`);
     this.show();
     this.drained(replica);
@@ -277,6 +281,14 @@ export class Primary {
     facts.set("good_replicas", good);
   }
 
+  wantHeartbeats(): void {
+    this.heartbeatsUntilMs = this.nowMs + HEARTBEAT_WISH_MS;
+  }
+
+  get givesHeartbeats(): boolean {
+    return this.nowMs < this.heartbeatsUntilMs;
+  }
+
   /** Every replica is asked how far it is, once for all who want to know. */
   askAll(): void {
     if (this.isAsking || this.replicas.size === 0) return;
@@ -305,7 +317,10 @@ export class Primary {
       return;
     }
     this.fullSync.tick();
-    if (nowMs - this.pingedMs >= config.number("repl-ping-replica-period") * 1000) {
+    const periodMs = this.givesHeartbeats
+      ? HEARTBEAT_MS
+      : config.number("repl-ping-replica-period") * 1000;
+    if (nowMs - this.pingedMs >= periodMs) {
       this.pingedMs = nowMs;
       // A primary that is ahead of its successor would need a full sync.
       if (!this.parts.context.keepsKeys && !this.isUnelected) this.say(PING);
@@ -319,9 +334,9 @@ export class Primary {
   /** Closes a replica that says nothing, or lacks more than the log may keep for it. */
   private check(replica: Replica, silentMs: number): void {
     const { config, log, replicationFacts: facts, store } = this.parts.context;
-    const { client, isStreaming, row, state } = replica;
+    const { client, row, state } = replica;
     const { unixMs } = store.clock;
-    if (state === "online" && isStreaming && unixMs - facts.heardAt(row) > silentMs) {
+    if (state === "online" && !replica.isOld && unixMs - facts.heardAt(row) > silentMs) {
       log("warning", `Disconnecting timedout replica (streaming sync): ${replica.name}`);
       client.destroy();
       return;

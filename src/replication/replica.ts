@@ -59,7 +59,7 @@ export class Replica implements LogReader {
 
   get shown(): ShownReplica {
     const { address, options, row, state } = this;
-    return { address, port: options.port, owners: options.owners, state, row };
+    return { name: options.name, address, port: options.port, owners: options.owners, state, row };
   }
 
   take(source: Uint8Array, start: number, end: number): number {

@@ -5,6 +5,7 @@
 
 import type {
   FailoverOrder,
+  Position,
   ReplicaOptions,
   ReplicaWait,
   WantedPart,
@@ -16,9 +17,10 @@ import { FilePersistence } from "../journal/persistence.ts";
 import type { Replication, ReplicationParts } from "../server/replication.ts";
 import type { Topic } from "../server/threads/asks.ts";
 import { HandoverSender, type NewReplica } from "./handover.ts";
-import { FOLLOW, Keeper } from "./keeper.ts";
+import { FOLLOW, Keeper, RELOAD_LOG, SETTLE, TOKEN } from "./keeper.ts";
 import { FAIL_OVER } from "./switchover.ts";
-import { countReplicas, Waits } from "./waits.ts";
+import { Syncs } from "./syncs.ts";
+import { countFiles, countReplicas, Waits } from "./waits.ts";
 
 /** The thread that keeps the journal of a server. */
 const KEEPER = 0;
@@ -27,10 +29,12 @@ const KEEPER = 0;
 const RELAYED: Topic<NewReplica & { name: string; remote: string; local: string }, null> = {
   name: "relayed-replica",
 };
+const WATCH_MS = 1;
 
 class ThreadReplication implements Replication {
   private readonly parts: ReplicationParts;
   private readonly waits: Waits;
+  private readonly syncs: Syncs;
   private readonly handover: HandoverSender;
   /** Null on all threads but one. */
   private readonly keeper: Keeper | null;
@@ -38,6 +42,7 @@ class ThreadReplication implements Replication {
   constructor(parts: ReplicationParts) {
     const { context, journal } = parts;
     this.parts = parts;
+    this.syncs = new Syncs(journal, parts.soon);
     this.waits = new Waits(context, journal);
     this.handover = new HandoverSender(journal);
     this.keeper = context.thread === KEEPER ? makeKeeper(parts) : null;
@@ -80,10 +85,46 @@ class ThreadReplication implements Replication {
     this.parts.journal.ask(FAIL_OVER, order, done);
   }
 
+  afterSync(run: () => void): void {
+    this.syncs.after(run);
+  }
+
+  token(done: (token: string) => void): void {
+    this.parts.journal.ask(TOKEN, null, done);
+  }
+
+  watch(isReached: () => boolean, reached: () => void): () => void {
+    let isOver = false;
+    const look = (): void => {
+      if (isOver) return;
+      if (isReached()) reached();
+      else this.parts.after(WATCH_MS, look);
+    };
+    this.parts.after(WATCH_MS, look);
+    return () => (isOver = true);
+  }
+
+  settle(waitMs: number, done: (position: Position | null) => void): void {
+    this.parts.journal.ask(SETTLE, waitMs, done);
+  }
+
+  unsettle(): void {
+    this.parts.settings.freeze(false);
+    this.parts.journal.ask(SETTLE, null, () => {});
+  }
+
+  reloadLog(done: (error: string | null) => void): void {
+    this.parts.journal.ask(RELOAD_LOG, null, done);
+  }
+
+  wantHeartbeats(): void {
+    this.keeper?.primary.wantHeartbeats();
+  }
+
   levelNow(ofFiles: boolean): { files: number; replicas: number } {
     const { context } = this.parts;
     const end = context.replicationFacts.get("log_end");
-    const files = context.replicationFacts.get("log_synced") >= end ? 1 : 0;
+    const files = countFiles(context, end);
     return { files, replicas: countReplicas(context, end, ofFiles) };
   }
 
@@ -96,6 +137,7 @@ class ThreadReplication implements Replication {
   }
 
   begin(): void {
+    this.keeper?.resume();
     const [host = "", port = ""] = this.parts.context.config.text("replicaof").split(" ");
     if (host !== "") this.keeper?.follow({ host, port: Number(port) });
   }

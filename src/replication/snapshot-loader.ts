@@ -2,10 +2,8 @@
 import type { Done, InputFile } from "../env/disk.ts";
 import { FileFeed } from "../journal/file-feed.ts";
 import type { FileParts } from "../journal/file-parts.ts";
-import { loadLibrary, RdbTaker } from "../journal/rdb-file.ts";
+import { emptyStore, loadLibrary, RdbTaker } from "../journal/rdb-file.ts";
 import { RdbLoader } from "../journal/rdb-loader.ts";
-import { emptyDatabase, keysInScope } from "../keyspace/flush.ts";
-import { SLOTS } from "../limits.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 
 /** Calls back with the database that the stream behind the snapshot begins in. */
@@ -38,15 +36,7 @@ export function loadSnapshot(
   // The primary says when a key goes.
   store.setApplying(true);
   locked(
-    () => {
-      context.services.functions.flush();
-      for (const db of store.databases) {
-        db.scopeFirst = 0;
-        db.scopeLast = SLOTS - 1;
-        db.changesAll(keysInScope(db));
-        emptyDatabase(db);
-      }
-    },
+    () => emptyStore(context),
     () => void new FileFeed(file, taker, end),
   );
 }

@@ -9,6 +9,7 @@ import type { StreamLog } from "../journal/stream-log.ts";
 
 const BUDGET_MS = 5;
 const RETRY_MS = 1;
+const DISK_RETRY_MS = 100;
 
 type Piece = { readonly bytes: Uint8Array; readonly view: DataView; run: number; logged: number };
 
@@ -27,12 +28,18 @@ export class StreamApplier {
   private logged = 0;
   private state: "waiting" | "running" | "scheduled" | "idle" | "over" = "waiting";
 
-  constructor(parts: FileParts, log: StreamLog, failed: (reason: string) => void) {
+  constructor(
+    parts: FileParts,
+    log: StreamLog,
+    database: number,
+    failed: (reason: string) => void,
+  ) {
     const { context, dispatcher } = parts;
     this.parts = parts;
     this.log = log;
     this.failed = failed;
     this.session = new ApplySession(context, dispatcher);
+    this.session.db = database;
     this.applier = new LogApplier({
       dispatcher,
       session: this.session,
@@ -73,6 +80,15 @@ export class StreamApplier {
   }
 
   private run(): void {
+    const { config, files } = this.parts.context;
+    if (
+      files.get("log_failed") !== 0 &&
+      config.flag("appendonly") &&
+      !config.flag("replica-ignore-disk-write-errors")
+    ) {
+      this.schedule(DISK_RETRY_MS);
+      return;
+    }
     this.state = "running";
     const waitMs = this.runPieces(this.parts.context.store.clock.monotonicMs() + BUDGET_MS);
     this.logRun();
@@ -82,7 +98,15 @@ export class StreamApplier {
       this.stop();
       this.failed(this.applier.problem);
     } else if (waitMs >= 0) this.schedule(waitMs);
-    else this.state = "idle";
+    else this.rest();
+  }
+
+  private rest(): void {
+    const { replicationFacts: facts } = this.parts.context;
+    this.state = "idle";
+    // A read that ends within a command has more behind it.
+    if (this.logged > 0 && this.applier.isWhole)
+      facts.set("level_at", facts.get("primary_heard_at"));
   }
 
   /** Returns when to go on, -1 if all has run. */
@@ -119,10 +143,12 @@ export class StreamApplier {
     }
   }
 
-  /** Runs no more; what has run is in the log. */
+  /** Runs what has arrived, as far as locks allow, and no more. What has run is in the log. */
   stop(): void {
     if (this.state === "over") return;
+    if (this.state === "scheduled") this.runPieces(Number.POSITIVE_INFINITY);
     this.logRun();
+    this.log.feedAll();
     this.state = "over";
     this.applier.release();
   }

@@ -27,7 +27,7 @@ export type UpstreamHost = {
 };
 
 export class Upstream implements LinkHandler {
-  private readonly link: Link;
+  readonly link: Link;
   private readonly host: UpstreamHost;
   private readonly handshake: Handshake;
   private line = "";
@@ -130,9 +130,10 @@ export class Upstream implements LinkHandler {
   }
 
   /** So much has run here, and so much is on the disk (-1: nothing is kept there). */
-  acknowledge(applied: number, synced: number): void {
+  acknowledge(applied: number, synced: number, wantsHeartbeats: boolean): void {
     const words = ["REPLCONF", "ACK", String(applied)];
     if (synced >= 0) words.push("FACK", String(synced));
+    if (wantsHeartbeats) words.push("zerohop-heartbeat", "yes");
     if (this.stage === "stream") this.send(requestOf(words));
   }
 

@@ -22,7 +22,7 @@ type Wanted = {
 
 /** The offset behind all that was changed until now. */
 export const OFFSET: Topic<null, number> = { name: "wait-offset" };
-/** Answered once that is so, or never. */
+/** Answered once that is so, or the wait is over. */
 const REACHED: Topic<Wanted, null> = { name: "wait-reached" };
 const OVER: Topic<number, null> = { name: "wait-over" };
 
@@ -41,9 +41,14 @@ export function countReplicas(context: ThreadContext, offset: number, ofFiles: b
   return count;
 }
 
+/** 1 if the append-only file has the log up to an offset on the disk. */
+export function countFiles({ config, replicationFacts }: ThreadContext, offset: number): number {
+  return config.flag("appendonly") && replicationFacts.get("log_synced") >= offset ? 1 : 0;
+}
+
 function isReached(context: ThreadContext, wanted: Wanted): boolean {
   const { files, offset, ofFiles, replicas } = wanted;
-  if (files > 0 && context.replicationFacts.get("log_synced") < offset) return false;
+  if (files > countFiles(context, offset)) return false;
   return countReplicas(context, offset, ofFiles) >= replicas;
 }
 
@@ -72,7 +77,7 @@ export class Waits {
     });
     return {
       count: () => (offset < 0 ? 0 : countReplicas(context, offset, ofFiles)),
-      local: () => (offset >= 0 && context.replicationFacts.get("log_synced") >= offset ? 1 : 0),
+      local: () => (offset < 0 ? 0 : countFiles(context, offset)),
       end: () => {
         isOver = true;
         journal.ask(OVER, number, () => {});
@@ -84,6 +89,7 @@ export class Waits {
 /** The end of the thread that keeps the journal. */
 export class Waiters {
   private readonly context: ThreadContext;
+  private readonly askAll: () => void;
   private waiters: Waiter[] = [];
 
   /** `offset` calls back with the one behind all that was changed until now. */
@@ -93,6 +99,7 @@ export class Waiters {
     host: { offset(found: (offset: number) => void): void; askAll(): void },
   ) {
     this.context = context;
+    this.askAll = host.askAll;
     answerer.on(OFFSET, (_, answer) => host.offset(answer));
     answerer.on(REACHED, (wanted, answer, thread) => {
       this.waiters.push({ ...wanted, thread, reached: () => answer(null) });
@@ -100,9 +107,37 @@ export class Waiters {
       if (this.waiters.length > 0) host.askAll();
     });
     answerer.on(OVER, (number, answer, thread) => {
-      this.waiters = this.waiters.filter((one) => one.number !== number || one.thread !== thread);
+      const over = this.waiters.find((one) => one.number === number && one.thread === thread);
+      this.waiters = this.waiters.filter((one) => one !== over);
+      over?.reached();
       answer(null);
     });
+  }
+
+  /** A wait of this thread's own. The returned function ends it early; `done` runs once. */
+  waitHere(offset: number, replicas: number, done: () => void): () => void {
+    const waiter = {
+      number: 0,
+      thread: -1,
+      offset,
+      replicas,
+      files: 0,
+      ofFiles: false,
+      reached: done,
+    };
+    this.waiters.push(waiter);
+    this.askAll();
+    this.look();
+    return () => {
+      waiter.replicas = 0;
+      this.look();
+    };
+  }
+
+  /** Ends all waits of `waitHere`. */
+  endOwn(): void {
+    this.waiters = this.waiters.map((one) => (one.thread < 0 ? { ...one, replicas: 0 } : one));
+    this.look();
   }
 
   /** Some replica, or the file here, has come further. */

@@ -85,6 +85,12 @@ export class ThreadContext implements Server {
   stats: Stats;
   commandStats: CommandStats;
   replication: ReplicationView;
+  /** `appendfsync always`: a reply waits until the changes before it are on the disk. */
+  syncsReplies = false;
+  /** `store.changes` when a reply last began such a wait. */
+  answeredChanges = 0;
+  /** The process is about to end, and its data must stay as it is. */
+  isFrozen = false;
   readonly leftOvers: LeftOver[] = [];
   /** Set once the parts of the thread are made. */
   services!: Services;
@@ -130,6 +136,9 @@ export class ThreadContext implements Server {
     this.log = parts.log;
     this.gate.lacksReplicas = () =>
       this.replicationFacts.get("good_replicas") < this.config.number("min-replicas-to-write");
+    this.gate.isTooOld = () =>
+      this.store.clock.unixMs - this.replicationFacts.get("level_at") >
+      this.config.number("replica-max-staleness-ms");
     this.store.isBehind = () => this.controlLog.isBehind();
     this.replication = newReplicationView(parts.facts.runId);
     this.portAtStart = parts.config.port;
@@ -158,6 +167,10 @@ export class ThreadContext implements Server {
     this.countFor(ownerPort);
   }
 
+  syncNextReply(): void {
+    this.answeredChanges = -1;
+  }
+
   /** The rows that this thread writes. */
   ownRows(): { stats: Stats[]; commandStats: CommandStats[] } {
     const { thread, threads } = this;
@@ -170,6 +183,7 @@ export class ThreadContext implements Server {
 
   /** No key expires here: the server is a replica, or about to become one. */
   get keepsKeys(): boolean {
+    if (this.isFrozen) return true;
     const { failover, primary } = this.replication;
     return primary !== null || failover !== "no-failover";
   }

@@ -15,12 +15,14 @@ type Done = (answer: PeerAnswer) => void;
 const NO_DATABASE = -1;
 
 export class Peers implements PeersHost {
+  readonly soon: PeersHost["soon"];
   readonly #network: Network;
   readonly #after: After;
   /** Connections that nobody uses, by address. */
   readonly #idle = new Map<string, Peer[]>();
 
-  constructor(network: Network, after: After) {
+  constructor(network: Network, after: After, soon: PeersHost["soon"]) {
+    this.soon = soon;
     this.#network = network;
     this.#after = after;
   }
@@ -103,7 +105,7 @@ class Peer implements LinkHandler {
     if (database !== this.#database) first.push(requestBytes(["SELECT", String(database)]));
     this.#database = database;
     this.#before = first.length;
-    this.#wanted = first.length + commands.length;
+    this.#wanted = first.length + (request.replies ?? commands.length);
     this.#lines = [];
     this.#done = done;
     this.#timeoutMs = timeoutMs;
@@ -164,5 +166,6 @@ class Peer implements LinkHandler {
 
 /** For hosts whose calls cannot wait. */
 export const NO_PEERS: PeersHost = {
+  soon: (run) => run(),
   ask: (_request, done) => done({ lines: [], failed: "connecting" }),
 };

@@ -28,6 +28,8 @@ export type SharedReasons = {
   /** Begins or ends to refuse commands for a reason; see gate.ts. */
   setReason(reason: number, on: boolean, text?: string): void;
   setJournal(ring: SharedArrayBuffer | null, thread: number): void;
+  /** This thread has changed a reason of its own gate. */
+  careChanged(): void;
   freeze(on: boolean): void;
   /** Tells every thread what is new about replication. */
   changeReplication(changes: Partial<ReplicationView>): void;

@@ -1,5 +1,5 @@
 /** What a thread asks of the room that replicates the dataset: `replication` makes it. */
-import type { ReplicationHost } from "../commands/server/replication-host.ts";
+import { NO_ID, type ReplicationHost } from "../commands/server/replication-host.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Persistence, PersistenceParts } from "./persistence.ts";
 import type { StreamClient } from "./session/stream-client.ts";
@@ -16,7 +16,12 @@ export type Replication = ReplicationHost & {
 
 export type StreamClients = {
   readonly sessions: ReadonlyMap<number, StreamClient>;
-  connect(link: Link, ownerPort: number, isUnix: boolean): (StreamClient & LinkHandler) | null;
+  connect(
+    link: Link,
+    ownerPort: number,
+    isUnix: boolean,
+    isOutgoing?: boolean,
+  ): (StreamClient & LinkHandler) | null;
 };
 
 export type ReplicationParts = PersistenceParts & {
@@ -34,6 +39,13 @@ const NO_REPLICATION = "ERR there is no replication here";
 /** For a store that neither has replicas nor is one. */
 export const withoutReplication: MakeReplication = () => ({
   attach: () => NO_REPLICATION,
+  afterSync: (run) => run(),
+  token: (done) => done(`${NO_ID}:0`),
+  watch: () => () => {},
+  settle: (_waitMs, done) => done(null),
+  unsettle: () => {},
+  reloadLog: (done) => done(NO_REPLICATION),
+  wantHeartbeats: () => {},
   acknowledged: () => {},
   acknowledge: () => {},
   follow: (_host, _port, done) => done(),

@@ -48,6 +48,8 @@ export class ClusterMap implements Router {
   readonly slots: Int32Array;
   /** This process first. Replaced as a whole. */
   nodes: readonly ClusterRow[] = [];
+  /** True for slots that are being handed over: their commands wait. Null while none is. */
+  isHeld: ((slot: number) => boolean) | null = null;
   /** Takes what the main thread has sent and nobody has looked at. */
   readonly #catchUp: () => void;
   readonly #config: Config;
@@ -129,6 +131,14 @@ export class ClusterMap implements Router {
   #lead(viewer: Viewer, say: typeof moved, slot: number, index: number): string {
     const node = this.#nodeAt(index);
     return say(slot, this.endpoint(node) ?? "", clientPort(node, viewer.isSecure));
+  }
+
+  /** Whether this node, or its primary, owns the slot. */
+  isOfShard(slot: number): boolean {
+    const row = this.slots[slot]!;
+    return (
+      rowState(row) !== SLOT_NOBODY && rowNode(row) === Math.max(this.nodes[0]?.primary ?? 0, 0)
+    );
   }
 
   /** Whether the slot is on its way: `decideOpen` has the last word. */

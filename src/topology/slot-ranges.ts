@@ -16,3 +16,28 @@ export function slotsIn(ranges: readonly SlotRange[]): number[] {
   for (let at = marks.indexOf(1); at >= 0; at = marks.indexOf(1, at + 1)) slots.push(at);
   return slots;
 }
+
+/** The fewest ranges with the same slots, in ascending order. */
+export function mergeRanges(ranges: readonly SlotRange[]): SlotRange[] {
+  const merged: [number, number][] = [];
+  for (const slot of slotsIn(ranges)) {
+    const last = merged.at(-1);
+    if (last?.[1] === slot - 1) last[1] = slot;
+    else merged.push([slot, slot]);
+  }
+  return merged;
+}
+
+/** "1-6 20-20". */
+export function formatRanges(ranges: readonly SlotRange[]): string {
+  return ranges.map(([first, last]) => `${first}-${last}`).join(" ");
+}
+
+/** Reads what `formatRanges` writes; null for anything else. */
+export function parseRanges(text: string): SlotRange[] | null {
+  const ranges = text.split(" ").map((word): SlotRange => {
+    const [, first, last] = /^(\d+)-(\d+)$/.exec(word) ?? [];
+    return [Number(first), Number(last)];
+  });
+  return ranges.every(isSlotRange) ? ranges : null;
+}

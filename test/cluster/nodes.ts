@@ -27,6 +27,9 @@ export async function startNode(kind: Kind, options: Options = {}): Promise<Serv
     "cluster-enabled": "yes",
     // The machine may be busy: a node that is held up is no failure.
     "cluster-node-timeout": 15_000,
+    "repl-diskless-sync-delay": 0,
+    "enable-debug-command": "yes",
+    save: "",
     ...options,
   };
   return kind === "ours" ? startZeroHop({ threads: 2, ...all }) : startRedis(all);
@@ -73,4 +76,39 @@ export async function untilAll(
       await delay(LOOK_MS);
     }
   }
+}
+
+/** Gives each node its slots ("first last"; "" for none) and waits until all know each other. */
+export async function joinCluster(
+  nodes: readonly Server[],
+  ranges: readonly string[],
+): Promise<void> {
+  for (const [i, node] of nodes.entries()) {
+    await ask(node, `CLUSTER SET-CONFIG-EPOCH ${i + 1}`);
+    if (ranges[i]) await ask(node, `CLUSTER ADDSLOTSRANGE ${ranges[i]}`);
+    for (const { port } of nodes.slice(0, i)) await ask(node, `CLUSTER MEET 127.0.0.1 ${port}`);
+  }
+  const ids = await Promise.all(nodes.map((node) => ask(node, "CLUSTER MYID")));
+  await untilAll(nodes, async (node) => {
+    const known = await ask(node, "CLUSTER NODES");
+    return ids.every((id) => known.includes(id));
+  });
+  await untilUp(nodes);
+}
+
+export function untilUp(nodes: readonly Server[]): Promise<void> {
+  return untilAll(nodes, async (node) => (await ask(node, "CLUSTER INFO")).includes("state:ok"));
+}
+
+/** Returns when the replica has the data and all `nodes` know of its role. */
+export async function replicate(
+  replica: Server,
+  primary: Server,
+  nodes: readonly Server[],
+): Promise<void> {
+  const [own, id] = [await ask(replica, "CLUSTER MYID"), await ask(primary, "CLUSTER MYID")];
+  assert.equal(await ask(replica, `CLUSTER REPLICATE ${id}`), "OK");
+  const line = new RegExp(`${own} .* ${id}`);
+  await untilAll(nodes, async (node) => line.test(await ask(node, "CLUSTER NODES")));
+  await untilAll([replica], async (node) => (await ask(node, "INFO")).includes("link_status:up"));
 }

@@ -5,6 +5,7 @@
 
 /** Names of Redis 7.2 and 7.4. */
 export const NEWER_NAMES: readonly string[] = [
+  "cluster-slot-migration-write-pause-timeout",
   // 7.2
   "cluster-announce-human-nodename",
   "locale-collate",
@@ -22,6 +23,7 @@ export const NEWER_NAMES: readonly string[] = [
 
 /** Names of our own. */
 export const OURS: readonly string[] = [
+  "failover-on-crash",
   ...["threads", "shards", "memory-chunk", "admin-port", "rdb-write-version"],
   ...["shard-owners", "shard-owners-port", "shard-owners-announce-port"],
   ...[

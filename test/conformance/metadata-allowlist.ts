@@ -252,7 +252,7 @@ export const ALLOWED: readonly Allowed[] = [
 ];
 
 /** Commands and containers that no Redis has. */
-export const OUR_COMMANDS: readonly string[] = ["move-scope", "quorum", "scope"];
+export const OUR_COMMANDS: readonly string[] = ["move-scope", "quorum", "repl", "scope"];
 
 /** Commands that redis-server 7.0.15 does not have. */
 export const NEWER: ReadonlyMap<string, string> = new Map([
@@ -261,6 +261,8 @@ export const NEWER: ReadonlyMap<string, string> = new Map([
   ["cluster|myshardid", "7.2.0"],
   ["waitaof", "7.2.0"],
   ["cluster|slot-stats", "8.2.0"],
+  ["cluster|migration", "8.4.0"],
+  ["cluster|syncslots", "8.4.0"],
   ["hexpire", "7.4.0"],
   ["hexpireat", "7.4.0"],
   ["hexpiretime", "7.4.0"],

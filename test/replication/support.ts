@@ -9,6 +9,7 @@ import type { Server } from "../support/servers.ts";
 
 const LIMIT_MS = 60_000;
 const EVERY_MS = 20;
+const STILL_MS = 3000;
 const KEYS = 400;
 const BATCH = 50;
 
@@ -42,11 +43,20 @@ export async function linked(replica: RespClient): Promise<void> {
 
 /** Waits until a replica has all, and returns the digests of both. Nobody writes meanwhile. */
 export async function digests(primary: RespClient, replica: RespClient): Promise<[string, string]> {
+  const look = async (client: RespClient): Promise<[offset: string, digest: string]> => [
+    await figure(client, "master_repl_offset"),
+    await say(client, "DEBUG", "DIGEST"),
+  ];
+  let found: [string, string] = ["", ""];
+  let last = { offset: "", sinceMs: 0 };
+  // Keys go on expiring, so a difference counts only once the offset stands still.
   await until("the replica has all", async () => {
-    const offset = await figure(primary, "master_repl_offset");
-    return (await figure(replica, "master_repl_offset")) === offset;
+    const [[offset, ours], [reached, theirs]] = [await look(primary), await look(replica)];
+    found = [ours, theirs];
+    if (offset !== last.offset) last = { offset, sinceMs: Date.now() };
+    return reached === offset && (ours === theirs || Date.now() - last.sinceMs > STILL_MS);
   });
-  return [await say(primary, "DEBUG", "DIGEST"), await say(replica, "DEBUG", "DIGEST")];
+  return found;
 }
 
 /** Some write, also of those that are told in other words than they were sent. */

@@ -2,11 +2,13 @@
  * The cluster bus: a connection to every node that has an address, those that others open, and a
  * clock for the rules of `state/`.
  */
+
 import type { Link, LinkHandler, Timers } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
 import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";
 import { BusConnection, type ConnectionListener } from "./connection.ts";
+import { lookForCrash } from "./crash-evidence.ts";
 
 const TICK_MS = 100;
 const HURRY_MS = 5;
@@ -32,6 +34,7 @@ export class ClusterBus implements ConnectionListener {
   readonly #timers: Timers;
   readonly #connections = new Set<BusConnection>();
   readonly #attempts = new WeakMap<ClusterNode, Attempt>();
+  readonly #suspects = new Set<ClusterNode>();
   readonly #stopTicks: () => void;
   #isClosed = false;
   #isHurrying = false;
@@ -70,7 +73,8 @@ export class ClusterBus implements ConnectionListener {
 
   /** Ticks are too slow for a replica that catches up while clients wait. */
   #hurry(): void {
-    if (this.#isHurrying || this.#isClosed || !this.#state.manual.isCatchingUp) return;
+    const { election, manual } = this.#state;
+    if (this.#isHurrying || this.#isClosed || !(manual.isCatchingUp || election.isUrgent)) return;
     this.#isHurrying = true;
     this.#timers.after(HURRY_MS, () => {
       this.#isHurrying = false;
@@ -81,7 +85,22 @@ export class ClusterBus implements ConnectionListener {
 
   closed(connection: BusConnection): void {
     this.#connections.delete(connection);
-    if (!this.#isClosed) this.#state.closed(connection);
+    if (this.#isClosed) return;
+    const { node } = connection;
+    const isLost = node?.outbound === connection;
+    this.#state.closed(connection);
+    if (isLost && node.isVoter && this.#state.view.settings.failsOverOnCrash) this.#suspect(node);
+  }
+
+  #suspect(node: ClusterNode): void {
+    if (this.#suspects.has(node)) return;
+    this.#suspects.add(node);
+    lookForCrash(node, { network: this.#network, timers: this.#timers }, (hasCrashed) => {
+      this.#suspects.delete(node);
+      if (!hasCrashed || this.#isClosed || node.outbound !== null) return;
+      this.#state.crashed(node);
+      this.#hurry();
+    });
   }
 
   #add(link: Link, isInbound: boolean): BusConnection {

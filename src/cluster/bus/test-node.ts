@@ -36,6 +36,7 @@ export class TestNode implements ClusterHost {
       replicaValidityFactor: 10,
       replicaPingPeriodMs: 10_000,
       replicaNoFailover: false,
+      failsOverOnCrash: false,
       migrationBarrier: 1,
       allowReplicaMigration: true,
       requireFullCoverage: true,
@@ -77,6 +78,10 @@ export class TestNode implements ClusterHost {
 
   replicationOffset(): number {
     return this.offset;
+  }
+
+  isReplicating(): boolean {
+    return false;
   }
 
   primarySilenceMs(): number {

@@ -52,6 +52,8 @@ export class ClusterState {
   readonly #gossip: Gossip;
   readonly #pings: Pings;
   readonly #migration: ReplicaMigration;
+  /** Run at the end of the first step after which the threads are told of all claims. */
+  readonly #whenClaimed: (() => void)[] = [];
   #wasOk = false;
   #lastTickMs: number;
 
@@ -59,7 +61,10 @@ export class ClusterState {
     this.view = view;
     this.#host = view.host;
     this.voice = new Voice(view);
-    this.file = new ConfigFile(view, () => this.#settle());
+    this.file = new ConfigFile(view, () => {
+      this.#settle();
+      if (this.file.unsavedClaims === 0) for (const then of this.#whenClaimed.splice(0)) then();
+    });
     this.failures = new FailureDetector(view, this.voice);
     this.manual = new ManualFailover(view, this.voice);
     this.role = new Role(view, this.voice, this.file, this.manual);
@@ -89,10 +94,10 @@ export class ClusterState {
     this.#settle();
   }
 
-  /** Goes on with a manual failover: while clients wait for one, a tick is a long time. */
+  /** Goes on with a failover: while clients wait for one, a tick is a long time. */
   hurry(): void {
     this.manual.progress();
-    if (!this.manual.isStanding) return;
+    if (!this.manual.isStanding && !this.election.isUrgent) return;
     this.election.step();
     this.#settle();
   }
@@ -109,6 +114,31 @@ export class ClusterState {
     }, false);
     this.hurry();
     this.#settle();
+  }
+
+  /** Takes these slots too, under a new epoch beyond `epoch`. `then`: the claim is durable. */
+  claimSlots(slots: readonly number[], epoch: number, then: () => void): void {
+    const { view } = this;
+    for (const slot of slots) view.slots.assign(slot, view.myself);
+    view.currentEpoch = Math.max(view.currentEpoch, epoch);
+    this.#whenClaimed.push(then);
+    this.role.claim(true);
+    this.#settle();
+  }
+
+  /** There is proof that a node's process has ended. */
+  crashed(node: ClusterNode): void {
+    const { myself, nowMs } = this.view;
+    node.crashedMs = nowMs;
+    this.#host.log(
+      "notice",
+      `The process of node ${node.id} has ended: its ports refuse connections`,
+    );
+    if (node !== myself.primary) return;
+    // The answers say who has the most data.
+    for (const { outbound } of node.replicas)
+      if (outbound !== null) this.voice.ping(outbound, "ping");
+    this.hurry();
   }
 
   /** What the directives say about this node. */

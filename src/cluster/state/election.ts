@@ -2,6 +2,9 @@
  * How a replica takes the place of its failed primary. It waits a moment, less if it has more of
  * the data than its siblings, takes a new epoch and asks everybody. Each voter votes once in an
  * epoch, so only one candidate can get a majority. The epoch is the winner's claim to the slots.
+ *
+ * With proof that the primary's process has ended it does not wait for FAIL: it asks as for a
+ * manual failover, which voters of Redis grant too. If that fails, the ordinary way follows.
  */
 
 import { SLOTS } from "../../limits.ts";
@@ -19,12 +22,22 @@ const DELAY_MS = 500;
 const DELAY_RANDOM_MS = 500;
 /** For each sibling that has more of the data. */
 const DELAY_RANK_MS = 1000;
+/** After a crash: the wait for each better sibling, and for the siblings to say their offsets. */
+const CRASH_DELAY_MS = 500;
 const TIMEOUT_MS_MIN = 2000;
 /** In node timeouts: how long votes are waited for, and between two votes about one primary. */
 const VOTE_TIMEOUTS = 2;
 
 /** Why a replica has not taken over yet. */
 export type Obstacle = "none" | "old-data" | "delay" | "expired" | "votes";
+
+const EXPLANATIONS: Partial<Record<Obstacle, string>> = {
+  "old-data":
+    "it has no data of its primary, or older data than cluster-replica-validity-factor allows",
+  expired: "no majority of the primaries has voted for it in time",
+};
+
+type Cause = "operator" | "crash" | "silence";
 
 export class Election {
   /** For the log and INFO. */
@@ -40,7 +53,7 @@ export class Election {
   /** Of the votes asked for; 0: none are. */
   #epoch = 0;
   readonly #votes = new Set<ClusterNode>();
-  #isManual = false;
+  #cause: Cause = "silence";
 
   constructor(view: View, voice: Voice, file: ConfigFile, manual: ManualFailover, role: Role) {
     this.#view = view;
@@ -50,7 +63,9 @@ export class Election {
     this.#role = role;
   }
 
-  /** A replica asks for a vote. It gets one once the file says so: nobody votes twice in an epoch. */
+  /**
+   * A replica asks for a vote. It gets one once the file says so: nobody votes twice in an epoch.
+   */
   asked(candidate: ClusterNode, header: Header): void {
     const view = this.#view;
     if (!view.myself.isVoter) return;
@@ -102,20 +117,41 @@ export class Election {
     this.step();
   }
 
+  /** The primary has just crashed, and this node has not asked for votes yet. */
+  get isUrgent(): boolean {
+    return this.#causeNow === "crash" && (this.#cause !== "crash" || this.#epoch === 0);
+  }
+
+  get #causeNow(): Cause {
+    if (this.#manual.isStanding) return "operator";
+    const { myself, nowMs, settings } = this.#view;
+    const crashedMs = myself.primary?.crashedMs ?? 0;
+    const isFresh = nowMs - crashedMs < Math.max(settings.nodeTimeoutMs, TIMEOUT_MS_MIN);
+    return crashedMs !== 0 && isFresh ? "crash" : "silence";
+  }
+
   /** Goes on with the election as far as it can. */
   step(): void {
+    const before = this.obstacle;
+    this.#advance();
+    const why = this.obstacle === before ? undefined : EXPLANATIONS[this.obstacle];
+    if (why !== undefined) this.#view.host.log("warning", `This replica cannot take over: ${why}`);
+  }
+
+  #advance(): void {
     const { nowMs, settings, quorum, host } = this.#view;
+    if (this.#causeNow !== this.#cause) {
+      // A new cause does not wait for the end of an earlier attempt.
+      this.#cause = this.#causeNow;
+      this.#startMs = Number.NEGATIVE_INFINITY;
+      this.#epoch = 0;
+    }
     const primary = this.#electable();
     if (primary === null) return;
-    if (this.#manual.isStanding !== this.#isManual) {
-      // What an operator wants does not wait for the end of an earlier attempt.
-      this.#isManual = !this.#isManual;
-      this.#startMs = Number.NEGATIVE_INFINITY;
-    }
     const timeoutMs = Math.max(settings.nodeTimeoutMs * VOTE_TIMEOUTS, TIMEOUT_MS_MIN);
     const ageMs = nowMs - this.#startMs;
     if (ageMs > timeoutMs * 2) this.#schedule(primary);
-    else if (this.#epoch === 0 && !this.#manual.isStanding) this.#reconsider(primary);
+    else if (this.#epoch === 0 && this.#cause === "silence") this.#reconsider(primary);
     if (nowMs < this.#startMs) this.obstacle = "delay";
     else if (nowMs - this.#startMs > timeoutMs) this.obstacle = "expired";
     else if (this.#epoch === 0) this.#ask();
@@ -129,12 +165,15 @@ export class Election {
     }
   }
 
-  /** The primary that this node should replace; null if there is no reason to, or its data is old. */
+  /**
+   * The primary that this node should replace; null if there is no reason to, or its data is old.
+   */
   #electable(): ClusterNode | null {
     const { myself, settings, host } = this.#view;
     const { primary } = myself;
     const isManual = this.#manual.isStanding;
-    const isWanted = isManual || (primary?.is(NODE_FAIL) && !settings.replicaNoFailover);
+    const isGone = this.#cause === "crash" ? this.#knowsOffsets(primary!) : primary?.is(NODE_FAIL);
+    const isWanted = isManual || (isGone && !settings.replicaNoFailover);
     this.obstacle = "none";
     if (primary === null || primary.slotCount === 0 || !isWanted) return null;
     const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = settings;
@@ -146,13 +185,22 @@ export class Election {
     return null;
   }
 
+  /** After a crash: this node's offset is final, and its siblings have had time to say theirs. */
+  #knowsOffsets({ crashedMs, replicas }: ClusterNode): boolean {
+    const { host, myself, nowMs } = this.#view;
+    const isKnown = (one: ClusterNode): boolean =>
+      one === myself || !one.isWorking || one.heardMs >= crashedMs;
+    return !host.isReplicating() && (nowMs - crashedMs > CRASH_DELAY_MS || replicas.every(isKnown));
+  }
+
   #schedule(primary: ClusterNode): void {
     const { nowMs, host, myself } = this.#view;
     this.#epoch = 0;
     this.#votes.clear();
     this.#rank = this.#rankAmongSiblings(primary);
     const delay = DELAY_MS + host.random.below(DELAY_RANDOM_MS) + this.#rank * DELAY_RANK_MS;
-    this.#startMs = nowMs + (this.#manual.isStanding ? 0 : delay);
+    this.#startMs =
+      nowMs + { operator: 0, crash: this.#rank * CRASH_DELAY_MS, silence: delay }[this.#cause];
     // Siblings get to know this node's offset.
     this.#voice.announce(primary.replicas.filter((replica) => replica !== myself));
   }
@@ -168,8 +216,14 @@ export class Election {
   #rankAmongSiblings(primary: ClusterNode): number {
     const offset = this.#view.host.replicationOffset();
     const { myself } = this.#view;
+    // Without a random delay, equal siblings would stand at once and split the votes.
+    const winsTie = (one: ClusterNode): boolean =>
+      this.#cause === "crash" && one.isWorking && one.offset === offset && one.id < myself.id;
     return primary.replicas.filter(
-      (replica) => replica !== myself && !replica.is(NODE_NOFAILOVER) && replica.offset > offset,
+      (replica) =>
+        replica !== myself &&
+        !replica.is(NODE_NOFAILOVER) &&
+        (replica.offset > offset || winsTie(replica)),
     ).length;
   }
 
@@ -177,7 +231,7 @@ export class Election {
     const view = this.#view;
     const epoch = ++view.currentEpoch;
     this.#epoch = epoch;
-    const messageFlags = this.#manual.isStanding ? MESSAGE_FORCEACK : 0;
+    const messageFlags = this.#cause === "silence" ? 0 : MESSAGE_FORCEACK;
     view.changed();
     this.#file.persist((error) => {
       if (error !== null || this.#epoch !== epoch) return;

@@ -11,6 +11,10 @@ import type { Voice } from "./voice.ts";
 /** In node timeouts: how long a voter's word counts, and how long a failed primary stays failed. */
 const REPORT_TIMEOUTS = 2;
 const UNDO_TIMEOUTS = 2;
+/**
+ * FAIL takes the whole cluster down, so a crashed primary's replica gets this long to act first.
+ */
+const CRASH_GRACE_MS = 500;
 
 export class FailureDetector {
   readonly #view: View;
@@ -42,6 +46,7 @@ export class FailureDetector {
 
   /** Anything that comes from a node says that it is alive, not answers alone. */
   heard(node: ClusterNode): void {
+    node.crashedMs = 0;
     node.heardMs = this.#view.nowMs;
     if (node.is(NODE_PFAIL)) this.#recovered(node);
   }
@@ -49,10 +54,16 @@ export class FailureDetector {
   judge(node: ClusterNode): void {
     if (node.pingSentMs === 0 || !node.isWorking) return;
     const silentSince = Math.max(node.pingSentMs, node.heardMs);
-    if (this.#view.nowMs - silentSince <= this.#view.settings.nodeTimeoutMs) return;
+    const { nowMs, settings } = this.#view;
+    // A primary that nobody can replace may come back within the timeout.
+    const isReplaceable = !node.isVoter || node.replicas.some((one) => one.isWorking);
+    const hasCrashed =
+      node.crashedMs !== 0 && nowMs - node.crashedMs > CRASH_GRACE_MS && isReplaceable;
+    if (!hasCrashed && nowMs - silentSince <= settings.nodeTimeoutMs) return;
     node.flags |= NODE_PFAIL;
     this.#view.host.log("verbose", `Node ${node.id} does not answer`);
     this.#view.changed();
+    if (hasCrashed && this.#view.myself.isVoter) this.#voice.announce();
     this.#failByMajority(node);
   }
 

@@ -11,6 +11,7 @@ export type ClusterSettings = {
   readonly replicaValidityFactor: number;
   readonly replicaPingPeriodMs: number;
   readonly replicaNoFailover: boolean;
+  readonly failsOverOnCrash: boolean;
   readonly migrationBarrier: number;
   readonly allowReplicaMigration: boolean;
   readonly requireFullCoverage: boolean;
@@ -40,6 +41,8 @@ export type ClusterHost = {
   replicationOffset(): number;
   /** How long nothing has come from the primary; 0 on a primary. */
   primarySilenceMs(): number;
+  /** False once the link to the primary has ended and all that came by it is applied. */
+  isReplicating(): boolean;
 
   /**
    * Replaces nodes.conf. `done` is called once the file outlives this process, with `mustSync` also
@@ -56,7 +59,9 @@ export type ClusterHost = {
   drop(slots: readonly number[]): void;
   /** Delete all keys. */
   empty(): void;
-  /** Clients' writes wait until `resumeWrites`, or for so long. `paused`: the last one has ended. */
+  /**
+   * Clients' writes wait until `resumeWrites`, or for so long. `paused`: the last one has ended.
+   */
   pauseWrites(forMs: number, paused: () => void): void;
   resumeWrites(): void;
   /** A message that was published on another node. The views are valid during the call. */

@@ -5,7 +5,7 @@ import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
 /** `overflows`: connections closed since the other side did not take what it was sent. */
-export function infoText(state: ClusterState, overflows: number): string {
+export function infoText(state: ClusterState, overflows: number, migrations = 0): string {
   const { view } = state;
   const { all, myself } = view.nodes;
   const slotsOf = (isCounted: (node: ClusterNode) => boolean): number =>
@@ -24,6 +24,9 @@ export function infoText(state: ClusterState, overflows: number): string {
     ...messageLines("received", state.received),
     `total_cluster_links_buffer_limit_exceeded:${overflows}`,
   ];
+  const { obstacle } = state.election;
+  if (migrations > 0) lines.push(`cluster_slot_migration_active_tasks:${migrations}`);
+  if (obstacle !== "none") lines.push(`cluster_failover_obstacle:${obstacle}`);
   return lines.map((line) => `${line}\r\n`).join("");
 }
 

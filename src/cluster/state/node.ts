@@ -55,6 +55,8 @@ export class ClusterNode {
   /** When anything came from it. */
   heardMs = 0;
   failedMs = 0;
+  /** When this node got proof that its process had ended; 0 once it speaks again. */
+  crashedMs = 0;
   /** When this node voted for one of its replicas. */
   votedMs = 0;
   /** Since when it has slots and no replica that works. */

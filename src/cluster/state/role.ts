@@ -87,9 +87,9 @@ export class Role {
     slots.moveAll(myself, null);
     for (const node of [...nodes.all]) if (node !== myself) this.#view.remove(node);
     nodes.rememberAll();
+    myself.shardId = host.newId();
     if (isHard) {
       nodes.rename(myself, host.newId());
-      myself.shardId = host.newId();
       myself.configEpoch = 0;
       this.#view.currentEpoch = 0;
       this.#view.lastVoteEpoch = 0;

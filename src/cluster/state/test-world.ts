@@ -313,6 +313,10 @@ export class SimNode implements ClusterHost {
     return this.offset;
   }
 
+  isReplicating(): boolean {
+    return false;
+  }
+
   primarySilenceMs(): number {
     return this.silenceMs;
   }
@@ -393,6 +397,7 @@ function defaults(index: number): ClusterSettings {
     replicaValidityFactor: 10,
     replicaPingPeriodMs: 10_000,
     replicaNoFailover: false,
+    failsOverOnCrash: true,
     migrationBarrier: 1,
     allowReplicaMigration: true,
     requireFullCoverage: true,

@@ -26,7 +26,7 @@ test("without shard owners every subcommand and mode says so", () => {
     assert.equal(cluster.call(shortestCall(command), session), ERR_DISABLED, command.name);
     called++;
   }
-  assert.equal(called, 29);
+  assert.equal(called, 31);
   assert.equal(session.readonlyMode, false);
 });
 
@@ -138,6 +138,8 @@ test("arities are Redis's", () => {
     flushslots: 2,
     forget: 3,
     meet: -4,
+    migration: -4,
+    syncslots: -3,
     replicate: 3,
     reset: -2,
     saveconfig: 2,
@@ -196,7 +198,9 @@ test("HELP lists every subcommand that there is", () => {
   const help = cluster.call("CLUSTER HELP").split("\r\n").slice(1, -1);
   const listed = help.flatMap((line) => /^\+([A-Z-]+)/.exec(line)?.[1] ?? []).slice(1);
   const subs = cluster.commands.named("cluster")?.subcommands.keys() ?? [];
-  // Redis does not list SLAVES, the former name of REPLICAS.
-  const expected = [...subs].map((name) => name.toUpperCase()).filter((name) => name !== "SLAVES");
+  // Redis does not list SLAVES, the former name of REPLICAS, nor the internal SYNCSLOTS.
+  const expected = [...subs]
+    .map((name) => name.toUpperCase())
+    .filter((name) => name !== "SLAVES" && name !== "SYNCSLOTS");
   assert.deepEqual(listed.sort(), expected.sort());
 });

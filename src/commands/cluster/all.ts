@@ -1,4 +1,5 @@
 /** CLUSTER and the modes of cluster clients. */
+
 import { type GroupedCommand, group } from "../spec.ts";
 import {
   CLUSTER_ADDSLOTS,
@@ -16,6 +17,7 @@ import {
   CLUSTER_SET_CONFIG_EPOCH,
   CLUSTER_SETSLOT,
 } from "./layout.ts";
+import { CLUSTER_MIGRATION, CLUSTER_SYNCSLOTS } from "./migration.ts";
 import { ASKING, READONLY, READWRITE } from "./modes.ts";
 import {
   CLUSTER,
@@ -53,6 +55,7 @@ export const CLUSTER_COMMANDS: readonly GroupedCommand[] = group("cluster", [
   CLUSTER_KEYSLOT,
   CLUSTER_LINKS,
   CLUSTER_MEET,
+  CLUSTER_MIGRATION,
   CLUSTER_MYID,
   CLUSTER_MYSHARDID,
   CLUSTER_NODES,
@@ -66,6 +69,7 @@ export const CLUSTER_COMMANDS: readonly GroupedCommand[] = group("cluster", [
   CLUSTER_SLAVES,
   CLUSTER_SLOTS,
   CLUSTER_SLOT_STATS,
+  CLUSTER_SYNCSLOTS,
   READONLY,
   READWRITE,
 ]);

@@ -1,6 +1,40 @@
 /** What CLUSTER asks of the main thread, where the node of a Redis Cluster decides. */
+import type { SlotRange } from "../../topology/slot-ranges.ts";
+
+/** One attempt of the task `id` to move slots from one node to another. */
+export type Move = {
+  readonly id: string;
+  readonly attempt: string;
+  readonly source: string;
+  readonly dest: string;
+  readonly ranges: readonly SlotRange[];
+};
+
+/** See cluster/migration/task.ts. */
+export const SYNC_STEPS = [
+  "BEGIN",
+  "ALIVE",
+  "OFFSET",
+  "HOLD",
+  "ABORT",
+  "CANCEL",
+  "OUTCOME",
+  "NOTE",
+] as const;
+export type SyncStep = (typeof SYNC_STEPS)[number];
+
+export type MigrationOrder = { readonly kind: "migration" } & (
+  | { readonly verb: "import"; readonly ranges: readonly SlotRange[] }
+  /** Null: all tasks. */
+  | { readonly verb: "status" | "cancel"; readonly id: string | null }
+  | { readonly verb: "step"; readonly step: SyncStep; readonly move: Move }
+);
+
+/** A task as CLUSTER MIGRATION STATUS shows it. */
+export type TaskFigures = Readonly<Record<string, string | number>>;
 
 export type ClusterOrder =
+  | MigrationOrder
   | { readonly kind: "meet"; readonly ip: string; readonly port: number; readonly busPort: number }
   | { readonly kind: "forget"; readonly id: string }
   /** First and last slots in turn; null for a word that is none. */
@@ -39,7 +73,8 @@ export type LinkFigures = {
 };
 
 export type ClusterAnswer =
-  | { readonly kind: "error" | "status" | "text"; readonly text: string }
+  | { readonly kind: "error" | "status" | "text" | "bulk"; readonly text: string }
+  | { readonly kind: "tasks"; readonly tasks: readonly TaskFigures[] }
   | { readonly kind: "lines"; readonly lines: readonly string[] }
   | { readonly kind: "integer"; readonly value: number }
   | { readonly kind: "links"; readonly links: readonly LinkFigures[] };

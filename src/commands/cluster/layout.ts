@@ -23,7 +23,7 @@ import { type Ordering, orOrder } from "./with-topology.ts";
 const FIXED = "Refused with shard-owners, from which the layout follows.";
 
 /** With shard owners refuses; `arityError` looks closer than the arity can tell. */
-function change(
+export function change(
   parse: (args: Args) => ClusterOrder | string,
   arityError: (args: Args) => string | null,
 ): Ordering {
@@ -36,7 +36,7 @@ function change(
   }, parse);
 }
 
-function anyCount(): null {
+export function anyCount(): null {
   return null;
 }
 

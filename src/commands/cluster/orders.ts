@@ -14,7 +14,7 @@ import {
 } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { Session } from "../session.ts";
-import type { ClusterAnswer, ClusterOrder, LinkFigures } from "./host.ts";
+import type { ClusterAnswer, ClusterOrder, LinkFigures, TaskFigures } from "./host.ts";
 
 /** An order, or the error that the words deserve. */
 type Parsed = ClusterOrder | string;
@@ -72,6 +72,13 @@ function write(reply: Reply, answer: ClusterAnswer): void {
     case "text":
       reply.verbatim(answer.text, "txt");
       return;
+    case "bulk":
+      reply.text(answer.text);
+      return;
+    case "tasks":
+      reply.array(answer.tasks.length);
+      for (const task of answer.tasks) writeTask(reply, task);
+      return;
     case "lines":
       reply.array(answer.lines.length);
       for (const line of answer.lines) reply.text(line);
@@ -83,6 +90,15 @@ function write(reply: Reply, answer: ClusterAnswer): void {
       reply.array(answer.links.length);
       for (const link of answer.links) writeLink(reply, link);
       return;
+  }
+}
+
+function writeTask(reply: Reply, task: TaskFigures): void {
+  reply.map(Object.keys(task).length);
+  for (const [name, value] of Object.entries(task)) {
+    reply.text(name);
+    if (typeof value === "string") reply.text(value);
+    else reply.integer(value);
   }
 }
 
@@ -107,7 +123,7 @@ function word(args: Args, i: number): string {
   return args.text(i).split("\0", 1)[0]!;
 }
 
-function slotAt(args: Args, i: number): number | null {
+export function slotAt(args: Args, i: number): number | null {
   const slot = args.integer(i);
   return slot !== null && slot >= 0 && slot < SLOTS ? slot : null;
 }

@@ -5,6 +5,7 @@
 
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { shownRoot } from "../../keyspace/walk.ts";
 import { SLOTS } from "../../limits.ts";
 import {
   CLUSTER_DISABLED,
@@ -16,6 +17,7 @@ import {
 import type { Reply } from "../../protocol/reply.ts";
 import { scanTable } from "../../structures/table-walks.ts";
 import { block, int, oneOf, opt, str, token } from "../grammar.ts";
+import type { Session } from "../session.ts";
 import type { CursorCommand, EachCommand } from "../spec.ts";
 
 const METRICS = ["key-count", "memory-bytes"] as const;
@@ -32,7 +34,7 @@ function slotAtTwo(args: Args): number {
 
 /** Root of a slot's table, 0 unless the slot is the port's own. */
 function ownRoot(db: Database, slot: number): number {
-  return slot >= db.ownFirst && slot <= db.ownLast ? db.rootOf(slot) : 0;
+  return slot >= db.ownFirst && slot <= db.ownLast ? shownRoot(db, slot) : 0;
 }
 
 /** Without shard owners a port stands for no slot at all. */
@@ -80,9 +82,10 @@ type SlotStats = {
   isDescending: boolean;
   limit: number;
   figures: readonly Float64Array[];
+  isServed(slot: number): boolean;
 };
 
-function beginStats(db: Database, args: Args): SlotStats {
+function beginStats(db: Database, args: Args, session: Session): SlotStats {
   const stats: SlotStats = {
     error: null,
     first: 0,
@@ -91,6 +94,7 @@ function beginStats(db: Database, args: Args): SlotStats {
     isDescending: true,
     limit: SLOTS,
     figures: METRICS.map(() => new Float64Array(SLOTS)),
+    isServed: (slot) => session.server.cluster?.isOfShard(slot) ?? true,
   };
   if (isDisabled(db)) stats.error = CLUSTER_DISABLED;
   else if (args.count === 5 && args.is(2, "SLOTSRANGE")) readRange(args, stats);
@@ -163,7 +167,9 @@ function finishStats(db: Database, stats: SlotStats, reply: Reply): void {
   const { figures, metric, isDescending, limit } = stats;
   const slots: number[] = [];
   const last = Math.min(stats.last, db.ownLast);
-  for (let slot = Math.max(stats.first, db.ownFirst); slot <= last; slot++) slots.push(slot);
+  for (let slot = Math.max(stats.first, db.ownFirst); slot <= last; slot++) {
+    if (stats.isServed(slot)) slots.push(slot);
+  }
   const by = figures[metric];
   if (by !== undefined) {
     // The sort is stable: slots of the same figure stay in ascending order either way.

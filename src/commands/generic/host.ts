@@ -8,6 +8,8 @@ export type PeerRequest = {
   readonly auth: readonly Uint8Array[];
   readonly database: number;
   readonly commands: readonly Uint8Array[];
+  /** Lines that answer them, if an element holds several commands. */
+  readonly replies?: number;
   /** Longest silence. */
   readonly timeoutMs: number;
 };
@@ -19,5 +21,7 @@ export type PeerAnswer = {
 };
 
 export type PeersHost = {
+  /** Runs something once the current turn is over. */
+  soon(run: () => void): void;
   ask(request: PeerRequest, done: (answer: PeerAnswer) => void): void;
 };

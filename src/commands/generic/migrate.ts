@@ -2,6 +2,7 @@
  * MIGRATE: sends keys to another server and deletes them here once it has them. Meanwhile they can
  * be read and not changed, and all other keys as ever.
  */
+
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { freeKey, holdKey } from "../../keyspace/held.ts";
@@ -15,6 +16,7 @@ import type { CommandSpec } from "../spec.ts";
 import { soonUnderShard } from "../under-shard.ts";
 import { payloadOf } from "./dump.ts";
 import type { PeerAnswer } from "./host.ts";
+import { goesInPieces, Pieces } from "./migrate-pieces.ts";
 
 const KEY = 3;
 const OPTIONS = 6;
@@ -35,8 +37,8 @@ type Options = {
   readonly auth: readonly Uint8Array[];
 };
 
-/** A key on its way, with the version that was sent. */
-type Sent = { readonly args: Args; readonly version: number; readonly command: Uint8Array };
+/** A key on its way, with the version that was sent. Without a command it goes in pieces. */
+type Sent = { readonly args: Args; readonly version: number; readonly command: Uint8Array | null };
 
 /** The one key of argument 3 or, where that is empty, those behind KEYS. */
 function findKeys(args: Args, base: number, out: KeyList): void {
@@ -89,8 +91,6 @@ class Migration {
   private readonly db: Database;
   private readonly options: Options;
   private readonly answer: (write: (reply: Reply) => void) => void;
-  /** Keys that are not let go of yet. */
-  private left = 0;
   private error: string | null = null;
 
   constructor(session: Session, db: Database, options: Options) {
@@ -100,14 +100,20 @@ class Migration {
     this.answer = session.hold();
   }
 
-  send(sent: readonly Sent[]): void {
-    const { session, options } = this;
-    const commands = sent.map(({ command }) => command);
-    this.left = sent.length;
-    session.server.services.peers.ask({ ...options, commands }, (found) => this.done(sent, found));
+  /** The small keys go first, all at once; then the large ones, one after another. */
+  send(all: readonly Sent[]): void {
+    const { db, options } = this;
+    const { server } = this.session;
+    const small = all.filter(({ command }) => command !== null);
+    const later = all.filter(({ command }) => command === null);
+    const sent = small.length > 0 ? small : later.splice(0, 1);
+    const done = (found: PeerAnswer): void => this.done(sent, later, found);
+    const commands = small.map(({ command }) => command!);
+    if (small.length > 0) server.services.peers.ask({ ...options, commands }, done);
+    else new Pieces({ ...sent[0]!, server, db, target: options, done }).begin();
   }
 
-  private done(sent: readonly Sent[], { failed, lines }: PeerAnswer): void {
+  private done(sent: readonly Sent[], again: Sent[], { failed, lines }: PeerAnswer): void {
     const { db, session } = this;
     const refusal = lines.find((line) => line.startsWith("-"));
     if (refusal !== undefined) {
@@ -116,12 +122,13 @@ class Migration {
       const where = failed === "connecting" ? "to the client" : "to target instance";
       this.error = `IOERR error or timeout ${failed} ${where}`;
     }
-    const again: Sent[] = [];
+    let left = sent.length;
     for (const [i, one] of sent.entries()) {
       const isThere = lines[i]?.startsWith("+") === true;
       soonUnderShard(session.server, db.store.shardOf(one.args.slot[1]!), () => {
         this.letGo(one, isThere, again);
-        if (--this.left === 0) this.end(again);
+        // The answer runs the client's next commands, which take locks themselves.
+        if (--left === 0) session.server.services.peers.soon(() => this.end(again));
       });
     }
   }
@@ -148,6 +155,7 @@ class Migration {
       this.send(again);
       return;
     }
+    this.session.server.syncNextReply();
     this.answer((reply) => {
       if (this.error === null) reply.ok();
       else reply.error(oneLine(this.error));
@@ -161,14 +169,18 @@ function prepare(
   args: Args,
   i: number,
   p: number,
-  { isReplacing }: Options,
+  { isCopy, isReplacing }: Options,
   { server }: Session,
 ): Sent | null {
+  const kept = args.keep(i);
+  if (server.cluster?.isOpen(args.slot[i]!) === true && !isCopy && goesInPieces(db, p)) {
+    const held = holdKey(db, kept, 1);
+    return held < 0 ? null : { args: kept, version: held, command: null };
+  }
   const payload = payloadOf(db, p);
   if (payload === null) return null;
   const expiry = db.expiryOf(p);
   const leftMs = expiry === 0 ? 0 : Math.max(1, expiry - db.store.now);
-  const kept = args.keep(i);
   const version = holdKey(db, kept, 1);
   if (version < 0) return null;
   const name = server.cluster === null ? "RESTORE" : "RESTORE-ASKING";

@@ -14,7 +14,7 @@
 import type { Args } from "../../base/args.ts";
 import { Glob } from "../../base/glob.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { firstSlotOf, isExpired, lastSlotOf } from "../../keyspace/walk.ts";
+import { firstSlotOf, isExpired, lastSlotOf, shownRoot } from "../../keyspace/walk.ts";
 import { INVALID_CURSOR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { eachRecord, HASH_END, scanTable } from "../../structures/table-walks.ts";
@@ -50,7 +50,7 @@ class Page {
   /** Goes on until enough was looked at, but not beyond slot `last`, whose shard is locked. */
   walk(db: Database, last: number): void {
     while (this.slot <= last && !this.isFull) {
-      const root = db.rootOf(this.slot);
+      const root = shownRoot(db, this.slot);
       const next = root === 0 ? HASH_END : this.take(db, root);
       if (next >= HASH_END) this.slot++;
       this.hash = next >= HASH_END ? 0 : next;
@@ -170,7 +170,7 @@ class Matches {
     const visit = (p: number): void => this.visit(db, p);
     this.slot = Math.max(this.slot, first);
     for (let left = KEYS_VISITS_MAX; this.slot <= last; ) {
-      const root = db.rootOf(this.slot);
+      const root = shownRoot(db, this.slot);
       const count = root === 0 ? 0 : table.count(root);
       if (left < KEYS_VISITS_MAX && count > left) return true;
       if (count <= KEYS_VISITS_MAX && this.hash === 0) {

@@ -30,6 +30,7 @@ function record(t: TestStore): string[] {
     command: begin,
     expired: (_database, _slot, name) => begin(`!${name}`),
     removed: () => {},
+    published: () => {},
     commit: () => {},
     open: () => {},
     close: () => {},

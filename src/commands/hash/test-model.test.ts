@@ -329,6 +329,7 @@ function recorder(told: string[][]): Effects {
       return words;
     },
     removed: () => {},
+    published: () => {},
     commit: () => {},
     open: () => {},
     close: () => {},

@@ -13,11 +13,17 @@ import { redirectOfChannels } from "./subscribe.ts";
 
 const FLAGS: readonly CommandFlag[] = ["pubsub", "loading", "stale"];
 
-/** Here, and on the other nodes of a cluster; returns how many clients of this one get it. */
-function publish({ server }: Session, args: Args, kind: ChannelKind): number {
+/**
+ * Here, on replicas and on the other nodes of a cluster; returns how many clients of this one get
+ * it.
+ */
+function publish({ db, server }: Session, args: Args, kind: ChannelKind): number {
   const isSharded = kind === SHARD_CHANNEL;
   if (server.cluster?.hasOthers(isSharded) === true) {
     server.services.cluster.publish(args.take(1), args.take(2), isSharded);
+  }
+  if (server.cluster === null && server.replication.hasBacklog) {
+    server.store.effects?.published(isSharded ? "SPUBLISH" : "PUBLISH", db, args);
   }
   return server.services.channels.publish(kind, args, 1, 2);
 }

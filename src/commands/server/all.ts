@@ -13,6 +13,7 @@ import { LOLWUT } from "./lolwut.ts";
 import { MEMORY_COMMANDS } from "./memory.ts";
 import { MONITOR } from "./monitor.ts";
 import { BGREWRITEAOF, BGSAVE, LASTSAVE, SAVE } from "./persistence.ts";
+import { REPL_COMMANDS } from "./repl.ts";
 import { PSYNC, REPLCONF, REPLICAOF, SLAVEOF, SYNC } from "./replication.ts";
 import { RESTORE_ASKING } from "./restore-asking.ts";
 import { ROLE } from "./role.ts";
@@ -37,6 +38,7 @@ export const SERVER_COMMANDS: readonly GroupedCommand[] = group("server", [
   ...MEMORY_COMMANDS,
   MONITOR,
   PSYNC,
+  ...REPL_COMMANDS,
   REPLCONF,
   REPLICAOF,
   RESTORE_ASKING,

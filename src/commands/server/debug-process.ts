@@ -129,10 +129,16 @@ export const DEBUG_PROCESS: readonly DebugSubcommand[] = [
   {
     name: "LOADAOF",
     words: 2,
-    help: [],
+    help: ["LOADAOF", "    Flush the AOF buffers on disk and reload the AOF in memory."],
     locks: "none",
-    run: (_session, _args, reply) =>
-      reply.error("ERR DEBUG LOADAOF is not supported yet: there is no log of commands"),
+    run(session): void {
+      const answer = session.hold();
+      session.server.services.replication.reloadLog((error) =>
+        answer((reply) =>
+          error === null ? reply.ok() : reply.error(`ERR Error loading the AOF: ${error}`),
+        ),
+      );
+    },
   },
   {
     name: "LOG",

@@ -65,7 +65,7 @@ export const DEBUG: CommandSpec = {
     for (let i = base + REST; i < args.count; i++) out.push(i, KEY_RO);
   },
   differs:
-    "SLEEP stops one thread; LOADAOF is refused; what is about other types, scripts, " +
+    "SLEEP stops one thread; what is about other types, scripts, " +
     "replicas and the cluster bus is not there; ARENA CHECK, HEAP-CHECK and STRINGMATCH-LEN are ours.",
   runSession(session: Session, args: Args, reply: Reply): void {
     const subcommand = subcommandOf(args);

@@ -19,6 +19,8 @@ export type SettingsHost = {
 
 /** How SHUTDOWN saves: as `save` says where neither word is given. */
 export type EndOptions = {
+  /** Does not wait for replicas. */
+  readonly isNow?: boolean;
   readonly saves: "save" | "nosave" | "as-configured";
   /** Ends though the dataset could not be saved. */
   readonly forces: boolean;
@@ -88,6 +90,7 @@ export type SessionUser = {
 export type UsersHost = {
   /** The default user. */
   readonly initial: SessionUser & { readonly isOpen: boolean };
+  find(name: string): SessionUser | null;
   names(): string[];
   /** As ACL LIST shows them. */
   lines(): string[];

@@ -18,6 +18,10 @@ export type ReplicaOptions = {
   wantsFunctions: boolean;
   /** What a filtered replica asks for; "" for a replica of everything. */
   subscription: string;
+  /** Its `replica-name`, or "". */
+  name: string;
+  /** The user that it has logged in as. */
+  user: string;
 };
 
 export function newReplicaOptions(): ReplicaOptions {
@@ -31,6 +35,8 @@ export function newReplicaOptions(): ReplicaOptions {
     wantsKeys: true,
     wantsFunctions: true,
     subscription: "",
+    name: "",
+    user: "",
   };
 }
 
@@ -38,6 +44,7 @@ export function newReplicaOptions(): ReplicaOptions {
 export type ReplicaState = "wait_bgsave" | "send_bulk" | "online";
 
 export type ShownReplica = {
+  readonly name: string;
   readonly address: string;
   readonly port: number;
   readonly state: ReplicaState;
@@ -118,7 +125,26 @@ export type ReplicaWait = {
   end(): void;
 };
 
+/** A place between two entries of a log, with the database that is selected there. */
+export type Position = { readonly id: string; readonly offset: number; readonly database: number };
+
 export type ReplicationHost = {
+  /** Runs something once all changes so far are on the disk. */
+  afterSync(run: () => void): void;
+  /** What REPL TOKEN answers. */
+  token(done: (token: string) => void): void;
+  /** Calls `reached` once the log has come so far that `isReached`; the result ends the watch. */
+  watch(isReached: () => boolean, reached: () => void): () => void;
+  /**
+   * The process is about to end: stops the log, and gives replicas up to `waitMs` to get all of it.
+   * `unsettle` undoes that.
+   */
+  settle(waitMs: number, done: (position: Position | null) => void): void;
+  unsettle(): void;
+  /** DEBUG LOADAOF. */
+  reloadLog(done: (error: string | null) => void): void;
+  /** A replica with a bound on staleness needs to hear from this server often. */
+  wantHeartbeats(): void;
   /**
    * A client wants to be a replica, or a part of what it has missed; null asks for all there is in
    * the way of SYNC. Returns why it cannot be.

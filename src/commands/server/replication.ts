@@ -48,7 +48,8 @@ function takeOption(session: Session, args: Args, i: number, about: ReplicaOptio
     case "ack": {
       const isSynced = args.count > i + 3 && args.is(i + 2, "FACK");
       const applied = args.integer(value);
-      const synced = isSynced ? (args.integer(i + 3) ?? 0) : 0;
+      const synced = isSynced ? (args.integer(i + 3) ?? -1) : -1;
+      if (args.is(args.count - 2, "ZEROHOP-HEARTBEAT")) replication.wantHeartbeats();
       if (applied !== null) replication.acknowledged(session.id, applied, synced);
       return UNANSWERED;
     }
@@ -62,6 +63,9 @@ function takeOption(session: Session, args: Args, i: number, about: ReplicaOptio
       about.wantsSnapshotOnly = number === 1;
       return null;
     }
+    case "zerohop-name":
+      about.name = args.head(value, ADDRESS_BYTES_MAX).replace(/[^\w.:-]/g, "_");
+      return null;
     case "zerohop-filter":
       about.subscription = args.text(value);
       return null;
@@ -114,7 +118,7 @@ function attach(session: Session, wanted: WantedPart | null, reply: Reply): void
     reply.error(PENDING);
     return;
   }
-  const options = session.replica ?? newReplicaOptions();
+  const options = { ...(session.replica ?? newReplicaOptions()), user: session.user.name };
   const refusal = session.server.services.replication.attach(session.id, wanted, options);
   if (refusal !== null) reply.error(refusal);
 }
@@ -178,6 +182,7 @@ function follow(session: Session, args: Args, reply: Reply): void {
     return;
   }
   if (args.is(1, "NO") && args.is(2, "ONE")) {
+    services.settings.publishConfig([{ name: "replicaof", text: "" }]);
     const answer = session.hold();
     replication.stopFollowing(() => answer((late) => late.ok()));
     return;
@@ -192,6 +197,8 @@ function follow(session: Session, args: Args, reply: Reply): void {
     reply.simple("OK Already connected to specified master");
     return;
   }
+  // Sentinel says CONFIG REWRITE in the same transaction.
+  services.settings.publishConfig([{ name: "replicaof", text: `${host} ${port}` }]);
   const answer = session.hold();
   replication.follow(host, port, () => answer((late) => late.ok()));
 }

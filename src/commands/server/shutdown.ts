@@ -29,7 +29,7 @@ function parseShutdownOrReply(args: Args, reply: Reply): Shutdown | null {
     return null;
   }
   const saves = said.has("SAVE") ? "save" : said.has("NOSAVE") ? "nosave" : "as-configured";
-  return { saves, forces: said.has("FORCE"), aborts };
+  return { saves, forces: said.has("FORCE"), isNow: said.has("NOW"), aborts };
 }
 
 /** A shutdown has no reply: the connection closes. */
@@ -53,7 +53,10 @@ export const SHUTDOWN: CommandSpec = {
     const shutdown = parseShutdownOrReply(args, reply);
     if (shutdown === null) return;
     if (shutdown.aborts) {
-      reply.error("ERR No shutdown in progress.");
+      if (session.server.isFrozen) {
+        session.server.services.replication.unsettle();
+        reply.ok();
+      } else reply.error("ERR No shutdown in progress.");
       return;
     }
     const { persistence, process, running } = session.server.services;

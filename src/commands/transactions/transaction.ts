@@ -3,9 +3,12 @@
  * that it watches. Queued requests lie one behind another in one buffer, which is kept for the next
  * transaction while it is small.
  */
+
 import { Args } from "../../base/args.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
 import type { Heap } from "../../memory/heap.ts";
+import type { Reply } from "../../protocol/reply.ts";
+import { LateReplies } from "./late-replies.ts";
 
 const NO_BYTES = new Uint8Array(0);
 const NO_VIEW = new DataView(new ArrayBuffer(0));
@@ -23,6 +26,8 @@ export type Watch = {
 };
 
 export class Transaction {
+  /** Null unless a command of the running EXEC has put its reply off. */
+  late: LateReplies | null = null;
   /** Between MULTI and EXEC. */
   isOpen = false;
   /** A request was refused when it should be queued: EXEC aborts. */
@@ -111,5 +116,11 @@ export class Transaction {
       this.bytes = NO_BYTES;
       this.view = NO_VIEW;
     }
+  }
+
+  /** `Session.hold` within EXEC. */
+  hold(reply: Reply): ReturnType<LateReplies["add"]> {
+    this.late ??= new LateReplies();
+    return this.late.add(reply);
   }
 }

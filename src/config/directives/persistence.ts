@@ -63,8 +63,9 @@ export const PERSISTENCE: readonly Directive[] = [
     type: yesNo,
     default: "no",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "Deletes snapshots that were made for replication only.",
+    differs: "They are deleted in any case.",
   },
   {
     name: "rdb-save-incremental-fsync",
@@ -205,7 +206,7 @@ export const PERSISTENCE: readonly Directive[] = [
     type: yesNo,
     default: "no",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "Writes times into the log.",
   },
   {

@@ -140,7 +140,7 @@ export const PROCESS: readonly Directive[] = [
     type: integer(0, INT_MAX),
     default: "10",
     set: "live",
-    support: "accepted",
+    support: "works",
     summary: "Seconds that a shutdown waits for replicas.",
   },
   {

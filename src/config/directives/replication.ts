@@ -1,6 +1,6 @@
 /** Directives about users and replication. */
 import { PORT_MAX } from "../../limits.ts";
-import type { Directive } from "../directive.ts";
+import type { Directive, ValueType } from "../directive.ts";
 import { masterAddress, userLines } from "../special-types.ts";
 import {
   INT_MAX,
@@ -12,6 +12,15 @@ import {
   text,
   yesNo,
 } from "../value-types.ts";
+
+const milliseconds = integer(0, INT64_MAX);
+/** A bound below two heartbeats of the primary would refuse reads on a sound replica. */
+const staleness: ValueType = {
+  ...milliseconds,
+  label: "0, or an integer from 500",
+  parse: (words, context) =>
+    (words[0] === "0" ? milliseconds : integer(500, INT64_MAX)).parse(words, context),
+};
 
 export const SECURITY: readonly Directive[] = [
   {
@@ -111,7 +120,7 @@ export const REPLICATION: readonly Directive[] = [
     type: yesNo,
     default: "yes",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "Leaves eviction to the master.",
   },
   {
@@ -163,8 +172,9 @@ export const REPLICATION: readonly Directive[] = [
     type: yesNo,
     default: "no",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "Goes on although a replica cannot write its log.",
+    differs: "With no, the replica waits for its disk; Redis ends.",
   },
   {
     name: "min-replicas-to-write",
@@ -267,10 +277,10 @@ export const REPLICATION: readonly Directive[] = [
   },
   {
     name: "replica-max-staleness-ms",
-    type: integer(0, INT64_MAX),
+    type: staleness,
     default: "0",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "Milliseconds without contact beyond which a replica refuses reads; 0 is never.",
     differs: "Ours.",
   },
@@ -279,7 +289,7 @@ export const REPLICATION: readonly Directive[] = [
     type: optionalText,
     default: "",
     set: "fixed",
-    support: "default",
+    support: "works",
     summary: "Name of this replica, shown on the master.",
     differs: "Ours.",
   },
@@ -288,7 +298,7 @@ export const REPLICATION: readonly Directive[] = [
     type: integer(1, INT_MAX),
     default: "100",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "Least milliseconds between two attempts to connect.",
     differs: "Ours.",
   },
@@ -297,7 +307,7 @@ export const REPLICATION: readonly Directive[] = [
     type: integer(1, INT_MAX),
     default: "5000",
     set: "live",
-    support: "default",
+    support: "works",
     summary: "Most milliseconds between two attempts to connect.",
     differs: "Ours.",
   },

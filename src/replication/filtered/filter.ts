@@ -9,7 +9,9 @@
  * The commands follow the line, and no transaction spans frames. An empty line is a heartbeat. The
  * replica answers `REPLCONF ACK <offset>`.
  */
+
 import { equalBytes, latin1Bytes } from "../../base/bytes.ts";
+import type { Position } from "../../commands/server/replication-host.ts";
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 import { isSlotRange, type SlotRange, slotsIn } from "../../topology/slot-ranges.ts";
 
@@ -22,8 +24,7 @@ export type Filter =
       readonly isInverse: boolean;
     };
 
-/** A place between two entries of the source's log, with the database that is selected there. */
-export type Position = { readonly id: string; readonly offset: number; readonly database: number };
+export type { Position };
 
 export type Subscription = {
   readonly filter: Filter;

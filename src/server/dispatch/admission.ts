@@ -4,7 +4,7 @@
  */
 
 import type { Args } from "../../base/args.ts";
-import type { Command } from "../../commands/command.ts";
+import { type Command, LOCKS_QUEUED, LOCKS_SCRIPT } from "../../commands/command.ts";
 import {
   FLAG_ALLOW_BUSY,
   FLAG_DENYOOM,
@@ -16,12 +16,13 @@ import {
 import type { Session } from "../../commands/session.ts";
 import type { Transaction } from "../../commands/transactions/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
-import { OOM } from "../../protocol/errors.ts";
+import { CLUSTERDOWN, OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { PauseGate } from "./care.ts";
 import type { Exec } from "./exec.ts";
+import { JOURNAL_FULL } from "./gate.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import type { NestedCalls } from "./nested-calls.ts";
 import { DONE, PARKED, POSTPONED } from "./outcome.ts";
@@ -121,7 +122,40 @@ export class Admission {
     if (session.transaction.isOpen && isQueued(command)) {
       return this.enqueue(session, session.transaction, command, args, reply);
     }
-    return PASSED;
+    if ((this.parts.context.gate.reasons & JOURNAL_FULL) !== 0 && isNew) {
+      if ((exec.flagBitsOf(session, command) & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0)
+        return PARKED;
+    }
+    return isNew && !session.isApplying
+      ? this.afterHandOver(session, command, args, reply)
+      : PASSED;
+  }
+
+  /** A command waits while its slot is being handed to another node. */
+  private afterHandOver(session: Session, command: Command, args: Args, reply: Reply): number {
+    const { cluster, commands } = this.parts.context;
+    if (cluster === null || cluster.isHeld === null) return PASSED;
+    const { transaction } = session;
+    const queued = command.locks === LOCKS_QUEUED ? transaction.count : 0;
+    let mustWait = this.mayTouch(cluster.isHeld, command, args);
+    for (let n = 0; n < queued && !mustWait; n++) {
+      mustWait = this.mayTouch(
+        cluster.isHeld,
+        commands.list[transaction.commands[n]!]!,
+        transaction.request(n),
+      );
+    }
+    if (!mustWait) return PASSED;
+    if (cluster.isUp) return PARKED;
+    this.refuseUser(session, command, reply, CLUSTERDOWN);
+    return DONE;
+  }
+
+  private mayTouch(isHeld: (slot: number) => boolean, command: Command, args: Args): boolean {
+    const { nested } = this.parts;
+    nested.findKeys(command, args);
+    if (nested.keys.count > 0) return isHeld(args.slot[nested.keys.at[0]!]!);
+    return command.locks === LOCKS_SCRIPT || (command.flagBits & FLAG_WRITE) !== 0;
   }
 
   /** EXEC counts as a write if a write was queued: the server may have changed its role since. */

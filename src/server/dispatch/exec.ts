@@ -139,6 +139,7 @@ export class Exec {
       locks.release();
       return PARKED;
     }
+    const mark = reply.length;
     const redirect = this.redirect(session, transaction);
     if (redirect === null) this.runLocked(session, transaction, reply);
     else reply.error(redirect);
@@ -148,6 +149,8 @@ export class Exec {
     }
     locks.release();
     endTransaction(session);
+    transaction.late?.putOff(reply, mark, session.hold());
+    transaction.late = null;
     return DONE;
   }
 
@@ -209,7 +212,7 @@ export class Exec {
       const command = this.commandOf(transaction, index);
       const args = transaction.request(index);
       const set = lockSetOf(command, args);
-      if (!isForKeys(command, set)) continue;
+      if (!isForKeys(command, set) && set !== LOCKS_SCRIPT) continue;
       nested.findKeys(command, args);
       const refusal = route.add(args, nested.keys, routingOf(session, command));
       if (refusal !== null) return refusal;

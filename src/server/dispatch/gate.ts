@@ -3,7 +3,7 @@
  * thread of them; while there is one, commands take the longer path.
  */
 import type { Command } from "../../commands/command.ts";
-import { FLAG_LOADING, FLAG_STALE, FLAG_WRITE } from "../../commands/flags.ts";
+import { FLAG_LOADING, FLAG_READONLY, FLAG_STALE, FLAG_WRITE } from "../../commands/flags.ts";
 
 export const LOADING = 1;
 /** This server follows another, and clients may not write. */
@@ -18,12 +18,17 @@ export const SNAPSHOT_FAILS = 64;
 export const LOG_FAILS = 128;
 /** A script is past its time, and `script-busy-scope` is "process". */
 export const BUSY = 1024;
+/** This replica has a bound on the age of its data. */
+export const AGING = 4096;
+/** The journal has no room for this thread's changes: writes wait, and are not refused. */
+export const JOURNAL_FULL = 2048;
 const DISK: number = SNAPSHOT_FAILS | LOG_FAILS;
 
 const NO_REPLICAS_ERROR = "NOREPLICAS Not enough good replicas to write.";
 const READONLY_ERROR = "READONLY You can't write against a read only replica.";
 const STALE_ERROR =
   "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+const TOO_OLD_ERROR = "STALE replica is stale; read the primary or raise replica-max-staleness-ms";
 const LOADING_ERROR = "LOADING Redis is loading the dataset in memory";
 
 export class Gate {
@@ -33,6 +38,8 @@ export class Gate {
   private readonly errors: Map<number, string> = new Map();
   /** NO_REPLICAS says that a number is wanted, and this whether there are fewer now. */
   lacksReplicas: () => boolean = () => false;
+  /** AGING says that there is a bound, and this whether it is passed now. */
+  isTooOld: () => boolean = () => false;
 
   /** A reason that every thread finds by itself. */
   hold(reason: number, isOn: boolean): void {
@@ -57,6 +64,8 @@ export class Gate {
     if (isWrite && (reasons & READONLY) !== 0) return READONLY_ERROR;
     if ((reasons & STALE) !== 0 && (flagBits & FLAG_STALE) === 0) return STALE_ERROR;
     if ((reasons & LOADING) !== 0 && (flagBits & FLAG_LOADING) === 0) return LOADING_ERROR;
+    const isRead = (flagBits & (FLAG_READONLY | FLAG_STALE)) === FLAG_READONLY;
+    if ((reasons & AGING) !== 0 && isRead && this.isTooOld()) return TOO_OLD_ERROR;
     return null;
   }
 

@@ -75,7 +75,8 @@ export class NestedCalls {
   /** Whether a call with this lock set, whose keys `findKeys` found, must wait for MIGRATE. */
   areHeld(db: Database, command: Command, args: Args, lockSet: number): boolean {
     const { keys } = this;
-    if ((command.flagBits & FLAG_WRITE) === 0 || !isForKeys(command, lockSet)) return false;
+    const isWrite = (command.flagBits & FLAG_WRITE) !== 0 && isForKeys(command, lockSet);
+    if (!isWrite && lockSet !== LOCKS_SCRIPT) return false;
     for (let k = 0; k < keys.count; k++) if (isKeyHeld(db, args, keys.at[k]!)) return true;
     return false;
   }

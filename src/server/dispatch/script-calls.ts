@@ -5,7 +5,13 @@
  */
 
 import type { Args } from "../../base/args.ts";
-import { type Command, LOCKS_CONTAINER, LOCKS_KEYS, LOCKS_NONE } from "../../commands/command.ts";
+import {
+  type Command,
+  LOCKS_CONTAINER,
+  LOCKS_KEYS,
+  LOCKS_NONE,
+  LOCKS_SCRIPT,
+} from "../../commands/command.ts";
 import {
   FLAG_DENYOOM,
   FLAG_MAY_REPLICATE,
@@ -15,6 +21,7 @@ import {
   FLAG_WRITE,
 } from "../../commands/flags.ts";
 import type { Session } from "../../commands/session.ts";
+import { H_HELD } from "../../memory/layout.ts";
 import { CROSSSLOT, OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -94,6 +101,13 @@ export class ScriptCalls implements ScriptCaller {
       return AGAIN;
     }
     context.store.heap.pool.sync();
+    if (
+      context.store.control[H_HELD] !== 0 &&
+      nested.areHeld(context.store.databases[session.db]!, command, args, LOCKS_SCRIPT)
+    ) {
+      locks.release();
+      return PARKED;
+    }
     locks.recordAll(command.id);
     const moved = nested.lockedRedirect(session, command, args);
     if (moved !== null) {
@@ -267,10 +281,12 @@ export class ScriptCalls implements ScriptCaller {
     if (redirect === CROSSSLOT) {
       return "ERR Script attempted to access keys that do not hash to the same slot";
     }
-    if (redirect !== null) {
+    const { context } = this.parts;
+    const isHeld =
+      nested.keys.count > 0 && context.cluster?.isHeld?.(args.slot[nested.keys.at[0]!]!);
+    if (redirect !== null || isHeld === true) {
       return "ERR Script attempted to access a non local key in a cluster node";
     }
-    const { context } = this.parts;
     const isBound =
       !this.mayCrossSlots && this.session!.node >= 0 && !context.config.ownersCrossSlot;
     if (!isBound || nested.keys.count === 0) return null;

@@ -40,6 +40,7 @@ type Entry = {
   readonly block: Block;
   readonly endMs: number;
   cancelTimer: () => void;
+  redirect?: string | null;
   isDismissed?: true;
 };
 
@@ -79,6 +80,8 @@ export class BlockedSessions {
     context.clients.takeUnblock(session.row);
     if (entry.block.forMs > 0) context.stats.add(TIMED, -1);
     context.stats.add(BLOCKED, -1);
+    // Another thread may have made the change that its answer reports.
+    context.syncNextReply();
     entry.block.ended?.();
   }
 
@@ -112,7 +115,9 @@ export class BlockedSessions {
   look(session: BlockedClient): void {
     const entry = this.entries.get(session);
     if (entry === undefined) return;
-    if (this.context.clients.isAskedToUnblock(session.row)) this.answer(session, entry);
+    entry.redirect ??= entry.block.redirect?.() ?? null;
+    if (entry.redirect !== null || this.context.clients.isAskedToUnblock(session.row))
+      this.answer(session, entry);
   }
 
   /** Ends a wait as if its time were up. */
@@ -147,6 +152,7 @@ export class BlockedSessions {
       });
     } else if (asked === UNBLOCK_BY_ERROR)
       session.unblock((reply: Reply) => reply.error(UNBLOCKED));
+    else if (entry.redirect) session.unblock((reply: Reply) => reply.error(entry.redirect!));
     else session.unblock((reply: Reply) => block.timedOut(reply));
   }
 }

@@ -240,7 +240,7 @@ export class ClientSession
       if (this.isBlocked) this.giveUp();
       else if (!this.hasWork) this.advance("closing");
     }
-    if (this.phase === "closing") this.link.end();
+    if (this.phase === "closing") this.output.end();
     else if (this.phase !== "closed" && this.link.pending() > 0) this.shown.publishUse();
   }
 
@@ -298,6 +298,7 @@ export class ClientSession
   }
 
   hold(): (write: (reply: Reply) => void) => void {
+    if (this.isNested) return this.transaction.hold(this.server.reply);
     this.wait("reply");
     this.hasAfterRequestWork = true;
     return (write) => {
@@ -670,9 +671,9 @@ export class ClientSession
     this.shown.publish();
   }
 
-  beginStream(events: StreamEvents): void {
+  beginStream(events: StreamEvents, kind: number = CLASS_REPLICA): void {
     this.streamEvents = events;
-    this.kind = CLASS_REPLICA;
+    this.kind = kind;
     this.publish();
   }
 

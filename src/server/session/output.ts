@@ -32,6 +32,7 @@ export type OutputOwner = {
   readonly phase: Phase;
   /** The line of CLIENT LIST. */
   describe(unwritten?: number): string;
+  onDrain(): void;
   destroy(): void;
 };
 
@@ -42,6 +43,8 @@ export class SessionOutput {
   private readonly link: Link;
   private readonly watch: OutputWatch = new OutputWatch();
   private lastUnsent = 0;
+  /** Writes that wait for the disk, or behind one that does. */
+  private unsynced = 0;
 
   constructor(owner: OutputOwner, link: Link) {
     this.owner = owner;
@@ -87,8 +90,14 @@ export class SessionOutput {
     if (reply.length === 0) return this.isPaused;
     server.stats.add(NET_OUTPUT, reply.length + reply.sharedBytes);
     server.stats.add(WRITES, 1);
-    if (reply.shared.length > 0) {
-      this.flushPieces(reply);
+    if (
+      this.unsynced > 0 ||
+      (server.syncsReplies && server.answeredChanges !== server.store.changes)
+    ) {
+      server.answeredChanges = server.store.changes;
+      this.afterSync(this.takePieces(reply));
+    } else if (reply.shared.length > 0) {
+      this.takePieces(reply)();
     } else if (link.write(reply.buffer, 0, reply.length)) {
       reply.length = 0;
     } else {
@@ -100,19 +109,42 @@ export class SessionOutput {
     return this.isPaused || this.isClosed;
   }
 
-  private flushPieces(reply: Reply): void {
+  /** Empties the reply; the returned function sends what it held. */
+  private takePieces(reply: Reply): () => void {
     const { link } = this;
-    const { buffer, length } = reply;
-    let from = 0;
-    for (const piece of reply.shared) {
-      link.write(buffer, from, piece.before);
-      link.writeShared(piece.source.subarray(piece.start, piece.end), piece.done);
-      from = piece.before;
-    }
-    link.write(buffer, from, length);
-    reply.renew();
-    reply.shared.length = 0;
+    const buffer = reply.buffer.slice(0, reply.length);
+    const shared = reply.shared.splice(0);
+    reply.length = 0;
     reply.sharedBytes = 0;
+    return () => {
+      if (this.isClosed || this.owner.phase === "linkGone") {
+        for (const piece of shared) piece.done();
+        return;
+      }
+      let from = 0;
+      for (const piece of shared) {
+        link.write(buffer, from, piece.before);
+        link.writeShared(piece.source.subarray(piece.start, piece.end), piece.done);
+        from = piece.before;
+      }
+      link.write(buffer, from, buffer.length);
+    };
+  }
+
+  /** The session runs nothing meanwhile, which bounds what waits. */
+  private afterSync(send: () => void): void {
+    this.unsynced++;
+    this.isPaused = true;
+    this.owner.server.services.replication.afterSync(() => {
+      send();
+      if (--this.unsynced === 0 && this.link.pending() === 0) this.owner.onDrain();
+    });
+  }
+
+  /** Closes the link behind all output. */
+  end(): void {
+    if (this.unsynced === 0) this.link.end();
+    else this.afterSync(() => this.isClosed || this.link.end());
   }
 
   /**
@@ -124,6 +156,10 @@ export class SessionOutput {
     const { stats } = owner.server;
     stats.add(NET_OUTPUT, end - start);
     stats.add(WRITES, 1);
+    if (this.unsynced > 0) {
+      this.afterSync(() => this.isClosed || link.write(bytes, start, end));
+      return false;
+    }
     const isFree = link.write(bytes, start, end);
     const pending = link.pending();
     if (pending > REPLY_BYTES_MAX) this.closeOverLimit();

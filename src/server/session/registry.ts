@@ -119,13 +119,18 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   /** Takes a new connection; its handler, or null when it was refused. */
-  connect(link: Link, ownerPort: number, isUnix: boolean): ClientSession | null {
+  connect(
+    link: Link,
+    ownerPort: number,
+    isUnix: boolean,
+    isOutgoing = false,
+  ): ClientSession | null {
     const { context } = this;
     const { clients, config, controlLog, store } = context;
     context.countFor(ownerPort);
     context.stats.add(RECEIVED, 1);
     if (controlLog.isBehind()) controlLog.take();
-    if (!acceptsPeer(context, link, isUnix)) {
+    if (!isOutgoing && !acceptsPeer(context, link, isUnix)) {
       this.refuse(link, PROTECTED_MODE_ERROR);
       return null;
     }

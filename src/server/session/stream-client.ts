@@ -1,4 +1,5 @@
 /** A session as the room sees it that replicates the dataset. */
+import type { SessionUser } from "../../commands/server/host.ts";
 import type { AcceptedHandle } from "../../env/socket-link.ts";
 
 /** A connection that has become a stream to a replica. It still takes requests. */
@@ -9,7 +10,8 @@ export type StreamClient = {
   readonly outputBytes: number;
   /** `bytes` stay as they are for ever. */
   stream(bytes: Uint8Array, start: number, end: number): void;
-  beginStream(events: StreamEvents): void;
+  /** `kind` is its class in CLIENT LIST: a replica, unless said. */
+  beginStream(events: StreamEvents, kind?: number): void;
   /**
    * The descriptor, for another thread: this one hears nothing of it any more. Null if it has none.
    */
@@ -22,6 +24,7 @@ export type StreamClient = {
   closeForLoss(): void;
   /** Closes once all is sent. */
   closeAfterReply(): void;
+  login(user: SessionUser): void;
   destroy(): void;
 };
 

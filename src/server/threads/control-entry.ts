@@ -4,6 +4,7 @@ import type { ReplicationView } from "../../commands/server/replication-host.ts"
 import type { Change } from "../../config/config.ts";
 import type { ClusterRow } from "../../topology/cluster-map.ts";
 import type { SeatsView } from "../../topology/seat-map.ts";
+import type { SlotRange } from "../../topology/slot-ranges.ts";
 
 export type ControlEntry =
   | { kind: "config"; changes: Change[] }
@@ -11,6 +12,8 @@ export type ControlEntry =
   /** Rules for a user, in the order in which they count; it is made if there is none. */
   | { kind: "user"; name: string; rules: readonly string[] }
   | { kind: "user-gone"; name: string }
+  /** The slots of the migration under way: their keys are not all here yet; commands wait. */
+  | { kind: "slots-move"; ranges: readonly SlotRange[]; isArriving: boolean; isHeld: boolean }
   | { kind: "cron-paused"; on: boolean }
   /** What is new about replication. */
   | { kind: "replication"; changes: Partial<ReplicationView> }

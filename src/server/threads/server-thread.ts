@@ -265,7 +265,11 @@ export class ServerThread {
 
   /** What other threads, and other nodes by way of main, ask of this one. */
   private openJobs(channels: Channels, locks: DispatchLocks): void {
-    const jobs = new ShardJobs(this.context, locks, (ms, run) => this.host.after(ms, run));
+    const jobs = new ShardJobs(this.context, {
+      locks,
+      soon: (run) => this.host.soon(run),
+      after: (ms, run) => this.host.after(ms, run),
+    });
     this.answerer.on(JOB, (job, done) => jobs.run(job, done));
     this.answerer.on(SPREAD, (messages, done) => {
       for (const { channel, message, isSharded } of messages) {
@@ -331,6 +335,7 @@ export class ServerThread {
           : new Peers(
               secured(host.devices.network, this.context.config, "tls-cluster", this.context.log),
               (ms, run) => host.after(ms, run),
+              (run) => host.soon(run),
             ),
       clients: this.registry,
       settings: this.settings,

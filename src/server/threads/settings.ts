@@ -5,18 +5,20 @@
 
 import type { Users } from "../../acl/users.ts";
 import type { SettingsHost } from "../../commands/server/host.ts";
-import type { ReplicationView } from "../../commands/server/replication-host.ts";
+import { NO_ID, type ReplicationView } from "../../commands/server/replication-host.ts";
 import type { Change } from "../../config/config.ts";
 import { applyOomScore } from "../../config/oom-score.ts";
 import { readThresholds } from "../../config/thresholds.ts";
 import type { OomScoreFile } from "../../env/oom-score.ts";
+import { keysOfSlots } from "../../keyspace/key-choice.ts";
 import { QUERY_BYTES_MAX } from "../../limits.ts";
 import { GAUGES, STAT_NAMES } from "../../observe/counters.ts";
 import type { Channels } from "../../pubsub/channels.ts";
 import { KeyEvents } from "../../pubsub/key-events.ts";
+import { slotsIn } from "../../topology/slot-ranges.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
-import { BUSY, NO_REPLICAS, READONLY, STALE } from "../dispatch/gate.ts";
+import { AGING, BUSY, NO_REPLICAS, READONLY, STALE } from "../dispatch/gate.ts";
 import type { SessionRegistry } from "../session/registry.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { Housekeeping } from "./housekeeping.ts";
@@ -95,6 +97,7 @@ export class ThreadSettings implements SettingsHost {
         this.persistence.attach(entry.ring, entry.thread);
         return;
       case "freeze":
+        context.isFrozen = entry.on;
         registry.pause.freeze(entry.on);
         this.careChanged();
         return;
@@ -113,6 +116,9 @@ export class ThreadSettings implements SettingsHost {
         return;
       case "slots-left":
         this.parts.channels.leaveSlots(new Set(entry.slots));
+        return;
+      case "slots-move":
+        this.slotsMove(entry);
         return;
       case "unpause":
         registry.pause.end();
@@ -156,6 +162,16 @@ export class ThreadSettings implements SettingsHost {
     this.careChanged();
   }
 
+  private slotsMove({ isArriving, isHeld, ranges }: ControlEntry & { kind: "slots-move" }): void {
+    const { context, host, registry } = this.parts;
+    const { hasSlot } = keysOfSlots(slotsIn(ranges));
+    context.store.isArriving = isArriving ? hasSlot : null;
+    context.store.isForeign = context.store.isArriving;
+    context.cluster!.isHeld = isHeld ? hasSlot : null;
+    this.careChanged();
+    if (!isHeld) host.soon(() => registry.resumeParked());
+  }
+
   private passwordChanged(): void {
     const { context, registry, users } = this.parts;
     users.setDefaultPassword(context.config.text("requirepass"));
@@ -168,6 +184,7 @@ export class ThreadSettings implements SettingsHost {
     const { clientMemory, parserLimits } = registry;
     parserLimits.bulkMax = config.bulkMax;
     parserLimits.queryMax = Math.min(config.queryBufferMax, QUERY_BYTES_MAX);
+    context.syncsReplies = config.flag("appendonly") && config.text("appendfsync") === "always";
     store.bulkMax = config.bulkMax;
     readThresholds(config, store.thresholds);
     const { channels } = this.parts;
@@ -200,7 +217,10 @@ export class ThreadSettings implements SettingsHost {
     const { context, dispatcher, host, registry } = this.parts;
     const { clientMemory, monitors, pause } = registry;
     const isReplica = context.replication.primary !== null;
-    const isRefusing = context.gate.reasons !== 0 || context.seats !== null;
+    const isRefusing =
+      context.gate.reasons !== 0 ||
+      (context.cluster?.isHeld ?? null) !== null ||
+      context.seats !== null;
     dispatcher.watch(
       pause.isOn || pause.isFrozen || monitors.isOn || context.keepsKeys || isRefusing,
     );
@@ -219,8 +239,14 @@ export class ThreadSettings implements SettingsHost {
     const { primary } = replication;
     const isStale = primary !== null && primary.state !== "connected";
     gate.hold(READONLY, primary !== null && config.flag("replica-read-only"));
+    gate.hold(AGING, primary !== null && config.number("replica-max-staleness-ms") > 0);
     gate.hold(STALE, isStale && !config.flag("replica-serve-stale-data"));
-    gate.hold(NO_REPLICAS, primary === null && config.number("min-replicas-to-write") > 0);
+    gate.hold(
+      NO_REPLICAS,
+      primary === null &&
+        config.number("min-replicas-to-write") > 0 &&
+        config.number("min-replicas-max-lag") > 0,
+    );
   }
 
   private publish(entry: ControlEntry): void {
@@ -267,7 +293,7 @@ export class ThreadSettings implements SettingsHost {
     const { random } = this.parts.context;
     let id = "";
     while (id.length < 40) id += random.below(16).toString(16);
-    this.changeReplication({ id });
+    this.changeReplication({ id, previousId: NO_ID, previousEnd: -1 });
   }
 
   /** Tells every thread what is new about replication. */

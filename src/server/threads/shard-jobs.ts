@@ -1,14 +1,15 @@
 /**
  * Work on slots that the main thread asks for, since it never takes a shard's lock: one job after
  * another, shard by shard, on one thread. A shard that is taken is tried again a moment later.
+ * Deleting keys can take long, so only later jobs about the same slots wait for that.
  */
-import type { Database } from "../../keyspace/database.ts";
-import { emptyDatabase, keysInScope } from "../../keyspace/flush.ts";
+
+import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 import { keysOfSlot } from "../../keyspace/walk.ts";
-import { SLOTS } from "../../limits.ts";
-import { eachRecord } from "../../structures/table-walks.ts";
+import { rowNode, rowState, SLOT_IMPORTING } from "../../topology/slot-map.ts";
 import type { ThreadContext } from "../context.ts";
-import type { DispatchLocks } from "../dispatch/shard-locks.ts";
+import { LOADING } from "../dispatch/gate.ts";
+import { type DropHost, dropKeys } from "../drop-keys.ts";
 
 export type ShardJob =
   /** Gives slots new rows: see `topology/slot-map.ts`. */
@@ -23,25 +24,20 @@ export type ShardJob =
 type Task = { readonly job: ShardJob; readonly done: (keys: number) => void };
 
 const RETRY_MS = 1;
-const LAST_SLOT = SLOTS - 1;
+const LOADING_MS = 10;
 
 export class ShardJobs {
   private readonly context: ThreadContext;
-  private readonly locks: DispatchLocks;
-  private readonly after: (ms: number, run: () => void) => void;
+  private readonly host: DropHost;
+  private readonly emptying: Set<KeyChoice> = new Set();
   private readonly tasks: Task[] = [];
   /** Steps of the first task that are left, by shard. */
   private steps: Map<number, () => void> = new Map();
   private keys = 0;
 
-  constructor(
-    context: ThreadContext,
-    locks: DispatchLocks,
-    after: (ms: number, run: () => void) => void,
-  ) {
+  constructor(context: ThreadContext, host: DropHost) {
     this.context = context;
-    this.locks = locks;
-    this.after = after;
+    this.host = host;
   }
 
   run(job: ShardJob, done: (keys: number) => void): void {
@@ -52,26 +48,63 @@ export class ShardJobs {
   private begin(): void {
     const [task] = this.tasks;
     if (task === undefined) return;
-    this.keys = 0;
-    this.steps = this.stepsOf(task.job);
-    this.goOn();
+    const { job, done } = task;
+    if (this.mustWait(job)) {
+      this.host.after(RETRY_MS, () => this.begin());
+    } else if (job.kind === "empty") {
+      this.empty(keysOfSlots(job.slots), done);
+      this.tasks.shift();
+      this.begin();
+    } else {
+      this.keys = 0;
+      this.steps = this.stepsOf(job);
+      this.goOn();
+    }
+  }
+
+  /** A slot must be empty before this node serves it again. */
+  private mustWait(job: ShardJob): boolean {
+    if (job.kind === "visit" || this.emptying.size === 0) return false;
+    const isServed = (row: number): boolean =>
+      rowNode(row) === 0 || rowState(row) === SLOT_IMPORTING;
+    const slots =
+      job.kind === "rows"
+        ? job.rows.filter(([, row]) => isServed(row)).map(([slot]) => slot)
+        : job.slots;
+    return [...this.emptying].some(({ hasSlot }) => slots.some(hasSlot));
+  }
+
+  private empty(choice: KeyChoice, done: (keys: number) => void): void {
+    const { context, host } = this;
+    this.emptying.add(choice);
+    if ((context.gate.reasons & LOADING) !== 0) {
+      host.after(LOADING_MS, () => this.empty(choice, done));
+      return;
+    }
+    // A replica has the keys that its primary sends, whatever it has lost before.
+    const hasSlot = (slot: number): boolean =>
+      context.replication.primary === null && choice.hasSlot(slot);
+    dropKeys(context.store, { ...choice, hasSlot }, host, () => {
+      this.emptying.delete(choice);
+      done(0);
+    });
   }
 
   private goOn(): void {
     this.context.countFor(-1);
     for (const [shard, step] of this.steps) {
-      if (!this.locks.tryShard(shard, step)) continue;
+      if (!this.host.locks.tryShard(shard, step)) continue;
       this.steps.delete(shard);
     }
     if (this.steps.size > 0) {
-      this.after(RETRY_MS, () => this.goOn());
+      this.host.after(RETRY_MS, () => this.goOn());
       return;
     }
     this.tasks.shift()!.done(this.keys);
     this.begin();
   }
 
-  private stepsOf(job: ShardJob): Map<number, () => void> {
+  private stepsOf(job: Exclude<ShardJob, { kind: "empty" }>): Map<number, () => void> {
     const { slots } = this.context.router!;
     switch (job.kind) {
       case "rows": {
@@ -80,8 +113,6 @@ export class ShardJobs {
           Atomics.store(slots, slot, rows.get(slot)!),
         );
       }
-      case "empty":
-        return this.eachSlot(job.slots, (slot) => this.emptySlot(slot));
       case "count": {
         const db = this.context.store.databases[0]!;
         return this.eachSlot(job.slots, (slot) => {
@@ -106,29 +137,5 @@ export class ShardJobs {
     return new Map(
       [...byShard].map(([shard, own]) => [shard, () => own.forEach((slot) => run(slot))]),
     );
-  }
-
-  /** Files and replicas lose the keys too, one by one. */
-  private tellOf(db: Database, slot: number): void {
-    const { effects, table } = db.store;
-    if (effects === null) return;
-    eachRecord(table, db.rootOf(slot), (p) => {
-      const start = db.keyAt(p);
-      effects.removed(db.index, slot, db.bytesOf(p), start, start + db.keyLength(p));
-    });
-  }
-
-  private emptySlot(slot: number): void {
-    const db = this.context.store.databases[0]!;
-    db.scopeFirst = slot;
-    db.scopeLast = slot;
-    const keys = keysInScope(db);
-    if (keys > 0) {
-      this.tellOf(db, slot);
-      db.changesAll(keys);
-      emptyDatabase(db);
-    }
-    db.scopeFirst = 0;
-    db.scopeLast = LAST_SLOT;
   }
 }

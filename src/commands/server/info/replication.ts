@@ -53,10 +53,11 @@ function replicaLines(view: InfoView): string[] {
   if (config.number("min-replicas-to-write") > 0 && config.number("min-replicas-max-lag") > 0) {
     lines.push(`min_slaves_good_slaves:${facts.get("good_replicas")}`);
   }
-  replication.replicas.forEach(({ address, port, row, state }, i) => {
+  replication.replicas.forEach(({ address, name, port, row, state }, i) => {
+    const named = name === "" ? "" : `,name=${name}`;
     const lag = state === "online" ? secondsSince(facts.heardAt(row), view) : 0;
     lines.push(
-      `slave${i}:ip=${address},port=${port},state=${state},offset=${facts.appliedBy(row)},lag=${lag}`,
+      `slave${i}:ip=${address},port=${port},state=${state},offset=${facts.appliedBy(row)},lag=${lag}${named}`,
     );
   });
   return lines;

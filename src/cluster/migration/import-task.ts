@@ -1,0 +1,196 @@
+/** The destination's side of a move (see task.ts). It tries again until it is cancelled. */
+
+import type { SyncStep } from "../../commands/cluster/host.ts";
+import { IMPORT, type ImportOrder } from "../../replication/filtered/slot-import.ts";
+import { clientPort } from "../../topology/cluster-map.ts";
+import type { ClusterNode } from "../state/node.ts";
+import { Task } from "./task.ts";
+
+/** A round of catching up that is this short is short enough for clients to wait for. */
+const LEVEL_MS = 5;
+/** The hand-over begins, too, after this many rounds that gained nothing on the writers. */
+const VAIN_ROUNDS = 3;
+const GAIN = 0.8;
+const HEARTBEAT_MS = 500;
+const RETRY_MS_MIN = 100;
+const RETRY_MS_MAX = 5000;
+/** Another attempt cannot help: no memory here, or the source is another kind of server. */
+const HOPELESS = /-OOM|no memory|unknown subcommand|syntax error|internal/i;
+
+export class ImportTask extends Task {
+  readonly operation = "import";
+  /** Null between attempts. */
+  private source: ClusterNode | null = null;
+  /** When the next attempt or heartbeat is due; never while the threads finish or clean up. */
+  private dueMs = 0;
+  /** After this the source may have taken the slots back. */
+  private claimByMs = 0;
+  private isCanceled = false;
+
+  /** True while this attempt may still claim the slots. */
+  isAttempting(attempt: string): boolean {
+    return this.source !== null && this.move.attempt === attempt;
+  }
+
+  look(): void {
+    const { myself, nowMs } = this.host.state.view;
+    const { source } = this;
+    if (myself.isReplica) this.cancel("switching to replica");
+    else if (source === null) {
+      if (nowMs >= this.dueMs) this.attempt();
+    } else if (!this.isOwnedBy(source)) this.fail("the slots have another owner");
+    else if (this.state === "wait-stream-eof" && nowMs >= this.claimByMs) {
+      this.fail("the hand-over took too long");
+    } else if (nowMs >= this.dueMs) {
+      this.dueMs = nowMs + HEARTBEAT_MS;
+      this.ask("ALIVE", () => {});
+      this.tellReplicas();
+    }
+  }
+
+  cancel(why: string): boolean {
+    if (this.state === "takeover" || this.isCanceled) return false;
+    this.isCanceled = true;
+    this.lastError = `Cancelled due to ${why} (state: ${this.state})`;
+    const isCleaning = this.source === null && this.dueMs === Number.POSITIVE_INFINITY;
+    if (!isCleaning) this.giveUp();
+    return true;
+  }
+
+  private attempt(): void {
+    const { host } = this;
+    const { view } = host.state;
+    const source = view.slots.ownerOf(this.slots[0]!);
+    if (!this.isOwnedBy(source)) {
+      this.cancel("slots configuration change");
+      return;
+    }
+    if (source === view.myself) {
+      this.end("completed");
+      return;
+    }
+    if (this.state === "failed") this.retries++;
+    this.source = source;
+    this.move = { ...this.move, source: source!.id, attempt: view.host.newId() };
+    this.state = "connecting";
+    this.startedMs = this.unixMs;
+    this.dueMs = Number.POSITIVE_INFINITY;
+    this.tellThreads(true, false);
+    this.tellReplicas();
+    // This also waits until the dataset is loaded, and until an earlier drop of the slots is over.
+    host.threads.run(
+      { kind: "empty", slots: this.slots },
+      this.inAttempt(() => this.ask("BEGIN", () => this.copy())),
+    );
+  }
+
+  private tellReplicas(): void {
+    const { replicas } = this.host.state.view.myself;
+    for (const replica of replicas)
+      if (replica.isWorking) this.host.say(replica, "NOTE", this.move);
+  }
+
+  /** Wraps a callback so that it does nothing once this attempt is over. */
+  private inAttempt<T>(then: (result: T) => void): (result: T) => void {
+    const { attempt } = this.move;
+    return (result) => {
+      if (this.isAttempting(attempt)) then(result);
+    };
+  }
+
+  private ask(step: SyncStep, then: (words: string[]) => void): void {
+    const heard = (line: string): void => {
+      if (line.startsWith("+")) then(line.slice(1).split(" "));
+      else this.fail(`the source: ${line.slice(1)}`);
+    };
+    this.host.say(this.source!, step, this.move, this.inAttempt(heard));
+  }
+
+  private order(order: ImportOrder, then: () => void): void {
+    const done = (problem: string | null): void => (problem === null ? then() : this.fail(problem));
+    this.host.threads.ask(IMPORT, order, this.inAttempt(done));
+  }
+
+  private copy(): void {
+    const { dest: name, ranges } = this.move;
+    const source = this.source!;
+    const place = {
+      host: source.ip,
+      port: clientPort(source, this.host.config.flag("tls-replication")),
+    };
+    this.state = "accumulate-buffer";
+    this.dueMs = this.host.state.view.nowMs + HEARTBEAT_MS;
+    this.order({ kind: "copy", place, ranges, name }, () => {
+      this.state = "streaming-buffer";
+      this.catchUp(Number.POSITIVE_INFINITY, VAIN_ROUNDS);
+    });
+  }
+
+  /** The length of a round is about the time that clients would wait for a hand-over now. */
+  private catchUp(bestMs: number, roundsLeft: number): void {
+    const { view } = this.host.state;
+    const beganMs = view.nowMs;
+    this.ask("OFFSET", ([id = "", offset]) =>
+      this.order({ kind: "reach", id, offset: Number(offset), isLast: false }, () => {
+        const ms = view.nowMs - beganMs;
+        const left = ms < bestMs * GAIN ? roundsLeft : roundsLeft - 1;
+        if (ms <= LEVEL_MS || left === 0) this.handOver();
+        else this.catchUp(Math.min(ms, bestMs), left);
+      }),
+    );
+  }
+
+  private handOver(): void {
+    const { config, state } = this.host;
+    const beganMs = state.view.nowMs;
+    this.state = "wait-stream-eof";
+    this.claimByMs = beganMs + config.number("cluster-slot-migration-write-pause-timeout");
+    // A client that the source sends here a moment early must wait, not be sent back.
+    this.tellThreads(true, true);
+    this.ask("HOLD", ([id = "", offset, epoch, promisedMs]) => {
+      this.claimByMs = Math.min(this.claimByMs, beganMs + Number(promisedMs));
+      this.order({ kind: "reach", id, offset: Number(offset), isLast: true }, () => {
+        this.look();
+        if (this.source !== null) this.claim(Number(epoch));
+      });
+    });
+  }
+
+  private claim(sourceEpoch: number): void {
+    const { state, threads } = this.host;
+    this.state = "takeover";
+    this.source = null;
+    this.dueMs = Number.POSITIVE_INFINITY;
+    state.claimSlots(this.slots, sourceEpoch, () =>
+      threads.run({ kind: "rows", rows: [] }, () => this.end("completed")),
+    );
+  }
+
+  private fail(why: string): void {
+    if (HOPELESS.test(why)) {
+      this.cancel(why);
+      return;
+    }
+    if (why !== this.lastError) this.log(`trying again: ${why}`);
+    this.lastError = why;
+    this.state = "failed";
+    this.giveUp();
+  }
+
+  /** Frees the source, and drops what has arrived. */
+  private giveUp(): void {
+    const { host, source } = this;
+    const { view } = host.state;
+    this.source = null;
+    this.dueMs = Number.POSITIVE_INFINITY;
+    if (source !== null) host.say(source, this.isCanceled ? "CANCEL" : "ABORT", this.move);
+    this.tellThreads(true, false);
+    host.threads.ask(IMPORT, { kind: "stop" }, () => {
+      const slots = this.slots.filter((slot) => view.slots.ownerOf(slot) !== view.myself);
+      host.threads.run({ kind: "empty", slots }, () => {
+        if (this.isCanceled) this.end("canceled");
+        else this.dueMs = view.nowMs + Math.min(RETRY_MS_MIN * 2 ** this.retries, RETRY_MS_MAX);
+      });
+    });
+  }
+}

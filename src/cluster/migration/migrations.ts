@@ -1,0 +1,251 @@
+/**
+ * The slot migrations of this node. It takes part in one at a time, as in Redis: a node that took a
+ * new epoch for one move could outbid the destination of another.
+ */
+
+import { latin1Bytes } from "../../base/bytes.ts";
+import type {
+  ClusterAnswer,
+  ClusterOrder,
+  MigrationOrder,
+  Move,
+  SyncStep,
+} from "../../commands/cluster/host.ts";
+import type { Config } from "../../config/config.ts";
+import type { Disk, Done } from "../../env/disk.ts";
+import type { Timers } from "../../env/env.ts";
+import type { Network } from "../../env/network.ts";
+import { requestBytes } from "../../protocol/request.ts";
+import { loginWords } from "../../replication/handshake.ts";
+import { Peers } from "../../server/peers.ts";
+import type { ClusterThreads } from "../../server/threads/cluster-port.ts";
+import { clientPort } from "../../topology/cluster-map.ts";
+import { formatRanges, type SlotRange, slotsIn } from "../../topology/slot-ranges.ts";
+import type { ClusterState } from "../state/cluster-state.ts";
+import type { ClusterNode } from "../state/node.ts";
+import { ImportTask } from "./import-task.ts";
+import { MigrateTask } from "./migrate-task.ts";
+import type { Task, TaskHost } from "./task.ts";
+import { TaskFile } from "./task-file.ts";
+
+const TICK_MS = 50;
+const FINISHED_MAX = 32;
+const BUSY = "ERR another ASM task is already in progress";
+const NOT_STABLE = "ERR all slot states must be STABLE to start a slot migration task.";
+
+export type MigrationParts = {
+  readonly config: Config;
+  readonly threads: ClusterThreads;
+  readonly network: Network;
+  readonly disk: Disk;
+  readonly timers: Timers;
+  /** The move that was under way when the process ended. */
+  readonly unfinished: Move | null;
+};
+
+type Answer = (answer: ClusterAnswer) => void;
+
+const status = (text: string): ClusterAnswer => ({ kind: "status", text });
+const error = (text: string): ClusterAnswer => ({ kind: "error", text });
+
+export class Migrations implements TaskHost {
+  readonly state: ClusterState;
+  readonly config: Config;
+  readonly threads: ClusterThreads;
+  running: Task | null = null;
+  private readonly timers: Timers;
+  private readonly peers: Peers;
+  private readonly file: TaskFile;
+  /** The newest first. */
+  private finished: Task[] = [];
+  private readonly whenEnded: (() => void)[] = [];
+  private stopTicks: () => void = () => {};
+  /** On a replica: the last import of its primary. */
+  private noted: Move | null = null;
+
+  constructor(state: ClusterState, parts: MigrationParts) {
+    const { network, timers, unfinished } = parts;
+    this.state = state;
+    this.config = parts.config;
+    this.threads = parts.threads;
+    this.timers = timers;
+    this.peers = new Peers(
+      network,
+      (ms, run) => timers.after(ms, run),
+      (run) => timers.after(0, run),
+    );
+    this.file = new TaskFile(parts.config, parts.disk);
+    const { id } = state.view.myself;
+    if (unfinished?.dest === id) this.begin(new ImportTask(this, unfinished));
+    // The destination may have been promised the slots.
+    else if (unfinished?.source === id) this.begin(new MigrateTask(this, unfinished)).hold();
+  }
+
+  private begin<T extends Task>(task: T): T {
+    this.running = task;
+    this.finished = this.finished.filter(({ move }) => move.id !== task.move.id);
+    this.stopTicks = this.timers.every(TICK_MS, () => task.look());
+    return task;
+  }
+
+  ended(): void {
+    const waiting = this.whenEnded.splice(0);
+    this.stopTicks();
+    this.finished = [this.running!, ...this.finished].slice(0, FINISHED_MAX);
+    this.running = null;
+    this.save(() => {
+      for (const then of waiting) then();
+    });
+  }
+
+  private save(done: Done): void {
+    this.file.save(this.running?.move ?? null, done);
+  }
+
+  say(node: ClusterNode, step: SyncStep, move: Move, done?: (line: string) => void): void {
+    const { attempt, dest, id, ranges, source } = move;
+    const words = ["CLUSTER", "SYNCSLOTS", step, attempt, id, source, dest, formatRanges(ranges)];
+    const request = {
+      host: node.ip,
+      port: clientPort(node, this.config.flag("tls-cluster")),
+      auth: loginWords(this.config).map((word) => latin1Bytes(word)),
+      database: 0,
+      timeoutMs: this.state.view.settings.nodeTimeoutMs,
+      commands: [requestBytes(words)],
+    };
+    this.peers.ask(request, ({ lines }) => done?.(lines[0] ?? "-it does not answer"));
+  }
+
+  /** This replica has taken over: drops the keys of an import that its primary never finished. */
+  promoted(): void {
+    const { slots, myself } = this.state.view;
+    const isStray = (slot: number): boolean => {
+      const owner = slots.ownerOf(slot);
+      return !slots.isFree(slot) && owner !== myself && owner?.id !== this.noted?.dest;
+    };
+    this.state.view.host.drop(slotsIn(this.noted?.ranges ?? []).filter(isStray));
+    this.noted = null;
+  }
+
+  /** The error for an order that would disturb the running task, or null. */
+  refusal(order: ClusterOrder): string | null {
+    if (!("slot" in order) || this.running?.slots.includes(order.slot) !== true) return null;
+    return (
+      `ERR Slot ${order.slot} is currently in an active atomic slot migration. CLUSTER SETSLOT ` +
+      "cannot be used at this time. To perform a legacy slot migration instead, first cancel the " +
+      "ongoing task with CLUSTER MIGRATION CANCEL"
+    );
+  }
+
+  ask(order: MigrationOrder, done: Answer): void {
+    const { finished, running } = this;
+    if (order.verb === "import") this.import(order.ranges, done);
+    else if (order.verb === "step") this.step(order.step, order.move, done);
+    else {
+      const isMeant = (task: Task | null): task is Task =>
+        task !== null && (order.id === null || task.move.id === order.id);
+      if (order.verb === "status") {
+        done({
+          kind: "tasks",
+          tasks: [running, ...finished].filter(isMeant).map((task) => task.figures),
+        });
+      } else if (isMeant(running) && running.cancel("user request")) {
+        this.whenEnded.push(() => done({ kind: "integer", value: 1 }));
+      } else done({ kind: "integer", value: 0 });
+    }
+  }
+
+  private import(ranges: readonly SlotRange[], done: Answer): void {
+    const { host, myself } = this.state.view;
+    const source = this.ownerOf(ranges);
+    if (typeof source === "string") done(error(source));
+    else if (source === myself) done(error("ERR this node is already the owner of the slot range"));
+    else if (this.running !== null) done(error(busyWith(this.running, ranges)));
+    else {
+      const id = host.newId();
+      const task = new ImportTask(this, {
+        id,
+        attempt: id,
+        source: source.id,
+        dest: myself.id,
+        ranges,
+      });
+      this.beginDurably(task, { kind: "bulk", text: id }, done);
+      task.look();
+    }
+  }
+
+  private beginDurably(task: Task, answer: ClusterAnswer, done: Answer): void {
+    this.begin(task);
+    this.save((problem) => {
+      if (problem !== null) task.cancel(`an error of the disk: ${problem}`);
+      done(problem === null ? answer : error(`ERR error saving the migration: ${problem}`));
+    });
+  }
+
+  /** The one owner of these slots, or why this node cannot take part in moving them. */
+  private ownerOf(ranges: readonly SlotRange[]): ClusterNode | string {
+    const { myself, slots } = this.state.view;
+    if (myself.isReplica) return "ERR slot migration not allowed on replica.";
+    if (slots.importing.size + slots.migrating.size > 0) return NOT_STABLE;
+    const owner = slots.ownerOf(ranges[0]![0]);
+    for (const slot of slotsIn(ranges)) {
+      if (slots.ownerOf(slot) === null) return `ERR slot has no owner: ${slot}`;
+      if (slots.ownerOf(slot) !== owner) return "ERR slots belong to different source nodes";
+    }
+    return owner!;
+  }
+
+  private step(step: SyncStep, move: Move, done: Answer): void {
+    const task = this.running;
+    if (step === "BEGIN") this.migrate(move, done);
+    else if (step === "OUTCOME") done(this.outcome(move));
+    else if (step === "NOTE") {
+      this.noted = move;
+      done(status("OK"));
+    } else if (task instanceof MigrateTask && task.isAttempting(move.attempt)) {
+      task.heardMs = this.state.view.nowMs;
+      if (step === "ABORT") task.finish("failed", "the destination has given up");
+      if (step === "CANCEL") task.finish("canceled", "Cancelled on the destination");
+      if (step === "HOLD") task.hold();
+      if (step === "HOLD" || step === "OFFSET") task.position((text) => done(status(text)));
+      else done(status("OK"));
+    } else done(error("ERR the task is not running"));
+  }
+
+  private migrate(move: Move, done: Answer): void {
+    const { myself, nodes } = this.state.view;
+    const owner = this.ownerOf(move.ranges);
+    const { running } = this;
+    if (typeof owner === "string") done(error(owner));
+    else if (owner !== myself || move.source !== myself.id)
+      done(error("ERR this node is not the owner of the slots"));
+    else if (nodes.find(move.dest)?.isPrimary !== true)
+      done(error(`ERR Unknown node ${move.dest}`));
+    else if (running === null) this.beginDurably(new MigrateTask(this, move), status("OK"), done);
+    else {
+      // Of two nodes that import from each other, one must give way.
+      const isMutual =
+        running.move.source === move.dest && running.state === "failed" && myself.id < move.dest;
+      if (isMutual || running.move.dest === move.dest)
+        running.cancel("a new task of the other node");
+      done(error(BUSY));
+    }
+  }
+
+  private outcome({ attempt, dest, ranges }: Move): ClusterAnswer {
+    const { myself, slots } = this.state.view;
+    if (dest !== myself.id) return error("ERR this node is not the destination");
+    if (slots.ownerOf(ranges[0]![0]) === myself) return status("CLAIMED");
+    const isOpen = this.running instanceof ImportTask && this.running.isAttempting(attempt);
+    return status(isOpen ? "OPEN" : "ABORTED");
+  }
+}
+
+function busyWith({ operation, slots }: Task, ranges: readonly SlotRange[]): string {
+  const shared = ranges.find(([first, last]) =>
+    slots.some((slot) => slot >= first && slot <= last),
+  );
+  if (operation !== "import" || shared === undefined) return BUSY;
+  return `ERR overlapping import exists for slot range: ${formatRanges([shared])}`;
+}

@@ -1,0 +1,85 @@
+/**
+ * CLUSTER MIGRATION, and CLUSTER SYNCSLOTS, which the two nodes of a migration say to each other.
+ */
+import type { Args } from "../../base/args.ts";
+import { SLOTS } from "../../limits.ts";
+import { INVALID_SLOT, SYNTAX_ERROR, wrongArity } from "../../protocol/errors.ts";
+import { mergeRanges, parseRanges, type SlotRange } from "../../topology/slot-ranges.ts";
+import { block, int, multiple, oneOf, str, token } from "../grammar.ts";
+import type { CommandSpec } from "../spec.ts";
+import { type MigrationOrder, SYNC_STEPS } from "./host.ts";
+import { anyCount, change } from "./layout.ts";
+import { slotAt } from "./orders.ts";
+
+const ARITY: string = wrongArity("cluster|migration");
+const UNKNOWN = "ERR unknown argument";
+
+function readImport(args: Args): MigrationOrder | string {
+  if (args.count % 2 === 0) return ARITY;
+  const ranges: SlotRange[] = [];
+  const named = new Uint8Array(SLOTS);
+  for (let i = 3; i < args.count; i += 2) {
+    const [first, last] = [slotAt(args, i), slotAt(args, i + 1)];
+    if (first === null || last === null) return INVALID_SLOT;
+    if (first > last)
+      return `ERR start slot number ${first} is greater than end slot number ${last}`;
+    const twice = named.subarray(first, last + 1).indexOf(1);
+    if (twice >= 0) return `ERR Slot ${first + twice} specified multiple times`;
+    named.fill(1, first, last + 1);
+    ranges.push([first, last]);
+  }
+  return { kind: "migration", verb: "import", ranges: mergeRanges(ranges) };
+}
+
+function readMigration(args: Args): MigrationOrder | string {
+  const verb = args.lower(2);
+  if (verb === "import") return readImport(args);
+  if (verb !== "status" && verb !== "cancel") return UNKNOWN;
+  const isAll = args.is(3, "ALL");
+  if (!isAll && !args.is(3, "ID")) return UNKNOWN;
+  if (args.count !== (isAll ? 4 : 5)) return ARITY;
+  return { kind: "migration", verb, id: isAll ? null : args.text(4) };
+}
+
+function readStep(args: Args): MigrationOrder | string {
+  const step = SYNC_STEPS.find((name) => args.is(2, name));
+  const ranges = args.count === 8 ? parseRanges(args.text(7)) : null;
+  if (step === undefined || ranges === null) return SYNTAX_ERROR;
+  const ids = { attempt: args.text(3), id: args.text(4), source: args.text(5), dest: args.text(6) };
+  if (!Object.values(ids).every((id) => /^[0-9a-f]{40}$/.test(id))) return SYNTAX_ERROR;
+  return { kind: "migration", verb: "step", step, move: { ...ids, ranges } };
+}
+
+export const CLUSTER_MIGRATION: CommandSpec = {
+  name: "CLUSTER MIGRATION",
+  since: "8.4.0",
+  complexity:
+    "O(N) where N is the total number of the slots between the start slot and end slot arguments.",
+  summary: "Start, monitor and cancel slot migration.",
+  flags: ["admin", "stale", "no_async_loading"],
+  args: [
+    oneOf(
+      "subcommand",
+      token("IMPORT", multiple(block("import", int("start-slot"), int("end-slot")))),
+      token("CANCEL", oneOf("cancel", token("ID", str("task-id")), token("ALL"))),
+      token("STATUS", oneOf("status", token("ID", str("task-id")), token("ALL"))),
+    ),
+  ],
+  differs: "Both nodes must be ZeroHop. The hand-over holds up only the slots that move.",
+  locks: "none",
+  ...change(readMigration, anyCount),
+};
+
+export const CLUSTER_SYNCSLOTS: CommandSpec = {
+  name: "CLUSTER SYNCSLOTS",
+  since: "8.4.0",
+  complexity: "O(1)",
+  summary: "Internal command for atomic slot migration protocol between cluster nodes.",
+  flags: ["admin", "stale", "no_async_loading"],
+  system: true,
+  arity: -3,
+  tips: ["nondeterministic_output"],
+  differs: "Its words are ZeroHop's own.",
+  locks: "none",
+  ...change(readStep, anyCount),
+};

@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { everyType } from "../../test/support/every-type.ts";
+import { FrameReader, textsOf } from "../../test/support/resp-parser.ts";
+import { COMMANDS } from "../commands/all.ts";
+import { TestStore } from "../commands/test-store.ts";
+import { saveAll } from "../journal/rdb-saver.ts";
+import { RdbWriter } from "../rdb/writer.ts";
+import { Rebuilder } from "./rebuild.ts";
+
+const LOOKS = [
+  "DEBUG DIGEST",
+  "XINFO STREAM stream FULL",
+  "PEXPIRETIME hash",
+  "HPEXPIRETIME timed-hash FIELDS 3 field:1 field:2 field:3",
+  "HPEXPIRETIME timed-small-hash FIELDS 2 a b",
+];
+
+for (const cut of [11, 1 << 30]) {
+  test(`keys of every type are rebuilt by short commands, from parts of ${cut} bytes`, () => {
+    const [from, to] = [0, 1].map(() => new TestStore({ commands: COMMANDS, shards: 4 })) as [
+      TestStore,
+      TestStore,
+    ];
+    for (const words of [...everyType("", 600), ...everyType("timed-", 600)]) from.call(...words);
+    from.call(..."HPEXPIREAT timed-hash 9999999999999 FIELDS 1 field:1".split(" "));
+    from.call(..."HPEXPIREAT timed-hash 9999999999000 FIELDS 1 field:2".split(" "));
+    from.call(..."HPEXPIREAT timed-small-hash 9999999999999 FIELDS 1 a".split(" "));
+    const writer = new RdbWriter();
+    saveAll(from.store, writer, () => {});
+    const rebuilder = new Rebuilder();
+    for (let at = 0; at < writer.length; at += cut) {
+      rebuilder.push(writer.bytes.subarray(at, Math.min(at + cut, writer.length)));
+    }
+    const reader = new FrameReader();
+    reader.push(Buffer.from(rebuilder.commands.bytes.subarray(0, rebuilder.commands.length)));
+    assert.deepEqual(textsOf(reader.next()!.reply), ["SELECT", "0"]);
+    for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
+      const words = textsOf(frame.reply);
+      assert.ok(words.length < 1200, `${words[0]} has ${words.length} words`);
+      to.call(...words);
+    }
+    assert.equal(rebuilder.keys, 28);
+    for (const words of LOOKS.map((line) => line.split(" "))) {
+      assert.doesNotMatch(String(from.call(...words)), /^-/);
+      assert.deepEqual(to.call(...words), from.call(...words));
+    }
+  });
+}

@@ -1,0 +1,70 @@
+/** A primary that is killed is replaced at once; one that is silent, after the node timeout. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { needs, needsOurs } from "../support/environment.ts";
+import type { Server } from "../support/servers.ts";
+import { Ledger } from "./ledger.ts";
+import { ask, joinCluster, type Kind, replicate, startNode, untilAll } from "./nodes.ts";
+
+const NEEDS = { ...needsOurs(), ...needs("redis-server") };
+/** Longer than any wait of a test: only proof of a crash can bring a failover about. */
+const NEVER = { "cluster-node-timeout": 600_000, "cluster-ping-interval": 200 };
+
+/** Three primaries, then replicas of the first, which has the key "ledger". */
+async function start(kinds: readonly Kind[]): Promise<Server[]> {
+  const { "cluster-node-timeout": timeout } = NEVER;
+  const nodes = await Promise.all(
+    kinds.map((kind) =>
+      startNode(kind, kind === "ours" ? NEVER : { "cluster-node-timeout": timeout }),
+    ),
+  );
+  await joinCluster(nodes, ["2 16383", "0 0", "1 1"]);
+  for (const replica of nodes.slice(3)) await replicate(replica, nodes[0]!, nodes);
+  return nodes;
+}
+
+async function successorOf(replicas: readonly Server[]): Promise<Server> {
+  let found: Server | undefined;
+  await untilAll([replicas[0]!], async () => {
+    for (const node of replicas) if (/^\d/.test(await ask(node, "LLEN ledger"))) found = node;
+    return found !== undefined;
+  });
+  return found!;
+}
+
+const CASES: Record<string, readonly Kind[]> = {
+  "two replicas of ours, voters of redis-server": ["ours", "theirs", "theirs", "ours", "ours"],
+  "a replica of redis-server, voters of ours": ["theirs", "ours", "ours", "theirs"],
+};
+
+for (const [name, kinds] of Object.entries(CASES)) {
+  test(`kill -9 loses no write that WAIT 1 has confirmed: ${name}`, NEEDS, async (t) => {
+    const nodes = await start(kinds);
+    const ledger = new Ledger([nodes[0]!.port], "ledger", 1);
+    t.after(() => ledger.stop());
+    await ledger.more();
+    await nodes.shift()!.end("SIGKILL");
+    await ledger.check(await successorOf(nodes.slice(2)));
+    for (const node of nodes) await node.end("SIGKILL");
+  });
+}
+
+test(
+  "a stopped primary is replaced by the timeout, and follows when it goes on",
+  NEEDS,
+  async () => {
+    const nodes = await start(["ours", "theirs", "ours", "ours"]);
+    const [old, , , replica] = nodes as [Server, Server, Server, Server];
+    for (const node of nodes) await ask(node, "CONFIG SET cluster-node-timeout 2000");
+    old.child.kill("SIGSTOP");
+    await successorOf([replica]);
+    assert.doesNotMatch(replica.output(), /refuse connections/);
+    const late = ask(old, "RPUSH ledger late");
+    old.child.kill("SIGCONT");
+    assert.match(await late, /^CLUSTERDOWN|^MOVED/);
+    await untilAll([old], async (node) =>
+      (await ask(node, "INFO")).includes("master_link_status:up"),
+    );
+    for (const node of nodes) await node.end("SIGKILL");
+  },
+);

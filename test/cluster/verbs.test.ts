@@ -1,0 +1,126 @@
+/** Every verb of `redis-cli --cluster` in one life of a cluster; `fix` has more in tool.test.ts. */
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { test } from "node:test";
+import { figure, say } from "../replication/support.ts";
+import { isLong, needs, needsOurs } from "../support/environment.ts";
+import { everyType } from "../support/every-type.ts";
+import { type Server, startRedis } from "../support/servers.ts";
+import {
+  addressOf,
+  ask,
+  clusterTool,
+  createCluster,
+  joinCluster,
+  type Kind,
+  startNode,
+  untilAll,
+  untilUp,
+} from "./nodes.ts";
+
+const NEEDS = { ...needsOurs(), ...needs("redis-cli", "redis-server") };
+const KEYS = 500;
+
+/** Three primaries, a fourth that comes and goes, and a replica of the first. */
+const MIXES: readonly (readonly Kind[])[] = [
+  ["ours", "theirs", "ours", "ours", "theirs"],
+  ["ours", "ours", "ours", "ours", "ours"],
+  ["theirs", "ours", "theirs", "theirs", "ours"],
+];
+
+/** redis-cli refuses to work while nodes disagree. */
+async function agreed(nodes: readonly Server[]): Promise<void> {
+  const layout = async (node: Server): Promise<string> =>
+    (await ask(node, "CLUSTER NODES"))
+      .split("\n")
+      .map((line) => line.replace(/myself,| \d+ \d+ \d+ \w*connected/g, ""))
+      .sort()
+      .join();
+  await untilAll([nodes[0]!], async () => new Set(await Promise.all(nodes.map(layout))).size === 1);
+  await untilUp(nodes);
+}
+
+async function keysInBackup(entry: string, dir: string): Promise<number> {
+  await clusterTool("backup", entry, dir);
+  let keys = 0;
+  for (const dbfilename of readdirSync(dir).filter((name) => name.endsWith(".rdb"))) {
+    const reader = await startRedis({ dir, dbfilename });
+    keys += Number(await ask(reader, "DBSIZE"));
+    await reader.stop();
+  }
+  return keys;
+}
+
+for (const kinds of isLong ? MIXES : MIXES.slice(0, 1)) {
+  test(`every verb works on a cluster of ${kinds.join(", ")}`, NEEDS, async () => {
+    const nodes = await Promise.all(
+      kinds.map((kind) => startNode(kind, { "cluster-allow-replica-migration": "no" })),
+    );
+    const [first, second, , fourth] = await Promise.all(
+      nodes.map((node) => ask(node, "CLUSTER MYID")),
+    );
+    const entry = addressOf(nodes[0]!);
+    await createCluster(nodes.slice(0, 3));
+    const single = await startRedis({ "enable-debug-command": "yes" });
+    await ask(single, `DEBUG POPULATE ${KEYS}`);
+    await clusterTool("import", entry, "--cluster-from", addressOf(single), "--cluster-copy");
+    await clusterTool("add-node", addressOf(nodes[3]!), entry);
+    await agreed(nodes.slice(0, 4));
+    await clusterTool(
+      "add-node",
+      addressOf(nodes[4]!),
+      entry,
+      "--cluster-slave",
+      "--cluster-master-id",
+      first!,
+    );
+    await agreed(nodes);
+    await clusterTool(
+      "reshard",
+      entry,
+      "--cluster-from",
+      `${first},${second}`,
+      "--cluster-to",
+      fourth!,
+      "--cluster-slots",
+      60,
+      "--cluster-yes",
+    );
+    await agreed(nodes);
+    assert.notEqual(await ask(nodes[3]!, "DBSIZE"), "0");
+    await clusterTool("rebalance", entry, "--cluster-weight", `${fourth}=0`);
+    await agreed(nodes);
+    await clusterTool("set-timeout", entry, 20_000);
+    const timeouts = await clusterTool("call", entry, "CONFIG", "GET", "cluster-node-timeout");
+    assert.equal(timeouts.match(/^20000$/gm)?.length, 5);
+    await clusterTool("del-node", entry, fourth!);
+    await clusterTool("fix", entry);
+    assert.match(await clusterTool("check", entry), /All 16384 slots covered/);
+    assert.match(await clusterTool("info", entry), new RegExp(`${KEYS} keys in 3 masters`));
+    assert.equal(await keysInBackup(entry, single.folder), KEYS);
+    for (const node of [single, ...nodes.reverse()]) await node.stop();
+  });
+}
+
+test("MIGRATE sends large values in pieces that redis-server puts together", NEEDS, async () => {
+  const nodes = [await startNode("ours"), await startNode("theirs")] as const;
+  await joinCluster(nodes, ["1 16383", "0 0"]);
+  const [from, to] = [await nodes[0].connect(), await nodes[1].connect()];
+  await from.pipeline(everyType("{foo}"));
+  const keys = ["hash", "list", "set", "zset"].map((name) => `{foo}${name}`);
+  const before = await say(from, "DEBUG", "DIGEST-VALUE", ...keys);
+  await say(to, "CLUSTER", "SETSLOT", 12182, "IMPORTING", await ask(nodes[0], "CLUSTER MYID"));
+  await say(from, "CLUSTER", "SETSLOT", 12182, "MIGRATING", await ask(nodes[1], "CLUSTER MYID"));
+  await to.pipeline([["ASKING"], ["SET", "{foo}set", "in the way"]]);
+  const migrate = ["MIGRATE", "127.0.0.1", nodes[1].port, "", 0, 60_000];
+  assert.match(await say(from, ...migrate, "KEYS", ...keys), /BUSYKEY/);
+  assert.equal(await say(from, "SCARD", "{foo}set"), ":3000");
+  const [moved, gone] = await Promise.all([
+    say(from, ...migrate, "REPLACE", "KEYS", ...keys),
+    say(from, "EXISTS", ...keys),
+  ]);
+  assert.deepEqual([moved, gone.slice(0, 4)], ["+OK", "-ASK"]);
+  assert.equal(await say(to, "DEBUG", "DIGEST-VALUE", ...keys), before);
+  assert.equal(await figure(to, "cmdstat_restore-asking"), "");
+  for (const node of nodes) await node.stop();
+});
