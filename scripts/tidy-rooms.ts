@@ -28,8 +28,8 @@ const STEPS: readonly (readonly string[])[] = [
 /** Rooms beside the server: they know only these. */
 const APART: Readonly<Record<string, readonly string[]>> = {
   client: ["base", "env", "protocol"],
-  tool: ["base", "env", "protocol", "client"],
-  console: ["base", "env", "protocol", "client"],
+  tool: ["base", "rdb", "env", "protocol", "client"],
+  console: ["base", "env", "protocol", "client", "tool"],
 };
 /** Files in `src/` that every room may import: constants only. */
 const COMMON: readonly string[] = ["limits", "version"];

@@ -1,104 +1,138 @@
-/** A connection to a server: requests go out at once, replies come back in their order. */
-import type { Link } from "../env/env.ts";
-import { type Place, systemNetwork } from "../env/network.ts";
+/** A connection to a server: requests are pipelined, and replies come back in their order. */
+import {
+  type ClientSocket,
+  type Endpoint,
+  openSocket,
+  type TlsOptions,
+} from "../env/client-socket.ts";
+import { repeat } from "../env/client-time.ts";
 import { ReplyReader, type ServerReply } from "./reply-reader.ts";
 
-export type Word = string | Uint8Array;
+export type Word = string | Uint8Array | number | bigint;
 
-type Waiting = { resolve(reply: ServerReply): void; reject(error: Error): void };
+type Waiting = {
+  resolve(reply: ServerReply): void;
+  reject(error: Error): void;
+  readonly patienceMs: number;
+  next: Waiting | null;
+};
 
-const KEEP_ALIVE_SECONDS = 300;
+const CONNECT_MS = 10_000;
+const TICK_MS = 100;
 
 export class Connection {
-  readonly place: Place;
-  /** Called with messages that answer no request, in RESP3. */
+  readonly place: Endpoint;
+  /** Called with messages that answer no request. */
   onPush: (message: ServerReply) => void = () => {};
   isOpen = true;
-  /** Resolves when the connection has ended, whoever ended it. */
+  /** Resolves when either side has ended the connection. */
   readonly ended: Promise<void>;
-  private hasEnded: () => void = () => {};
-  private readonly link: Link;
+  private readonly socket: ClientSocket;
   private readonly reader: ReplyReader = new ReplyReader();
-  private readonly waiting: Waiting[] = [];
+  private first: Waiting | null = null;
+  private last: Waiting | null = null;
+  /** Counted in ticks, so that a stall of this process does not count against the server. */
+  private silentMs = 0;
+  private stopTicks: (() => void) | null = null;
 
-  private constructor(place: Place, link: Link) {
+  private constructor(place: Endpoint, socket: ClientSocket) {
     this.place = place;
-    this.link = link;
+    this.socket = socket;
     this.ended = new Promise((resolve) => {
-      this.hasEnded = resolve;
+      socket.listen(
+        (chunk) => this.received(chunk),
+        () => {
+          this.close();
+          resolve();
+        },
+      );
     });
   }
 
-  /** Rejects when nobody listens there. */
-  static open(place: Place): Promise<Connection> {
-    return new Promise((resolve, reject) => {
-      systemNetwork(KEEP_ALIVE_SECONDS).connect(place, (link, isRefused) => {
-        if (link === null) {
-          const reason = isRefused ? "Connection refused" : "No connection";
-          reject(new Error(`Could not connect to Redis at ${place.host}:${place.port}: ${reason}`));
-          return null;
-        }
-        const connection = new Connection(place, link);
-        resolve(connection);
-        return {
-          // The buffer is used again for what comes next.
-          onData: (chunk, length) => connection.received(Buffer.from(chunk.subarray(0, length))),
-          onDrain: () => {},
-          onEnd: () => connection.close(),
-          onClose: () => connection.closed(),
-        };
+  /** Rejects when nobody listens there; the error's `cause` is the bare reason. */
+  static async open(
+    place: Endpoint,
+    tls?: TlsOptions,
+    timeoutMs: number = CONNECT_MS,
+  ): Promise<Connection> {
+    try {
+      return new Connection(place, await openSocket(place, tls, timeoutMs));
+    } catch (cause) {
+      const reason = (cause as Error).message;
+      throw new Error(`Could not connect to Redis at ${place.host}:${place.port}: ${reason}`, {
+        cause,
       });
-    });
+    }
   }
 
   call(...words: Word[]): Promise<ServerReply> {
+    return this.request(words, Infinity);
+  }
+
+  /** Like `call`, but closes the connection if the server stays silent for `patienceMs`. */
+  request(words: readonly Word[], patienceMs: number): Promise<ServerReply> {
     if (!this.isOpen) return Promise.reject(new Error("Server closed the connection"));
     this.send(words);
-    return this.next();
+    if (patienceMs < Infinity) this.stopTicks ??= repeat(TICK_MS, () => this.tick());
+    return new Promise((resolve, reject) => {
+      const waiting = { resolve, reject, patienceMs, next: null };
+      if (this.last === null) this.first = waiting;
+      else this.last.next = waiting;
+      this.last = waiting;
+    });
   }
 
-  /** Sends a request whose replies are waited for with `next`. */
+  /** Sends a request whose replies go to `onPush`. */
   send(words: readonly Word[]): void {
-    const parts: Uint8Array[] = [Buffer.from(`*${words.length}\r\n`)];
+    let text = `*${words.length}\r\n`;
     for (const word of words) {
-      const bytes = typeof word === "string" ? Buffer.from(word, "utf8") : word;
-      parts.push(Buffer.from(`$${bytes.length}\r\n`), bytes, Buffer.from("\r\n"));
+      if (typeof word === "object") {
+        this.socket.write(`${text}$${word.length}\r\n`);
+        this.socket.write(word);
+        text = "\r\n";
+      } else {
+        text += `$${Buffer.byteLength(String(word))}\r\n${word}\r\n`;
+      }
     }
-    const request = Buffer.concat(parts);
-    this.link.write(request, 0, request.length);
+    this.socket.write(text);
   }
 
-  next(): Promise<ServerReply> {
-    return new Promise((resolve, reject) => this.waiting.push({ resolve, reject }));
+  private tick(): void {
+    if (this.first === null) {
+      this.stopTicks?.();
+      this.stopTicks = null;
+    } else if ((this.silentMs += TICK_MS) > this.first.patienceMs) {
+      this.close(new Error(`No reply within ${Math.round(this.first.patienceMs)} ms`));
+    }
+  }
+
+  private shift(): Waiting | null {
+    const waiting = this.first;
+    this.first = waiting?.next ?? null;
+    if (this.first === null) this.last = null;
+    return waiting;
   }
 
   private received(chunk: Buffer): void {
+    this.silentMs = 0;
     this.reader.push(chunk);
     try {
       for (let reply = this.reader.next(); reply !== null; reply = this.reader.next()) {
-        const waiting = reply.mark === ">" ? undefined : this.waiting.shift();
-        if (waiting === undefined) this.onPush(reply);
+        const waiting = reply.mark === ">" ? null : this.shift();
+        if (waiting === null) this.onPush(reply);
         else waiting.resolve(reply);
       }
     } catch (error) {
-      this.fail(error as Error);
-      this.close();
+      this.close(error as Error);
     }
   }
 
-  private closed(): void {
+  /** Unanswered requests reject with `reason`. */
+  close(reason: Error = new Error("Server closed the connection")): void {
     this.isOpen = false;
-    this.fail(new Error("Server closed the connection"));
-    this.hasEnded();
-  }
-
-  private fail(error: Error): void {
-    for (const { reject } of this.waiting.splice(0)) reject(error);
-  }
-
-  close(): void {
-    this.isOpen = false;
-    this.link.destroy();
+    this.stopTicks?.();
+    this.socket.destroy();
+    for (let each = this.shift(); each !== null; each = this.shift()) each.reject(reason);
   }
 }
 

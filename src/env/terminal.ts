@@ -1,4 +1,5 @@
 /** What a command-line tool has of its process: words, standard streams, a person at a keyboard. */
+import { closeSync, fsyncSync, openSync, readFileSync, writeSync } from "node:fs";
 import { createInterface } from "node:readline";
 
 export type Terminal = {
@@ -21,7 +22,17 @@ export type Terminal = {
     answer: (line: string) => Promise<boolean>,
   ): Promise<void>;
   sleep(ms: number): Promise<void>;
+  /** Asks for one line, on standard error. The answer is empty if the input ends. */
+  question(prompt: string, isSecret: boolean): Promise<string>;
+  /** From now on Ctrl-C and SIGTERM call `run` and do not end the process. */
+  onInterrupt(run: () => void): void;
+  readFile(path: string): Buffer;
+  /** Returns when the bytes are on disk. Position 0 makes the file, which must not exist. */
+  writeFile(path: string, position: number, bytes: Uint8Array): void;
+  /** Sets the exit code. */
   exit(code: number): void;
+  /** Ends the process at once. */
+  abort(code: number): void;
 };
 
 const LF = 10;
@@ -65,6 +76,46 @@ async function converse(
   lines.close();
 }
 
+function question(prompt: string, isSecret: boolean): Promise<string> {
+  // Without an output, readline echoes nothing.
+  const output = isSecret ? undefined : process.stderr;
+  const lines = createInterface({ input: process.stdin, output, terminal: true });
+  if (isSecret) process.stderr.write(prompt);
+  return new Promise((resolve) => {
+    lines.on("close", () => resolve(""));
+    lines.question(prompt, (answer) => {
+      if (isSecret) process.stderr.write("\n");
+      resolve(answer);
+      lines.close();
+    });
+  });
+}
+
+function writeFile(path: string, position: number, bytes: Uint8Array): void {
+  const file = openSync(path, position === 0 ? "wx" : "r+", 0o600);
+  try {
+    for (let at = 0; at < bytes.length; ) {
+      at += writeSync(file, bytes, at, bytes.length - at, position + at);
+    }
+    fsyncSync(file);
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** npx passes on a Ctrl-C that the terminal has sent to both of them: the two count as one. */
+const SAME_INTERRUPT_MS = 200;
+
+function onInterrupt(run: () => void): void {
+  let lastMs = -Infinity;
+  const heard = (): void => {
+    if (performance.now() - lastMs < SAME_INTERRUPT_MS) return;
+    lastMs = performance.now();
+    run();
+  };
+  process.on("SIGINT", heard).on("SIGTERM", heard);
+}
+
 export function systemTerminal(words: readonly string[]): Terminal {
   // Whoever reads the output may stop early, as `head` does.
   process.stdout.on("error", () => process.exit(0));
@@ -82,6 +133,11 @@ export function systemTerminal(words: readonly string[]): Terminal {
     },
     lines: inputLines,
     converse,
+    question,
+    onInterrupt,
+    readFile: (path) => readFileSync(path),
+    writeFile,
+    abort: (code) => process.exit(code),
     sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
     exit(code) {
       process.exitCode = code;

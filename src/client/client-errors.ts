@@ -1,0 +1,26 @@
+/** The errors that the client throws. */
+
+/** A server's error reply. `code` is its first word, as in the embedded store's `StoreError`. */
+export class ReplyError extends Error {
+  readonly code: string;
+
+  constructor(text: string) {
+    super(text);
+    this.name = "ReplyError";
+    this.code = text.split(" ", 1)[0]!;
+  }
+}
+
+/**
+ * No reply came. With the code "UNREACHABLE" or "CLOSED" the command did not run. With "LOST" it
+ * may have run.
+ */
+export class ConnectionError extends Error {
+  readonly code: "UNREACHABLE" | "LOST" | "CLOSED";
+
+  constructor(code: ConnectionError["code"], text: string) {
+    super(text);
+    this.name = "ConnectionError";
+    this.code = code;
+  }
+}

@@ -1,0 +1,64 @@
+/** The client's side of a connection. It uses only Node's public modules, unlike the server's. */
+import { connect, isIP, type Socket } from "node:net";
+import type { ConnectionOptions } from "node:tls";
+
+export type TlsOptions = ConnectionOptions;
+/** A host that begins with "/" is the path of a unix socket. */
+export type Endpoint = { readonly host: string; readonly port: number };
+
+export type ClientSocket = {
+  /** Writes of one turn of the event loop leave together. */
+  write(data: string | Uint8Array): void;
+  listen(onData: (chunk: Buffer) => void, onClose: () => void): void;
+  destroy(): void;
+};
+
+const KEEP_ALIVE_MS = 15_000;
+
+function dial({ host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
+  if (host.startsWith("/")) return connect(host);
+  if (tls === undefined) return connect({ host, port });
+  const name = isIP(host) === 0 ? { servername: host } : {};
+  return process.getBuiltinModule("node:tls").connect({ ...name, ...tls, host, port });
+}
+
+function wrap(socket: Socket): ClientSocket {
+  const flush = (): void => socket.uncork();
+  return {
+    write(data) {
+      if (socket.writableCorked === 0) {
+        socket.cork();
+        void Promise.resolve().then(flush);
+      }
+      socket.write(data);
+    },
+    listen: (onData, onClose) => void socket.on("data", onData).on("close", onClose),
+    destroy: () => void socket.destroy(),
+  };
+}
+
+/** Rejects with the reason in a few words. */
+export function openSocket(
+  endpoint: Endpoint,
+  tls: TlsOptions | undefined,
+  timeoutMs: number,
+): Promise<ClientSocket> {
+  return new Promise((resolve, reject) => {
+    const socket = dial(endpoint, tls);
+    socket.setTimeout(timeoutMs, () => socket.destroy(new Error("Connection timed out")));
+    socket.on("error", (error: NodeJS.ErrnoException) => {
+      const reason = error.code === "ECONNREFUSED" ? "Connection refused" : error.message;
+      reject(new Error(reason || error.code));
+    });
+    socket.once("encrypted" in socket ? "secureConnect" : "connect", () => {
+      socket.setTimeout(0).setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS);
+      resolve(wrap(socket));
+    });
+  });
+}
+
+/** A host's address in numbers, IPv4 if it has one. */
+export async function ipOf(host: string): Promise<string> {
+  const found = await process.getBuiltinModule("node:dns").promises.lookup(host, { all: true });
+  return (found.find(({ family }) => family === 4) ?? found[0]!).address;
+}

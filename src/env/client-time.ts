@@ -1,0 +1,27 @@
+/** Time for clients and tools, which wait with promises. */
+
+/** Milliseconds of a clock that never goes back. */
+export function nowMs(): number {
+  return performance.now();
+}
+
+export function unixMs(): number {
+  return Date.now();
+}
+
+/** Keeps the process alive meanwhile. */
+export function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+/** Calls `run` every `ms` until the returned function is called. Keeps no process alive. */
+export function repeat(ms: number, run: () => void): () => void {
+  const timer = setInterval(run, ms);
+  timer.unref();
+  return () => clearInterval(timer);
+}
+
+/** Between a half of `ms` and all of it, so that many clients do not retry in step. */
+export function jittered(ms: number): number {
+  return ms * (0.5 + crypto.getRandomValues(new Uint8Array(1))[0]! / 510);
+}

@@ -1,0 +1,110 @@
+/**
+ * Lets the servers move slots by themselves, in one step for clients: CLUSTER MIGRATION of Redis 8.4
+ * and ZeroHop, CLUSTER MIGRATESLOTS of Valkey 9. Each product speaks only to its own kind.
+ */
+import { type Member, productOf } from "../../client/cluster-view.ts";
+import type { Peers, Request } from "../../client/peers.ts";
+import { fieldsOf, itemsOf } from "../../client/reply-values.ts";
+import { parseSlots, rangesOf } from "../../client/slot-ranges.ts";
+import { sleep } from "../../env/client-time.ts";
+import { type Context, order, Stopped, until } from "./job.ts";
+
+export type Way = "MIGRATION" | "MIGRATESLOTS" | "MIGRATE";
+
+export type Task = {
+  readonly id: string;
+  readonly slots: readonly number[];
+  readonly fromId: string;
+  readonly toId: string;
+  readonly state: "running" | "done" | "failed";
+  readonly error: string;
+  readonly pauseMs: number | null;
+};
+
+const ENDS: Readonly<Record<string, Task["state"]>> = {
+  completed: "done",
+  success: "done",
+  failed: "failed",
+  canceled: "failed",
+  cancelled: "failed",
+};
+
+const isValkey = (node: Member): boolean => productOf(node) === "Valkey";
+
+export async function bestWay(peers: Peers, from: Member, to: Member): Promise<Way> {
+  if (productOf(from) !== productOf(to)) return "MIGRATE";
+  const way = isValkey(from) ? "MIGRATESLOTS" : "MIGRATION";
+  for (const { address } of [from, to]) {
+    const [known] = itemsOf(await peers.ask(address, "COMMAND", "INFO", `cluster|${way}`));
+    if (itemsOf(known).length === 0) return "MIGRATE";
+  }
+  return way;
+}
+
+/** The moves that a node takes or took part in; none if it cannot move atomically. */
+export async function tasksOf(peers: Peers, node: Member): Promise<Task[]> {
+  const words = isValkey(node) ? ["GETSLOTMIGRATIONS"] : ["MIGRATION", "STATUS", "ALL"];
+  const tasks = itemsOf(await peers.ask(node.address, "CLUSTER", ...words)).map(fieldsOf);
+  return tasks.map((task) => ({
+    id: task["id"] ?? task["name"] ?? "",
+    slots: parseSlots(task["slots"] ?? task["slot_ranges"] ?? "") ?? [],
+    fromId: task["source"] ?? task["source_node"] ?? "",
+    toId: task["dest"] ?? task["target_node"] ?? "",
+    state: ENDS[task["state"] ?? ""] ?? "running",
+    error: task["last_error"] || task["message"] || `it is ${task["state"]}`,
+    pauseMs: "write_pause_ms" in task ? Number(task["write_pause_ms"]) : null,
+  }));
+}
+
+export async function runningTasks(peers: Peers, nodes: readonly Member[]): Promise<Task[]> {
+  const tasks = (await Promise.all(nodes.map((node) => tasksOf(peers, node)))).flat();
+  const running = tasks.filter(({ state }) => state === "running");
+  return [...new Map(running.map((task) => [task.id, task])).values()];
+}
+
+export async function cancelTasks(peers: Peers, node: Member): Promise<void> {
+  const words = isValkey(node) ? ["CANCELSLOTMIGRATIONS"] : ["MIGRATION", "CANCEL", "ALL"];
+  await peers.ask(node.address, "CLUSTER", ...words);
+}
+
+/** Returns how long writes were paused, if the server tells. */
+export async function moveAtomically(
+  context: Context,
+  from: Member,
+  to: Member,
+  slots: readonly number[],
+): Promise<number | null> {
+  const { peers } = context;
+  const ranges = rangesOf(slots).flat();
+  const driver = isValkey(from) ? from : to;
+  const request: Request = isValkey(from)
+    ? ["CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", ...ranges, "NODE", to.id]
+    : ["CLUSTER", "MIGRATION", "IMPORT", ...ranges];
+  // Valkey does not return the id, so the task is the one that was not there before.
+  const earlier = new Set((await tasksOf(peers, driver)).map(({ id }) => id));
+  await order(context, driver, [request]);
+  for (let pauseMs = 5; ; pauseMs = Math.min(pauseMs * 2, 200)) {
+    await sleep(pauseMs);
+    const task = (await tasksOf(peers, driver)).find(({ id }) => !earlier.has(id));
+    if (task?.state === "done") break;
+    // Redis retries a failed task for ever unless it is cancelled.
+    if (context.isStopping || task?.state !== "running") await cancelTasks(peers, driver);
+    if (task?.state === "running") continue;
+    if (context.isStopping) throw new Stopped();
+    throw new Error(
+      `the move from ${from.name} to ${to.name} failed: ${task?.error ?? "it is gone"}`,
+    );
+  }
+  // The source measures the pause, and takes no other task until it has ended this one.
+  let pauseMs: number | null = null;
+  await until(context, async () => {
+    const tasks = (await tasksOf(peers, from)).filter(
+      ({ id, toId }) => toId === to.id && !earlier.has(id),
+    );
+    pauseMs = tasks[0]?.pauseMs ?? null;
+    return tasks.some(({ state }) => state === "running")
+      ? `${from.name} has not ended the move`
+      : null;
+  });
+  return pauseMs;
+}

@@ -1,0 +1,223 @@
+/** What is wrong with a cluster, why, and which command mends it. Pure functions of a view. */
+import {
+  type Dispute,
+  figure,
+  isPrimary,
+  isUp,
+  livePrimaries,
+  type Member,
+  memberById,
+  replicasOf,
+  type View,
+} from "../../client/cluster-view.ts";
+import type { NodeLine } from "../../client/node-lines.ts";
+import { pairsOf } from "../../client/reply-values.ts";
+import { slotsText } from "../../client/slot-ranges.ts";
+import { counted, size } from "../wording.ts";
+import { hostOf } from "./placement.ts";
+import type { Finding } from "./plan.ts";
+
+export type OpenSlots = {
+  readonly slots: number[];
+  readonly owner: Member | undefined;
+  /** Where the slots are going, if all marks tell the same story. */
+  readonly to: Member | undefined;
+  readonly marked: readonly Member[];
+};
+
+const NEARLY_FULL = 0.9;
+const LAG_SECONDS_MAX = 10;
+
+/** "slot 5 is", "slots 5-9 are" */
+export function named(slots: readonly number[], one = "", many = ""): string {
+  return (
+    slots.length === 1 ? `slot ${slots[0]} ${one}` : `slots ${slotsText(slots, 4)} ${many}`
+  ).trim();
+}
+
+export function unowned(view: View): number[] {
+  return [...view.owners.keys()].filter((slot) => view.owners[slot] === undefined);
+}
+
+/** Pairs of live nodes of which the first does not know the second. */
+export function strangers(view: View): [Member, Member][] {
+  const live = view.members.filter(({ sees }) => sees.length > 0);
+  return live.flatMap((a) => {
+    const known = new Set(a.sees.map(({ id }) => id));
+    return live.filter(({ id }) => !known.has(id)).map((b): [Member, Member] => [a, b]);
+  });
+}
+
+export function disputeText(view: View, { slots, witness, believed, owner }: Dispute): string {
+  const claim = (line: NodeLine | undefined): string =>
+    line === undefined ? "nobody" : `${memberById(view, line.id)?.name}, epoch ${line.epoch}`;
+  const other = owner ?? memberById(view, believed?.id);
+  return `the nodes disagree about ${named(slots)} (${other?.name}: ${claim(owner)}; ${witness.name}: ${claim(believed)})`;
+}
+
+/** The slots that any primary marks as migrating or importing, grouped by their story. */
+export function openSlots(view: View): OpenSlots[] {
+  const primaries = livePrimaries(view);
+  const groups = new Map<string, OpenSlots>();
+  for (const slot of new Set(
+    primaries.flatMap((node) => [...node.migrating.keys(), ...node.importing.keys()]),
+  )) {
+    const owner = view.owners[slot];
+    const marked = primaries.filter((node) => node.migrating.has(slot) || node.importing.has(slot));
+    const targets = new Set(marked.map((node) => node.migrating.get(slot) ?? node.id));
+    const isClear =
+      targets.size === 1 &&
+      owner !== undefined &&
+      isUp(owner) &&
+      marked.every((node) => node.migrating.has(slot) === (node === owner));
+    const to = isClear ? primaries.find(({ id }) => targets.has(id)) : undefined;
+    const story = [owner, to, ...marked].map((node) => node?.id).join();
+    if (!groups.has(story)) groups.set(story, { slots: [], owner, to, marked });
+    groups.get(story)!.slots.push(slot);
+  }
+  return [...groups.values()];
+}
+
+/** Says how a replica trails its primary, such as "is 41 s behind"; null if it is in step. */
+export function trailing(replica: Member, primary: Member | undefined): string | null {
+  if (replica.info["master_link_status"] === "down") {
+    const seconds = figure(replica, "master_link_down_since_seconds");
+    if (figure(replica, "master_sync_in_progress") > 0 || seconds < 0)
+      return "has no complete copy yet";
+    return `is ${seconds} s behind`;
+  }
+  const lines = Object.entries(primary?.info ?? {}).filter(([name]) => /^slave\d/.test(name));
+  const own = lines
+    .map(([, text]) => pairsOf(text))
+    .find(({ ip, port }) => `${ip}:${port}` === replica.address);
+  const lag = Number(own?.["lag"]);
+  return lag > LAG_SECONDS_MAX ? `is ${lag} s behind` : null;
+}
+
+/** One phrase for the state of a node. */
+export function stateOf(view: View, node: Member): string {
+  if (!isUp(node)) return "does not answer";
+  if (isPrimary(node)) return "primary";
+  const lag = trailing(node, memberById(view, node.primaryId));
+  return `replica, ${lag?.replace(/^(is|has) /, "") ?? "in step"}`;
+}
+
+const problem = (what: string, why: string, ...mend: string[]): Finding => ({
+  level: "problem",
+  what,
+  why,
+  ...(mend.length > 0 && { mend }),
+});
+const warning = (what: string, why: string, ...mend: string[]): Finding => ({
+  ...problem(what, why, ...mend),
+  level: "warning",
+});
+
+function* slotFindings(view: View): Generator<Finding> {
+  const fix = ["fix", view.seed];
+  const lost = unowned(view);
+  if (lost.length > 0)
+    yield problem(`Nobody owns ${named(lost)}.`, "Clients get CLUSTERDOWN.", ...fix);
+  for (const dispute of new Map(view.disputes.map((each) => [each.slots[0], each])).values()) {
+    yield problem(
+      `T${disputeText(view, dispute).slice(1)}.`,
+      "Clients may be redirected in circles.",
+      ...fix,
+    );
+  }
+  for (const { slots, owner, to, marked } of openSlots(view)) {
+    const where = to
+      ? `from ${owner!.name} to ${to.name}`
+      : `at ${marked.map(({ name }) => name).join(", ")}`;
+    yield problem(
+      `The move of ${named(slots)} ${where} is not finished.`,
+      "Commands over several keys there may get TRYAGAIN.",
+      ...fix,
+    );
+  }
+  const [a, b] = strangers(view)[0] ?? [];
+  if (a && b)
+    yield problem(
+      `${a.name} does not know ${b.name}.`,
+      `Is the bus port ${b.busPort} open?`,
+      ...fix,
+    );
+}
+
+/** The findings that hold with or without a cluster. */
+export function* nodeFindings(view: View, node: Member): Generator<Finding> {
+  const { name, info } = node;
+  const lag = isPrimary(node) ? null : trailing(node, memberById(view, node.primaryId));
+  if (lag !== null) yield warning(`${name} ${lag}.`, "It cannot take over without losing writes.");
+  const [used, most] = [figure(node, "used_memory"), figure(node, "maxmemory")];
+  if (most > 0 && used > most * NEARLY_FULL && info["maxmemory_policy"] === "noeviction") {
+    yield warning(
+      `${name} is nearly full.`,
+      `It holds ${size(used)}, and refuses writes at ${size(most)}.`,
+    );
+  }
+  if (info["rdb_last_bgsave_status"] === "err" || info["aof_last_write_status"] === "err") {
+    yield problem(`${name} cannot write to its disk.`, "Its log says why.");
+  }
+}
+
+function* shardFindings(view: View, node: Member): Generator<Finding> {
+  const { name, slots } = node;
+  if (!isUp(node)) {
+    const what = `${name} does not answer (${node.silence}).`;
+    if (slots.length > 0)
+      yield problem(what, `It owns ${counted(slots.length, "slot")}.`, "fix", view.seed);
+    else
+      yield problem(
+        what,
+        "It owns no slots. Start it again, or remove it.",
+        "remove",
+        view.seed,
+        node.id.slice(0, 8),
+      );
+    return;
+  }
+  if (!isPrimary(node)) return;
+  const replicas = replicasOf(view, node).filter(isUp);
+  const isBeside = (other: Member): boolean => hostOf(other) === hostOf(node);
+  if (slots.length === 0) {
+    yield warning(`${name} has no slots.`, "It serves nothing.", "rebalance", view.seed);
+  } else if (replicas.length === 0 && !view.members.every(isPrimary)) {
+    yield warning(`${name} has no replica.`, "If it fails, nobody takes over its slots.");
+  } else if (replicas.length > 0 && replicas.every(isBeside) && !view.members.every(isBeside)) {
+    yield warning(
+      `${name} and its replica ${replicas[0]!.name} share a host.`,
+      "They would fail together.",
+    );
+  }
+}
+
+/** Problems first. */
+export function findingsOf(view: View): Finding[] {
+  const all = view.members.flatMap((node) => [
+    ...shardFindings(view, node),
+    ...nodeFindings(view, node),
+  ]);
+  all.push(...slotFindings(view));
+  const voters = view.members.filter(({ slots }) => slots.length > 0);
+  const live = voters.filter(isUp).length;
+  if (voters.length > 0 && live * 2 <= voters.length) {
+    all.unshift(
+      problem(
+        `Only ${live} of ${voters.length} primaries answer.`,
+        "No replica can be elected without a majority of them.",
+      ),
+    );
+  }
+  const problems = all.filter(({ level }) => level === "problem");
+  const down = view.members.find(({ info }) => info["cluster_state"] === "fail");
+  if (down !== undefined && problems.length === 0) {
+    problems.push(
+      problem(
+        `${down.name} says that the cluster is down.`,
+        "It has just started, or cannot reach the bus ports of the others.",
+      ),
+    );
+  }
+  return [...problems, ...all.filter(({ level }) => level === "warning")];
+}

@@ -1,0 +1,119 @@
+/**
+ * What the verbs have in common. A verb looks at the cluster, refuses or returns a job, and changes
+ * nothing. Only the job's steps do. The cluster is the only state: a job that was cut off is
+ * resumed by planning it again.
+ */
+import { normalAddress } from "../../client/addresses.ts";
+import type { Member, View } from "../../client/cluster-view.ts";
+import type { Peers, Request } from "../../client/peers.ts";
+import type { ServerReply } from "../../client/reply-reader.ts";
+import { stringOf } from "../../client/reply-values.ts";
+import { nowMs, sleep } from "../../env/client-time.ts";
+import { Refusal } from "../flags.ts";
+import type { Plan, Progress } from "./plan.ts";
+
+export type KeyCopy = { readonly key: Buffer; readonly dump: Buffer; readonly expiryMs: number };
+
+export type Context = {
+  readonly peers: Peers;
+  readonly seed: string;
+  /** Infinity for no limit. */
+  readonly bytesPerSecond: number;
+  /** True once the user has asked to stop at the next safe point. */
+  isStopping: boolean;
+  /** The slots that are half moved right now. */
+  openSlots: readonly number[];
+  note(text: string): void;
+  progress(progress: Progress): void;
+  /** Saves a key that is about to be overwritten or deleted, or throws. */
+  rescue(copy: KeyCopy): void;
+};
+
+export type Step = { readonly text: string; run(): Promise<unknown> };
+export type Job = Omit<Plan, "steps"> & { readonly steps: readonly Step[] };
+
+/** The job ended at a safe point because the user asked for it. */
+export class Stopped extends Error {}
+
+/** Long enough for one big key, or for a node that saves its configuration to a slow disk. */
+export const ORDER_PATIENCE_MS = 120_000;
+const EXPLAIN_AFTER_MS = 10_000;
+const GIVE_UP_AFTER_MS = 60_000;
+
+export function planOf(job: Job): Plan {
+  return { ...job, steps: job.steps.map((step) => step.text) };
+}
+
+export function stopIfAsked(context: Context): void {
+  if (context.isStopping) throw new Stopped();
+}
+
+export async function runJob(
+  context: Context,
+  job: Job,
+  begins: (step: Step) => void,
+): Promise<void> {
+  for (const step of job.steps) {
+    stopIfAsked(context);
+    begins(step);
+    await step.run();
+  }
+}
+
+/** Sends requests to a node. Throws at the first error reply that `harmless` does not match. */
+export async function order(
+  context: Context,
+  node: Member,
+  requests: readonly Request[],
+  harmless?: RegExp,
+): Promise<ServerReply[]> {
+  const replies = await context.peers.send(node.address, requests, ORDER_PATIENCE_MS);
+  const at = replies.findIndex((reply) => reply.mark === "-" && !harmless?.test(stringOf(reply)));
+  if (at < 0) return replies;
+  const words = requests[at]!.slice(0, 3).filter((word) => typeof word !== "object");
+  throw new Error(`${node.name} answered ${words.join(" ")} with: ${stringOf(replies[at])}`);
+}
+
+/** Waits until `obstacle` returns null. Explains one that stays, and at last throws it. */
+export async function until(
+  context: Context,
+  obstacle: () => Promise<string | null>,
+): Promise<void> {
+  let last = "";
+  let sinceMs = 0;
+  let explained = "";
+  for (let pauseMs = 10; ; pauseMs = Math.min(pauseMs * 2, 250)) {
+    const text = await obstacle();
+    if (text === null) return;
+    stopIfAsked(context);
+    if (text !== last) sinceMs = nowMs();
+    last = text;
+    if (nowMs() - sinceMs > GIVE_UP_AFTER_MS) throw new Error(text);
+    if (nowMs() - sinceMs > EXPLAIN_AFTER_MS && explained !== text) {
+      explained = text;
+      context.note(`Still waiting: ${text}`);
+    }
+    await sleep(pauseMs);
+  }
+}
+
+/** The members that a name, an address or the beginning of an id stands for. */
+export function matching({ peers }: Context, view: View, word: string): Member[] {
+  const wanted = normalAddress(word).replace(/^localhost:/, "127.0.0.1:");
+  const named = view.members.filter(
+    ({ name, address }) => name === word || address === wanted || peers.mapped(address) === wanted,
+  );
+  // A short number is a port: it must not pick a node whose id happens to begin with it.
+  if (named.length > 0 || /^\d{0,5}$/.test(word)) return named;
+  return view.members.filter(({ id }) => id.startsWith(word));
+}
+
+export function pick(context: Context, view: View, word: string): Member {
+  const found = matching(context, view, word);
+  if (found.length === 1) return found[0]!;
+  const reason = found.length === 0 ? "is no node of this cluster" : `fits ${found.length} nodes`;
+  throw new Refusal(
+    `${word} ${reason}.`,
+    `See the nodes and their ids: zerohop cluster check ${view.seed}`,
+  );
+}

@@ -1,0 +1,170 @@
+/** Turns a list of moves into a step that runs them batch by batch, and reports how far it is. */
+import { figure, type Member } from "../../client/cluster-view.ts";
+import { slotsText } from "../../client/slot-ranges.ts";
+import { nowMs, sleep } from "../../env/client-time.ts";
+import { Refusal } from "../flags.ts";
+import { counted, size, sum } from "../wording.ts";
+import { MOVER_NAME, untilAgreed } from "./agreement.ts";
+import { bestWay, moveAtomically, type Way } from "./atomic-moves.ts";
+import { type Context, type Step, stopIfAsked } from "./job.ts";
+import { KeyMover } from "./key-moves.ts";
+import type { PlannedMove, Progress } from "./plan.ts";
+import type { Loads } from "./slot-loads.ts";
+
+export type Move = {
+  readonly from: Member;
+  readonly to: Member;
+  readonly slots: readonly number[];
+};
+
+/** Few slots are open at a time, since commands over several keys must wait for them. */
+const KEY_BATCH = { slots: 64, bytes: 256 * 1024 };
+/** An atomic move costs the source a snapshot, so its batches are large. */
+const ATOMIC_BATCH = { slots: 1024, bytes: 256 * 1024 * 1024 };
+/** For the time left: a slot costs about as much as copying this many bytes. */
+const SLOT_BYTES = 4096;
+
+const total = (slots: readonly number[], column: Float64Array): number =>
+  sum(slots, (slot) => column[slot]!);
+
+class Run {
+  readonly #context: Context;
+  readonly #loads: Loads;
+  readonly #progress: Progress;
+  readonly #beganMs = nowMs();
+  readonly #work: number;
+  #bytes = 0;
+
+  constructor(context: Context, slots: readonly number[], loads: Loads) {
+    this.#context = context;
+    this.#loads = loads;
+    this.#work = total(slots, loads.memory) + slots.length * SLOT_BYTES;
+    this.#progress = {
+      from: "",
+      to: "",
+      slots: 0,
+      slotsTotal: slots.length,
+      keys: 0,
+      bytesPerSecond: 0,
+      leftMs: 0,
+      longestPauseMs: null,
+    };
+  }
+
+  *#batches(slots: readonly number[], most: typeof KEY_BATCH): Generator<number[]> {
+    const bytesMax = Math.min(most.bytes, this.#context.bytesPerSecond);
+    let batch: number[] = [];
+    let bytes = 0;
+    for (const slot of slots) {
+      batch.push(slot);
+      bytes += this.#loads.memory[slot]!;
+      if (batch.length < most.slots && bytes < bytesMax) continue;
+      yield batch;
+      batch = [];
+      bytes = 0;
+    }
+    if (batch.length > 0) yield batch;
+  }
+
+  /** Counts finished work, then waits as long as the rate limit asks. */
+  async #count(keys: number, bytes: number, pauseMs: number | null): Promise<void> {
+    const [context, progress] = [this.#context, this.#progress];
+    this.#bytes += bytes;
+    const dueMs = this.#beganMs + (1000 * this.#bytes) / context.bytesPerSecond;
+    const tookMs = Math.max(dueMs, nowMs()) - this.#beganMs;
+    const done = Math.max(1, this.#bytes + progress.slots * SLOT_BYTES);
+    progress.keys += keys;
+    progress.bytesPerSecond = Math.round((1000 * this.#bytes) / tookMs);
+    progress.leftMs = Math.round(Math.max(0, (tookMs * (this.#work - done)) / done));
+    if (pauseMs !== null) progress.longestPauseMs = Math.max(progress.longestPauseMs ?? 0, pauseMs);
+    context.progress({ ...progress });
+    while (nowMs() < dueMs && !context.isStopping) await sleep(Math.min(100, dueMs - nowMs()));
+  }
+
+  async move({ from, to, slots }: Move, way: Way): Promise<void> {
+    const context = this.#context;
+    const { keys, memory } = this.#loads;
+    Object.assign(this.#progress, { from: from.name, to: to.name });
+    const mover = new KeyMover(context, from, to, (slot, count, pauseMs) =>
+      this.#count(count, (count * memory[slot]!) / Math.max(1, keys[slot]!), pauseMs),
+    );
+    for (const batch of this.#batches(slots, way === "MIGRATE" ? KEY_BATCH : ATOMIC_BATCH)) {
+      stopIfAsked(context);
+      if (way === "MIGRATE") {
+        await mover.move(batch);
+        this.#progress.slots += batch.length;
+        await this.#count(0, 0, null);
+      } else {
+        const pauseMs = await moveAtomically(context, from, to, batch);
+        this.#progress.slots += batch.length;
+        await this.#count(total(batch, keys), total(batch, memory), pauseMs);
+      }
+    }
+    // The next target takes a new epoch without a vote, so it must have heard of this one's.
+    await untilAgreed(context);
+  }
+}
+
+/** How much of `value` a node gets, less what it gives. */
+export function gain(
+  node: Member,
+  moves: readonly Move[],
+  value: (slot: number) => number,
+): number {
+  const own = moves.filter(({ from, to }) => from === node || to === node);
+  return sum(own, ({ to, slots }) => (to === node ? 1 : -1) * sum(slots, value));
+}
+
+function refuseOverfull(
+  moves: readonly Move[],
+  loads: Loads,
+  advice: (node: Member) => string,
+): void {
+  for (const node of new Set(moves.map(({ to }) => to))) {
+    const more = gain(node, moves, (slot) => loads.memory[slot]!);
+    const [after, most] = [figure(node, "used_memory") + more, figure(node, "maxmemory")];
+    if (more <= 0 || most === 0 || after <= most) continue;
+    throw new Refusal(
+      `${node.name} would hold ${size(after)} and has maxmemory ${size(most)}.`,
+      advice(node),
+    );
+  }
+}
+
+/** `advice` says what to do about a target that has no room. */
+export async function planMoves(
+  context: Context,
+  moves: readonly Move[],
+  loads: Loads,
+  advice: (node: Member) => string,
+): Promise<{ steps: Step[]; moves: PlannedMove[] }> {
+  const { peers } = context;
+  refuseOverfull(moves, loads, advice);
+  for (const { from } of moves) {
+    const other = Object.keys(from.info).find((name) => /^db[1-9]/.test(name));
+    if (other === undefined) continue;
+    throw new Refusal(
+      `${from.name} has keys in database ${other.slice(2)}, and this tool moves database 0.`,
+      "Use: valkey-cli --cluster",
+    );
+  }
+  const ways = await Promise.all(moves.map(({ from, to }) => bestWay(peers, from, to)));
+  const all = moves.flatMap(({ slots }) => slots);
+  const run = async (): Promise<void> => {
+    for (const { to } of moves) await peers.ask(to.address, "CLIENT", "SETNAME", MOVER_NAME);
+    const running = new Run(context, all, loads);
+    for (const [i, move] of moves.entries()) await running.move(move, ways[i]!);
+  };
+  return {
+    steps: all.length === 0 ? [] : [{ text: `Move ${counted(all.length, "slot")}`, run }],
+    moves: moves.map(({ from, to, slots }, i) => ({
+      from: from.name,
+      to: to.name,
+      ranges: slotsText(slots),
+      slots: slots.length,
+      keys: total(slots, loads.keys),
+      bytes: total(slots, loads.memory),
+      way: ways[i]!,
+    })),
+  };
+}

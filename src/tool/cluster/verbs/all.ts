@@ -1,0 +1,52 @@
+/** The verbs that change a cluster, and what each takes on the command line. */
+import type { Flags } from "../../flags.ts";
+import type { Context, Job } from "../job.ts";
+import { fix } from "./fix.ts";
+import { add, create } from "./join.ts";
+import { failover } from "./promote.ts";
+import { remove } from "./remove.ts";
+import { rebalance, reshard } from "./spread.ts";
+
+export type Verb = {
+  /** The fewest and the most words after the verb, ADDRESS included. */
+  readonly words: readonly [number, number];
+  readonly flags: readonly string[];
+  plan(context: Context, flags: Flags): Promise<Job>;
+};
+
+export const VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
+  ["create", { words: [1, Infinity], flags: ["replicas="], plan: create }],
+  ["add", { words: [2, Infinity], flags: ["replica-of="], plan: add }],
+  ["remove", { words: [2, Infinity], flags: ["limit="], plan: remove }],
+  [
+    "reshard",
+    { words: [1, 1], flags: ["to=", "slots=", "count=", "from=", "limit="], plan: reshard },
+  ],
+  ["rebalance", { words: [1, 1], flags: ["by=", "weight=", "limit="], plan: rebalance }],
+  ["failover", { words: [1, 2], flags: ["away-from="], plan: failover }],
+  ["fix", { words: [1, Infinity], flags: ["force"], plan: fix }],
+]);
+
+export const HELP = `Start one here:
+  zerohop cluster [--primaries 3] [--replicas 1] [--port 7001] [--dir PATH] [--NAME VALUE ...]
+
+Look after one. ADDRESS is any node of it, NODE a name, an address or the beginning of an id:
+  check      ADDRESS               what is wrong, why, and which command mends it
+  create     ADDRESS ADDRESS ...   make one of empty nodes       [--replicas N: of each primary]
+  add        ADDRESS NEW ...       let nodes in                  [--replica-of NODE]
+  remove     ADDRESS NODE ...      empty nodes and drop them; dead ones too
+  reshard    ADDRESS --to NODE     move slots                    --slots 0-99,7000 | --count N [--from NODE]
+  rebalance  ADDRESS               spread evenly                 [--by slots|keys|memory|calls] [--weight NODE=2]
+  failover   ADDRESS NODE          make this replica a primary   or --away-from HOST: all primaries there
+  fix        ADDRESS ...           make a broken cluster whole   [--force: give up dead primaries]
+
+  --dry-run   show the plan and stop    --json         one object a line
+  --yes       do not ask                --limit 40mb   copy at most this much a second
+  --map FROM=TO   an address or host as seen from here
+  --user NAME, --tls, --ca FILE, --cert FILE, --key FILE
+  The password comes from ZEROHOP_PASSWORD or is asked for.
+
+Stopped half way? Give the same command again.
+Exit code: 0 done, or nothing to do; 1 something is wrong; 2 refused, nothing changed;
+3 stopped by you, nothing half moved.
+`;

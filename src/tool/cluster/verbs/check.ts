@@ -1,0 +1,67 @@
+/** `check`: a table of the nodes, and the findings. */
+import {
+  figure,
+  isPrimary,
+  keyCount,
+  livePrimaries,
+  type View,
+} from "../../../client/cluster-view.ts";
+import { fieldsOf, itemsOf } from "../../../client/reply-values.ts";
+import { slotsText } from "../../../client/slot-ranges.ts";
+import { calmView } from "../agreement.ts";
+import { findingsOf, stateOf } from "../findings.ts";
+import type { Context } from "../job.ts";
+import type { Finding } from "../plan.ts";
+
+export type NodeRow = {
+  readonly id: string;
+  readonly name: string;
+  readonly address: string;
+  readonly role: "primary" | "replica";
+  readonly primaryId: string | null;
+  readonly state: string;
+  readonly slots: number;
+  readonly ranges: string;
+  readonly keys: number;
+  readonly bytes: number;
+  readonly callsPerSecond: number;
+};
+
+export type Checkup = { readonly nodes: readonly NodeRow[]; readonly findings: readonly Finding[] };
+
+async function functionFindings({ peers }: Context, view: View): Promise<Finding[]> {
+  const nodes = livePrimaries(view);
+  const lists = await Promise.all(
+    nodes.map(({ address }) => peers.ask(address, "FUNCTION", "LIST", "WITHCODE")),
+  );
+  const codes = lists.map((list) =>
+    itemsOf(list)
+      .map((each) => fieldsOf(each)["library_code"])
+      .sort()
+      .join(),
+  );
+  const odd = nodes.find((_, i) => codes[i] !== codes[0]);
+  if (odd === undefined) return [];
+  const what = `${nodes[0]!.name} and ${odd.name} have different functions.`;
+  return [{ level: "warning", what, why: "Send FUNCTION LOAD REPLACE to every primary." }];
+}
+
+export async function check(context: Context): Promise<Checkup> {
+  const view = await calmView(context);
+  const nodes = view.members.map(
+    (node): NodeRow => ({
+      id: node.id,
+      name: node.name,
+      address: node.address,
+      role: isPrimary(node) ? "primary" : "replica",
+      primaryId: node.primaryId,
+      state: stateOf(view, node),
+      slots: node.slots.length,
+      ranges: slotsText(node.slots),
+      keys: keyCount(node),
+      bytes: figure(node, "used_memory"),
+      callsPerSecond: figure(node, "instantaneous_ops_per_sec"),
+    }),
+  );
+  return { nodes, findings: [...findingsOf(view), ...(await functionFindings(context, view))] };
+}

@@ -1,0 +1,208 @@
+/**
+ * `fix`: brings a broken cluster to a whole one. It works in stages, since each changes what the
+ * next one finds: links between nodes, dead primaries, owners of slots, then keys. One job is one
+ * stage, and the caller plans again until nothing is left.
+ */
+import {
+  isUp,
+  keyCount,
+  livePrimaries,
+  type Member,
+  memberById,
+  type View,
+} from "../../../client/cluster-view.ts";
+import { type Flags, Refusal } from "../../flags.ts";
+import { counted } from "../../wording.ts";
+import { calmView, finishStep, notServing, refuseSilent, untilAgreed } from "../agreement.ts";
+import { cancelTasks, runningTasks } from "../atomic-moves.ts";
+import { named, openSlots, strangers } from "../findings.ts";
+import { type Context, type Job, order, type Step, until } from "../job.ts";
+import { KeyMover, setSlots, TURNED_REPLICA } from "../key-moves.ts";
+import { countKeys } from "../slot-loads.ts";
+import { askNew, meet, meetSteps } from "./join.ts";
+import { candidates, promoteStep } from "./promote.ts";
+
+type Stage = (context: Context, view: View, flags: Flags) => Promise<Step[]>;
+
+function addTo<Key>(groups: Map<Key, number[]>, key: Key, slot: number): void {
+  if (!groups.has(key)) groups.set(key, []);
+  groups.get(key)!.push(slot);
+}
+
+/** Further addresses on the command line are members that came back somewhere else. */
+const mendLinks: Stage = async (context, view, flags) => {
+  const live = view.members.filter(isUp);
+  const given = flags.words.length > 1 ? await askNew(context, flags.words) : [];
+  const foreign = given.find(({ id }) => memberById(view, id) === undefined);
+  if (foreign)
+    throw new Refusal(
+      `${foreign.name} is no node of this cluster.`,
+      `Run: zerohop cluster add ${view.seed} ${foreign.address}`,
+    );
+  const moved = given.filter(({ id }) => !isUp(memberById(view, id)!));
+  if (moved.length === 0) return strangers(view).length > 0 ? meetSteps(context, live, live) : [];
+  const run = async (): Promise<void> => {
+    const all = [...live, ...moved];
+    for (const a of all) for (const b of all) if (a !== b) await meet(context, a, b);
+    await untilAgreed(context, (now) => {
+      const lost = moved.find(({ id }) => memberById(now, id)?.silence !== null);
+      return lost ? `the cluster has not found ${lost.address}` : null;
+    });
+  };
+  return [
+    {
+      text: `Tell the nodes the new addresses ${moved.map(({ address }) => address).join(", ")}`,
+      run,
+    },
+  ];
+};
+
+const replaceDead: Stage = async (context, view, flags) => {
+  const voters = view.members.filter(({ slots }) => slots.length > 0);
+  const dead = voters.filter((node) => !isUp(node));
+  const hasMajority = dead.length * 2 < voters.length;
+  const forced = `zerohop cluster fix ${view.seed} --force`;
+  return dead.flatMap((node) => {
+    if (!node.flags.some((flag) => flag.startsWith("fail"))) {
+      throw new Refusal(
+        `${node.name} does not answer here (${node.silence}), but its peers do not miss it.`,
+        `Wait for the node timeout, or name its address from here: --map ${node.address}=HOST:PORT`,
+      );
+    }
+    const [heir] = candidates(view, node);
+    if (!hasMajority && !flags.has("force")) {
+      throw new Refusal(
+        `${dead.length} of ${voters.length} primaries do not answer; they may be serving clients elsewhere.`,
+        `Start them. If they are gone for good: ${forced}`,
+      );
+    }
+    if (heir) return [promoteStep(context, heir, node, hasMajority ? "FORCE" : "TAKEOVER")];
+    if (flags.has("force")) return [];
+    throw new Refusal(
+      `${node.name} does not answer, and no replica has its ${counted(node.slots.length, "slot")}.`,
+      `Start it. To go on without its keys: ${forced}`,
+    );
+  });
+};
+
+/** Gives an ownerless slot to the primary that has most of its keys, else to the one with least slots. */
+async function chooseOwners({ peers }: Context, view: View): Promise<Map<Member, number[]>> {
+  const primaries = livePrimaries(view);
+  if (primaries.length === 0) refuseSilent(view, view.members);
+  const lost = [...view.owners.keys()].filter((slot) => view.owners[slot]?.silence !== null);
+  const counts = await Promise.all(primaries.map((node) => countKeys(peers, node, lost)));
+  const chosen = new Map<Member, number[]>();
+  const load = (node: Member): number => node.slots.length + (chosen.get(node)?.length ?? 0);
+  let taker: Member | undefined;
+  lost.forEach((slot, i) => {
+    const keys = counts.map((row) => row[i]!);
+    const most = Math.max(...keys);
+    if (taker === undefined || load(taker) >= view.owners.length / primaries.length) {
+      taker = primaries.reduce((a, b) => (load(b) < load(a) ? b : a));
+    }
+    addTo(chosen, most > 0 ? primaries[keys.indexOf(most)]! : taker, slot);
+  });
+  for (const slot of new Set(view.disputes.flatMap(({ slots }) => slots))) {
+    const owner = view.owners[slot];
+    if (owner !== undefined && isUp(owner)) addTo(chosen, owner, slot);
+  }
+  return chosen;
+}
+
+const settleOwners: Stage = async (context, view) => {
+  const steps = [...(await chooseOwners(context, view))].map(([owner, slots]): Step => {
+    const isLoss = slots.some((slot) => view.owners[slot]?.silence);
+    return {
+      text: `Make ${owner.name} the owner of ${named(slots)}${isLoss ? ", without the dead node's keys" : ""}`,
+      async run() {
+        for (const node of livePrimaries(view).filter((each) => each !== owner)) {
+          // A node that loses a slot by gossip deletes its keys. After DELSLOTS it keeps them.
+          const claimed = slots.filter((slot) =>
+            node.ranges.some(([a, b]) => a <= slot && slot <= b),
+          );
+          await context.peers.send(
+            node.address,
+            claimed.map((slot) => ["CLUSTER", "DELSLOTS", slot]),
+          );
+          await order(context, node, setSlots(slots, "NODE", owner.id), TURNED_REPLICA);
+        }
+        await order(context, owner, [
+          ["CLUSTER", "BUMPEPOCH"],
+          ...setSlots(slots, "NODE", owner.id),
+        ]);
+      },
+    };
+  });
+  if (steps.length > 0)
+    steps.push({
+      text: "Wait until every node serves",
+      run: () => untilAgreed(context, notServing),
+    });
+  return steps;
+};
+
+const cancelMoves: Stage = async (context, view) => {
+  const { peers } = context;
+  const primaries = livePrimaries(view);
+  const slots = (await runningTasks(peers, primaries)).flatMap((task) => task.slots);
+  const run = async (): Promise<void> => {
+    for (const node of primaries) await cancelTasks(peers, node);
+    await until(context, async () =>
+      (await runningTasks(peers, primaries)).length > 0 ? "a move has not ended" : null,
+    );
+  };
+  return slots.length === 0 ? [] : [{ text: `Cancel the running move of ${named(slots)}`, run }];
+};
+
+const closeSlots: Stage = async (context, view) =>
+  openSlots(view).map(({ slots, owner, to, marked }) => {
+    if (to !== undefined) return finishStep(context, owner!, to, slots);
+    return {
+      text: `Close ${named(slots)}, which ${owner!.name} keeps`,
+      async run() {
+        await order(context, owner!, setSlots(slots, "STABLE"));
+        for (const node of marked)
+          if (node !== owner) await new KeyMover(context, node, owner!).gather(slots);
+      },
+    };
+  });
+
+const gatherStrays: Stage = async (context, view) => {
+  const steps: Step[] = [];
+  for (const node of livePrimaries(view).filter((each) => keyCount(each) > 0)) {
+    const foreign = [...view.owners.keys()].filter((slot) => view.owners[slot] !== node);
+    const counts = await countKeys(context.peers, node, foreign);
+    const strays = new Map<Member, number[]>();
+    for (const slot of foreign.filter((_, i) => counts[i]! > 0))
+      addTo(strays, view.owners[slot]!, slot);
+    for (const [owner, slots] of strays) {
+      const text = `Bring the keys that ${node.name} has in ${named(slots)} to their owner ${owner.name}`;
+      steps.push({ text, run: () => new KeyMover(context, node, owner).gather(slots) });
+    }
+  }
+  return steps;
+};
+
+const STAGES: readonly (readonly [string, Stage])[] = [
+  ["Fix the links between the nodes", mendLinks],
+  ["Replace dead primaries", replaceDead],
+  ["Give every slot one owner", settleOwners],
+  ["End running moves", cancelMoves],
+  ["Close half-moved slots", closeSlots],
+  ["Gather stray keys", gatherStrays],
+];
+
+export async function fix(context: Context, flags: Flags): Promise<Job> {
+  const view = await calmView(context);
+  for (const [title, stage] of STAGES) {
+    const steps = await stage(context, view, flags);
+    if (steps.length > 0) return { title, steps, notes: [] };
+  }
+  const notes = view.members
+    .filter((node) => !isUp(node))
+    .map(
+      ({ name, id }) =>
+        `${name} does not answer. If it is gone for good: zerohop cluster remove ${view.seed} ${id.slice(0, 8)}`,
+    );
+  return { title: "Fix", steps: [], notes };
+}

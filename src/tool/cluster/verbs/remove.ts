@@ -1,0 +1,108 @@
+/** `remove`: empties nodes, finds their replicas a new primary, and has everybody forget them. */
+import {
+  isUp,
+  livePrimaries,
+  type Member,
+  readView,
+  replicasOf,
+  type View,
+} from "../../../client/cluster-view.ts";
+import { stringOf } from "../../../client/reply-values.ts";
+import { type Flags, Refusal } from "../../flags.ts";
+import { readyToMove } from "../agreement.ts";
+import { type Context, type Job, matching, order, pick, type Step, until } from "../job.ts";
+import { planMoves } from "../moving.ts";
+import { closeness } from "../placement.ts";
+import { readLoads } from "../slot-loads.ts";
+import { followStep, orderWhenLoaded } from "./join.ts";
+import { balancedMoves } from "./spread.ts";
+
+/** Gives each orphan to the farthest primary, and among those to the one with the fewest replicas. */
+function adoptionSteps(
+  context: Context,
+  view: View,
+  heirs: readonly Member[],
+  leaving: ReadonlySet<Member>,
+): Step[] {
+  const kept = (primary: Member): Member[] =>
+    replicasOf(view, primary).filter((node) => isUp(node) && !leaving.has(node));
+  const homes = heirs.map((primary) => ({ primary, count: kept(primary).length }));
+  return [...leaving].flatMap(kept).map((orphan) => {
+    const home = homes.toSorted(
+      (a, b) => closeness(a.primary, orphan) - closeness(b.primary, orphan) || a.count - b.count,
+    )[0]!;
+    home.count++;
+    return followStep(context, orphan, home.primary);
+  });
+}
+
+function farewellStep(context: Context, view: View, leaving: ReadonlySet<Member>): Step {
+  const live = view.members.filter(isUp);
+  const resets = live.filter((node) => leaving.has(node));
+  const names = (nodes: Iterable<Member>): string => [...nodes].map(({ name }) => name).join(", ");
+  return {
+    text: `Make the cluster forget ${names(leaving)}${resets.length > 0 ? `, and reset ${names(resets)}` : ""}`,
+    async run() {
+      const requests = [...leaving].map(({ id }) => ["CLUSTER", "FORGET", id]);
+      const staying = live.filter((node) => !leaving.has(node));
+      await until(context, async () => {
+        const replies = await Promise.all(
+          staying.map((node) => order(context, node, requests, /Unknown node|^LOADING/)),
+        );
+        const at = replies.findIndex(([reply]) => stringOf(reply).startsWith("LOADING"));
+        return at < 0 ? null : `${staying[at]!.name} is loading its data`;
+      });
+      for (const node of resets) await orderWhenLoaded(context, node, "RESET", "SOFT");
+    },
+  };
+}
+
+export async function remove(context: Context, flags: Flags): Promise<Job> {
+  const first = await readView(context.peers, context.seed);
+  const asked = flags.words.slice(1);
+  const words = asked.filter((word) => matching(context, first, word).length > 0);
+  const notes = asked
+    .filter((word) => !words.includes(word))
+    .map((word) => `${word} is not in the cluster.`);
+  const title = `Remove ${asked.join(", ")}`;
+  if (words.length === 0) return { title, steps: [], notes };
+  const open = first.members.flatMap((node) => [...node.migrating.values()]);
+  const holdsData = words
+    .map((word) => pick(context, first, word))
+    .some(({ id, slots, importing }) => slots.length + importing.size > 0 || open.includes(id));
+  const { view, steps } = holdsData
+    ? await readyToMove(context)
+    : { view: first, steps: [] as Step[] };
+  const leaving = new Set(words.map((word) => pick(context, view, word)));
+  const primaries = livePrimaries(view);
+  const heirs = primaries.filter((node) => !leaving.has(node));
+  if (heirs.length === 0)
+    throw new Refusal(
+      "no primary would be left.",
+      `Add one first: zerohop cluster add ${view.seed} NEW`,
+    );
+  const moves = balancedMoves(
+    primaries,
+    (node) => (leaving.has(node) ? { weight: 0 } : { weight: 1, keepsAll: true }),
+    () => 1,
+  );
+  const loads = await readLoads(context.peers, [...leaving]);
+  const planned = await planMoves(
+    context,
+    moves,
+    loads,
+    () => "Add a node first, or raise its maxmemory.",
+  );
+  steps.push(
+    ...planned.steps,
+    ...adoptionSteps(context, view, heirs, leaving),
+    farewellStep(context, view, leaving),
+  );
+  for (const node of view.members.filter((each) => !isUp(each))) {
+    const advice = leaving.has(node)
+      ? "Delete its nodes.conf before you start it again."
+      : "Run this again when it is back.";
+    notes.push(`${node.name} does not answer and is not told. ${advice}`);
+  }
+  return { title, steps, moves: planned.moves, notes };
+}
