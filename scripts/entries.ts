@@ -21,7 +21,7 @@ export type Entry = {
    * CommonJS, which also starts faster. A "door" holds only its own source: all that it imports
    * from the checkout, it takes from the engine.
    */
-  readonly commonJs?: "engine" | "door";
+  readonly commonJs?: "whole" | "door";
   /** The packages it imports go into the bundle, so that the published package needs none. */
   readonly bundles?: boolean;
   /** Subpath users import, when this can be imported. */
@@ -35,9 +35,11 @@ const ENTRIES: readonly Entry[] = [
   { name: "cli", source: "src/cli.ts" },
   { name: "engine", source: "src/engine.ts", commonJs: "engine" },
   { name: "local-cluster", source: "src/local-cluster.ts", commonJs: "door" },
+  { name: "engine", source: "src/engine.ts", commonJs: "whole" },
   { name: "thread", source: "src/thread.ts", commonJs: "door" },
   { name: "admin", source: "src/admin.ts", bundles: true },
   { name: "index", source: "src/index.ts", commonJs: "door", subpath: "." },
+  { name: "client", source: "src/client.ts", commonJs: "whole", subpath: "./client" },
   { name: "testing", source: "src/testing.ts", commonJs: "door", subpath: "./testing" },
 ];
 

@@ -27,7 +27,8 @@ const STEPS: readonly (readonly string[])[] = [
 ];
 /** Rooms beside the server: they know only these. */
 const APART: Readonly<Record<string, readonly string[]>> = {
-  client: ["base", "env", "protocol"],
+  // Of `embed` the client takes only the typed methods.
+  client: ["base", "env", "protocol", "embed"],
   tool: ["base", "rdb", "env", "protocol", "client"],
   console: ["base", "env", "protocol", "client", "tool"],
 };

@@ -32,7 +32,7 @@ export class Connection {
   private first: Waiting | null = null;
   private last: Waiting | null = null;
   /** Counted in ticks, so that a stall of this process does not count against the server. */
-  private silentMs = 0;
+  silentMs = 0;
   private stopTicks: (() => void) | null = null;
 
   private constructor(place: Endpoint, socket: ClientSocket) {

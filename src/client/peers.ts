@@ -106,6 +106,11 @@ export class Peers {
     return checked(await this.ask(address, ...words));
   }
 
+  /** The servers that have owed a reply for this long. */
+  stalled(ms: number): string[] {
+    return [...this.#open].filter(([{ silentMs }]) => silentMs >= ms).map(([, address]) => address);
+  }
+
   /** Closes every connection to one server. */
   drop(address: string): void {
     for (const [connection, to] of this.#open) if (to === address) connection.close();

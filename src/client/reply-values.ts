@@ -52,3 +52,21 @@ export function checked(reply: ServerReply): ServerReply {
   if (reply.mark === "-") throw new ReplyError(stringOf(reply));
   return reply;
 }
+
+/** A reply as the embedded store's `callBuffer` returns it. An error becomes a value too. */
+export function valueOf(reply: ServerReply): unknown {
+  if (reply.mark === "nil") return null;
+  if ("items" in reply) {
+    const items = reply.items.map(valueOf);
+    if (reply.mark !== "%") return items;
+    return new Map(
+      Array.from({ length: items.length / 2 }, (_, i) => [items[2 * i], items[2 * i + 1]]),
+    );
+  }
+  if (reply.mark === "$" || reply.mark === "+" || reply.mark === "=") return bytesOf(reply);
+  const text = stringOf(reply);
+  if (reply.mark === "-") return new ReplyError(text);
+  if (reply.mark === "#") return text === "t";
+  if (reply.mark === ",") return Number(text.replace("inf", "Infinity"));
+  return reply.mark === ":" && Number.isSafeInteger(Number(text)) ? Number(text) : BigInt(text);
+}

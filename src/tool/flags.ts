@@ -1,4 +1,6 @@
-/** The command line of `zerohop cluster VERB` and `zerohop console`, and the flags that they share. */
+/**
+ * The command line of `zerohop cluster VERB` and `zerohop console`, and the flags that they share.
+ */
 import { nearest } from "../base/nearest.ts";
 import type { Access } from "../client/peers.ts";
 import type { Terminal } from "../env/terminal.ts";

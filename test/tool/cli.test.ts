@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { after, before, describe, test } from "node:test";
 import { quote, splitWords } from "../../src/config/quoting.ts";
-import type { Terminal } from "../../src/env/terminal.ts";
+import { systemTerminal, type Terminal } from "../../src/env/terminal.ts";
 import { startServer } from "../../src/testing.ts";
 import { runCli } from "../../src/tool/cli/cli.ts";
 import { executable } from "../support/build.ts";
@@ -140,7 +140,7 @@ function talker(
 ): { terminal: Terminal; seen: string[] } {
   const seen: string[] = [];
   const terminal: Terminal = {
-    words,
+    ...systemTerminal(words),
     isTyped: true,
     isShown: true,
     variable: () => undefined,

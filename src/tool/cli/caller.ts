@@ -3,7 +3,9 @@
  */
 import { Connection, errorOf, type Word } from "../../client/connection.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
+import type { TlsOptions } from "../../env/client-socket.ts";
 import type { Place } from "../../env/network.ts";
+import type { Terminal } from "../../env/terminal.ts";
 import type { CliOptions } from "./options.ts";
 
 const REDIRECTS_MAX = 16;
@@ -18,9 +20,12 @@ export class Caller {
   onPush: (message: ServerReply) => void = () => {};
   private readonly options: CliOptions;
   private readonly complain: (text: string) => void;
+  private readonly tls: TlsOptions | undefined;
   private connection: Connection | null = null;
 
-  constructor(options: CliOptions, complain: (text: string) => void) {
+  constructor(options: CliOptions, { complain, readFile }: Terminal) {
+    const files = Object.entries(options.tlsFiles).map(([name, path]) => [name, readFile(path)]);
+    this.tls = options.isTls ? Object.fromEntries(files) : undefined;
     this.options = options;
     this.complain = complain;
     this.place = { host: options.host, port: options.port };
@@ -34,7 +39,7 @@ export class Caller {
   /** Rejects if nobody listens. */
   async open(): Promise<Connection> {
     if (this.connection?.isOpen === true) return this.connection;
-    const connection = await Connection.open(this.place);
+    const connection = await Connection.open(this.place, this.tls);
     this.connection = connection;
     this.isInMulti = false;
     connection.onPush = (message) => this.onPush(message);

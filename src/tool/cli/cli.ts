@@ -48,7 +48,7 @@ class Cli {
     this.words = words;
     this.options = options;
     this.format = options.format ?? (terminal.isShown ? "formatted" : "raw");
-    this.caller = new Caller(options, (text) => terminal.complain(text));
+    this.caller = new Caller(options, terminal);
   }
 
   /** Returns the exit code. */

@@ -6,6 +6,7 @@ from standard input, or talks with you.
   -h HOST  -p PORT  -n DATABASE     127.0.0.1, 6379 and 0 if not said
   -u redis://USER:PASSWORD@HOST:PORT/DATABASE
   -a PASSWORD  --user NAME          better: the password in REDISCLI_AUTH
+  --tls  [--cacert FILE] [--cert FILE --key FILE]
   -c                                follow redirects of a cluster
   -2  -3                            protocol; --json takes 3
   --raw  --no-raw  --json  --csv    how replies look; raw where no terminal shows them

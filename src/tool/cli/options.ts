@@ -7,6 +7,9 @@ export type CliOptions = {
   user: string;
   password: string;
   db: number;
+  isTls: boolean;
+  /** Paths of PEM files, by the name of Node's option. */
+  tlsFiles: { ca?: string; cert?: string; key?: string };
   proto: 0 | 2 | 3;
   /** Follows MOVED and ASK. */
   isCluster: boolean;
@@ -48,6 +51,9 @@ const WITH_VALUE: Readonly<Record<string, Setter>> = {
   "--pass": setPassword,
   "--user": (options, value) => (options.user = value),
   "-u": takeUrl,
+  "--cacert": (options, value) => (options.tlsFiles.ca = value),
+  "--cert": (options, value) => (options.tlsFiles.cert = value),
+  "--key": (options, value) => (options.tlsFiles.key = value),
   "-n": (options, value) => (options.db = number(value)),
   "-r": (options, value) => (options.repeat = number(value)),
   "-i": (options, value) => (options.intervalMs = number(value) * 1000),
@@ -61,6 +67,7 @@ const ALONE: Readonly<Record<string, (options: CliOptions) => void>> = {
   "-c": (options) => (options.isCluster = true),
   "-e": (options) => (options.failsOnError = true),
   "-x": (options) => (options.takesInput = true),
+  "--tls": (options) => (options.isTls = true),
   "--raw": (options) => (options.format = "raw"),
   "--no-raw": (options) => (options.format = "formatted"),
   "--csv": (options) => (options.format = "csv"),
@@ -74,11 +81,13 @@ const ALONE: Readonly<Record<string, (options: CliOptions) => void>> = {
 
 /** redis://user:password@host:port/database, every part but the scheme may be left out. */
 function takeUrl(options: CliOptions, value: string): void {
-  const parts = /^redis:\/\/(?:([^:@]*)(?::([^@]*))?@)?(\[[^\]]+\]|[^:/]*)(?::(\d+))?(?:\/(\d*))?$/;
+  const parts =
+    /^rediss?:\/\/(?:([^:@]*)(?::([^@]*))?@)?(\[[^\]]+\]|[^:/]*)(?::(\d+))?(?:\/(\d*))?$/;
   const found = parts.exec(value);
   if (found === null)
     throw new UsageError(`"${value}" is not like redis://user:password@host:port/0`);
   const [, user = "", password, host = "", port, db = ""] = found;
+  if (value.startsWith("rediss:")) options.isTls = true;
   // One word alone is the password.
   if (password !== undefined) options.user = decodeURIComponent(user);
   if (password !== undefined || user !== "") {
@@ -97,6 +106,8 @@ export function readOptions(words: readonly string[], password: string): CliOpti
     user: "",
     password,
     db: 0,
+    isTls: false,
+    tlsFiles: {},
     proto: 0,
     isCluster: false,
     format: null,

@@ -81,7 +81,9 @@ async function refuseOtherMover({ peers }: Context, view: View): Promise<void> {
   }
 }
 
-/** The step that finishes half-moved slots. It changes the members' `slots` to what they will be. */
+/**
+ * The step that finishes half-moved slots. It changes the members' `slots` to what they will be.
+ */
 export function finishStep(
   context: Context,
   from: Member,

@@ -1,6 +1,6 @@
 /**
- * Lets the servers move slots by themselves, in one step for clients: CLUSTER MIGRATION of Redis 8.4
- * and ZeroHop, CLUSTER MIGRATESLOTS of Valkey 9. Each product speaks only to its own kind.
+ * Lets the servers move slots by themselves, in one step for clients: CLUSTER MIGRATION of Redis
+ * 8.4 and ZeroHop, CLUSTER MIGRATESLOTS of Valkey 9. Each product speaks only to its own kind.
  */
 import { type Member, productOf } from "../../client/cluster-view.ts";
 import type { Peers, Request } from "../../client/peers.ts";

@@ -1,4 +1,6 @@
-/** Chooses primaries and replicas so that one host, or one zone, takes as little as possible down. */
+/**
+ * Chooses primaries and replicas so that one host, or one zone, takes as little as possible down.
+ */
 import { parseAddress } from "../../client/addresses.ts";
 import type { Fields } from "../../client/reply-values.ts";
 import { sum } from "../wording.ts";

@@ -31,14 +31,14 @@ export const HELP = `Start one here:
   zerohop cluster [--primaries 3] [--replicas 1] [--port 7001] [--dir PATH] [--NAME VALUE ...]
 
 Look after one. ADDRESS is any node of it, NODE a name, an address or the beginning of an id:
-  check      ADDRESS               what is wrong, why, and which command mends it
-  create     ADDRESS ADDRESS ...   make one of empty nodes       [--replicas N: of each primary]
-  add        ADDRESS NEW ...       let nodes in                  [--replica-of NODE]
-  remove     ADDRESS NODE ...      empty nodes and drop them; dead ones too
-  reshard    ADDRESS --to NODE     move slots                    --slots 0-99,7000 | --count N [--from NODE]
-  rebalance  ADDRESS               spread evenly                 [--by slots|keys|memory|calls] [--weight NODE=2]
-  failover   ADDRESS NODE          make this replica a primary   or --away-from HOST: all primaries there
-  fix        ADDRESS ...           make a broken cluster whole   [--force: give up dead primaries]
+  check      ADDRESS              what is wrong, why, and which command mends it
+  create     ADDRESS ADDRESS ...  make one of empty nodes      [--replicas N, for each primary]
+  add        ADDRESS NEW ...      let nodes in                 [--replica-of NODE]
+  remove     ADDRESS NODE ...     empty nodes and drop them; dead ones too
+  reshard    ADDRESS --to NODE    move --slots 0-99,7000       or --count N [--from NODE]
+  rebalance  ADDRESS              spread evenly    [--by slots|keys|memory|calls] [--weight NODE=2]
+  failover   ADDRESS NODE         make this replica a primary  or all --away-from HOST
+  fix        ADDRESS ...          make a broken cluster whole  [--force: give up dead primaries]
 
   --dry-run   show the plan and stop    --json         one object a line
   --yes       do not ask                --limit 40mb   copy at most this much a second

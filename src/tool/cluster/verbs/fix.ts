@@ -85,7 +85,10 @@ const replaceDead: Stage = async (context, view, flags) => {
   });
 };
 
-/** Gives an ownerless slot to the primary that has most of its keys, else to the one with least slots. */
+/**
+ * Gives an ownerless slot to the primary that has most of its keys, else to the one with least
+ * slots.
+ */
 async function chooseOwners({ peers }: Context, view: View): Promise<Map<Member, number[]>> {
   const primaries = livePrimaries(view);
   if (primaries.length === 0) refuseSilent(view, view.members);

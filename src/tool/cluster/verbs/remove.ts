@@ -17,7 +17,9 @@ import { readLoads } from "../slot-loads.ts";
 import { followStep, orderWhenLoaded } from "./join.ts";
 import { balancedMoves } from "./spread.ts";
 
-/** Gives each orphan to the farthest primary, and among those to the one with the fewest replicas. */
+/**
+ * Gives each orphan to the farthest primary, and among those to the one with the fewest replicas.
+ */
 function adoptionSteps(
   context: Context,
   view: View,

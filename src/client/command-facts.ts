@@ -1,0 +1,89 @@
+/** What a server's COMMAND says about each command: its flags, and where its keys are. */
+import type { Word } from "./connection.ts";
+import type { Request } from "./peers.ts";
+import type { ServerReply } from "./reply-reader.ts";
+import { type Fields, fieldsOf, itemsOf, mapOf, numberOf, stringOf } from "./reply-values.ts";
+
+export type Facts = {
+  /** In lower case; "config|get" for a subcommand. */
+  readonly name: string;
+  /** Flags and ACL categories. */
+  readonly marks: ReadonlySet<string>;
+  /** Each has the fields of a key specification's `begin_search` and `find_keys`. */
+  readonly keySpecs: readonly Fields[];
+};
+
+/** Commands that change the state of a connection, which others share. */
+export const STATEFUL: RegExp =
+  /^(multi|exec|discard|(un)?watch|[ps]?(un)?subscribe|monitor|p?sync|replconf|select|hello|auth|reset|quit|asking|read(only|write)|client\|(reply|tracking)|script\|debug)$/;
+
+export function lowerWord(word: Word | undefined): string {
+  return String(typeof word === "object" ? Buffer.from(word) : word).toLowerCase();
+}
+
+function keysBy(spec: Fields, words: Request): Word[] {
+  const field = (name: string): number => Number(spec[name]);
+  let first = field("index");
+  if ("keyword" in spec) {
+    const [keyword, from] = [lowerWord(spec["keyword"]), field("startfrom")];
+    first = words.findIndex((word, i) => i >= from && lowerWord(word) === keyword) + 1;
+  }
+  if (!(first > 0)) return [];
+  let last = first + field("lastkey");
+  if ("keynumidx" in spec) {
+    const count = Number(lowerWord(words[first + field("keynumidx")]));
+    first += field("firstkey");
+    last = first + (count - 1) * field("keystep");
+  } else if (last < first) {
+    last += Math.floor((words.length - first) / (field("limit") || 1));
+  }
+  return words.filter((_, i) => i >= first && i <= last && (i - first) % field("keystep") === 0);
+}
+
+export function keysOf(facts: Facts, words: Request): Word[] {
+  return facts.keySpecs.flatMap((spec) => keysBy(spec, words));
+}
+
+export function blocks({ name, marks }: Facts, words: Request): boolean {
+  if (name.startsWith("xread")) return words.some((word) => lowerWord(word) === "block");
+  return marks.has("@blocking");
+}
+
+export class CommandFacts {
+  readonly #byName = new Map<string, Facts>();
+  readonly #containers = new Set<string>();
+
+  /** Takes the reply of COMMAND. */
+  constructor(reply: ServerReply) {
+    for (const entry of itemsOf(reply)) this.#add(entry);
+  }
+
+  #add(entry: ServerReply): void {
+    const [word, , flags, first, last, step, categories, , specs, subcommands] = itemsOf(entry);
+    const name = stringOf(word).toLowerCase();
+    const keySpecs = itemsOf(specs)
+      .map(mapOf)
+      .map((spec) => {
+        const part = (key: string): Fields => fieldsOf(mapOf(spec.get(key)).get("spec"));
+        return { ...part("begin_search"), ...part("find_keys") };
+      });
+    // Before Redis 7 there are only the first key, the last key and a step.
+    if (specs === undefined) {
+      const lastkey = numberOf(last) - (numberOf(last) < 0 ? 0 : numberOf(first));
+      keySpecs.push({ index: stringOf(first), lastkey: String(lastkey), keystep: stringOf(step) });
+    }
+    const marks = new Set([...itemsOf(flags), ...itemsOf(categories)].map(stringOf));
+    this.#byName.set(name, { name, marks, keySpecs });
+    for (const subcommand of itemsOf(subcommands)) {
+      this.#containers.add(name);
+      this.#add(subcommand);
+    }
+  }
+
+  /** An unknown command has no marks and no keys. */
+  of(words: Request): Facts {
+    let name = lowerWord(words[0]);
+    if (this.#containers.has(name) && words.length > 1) name += `|${lowerWord(words[1])}`;
+    return this.#byName.get(name) ?? { name, marks: new Set(), keySpecs: [] };
+  }
+}

@@ -1,0 +1,77 @@
+/** The published types of `zerohop/client`. */
+import type { SortMethods } from "../../embed/methods/sort.ts";
+import type { Word } from "../../embed/types.ts";
+import type { Access } from "../peers.ts";
+
+export type ClientOptions = Access & {
+  /** The most redirects that one call follows; 16 by default. */
+  readonly retries?: number | undefined;
+  /** How long a call keeps retrying, and how long it waits for a silent node; 20 s by default. */
+  readonly timeoutMs?: number | undefined;
+  /** With "replica", reads may miss the latest writes; `session()` sees its own. */
+  readonly readFrom?: "primary" | "replica" | undefined;
+  /** More addresses to ask when the first one does not answer. */
+  readonly seeds?: readonly string[] | undefined;
+};
+
+type Later<Result> = [Result] extends [Generator<infer Item, void, undefined>]
+  ? AsyncGenerator<Item, void, undefined>
+  : Promise<Result>;
+
+/** The store's methods have up to three overloads. */
+type Overloads<A extends unknown[], R, B extends unknown[], S, C extends unknown[], T> = {
+  (...args: A): R;
+  (...args: B): S;
+  (...args: C): T;
+};
+
+/** The methods of the embedded store, with promises for results. */
+export type RemoteMethods = {
+  [Name in keyof SortMethods]: SortMethods[Name] extends Overloads<
+    infer A,
+    infer R,
+    infer B,
+    infer S,
+    infer C,
+    infer T
+  >
+    ? Overloads<A, Later<R>, B, Later<S>, C, Later<T>>
+    : never;
+};
+
+/** Commands over the keys of one slot that run together, or not at all. */
+export type ClientTransaction<Results extends unknown[] = []> = {
+  [Name in Exclude<keyof SortMethods, `${string}Iterator`>]: SortMethods[Name] extends Overloads<
+    infer A,
+    infer R,
+    infer B,
+    infer S,
+    infer C,
+    infer T
+  >
+    ? Overloads<
+        A,
+        ClientTransaction<[...Results, R]>,
+        B,
+        ClientTransaction<[...Results, S]>,
+        C,
+        ClientTransaction<[...Results, T]>
+      >
+    : never;
+} & {
+  call(...words: Word[]): ClientTransaction<[...Results, unknown]>;
+  /** If a command fails, the others still run, and this rejects with the first error. */
+  exec(): Promise<Results>;
+};
+
+export type Listener = (message: string, channel: string) => void;
+
+/** Messages of this channel may have been lost between the two Unix times. */
+export type Gap = { readonly channel: string; readonly fromMs: number; readonly toMs: number };
+
+/** A subscription that follows moved slots and failovers. */
+export interface Subscriber {
+  /** Called once a broken subscription works again. */
+  on(event: "gap", listener: (gap: Gap) => void): this;
+  close(): void;
+}

@@ -1,0 +1,213 @@
+/** The client that `zerohop/client` exports. Its typed methods are the embedded store's own. */
+import { sha1Hex } from "../../base/sha1.ts";
+import { type Deferred, decoded, defer, verbs } from "../../embed/methods/deferred.ts";
+import { checkWord } from "../../embed/request.ts";
+import type { Text, Word } from "../../embed/types.ts";
+import { normalAddress } from "../addresses.ts";
+import { ReplyError } from "../client-errors.ts";
+import type {
+  ClientOptions,
+  ClientTransaction,
+  Listener,
+  RemoteMethods,
+  Subscriber,
+} from "./client-types.ts";
+import { Router } from "./router.ts";
+import { readTraits, Sender } from "./sender.ts";
+import { type Kind, Subscription } from "./subscription.ts";
+
+type Page = { cursor: string; keys?: unknown[]; elements?: unknown[] };
+type Methods = Record<string, (...args: unknown[]) => Promise<Page>>;
+
+/** A word of a wrong type would corrupt the stream that other calls share. */
+function valid(words: Word[]): Word[] {
+  if (words.length === 0) throw new TypeError("a call needs the name of a command");
+  words.forEach((word, i) => checkWord(word, i));
+  return words;
+}
+
+class Queue {
+  readonly #sender: Sender;
+  readonly #calls: Deferred[] = [];
+
+  static {
+    for (const verb of verbs()) {
+      Reflect.set(Queue.prototype, verb, function (this: Queue, ...args: unknown[]) {
+        this.#calls.push(defer(verb, args));
+        return this;
+      });
+    }
+  }
+
+  constructor(sender: Sender) {
+    this.#sender = sender;
+  }
+
+  call(...words: Word[]): this {
+    this.#calls.push({ words: valid(words), result: decoded });
+    return this;
+  }
+
+  async exec(): Promise<unknown[]> {
+    const calls = this.#calls.splice(0);
+    const values = (await this.#sender.send(
+      calls.map(({ words }) => words),
+      { isAtomic: true },
+    )) as unknown[];
+    const error = values.find((value) => value instanceof ReplyError);
+    if (error !== undefined) throw error;
+    return calls.map((call, i) => call.result(values[i]));
+  }
+}
+
+const Typed: new () => RemoteMethods = class {} as never;
+
+/** Everything that sends commands: a client, or one of its sessions. */
+export class ClientSession extends Typed {
+  readonly #sender: Sender;
+
+  static {
+    for (const verb of verbs()) {
+      Reflect.set(Typed.prototype, verb, async function (this: ClientSession, ...args: unknown[]) {
+        const { words, result } = defer(verb, args);
+        return result(await this.#sender.spread(words));
+      });
+      if (!/^[hsz]?scan(Buffer)?$/.test(verb)) continue;
+      Reflect.set(
+        Typed.prototype,
+        `${verb}Iterator`,
+        async function* (this: Methods, ...args: unknown[]) {
+          let cursor = "0";
+          do {
+            const page = await this[verb]!(
+              ...args.toSpliced(verb.startsWith("scan") ? 0 : 1, 0, cursor),
+            );
+            yield* page.keys ?? page.elements!;
+            cursor = page.cursor;
+          } while (cursor !== "0");
+        },
+      );
+    }
+  }
+
+  /** @internal */
+  constructor(sender: Sender) {
+    super();
+    this.#sender = sender;
+  }
+
+  /** Sends any command to the node that serves `key`. */
+  async call(key: Text, ...words: Word[]): Promise<unknown> {
+    return decoded(await this.callBuffer(key, ...words));
+  }
+
+  /** Like `call`, with Buffers for strings. */
+  async callBuffer(key: Text, ...words: Word[]): Promise<unknown> {
+    return this.#sender.send([valid(words)], { key });
+  }
+
+  /** Sends a command to one node: the one that serves its keys, if it has any. */
+  async callAny(...words: Word[]): Promise<unknown> {
+    return decoded(await this.#sender.send([valid(words)]));
+  }
+
+  /** Sends a command to every primary, and returns their replies by address. */
+  async callAll(...words: Word[]): Promise<Map<string, unknown>> {
+    const { directory } = this.#sender.router;
+    await directory.refresh();
+    const replies = [...directory.primaries()].map(
+      async ([address, slot]) =>
+        [address, decoded(await this.#sender.send([valid(words)], { slot }))] as const,
+    );
+    return new Map(await Promise.all(replies));
+  }
+
+  /** Runs a Lua script by its hash, and sends the source only to nodes that lack it. */
+  async runScript(
+    source: string,
+    keys: readonly Text[] = [],
+    args: readonly Word[] = [],
+  ): Promise<unknown> {
+    const bytes = Buffer.from(source);
+    const rest = [keys.length, ...keys, ...args];
+    return this.callAny("EVALSHA", sha1Hex(bytes, 0, bytes.length), ...rest).catch((error) => {
+      if ((error as ReplyError).code !== "NOSCRIPT") throw error;
+      return this.callAny("EVAL", source, ...rest);
+    });
+  }
+
+  multi(): ClientTransaction {
+    return new Queue(this.#sender) as unknown as ClientTransaction;
+  }
+
+  publish(channel: Text, message: Text): Promise<number> {
+    return this.callAny("PUBLISH", channel, message) as Promise<number>;
+  }
+
+  spublish(channel: Text, message: Text): Promise<number> {
+    return this.call(channel, "SPUBLISH", channel, message) as Promise<number>;
+  }
+}
+
+/** A client for a cluster, for shard owners, for scoped writers, or for one server. */
+export class ClusterClient extends ClientSession {
+  readonly #sender: Sender;
+
+  private constructor(sender: Sender) {
+    super(sender);
+    this.#sender = sender;
+  }
+
+  /** Connects to any node, and finds the others. */
+  static async connect(
+    host: string,
+    port: number,
+    options: ClientOptions = {},
+  ): Promise<ClusterClient> {
+    const seeds = [`${host}:${port}`, ...(options.seeds ?? [])].map((seed) => normalAddress(seed));
+    const router = new Router(seeds, options);
+    try {
+      const failure = await router.directory.refresh();
+      if (failure !== null) throw failure;
+      return new ClusterClient(
+        new Sender(router, await readTraits(router), options.readFrom ?? "primary"),
+      );
+    } catch (error) {
+      router.close();
+      throw error;
+    }
+  }
+
+  /** A session reads from replicas, and still sees everything that it wrote itself. */
+  session(): ClientSession {
+    return new ClientSession(this.#sender.session());
+  }
+
+  #listen(kind: Kind, names: string | readonly string[], listener: Listener): Promise<Subscriber> {
+    const channels = [names].flat().map((name) => name.toWellFormed());
+    return new Subscription(this.#sender.router, kind, [...new Set(channels)], listener).start();
+  }
+
+  subscribe(channels: string | readonly string[], listener: Listener): Promise<Subscriber> {
+    return this.#listen("subscribe", channels, listener);
+  }
+
+  psubscribe(patterns: string | readonly string[], listener: Listener): Promise<Subscriber> {
+    return this.#listen("psubscribe", patterns, listener);
+  }
+
+  /** Subscribes to shard channels, each at the node that serves its slot. */
+  ssubscribe(channels: string | readonly string[], listener: Listener): Promise<Subscriber> {
+    return this.#listen("ssubscribe", channels, listener);
+  }
+
+  /** Subscribes to patterns such as `__keyevent@0__:*` on every primary. */
+  subscribeKeyspace(patterns: string | readonly string[], listener: Listener): Promise<Subscriber> {
+    return this.#listen("keyspace", patterns, listener);
+  }
+
+  /** Ends all connections and subscriptions. Calls that still wait reject. */
+  close(): void {
+    this.#sender.router.close();
+  }
+}

@@ -1,0 +1,194 @@
+/**
+ * Who serves what, as far as the client knows: slots in a cluster, the primary and its replicas
+ * without one, and the writers of scopes. Redirects patch it at once; a refresh reads it anew.
+ */
+import { keySlot } from "../../base/crc16.ts";
+import { jittered, nowMs, sleep } from "../../env/client-time.ts";
+import { SLOTS } from "../../limits.ts";
+import { normalAddress } from "../addresses.ts";
+import { ConnectionError } from "../client-errors.ts";
+import type { Word } from "../connection.ts";
+import type { Peers } from "../peers.ts";
+import type { ServerReply } from "../reply-reader.ts";
+import { bytesOf, checked, itemsOf, mapOf, numberOf, stringOf } from "../reply-values.ts";
+
+export type Shard = { readonly primary: string; readonly replicas: readonly string[] };
+type Scope = { readonly prefix: Buffer; address: string };
+
+const REFRESH_GAP_MS = 100;
+/** A refresh takes this many incomplete answers as the truth. */
+const OPINIONS_MAX = 3;
+
+export function bytesOfWord(word: Word): Uint8Array {
+  return typeof word === "object" ? word : Buffer.from(String(word));
+}
+
+export function slotOf(key: Word): number {
+  const bytes = bytesOfWord(key);
+  return keySlot(bytes, 0, bytes.length);
+}
+
+/** "?" is a node whose name the asked one does not know. */
+export function isDialable(address: string): boolean {
+  return !address.startsWith("?:");
+}
+
+function addressIn([host, port]: readonly ServerReply[], asked: string): string {
+  return normalAddress(`${stringOf(host)}:${stringOf(port)}`, asked);
+}
+
+export class Directory {
+  readonly shards: (Shard | undefined)[] = new Array(SLOTS).fill(undefined);
+  isCluster = false;
+  /** The node that answered the last refresh. */
+  informant: string;
+  /** Nodes that failed lately, and when. They are asked last. */
+  readonly suspects: Map<string, number> = new Map();
+  /** Longest prefix first. */
+  #scopes: Scope[] = [];
+  /** The members of a quorum, any of which may be the next primary. */
+  #members: string[] = [];
+  readonly #peers: Peers;
+  /** Kept by name, so that they resolve anew when every known node is gone. */
+  readonly #seeds: readonly string[];
+  #refreshing: Promise<Error | null> | null = null;
+  #nextRefreshMs = 0;
+  /** False once a server has not known SCOPE, so that its error counters stay quiet. */
+  #hasScopes = true;
+
+  /** `peers` are for the directory alone, so that its questions never queue behind commands. */
+  constructor(peers: Peers, seeds: readonly string[]) {
+    this.#peers = peers;
+    this.#seeds = seeds;
+    this.informant = seeds[0]!;
+  }
+
+  scopeOf(key: Word): { address: string } | undefined {
+    return this.#scopes.find(({ prefix }) =>
+      prefix.equals(bytesOfWord(key).subarray(0, prefix.length)),
+    );
+  }
+
+  /** Each primary with its first slot, in the order of those. */
+  primaries(): Map<string, number> {
+    const first = new Map<string, number>();
+    this.shards.forEach((shard, slot) => {
+      if (shard !== undefined && shard !== this.shards[slot - 1] && !first.has(shard.primary))
+        first.set(shard.primary, slot);
+    });
+    return first;
+  }
+
+  /** The nodes that serve something. */
+  nodes(): string[] {
+    const shards = [...new Set(this.shards)].flatMap((shard) =>
+      shard ? [shard.primary, ...shard.replicas] : [],
+    );
+    return [...new Set([...shards, ...this.#scopes.map(({ address }) => address)])];
+  }
+
+  /** Joins the refresh that runs, or starts one. Resolves with an error if no node answered. */
+  refresh(): Promise<Error | null> {
+    this.#refreshing ??= this.#askAround().finally(() => {
+      this.#refreshing = null;
+      this.#nextRefreshMs = nowMs() + jittered(REFRESH_GAP_MS);
+    });
+    return this.#refreshing;
+  }
+
+  async #askAround(): Promise<Error | null> {
+    if (nowMs() < this.#nextRefreshMs) await sleep(this.#nextRefreshMs - nowMs());
+    const ranked = [...new Set([...this.nodes(), ...this.#members, ...this.#seeds])]
+      .map((address) => ({ address, rank: (this.suspects.get(address) ?? 0) + jittered(1) }))
+      .sort((a, b) => a.rank - b.rank);
+    const causes: string[] = [];
+    let opinions = 0;
+    for (const { address } of ranked) {
+      try {
+        const isComplete = await this.#ask(address);
+        this.informant = address;
+        if (isComplete || ++opinions === OPINIONS_MAX) return null;
+      } catch (error) {
+        const { message } = error as Error;
+        this.suspects.set(address, nowMs());
+        causes.push(error instanceof ConnectionError ? message : `${address}: ${message}`);
+      } finally {
+        this.#peers.drop(address);
+      }
+    }
+    return opinions > 0
+      ? null
+      : new ConnectionError(
+          "UNREACHABLE",
+          `No node tells who serves the keys. ${causes.join("; ")}`,
+        );
+  }
+
+  /** Returns whether the answer covered every slot. */
+  async #ask(address: string): Promise<boolean> {
+    const [slots, hello] = await this.#peers.send(address, [
+      ["CLUSTER", "SLOTS"],
+      ["HELLO", 3],
+    ]);
+    const isMember = stringOf(mapOf(checked(hello!)).get("mode")) === "cluster";
+    if (isMember) checked(slots!);
+    this.isCluster = slots!.mark !== "-";
+    if (this.#hasScopes) await this.#askScopes(address);
+    if (this.isCluster) return this.#takeSlots(slots!, address);
+    let primary = address;
+    let role = itemsOf(await this.#peers.ask(address, "ROLE"));
+    if (stringOf(role[0]) === "slave") {
+      if (numberOf(role[2]) === 0) return false;
+      primary = addressIn(role.slice(1), address);
+      role = [];
+    }
+    const known = this.shards[0]?.primary === primary ? this.shards[0].replicas : [];
+    const replicas =
+      primary === address
+        ? itemsOf(role[2]).map((each) => addressIn(itemsOf(each), address))
+        : [...new Set([...known, address])];
+    this.shards.fill({ primary, replicas });
+    return true;
+  }
+
+  async #askScopes(address: string): Promise<void> {
+    const [scopes, members] = await this.#peers.send(address, [
+      ["SCOPE", "LIST"],
+      ["QUORUM", "MEMBERS"],
+    ]);
+    this.#hasScopes = ![scopes, members].every((reply) => stringOf(reply).startsWith("ERR"));
+    if (members!.mark !== "-")
+      this.#members = itemsOf(members).map((member) =>
+        normalAddress(stringOf(mapOf(member).get("address"))),
+      );
+    if (scopes!.mark === "-") return;
+    this.#scopes = itemsOf(scopes)
+      .map(mapOf)
+      .filter((scope) => stringOf(scope.get("address")) !== "")
+      .map((scope) => ({
+        prefix: bytesOf(scope.get("prefix")),
+        address: normalAddress(stringOf(scope.get("address"))),
+      }))
+      .sort((a, b) => b.prefix.length - a.prefix.length);
+  }
+
+  /** Slots that the answer leaves out keep their last owner. */
+  #takeSlots(reply: ServerReply, asked: string): boolean {
+    let covered = 0;
+    for (const [first, last, ...nodes] of itemsOf(reply).map(itemsOf)) {
+      const [primary, ...replicas] = nodes.map((node) => addressIn(itemsOf(node), asked));
+      if (primary === undefined || !isDialable(primary)) continue;
+      this.shards.fill(
+        { primary, replicas: replicas.filter(isDialable) },
+        numberOf(first),
+        numberOf(last) + 1,
+      );
+      covered += numberOf(last) + 1 - numberOf(first);
+    }
+    return covered === SLOTS;
+  }
+
+  close(): void {
+    this.#peers.close();
+  }
+}

@@ -1,0 +1,193 @@
+/**
+ * Takes one command or transaction to the node that serves it. It tries again only if the command
+ * certainly did not run, or only reads: a write whose connection is lost is never sent twice.
+ */
+import { nowMs, repeat } from "../../env/client-time.ts";
+import { normalAddress } from "../addresses.ts";
+import { ConnectionError, ReplyError } from "../client-errors.ts";
+import type { Word } from "../connection.ts";
+import { exchange, Peers, type Request } from "../peers.ts";
+import type { ServerReply } from "../reply-reader.ts";
+import { stringOf } from "../reply-values.ts";
+import { BackOff, TIMEOUT_MS } from "./back-off.ts";
+import type { ClientOptions } from "./client-types.ts";
+import { Directory, isDialable } from "./directory.ts";
+
+/** A session's last write to a slot. Without a token, only the primary is sure to have it. */
+export type Written = { token: string | null };
+
+export type Errand = {
+  /** One command, or a transaction from MULTI to EXEC. */
+  readonly requests: readonly Request[];
+  /** Null if any node will do. */
+  readonly slot: number | null;
+  readonly key?: Word | undefined;
+  readonly isRead: boolean;
+  readonly blocks?: boolean;
+  readonly prefersReplica?: boolean;
+  /** A write fills this in; a read must see it. */
+  readonly written?: Written | undefined;
+};
+
+type Target = { readonly address: string; readonly kind: "primary" | "replica" | "importer" };
+
+/** Refusals that pass by themselves, and those that mean that the directory is out of date. */
+const PASSING = /^(TRYAGAIN|QUIESCED) /;
+const OUTDATED =
+  /^(CLUSTERDOWN|LOADING|MASTERDOWN|STALE|READONLY|MOVED|ASK) |^NOREPLICAS .*fenced|^UNBLOCKED .*state changed/;
+const REDIRECT = /^(?:(MOVED|ASK) (\d+)|MISDIRECTED writer is) (\S*:\d+)$/;
+/** An error from inside a script, which may have written before it. A replica has not. */
+const MID_SCRIPT = /^(?!READONLY).* script: /;
+/** Other reads queue behind REPL WAIT, so the primary is asked instead of waiting for long. */
+const CATCH_UP_MS = 100;
+const STALL_MS = 1000;
+const SUSPECT_MS = 5000;
+const REFRESH_PATIENCE_MS = 5000;
+
+export class Router {
+  readonly peers: Peers;
+  readonly directory: Directory;
+  readonly timeoutMs: number;
+  /** Connections that have said READONLY. On the others, a demoted primary redirects reads too. */
+  readonly #readers: Peers;
+  readonly #redirectsMax: number;
+  readonly #stopWatching: () => void;
+  #turn = 0;
+
+  constructor(seeds: readonly string[], options: ClientOptions) {
+    this.timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
+    this.#redirectsMax = options.retries ?? 16;
+    this.peers = new Peers(options, this.timeoutMs, [["HELLO", 3]]);
+    this.#readers = new Peers(options, this.timeoutMs, [["HELLO", 3], ["READONLY"]]);
+    this.directory = new Directory(
+      new Peers(options, Math.min(this.timeoutMs, REFRESH_PATIENCE_MS)),
+      seeds,
+    );
+    this.#stopWatching = repeat(STALL_MS / 2, () => void this.#dropReplaced());
+  }
+
+  /** A machine that lost power closes nothing. Its calls end once another node has its place. */
+  async #dropReplaced(): Promise<void> {
+    for (const peers of [this.peers, this.#readers]) {
+      const stalled = peers.stalled(STALL_MS);
+      if (stalled.length === 0) continue;
+      for (const address of stalled) this.directory.suspects.set(address, nowMs());
+      await this.directory.refresh();
+      const listed = this.directory.nodes();
+      for (const address of peers.stalled(STALL_MS))
+        if (!listed.includes(address)) peers.drop(address);
+    }
+  }
+
+  #choose({ slot, key, prefersReplica, written }: Errand, isFirst: boolean): Target {
+    const { shards, suspects, informant } = this.directory;
+    const scope = key === undefined ? undefined : this.directory.scopeOf(key);
+    const shard =
+      slot === null && !isFirst && this.directory.isCluster ? undefined : shards[slot ?? 0];
+    if (prefersReplica && isFirst && scope === undefined && written?.token !== null) {
+      const sound = shard?.replicas.filter(
+        (each) => nowMs() - (suspects.get(each) ?? -Infinity) > SUSPECT_MS,
+      );
+      if (sound?.length) return { address: sound[this.#turn++ % sound.length]!, kind: "replica" };
+    }
+    return { address: scope?.address ?? shard?.primary ?? informant, kind: "primary" };
+  }
+
+  /** Returns the last reply. Throws the first error, which is the cause of a later EXECABORT. */
+  async #attempt(
+    { requests, isRead, blocks, written }: Errand,
+    { address, kind }: Target,
+  ): Promise<ServerReply> {
+    const all = [...requests];
+    if (kind === "importer") all.unshift(["ASKING"]);
+    if (kind === "replica" && written?.token)
+      all.unshift(["REPL", "WAIT", written.token, "TIMEOUT", CATCH_UP_MS]);
+    const wantsToken = written !== undefined && !isRead;
+    if (wantsToken) all.push(["REPL", "TOKEN"]);
+    const peers = kind === "replica" ? this.#readers : this.peers;
+    const own = blocks ? await peers.open(address) : null;
+    const replies = await (own
+      ? exchange(own, address, all, Infinity).finally(() => own.close())
+      : peers.send(address, all));
+    const token = wantsToken ? replies.pop() : undefined;
+    const error = replies.find(({ mark }) => mark === "-");
+    if (error !== undefined) throw new ReplyError(stringOf(error));
+    if (token?.mark === "$") written!.token = stringOf(token);
+    return replies.at(-1)!;
+  }
+
+  /** Notes what a redirect teaches, and returns where it leads. */
+  #redirect(errand: Errand, { message }: Error, from: Target): Target | null {
+    const [, kind, slot, place] = REDIRECT.exec(message) ?? [];
+    if (place === undefined || !isDialable(place)) return null;
+    const address = normalAddress(place, from.address);
+    if (kind === "ASK") return { address, kind: "importer" };
+    if (kind === "MOVED") {
+      this.directory.shards[Number(slot)] = { primary: address, replicas: [] };
+    } else {
+      if (from.kind === "replica") return null;
+      const scope = errand.key === undefined ? undefined : this.directory.scopeOf(errand.key);
+      if (scope !== undefined) scope.address = address;
+    }
+    void this.directory.refresh();
+    return { address, kind: "primary" };
+  }
+
+  /** Whether the errand may be sent again. Starts a refresh if the directory may be to blame. */
+  #mayRetry(errand: Errand, error: Error, { address, kind }: Target): boolean {
+    if (error instanceof ConnectionError) {
+      if (this.peers.isClosed) return false;
+      this.directory.suspects.set(address, nowMs());
+      void this.directory.refresh();
+      return errand.isRead || error.code === "UNREACHABLE";
+    }
+    if (kind === "replica") return true;
+    if (MID_SCRIPT.test(error.message)) return false;
+    if (!OUTDATED.test(error.message)) return PASSING.test(error.message);
+    void this.directory.refresh();
+    return true;
+  }
+
+  #explained(error: Error, { address }: Target): Error {
+    const { informant } = this.directory;
+    if (
+      !(error instanceof ConnectionError) ||
+      error.code !== "UNREACHABLE" ||
+      informant === address
+    )
+      return error;
+    const hint = `${informant} announces this address. If the node has another one from here, set addressMap.`;
+    return new ConnectionError(error.code, `${error.message}. ${hint}`);
+  }
+
+  async run(errand: Errand): Promise<ServerReply> {
+    // A blocking command may wait for any time before its first refusal.
+    let backOff = errand.blocks ? null : new BackOff(this.timeoutMs);
+    let target = this.#choose(errand, true);
+    for (let redirects = 0; ; ) {
+      try {
+        return await this.#attempt(errand, target);
+      } catch (thrown) {
+        const error = thrown as Error;
+        backOff ??= new BackOff(this.timeoutMs);
+        const next = this.#redirect(errand, error, target);
+        if (
+          next === null ? !this.#mayRetry(errand, error, target) : ++redirects > this.#redirectsMax
+        )
+          throw error;
+        // Nodes that point at each other need a moment to agree.
+        if (next === null ? target.kind !== "replica" : redirects > 2)
+          await backOff.pause(this.#explained(error, target));
+        if (next === null) redirects = 0;
+        target = next ?? this.#choose(errand, false);
+      }
+    }
+  }
+
+  close(): void {
+    this.#stopWatching();
+    this.peers.close();
+    this.#readers.close();
+    this.directory.close();
+  }
+}

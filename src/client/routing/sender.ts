@@ -1,0 +1,178 @@
+/** Turns commands into errands: finds their keys, and splits those that span slots or nodes. */
+import { ReplyError } from "../client-errors.ts";
+import { blocks, CommandFacts, keysOf, STATEFUL } from "../command-facts.ts";
+import type { Word } from "../connection.ts";
+import type { Request } from "../peers.ts";
+import { checked, fieldsOf, valueOf } from "../reply-values.ts";
+import { bytesOfWord, slotOf } from "./directory.ts";
+import type { Router, Written } from "./router.ts";
+
+/** What the servers said about themselves when the client connected. */
+export type Traits = {
+  readonly commands: CommandFacts;
+  /** Shard owners that serve commands over several slots, or that each show all keys. */
+  readonly takesCrossSlot: boolean;
+  readonly sharesKeyspace: boolean;
+};
+
+type Merge = (values: unknown[]) => unknown;
+
+const total: Merge = (values) => (values as number[]).reduce((a, b) => a + b, 0);
+const SPLIT = new Set(["del", "unlink", "exists", "touch", "mget"]);
+const EVERYWHERE = new Map<string, Merge>([
+  ["dbsize", total],
+  ["keys", (values) => values.flat()],
+  ["flushall", ([ok]) => ok],
+  ["flushdb", ([ok]) => ok],
+  [
+    "randomkey",
+    (values) => {
+      const keys = values.filter((key) => key !== null) as Buffer[];
+      // The keys are random, and so is the sum of their slots.
+      return keys[(total(keys.map(slotOf)) as number) % keys.length] ?? null;
+    },
+  ],
+]);
+
+export async function readTraits({ peers, directory }: Router): Promise<Traits> {
+  const [table, config] = await peers.send(directory.informant, [
+    ["COMMAND"],
+    ["CONFIG", "GET", "shard-owners*"],
+  ]);
+  const settings = fieldsOf(config)["shard-owners"] === "no" ? {} : fieldsOf(config);
+  return {
+    commands: new CommandFacts(checked(table!)),
+    takesCrossSlot: !directory.isCluster || settings["shard-owners-cross-slot"] === "yes",
+    sharesKeyspace: settings["shard-owners-keyspace"] === "all",
+  };
+}
+
+export class Sender {
+  readonly router: Router;
+  readonly #traits: Traits;
+  #prefersReplica: boolean;
+  /** A session's last write to each slot; null outside a session. */
+  readonly #written: Map<number, Written> | null;
+
+  constructor(router: Router, traits: Traits, reads: "primary" | "replica" | "session") {
+    this.router = router;
+    this.#traits = traits;
+    this.#prefersReplica = reads !== "primary";
+    this.#written = reads === "session" ? new Map() : null;
+  }
+
+  session(): Sender {
+    return new Sender(this.router, this.#traits, "session");
+  }
+
+  /** Sends a typed method's command wherever it must go. */
+  async spread(words: Request): Promise<unknown> {
+    const { name } = this.#traits.commands.of(words);
+    if (name === "scan") return this.#scan(words);
+    if (SPLIT.has(name) && words.length > 2 && !this.#traits.takesCrossSlot)
+      return this.#split(words, name);
+    const merge = EVERYWHERE.get(name);
+    if (merge === undefined) return this.send([words]);
+    await this.router.directory.refresh();
+    return merge(
+      await Promise.all(this.#keyHolders().map(([, slot]) => this.send([words], { slot }))),
+    );
+  }
+
+  #keyHolders(): [address: string, slot: number][] {
+    const all = [...this.router.directory.primaries()];
+    if (all.length === 0) throw new ReplyError("CLUSTERDOWN Hash slot not served");
+    return this.#traits.sharesKeyspace ? all.slice(0, 1) : all;
+  }
+
+  async #split([command, ...keys]: Request, name: string): Promise<unknown> {
+    const groups = new Map<number, number[]>();
+    keys.map(slotOf).forEach((slot, i) => groups.get(slot)?.push(i) ?? groups.set(slot, [i]));
+    const places = [...groups.values()];
+    const values = await Promise.all(
+      places.map((group) => this.send([[command!, ...group.map((i) => keys[i]!)]])),
+    );
+    if (name !== "mget") return total(values);
+    const found = values.flat();
+    const ordered = new Array<unknown>(keys.length);
+    places.flat().forEach((place, i) => (ordered[place] = found[i]));
+    return ordered;
+  }
+
+  /** The cursor is `slot/cursor/address`. A shard whose primary has changed starts over. */
+  async #scan([command, given, ...options]: Request): Promise<unknown> {
+    if (String(given) === "0") await this.router.directory.refresh();
+    const [from, cursor, scanned] = String(given).split("/");
+    const [here, following] = this.#keyHolders().filter(
+      ([address, slot]) => slot >= Number(from) || address === scanned,
+    );
+    if (here === undefined) return [Buffer.from("0"), []];
+    const [address, slot] = here;
+    const [next, keys] = (await this.send(
+      [[command!, address === scanned ? cursor! : 0, ...options]],
+      { slot },
+    )) as Buffer[];
+    const isSameNode = this.router.directory.shards[slot]?.primary === address;
+    const isOver = isSameNode && String(next) === "0";
+    return [Buffer.from(isOver ? String(following?.[1] ?? 0) : `${slot}/${next}/${address}`), keys];
+  }
+
+  #refuseCrossSlot(keys: readonly Word[], slots: readonly number[]): void {
+    const other = slots.findIndex((slot) => slot !== slots[0]);
+    if (other < 0 || this.#traits.takesCrossSlot) return;
+    const where = (i: number): string =>
+      `"${Buffer.from(bytesOfWord(keys[i]!))}" is in slot ${slots[i]}`;
+    throw new ReplyError(
+      `CROSSSLOT Keys in request don't hash to the same slot: ${where(0)}, ${where(other)}. Give them one {tag}.`,
+    );
+  }
+
+  /** Notes a session's write, or finds the one that its read must see. */
+  #track(slots: readonly number[], isRead: boolean): Written | undefined {
+    const all = this.#written;
+    if (all === null || slots.length === 0) return undefined;
+    // Where one stream carries all slots, the last token covers them all.
+    const slot = this.#traits.takesCrossSlot ? 0 : slots[0]!;
+    if (!isRead) all.set(slot, { token: null });
+    return all.get(slot);
+  }
+
+  /** Sends commands to one node: that of `slot`, of `key`, or else of their first key. */
+  async send(
+    commands: readonly Request[],
+    how: { slot?: number; key?: Word; isAtomic?: boolean } = {},
+  ): Promise<unknown> {
+    const facts = commands.map((words) => this.#traits.commands.of(words));
+    const stateful = facts.find(({ name }) => STATEFUL.test(name));
+    if (stateful !== undefined) {
+      throw new TypeError(
+        `${stateful.name.toUpperCase()} would change a connection that all calls share; see multi() and subscribe()`,
+      );
+    }
+    const keys = facts.flatMap((each, i) =>
+      each.name === "migrate" ? [] : keysOf(each, commands[i]!),
+    );
+    if (how.key !== undefined) keys.unshift(how.key);
+    const slots = keys.map(slotOf);
+    this.#refuseCrossSlot(keys, slots);
+    const isRead = facts.every(({ marks }) => marks.has("readonly"));
+    // No token covers a write without keys, such as FLUSHALL.
+    if (
+      this.#written &&
+      keys.length === 0 &&
+      facts.some(({ marks }) => marks.has("write") || marks.has("@scripting"))
+    )
+      this.#prefersReplica = false;
+    const reply = await this.router.run({
+      requests: how.isAtomic ? [["MULTI"], ...commands, ["EXEC"]] : commands,
+      slot: how.slot ?? slots[0] ?? null,
+      key: keys[0],
+      isRead,
+      blocks: !how.isAtomic && blocks(facts[0]!, commands[0]!),
+      prefersReplica:
+        this.#prefersReplica && isRead && keys.length > 0 && !facts[0]!.name.endsWith("scan"),
+      written: this.#track(slots, isRead),
+    });
+    return valueOf(reply);
+  }
+}
