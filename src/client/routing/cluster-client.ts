@@ -128,9 +128,8 @@ export class ClientSession extends Typed {
     keys: readonly Text[] = [],
     args: readonly Word[] = [],
   ): Promise<unknown> {
-    const bytes = Buffer.from(source);
     const rest = [keys.length, ...keys, ...args];
-    return this.callAny("EVALSHA", sha1Hex(bytes, 0, bytes.length), ...rest).catch((error) => {
+    return this.callAny("EVALSHA", sha1Hex(Buffer.from(source)), ...rest).catch((error) => {
       if ((error as ReplyError).code !== "NOSCRIPT") throw error;
       return this.callAny("EVAL", source, ...rest);
     });

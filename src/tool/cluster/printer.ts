@@ -95,6 +95,7 @@ function linesOf(message: Message): string[] {
 export class Printer {
   readonly #terminal: Terminal;
   readonly #isJson: boolean;
+  /** The first progress line waits too: an estimate needs some work to go by. */
   #nextProgressMs = 0;
   /** A progress line stands on the screen, and the next output replaces it. */
   #isLineOpen = false;
@@ -107,10 +108,8 @@ export class Printer {
   print(message: Message): void {
     const isLive = this.#terminal.isShown && !this.#isJson;
     const isPassing = message.type === "progress" && message.slots < message.slotsTotal;
-    if (isPassing) {
-      if (nowMs() < this.#nextProgressMs) return;
-      this.#nextProgressMs = nowMs() + (isLive ? 100 : 1000);
-    }
+    if (isPassing && nowMs() < this.#nextProgressMs) return;
+    this.#nextProgressMs = nowMs() + (isLive ? 250 : 2000);
     if (this.#isLineOpen) this.#terminal.print(CLEAR_LINE);
     this.#isLineOpen = isLive && isPassing;
     const lines = this.#isJson ? [JSON.stringify(message)] : linesOf(message);
