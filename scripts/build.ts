@@ -133,6 +133,8 @@ const throughEngine: Plugin = {
   },
 };
 
+const FOR_BROWSERS = { banner: {}, minify: true, platform: "browser", sourcemap: false, target: "es2023" } as const;
+
 async function bundle(entry: Entry): Promise<void> {
   const executable = entry.bin !== undefined;
   const isCommonJs = entry.commonJs !== undefined;
@@ -157,6 +159,7 @@ async function bundle(entry: Entry): Promise<void> {
     ],
     sourcemap: "linked",
     target: "node20.19",
+    ...(entry.browser === true && FOR_BROWSERS),
     write: false,
   });
   for (const file of result.outputFiles) {

@@ -24,6 +24,8 @@ export type Entry = {
   readonly commonJs?: "whole" | "door";
   /** The packages it imports go into the bundle, so that the published package needs none. */
   readonly bundles?: boolean;
+  /** Runs in a browser; the styles that it imports become `dist/<name>.css`. */
+  readonly browser?: boolean;
   /** Subpath users import, when this can be imported. */
   readonly subpath?: string;
 };
@@ -33,8 +35,9 @@ const ENTRIES: readonly Entry[] = [
   { name: "server", source: "src/main.ts" },
   { name: "cluster-tool", source: "src/cluster-tool.ts" },
   { name: "cli", source: "src/cli.ts" },
-  { name: "engine", source: "src/engine.ts", commonJs: "engine" },
   { name: "local-cluster", source: "src/local-cluster.ts", commonJs: "door" },
+  { name: "console", source: "src/console.ts" },
+  { name: "console-page", source: "src/console/page/app.tsx", bundles: true, browser: true },
   { name: "engine", source: "src/engine.ts", commonJs: "whole" },
   { name: "thread", source: "src/thread.ts", commonJs: "door" },
   { name: "admin", source: "src/admin.ts", bundles: true },

@@ -50,7 +50,7 @@ function check(path: string, files: ReadonlySet<string>): string[] {
     return [];
   }
   const problems = checkText(content);
-  if (path.endsWith(".ts")) {
+  if (/\.tsx?$/.test(path)) {
     problems.push(...checkSource(content, exists), ...checkRooms(path, content));
   } else if (path.endsWith(".md")) {
     problems.push(...checkMarkdown(path, content, { exists, read }));

@@ -165,6 +165,10 @@ export const HTTP_SEND_MS = 10_000;
 export const HTTP_IDLE_MS = 75_000;
 /** How often it is looked for requests that take too long. */
 export const HTTP_CHECK_MS = 1000;
+/** The console stops watching this long after the last visit. */
+export const CONSOLE_IDLE_MS: number = 5 * 60_000;
+/** The longest request of the console's page. */
+export const HTTP_BODY_BYTES_MAX: number = 256 * 1024;
 
 // Configuration.
 

@@ -1,12 +1,8 @@
 /**
  * What the admin port answers to what: metrics, whether the process is alive, whether it may be
- * sent clients. Everything may be asked again at will, so only GET and HEAD exist.
- *
- * The port is on loopback, but a browser of this machine gets there too: a page whose name its own
- * server resolves to 127.0.0.1 would be of one origin with this port and could read it. Such a name
- * is in the header Host; nobody can own localhost or an address, so only those are answered.
+ * sent clients. These take only GET and HEAD. The console answers for itself.
  */
-import type { HttpAnswer, HttpRequest } from "../env/http-server.ts";
+import { type HttpAnswer, type HttpRequest, refuseForeignHost } from "../env/http-server.ts";
 import { prefersOpenMetrics } from "./accept.ts";
 import type { Format } from "./metrics-page.ts";
 
@@ -14,15 +10,13 @@ export type AdminPages = {
   /** Null when clients are served, else why they are not. */
   notReady(): string | null;
   metrics(format: Format): Promise<{ contentType: string; text: string }>;
+  /** Null while the console is switched off. */
+  console(request: HttpRequest): Promise<HttpAnswer> | null;
 };
 
 const PLAIN = "text/plain; charset=utf-8";
-const INDEX = "/metrics  Prometheus and OpenMetrics\n/livez    alive\n/readyz   serving clients\n";
+const INDEX = "/metrics  Prometheus and OpenMetrics\n/livez    alive\n/readyz   serving clients\n/console/ the console\n";
 
-const LOCAL_HOST =
-  /^(?:(?:[\w-]+\.)*localhost|\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:.]+(?:%[\w.-]+)?\])?(?::\d*)?$/i;
-const FOREIGN_HOST =
-  "the header Host is neither localhost nor an address; what is in front must send one of them\n";
 
 function plain(status: number, text: string): HttpAnswer {
   return { status, contentType: PLAIN, text };
@@ -48,9 +42,12 @@ async function metrics(pages: AdminPages, accept: string): Promise<HttpAnswer> {
 
 export function answer(
   pages: AdminPages,
-  { method, path, host, accept }: HttpRequest,
+  request: HttpRequest,
 ): HttpAnswer | Promise<HttpAnswer> {
-  if (!LOCAL_HOST.test(host)) return plain(421, FOREIGN_HOST);
+  const { method, path, host, accept } = request;
+  const refusal = refuseForeignHost(host);
+  if (refusal !== null) return refusal;
+  if (/^\/console(\/|$)/.test(path)) return pages.console(request) ?? plain(404, "the console is off: see admin-console\n");
   const route = ROUTES.get(path);
   if (route === undefined) return plain(404, "not found\n");
   if (method !== "GET" && method !== "HEAD") {

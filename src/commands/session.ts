@@ -13,6 +13,7 @@ import type { FileFacts } from "../observe/file-facts.ts";
 import type { LatencyEvents } from "../observe/latency-events.ts";
 import type { LatencyHistograms } from "../observe/latency-histogram.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
+import { type NoteRing } from "../observe/note-ring.ts";
 import type { SlowLog } from "../observe/slow-log.ts";
 import type { Reply } from "../protocol/reply.ts";
 import type { ClusterMap } from "../topology/cluster-map.ts";
@@ -151,6 +152,8 @@ export type Server = {
   readonly slowLog: SlowLog;
   /** What users were refused; its entries have words of their own: see ACL LOG. */
   readonly aclLog: SlowLog;
+  readonly events: NoteRing;
+  readonly keySamples: NoteRing;
   readonly clients: ClientTable;
   readonly files: FileFacts;
   /** Null without shard owners. */

@@ -1,11 +1,11 @@
 /**
- * HTTP for the admin port: what Node's parser, timeouts and limits are set to, and how an answer is
- * written. Requests have no bodies and answers are whole texts; what is answered to what is the
- * caller's.
+ * HTTP for the admin port and the console: what Node's parser, timeouts and limits are set to, and how an answer is
+ * written. Only the console's requests have bodies, and answers are whole texts. The caller routes.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import {
+  HTTP_BODY_BYTES_MAX,
   HTTP_CHECK_MS,
   HTTP_CONNECTION_REQUESTS_MAX,
   HTTP_CONNECTIONS_MAX,
@@ -23,6 +23,9 @@ export type HttpRequest = {
   readonly host: string;
   /** The header Accept, or empty. */
   readonly accept: string;
+  /** The header X-ZeroHop-Login, which pages of other sites cannot send. */
+  readonly login?: string | undefined;
+  readonly body?: string;
 };
 
 export type HttpAnswer = {
@@ -40,6 +43,22 @@ const BODY_REFUSED: HttpAnswer = {
   contentType: "text/plain; charset=utf-8",
   text: "requests have no body here\n",
 };
+
+const LOCAL_HOST =
+  /^(?:(?:[\w-]+\.)*localhost|\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:.]+(?:%[\w.-]+)?\])?(?::\d*)?$/i;
+const FOREIGN_HOST =
+  "the header Host is neither localhost nor an address; what is in front must send one of them\n";
+const PAGE_POLICY =
+  "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; " +
+  "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+/**
+ * A foreign site can resolve its own name to 127.0.0.1, and a browser would then let it read a
+ * loopback port. That name shows in the header Host. Nobody can own localhost or an address.
+ */
+export function refuseForeignHost(host: string): HttpAnswer | null {
+  return LOCAL_HOST.test(host) ? null : { ...BODY_REFUSED, status: 421, text: FOREIGN_HOST };
+}
 
 /** A server that does not listen yet. `failed` hears of what goes wrong while it does. */
 export function makeHttpServer(answerer: Answerer, failed: (error: unknown) => void): Server {
@@ -75,9 +94,11 @@ async function respond(
   answerer: Answerer,
   failed: (error: unknown) => void,
 ): Promise<void> {
-  if (hasBody(request)) {
+  const login = request.headers["x-zerohop-login"] as string | undefined;
+  const isBodyTaken = login !== undefined && Number(request.headers["content-length"]) <= HTTP_BODY_BYTES_MAX;
+  if (hasBody(request) && !isBodyTaken) {
     response.setHeader("Connection", "close");
-    send(response, BODY_REFUSED);
+    send(response, login === undefined ? BODY_REFUSED : { ...BODY_REFUSED, text: "the request is too long\n" });
     return;
   }
   const { method = "", url = "", headers } = request;
@@ -85,7 +106,8 @@ async function respond(
   const path = question < 0 ? url : url.slice(0, question);
   try {
     const { host = "", accept = "" } = headers;
-    send(response, await answerer({ method, path, host, accept }));
+    const more = login === undefined ? {} : { login, body: await bodyOf(request) };
+    send(response, await answerer({ method, path, host, accept, ...more }));
   } catch (error) {
     // A fault of ours in what is only looked at: the server goes on, the log has it.
     failed(error);
@@ -96,6 +118,14 @@ async function respond(
     const text = "internal error, see the log of the server\n";
     send(response, { status: 500, contentType: BODY_REFUSED.contentType, text });
   }
+}
+
+function bodyOf(request: IncomingMessage): Promise<string> {
+  let body = "";
+  request.setEncoding("utf8").on("data", (text: string) => (body += text));
+  // The console may have to wait for slow nodes before it can answer.
+  request.setTimeout(HTTP_IDLE_MS);
+  return new Promise((resolve) => request.on("end", () => resolve(body)));
 }
 
 function hasBody({ headers }: IncomingMessage): boolean {
@@ -111,6 +141,7 @@ function send(response: ServerResponse, answer: HttpAnswer): void {
   response.setHeader("Content-Length", bytes.length);
   response.setHeader("Cache-Control", "no-store");
   response.setHeader("X-Content-Type-Options", "nosniff");
+  if (answer.contentType.startsWith("text/html")) response.setHeader("Content-Security-Policy", PAGE_POLICY);
   if (answer.allow !== undefined) response.setHeader("Allow", answer.allow);
   response.end(bytes);
 }

@@ -26,7 +26,7 @@ export type Terminal = {
   question(prompt: string, isSecret: boolean): Promise<string>;
   /** From now on Ctrl-C and SIGTERM call `run` and do not end the process. */
   onInterrupt(run: () => void): void;
-  readFile(path: string): Buffer;
+  readFile(path: string | URL): Buffer;
   /** Returns when the bytes are on disk. Position 0 makes the file, which must not exist. */
   writeFile(path: string, position: number, bytes: Uint8Array): void;
   /** Sets the exit code. */

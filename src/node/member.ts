@@ -10,6 +10,7 @@ import type { Config } from "../config/config.ts";
 import { secured, type TlsSwitch } from "../config/tls.ts";
 import type { World } from "../env/world.ts";
 import { CLUSTER_PORT_OFFSET, QUORUM_PORT_OFFSET } from "../limits.ts";
+import { EVENT_RING, keepingEvents, NoteRing } from "../observe/note-ring.ts";
 import { ReplicationFacts } from "../observe/replication-facts.ts";
 import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
@@ -37,9 +38,9 @@ function planQuorum(config: Config, world: World, log: Log): MemberPlan | string
     portDirective: "quorum-port",
     portOffset: QUORUM_PORT_OFFSET,
     bind: bind === "" ? config.bind : bind.split(" "),
-    open({ answerer, threads }) {
+    open({ answerer, shared, threads }) {
       const newId = (): string => newHistoryId(world.random);
-      const member = new QuorumMember({ ...world, config, threads, files, newId, log });
+      const member = new QuorumMember({ ...world, config, threads, files, newId, log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock) });
       answerer.on(QUORUM, (order, done) => member.ask(order, done));
       return member;
     },
@@ -76,7 +77,7 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
         unfinished,
         facts: new ReplicationFacts(shared.replication),
         newId: () => newHistoryId(world.random),
-        log,
+log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock),
       });
       answerer.on(CLUSTER, (order, done) => member.ask(order, done));
       answerer.on(SPREAD, (messages, done) => {

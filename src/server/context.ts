@@ -20,6 +20,7 @@ import type { LatencyEvents } from "../observe/latency-events.ts";
 import type { LatencyHistograms } from "../observe/latency-histogram.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
 import { portRow, threadOfRow } from "../observe/rows.ts";
+import { keepingEvents, type NoteRing } from "../observe/note-ring.ts";
 import type { SlowLog } from "../observe/slow-log.ts";
 import { Reply } from "../protocol/reply.ts";
 import { ClusterMap } from "../topology/cluster-map.ts";
@@ -43,6 +44,8 @@ export type ContextParts = {
   readonly latencyEvents: LatencyEvents;
   readonly slowLog: SlowLog;
   readonly aclLog: SlowLog;
+  readonly events: NoteRing;
+  readonly keySamples: NoteRing;
   readonly clients: ClientTable;
   readonly files: FileFacts;
   readonly replicationFacts: ReplicationFacts;
@@ -66,6 +69,8 @@ export class ThreadContext implements Server {
   readonly latencyEvents: LatencyEvents;
   readonly slowLog: SlowLog;
   readonly aclLog: SlowLog;
+  readonly events: NoteRing;
+  readonly keySamples: NoteRing;
   readonly clients: ClientTable;
   readonly files: FileFacts;
   readonly replicationFacts: ReplicationFacts;
@@ -111,6 +116,8 @@ export class ThreadContext implements Server {
     this.latencyEvents = parts.latencyEvents;
     this.slowLog = parts.slowLog;
     this.aclLog = parts.aclLog;
+    this.events = parts.events;
+    this.keySamples = parts.keySamples;
     this.clients = parts.clients;
     this.files = parts.files;
     this.replicationFacts = parts.replicationFacts;
@@ -133,7 +140,7 @@ export class ThreadContext implements Server {
     this.random = parts.random;
     this.facts = parts.facts;
     this.controlLog = parts.controlLog;
-    this.log = parts.log;
+    this.log = keepingEvents(parts.log, parts.events, parts.store.clock);
     this.gate.lacksReplicas = () =>
       this.replicationFacts.get("good_replicas") < this.config.number("min-replicas-to-write");
     this.gate.isTooOld = () =>

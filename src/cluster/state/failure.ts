@@ -61,7 +61,7 @@ export class FailureDetector {
       node.crashedMs !== 0 && nowMs - node.crashedMs > CRASH_GRACE_MS && isReplaceable;
     if (!hasCrashed && nowMs - silentSince <= settings.nodeTimeoutMs) return;
     node.flags |= NODE_PFAIL;
-    this.#view.host.log("verbose", `Node ${node.id} does not answer`);
+    this.#view.host.log("notice", `Node ${node.id} does not answer`);
     this.#view.changed();
     if (hasCrashed && this.#view.myself.isVoter) this.#voice.announce();
     this.#failByMajority(node);

@@ -18,6 +18,7 @@ import { PSYNC, REPLCONF, REPLICAOF, SLAVEOF, SYNC } from "./replication.ts";
 import { RESTORE_ASKING } from "./restore-asking.ts";
 import { ROLE } from "./role.ts";
 import { SHUTDOWN } from "./shutdown.ts";
+import { EVENTS_COMMANDS, HOTKEYS_COMMANDS } from "./recent.ts";
 import { SLOWLOG_COMMANDS } from "./slowlog.ts";
 
 export const SERVER_COMMANDS: readonly GroupedCommand[] = group("server", [
@@ -46,6 +47,8 @@ export const SERVER_COMMANDS: readonly GroupedCommand[] = group("server", [
   SAVE,
   SHUTDOWN,
   ...SLOWLOG_COMMANDS,
+  ...EVENTS_COMMANDS,
+  ...HOTKEYS_COMMANDS,
   SLAVEOF,
   SWAPDB,
   SYNC,

@@ -40,7 +40,7 @@ const SLOWLOG: CommandSpec = {
 };
 
 /** How many entries are asked for; NaN if that is no number, which has been answered. */
-function countOrReply(args: Args, reply: Reply): number {
+export function countOrReply(args: Args, reply: Reply): number {
   if (args.count === COUNT_ARGUMENT) return COUNT_DEFAULT;
   if (!int64OrReply(args, COUNT_ARGUMENT, reply, COUNT_ERROR)) return Number.NaN;
   const count = int64ToNumber(int64.hi, int64.lo);

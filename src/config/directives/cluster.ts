@@ -248,7 +248,15 @@ export const CORES: readonly Directive[] = [
     default: "0",
     set: "fixed",
     support: "works",
-    summary: "HTTP port on loopback for metrics and health; 0 listens on none.",
+    summary: "HTTP port on loopback for metrics, health and the console; 0 listens on none.",
+  },
+  {
+    name: "admin-console",
+    type: oneOf("no", "read", "write"),
+    default: "read",
+    set: "live",
+    support: "works",
+    summary: "Whether the admin port serves the console, and whether that may change anything.",
   },
 ];
 

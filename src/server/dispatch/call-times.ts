@@ -6,6 +6,8 @@
  * in it.
  */
 
+import type { Args } from "../../base/args.ts";
+import { BIG_ARGUMENT_BYTES } from "../../limits.ts";
 import { cString } from "../../base/bytes.ts";
 import type { Command } from "../../commands/command.ts";
 import { FLAG_FAST, FLAG_SKIP_SLOWLOG } from "../../commands/flags.ts";
@@ -27,6 +29,7 @@ export class CallTimes {
   private noticedUsec = Number.POSITIVE_INFINITY;
   private slowUsec = Number.POSITIVE_INFINITY;
   private latencyMs = Number.POSITIVE_INFINITY;
+  private unsampled = 0;
   private tracks = true;
   private readonly context: ThreadContext;
 
@@ -74,6 +77,14 @@ export class CallTimes {
       this.sample(isFast ? "fast-command" : "command", usec / 1000);
     }
     return usec >= this.slowUsec && (command.flagBits & FLAG_SKIP_SLOWLOG) === 0;
+  }
+
+  /** Notes the first key of one call in SAMPLE_EVERY, for HOTKEYS. */
+  sampleKey({ keyFirst }: Command, args: Args, ms: number, weight: number): void {
+    if (keyFirst <= 0 || keyFirst >= args.count || args.length(keyFirst) >= BIG_ARGUMENT_BYTES) return;
+    if (weight === 1 && (this.unsampled = (this.unsampled + 1) % SAMPLE_EVERY) !== 0) return;
+    const { keySamples, store } = this.context;
+    keySamples.add(store.clock.unixMs, Math.max(0, ms * 1000), args.source(keyFirst), args.start[keyFirst]!, args.end[keyFirst]!);
   }
 
   /** Logs a slow call. */

@@ -285,6 +285,7 @@ export class Dispatcher implements ShardsHost {
       return DONE;
     }
     if (this.ran(command, reply.errors - before)) {
+      this.times.sampleKey(command, args, ms, weight);
       if (this.times.record(command, spentMs + ms, weight)) {
         this.times.log(session, spentMs + ms, shownWords(command, args, bigHeads));
       }
@@ -370,6 +371,7 @@ export class Dispatcher implements ShardsHost {
     else if (caller === null) nested.run(session, command, args, reply);
     else nested.runPlaced(session, command, lockSetOf(command, args), args, reply);
     const ms = this.waiting.now() - began;
+    this.times.sampleKey(command, args, ms, 1);
     if (this.ran(command, reply.errors - before, reply) && this.times.record(command, ms, 1)) {
       this.times.log(caller?.inSlowLog ?? session, ms, shownWords(command, args, bigHeads));
     }

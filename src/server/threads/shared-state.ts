@@ -33,6 +33,7 @@ import { LATENCY_EVENT_BYTES, LatencyEvents } from "../../observe/latency-events
 import { LatencyHistograms, latencyHistogramBytes } from "../../observe/latency-histogram.ts";
 import { REPLICATION_FACTS_BYTES, ReplicationFacts } from "../../observe/replication-facts.ts";
 import { allRows, threadRows } from "../../observe/rows.ts";
+import { EVENT_RING, KEY_SAMPLE_RING, NoteRing, noteRingBytes } from "../../observe/note-ring.ts";
 import { SlowLog, slowLogBytes } from "../../observe/slow-log.ts";
 import { clientMemoryBytes } from "../session/client-memory.ts";
 
@@ -44,6 +45,8 @@ export type SharedState = {
   latencyEvents: SharedArrayBuffer;
   slowLog: SharedArrayBuffer;
   aclLog: SharedArrayBuffer;
+  events: SharedArrayBuffer;
+  keySamples: SharedArrayBuffer;
   clients: SharedArrayBuffer;
   clientMemory: SharedArrayBuffer;
   mailboxes: SharedArrayBuffer;
@@ -93,6 +96,8 @@ export function makeSharedState(options: SharedOptions): SharedState {
     latencyEvents: new SharedArrayBuffer(LATENCY_EVENT_BYTES),
     slowLog: new SharedArrayBuffer(slowLogBytes(options.slowLogBytes)),
     aclLog: new SharedArrayBuffer(slowLogBytes(ACL_LOG_BYTES)),
+    events: new SharedArrayBuffer(noteRingBytes(EVENT_RING)),
+    keySamples: new SharedArrayBuffer(noteRingBytes(KEY_SAMPLE_RING)),
     clients: new SharedArrayBuffer(clientTableBytes(options.clientRows)),
     clientMemory: new SharedArrayBuffer(clientMemoryBytes(threads)),
     mailboxes: new SharedArrayBuffer(mailboxBytes(threads, options.ringBytes)),
@@ -146,6 +151,8 @@ export type ThreadView = {
   latencyEvents: LatencyEvents;
   slowLog: SlowLog;
   aclLog: SlowLog;
+  events: NoteRing;
+  keySamples: NoteRing;
   clients: ClientTable;
   clientMemory: SharedArrayBuffer;
   mailboxes: SharedArrayBuffer;
@@ -184,6 +191,8 @@ export function viewShared(
     latencyEvents: new LatencyEvents(shared.latencyEvents, by),
     slowLog: new SlowLog(shared.slowLog, by),
     aclLog: new SlowLog(shared.aclLog, by),
+    events: new NoteRing(shared.events, EVENT_RING),
+    keySamples: new NoteRing(shared.keySamples, KEY_SAMPLE_RING),
     clients: new ClientTable(shared.clients, thread, shared.threads),
     clientMemory: shared.clientMemory,
     mailboxes: shared.mailboxes,

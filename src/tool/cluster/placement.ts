@@ -18,15 +18,16 @@ export function closeness(a: Placed, b: Placed): number {
   return zone && zone === b.info["availability_zone"] ? 1 : 0;
 }
 
-/** A replica beside its primary is worse than two replicas beside each other. */
-function risk(shard: readonly Placed[]): number {
+/** A pair with the primary in it counts `primaryWeight` times. */
+function riskOf(shard: readonly Placed[], primaryWeight: number): number {
   return sum([...shard.entries()], ([i, a]) =>
-    sum(shard.slice(i + 1), (b) => closeness(a, b) * (i === 0 ? shard.length : 1)),
+    sum(shard.slice(i + 1), (b) => closeness(a, b) * (i === 0 ? primaryWeight : 1)),
   );
 }
 
 /** Swaps a replica of each shard if that lowers their risk. */
-function swapReplicas<Node extends Placed>(a: Node[], b: Node[]): boolean {
+function swapReplicas<Node extends Placed>(a: Node[], b: Node[], primaryWeight: number): boolean {
+ const risk = (shard: Node[]): number => riskOf(shard, primaryWeight);
   const before = risk(a) + risk(b);
   for (let i = 1; before > 0 && i < a.length; i++) {
     for (let j = 1; j < b.length; j++) {
@@ -49,10 +50,10 @@ export function placeShards<Node extends Placed>(nodes: readonly Node[], count: 
     shards.push([next.node]);
   }
   left.forEach(({ node }, i) => shards[i % count]!.push(node));
-  for (let isBetter = true; isBetter; ) {
-    isBetter = false;
-    for (const a of shards)
-      for (const b of shards) if (a !== b && swapReplicas(a, b)) isBetter = true;
+  // First part all neighbours. Of those that remain, two replicas are better than any with a primary.
+  for (const weight of [1, nodes.length]) {
+    const improve = (a: Node[]): boolean => shards.some((b) => a !== b && swapReplicas(a, b, weight));
+    while (shards.filter(improve).length > 0);
   }
   return shards;
 }

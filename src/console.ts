@@ -1,0 +1,53 @@
+/** The entry of `zerohop console`, and of the thread that serves the console on the admin port. */
+import { normalAddress } from "./client/addresses.ts";
+import type { Access } from "./client/peers.ts";
+import { quote, splitWords } from "./config/quoting.ts";
+import { Site } from "./console/site.ts";
+import { makeHttpServer } from "./env/http-server.ts";
+import { answerOnDemand } from "./env/on-demand.ts";
+import { systemTerminal, type Terminal } from "./env/terminal.ts";
+import { ACCESS_FLAGS, accessOf, Flags, Refusal } from "./tool/flags.ts";
+
+const HELP = `zerohop console [ADDRESS]
+
+Shows a Redis, Valkey or ZeroHop server or cluster in the browser. ADDRESS is any node of it,
+127.0.0.1:6379 by default. If the server wants a password, the page asks for it.
+
+  --port PORT      of the page, on 127.0.0.1; a free one by default
+  --allow-writes   let the page change data and move slots
+  --map FROM=TO    an address or host as seen from here
+  --tls, --ca FILE, --cert FILE, --key FILE
+`;
+
+function openSite(terminal: Terminal, access: Access): Site {
+  const asset = (name: string): string => terminal.readFile(new URL(name, import.meta.url)).toString();
+  return new Site(access, { split: splitWords, quote }, asset);
+}
+
+async function serve(terminal: Terminal): Promise<void> {
+  const known = [...ACCESS_FLAGS.filter((name) => name !== "user="), "port=", "allow-writes", "help", "h"];
+  const flags = new Flags("console", terminal.words, known);
+  if (flags.has("help") || flags.has("h")) return terminal.print(HELP);
+  if (flags.words.length > 1) flags.refuse("the console takes one ADDRESS.");
+  const seed = normalAddress(flags.words[0] ?? "127.0.0.1");
+  const mayWrite = flags.has("allow-writes");
+  const site = openSite(terminal, accessOf(flags, terminal));
+  const server = makeHttpServer(
+    (request) => site.answer({ request, seed, mayWrite }),
+    (error) => terminal.complain(`${error}\n`),
+  );
+  await new Promise<void>((resolve, reject) => server.once("error", reject).listen(flags.count("port") ?? 0, "127.0.0.1", resolve));
+  const { port } = server.address() as { port: number };
+  terminal.print(`The console of ${seed}, ${mayWrite ? "with writes" : "read-only"}. Ctrl-C ends it.\n  http://127.0.0.1:${port}/console/\n`);
+}
+
+/** `words` are those behind "console". */
+export function main(words: readonly string[]): Promise<void> {
+  const terminal = systemTerminal(words);
+  return serve(terminal).catch((error: Error) => {
+    terminal.complain(`zerohop console: ${error.message}\n${error instanceof Refusal ? `  ${error.advice}\n` : ""}`);
+    terminal.exit(1);
+  });
+}
+
+answerOnDemand(() => openSite(systemTerminal([]), {}));

@@ -1,0 +1,112 @@
+/** What a visitor can have done: single commands, and the cluster tool's plans. */
+import { livePrimaries, type Member, memberById, type View } from "../client/cluster-view.ts";
+import { blocks, CommandFacts, type Facts, keysOf, STATEFUL } from "../client/command-facts.ts";
+import type { Peers } from "../client/peers.ts";
+import { slotOf } from "../client/routing/directory.ts";
+import type { Words } from "../tool/cli/cli.ts";
+import { show } from "../tool/cli/format.ts";
+import { type Context, type Job, runJob, Stopped } from "../tool/cluster/job.ts";
+import { VERBS } from "../tool/cluster/verbs/all.ts";
+import { Flags } from "../tool/flags.ts";
+import type { Chronicle } from "./feed/chronicle.ts";
+import { type Api, Denial, type Running, STATUS } from "./picture.ts";
+
+/** Commands that change nothing, although the server does not flag them as reads. */
+const HARMLESS = new RegExp(
+  "^(ping|echo|time|info|role|lastsave|(command|pubsub)(\\|.*)?|.*\\|help|(config|slowlog|events|hotkeys)\\|get|" +
+    "slowlog\\|len|client\\|(list|info)|acl\\|(whoami|cat)|function\\|(list|stats)|memory\\|(stats|doctor)|" +
+    "latency\\|(latest|history|histogram|doctor)|quorum\\|(info|members|myid)|scope\\|(list|owner|moves)|" +
+    "cluster\\|(info|nodes|slots|shards|links|replicas|myid|myshardid|keyslot|slot-stats|(count|get)keysinslot))$",
+);
+const REPLY_CHARACTERS_MAX = 200_000;
+
+export type Rights = { readonly seed: string; readonly mayWrite: boolean };
+
+/** `confirmed` is null for a change that is not dangerous. */
+export function checkWrite({ seed, mayWrite }: Rights, confirmed: string | null): void {
+  if (!mayWrite) throw new Denial(STATUS.forbidden, "This console is read-only. Writing needs --allow-writes, or admin-console write.");
+  if (confirmed !== null && confirmed !== seed) throw new Denial(STATUS.confirm, `This is dangerous. Type ${seed} to confirm.`);
+}
+
+function checkCommand({ name, marks }: Facts, rights: Rights, confirmed: string): void {
+  if (HARMLESS.test(name)) return;
+  // A script can call anything, and even one that only reads can run for ever.
+  const isDangerous = marks.has("@dangerous") || marks.has("@scripting");
+  if (isDangerous || !marks.has("readonly")) checkWrite(rights, isDangerous ? confirmed : null);
+}
+
+/** Only members can be named, so that a visitor cannot make the console connect elsewhere. */
+export function memberNamed(view: View, id: string): Member {
+  const node = memberById(view, id);
+  if (node === undefined) throw new Denial(STATUS.missing, "There is no such node.");
+  return node;
+}
+
+export async function runCommand(peers: Peers, view: View, rights: Rights, syntax: Words, { node, line, confirmed }: Api["command"][0]): Promise<Api["command"][1]> {
+  const words = syntax.split(Buffer.from(line).toString("latin1"))?.map((word) => Buffer.from(word, "latin1"));
+  if (!words?.length) throw new Denial(STATUS.bad, "Invalid argument(s)");
+  const facts = new CommandFacts(await peers.call(view.seed, "COMMAND", "INFO", words[0]!)).of(words);
+  if (facts.marks.size === 0) throw new Denial(STATUS.bad, `The server does not know ${facts.name.replace("|", " ")}.`);
+  if (STATEFUL.test(facts.name) || blocks(facts, words)) throw new Denial(STATUS.bad, "This command needs a connection that lasts: use zerohop cli.");
+  checkCommand(facts, rights, confirmed);
+  const [key] = keysOf(facts, words);
+  const owner = key === undefined ? undefined : view.owners[slotOf(key)];
+  const usual = owner ?? livePrimaries(view)[0] ?? view.members[0]!;
+  const nodes = node === "all" ? livePrimaries(view) : [node === "key" ? usual : memberNamed(view, node)];
+  return Promise.all(
+    nodes.map(async ({ name, address }) => {
+      const reply = await peers.ask(address, ...words);
+      const format = reply.mark === "$" && HARMLESS.test(facts.name) ? "raw" : "formatted";
+      const text = Buffer.from(show(reply, format, syntax.quote), "latin1").toString();
+      return { node: name, text: text.length > REPLY_CHARACTERS_MAX ? `${text.slice(0, REPLY_CHARACTERS_MAX)}\n(cut here)` : text };
+    }),
+  );
+}
+
+/** One job of the cluster tool, run for a page. */
+export class Operation {
+  running: Running | null = null;
+  readonly #context: Context;
+
+  constructor(peers: Peers, seed: string) {
+    this.#context = {
+      peers,
+      seed,
+      bytesPerSecond: Infinity,
+      isStopping: false,
+      openSlots: [],
+      note: (step) => Object.assign(this.running ?? {}, { step }),
+      progress: (progress) => Object.assign(this.running ?? {}, { progress }),
+      rescue() {
+        throw new Error("A key exists twice, and the console writes no files. Run zerohop cluster fix in a terminal.");
+      },
+    };
+  }
+
+  /** The address among the words is ignored, and verbs that take new addresses are refused. */
+  plan([name = "", , ...words]: readonly string[]): Promise<Job> {
+    const verb = VERBS.get(name);
+    if (verb === undefined || name === "create" || name === "add" || (name === "fix" && words.length > 0)) {
+      throw new Denial(STATUS.bad, "The console cannot do that: use zerohop cluster.");
+    }
+    const known = verb.flags.filter((flag) => flag !== "limit=");
+    return verb.plan(this.#context, new Flags("cluster", [this.#context.seed, ...words], known));
+  }
+
+  async run(job: Job, chronicle: Chronicle): Promise<void> {
+    const { title } = job;
+    this.running = { title, step: "", progress: null, isStopping: false };
+    try {
+      await runJob(this.#context, job, ({ text }) => this.#context.note(text));
+      chronicle.add(`${title}: done`, `by ${this.#context.peers.access.username || "default"}`);
+    } catch (error) {
+      if (error instanceof Stopped) chronicle.add(`${title}: cancelled`, "nothing is half moved");
+      else chronicle.add(`${title}: failed`, (error as Error).message);
+    }
+  }
+
+  cancel(): void {
+    this.#context.isStopping = true;
+    if (this.running !== null) this.running.isStopping = true;
+  }
+}

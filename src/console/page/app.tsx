@@ -1,0 +1,124 @@
+/** The console's page: its frame, the login, and the picture that it keeps asking for. */
+import "./frame.css";
+import "./panels.css";
+import { render } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { counted } from "../../tool/wording.ts";
+import { type Denial, STATUS } from "../picture.ts";
+import { CommandTab } from "./command-tab.tsx";
+import { KeysTab } from "./keys-tab.tsx";
+import { Overview } from "./overview.tsx";
+import { Form } from "./parts.tsx";
+import { PlanDialog } from "./plan-dialog.tsx";
+import { logIn, post, type Seen } from "./requests.ts";
+
+const TABS = ["Overview", "Keys", "Command"];
+const POLL_MS = 750;
+
+function usePicture() {
+  const [seen, setSeen] = useState<Seen | null>(null);
+  const [failure, setFailure] = useState<Denial | null>(null);
+  const [attempt, setAttempt] = useState(0);
+  useEffect(() => {
+    let isOver = false;
+    const poll = async (): Promise<void> => {
+      try {
+        setSeen(await post("view", {}));
+        setFailure(null);
+      } catch (error) {
+        setFailure(error as Denial);
+        if ((error as Denial).status === STATUS.login) return setSeen(null);
+      }
+      setTimeout(() => isOver || void poll(), POLL_MS);
+    };
+    void poll();
+    return () => {
+      isOver = true;
+    };
+  }, [attempt]);
+  return { seen, failure, retry: () => setAttempt(attempt + 1) };
+}
+
+function useTheme(): () => void {
+  const [isDark, setDark] = useState(matchMedia("(prefers-color-scheme: dark)").matches);
+  // Set while rendering, so that the slot map reads the new colours.
+  document.documentElement.dataset["theme"] = isDark ? "dark" : "light";
+  return () => setDark(!isDark);
+}
+
+function Login({ reason, retry }: { reason: string; retry(): void }) {
+  const send = (field: (name: string) => string): void => {
+    logIn(field("user"), field("password"));
+    retry();
+  };
+  return (
+    <main>
+      <Form class="card login" onSend={send}>
+        <h2>Log in to the server</h2>
+        <p class="soft">The console has no rights of its own. This page keeps your password only while it is open.</p>
+        <label>User <input name="user" placeholder="default" autocomplete="username" /></label>
+        <label>Password <input name="password" type="password" autocomplete="current-password" /></label>
+        {!reason.startsWith("NOAUTH") && <p role="alert">{reason}</p>}
+        <button type="submit" class="button">Log in</button>
+      </Form>
+    </main>
+  );
+}
+
+function Health({ seen: { findings, mayWrite }, isStale }: { seen: Seen; isStale: boolean }) {
+  const problems = findings.filter(({ level }) => level === "problem").length;
+  const fine = findings.length === 0 ? "ok" : `ok, ${counted(findings.length, "finding")}`;
+  const text = problems > 0 ? counted(problems, "problem") : fine;
+  return (
+    <>
+      <span class="name" role="status"><i class={`dot ${isStale ? "problem" : (findings[0]?.level ?? "")}`} />{isStale ? "no answer" : text}</span>
+      <span class="wide">{mayWrite ? "writes allowed" : "read-only"}</span>
+    </>
+  );
+}
+
+function Icon({ path, fill }: { path: string; fill: string }) {
+  return (
+    <svg width="18" height="18" viewBox="0 0 20 20" stroke="currentColor" stroke-width="1.8" aria-hidden="true">
+      <circle cx="10" cy="10" r="8" fill="none" />
+      <path d={path} fill={fill} stroke-linecap="round" />
+    </svg>
+  );
+}
+
+function App() {
+  const { seen, failure, retry } = usePicture();
+  const switchTheme = useTheme();
+  const [tab, setTab] = useState("Overview");
+  const [pattern, setPattern] = useState("*");
+  const [plan, showPlan] = useState<readonly string[] | null>(null);
+  const showKeys = (wanted: string): void => {
+    setPattern(wanted);
+    setTab("Keys");
+  };
+  const panel = seen && { seen, showKeys, showPlan };
+  const needsLogin = failure?.status === STATUS.login || (seen === null && failure?.message.includes("ACL rule"));
+  return (
+    <>
+      <header>
+        <h1 class="name"><Icon path="M7 13l6-6" fill="none" />ZeroHop</h1>
+        {seen && <p class="place wide"><b>{seen.name}</b> <span class="soft">{seen.kind}</span></p>}
+        <nav hidden={seen === null}>
+          {TABS.map((name) => <button key={name} type="button" aria-current={name === tab} onClick={() => setTab(name)}>{name}</button>)}
+        </nav>
+        <div class="end">
+          {seen && <Health seen={seen} isStale={failure !== null} />}
+          <button type="button" aria-label="Switch between light and dark" onClick={switchTheme}><Icon path="M10 2a8 8 0 0 1 0 16z" fill="currentColor" /></button>
+        </div>
+      </header>
+      {needsLogin && <Login reason={failure!.message} retry={retry} />}
+      {failure && !needsLogin && <p class="card outage" role="alert">{failure.message} <span class="soft">Trying again…</span></p>}
+      {panel && tab === "Overview" && <Overview {...panel} />}
+      {panel && tab === "Keys" && <KeysTab {...panel} pattern={pattern} />}
+      {seen && <CommandTab seen={seen} isShown={tab === "Command"} />}
+      {seen && plan && <PlanDialog seen={seen} words={plan} close={() => showPlan(null)} />}
+    </>
+  );
+}
+
+render(<App />, document.body);

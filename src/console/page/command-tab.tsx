@@ -1,0 +1,42 @@
+/** One command, for one node or all primaries. The program decides what is allowed. */
+import { useState } from "preact/hooks";
+import { type Denial, STATUS } from "../picture.ts";
+import { Card, Form } from "./parts.tsx";
+import { post, type Seen } from "./requests.ts";
+
+const ANSWERS_MAX = 50;
+
+export function CommandTab({ seen, isShown }: { seen: Seen; isShown: boolean }) {
+  const [answers, setAnswers] = useState<{ node: string; line: string; text: string }[]>([]);
+  const [denial, setDenial] = useState<Denial | null>(null);
+  const send = async (field: (name: string) => string): Promise<void> => {
+    const line = field("line");
+    try {
+      const replies = await post("command", { node: field("node"), line, confirmed: field("confirmed") });
+      setAnswers((old) => [...replies.map((reply) => ({ ...reply, line })), ...old.slice(0, ANSWERS_MAX)]);
+      setDenial(null);
+    } catch (error) {
+      setDenial(error as Denial);
+    }
+  };
+  return (
+    <main class="terminal" hidden={!isShown}>
+      <Card title="Command" hint={seen.mayWrite ? "newest first" : "only commands that read; newest first"}>
+        <Form class="ask" onSend={send}>
+          <select name="node" aria-label="Node">
+            <option value="key">the node of the key</option>
+            <option value="all">all primaries</option>
+            {seen.nodes.map(({ id, name }) => <option key={id} value={id}>{name}</option>)}
+          </select>
+          <input name="line" aria-label="Command line" placeholder="GET user:1" autocomplete="off" spellcheck={false} required />
+          {denial?.status === STATUS.confirm && <input name="confirmed" aria-label="Confirmation" autocomplete="off" />}
+          <button type="submit" class="button">Send</button>
+        </Form>
+        {denial && <p role="alert">{denial.message}</p>}
+        <div role="log">
+          {answers.map(({ node, line, text }, i) => <pre key={i} class="answer"><span class="soft">{`${node}> ${line}\n`}</span>{text}</pre>)}
+        </div>
+      </Card>
+    </main>
+  );
+}

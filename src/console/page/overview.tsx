@@ -1,0 +1,151 @@
+/** The first tab. Each panel answers one question. */
+import { amount, counted, duration, grouped, size, sum } from "../../tool/wording.ts";
+import type { Happening, NodeCard, Running } from "../picture.ts";
+import { NodesPanel } from "./nodes-panel.tsx";
+import { PaceChart } from "./pace-chart.tsx";
+import { Button, Card, type Panel, Table, timeOfDay, tint, useChoice } from "./parts.tsx";
+import { post } from "./requests.ts";
+import { SlotsPanel } from "./slots-panel.tsx";
+
+const DAY_MS = 86_400_000;
+
+function Findings({ seen, showKeys, showPlan }: Panel) {
+  return (
+    <ul class="card findings" aria-label="Findings">
+      {seen.findings.map(({ level, what, why, mend, pattern }, i) => (
+        <li key={i}>
+          <i class={`dot ${level}`} />
+          <p><b>{what}</b> {why}</p>
+          {pattern && <Button onClick={() => showKeys(pattern)}>Show keys</Button>}
+          {mend && seen.isCluster && <Button onClick={() => showPlan(mend)}>Plan a {mend[0] === "remove" ? "removal" : mend[0]}</Button>}
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function Totals({ nodes }: { nodes: readonly NodeCard[] }) {
+  const primaries = nodes.filter(({ isPrimary, isUp }) => isPrimary && isUp);
+  const total = (name: "keys" | "expiring" | "memory" | "maxmemory" | "calls" | "clients" | "waiting") => sum(primaries, (node) => node[name]);
+  const figures = [
+    ["Keys", amount(total("keys")), `${Math.round((100 * total("expiring")) / (total("keys") || 1))} % expire`],
+    ["Memory", size(total("memory")), primaries.every(({ maxmemory }) => maxmemory > 0) ? `of ${size(total("maxmemory"))}` : "no limit"],
+    ["Calls", amount(total("calls")), "a second"],
+    ["Clients", grouped(total("clients")), `${grouped(total("waiting"))} waiting`],
+  ];
+  return (
+    <dl class="card totals">
+      {figures.map(([name, value, more]) => <div key={name}><dt>{name}</dt><dd>{value} <small>{more}</small></dd></div>)}
+    </dl>
+  );
+}
+
+function Job({ title, step, progress, isStopping }: Running) {
+  return (
+    <div class="job">
+      <p><b>{title}</b>{progress && `${Math.floor((100 * progress.slots) / progress.slotsTotal)} %`}</p>
+      <p class="soft">{progress && progress.slots < progress.slotsTotal ? `${progress.from} → ${progress.to}` : step}</p>
+      {progress && (
+        <>
+          <progress value={progress.slots} max={progress.slotsTotal} />
+          <p class="soft"><span>{grouped(progress.slots)} of {counted(progress.slotsTotal, "slot")}</span>{duration(Math.max(1000, progress.leftMs))} left</p>
+          <p class="soft"><span>{counted(progress.keys, "key")}, {size(progress.bytesPerSecond)}/s</span>{progress.longestPauseMs !== null && `longest pause ${duration(progress.longestPauseMs)}`}</p>
+        </>
+      )}
+      <p><Button disabled={isStopping} onClick={() => void post("cancel", {}).catch(({ message }) => alert(message))}>{isStopping ? "Stopping…" : "Cancel"}</Button></p>
+    </div>
+  );
+}
+
+function RunningNow({ seen: { running, moves, isCluster, name }, showPlan }: Panel) {
+  const isIdle = running === null && moves.length === 0;
+  return (
+    <Card title="Running now" tools={isCluster && isIdle && <Button onClick={() => showPlan(["rebalance", name])}>Plan a rebalance</Button>}>
+      {running ? <Job {...running} /> : moves.map(({ title, detail }) => <div key={title} class="job"><b>{title}</b><p class="soft">{detail}</p></div>)}
+      {isIdle && <p class="soft">Nothing is moving.</p>}
+    </Card>
+  );
+}
+
+function Entry({ unixMs, title, detail, steps }: Happening) {
+  const date = new Date(unixMs);
+  return (
+    <li>
+      <time title={date.toString()}>{Date.now() - unixMs < DAY_MS ? timeOfDay(unixMs) : date.toDateString().slice(4, 10)}</time>
+      <div>
+        <b>{title}</b>
+        <p><small>{detail}</small></p>
+        {steps?.map(({ ms, text }, i) => <p key={i} class="step"><span>{(ms / 1000).toFixed(2)} s</span><small>{text}</small></p>)}
+      </div>
+    </li>
+  );
+}
+
+const KEY_HEADS = {
+  biggest: { Key: "", What: "wide", Size: "n" },
+  hottest: { Key: "", Where: "wide", Calls: "n" },
+  tags: { Tag: "", Size: "wide", Keys: "n" },
+  lasting: { Prefix: "", Size: "wide", Keys: "n" },
+};
+
+function TopKeys({ seen, showKeys }: Panel) {
+  const [list, tools] = useChoice({ biggest: "Biggest", hottest: "Hottest", tags: "Tags", lasting: "No expiry" });
+  const lines = seen.keys[list];
+  const missing = seen.missing[list === "hottest" ? list : "keys"] ?? (lines.length === 0 ? "None found." : undefined);
+  const hint = list === "hottest" || seen.sampled > 0.99 ? "" : `${Number((100 * seen.sampled).toPrecision(2))} % seen`;
+  return (
+    <Card title="Keys" hint={hint} tools={tools} missing={missing}>
+      <Table class="keys" heads={KEY_HEADS[list]}>
+        {lines.map(({ name, hue, what, figure, pattern }) => (
+          <tr key={name} style={tint(hue)}>
+            <td class="fill"><button type="button" class="name" onClick={() => showKeys(pattern)}><i class="hue" /><code class="cut">{name}</code></button></td>
+            <td class="soft wide">{what}</td>
+            <td class="n">{figure}</td>
+          </tr>
+        ))}
+      </Table>
+    </Card>
+  );
+}
+
+function Scopes({ seen }: Panel) {
+  return (
+    <Card title="Scopes" hint="who writes which keys">
+      <Table heads={{ Prefix: "", "Writes now": "", Writer: "wide", Fallback: "wide", State: "", Epoch: "n wide" }}>
+        {seen.scopes.map(({ prefix, owner, writer, fallback, state, epoch }) => (
+          <tr key={prefix}>
+            <td class="fill cut"><code>{prefix}*</code></td>
+            <td><b>{owner || "nobody"}</b></td>
+            <td class="soft wide">{writer}</td>
+            <td class="soft wide">{fallback || "none"}</td>
+            <td>{state}</td>
+            <td class="n wide">{epoch}</td>
+          </tr>
+        ))}
+      </Table>
+    </Card>
+  );
+}
+
+export function Overview(panel: Panel) {
+  const { seen } = panel;
+  return (
+    <main class="overview">
+      <div class="column">
+        {seen.findings.length > 0 && <Findings {...panel} />}
+        {seen.slots && <SlotsPanel seen={seen} slots={seen.slots} />}
+        {seen.scopes.length > 0 && <Scopes {...panel} />}
+        <NodesPanel {...panel} />
+        <div class="pair"><PaceChart {...panel} /><TopKeys {...panel} /></div>
+      </div>
+      <div class="column">
+        <Totals nodes={seen.nodes} />
+        {(seen.isCluster || seen.scopes.length > 0) && <RunningNow {...panel} />}
+        <Card title="What happened" class="events" missing={seen.missing.events}>
+          <ul>{seen.events.map((event) => <Entry key={event.title + event.unixMs + event.detail} {...event} />)}</ul>
+          {seen.events.length === 0 && <p class="soft">Nothing so far.</p>}
+        </Card>
+      </div>
+    </main>
+  );
+}

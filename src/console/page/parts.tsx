@@ -1,0 +1,99 @@
+/** The small pieces that every panel uses. */
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Seen } from "./requests.ts";
+
+const HUES = 8;
+
+export type Panel = {
+  seen: Seen;
+  showKeys(pattern: string): void;
+  showPlan(words: readonly string[]): void;
+};
+
+export function hueName(hue: number | null | undefined): string {
+  return typeof hue === "number" ? `--hue-${hue % HUES}` : "--faint";
+}
+
+/** The style that gives an element and its children a shard's colour. */
+export function tint(hue: number | null | undefined) {
+  return { "--hue": `var(${hueName(hue)})` };
+}
+
+export function percent(part: number, whole: number): string {
+  return `${whole > 0 ? (100 * part) / whole : 0}%`;
+}
+
+export function timeOfDay(unixMs: number, length = 5): string {
+  return new Date(unixMs).toTimeString().slice(0, length);
+}
+
+export function Card(props: { title: string; hint?: string; tools?: ComponentChildren; missing?: string | undefined; class?: string; children: ComponentChildren }) {
+  return (
+    <section class={`card ${props.class ?? ""}`} aria-label={props.title}>
+      <div class="head">
+        <h2>{props.title}</h2>
+        <small>{props.hint}</small>
+        {props.tools}
+      </div>
+      {props.children}
+      {props.missing && <p class="missing">{props.missing}</p>}
+    </section>
+  );
+}
+
+/** Returns the chosen name, and the buttons that choose. */
+export function useChoice<Name extends string>(labels: Partial<Record<Name, string>>, first?: string) {
+  const names = Object.keys(labels) as Name[];
+  const [wanted, choose] = useState(first);
+  const chosen = names.find((name) => name === wanted) ?? names[0]!;
+  const buttons = (
+    <span class="choice">
+      {names.map((name) => (
+        <button key={name} type="button" aria-pressed={name === chosen} onClick={() => choose(name)}>{labels[name]}</button>
+      ))}
+    </span>
+  );
+  return [chosen, buttons] as const;
+}
+
+export function Button(props: { onClick(): void; disabled?: boolean; children: ComponentChildren }) {
+  return <button type="button" class="button" {...props} />;
+}
+
+export function Bar({ value, tick, most }: { value: number; tick: number; most: number }) {
+  return <span class="bar" style={{ "--value": percent(value, most), "--tick": percent(tick, most) }} />;
+}
+
+/** Calls `onSend` with a reader of the form's fields. */
+export function Form(props: { class: string; onSend(field: (name: string) => string): unknown; children: ComponentChildren }) {
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const data = new FormData(event.target as HTMLFormElement);
+    props.onSend((name) => String(data.get(name) ?? ""));
+  };
+  return <form class={props.class} onSubmit={submit}>{props.children}</form>;
+}
+
+/** `heads` maps each column's title to its classes. */
+export function Table(props: { class?: string; heads: Record<string, string>; children: ComponentChildren }) {
+  return (
+    <table class={props.class}>
+      <thead><tr>{Object.entries(props.heads).map(([title, names]) => <th key={title} class={names}>{title}</th>)}</tr></thead>
+      <tbody>{props.children}</tbody>
+    </table>
+  );
+}
+
+export function useWidth() {
+  const ref = useRef<HTMLDivElement>(null);
+  const [width, setWidth] = useState(280);
+  useLayoutEffect(() => {
+    const box = ref.current!;
+    const observer = new ResizeObserver(() => requestAnimationFrame(() => setWidth(box.clientWidth)));
+    setWidth(box.clientWidth);
+    observer.observe(box);
+    return () => observer.disconnect();
+  }, []);
+  return [ref, width] as const;
+}

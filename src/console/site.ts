@@ -1,0 +1,180 @@
+/**
+ * The console's answers to HTTP requests. It has no rights of its own: every request carries a login
+ * for the servers, which check it anew each time. The login travels in a header that other sites
+ * cannot send, and there are no cookies, so no other site can act in a visitor's name.
+ */
+import { ConnectionError, ReplyError } from "../client/client-errors.ts";
+import { livePrimaries } from "../client/cluster-view.ts";
+import { type Access, Peers } from "../client/peers.ts";
+import { stringOf } from "../client/reply-values.ts";
+import { nowMs, repeat } from "../env/client-time.ts";
+import { type HttpAnswer, type HttpRequest, refuseForeignHost } from "../env/http-server.ts";
+import { CONSOLE_IDLE_MS } from "../limits.ts";
+import type { Words } from "../tool/cli/cli.ts";
+import { planOf } from "../tool/cluster/job.ts";
+import { Refusal } from "../tool/flags.ts";
+import { checkWrite, memberNamed, Operation, type Rights, runCommand } from "./actions.ts";
+import { entrances } from "./feed/survey.ts";
+import { KEYS_HIDDEN, reasonOf, Watcher } from "./feed/watcher.ts";
+import { keyPage, valuePage } from "./key-browser.ts";
+import { Denial, STATUS } from "./picture.ts";
+
+export type Visit = Rights & { readonly request: HttpRequest };
+
+const PAGE = `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>ZeroHop console</title>
+<link rel="icon" href="data:,">
+<link rel="stylesheet" href="/console/page.css">
+<script type="module" src="/console/page.js"></script>
+<body><noscript>The console needs JavaScript.</noscript></body>
+</html>
+`;
+const PATIENCE_MS = 20_000;
+const LOGINS_MAX = 8;
+
+function answerOf(status: number, type: string, text: string): HttpAnswer {
+  return { status, contentType: `${type}; charset=utf-8`, text };
+}
+
+function failureOf(error: unknown): HttpAnswer {
+  const say = (status: number, text: string): HttpAnswer => answerOf(status, "text/plain", text);
+  if (error instanceof Denial) return say(error.status, error.message);
+  if (error instanceof Refusal) return say(STATUS.refused, `Refused: ${error.message} ${error.advice}`);
+  if (error instanceof SyntaxError || error instanceof URIError) return say(STATUS.bad, "The request is malformed.");
+  const isLogin = error instanceof ReplyError && /^(NOAUTH|WRONGPASS|ERR AUTH) /.test(error.message);
+  return say(isLogin ? STATUS.login : STATUS.failed, reasonOf(error));
+}
+
+/** Throws unless the first node that answers accepts the login. */
+async function checkLogin(peers: Peers, addresses: readonly string[]): Promise<void> {
+  for (const address of addresses) {
+    try {
+      const reply = stringOf(await peers.ask(address, "PING"));
+      if (/^(NOAUTH|DENIED) /.test(reply)) throw new ReplyError(reply);
+      return;
+    } catch (error) {
+      if (!(error instanceof ConnectionError) || address === addresses.at(-1)) throw error;
+    }
+  }
+}
+
+export class Site {
+  readonly #access: Access;
+  readonly #syntax: Words;
+  readonly #files: ReadonlyMap<string, HttpAnswer>;
+  /** By address and login, the least recently used first. */
+  readonly #watchers = new Map<string, { watcher: Watcher; usedMs: number }>();
+  #job: { operation: Operation; username: string | undefined } | null = null;
+
+  constructor(access: Access, syntax: Words, asset: (name: string) => string) {
+    this.#access = access;
+    this.#syntax = syntax;
+    this.#files = new Map([
+      ...["/", "/console", "/console/"].map((path) => [path, answerOf(200, "text/html", PAGE)] as const),
+      ["/console/page.js", answerOf(200, "text/javascript", asset("console-page.js"))],
+      ["/console/page.css", answerOf(200, "text/css", asset("console-page.css"))],
+    ]);
+    repeat(CONSOLE_IDLE_MS / 10, () => this.#dropUnused());
+  }
+
+  isBusy(): boolean {
+    return this.#job !== null;
+  }
+
+  async answer(visit: Visit): Promise<HttpAnswer> {
+    const { method, path, host, login } = visit.request;
+    const refusal = refuseForeignHost(host);
+    if (refusal !== null) return refusal;
+    if (method === "GET" || method === "HEAD") return this.#files.get(path) ?? answerOf(STATUS.missing, "text/plain", "not found\n");
+    let peers: Peers | undefined;
+    try {
+      if (method !== "POST" || login === undefined) throw new Denial(STATUS.forbidden, "This needs POST and the header X-ZeroHop-Login.");
+      const [username, password] = login.split(":").map(decodeURIComponent);
+      peers = new Peers({ ...this.#access, username, password }, PATIENCE_MS);
+      const watcher = await this.#watcherFor(peers, visit.seed, login);
+      return answerOf(200, "application/json", JSON.stringify((await this.#act(visit, peers, watcher)) ?? null));
+    } catch (error) {
+      return failureOf(error);
+    } finally {
+      peers?.close();
+    }
+  }
+
+  #dropUnused(): void {
+    for (const [key, { watcher, usedMs }] of this.#watchers) {
+      if (this.#watchers.size <= LOGINS_MAX && nowMs() - usedMs < CONSOLE_IDLE_MS) return;
+      watcher.stop();
+      this.#watchers.delete(key);
+    }
+  }
+
+  async #watcherFor(peers: Peers, seed: string, login: string): Promise<Watcher> {
+    const key = `${seed} ${login}`;
+    const known = (): Watcher | undefined => this.#watchers.get(key)?.watcher;
+    await checkLogin(peers, entrances(seed, known()?.view ?? null));
+    const hidesKeys = known() === undefined && seed.startsWith("/") && (await this.#takesAnyPassword(peers.access, seed));
+    const watcher = known() ?? new Watcher(peers.access, seed, hidesKeys);
+    this.#watchers.delete(key);
+    this.#watchers.set(key, { watcher, usedMs: nowMs() });
+    this.#dropUnused();
+    return watcher;
+  }
+
+  /** A user without a password accepts every one, so a visitor's having typed one proves nothing. */
+  async #takesAnyPassword({ username, password = "" }: Access, seed: string): Promise<boolean> {
+    const stranger = new Peers({ username: username || "default", password: `not ${password}` }, PATIENCE_MS);
+    const isRefused = await stranger.ask(seed, "PING").then(() => false, (error) => error.code === "WRONGPASS");
+    stranger.close();
+    return !isRefused;
+  }
+
+  async #act(visit: Visit, peers: Peers, watcher: Watcher): Promise<unknown> {
+    const name = visit.request.path.replace("/console/", "");
+    const body = Object(JSON.parse(visit.request.body || "{}")) as Record<string, unknown>;
+    const text = (field: string): string => String(body[field] ?? "");
+    const words = [body["words"]].flat().map(String);
+    const picture = await watcher.picture;
+    const view = watcher.view!;
+    if (name === "view") return { ...picture, mayWrite: visit.mayWrite, running: this.#job?.operation.running ?? null };
+    if (watcher.hidesKeys) throw new Denial(STATUS.forbidden, KEYS_HIDDEN);
+    switch (name) {
+      case "keys":
+        return keyPage(peers, livePrimaries(view), text("pattern") || "*", text("cursor"));
+      case "value":
+        return valuePage(peers, memberNamed(view, text("node")).address, Buffer.from(text("id"), "base64"), text("cursor"));
+      case "command":
+        return runCommand(peers, view, visit, this.#syntax, { node: text("node"), line: text("line"), confirmed: text("confirmed") });
+      case "plan":
+        return planOf(await new Operation(peers, view.seed).plan(words));
+      case "run":
+        checkWrite(visit, text("confirmed"));
+        return this.#start(peers.access, watcher, words);
+      case "cancel":
+        if (this.#job?.username !== peers.access.username) throw new Denial(STATUS.forbidden, "Nothing that you started is running.");
+        return this.#job?.operation.cancel();
+      default:
+        throw new Denial(STATUS.missing, "not found");
+    }
+  }
+
+  /** The job has connections of its own, since it outlives the request. */
+  async #start(access: Access, watcher: Watcher, words: readonly string[]): Promise<void> {
+    if (this.#job !== null) throw new Denial(STATUS.refused, "Another job is running.");
+    const peers = new Peers(access, PATIENCE_MS);
+    const operation = new Operation(peers, watcher.view!.seed);
+    this.#job = { operation, username: access.username };
+    const end = (): void => {
+      peers.close();
+      this.#job = null;
+    };
+    try {
+      void operation.run(await operation.plan(words), watcher.chronicle).finally(end);
+    } catch (error) {
+      end();
+      throw error;
+    }
+  }
+}
