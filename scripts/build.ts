@@ -133,7 +133,13 @@ const throughEngine: Plugin = {
   },
 };
 
-const FOR_BROWSERS = { banner: {}, minify: true, platform: "browser", sourcemap: false, target: "es2023" } as const;
+const FOR_BROWSERS = {
+  banner: {},
+  minify: true,
+  platform: "browser",
+  sourcemap: false,
+  target: "es2023",
+} as const;
 
 async function bundle(entry: Entry): Promise<void> {
   const executable = entry.bin !== undefined;

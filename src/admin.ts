@@ -5,12 +5,12 @@
 import { type FigureSource, Figures } from "./admin/figures.ts";
 import { type Format, MetricsPage } from "./admin/metrics-page.ts";
 import { answer } from "./admin/routes.ts";
-import { errorText } from "./env/config-host.ts";
 import type { Config } from "./config/config.ts";
 import type { Visit } from "./console/site.ts";
+import { errorText } from "./env/config-host.ts";
+import { type HttpAnswer, type HttpRequest, makeHttpServer } from "./env/http-server.ts";
 import { onDemand } from "./env/on-demand.ts";
 import { CONSOLE_IDLE_MS } from "./limits.ts";
-import { type HttpAnswer, type HttpRequest, makeHttpServer } from "./env/http-server.ts";
 import type { AdminPort } from "./server/threads/supervisor.ts";
 
 export type AdminWorld = {
@@ -24,7 +24,8 @@ export type AdminWorld = {
 function ownAddress(config: Config): string {
   const shown = (name: string): number => Number(config.get([name])[1]);
   const port = shown("port") || (config.owners > 0 ? shown("shard-owners-port") : 0);
-  if (port === 0 && config.unixsocket !== "") return config.host.resolvePath(config.dir, config.unixsocket);
+  if (port === 0 && config.unixsocket !== "")
+    return config.host.resolvePath(config.dir, config.unixsocket);
   const host = (config.bind[0] ?? "*").replace(/^-/, "");
   return `${host.replace(/^(\*|0\.0\.0\.0)$/, "127.0.0.1").replace(/^::\*?$/, "::1")}:${port}`;
 }
@@ -37,12 +38,17 @@ export function openAdmin(world: AdminWorld): AdminPort {
     pages.set(format, page);
     return page;
   };
-  const askConsole = onDemand<Visit, HttpAnswer>(new URL("console.js", import.meta.url), CONSOLE_IDLE_MS);
+  const askConsole = onDemand<Visit, HttpAnswer>(
+    new URL("console.js", import.meta.url),
+    CONSOLE_IDLE_MS,
+  );
   const parts = {
     console(request: HttpRequest): Promise<HttpAnswer> | null {
       const { config } = world.figures;
       const mode = config.text("admin-console");
-      return mode === "no" ? null : askConsole({ request, seed: ownAddress(config), mayWrite: mode === "write" });
+      return mode === "no"
+        ? null
+        : askConsole({ request, seed: ownAddress(config), mayWrite: mode === "write" });
     },
     notReady: () => world.notReady(),
     async metrics(format: Format): Promise<{ contentType: string; text: string }> {

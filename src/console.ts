@@ -20,12 +20,19 @@ Shows a Redis, Valkey or ZeroHop server or cluster in the browser. ADDRESS is an
 `;
 
 function openSite(terminal: Terminal, access: Access): Site {
-  const asset = (name: string): string => terminal.readFile(new URL(name, import.meta.url)).toString();
+  const asset = (name: string): string =>
+    terminal.readFile(new URL(name, import.meta.url)).toString();
   return new Site(access, { split: splitWords, quote }, asset);
 }
 
 async function serve(terminal: Terminal): Promise<void> {
-  const known = [...ACCESS_FLAGS.filter((name) => name !== "user="), "port=", "allow-writes", "help", "h"];
+  const known = [
+    ...ACCESS_FLAGS.filter((name) => name !== "user="),
+    "port=",
+    "allow-writes",
+    "help",
+    "h",
+  ];
   const flags = new Flags("console", terminal.words, known);
   if (flags.has("help") || flags.has("h")) return terminal.print(HELP);
   if (flags.words.length > 1) flags.refuse("the console takes one ADDRESS.");
@@ -36,16 +43,22 @@ async function serve(terminal: Terminal): Promise<void> {
     (request) => site.answer({ request, seed, mayWrite }),
     (error) => terminal.complain(`${error}\n`),
   );
-  await new Promise<void>((resolve, reject) => server.once("error", reject).listen(flags.count("port") ?? 0, "127.0.0.1", resolve));
+  await new Promise<void>((resolve, reject) =>
+    server.once("error", reject).listen(flags.count("port") ?? 0, "127.0.0.1", resolve),
+  );
   const { port } = server.address() as { port: number };
-  terminal.print(`The console of ${seed}, ${mayWrite ? "with writes" : "read-only"}. Ctrl-C ends it.\n  http://127.0.0.1:${port}/console/\n`);
+  terminal.print(
+    `The console of ${seed}, ${mayWrite ? "with writes" : "read-only"}. Ctrl-C ends it.\n  http://127.0.0.1:${port}/console/\n`,
+  );
 }
 
 /** `words` are those behind "console". */
 export function main(words: readonly string[]): Promise<void> {
   const terminal = systemTerminal(words);
   return serve(terminal).catch((error: Error) => {
-    terminal.complain(`zerohop console: ${error.message}\n${error instanceof Refusal ? `  ${error.advice}\n` : ""}`);
+    terminal.complain(
+      `zerohop console: ${error.message}\n${error instanceof Refusal ? `  ${error.advice}\n` : ""}`,
+    );
     terminal.exit(1);
   });
 }

@@ -15,8 +15,8 @@ export type AdminPages = {
 };
 
 const PLAIN = "text/plain; charset=utf-8";
-const INDEX = "/metrics  Prometheus and OpenMetrics\n/livez    alive\n/readyz   serving clients\n/console/ the console\n";
-
+const INDEX =
+  "/metrics  Prometheus and OpenMetrics\n/livez    alive\n/readyz   serving clients\n/console/ the console\n";
 
 function plain(status: number, text: string): HttpAnswer {
   return { status, contentType: PLAIN, text };
@@ -40,14 +40,12 @@ async function metrics(pages: AdminPages, accept: string): Promise<HttpAnswer> {
   return { status: 200, ...(await pages.metrics(format)) };
 }
 
-export function answer(
-  pages: AdminPages,
-  request: HttpRequest,
-): HttpAnswer | Promise<HttpAnswer> {
+export function answer(pages: AdminPages, request: HttpRequest): HttpAnswer | Promise<HttpAnswer> {
   const { method, path, host, accept } = request;
   const refusal = refuseForeignHost(host);
   if (refusal !== null) return refusal;
-  if (/^\/console(\/|$)/.test(path)) return pages.console(request) ?? plain(404, "the console is off: see admin-console\n");
+  if (/^\/console(\/|$)/.test(path))
+    return pages.console(request) ?? plain(404, "the console is off: see admin-console\n");
   const route = ROUTES.get(path);
   if (route === undefined) return plain(404, "not found\n");
   if (method !== "GET" && method !== "HEAD") {

@@ -24,8 +24,13 @@ export type Rights = { readonly seed: string; readonly mayWrite: boolean };
 
 /** `confirmed` is null for a change that is not dangerous. */
 export function checkWrite({ seed, mayWrite }: Rights, confirmed: string | null): void {
-  if (!mayWrite) throw new Denial(STATUS.forbidden, "This console is read-only. Writing needs --allow-writes, or admin-console write.");
-  if (confirmed !== null && confirmed !== seed) throw new Denial(STATUS.confirm, `This is dangerous. Type ${seed} to confirm.`);
+  if (!mayWrite)
+    throw new Denial(
+      STATUS.forbidden,
+      "This console is read-only. Writing needs --allow-writes, or admin-console write.",
+    );
+  if (confirmed !== null && confirmed !== seed)
+    throw new Denial(STATUS.confirm, `This is dangerous. Type ${seed} to confirm.`);
 }
 
 function checkCommand({ name, marks }: Facts, rights: Rights, confirmed: string): void {
@@ -42,23 +47,42 @@ export function memberNamed(view: View, id: string): Member {
   return node;
 }
 
-export async function runCommand(peers: Peers, view: View, rights: Rights, syntax: Words, { node, line, confirmed }: Api["command"][0]): Promise<Api["command"][1]> {
-  const words = syntax.split(Buffer.from(line).toString("latin1"))?.map((word) => Buffer.from(word, "latin1"));
+export async function runCommand(
+  peers: Peers,
+  view: View,
+  rights: Rights,
+  syntax: Words,
+  { node, line, confirmed }: Api["command"][0],
+): Promise<Api["command"][1]> {
+  const words = syntax
+    .split(Buffer.from(line).toString("latin1"))
+    ?.map((word) => Buffer.from(word, "latin1"));
   if (!words?.length) throw new Denial(STATUS.bad, "Invalid argument(s)");
-  const facts = new CommandFacts(await peers.call(view.seed, "COMMAND", "INFO", words[0]!)).of(words);
-  if (facts.marks.size === 0) throw new Denial(STATUS.bad, `The server does not know ${facts.name.replace("|", " ")}.`);
-  if (STATEFUL.test(facts.name) || blocks(facts, words)) throw new Denial(STATUS.bad, "This command needs a connection that lasts: use zerohop cli.");
+  const facts = new CommandFacts(await peers.call(view.seed, "COMMAND", "INFO", words[0]!)).of(
+    words,
+  );
+  if (facts.marks.size === 0)
+    throw new Denial(STATUS.bad, `The server does not know ${facts.name.replace("|", " ")}.`);
+  if (STATEFUL.test(facts.name) || blocks(facts, words))
+    throw new Denial(STATUS.bad, "This command needs a connection that lasts: use zerohop cli.");
   checkCommand(facts, rights, confirmed);
   const [key] = keysOf(facts, words);
   const owner = key === undefined ? undefined : view.owners[slotOf(key)];
   const usual = owner ?? livePrimaries(view)[0] ?? view.members[0]!;
-  const nodes = node === "all" ? livePrimaries(view) : [node === "key" ? usual : memberNamed(view, node)];
+  const nodes =
+    node === "all" ? livePrimaries(view) : [node === "key" ? usual : memberNamed(view, node)];
   return Promise.all(
     nodes.map(async ({ name, address }) => {
       const reply = await peers.ask(address, ...words);
       const format = reply.mark === "$" && HARMLESS.test(facts.name) ? "raw" : "formatted";
       const text = Buffer.from(show(reply, format, syntax.quote), "latin1").toString();
-      return { node: name, text: text.length > REPLY_CHARACTERS_MAX ? `${text.slice(0, REPLY_CHARACTERS_MAX)}\n(cut here)` : text };
+      return {
+        node: name,
+        text:
+          text.length > REPLY_CHARACTERS_MAX
+            ? `${text.slice(0, REPLY_CHARACTERS_MAX)}\n(cut here)`
+            : text,
+      };
     }),
   );
 }
@@ -78,7 +102,9 @@ export class Operation {
       note: (step) => Object.assign(this.running ?? {}, { step }),
       progress: (progress) => Object.assign(this.running ?? {}, { progress }),
       rescue() {
-        throw new Error("A key exists twice, and the console writes no files. Run zerohop cluster fix in a terminal.");
+        throw new Error(
+          "A key exists twice, and the console writes no files. Run zerohop cluster fix in a terminal.",
+        );
       },
     };
   }
@@ -86,7 +112,12 @@ export class Operation {
   /** The address among the words is ignored, and verbs that take new addresses are refused. */
   plan([name = "", , ...words]: readonly string[]): Promise<Job> {
     const verb = VERBS.get(name);
-    if (verb === undefined || name === "create" || name === "add" || (name === "fix" && words.length > 0)) {
+    if (
+      verb === undefined ||
+      name === "create" ||
+      name === "add" ||
+      (name === "fix" && words.length > 0)
+    ) {
       throw new Denial(STATUS.bad, "The console cannot do that: use zerohop cluster.");
     }
     const known = verb.flags.filter((flag) => flag !== "limit=");

@@ -25,7 +25,9 @@ export function shown(bytes: Buffer, most: number = SHOWN_BYTES): string {
   // A cut may fall into the first or the last character.
   const inner = head.length < most ? head.toString() : head.toString().slice(3, -1);
   const text = /[\ufffd\x00-\x08\x0e-\x1f]/.test(inner)
-    ? head.toString("latin1").replace(/[^ -~]/g, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`)
+    ? head
+        .toString("latin1")
+        .replace(/[^ -~]/g, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`)
     : head.toString();
   return bytes.length > most ? `${text}…` : text;
 }
@@ -36,26 +38,55 @@ export function literal(text: string): string {
 }
 
 /** Leaves out keys that are gone, have moved, or that the user may not read. */
-export async function keyFacts(peers: Peers, address: string, keys: readonly Buffer[]): Promise<KeyFacts[]> {
-  const replies = await peers.send(address, keys.flatMap((key) => [["TYPE", key], ["MEMORY", "USAGE", key], ["PTTL", key]]));
-  const denied = replies.find((reply) => reply.mark === "-" && /^NOPERM .* command/.test(stringOf(reply)));
+export async function keyFacts(
+  peers: Peers,
+  address: string,
+  keys: readonly Buffer[],
+): Promise<KeyFacts[]> {
+  const replies = await peers.send(
+    address,
+    keys.flatMap((key) => [
+      ["TYPE", key],
+      ["MEMORY", "USAGE", key],
+      ["PTTL", key],
+    ]),
+  );
+  const denied = replies.find(
+    (reply) => reply.mark === "-" && /^NOPERM .* command/.test(stringOf(reply)),
+  );
   if (denied !== undefined) checked(denied);
   return keys.flatMap((key, i) => {
     const [type, bytes, ttl] = replies.slice(3 * i, 3 * i + 3);
     if (bytes?.mark !== ":") return [];
-    return { id: key.toString("base64"), name: shown(key), type: stringOf(type), bytes: numberOf(bytes), ttlMs: numberOf(ttl) };
+    return {
+      id: key.toString("base64"),
+      name: shown(key),
+      type: stringOf(type),
+      bytes: numberOf(bytes),
+      ttlMs: numberOf(ttl),
+    };
   });
 }
 
 /** "hash, 5,000 fields" */
-export async function describeKey(peers: Peers, address: string, key: Buffer, type: string): Promise<string> {
+export async function describeKey(
+  peers: Peers,
+  address: string,
+  key: Buffer,
+  type: string,
+): Promise<string> {
   const [command, one, many] = LENGTHS.get(type) ?? [];
   const length = command === undefined ? undefined : await peers.ask(address, command, key);
   return length?.mark === ":" ? `${type}, ${counted(numberOf(length), one!, many)}` : type;
 }
 
 /** The cursor is the number of a node and that node's own cursor. */
-export async function keyPage(peers: Peers, nodes: readonly Member[], pattern: string, from: string): Promise<KeyPage> {
+export async function keyPage(
+  peers: Peers,
+  nodes: readonly Member[],
+  pattern: string,
+  from: string,
+): Promise<KeyPage> {
   const keys: KeyPage["keys"][number][] = [];
   const add = async ({ id, address }: Member, names: Buffer[]): Promise<void> => {
     for (const facts of await keyFacts(peers, address, names)) keys.push({ ...facts, node: id });
@@ -69,7 +100,9 @@ export async function keyPage(peers: Peers, nodes: readonly Member[], pattern: s
   let cursor = from.split(" ")[1] ?? "0";
   for (let scans = 0; at < nodes.length && keys.length < PAGE && scans < SCANS_PER_PAGE; scans++) {
     const count = scans > 0 && keys.length === 0 ? 10 * PAGE : PAGE;
-    const [next, names] = itemsOf(await peers.call(nodes[at]!.address, "SCAN", cursor, "MATCH", pattern, "COUNT", count));
+    const [next, names] = itemsOf(
+      await peers.call(nodes[at]!.address, "SCAN", cursor, "MATCH", pattern, "COUNT", count),
+    );
     await add(nodes[at]!, itemsOf(names).map(bytesOf));
     cursor = stringOf(next);
     if (cursor === "0") at++;
@@ -79,27 +112,57 @@ export async function keyPage(peers: Peers, nodes: readonly Member[], pattern: s
 
 function rowsOf(reply: ServerReply | undefined, width: number): string[][] {
   const texts = itemsOf(reply).map((item) => shown(bytesOf(item)));
-  return Array.from({ length: texts.length / width }, (_, i) => texts.slice(i * width, (i + 1) * width));
+  return Array.from({ length: texts.length / width }, (_, i) =>
+    texts.slice(i * width, (i + 1) * width),
+  );
 }
 
-export async function valuePage(peers: Peers, address: string, key: Buffer, cursor: string): Promise<ValuePage> {
-  const ask = (command: string, ...words: (string | number)[]) => peers.call(address, command, key, ...words);
+export async function valuePage(
+  peers: Peers,
+  address: string,
+  key: Buffer,
+  cursor: string,
+): Promise<ValuePage> {
+  const ask = (command: string, ...words: (string | number)[]) =>
+    peers.call(address, command, key, ...words);
   const type = stringOf(await ask("TYPE"));
   const what = type === "none" ? "This key is gone." : await describeKey(peers, address, key, type);
   const at = Number(cursor);
-  const page = (rows: string[][], next = String(at + PAGE)): ValuePage => ({ what, rows, next: rows.length < PAGE ? null : next });
-  if (type === "list") return page(rowsOf(await ask("LRANGE", at, at + PAGE - 1), 1).map((row, i) => [String(at + i), ...row]));
+  const page = (rows: string[][], next = String(at + PAGE)): ValuePage => ({
+    what,
+    rows,
+    next: rows.length < PAGE ? null : next,
+  });
+  if (type === "list")
+    return page(
+      rowsOf(await ask("LRANGE", at, at + PAGE - 1), 1).map((row, i) => [String(at + i), ...row]),
+    );
   if (type === "zset") return page(rowsOf(await ask("ZRANGE", at, at + PAGE - 1, "WITHSCORES"), 2));
   if (type === "stream") {
     const entries = itemsOf(await ask("XRANGE", `(${cursor}`, "+", "COUNT", PAGE)).map(itemsOf);
-    const rows = entries.map(([id, fields]) => [stringOf(id), rowsOf(fields, 2).map((pair) => pair.join(": ")).join("\n")]);
+    const rows = entries.map(([id, fields]) => [
+      stringOf(id),
+      rowsOf(fields, 2)
+        .map((pair) => pair.join(": "))
+        .join("\n"),
+    ]);
     return page(rows, rows.at(-1)?.[0]);
   }
   if (type === "hash" || type === "set") {
-    const [next, items] = itemsOf(await ask(type === "set" ? "SSCAN" : "HSCAN", cursor, "COUNT", PAGE));
-    return { what, rows: rowsOf(items, type === "set" ? 1 : 2), next: stringOf(next) === "0" ? null : stringOf(next) };
+    const [next, items] = itemsOf(
+      await ask(type === "set" ? "SSCAN" : "HSCAN", cursor, "COUNT", PAGE),
+    );
+    return {
+      what,
+      rows: rowsOf(items, type === "set" ? 1 : 2),
+      next: stringOf(next) === "0" ? null : stringOf(next),
+    };
   }
   if (type !== "string") return page([]);
   const bytes = bytesOf(await ask("GETRANGE", at, at + STRING_PAGE_BYTES));
-  return { what, rows: [[shown(bytes, STRING_PAGE_BYTES)]], next: bytes.length > STRING_PAGE_BYTES ? String(at + STRING_PAGE_BYTES) : null };
+  return {
+    what,
+    rows: [[shown(bytes, STRING_PAGE_BYTES)]],
+    next: bytes.length > STRING_PAGE_BYTES ? String(at + STRING_PAGE_BYTES) : null,
+  };
 }

@@ -57,7 +57,12 @@ export type Heat = {
 
 export type SlotPicture = {
   /** In order, without gaps. `toId` is set while the slots move. */
-  readonly ranges: readonly { first: number; last: number; id: string | null; toId: string | null }[];
+  readonly ranges: readonly {
+    first: number;
+    last: number;
+    id: string | null;
+    toId: string | null;
+  }[];
   readonly heat: Partial<Record<"keys" | "memory" | "calls", Heat>>;
 };
 
@@ -78,13 +83,31 @@ export type Happening = {
   readonly steps?: readonly { readonly ms: number; readonly text: string }[];
 };
 
-export type Running = { readonly title: string; step: string; progress: Progress | null; isStopping: boolean };
+export type Running = {
+  readonly title: string;
+  step: string;
+  progress: Progress | null;
+  isStopping: boolean;
+};
 
 /** `id` is the key's bytes in base64. */
-export type KeyFacts = { readonly id: string; readonly name: string; readonly type: string; readonly bytes: number; readonly ttlMs: number };
+export type KeyFacts = {
+  readonly id: string;
+  readonly name: string;
+  readonly type: string;
+  readonly bytes: number;
+  readonly ttlMs: number;
+};
 /** `next` is null on the last page. */
-export type KeyPage = { readonly keys: readonly (KeyFacts & { readonly node: string })[]; readonly next: string | null };
-export type ValuePage = { readonly what: string; readonly rows: readonly (readonly string[])[]; readonly next: string | null };
+export type KeyPage = {
+  readonly keys: readonly (KeyFacts & { readonly node: string })[];
+  readonly next: string | null;
+};
+export type ValuePage = {
+  readonly what: string;
+  readonly rows: readonly (readonly string[])[];
+  readonly next: string | null;
+};
 
 /** Each is a POST to `/console/<name>`: its body, and its answer. */
 export type Api = {
@@ -99,7 +122,15 @@ export type Api = {
   cancel: [object, null];
 };
 
-export const STATUS = { bad: 400, login: 401, forbidden: 403, missing: 404, refused: 409, confirm: 428, failed: 502 } as const;
+export const STATUS = {
+  bad: 400,
+  login: 401,
+  forbidden: 403,
+  missing: 404,
+  refused: 409,
+  confirm: 428,
+  failed: 502,
+} as const;
 
 /** A request that was turned down, with its HTTP status. */
 export class Denial extends Error {

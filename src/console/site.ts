@@ -1,7 +1,7 @@
 /**
- * The console's answers to HTTP requests. It has no rights of its own: every request carries a login
- * for the servers, which check it anew each time. The login travels in a header that other sites
- * cannot send, and there are no cookies, so no other site can act in a visitor's name.
+ * The console's answers to HTTP requests. It has no rights of its own: every request carries a
+ * login for the servers, which check it anew each time. The login travels in a header that other
+ * sites cannot send, and there are no cookies, so no other site can act in a visitor's name.
  */
 import { ConnectionError, ReplyError } from "../client/client-errors.ts";
 import { livePrimaries } from "../client/cluster-view.ts";
@@ -42,9 +42,12 @@ function answerOf(status: number, type: string, text: string): HttpAnswer {
 function failureOf(error: unknown): HttpAnswer {
   const say = (status: number, text: string): HttpAnswer => answerOf(status, "text/plain", text);
   if (error instanceof Denial) return say(error.status, error.message);
-  if (error instanceof Refusal) return say(STATUS.refused, `Refused: ${error.message} ${error.advice}`);
-  if (error instanceof SyntaxError || error instanceof URIError) return say(STATUS.bad, "The request is malformed.");
-  const isLogin = error instanceof ReplyError && /^(NOAUTH|WRONGPASS|ERR AUTH) /.test(error.message);
+  if (error instanceof Refusal)
+    return say(STATUS.refused, `Refused: ${error.message} ${error.advice}`);
+  if (error instanceof SyntaxError || error instanceof URIError)
+    return say(STATUS.bad, "The request is malformed.");
+  const isLogin =
+    error instanceof ReplyError && /^(NOAUTH|WRONGPASS|ERR AUTH) /.test(error.message);
   return say(isLogin ? STATUS.login : STATUS.failed, reasonOf(error));
 }
 
@@ -73,7 +76,9 @@ export class Site {
     this.#access = access;
     this.#syntax = syntax;
     this.#files = new Map([
-      ...["/", "/console", "/console/"].map((path) => [path, answerOf(200, "text/html", PAGE)] as const),
+      ...["/", "/console", "/console/"].map(
+        (path) => [path, answerOf(200, "text/html", PAGE)] as const,
+      ),
       ["/console/page.js", answerOf(200, "text/javascript", asset("console-page.js"))],
       ["/console/page.css", answerOf(200, "text/css", asset("console-page.css"))],
     ]);
@@ -88,14 +93,20 @@ export class Site {
     const { method, path, host, login } = visit.request;
     const refusal = refuseForeignHost(host);
     if (refusal !== null) return refusal;
-    if (method === "GET" || method === "HEAD") return this.#files.get(path) ?? answerOf(STATUS.missing, "text/plain", "not found\n");
+    if (method === "GET" || method === "HEAD")
+      return this.#files.get(path) ?? answerOf(STATUS.missing, "text/plain", "not found\n");
     let peers: Peers | undefined;
     try {
-      if (method !== "POST" || login === undefined) throw new Denial(STATUS.forbidden, "This needs POST and the header X-ZeroHop-Login.");
+      if (method !== "POST" || login === undefined)
+        throw new Denial(STATUS.forbidden, "This needs POST and the header X-ZeroHop-Login.");
       const [username, password] = login.split(":").map(decodeURIComponent);
       peers = new Peers({ ...this.#access, username, password }, PATIENCE_MS);
       const watcher = await this.#watcherFor(peers, visit.seed, login);
-      return answerOf(200, "application/json", JSON.stringify((await this.#act(visit, peers, watcher)) ?? null));
+      return answerOf(
+        200,
+        "application/json",
+        JSON.stringify((await this.#act(visit, peers, watcher)) ?? null),
+      );
     } catch (error) {
       return failureOf(error);
     } finally {
@@ -115,7 +126,10 @@ export class Site {
     const key = `${seed} ${login}`;
     const known = (): Watcher | undefined => this.#watchers.get(key)?.watcher;
     await checkLogin(peers, entrances(seed, known()?.view ?? null));
-    const hidesKeys = known() === undefined && seed.startsWith("/") && (await this.#takesAnyPassword(peers.access, seed));
+    const hidesKeys =
+      known() === undefined &&
+      seed.startsWith("/") &&
+      (await this.#takesAnyPassword(peers.access, seed));
     const watcher = known() ?? new Watcher(peers.access, seed, hidesKeys);
     this.#watchers.delete(key);
     this.#watchers.set(key, { watcher, usedMs: nowMs() });
@@ -123,10 +137,18 @@ export class Site {
     return watcher;
   }
 
-  /** A user without a password accepts every one, so a visitor's having typed one proves nothing. */
+  /**
+   * A user without a password accepts every one, so a visitor's having typed one proves nothing.
+   */
   async #takesAnyPassword({ username, password = "" }: Access, seed: string): Promise<boolean> {
-    const stranger = new Peers({ username: username || "default", password: `not ${password}` }, PATIENCE_MS);
-    const isRefused = await stranger.ask(seed, "PING").then(() => false, (error) => error.code === "WRONGPASS");
+    const stranger = new Peers(
+      { username: username || "default", password: `not ${password}` },
+      PATIENCE_MS,
+    );
+    const isRefused = await stranger.ask(seed, "PING").then(
+      () => false,
+      (error) => error.code === "WRONGPASS",
+    );
     stranger.close();
     return !isRefused;
   }
@@ -138,22 +160,37 @@ export class Site {
     const words = [body["words"]].flat().map(String);
     const picture = await watcher.picture;
     const view = watcher.view!;
-    if (name === "view") return { ...picture, mayWrite: visit.mayWrite, running: this.#job?.operation.running ?? null };
+    if (name === "view")
+      return {
+        ...picture,
+        mayWrite: visit.mayWrite,
+        running: this.#job?.operation.running ?? null,
+      };
     if (watcher.hidesKeys) throw new Denial(STATUS.forbidden, KEYS_HIDDEN);
     switch (name) {
       case "keys":
         return keyPage(peers, livePrimaries(view), text("pattern") || "*", text("cursor"));
       case "value":
-        return valuePage(peers, memberNamed(view, text("node")).address, Buffer.from(text("id"), "base64"), text("cursor"));
+        return valuePage(
+          peers,
+          memberNamed(view, text("node")).address,
+          Buffer.from(text("id"), "base64"),
+          text("cursor"),
+        );
       case "command":
-        return runCommand(peers, view, visit, this.#syntax, { node: text("node"), line: text("line"), confirmed: text("confirmed") });
+        return runCommand(peers, view, visit, this.#syntax, {
+          node: text("node"),
+          line: text("line"),
+          confirmed: text("confirmed"),
+        });
       case "plan":
         return planOf(await new Operation(peers, view.seed).plan(words));
       case "run":
         checkWrite(visit, text("confirmed"));
         return this.#start(peers.access, watcher, words);
       case "cancel":
-        if (this.#job?.username !== peers.access.username) throw new Denial(STATUS.forbidden, "Nothing that you started is running.");
+        if (this.#job?.username !== peers.access.username)
+          throw new Denial(STATUS.forbidden, "Nothing that you started is running.");
         return this.#job?.operation.cancel();
       default:
         throw new Denial(STATUS.missing, "not found");

@@ -1,6 +1,7 @@
 /**
- * HTTP for the admin port and the console: what Node's parser, timeouts and limits are set to, and how an answer is
- * written. Only the console's requests have bodies, and answers are whole texts. The caller routes.
+ * HTTP for the admin port and the console: what Node's parser, timeouts and limits are set to, and
+ * how an answer is written. Only the console's requests have bodies, and answers are whole texts.
+ * The caller routes.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -95,10 +96,14 @@ async function respond(
   failed: (error: unknown) => void,
 ): Promise<void> {
   const login = request.headers["x-zerohop-login"] as string | undefined;
-  const isBodyTaken = login !== undefined && Number(request.headers["content-length"]) <= HTTP_BODY_BYTES_MAX;
+  const isBodyTaken =
+    login !== undefined && Number(request.headers["content-length"]) <= HTTP_BODY_BYTES_MAX;
   if (hasBody(request) && !isBodyTaken) {
     response.setHeader("Connection", "close");
-    send(response, login === undefined ? BODY_REFUSED : { ...BODY_REFUSED, text: "the request is too long\n" });
+    send(
+      response,
+      login === undefined ? BODY_REFUSED : { ...BODY_REFUSED, text: "the request is too long\n" },
+    );
     return;
   }
   const { method = "", url = "", headers } = request;
@@ -141,7 +146,8 @@ function send(response: ServerResponse, answer: HttpAnswer): void {
   response.setHeader("Content-Length", bytes.length);
   response.setHeader("Cache-Control", "no-store");
   response.setHeader("X-Content-Type-Options", "nosniff");
-  if (answer.contentType.startsWith("text/html")) response.setHeader("Content-Security-Policy", PAGE_POLICY);
+  if (answer.contentType.startsWith("text/html"))
+    response.setHeader("Content-Security-Policy", PAGE_POLICY);
   if (answer.allow !== undefined) response.setHeader("Allow", answer.allow);
   response.end(bytes);
 }

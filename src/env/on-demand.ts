@@ -1,10 +1,17 @@
-/** A worker thread that starts with the first question and ends when nobody has asked for a while. */
+/**
+ * A worker thread that starts with the first question and ends when nobody has asked for a while.
+ */
 import { parentPort, Worker } from "node:worker_threads";
 
 type Waiting<Answer> = { resolve(answer: Answer): void; reject(error: Error): void };
 
-/** The asking side. If the worker fails, its open questions reject and the next one starts it anew. */
-export function onDemand<Question, Answer>(url: URL, idleMs: number): (question: Question) => Promise<Answer> {
+/**
+ * The asking side. If the worker fails, its open questions reject and the next one starts it anew.
+ */
+export function onDemand<Question, Answer>(
+  url: URL,
+  idleMs: number,
+): (question: Question) => Promise<Answer> {
   let current: { worker: Worker; waiting: Map<number, Waiting<Answer>> } | null = null;
   let serial = 0;
   const start = (): NonNullable<typeof current> => {
@@ -16,7 +23,10 @@ export function onDemand<Question, Answer>(url: URL, idleMs: number): (question:
       for (const { reject } of waiting.values()) reject(error);
       void worker.terminate();
     };
-    const idle = setTimeout(() => end(new Error("the thread was idle and has ended")), idleMs).unref();
+    const idle = setTimeout(
+      () => end(new Error("the thread was idle and has ended")),
+      idleMs,
+    ).unref();
     worker.on("error", end).on("message", ([id, answer]: [number, Answer]) => {
       idle.refresh();
       waiting.get(id)?.resolve(answer);
@@ -36,7 +46,9 @@ export function onDemand<Question, Answer>(url: URL, idleMs: number): (question:
 const BUSY_SIGN_MS = 10_000;
 
 /** The worker's side; does nothing in a main thread. The worker stays as long as it `isBusy`. */
-export function answerOnDemand<Question, Answer>(open: () => { answer(question: Question): Promise<Answer>; isBusy(): boolean }): void {
+export function answerOnDemand<Question, Answer>(
+  open: () => { answer(question: Question): Promise<Answer>; isBusy(): boolean },
+): void {
   const port = parentPort;
   if (port === null) return;
   const answerer = open();

@@ -40,7 +40,14 @@ function planQuorum(config: Config, world: World, log: Log): MemberPlan | string
     bind: bind === "" ? config.bind : bind.split(" "),
     open({ answerer, shared, threads }) {
       const newId = (): string => newHistoryId(world.random);
-      const member = new QuorumMember({ ...world, config, threads, files, newId, log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock) });
+      const member = new QuorumMember({
+        ...world,
+        config,
+        threads,
+        files,
+        newId,
+        log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock),
+      });
       answerer.on(QUORUM, (order, done) => member.ask(order, done));
       return member;
     },
@@ -77,7 +84,7 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
         unfinished,
         facts: new ReplicationFacts(shared.replication),
         newId: () => newHistoryId(world.random),
-log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock),
+        log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock),
       });
       answerer.on(CLUSTER, (order, done) => member.ask(order, done));
       answerer.on(SPREAD, (messages, done) => {

@@ -5,15 +5,20 @@
  *   word 0    the serial of the newest note
  *   byte 64   cells: 0 i32 serial, 4 i32 length, 8 f64 Unix ms, 16 f64 value, 24 text
  *
- * A writer clears a cell's serial, fills the cell, then sets the serial. A reader skips a cell whose
- * serial is not the expected one both before and after it reads.
+ * A writer clears a cell's serial, fills the cell, then sets the serial. A reader skips a cell
+ * whose serial is not the expected one both before and after it reads.
  */
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { Clock } from "../env/env.ts";
 
 /** `cells` is a power of two, `textBytes` a multiple of 8. A longer text is cut. */
 export type RingShape = { readonly cells: number; readonly textBytes: number };
-export type Note = { readonly id: number; readonly unixMs: number; readonly value: number; readonly text: string };
+export type Note = {
+  readonly id: number;
+  readonly unixMs: number;
+  readonly value: number;
+  readonly text: string;
+};
 
 export const EVENT_RING: RingShape = { cells: 256, textBytes: 232 };
 export const KEY_SAMPLE_RING: RingShape = { cells: 2048, textBytes: 104 };
@@ -65,7 +70,12 @@ export class NoteRing {
       const at = this.#cellOf(serial);
       if (serial === 0 || Atomics.load(this.#words, at >> 2) !== serial) continue;
       const text = latin1(this.#bytes, at + TEXT_AT, at + TEXT_AT + this.#words[(at >> 2) + 1]!);
-      const note = { id: serial >>> 0, unixMs: this.#doubles[(at >> 3) + 1]!, value: this.#doubles[(at >> 3) + 2]!, text };
+      const note = {
+        id: serial >>> 0,
+        unixMs: this.#doubles[(at >> 3) + 1]!,
+        value: this.#doubles[(at >> 3) + 2]!,
+        text,
+      };
       if (Atomics.load(this.#words, at >> 2) === serial) notes.push(note);
     }
     return notes;
@@ -83,7 +93,8 @@ type Log = (level: string, text: string) => void;
 export function keepingEvents(log: Log, events: NoteRing, clock: Clock): Log {
   return (level, text) => {
     const rank = EVENT_LEVELS.indexOf(level);
-    if (rank >= 0) events.add(Math.floor(clock.unixUsec() / 1000), rank, latin1Bytes(text), 0, text.length);
+    if (rank >= 0)
+      events.add(Math.floor(clock.unixUsec() / 1000), rank, latin1Bytes(text), 0, text.length);
     log(level, text);
   };
 }

@@ -62,7 +62,7 @@ test("typed methods return what the embedded store returns", async (t) => {
     ["smembers", "t"],
     ["zincrby", "z", -Infinity, "m"],
     ["zpopmin", "z"],
-    ["xadd", "x", "1-1", { f: "v" }],
+    ["xadd", "x", { f: "v" }, { ID: "1-1" }],
     ["xrange", "x", "-", "+"],
     ["objectEncoding", "h"],
   ];

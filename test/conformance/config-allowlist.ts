@@ -24,9 +24,7 @@ export const NEWER_NAMES: readonly string[] = [
 /** Names of our own. */
 export const OURS: readonly string[] = [
   "failover-on-crash",
-  ...["threads", "shards", "memory-chunk", "admin-port", "rdb-write-version"],
-  ...["threads", "shards", "memory-chunk", "admin-port",
-"admin-console", "rdb-write-version"],
+  ...["threads", "shards", "memory-chunk", "admin-port", "admin-console", "rdb-write-version"],
   ...["shard-owners", "shard-owners-port", "shard-owners-announce-port"],
   ...[
     "shard-owners-cross-slot",

@@ -252,7 +252,7 @@ export const ALLOWED: readonly Allowed[] = [
 ];
 
 /** Commands and containers that no Redis has. */
-export const OUR_COMMANDS: readonly string[] = ["move-scope", "quorum", "repl", "scope"];
+export const OUR_COMMANDS: readonly string[] = ["events", "move-scope", "quorum", "repl", "scope"];
 
 /** Commands that redis-server 7.0.15 does not have. */
 export const NEWER: ReadonlyMap<string, string> = new Map([
@@ -275,6 +275,10 @@ export const NEWER: ReadonlyMap<string, string> = new Map([
   ["hgetdel", "8.0.0"],
   ["hgetex", "8.0.0"],
   ["hsetex", "8.0.0"],
+  ["hotkeys", "8.6.0"],
+  ["hotkeys|get", "8.6.0"],
+  ["hotkeys|help", "8.6.0"],
+  ["hotkeys|reset", "8.6.0"],
 ]);
 
 export function allows(line: Allowed, { command, path }: Difference): boolean {

@@ -32,6 +32,7 @@ const CLIENT_FIELDS_KEPT = "name db sub psub ssub multi user redir resp flags cm
 const NEWER = new Set(
   (
     "client|no-touch client|setinfo cluster|myshardid cluster|slot-stats hexpire hexpireat hexpiretime " +
+    "hotkeys hotkeys|get hotkeys|help hotkeys|reset " +
     "hgetdel hgetex hpersist hsetex hpexpire hpexpireat hpexpiretime hpttl httl waitaof"
   ).split(" "),
 );

@@ -14,11 +14,11 @@ import { MEMORY_COMMANDS } from "./memory.ts";
 import { MONITOR } from "./monitor.ts";
 import { BGREWRITEAOF, BGSAVE, LASTSAVE, SAVE } from "./persistence.ts";
 import { REPL_COMMANDS } from "./repl.ts";
+import { EVENTS_COMMANDS, HOTKEYS_COMMANDS } from "./recent.ts";
 import { PSYNC, REPLCONF, REPLICAOF, SLAVEOF, SYNC } from "./replication.ts";
 import { RESTORE_ASKING } from "./restore-asking.ts";
 import { ROLE } from "./role.ts";
 import { SHUTDOWN } from "./shutdown.ts";
-import { EVENTS_COMMANDS, HOTKEYS_COMMANDS } from "./recent.ts";
 import { SLOWLOG_COMMANDS } from "./slowlog.ts";
 
 export const SERVER_COMMANDS: readonly GroupedCommand[] = group("server", [

@@ -18,9 +18,15 @@ function field(reply: Reply, name: string, value: string | number): void {
   else reply.integer(Math.round(value));
 }
 
-function ranking(reply: Reply, name: string, samples: readonly Note[], weight: (sample: Note) => number): void {
+function ranking(
+  reply: Reply,
+  name: string,
+  samples: readonly Note[],
+  weight: (sample: Note) => number,
+): void {
   const sums = new Map<string, number>();
-  for (const sample of samples) sums.set(sample.text, (sums.get(sample.text) ?? 0) + weight(sample));
+  for (const sample of samples)
+    sums.set(sample.text, (sums.get(sample.text) ?? 0) + weight(sample));
   const top = [...sums].sort((a, b) => b[1] - a[1]).slice(0, HOT_KEYS);
   reply.text(name);
   reply.array(2 * top.length);
@@ -28,7 +34,14 @@ function ranking(reply: Reply, name: string, samples: readonly Note[], weight: (
 }
 
 export const EVENTS_COMMANDS: readonly CommandSpec[] = [
-  { name: "EVENTS", since: "7.4.0", complexity: "Depends on subcommand.", summary: "A container for commands about the server's recent events.", flags: [], locks: "container" },
+  {
+    name: "EVENTS",
+    since: "7.4.0",
+    complexity: "Depends on subcommand.",
+    summary: "A container for commands about the server's recent events.",
+    flags: [],
+    locks: "container",
+  },
   {
     name: "EVENTS GET",
     since: "7.4.0",
@@ -60,7 +73,14 @@ export const EVENTS_COMMANDS: readonly CommandSpec[] = [
 ];
 
 export const HOTKEYS_COMMANDS: readonly CommandSpec[] = [
-  { name: "HOTKEYS", since: "8.6.0", complexity: "Depends on subcommand.", summary: "A container for hot key commands.", flags: [], locks: "container" },
+  {
+    name: "HOTKEYS",
+    since: "8.6.0",
+    complexity: "Depends on subcommand.",
+    summary: "A container for hot key commands.",
+    flags: [],
+    locks: "container",
+  },
   {
     name: "HOTKEYS GET",
     since: "8.6.0",
@@ -76,7 +96,9 @@ export const HOTKEYS_COMMANDS: readonly CommandSpec[] = [
     run({ server }, _args, reply) {
       const { clock } = server.store;
       clock.refresh();
-      const samples = server.keySamples.notes().filter(({ unixMs }) => unixMs > clock.unixMs - HOT_WINDOW_MS);
+      const samples = server.keySamples
+        .notes()
+        .filter(({ unixMs }) => unixMs > clock.unixMs - HOT_WINDOW_MS);
       const beganMs = Math.min(samples.at(-1)?.unixMs ?? Infinity, clock.unixMs);
       reply.array(1);
       reply.map(6);

@@ -252,7 +252,7 @@ export const CORES: readonly Directive[] = [
   },
   {
     name: "admin-console",
-    type: oneOf("no", "read", "write"),
+    type: oneOf(["no", "read", "write"]),
     default: "read",
     set: "live",
     support: "works",

@@ -4,7 +4,14 @@
  */
 import { isPrimary, isUp, type Member, memberById, type View } from "../../client/cluster-view.ts";
 import type { Peers } from "../../client/peers.ts";
-import { bytesOf, type Fields, fieldsOf, itemsOf, numberOf, stringOf } from "../../client/reply-values.ts";
+import {
+  bytesOf,
+  type Fields,
+  fieldsOf,
+  itemsOf,
+  numberOf,
+  stringOf,
+} from "../../client/reply-values.ts";
 import { unixMs } from "../../env/client-time.ts";
 import { counted, duration } from "../../tool/wording.ts";
 import { shown } from "../key-browser.ts";
@@ -17,7 +24,17 @@ const SAME_MOVE_MS = 30_000;
 const STORY_MS = 300_000;
 const STEPS_MAX = 6;
 /** None of these holds a secret. */
-const SETTINGS = ["maxmemory", "maxmemory-policy", "maxclients", "appendonly", "appendfsync", "save", "timeout", "cluster-node-timeout", "min-replicas-to-write"];
+const SETTINGS = [
+  "maxmemory",
+  "maxmemory-policy",
+  "maxclients",
+  "appendonly",
+  "appendfsync",
+  "save",
+  "timeout",
+  "cluster-node-timeout",
+  "min-replicas-to-write",
+];
 const OWN_CALLS = /^(cluster|info|command|latency|hotkeys|events|config|slowlog|psync)$/i;
 const TOOK_OVER = /taken over from (\w+) in epoch (\d+)/;
 /** Warnings that other entries tell better, and notices that are worth an entry. */
@@ -39,33 +56,46 @@ export class Chronicle {
 
   /** An entry replaces an earlier one with the same key. */
   add(title: string, detail: string, key = `${title} ${unixMs()}`): void {
-    if (this.#entries.get(key)?.steps === undefined) this.#entries.set(key, { unixMs: unixMs(), title, detail });
+    if (this.#entries.get(key)?.steps === undefined)
+      this.#entries.set(key, { unixMs: unixMs(), title, detail });
   }
 
   compare(before: View, now: View): void {
     const promoted = new Set<string>();
     for (const node of now.members) {
       const old = memberById(before, node.id);
-      const role = isPrimary(node) ? "primary" : `replica of ${memberById(now, node.primaryId)?.name ?? "nobody"}`;
+      const role = isPrimary(node)
+        ? "primary"
+        : `replica of ${memberById(now, node.primaryId)?.name ?? "nobody"}`;
       if (old === undefined) this.add(`${node.name} joined`, role);
       else if (isUp(old) && !isUp(node)) this.add(`${node.name} stopped answering`, node.silence!);
       else if (!isUp(old) && isUp(node)) this.add(`${node.name} is back`, role);
-      else if (old.info["run_id"] !== node.info["run_id"]) this.add(`${node.name} was restarted`, role);
+      else if (old.info["run_id"] !== node.info["run_id"])
+        this.add(`${node.name} was restarted`, role);
       if (old === undefined || isPrimary(old) || !isPrimary(node) || !isUp(node)) continue;
       promoted.add(node.id);
       const from = memberById(before, old.primaryId)?.name ?? "no primary";
-      this.add("Failover", `${from} → ${node.name}`, `failover ${node.id} ${node.epoch < 0 ? unixMs() : node.epoch}`);
+      this.add(
+        "Failover",
+        `${from} → ${node.name}`,
+        `failover ${node.id} ${node.epoch < 0 ? unixMs() : node.epoch}`,
+      );
     }
-    for (const { id, name } of before.members) if (memberById(now, id) === undefined) this.add(`${name} left`, "");
+    for (const { id, name } of before.members)
+      if (memberById(now, id) === undefined) this.add(`${name} left`, "");
     now.owners.forEach((to, slot) => {
       const from = before.owners[slot];
-      if (from && to && from.id !== to.id && !promoted.has(to.id)) this.#moved(`${from.name} → ${to.name}`);
+      if (from && to && from.id !== to.id && !promoted.has(to.id))
+        this.#moved(`${from.name} → ${to.name}`);
     });
   }
 
   #moved(way: string): void {
     const known = this.#moves.get(way);
-    const { key, slots } = known && unixMs() - known.lastMs < SAME_MOVE_MS ? known : { key: `${way} ${unixMs()}`, slots: 0 };
+    const { key, slots } =
+      known && unixMs() - known.lastMs < SAME_MOVE_MS
+        ? known
+        : { key: `${way} ${unixMs()}`, slots: 0 };
     this.#moves.set(way, { key, slots: slots + 1, lastMs: unixMs() });
     this.add(`${counted(slots + 1, "slot")} moved`, way, key);
   }
@@ -73,7 +103,8 @@ export class Chronicle {
   async readSettings(peers: Peers, node: Member): Promise<void> {
     const now = fieldsOf(await peers.call(node.address, "CONFIG", "GET", ...SETTINGS));
     for (const [name, old] of Object.entries(this.#settings.get(node.id) ?? {})) {
-      if (now[name] !== old) this.add(`${name} ${now[name] || '""'} on ${node.name}`, `was ${old || '""'}`);
+      if (now[name] !== old)
+        this.add(`${name} ${now[name] || '""'} on ${node.name}`, `was ${old || '""'}`);
     }
     this.#settings.set(node.id, now);
   }
@@ -81,10 +112,17 @@ export class Chronicle {
   /** Shows only the slowest recent call of each node, and of its words only the first two. */
   async readSlowLog(peers: Peers, node: Member): Promise<void> {
     const calls = itemsOf(await peers.call(node.address, "SLOWLOG", "GET", 16)).map(itemsOf);
-    const foreign = calls.filter(([, , , words, , name]) => stringOf(name) !== CLIENT_NAME && !OWN_CALLS.test(stringOf(itemsOf(words)[0])));
-    const [, seconds, usec, words, address, name] = foreign.sort((a, b) => numberOf(b[2]) - numberOf(a[2]))[0] ?? [];
+    const foreign = calls.filter(
+      ([, , , words, , name]) =>
+        stringOf(name) !== CLIENT_NAME && !OWN_CALLS.test(stringOf(itemsOf(words)[0])),
+    );
+    const [, seconds, usec, words, address, name] =
+      foreign.sort((a, b) => numberOf(b[2]) - numberOf(a[2]))[0] ?? [];
     if (seconds === undefined) return;
-    const command = itemsOf(words).slice(0, 2).map((word) => shown(bytesOf(word), 40)).join(" ");
+    const command = itemsOf(words)
+      .slice(0, 2)
+      .map((word) => shown(bytesOf(word), 40))
+      .join(" ");
     this.#entries.set(`slow ${node.info["run_id"]}`, {
       unixMs: 1000 * numberOf(seconds),
       title: `${node.name} slow for ${duration(numberOf(usec) / 1000)}`,
@@ -94,16 +132,30 @@ export class Chronicle {
 
   async readEvents(peers: Peers, view: View, node: Member): Promise<void> {
     const named = (text: string): string =>
-      text.replace(/(?:Node )?([\da-f]{40})/g, (_, id: string) => memberById(view, id)?.name ?? id.slice(0, 8)).replace("This node", node.name);
-    const replies = itemsOf(await peers.call(node.address, "EVENTS", "GET", -1)).map(fieldsOf).reverse();
-    const events = replies.map(({ level, text = "", "unix-ms": ms }) => ({ level, text, unixMs: Number(ms) }));
+      text
+        .replace(
+          /(?:Node )?([\da-f]{40})/g,
+          (_, id: string) => memberById(view, id)?.name ?? id.slice(0, 8),
+        )
+        .replace("This node", node.name);
+    const replies = itemsOf(await peers.call(node.address, "EVENTS", "GET", -1))
+      .map(fieldsOf)
+      .reverse();
+    const events = replies.map(({ level, text = "", "unix-ms": ms }) => ({
+      level,
+      text,
+      unixMs: Number(ms),
+    }));
     let story: typeof events = [];
     for (const event of events) {
       const { level, text, unixMs } = event;
       story.push(event);
       const [, oldId, epoch] = TOOK_OVER.exec(text) ?? [];
       if (oldId !== undefined) {
-        const steps = stepsOf(story.filter((each) => unixMs - each.unixMs < STORY_MS), oldId);
+        const steps = stepsOf(
+          story.filter((each) => unixMs - each.unixMs < STORY_MS),
+          oldId,
+        );
         const beganMs = steps[0]!.unixMs;
         this.#entries.set(`failover ${node.id} ${epoch}`, {
           unixMs,
@@ -113,7 +165,11 @@ export class Chronicle {
         });
         story = [];
       } else if ((level === "warning" && !ROUTINE.test(text)) || NOTEWORTHY.test(text)) {
-        this.#entries.set(`${node.info["run_id"]} ${text}`, { unixMs, title: node.name, detail: named(text) });
+        this.#entries.set(`${node.info["run_id"]} ${text}`, {
+          unixMs,
+          title: node.name,
+          detail: named(text),
+        });
       }
     }
   }
@@ -122,7 +178,9 @@ export class Chronicle {
 /** The events about the old primary and the election, since that primary was last seen well. */
 function stepsOf<Event extends { text: string }>(story: readonly Event[], oldId: string): Event[] {
   const about = story.filter(({ text }) => text.includes(oldId) || text.includes("election"));
-  const well = about.findLastIndex(({ text }) => /reached again|is a replica of| is at /.test(text));
+  const well = about.findLastIndex(({ text }) =>
+    /reached again|is a replica of| is at /.test(text),
+  );
   const steps = about.slice(well + 1);
   return steps.toSpliced(2, Math.max(0, steps.length - STEPS_MAX));
 }

@@ -18,7 +18,11 @@ export class PaceMeter {
     const stats = Object.entries(infoOf(await peers.call(address, "INFO", "commandstats")));
     const counted = stats.filter(([name]) => !HOUSEKEEPING.test(name.replace("cmdstat_", "")));
     const now = { ms: nowMs(), calls: sum(counted, ([, text]) => Number(pairsOf(text)["calls"])) };
-    if (this.#last !== null) this.calls = Math.max(0, Math.round((1000 * (now.calls - this.#last.calls)) / (now.ms - this.#last.ms)));
+    if (this.#last !== null)
+      this.calls = Math.max(
+        0,
+        Math.round((1000 * (now.calls - this.#last.calls)) / (now.ms - this.#last.ms)),
+      );
     this.#last = now;
     const buckets = new Map<number, number>();
     for (const [name, entry] of mapOf(await peers.call(address, "LATENCY", "HISTOGRAM"))) {
@@ -34,8 +38,14 @@ export class PaceMeter {
   }
 }
 
-function percentileMs(before: ReadonlyMap<number, number>, now: ReadonlyMap<number, number>): number | null {
-  const added = [...now].map(([usec, calls]) => ({ usec, calls: Math.max(0, calls - (before.get(usec) ?? 0)) }));
+function percentileMs(
+  before: ReadonlyMap<number, number>,
+  now: ReadonlyMap<number, number>,
+): number | null {
+  const added = [...now].map(([usec, calls]) => ({
+    usec,
+    calls: Math.max(0, calls - (before.get(usec) ?? 0)),
+  }));
   let slower = sum(added, ({ calls }) => calls) / 100;
   for (const { usec, calls } of added.sort((a, b) => b.usec - a.usec)) {
     if (calls > slower) return Number(((usec * (1 - slower / calls / 2)) / 1000).toPrecision(2));

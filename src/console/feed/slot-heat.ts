@@ -15,7 +15,11 @@ const SKEW = 1.5;
 const PEAK_SHARE = 0.03;
 /** Below these totals nobody cares about the spread. */
 const WORTH_A_LOOK = { keys: 1000, memory: 1024 * 1024, calls: 100_000 };
-const CARRIES = { keys: "holds % of all keys", memory: "holds % of all data", calls: "does % of all work" };
+const CARRIES = {
+  keys: "holds % of all keys",
+  memory: "holds % of all data",
+  calls: "does % of all work",
+};
 const WORDED = {
   keys: (n: number) => `${amount(n)} keys`,
   memory: size,
@@ -32,7 +36,13 @@ export function slotRanges(view: View, moving: ReadonlyMap<number, string>): Slo
   return ranges;
 }
 
-function skewFinding(view: View, by: By, column: Float64Array, slot: number, filler: Filler | null): Picture["findings"] {
+function skewFinding(
+  view: View,
+  by: By,
+  column: Float64Array,
+  slot: number,
+  filler: Filler | null,
+): Picture["findings"] {
   const owners = view.members.filter(({ slots }) => slots.length > 0);
   const loadOf = (node: Member): number => sum(node.slots, (each) => column[each]!);
   const total = sum(owners, loadOf);
@@ -42,11 +52,20 @@ function skewFinding(view: View, by: By, column: Float64Array, slot: number, fil
   const what = `${node.name} ${CARRIES[by].replace("%", `${Math.round((100 * loadOf(node)) / total)} %`)}.`;
   if (filler === null || view.owners[slot] !== node || column[slot]! < (loadOf(node) - mean) / 2) {
     const mend = node.busPort > 0 && { mend: ["rebalance", view.seed, "--by", by] };
-    return [{ level: "warning", what, why: `It owns ${Math.round((100 * node.slots.length) / SLOTS)} % of the slots.`, ...mend }];
+    return [
+      {
+        level: "warning",
+        what,
+        why: `It owns ${Math.round((100 * node.slots.length) / SLOTS)} % of the slots.`,
+        ...mend,
+      },
+    ];
   }
   const { kind, name } = filler;
   const why = `The ${kind} ${name} puts ${WORDED[by](column[slot]!)} into slot ${slot}. No move of slots can spread one ${kind}.`;
-  return [{ level: "warning", what, why, pattern: kind === "tag" ? `*${literal(name)}*` : literal(name) }];
+  return [
+    { level: "warning", what, why, pattern: kind === "tag" ? `*${literal(name)}*` : literal(name) },
+  ];
 }
 
 export class SlotHeat {
@@ -57,31 +76,58 @@ export class SlotHeat {
   #last: Loads | null = null;
 
   /** `bigKeys` correct the estimates of nodes that do not count memory by slot. */
-  async read(peers: Peers, view: View, bigKeys: readonly { slot: number; bytes: number }[]): Promise<void> {
+  async read(
+    peers: Peers,
+    view: View,
+    bigKeys: readonly { slot: number; bytes: number }[],
+  ): Promise<void> {
     const loads = await readLoads(peers, livePrimaries(view));
     for (const node of loads.estimated) {
       const own = bigKeys.filter(({ slot }) => view.owners[slot] === node);
-      const rest = Math.max(0, 1 - sum(own, ({ bytes }) => bytes) / (1 + sum(node.slots, (slot) => loads.memory[slot]!)));
+      const rest = Math.max(
+        0,
+        1 - sum(own, ({ bytes }) => bytes) / (1 + sum(node.slots, (slot) => loads.memory[slot]!)),
+      );
       for (const slot of node.slots) loads.memory[slot]! *= rest;
       for (const { slot, bytes } of own) loads.memory[slot]! += bytes;
     }
     const before = (this.#last ?? loads).calls;
     this.#last = loads;
-    const columns = new Map<By, Float64Array>([["keys", loads.keys], ["memory", loads.memory]]);
-    if (loads.uncounted.length === 0) columns.set("calls", loads.calls.map((usec, slot) => Math.max(0, usec - before[slot]!)));
-    const next: Pick<SlotHeat, "heat" | "findings" | "suspects"> = { heat: {}, findings: [], suspects: [] };
+    const columns = new Map<By, Float64Array>([
+      ["keys", loads.keys],
+      ["memory", loads.memory],
+    ]);
+    if (loads.uncounted.length === 0)
+      columns.set(
+        "calls",
+        loads.calls.map((usec, slot) => Math.max(0, usec - before[slot]!)),
+      );
+    const next: Pick<SlotHeat, "heat" | "findings" | "suspects"> = {
+      heat: {},
+      findings: [],
+      suspects: [],
+    };
     for (const [by, column] of columns) {
       const cells = new Array<number>(SLOTS / SLOTS_PER_CELL).fill(0);
-      column.forEach((load, slot) => (cells[Math.floor(slot / SLOTS_PER_CELL)]! += Math.round(load)));
+      column.forEach(
+        (load, slot) => (cells[Math.floor(slot / SLOTS_PER_CELL)]! += Math.round(load)),
+      );
       next.heat[by] = { cells, peak: null };
       const total = sum(cells, Number);
       const slot = column.indexOf(Math.max(...column));
       const owner = view.owners[slot];
       if (total < WORTH_A_LOOK[by] || owner === undefined) continue;
-      const filler = column[slot]! > total * PEAK_SHARE ? await slotFiller(peers, owner, slot) : null;
-      next.findings = [...next.findings, ...skewFinding(view, by, column, slot, filler?.name ? filler : null)];
+      const filler =
+        column[slot]! > total * PEAK_SHARE ? await slotFiller(peers, owner, slot) : null;
+      next.findings = [
+        ...next.findings,
+        ...skewFinding(view, by, column, slot, filler?.name ? filler : null),
+      ];
       if (!filler?.name) continue;
-      next.heat[by] = { cells, peak: { slot, label: `${filler.name}, ${WORDED[by](column[slot]!)}` } };
+      next.heat[by] = {
+        cells,
+        peak: { slot, label: `${filler.name}, ${WORDED[by](column[slot]!)}` },
+      };
       if (filler.kind === "key") next.suspects.push(Buffer.from(filler.name));
     }
     Object.assign(this, next);

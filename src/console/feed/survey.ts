@@ -1,7 +1,14 @@
 /** Finds the nodes of a deployment: a cluster, or a primary with its replicas or its quorum. */
 import { normalAddress } from "../../client/addresses.ts";
 import { ReplyError } from "../../client/client-errors.ts";
-import { isUp, type Member, mergeView, readView, silentMember, type View } from "../../client/cluster-view.ts";
+import {
+  isUp,
+  type Member,
+  mergeView,
+  readView,
+  silentMember,
+  type View,
+} from "../../client/cluster-view.ts";
 import type { NodeLine } from "../../client/node-lines.ts";
 import type { Peers } from "../../client/peers.ts";
 import { fieldsOf, infoOf, itemsOf, pairsOf } from "../../client/reply-values.ts";
@@ -13,21 +20,47 @@ export function isCluster(view: View): boolean {
 /** Outside a cluster a node's address is its id, and it has no epoch. */
 function plainLine(address: string, primaryId: string | null): NodeLine {
   const none = new Map<number, string>();
-  return { id: address, address, primaryId, busPort: 0, hostname: "", flags: [], epoch: -1, ranges: [], migrating: none, importing: none };
+  return {
+    id: address,
+    address,
+    primaryId,
+    busPort: 0,
+    hostname: "",
+    flags: [],
+    epoch: -1,
+    ranges: [],
+    migrating: none,
+    importing: none,
+  };
 }
 
-async function askPlain(peers: Peers, address: string): Promise<{ member: Member; others: NodeLine[] }> {
+async function askPlain(
+  peers: Peers,
+  address: string,
+): Promise<{ member: Member; others: NodeLine[] }> {
   const info = infoOf(await peers.call(address, "INFO"));
-  const primaryId = info["role"] === "slave" ? `${info["master_host"]}:${info["master_port"]}` : null;
-  const replicas = Object.keys(info).filter((name) => /^slave\d/.test(name)).map((name) => pairsOf(info[name]!));
-  const quorum = "quorum_state" in info ? itemsOf(await peers.ask(address, "QUORUM", "MEMBERS")).map(fieldsOf) : [];
+  const primaryId =
+    info["role"] === "slave" ? `${info["master_host"]}:${info["master_port"]}` : null;
+  const replicas = Object.keys(info)
+    .filter((name) => /^slave\d/.test(name))
+    .map((name) => pairsOf(info[name]!));
+  const quorum =
+    "quorum_state" in info
+      ? itemsOf(await peers.ask(address, "QUORUM", "MEMBERS")).map(fieldsOf)
+      : [];
   const others = [
-    ...quorum.map((each) => ({ ...plainLine(normalAddress(each["address"]!), primaryId ?? address), hostname: each["id"]! })),
+    ...quorum.map((each) => ({
+      ...plainLine(normalAddress(each["address"]!), primaryId ?? address),
+      hostname: each["id"]!,
+    })),
     ...replicas.map(({ ip, port }) => plainLine(`${ip}:${port}`, address)),
     ...(primaryId === null ? [] : [plainLine(primaryId, null)]),
   ].filter((line) => /:[1-9]\d*$/.test(line.address));
   const name = others.find((line) => line.address === address)?.hostname || address;
-  return { member: { ...plainLine(address, primaryId), name, silence: null, info, sees: [], slots: [] }, others };
+  return {
+    member: { ...plainLine(address, primaryId), name, silence: null, info, sees: [], slots: [] },
+    others,
+  };
 }
 
 async function readGroup(peers: Peers, seed: string): Promise<View> {
@@ -41,7 +74,10 @@ async function readGroup(peers: Peers, seed: string): Promise<View> {
       for (const other of others) if (!lines.has(other.address)) lines.set(other.address, other);
     } catch (error) {
       if (address === seed) throw error;
-      members.set(address, silentMember(line, (error as Error).message.replace(`${address}: `, "")));
+      members.set(
+        address,
+        silentMember(line, (error as Error).message.replace(`${address}: `, "")),
+      );
     }
   }
   return mergeView(seed, [...members.values()]);

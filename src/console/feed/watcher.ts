@@ -3,13 +3,31 @@
  * round asks a bounded amount of every node. A panel that fails says why, and the others go on.
  */
 import { ConnectionError } from "../../client/client-errors.ts";
-import { figure, isPrimary, isUp, keyCount, livePrimaries, type Member, memberById, productOf, replicasOf, type View } from "../../client/cluster-view.ts";
+import {
+  figure,
+  isPrimary,
+  isUp,
+  keyCount,
+  livePrimaries,
+  type Member,
+  memberById,
+  productOf,
+  replicasOf,
+  type View,
+} from "../../client/cluster-view.ts";
 import { type Access, Peers } from "../../client/peers.ts";
 import { type Fields, fieldsOf, itemsOf } from "../../client/reply-values.ts";
 import { slotOf } from "../../client/routing/directory.ts";
 import { sleep, unixMs } from "../../env/client-time.ts";
 import { bestWay, runningTasks } from "../../tool/cluster/atomic-moves.ts";
-import { findingsOf, named, nodeFindings, openSlots, stateOf, trailing } from "../../tool/cluster/findings.ts";
+import {
+  findingsOf,
+  named,
+  nodeFindings,
+  openSlots,
+  stateOf,
+  trailing,
+} from "../../tool/cluster/findings.ts";
 import { counted, grouped, size } from "../../tool/wording.ts";
 import type { KeyLine, Moment, NodeCard, Panel, Picture } from "../picture.ts";
 import { Chronicle, CLIENT_NAME } from "./chronicle.ts";
@@ -24,7 +42,8 @@ const SLOW_EVERY = 5;
 const HISTORY_ROUNDS = 600;
 const PATIENCE_MS = 5000;
 
-export const KEYS_HIDDEN = "Keys are hidden: this server has no password and listens only on a unix socket, which fewer users can reach than this page.";
+export const KEYS_HIDDEN =
+  "Keys are hidden: this server has no password and listens only on a unix socket, which fewer users can reach than this page.";
 
 /** Turns NOPERM into the rule that is missing. */
 export function reasonOf(error: unknown): string {
@@ -33,23 +52,38 @@ export function reasonOf(error: unknown): string {
   return command === undefined ? message : `This needs the ACL rule +${command}.`;
 }
 
-type Tracked = { hue: number; name: string; readonly meter: PaceMeter; readonly sample: KeySample; movesAtomically?: boolean };
+type Tracked = {
+  hue: number;
+  name: string;
+  readonly meter: PaceMeter;
+  readonly sample: KeySample;
+  movesAtomically?: boolean;
+};
 
 function kindOf(view: View): string {
   const live = view.members.find(isUp);
   const primaries = view.members.filter(isPrimary).length;
   const replicas = counted(view.members.length - primaries, "replica");
   const product = live === undefined ? "Redis" : productOf(live);
-  if (isCluster(view) && live?.busPort === 0) return `${product} · ${counted(primaries, "shard owner")}`;
-  if (isCluster(view)) return `${product} cluster · ${counted(primaries, "primary", "primaries")}, ${replicas}`;
+  if (isCluster(view) && live?.busPort === 0)
+    return `${product} · ${counted(primaries, "shard owner")}`;
+  if (isCluster(view))
+    return `${product} cluster · ${counted(primaries, "primary", "primaries")}, ${replicas}`;
   return `${product} · ${view.members.length === 1 ? "one server" : `a primary, ${replicas}`}`;
 }
 
 function groupFindings(view: View): Picture["findings"] {
   return view.members.flatMap((node) => {
-    if (!isUp(node)) return [{ level: "problem", what: `${node.name} does not answer.`, why: `${node.silence}.` }];
+    if (!isUp(node))
+      return [{ level: "problem", what: `${node.name} does not answer.`, why: `${node.silence}.` }];
     if (node.info["quorum_state"] !== "no-quorum") return [...nodeFindings(view, node)];
-    return [{ level: "problem", what: `${node.name} has no quorum.`, why: "It takes no writes until it reaches most members." }];
+    return [
+      {
+        level: "problem",
+        what: `${node.name} has no quorum.`,
+        why: "It takes no writes until it reaches most members.",
+      },
+    ];
   });
 }
 
@@ -73,7 +107,10 @@ export class Watcher {
   #lastFindings = new Set<string>();
 
   constructor(access: Access, seed: string, hidesKeys: boolean) {
-    this.#peers = new Peers(access, PATIENCE_MS, [["CLIENT", "SETNAME", CLIENT_NAME], ["READONLY"]]);
+    this.#peers = new Peers(access, PATIENCE_MS, [
+      ["CLIENT", "SETNAME", CLIENT_NAME],
+      ["READONLY"],
+    ]);
     this.#seed = seed;
     this.hidesKeys = hidesKeys;
     this.picture = this.#look();
@@ -99,7 +136,8 @@ export class Watcher {
 
   /** A shard keeps its colour through a failover, and a node its name while it is down. */
   #track(view: View): void {
-    for (const id of this.#tracked.keys()) if (memberById(view, id) === undefined) this.#tracked.delete(id);
+    for (const id of this.#tracked.keys())
+      if (memberById(view, id) === undefined) this.#tracked.delete(id);
     for (const node of view.members) {
       let tracked = this.#tracked.get(node.id);
       if (tracked === undefined) {
@@ -116,7 +154,8 @@ export class Watcher {
 
   async #look(): Promise<Picture> {
     const view = await survey(this.#peers, this.#seed, this.view);
-    const roles = (of: View | null) => of?.members.map(({ id, primaryId, silence }) => [id, primaryId, silence]).join();
+    const roles = (of: View | null) =>
+      of?.members.map(({ id, primaryId, silence }) => [id, primaryId, silence]).join();
     const isSlow = this.#round++ % SLOW_EVERY === 0 || roles(view) !== roles(this.view);
     this.#track(view);
     if (this.view !== null) this.chronicle.compare(this.view, view);
@@ -125,11 +164,15 @@ export class Watcher {
     await this.#askOften(view);
     const moving = new Map<number, string>();
     const moves: Picture["moves"][number][] = [];
-    await this.#panel("slots", [view], async () => moves.push(...(await this.#readSlotMoves(view, moving))));
+    await this.#panel("slots", [view], async () =>
+      moves.push(...(await this.#readSlotMoves(view, moving))),
+    );
     await this.#panel("events", [view], async () => moves.push(...(await this.#readScopes(view))));
     const primaries = livePrimaries(view);
     const nodes = view.members.map((node) => this.#card(view, node));
-    const paces = nodes.filter((node) => node.isUp && node.isPrimary).map(({ hue, calls, p99 }) => [hue, { calls, p99 }]);
+    const paces = nodes
+      .filter((node) => node.isUp && node.isPrimary)
+      .map(({ hue, calls, p99 }) => [hue, { calls, p99 }]);
     if (this.#round > 1) this.#history.push({ unixMs: unixMs(), paces: Object.fromEntries(paces) });
     if (this.#history.length > HISTORY_ROUNDS) this.#history.shift();
     return {
@@ -140,7 +183,10 @@ export class Watcher {
       findings: [...this.#lastingFindings(view), ...this.#heat.findings],
       slots: isCluster(view) ? { ranges: slotRanges(view, moving), heat: this.#heat.heat } : null,
       history: this.#history,
-      ...keyLists(primaries.map((node) => ({ ...this.#of(node), keys: keyCount(node) })), this.#hottest),
+      ...keyLists(
+        primaries.map((node) => ({ ...this.#of(node), keys: keyCount(node) })),
+        this.#hottest,
+      ),
       scopes: this.#scopes,
       moves,
       events: this.chronicle.entries(),
@@ -150,23 +196,37 @@ export class Watcher {
 
   /** While slots move, nodes disagree for moments. So what `fix` would mend must be seen twice. */
   #lastingFindings(view: View): Picture["findings"] {
-    const [all, before] = [isCluster(view) ? findingsOf(view) : groupFindings(view), this.#lastFindings];
+    const [all, before] = [
+      isCluster(view) ? findingsOf(view) : groupFindings(view),
+      this.#lastFindings,
+    ];
     this.#lastFindings = new Set(all.map(({ what }) => what));
-    return all.filter(({ what, mend }) => mend?.[0] !== "fix" || this.#round === 1 || before.has(what));
+    return all.filter(
+      ({ what, mend }) => mend?.[0] !== "fix" || this.#round === 1 || before.has(what),
+    );
   }
 
-  async #panel<Item>(panel: Panel, items: readonly Item[], read: (item: Item) => Promise<unknown>): Promise<void> {
+  async #panel<Item>(
+    panel: Panel,
+    items: readonly Item[],
+    read: (item: Item) => Promise<unknown>,
+  ): Promise<void> {
     for (const outcome of await Promise.allSettled(items.map(read))) {
       // The next survey reports a node that has stopped answering.
-      if (outcome.status === "rejected" && !(outcome.reason instanceof ConnectionError)) this.#missing[panel] = reasonOf(outcome.reason);
+      if (outcome.status === "rejected" && !(outcome.reason instanceof ConnectionError))
+        this.#missing[panel] = reasonOf(outcome.reason);
     }
   }
 
   async #askOften(view: View): Promise<void> {
     const peers = this.#peers;
-    await this.#panel("latency", view.members.filter(isUp), (node) => this.#of(node).meter.read(peers, node.address));
+    await this.#panel("latency", view.members.filter(isUp), (node) =>
+      this.#of(node).meter.read(peers, node.address),
+    );
     await this.#panel("keys", this.hidesKeys ? [] : livePrimaries(view), (node) => {
-      const replica = replicasOf(view, node).find((each) => isUp(each) && trailing(each, node) === null);
+      const replica = replicasOf(view, node).find(
+        (each) => isUp(each) && trailing(each, node) === null,
+      );
       const suspects = this.#heat.suspects.filter((key) => view.owners[slotOf(key)] === node);
       return this.#of(node).sample.step(peers, (replica ?? node).address, suspects);
     });
@@ -175,23 +235,49 @@ export class Watcher {
   async #askSeldom(view: View): Promise<void> {
     const [peers, { chronicle }] = [this.#peers, this];
     // Shard owners are one process.
-    const servers = [...new Map(view.members.filter(isUp).reverse().map((node) => [node.info["run_id"] ?? node.id, node])).values()];
+    const servers = [
+      ...new Map(
+        view.members
+          .filter(isUp)
+          .reverse()
+          .map((node) => [node.info["run_id"] ?? node.id, node]),
+      ).values(),
+    ];
     this.#missing = this.hidesKeys ? { keys: KEYS_HIDDEN, hottest: KEYS_HIDDEN } : {};
-    await this.#panel("nodes", servers.filter(({ info }) => !("role" in info)), ({ address }) => peers.call(address, "INFO"));
+    await this.#panel(
+      "nodes",
+      servers.filter(({ info }) => !("role" in info)),
+      ({ address }) => peers.call(address, "INFO"),
+    );
     await this.#panel("events", servers, (node) => chronicle.readSettings(peers, node));
     if (this.hidesKeys) return;
-    await this.#panel("events", servers.filter((node) => productOf(node) === "ZeroHop"), (node) => chronicle.readEvents(peers, view, node));
-    await this.#panel("events", servers.filter(isPrimary), (node) => chronicle.readSlowLog(peers, node));
-    const bigKeys = livePrimaries(view).flatMap((node) => this.#of(node).sample.biggest).map(({ id, bytes }) => ({ slot: slotOf(Buffer.from(id, "base64")), bytes }));
-    await this.#panel("slots", [view].filter(isCluster), () => this.#heat.read(peers, view, bigKeys));
+    await this.#panel(
+      "events",
+      servers.filter((node) => productOf(node) === "ZeroHop"),
+      (node) => chronicle.readEvents(peers, view, node),
+    );
+    await this.#panel("events", servers.filter(isPrimary), (node) =>
+      chronicle.readSlowLog(peers, node),
+    );
+    const bigKeys = livePrimaries(view)
+      .flatMap((node) => this.#of(node).sample.biggest)
+      .map(({ id, bytes }) => ({ slot: slotOf(Buffer.from(id, "base64")), bytes }));
+    await this.#panel("slots", [view].filter(isCluster), () =>
+      this.#heat.read(peers, view, bigKeys),
+    );
     const hot: Parameters<typeof hotLines>[0][number][] = [];
     await this.#panel("hottest", servers.filter(isPrimary), async (node) => {
-      const keys = this.#withoutHotKeys.has(node.id) ? null : await readHotKeys(peers, node.address).catch((error: Error) => {
-        if (!error.message.startsWith("ERR unknown")) throw error;
-        this.#withoutHotKeys.add(node.id);
-        return null;
-      });
-      if (keys === null) throw new Error(`${node.name} tracks no hot keys. ZeroHop always does, and Redis 8.6 after HOTKEYS START.`);
+      const keys = this.#withoutHotKeys.has(node.id)
+        ? null
+        : await readHotKeys(peers, node.address).catch((error: Error) => {
+            if (!error.message.startsWith("ERR unknown")) throw error;
+            this.#withoutHotKeys.add(node.id);
+            return null;
+          });
+      if (keys === null)
+        throw new Error(
+          `${node.name} tracks no hot keys. ZeroHop always does, and Redis 8.6 after HOTKEYS START.`,
+        );
       for (const each of keys) {
         const { hue, name } = this.#of(view.owners[slotOf(each.key)] ?? node);
         hot.push({ ...each, hue, node: name });
@@ -203,34 +289,54 @@ export class Watcher {
   /** Also fills `moving` with the target of each slot. */
   async #readSlotMoves(view: View, moving: Map<number, string>): Promise<Picture["moves"]> {
     const primaries = livePrimaries(view).filter(({ busPort }) => busPort > 0);
-    for (const node of primaries) this.#of(node).movesAtomically ??= (await bestWay(this.#peers, node, node)) !== "MIGRATE";
-    const tasks = await runningTasks(this.#peers, primaries.filter((node) => this.#of(node).movesAtomically));
-    const open = openSlots(view).flatMap(({ slots, owner, to }) => (to ? { slots, fromId: owner!.id, toId: to.id } : []));
+    for (const node of primaries)
+      this.#of(node).movesAtomically ??= (await bestWay(this.#peers, node, node)) !== "MIGRATE";
+    const tasks = await runningTasks(
+      this.#peers,
+      primaries.filter((node) => this.#of(node).movesAtomically),
+    );
+    const open = openSlots(view).flatMap(({ slots, owner, to }) =>
+      to ? { slots, fromId: owner!.id, toId: to.id } : [],
+    );
     return [...tasks, ...open].map(({ slots, fromId, toId }) => {
       for (const slot of slots) moving.set(slot, toId);
-      return { title: `${memberById(view, fromId)?.name} → ${memberById(view, toId)?.name}`, detail: named(slots, "is moving", "are moving") };
+      return {
+        title: `${memberById(view, fromId)?.name} → ${memberById(view, toId)?.name}`,
+        detail: named(slots, "is moving", "are moving"),
+      };
     });
   }
 
   /** Returns the running moves of scopes. */
   async #readScopes(view: View): Promise<Picture["moves"]> {
     const members = view.members.filter(({ info }) => "quorum_state" in info);
-    const ask = async ({ address }: Member, word: string) => itemsOf(await this.#peers.ask(address, "SCOPE", word)).map(fieldsOf);
+    const ask = async ({ address }: Member, word: string) =>
+      itemsOf(await this.#peers.ask(address, "SCOPE", word)).map(fieldsOf);
     const before = this.#scopes;
     this.#scopes = members.length === 0 ? [] : await ask(members[0]!, "LIST");
     for (const { prefix, owner, epoch } of this.#scopes) {
       const old = before.find((scope) => scope["prefix"] === prefix);
-      if (old && owner && old["owner"] !== owner) this.chronicle.add(`${owner} writes ${prefix}`, `from epoch ${epoch} on`);
+      if (old && owner && old["owner"] !== owner)
+        this.chronicle.add(`${owner} writes ${prefix}`, `from epoch ${epoch} on`);
     }
-    const moves = this.#scopes.length === 0 ? [] : (await Promise.all(members.map((node) => ask(node, "MOVES")))).flat();
+    const moves =
+      this.#scopes.length === 0
+        ? []
+        : (await Promise.all(members.map((node) => ask(node, "MOVES")))).flat();
     const running = moves.filter(({ state }) => state === "copying" || state === "quiescing");
-    return [...new Map(running.map((move) => [move["prefix"], move])).values()].map(({ prefix, from, to, state, keys, bytes }) => (
-      { title: `${prefix} ${from} → ${to}`, detail: `${state}: ${grouped(Number(keys))} keys, ${size(Number(bytes))}` }));
+    return [...new Map(running.map((move) => [move["prefix"], move])).values()].map(
+      ({ prefix, from, to, state, keys, bytes }) => ({
+        title: `${prefix} ${from} → ${to}`,
+        detail: `${state}: ${grouped(Number(keys))} keys, ${size(Number(bytes))}`,
+      }),
+    );
   }
 
   #card(view: View, node: Member): NodeCard {
     const { hue, meter } = this.#of(node);
-    const sharers = view.members.filter(({ info }) => info["run_id"] === node.info["run_id"]).length;
+    const sharers = view.members.filter(
+      ({ info }) => info["run_id"] === node.info["run_id"],
+    ).length;
     return {
       id: node.id,
       name: node.name,

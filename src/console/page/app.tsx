@@ -55,11 +55,19 @@ function Login({ reason, retry }: { reason: string; retry(): void }) {
     <main>
       <Form class="card login" onSend={send}>
         <h2>Log in to the server</h2>
-        <p class="soft">The console has no rights of its own. This page keeps your password only while it is open.</p>
-        <label>User <input name="user" placeholder="default" autocomplete="username" /></label>
-        <label>Password <input name="password" type="password" autocomplete="current-password" /></label>
+        <p class="soft">
+          The console has no rights of its own. This page keeps your password only while it is open.
+        </p>
+        <label>
+          User <input name="user" placeholder="default" autocomplete="username" />
+        </label>
+        <label>
+          Password <input name="password" type="password" autocomplete="current-password" />
+        </label>
         {!reason.startsWith("NOAUTH") && <p role="alert">{reason}</p>}
-        <button type="submit" class="button">Log in</button>
+        <button type="submit" class="button">
+          Log in
+        </button>
       </Form>
     </main>
   );
@@ -71,7 +79,10 @@ function Health({ seen: { findings, mayWrite }, isStale }: { seen: Seen; isStale
   const text = problems > 0 ? counted(problems, "problem") : fine;
   return (
     <>
-      <span class="name" role="status"><i class={`dot ${isStale ? "problem" : (findings[0]?.level ?? "")}`} />{isStale ? "no answer" : text}</span>
+      <span class="name" role="status">
+        <i class={`dot ${isStale ? "problem" : (findings[0]?.level ?? "")}`} />
+        {isStale ? "no answer" : text}
+      </span>
       <span class="wide">{mayWrite ? "writes allowed" : "read-only"}</span>
     </>
   );
@@ -79,7 +90,14 @@ function Health({ seen: { findings, mayWrite }, isStale }: { seen: Seen; isStale
 
 function Icon({ path, fill }: { path: string; fill: string }) {
   return (
-    <svg width="18" height="18" viewBox="0 0 20 20" stroke="currentColor" stroke-width="1.8" aria-hidden="true">
+    <svg
+      width="18"
+      height="18"
+      viewBox="0 0 20 20"
+      stroke="currentColor"
+      stroke-width="1.8"
+      aria-hidden="true"
+    >
       <circle cx="10" cy="10" r="8" fill="none" />
       <path d={path} fill={fill} stroke-linecap="round" />
     </svg>
@@ -97,22 +115,45 @@ function App() {
     setTab("Keys");
   };
   const panel = seen && { seen, showKeys, showPlan };
-  const needsLogin = failure?.status === STATUS.login || (seen === null && failure?.message.includes("ACL rule"));
+  const needsLogin =
+    failure?.status === STATUS.login || (seen === null && failure?.message.includes("ACL rule"));
   return (
     <>
       <header>
-        <h1 class="name"><Icon path="M7 13l6-6" fill="none" />ZeroHop</h1>
-        {seen && <p class="place wide"><b>{seen.name}</b> <span class="soft">{seen.kind}</span></p>}
+        <h1 class="name">
+          <Icon path="M7 13l6-6" fill="none" />
+          ZeroHop
+        </h1>
+        {seen && (
+          <p class="place wide">
+            <b>{seen.name}</b> <span class="soft">{seen.kind}</span>
+          </p>
+        )}
         <nav hidden={seen === null}>
-          {TABS.map((name) => <button key={name} type="button" aria-current={name === tab} onClick={() => setTab(name)}>{name}</button>)}
+          {TABS.map((name) => (
+            <button
+              key={name}
+              type="button"
+              aria-current={name === tab}
+              onClick={() => setTab(name)}
+            >
+              {name}
+            </button>
+          ))}
         </nav>
         <div class="end">
           {seen && <Health seen={seen} isStale={failure !== null} />}
-          <button type="button" aria-label="Switch between light and dark" onClick={switchTheme}><Icon path="M10 2a8 8 0 0 1 0 16z" fill="currentColor" /></button>
+          <button type="button" aria-label="Switch between light and dark" onClick={switchTheme}>
+            <Icon path="M10 2a8 8 0 0 1 0 16z" fill="currentColor" />
+          </button>
         </div>
       </header>
       {needsLogin && <Login reason={failure!.message} retry={retry} />}
-      {failure && !needsLogin && <p class="card outage" role="alert">{failure.message} <span class="soft">Trying again…</span></p>}
+      {failure && !needsLogin && (
+        <p class="card outage" role="alert">
+          {failure.message} <span class="soft">Trying again…</span>
+        </p>
+      )}
       {panel && tab === "Overview" && <Overview {...panel} />}
       {panel && tab === "Keys" && <KeysTab {...panel} pattern={pattern} />}
       {seen && <CommandTab seen={seen} isShown={tab === "Command"} />}

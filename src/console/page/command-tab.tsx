@@ -12,8 +12,15 @@ export function CommandTab({ seen, isShown }: { seen: Seen; isShown: boolean }) 
   const send = async (field: (name: string) => string): Promise<void> => {
     const line = field("line");
     try {
-      const replies = await post("command", { node: field("node"), line, confirmed: field("confirmed") });
-      setAnswers((old) => [...replies.map((reply) => ({ ...reply, line })), ...old.slice(0, ANSWERS_MAX)]);
+      const replies = await post("command", {
+        node: field("node"),
+        line,
+        confirmed: field("confirmed"),
+      });
+      setAnswers((old) => [
+        ...replies.map((reply) => ({ ...reply, line })),
+        ...old.slice(0, ANSWERS_MAX),
+      ]);
       setDenial(null);
     } catch (error) {
       setDenial(error as Denial);
@@ -21,20 +28,43 @@ export function CommandTab({ seen, isShown }: { seen: Seen; isShown: boolean }) 
   };
   return (
     <main class="terminal" hidden={!isShown}>
-      <Card title="Command" hint={seen.mayWrite ? "newest first" : "only commands that read; newest first"}>
+      <Card
+        title="Command"
+        hint={seen.mayWrite ? "newest first" : "only commands that read; newest first"}
+      >
         <Form class="ask" onSend={send}>
           <select name="node" aria-label="Node">
             <option value="key">the node of the key</option>
             <option value="all">all primaries</option>
-            {seen.nodes.map(({ id, name }) => <option key={id} value={id}>{name}</option>)}
+            {seen.nodes.map(({ id, name }) => (
+              <option key={id} value={id}>
+                {name}
+              </option>
+            ))}
           </select>
-          <input name="line" aria-label="Command line" placeholder="GET user:1" autocomplete="off" spellcheck={false} required />
-          {denial?.status === STATUS.confirm && <input name="confirmed" aria-label="Confirmation" autocomplete="off" />}
-          <button type="submit" class="button">Send</button>
+          <input
+            name="line"
+            aria-label="Command line"
+            placeholder="GET user:1"
+            autocomplete="off"
+            spellcheck={false}
+            required
+          />
+          {denial?.status === STATUS.confirm && (
+            <input name="confirmed" aria-label="Confirmation" autocomplete="off" />
+          )}
+          <button type="submit" class="button">
+            Send
+          </button>
         </Form>
         {denial && <p role="alert">{denial.message}</p>}
         <div role="log">
-          {answers.map(({ node, line, text }, i) => <pre key={i} class="answer"><span class="soft">{`${node}> ${line}\n`}</span>{text}</pre>)}
+          {answers.map(({ node, line, text }, i) => (
+            <pre key={i} class="answer">
+              <span class="soft">{`${node}> ${line}\n`}</span>
+              {text}
+            </pre>
+          ))}
         </div>
       </Card>
     </main>

@@ -7,15 +7,36 @@ import { post, type Seen, usePages } from "./requests.ts";
 
 type Key = KeyPage["keys"][number];
 
-function KeyList({ seen, pattern, chosen, choose }: { seen: Seen; pattern: string; chosen: Key | null; choose(key: Key): void }) {
+function KeyList({
+  seen,
+  pattern,
+  chosen,
+  choose,
+}: {
+  seen: Seen;
+  pattern: string;
+  chosen: Key | null;
+  choose(key: Key): void;
+}) {
   const { pages, error, more } = usePages((cursor) => post("keys", { pattern, cursor }));
-  const keys = [...new Map(pages.flatMap((page) => page.keys).map((key) => [key.id, key])).values()];
+  const keys = [
+    ...new Map(pages.flatMap((page) => page.keys).map((key) => [key.id, key])).values(),
+  ];
   return (
     <>
       <Table class="keys" heads={{ Key: "", Type: "wide", Expires: "n wide", Size: "n" }}>
         {keys.map((key) => (
-          <tr key={key.id} aria-current={key.id === chosen?.id} style={tint(seen.nodes.find(({ id }) => id === key.node)?.hue)}>
-            <td class="fill"><button type="button" class="name" onClick={() => choose(key)}><i class="hue" /><code class="cut">{key.name}</code></button></td>
+          <tr
+            key={key.id}
+            aria-current={key.id === chosen?.id}
+            style={tint(seen.nodes.find(({ id }) => id === key.node)?.hue)}
+          >
+            <td class="fill">
+              <button type="button" class="name" onClick={() => choose(key)}>
+                <i class="hue" />
+                <code class="cut">{key.name}</code>
+              </button>
+            </td>
             <td class="soft wide">{key.type}</td>
             <td class="n soft wide">{key.ttlMs < 0 ? "never" : `in ${duration(key.ttlMs)}`}</td>
             <td class="n">{size(key.bytes)}</td>
@@ -23,7 +44,10 @@ function KeyList({ seen, pattern, chosen, choose }: { seen: Seen; pattern: strin
         ))}
       </Table>
       <p class="missing">
-        {error || (pages.length === 0 ? "Looking…" : `${counted(keys.length, "key")}${more ? " so far. " : "."}`)}
+        {error ||
+          (pages.length === 0
+            ? "Looking…"
+            : `${counted(keys.length, "key")}${more ? " so far. " : "."}`)}
         {more && <Button onClick={more}>Look further</Button>}
       </p>
     </>
@@ -35,8 +59,18 @@ function Value({ seen, of: { id, name, node } }: { seen: Seen; of: Key }) {
   return (
     <>
       <pre class="sunk">{name}</pre>
-      <p class="missing">{error || pages[0]?.what} · {seen.nodes.find((each) => each.id === node)?.name}</p>
-      {pages.flatMap(({ rows }) => rows).map((row, i) => <div key={i} class="value">{row.map((text, j) => <pre key={j}>{text}</pre>)}</div>)}
+      <p class="missing">
+        {error || pages[0]?.what} · {seen.nodes.find((each) => each.id === node)?.name}
+      </p>
+      {pages
+        .flatMap(({ rows }) => rows)
+        .map((row, i) => (
+          <div key={i} class="value">
+            {row.map((text, j) => (
+              <pre key={j}>{text}</pre>
+            ))}
+          </div>
+        ))}
       {more && <Button onClick={more}>More</Button>}
     </>
   );
@@ -53,19 +87,46 @@ export function KeysTab({ seen, showKeys, pattern }: Panel & { pattern: string }
     <main class="browser">
       <Card title="Prefixes" hint="estimated from a sample" missing={seen.missing.keys}>
         {[{ name: "all keys", pattern: "*", figure: "" }, ...seen.keys.prefixes].map((line) => (
-          <button key={line.name} type="button" class="prefix" aria-current={line.pattern === pattern} onClick={() => showKeys(line.pattern)}>
-            <code class="cut">{line.name}</code><small>{line.figure}</small>
+          <button
+            key={line.name}
+            type="button"
+            class="prefix"
+            aria-current={line.pattern === pattern}
+            onClick={() => showKeys(line.pattern)}
+          >
+            <code class="cut">{line.name}</code>
+            <small>{line.figure}</small>
           </button>
         ))}
       </Card>
       <Card title="Keys" hint="of database 0">
         <Form class="ask" onSend={search}>
-          <input key={pattern} name="pattern" defaultValue={pattern} aria-label="Pattern" placeholder="A key, or a pattern such as user:*" />
-          <button type="submit" class="button">Find</button>
+          <input
+            key={pattern}
+            name="pattern"
+            defaultValue={pattern}
+            aria-label="Pattern"
+            placeholder="A key, or a pattern such as user:*"
+          />
+          <button type="submit" class="button">
+            Find
+          </button>
         </Form>
-        <KeyList key={`${searches} ${pattern}`} seen={seen} pattern={pattern} chosen={chosen} choose={choose} />
+        <KeyList
+          key={`${searches} ${pattern}`}
+          seen={seen}
+          pattern={pattern}
+          chosen={chosen}
+          choose={choose}
+        />
       </Card>
-      <Card title="Value">{chosen ? <Value key={`${searches} ${chosen.id}`} seen={seen} of={chosen} /> : <p class="soft">Choose a key.</p>}</Card>
+      <Card title="Value">
+        {chosen ? (
+          <Value key={`${searches} ${chosen.id}`} seen={seen} of={chosen} />
+        ) : (
+          <p class="soft">Choose a key.</p>
+        )}
+      </Card>
     </main>
   );
 }

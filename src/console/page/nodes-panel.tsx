@@ -12,7 +12,13 @@ const COLUMNS = [
   { title: "Calls/s", field: "calls", word: amount, names: "n wide" },
 ] as const;
 
-function Share({ node, all, field, word, names }: { node: NodeCard; all: NodeCard[] } & (typeof COLUMNS)[number]) {
+function Share({
+  node,
+  all,
+  field,
+  word,
+  names,
+}: { node: NodeCard; all: NodeCard[] } & (typeof COLUMNS)[number]) {
   const values = all.map((each) => each[field]);
   const mean = sum(values, Number) / values.length;
   const text = word(node[field]);
@@ -28,23 +34,52 @@ export function NodesPanel({ seen, showPlan }: Panel) {
   const primaries = seen.nodes.filter(({ isPrimary, isUp }) => isPrimary && isUp);
   const columns = COLUMNS.slice(seen.slots === null ? 1 : 0);
   const hasNames = seen.nodes.some(({ name, address }) => name !== address);
-  const heads = { Node: "", ...(hasNames && { Address: "wide" }), ...Object.fromEntries(columns.map(({ title, names }) => [title, names])), p99: "n wide" };
+  const heads = {
+    Node: "",
+    ...(hasNames && { Address: "wide" }),
+    ...Object.fromEntries(columns.map(({ title, names }) => [title, names])),
+    p99: "n wide",
+  };
   return (
-    <Card title="Nodes" hint={primaries.length > 1 ? "bars: share of the largest; tick: the mean" : ""} missing={seen.missing.nodes}>
+    <Card
+      title="Nodes"
+      hint={primaries.length > 1 ? "bars: share of the largest; tick: the mean" : ""}
+      missing={seen.missing.nodes}
+    >
       <Table class="nodes" heads={heads}>
         {seen.nodes.map((node) => (
           <tr key={node.id} class={node.isPrimary ? "primary" : "replica"} style={tint(node.hue)}>
-            <td class="node"><span class="name"><i class="hue" />{node.name}</span></td>
-            {hasNames && <td class="soft wide"><code>{node.address}</code></td>}
+            <td class="node">
+              <span class="name">
+                <i class="hue" />
+                {node.name}
+              </span>
+            </td>
+            {hasNames && (
+              <td class="soft wide">
+                <code>{node.address}</code>
+              </td>
+            )}
             {primaries.includes(node) ? (
               <>
-                {columns.map((column) => <Share key={column.field} {...column} node={node} all={primaries} />)}
+                {columns.map((column) => (
+                  <Share key={column.field} {...column} node={node} all={primaries} />
+                ))}
                 <td class="n wide">{node.p99 === null ? "–" : duration(node.p99)}</td>
               </>
             ) : (
               <td colSpan={columns.length + 1} class={node.isUp ? "state" : "state bad"}>
                 {node.state}
-                {node.isUp && seen.isCluster && <button type="button" class="promote" aria-label={`Promote ${node.name}`} onClick={() => showPlan(["failover", seen.name, node.address])}>Promote…</button>}
+                {node.isUp && seen.isCluster && (
+                  <button
+                    type="button"
+                    class="promote"
+                    aria-label={`Promote ${node.name}`}
+                    onClick={() => showPlan(["failover", seen.name, node.address])}
+                  >
+                    Promote…
+                  </button>
+                )}
               </td>
             )}
           </tr>

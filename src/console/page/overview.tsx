@@ -15,9 +15,15 @@ function Findings({ seen, showKeys, showPlan }: Panel) {
       {seen.findings.map(({ level, what, why, mend, pattern }, i) => (
         <li key={i}>
           <i class={`dot ${level}`} />
-          <p><b>{what}</b> {why}</p>
+          <p>
+            <b>{what}</b> {why}
+          </p>
           {pattern && <Button onClick={() => showKeys(pattern)}>Show keys</Button>}
-          {mend && seen.isCluster && <Button onClick={() => showPlan(mend)}>Plan a {mend[0] === "remove" ? "removal" : mend[0]}</Button>}
+          {mend && seen.isCluster && (
+            <Button onClick={() => showPlan(mend)}>
+              Plan a {mend[0] === "remove" ? "removal" : mend[0]}
+            </Button>
+          )}
         </li>
       ))}
     </ul>
@@ -26,16 +32,35 @@ function Findings({ seen, showKeys, showPlan }: Panel) {
 
 function Totals({ nodes }: { nodes: readonly NodeCard[] }) {
   const primaries = nodes.filter(({ isPrimary, isUp }) => isPrimary && isUp);
-  const total = (name: "keys" | "expiring" | "memory" | "maxmemory" | "calls" | "clients" | "waiting") => sum(primaries, (node) => node[name]);
+  const total = (
+    name: "keys" | "expiring" | "memory" | "maxmemory" | "calls" | "clients" | "waiting",
+  ) => sum(primaries, (node) => node[name]);
   const figures = [
-    ["Keys", amount(total("keys")), `${Math.round((100 * total("expiring")) / (total("keys") || 1))} % expire`],
-    ["Memory", size(total("memory")), primaries.every(({ maxmemory }) => maxmemory > 0) ? `of ${size(total("maxmemory"))}` : "no limit"],
+    [
+      "Keys",
+      amount(total("keys")),
+      `${Math.round((100 * total("expiring")) / (total("keys") || 1))} % expire`,
+    ],
+    [
+      "Memory",
+      size(total("memory")),
+      primaries.every(({ maxmemory }) => maxmemory > 0)
+        ? `of ${size(total("maxmemory"))}`
+        : "no limit",
+    ],
     ["Calls", amount(total("calls")), "a second"],
     ["Clients", grouped(total("clients")), `${grouped(total("waiting"))} waiting`],
   ];
   return (
     <dl class="card totals">
-      {figures.map(([name, value, more]) => <div key={name}><dt>{name}</dt><dd>{value} <small>{more}</small></dd></div>)}
+      {figures.map(([name, value, more]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>
+            {value} <small>{more}</small>
+          </dd>
+        </div>
+      ))}
     </dl>
   );
 }
@@ -43,16 +68,41 @@ function Totals({ nodes }: { nodes: readonly NodeCard[] }) {
 function Job({ title, step, progress, isStopping }: Running) {
   return (
     <div class="job">
-      <p><b>{title}</b>{progress && `${Math.floor((100 * progress.slots) / progress.slotsTotal)} %`}</p>
-      <p class="soft">{progress && progress.slots < progress.slotsTotal ? `${progress.from} → ${progress.to}` : step}</p>
+      <p>
+        <b>{title}</b>
+        {progress && `${Math.floor((100 * progress.slots) / progress.slotsTotal)} %`}
+      </p>
+      <p class="soft">
+        {progress && progress.slots < progress.slotsTotal
+          ? `${progress.from} → ${progress.to}`
+          : step}
+      </p>
       {progress && (
         <>
           <progress value={progress.slots} max={progress.slotsTotal} />
-          <p class="soft"><span>{grouped(progress.slots)} of {counted(progress.slotsTotal, "slot")}</span>{duration(Math.max(1000, progress.leftMs))} left</p>
-          <p class="soft"><span>{counted(progress.keys, "key")}, {size(progress.bytesPerSecond)}/s</span>{progress.longestPauseMs !== null && `longest pause ${duration(progress.longestPauseMs)}`}</p>
+          <p class="soft">
+            <span>
+              {grouped(progress.slots)} of {counted(progress.slotsTotal, "slot")}
+            </span>
+            {duration(Math.max(1000, progress.leftMs))} left
+          </p>
+          <p class="soft">
+            <span>
+              {counted(progress.keys, "key")}, {size(progress.bytesPerSecond)}/s
+            </span>
+            {progress.longestPauseMs !== null &&
+              `longest pause ${duration(progress.longestPauseMs)}`}
+          </p>
         </>
       )}
-      <p><Button disabled={isStopping} onClick={() => void post("cancel", {}).catch(({ message }) => alert(message))}>{isStopping ? "Stopping…" : "Cancel"}</Button></p>
+      <p>
+        <Button
+          disabled={isStopping}
+          onClick={() => void post("cancel", {}).catch(({ message }) => alert(message))}
+        >
+          {isStopping ? "Stopping…" : "Cancel"}
+        </Button>
+      </p>
     </div>
   );
 }
@@ -60,8 +110,23 @@ function Job({ title, step, progress, isStopping }: Running) {
 function RunningNow({ seen: { running, moves, isCluster, name }, showPlan }: Panel) {
   const isIdle = running === null && moves.length === 0;
   return (
-    <Card title="Running now" tools={isCluster && isIdle && <Button onClick={() => showPlan(["rebalance", name])}>Plan a rebalance</Button>}>
-      {running ? <Job {...running} /> : moves.map(({ title, detail }) => <div key={title} class="job"><b>{title}</b><p class="soft">{detail}</p></div>)}
+    <Card
+      title="Running now"
+      tools={
+        isCluster &&
+        isIdle && <Button onClick={() => showPlan(["rebalance", name])}>Plan a rebalance</Button>
+      }
+    >
+      {running ? (
+        <Job {...running} />
+      ) : (
+        moves.map(({ title, detail }) => (
+          <div key={title} class="job">
+            <b>{title}</b>
+            <p class="soft">{detail}</p>
+          </div>
+        ))
+      )}
       {isIdle && <p class="soft">Nothing is moving.</p>}
     </Card>
   );
@@ -71,11 +136,20 @@ function Entry({ unixMs, title, detail, steps }: Happening) {
   const date = new Date(unixMs);
   return (
     <li>
-      <time title={date.toString()}>{Date.now() - unixMs < DAY_MS ? timeOfDay(unixMs) : date.toDateString().slice(4, 10)}</time>
+      <time title={date.toString()}>
+        {Date.now() - unixMs < DAY_MS ? timeOfDay(unixMs) : date.toDateString().slice(4, 10)}
+      </time>
       <div>
         <b>{title}</b>
-        <p><small>{detail}</small></p>
-        {steps?.map(({ ms, text }, i) => <p key={i} class="step"><span>{(ms / 1000).toFixed(2)} s</span><small>{text}</small></p>)}
+        <p>
+          <small>{detail}</small>
+        </p>
+        {steps?.map(({ ms, text }, i) => (
+          <p key={i} class="step">
+            <span>{(ms / 1000).toFixed(2)} s</span>
+            <small>{text}</small>
+          </p>
+        ))}
       </div>
     </li>
   );
@@ -89,16 +163,31 @@ const KEY_HEADS = {
 };
 
 function TopKeys({ seen, showKeys }: Panel) {
-  const [list, tools] = useChoice({ biggest: "Biggest", hottest: "Hottest", tags: "Tags", lasting: "No expiry" });
+  const [list, tools] = useChoice({
+    biggest: "Biggest",
+    hottest: "Hottest",
+    tags: "Tags",
+    lasting: "No expiry",
+  });
   const lines = seen.keys[list];
-  const missing = seen.missing[list === "hottest" ? list : "keys"] ?? (lines.length === 0 ? "None found." : undefined);
-  const hint = list === "hottest" || seen.sampled > 0.99 ? "" : `${Number((100 * seen.sampled).toPrecision(2))} % seen`;
+  const missing =
+    seen.missing[list === "hottest" ? list : "keys"] ??
+    (lines.length === 0 ? "None found." : undefined);
+  const hint =
+    list === "hottest" || seen.sampled > 0.99
+      ? ""
+      : `${Number((100 * seen.sampled).toPrecision(2))} % seen`;
   return (
     <Card title="Keys" hint={hint} tools={tools} missing={missing}>
       <Table class="keys" heads={KEY_HEADS[list]}>
         {lines.map(({ name, hue, what, figure, pattern }) => (
           <tr key={name} style={tint(hue)}>
-            <td class="fill"><button type="button" class="name" onClick={() => showKeys(pattern)}><i class="hue" /><code class="cut">{name}</code></button></td>
+            <td class="fill">
+              <button type="button" class="name" onClick={() => showKeys(pattern)}>
+                <i class="hue" />
+                <code class="cut">{name}</code>
+              </button>
+            </td>
             <td class="soft wide">{what}</td>
             <td class="n">{figure}</td>
           </tr>
@@ -111,11 +200,24 @@ function TopKeys({ seen, showKeys }: Panel) {
 function Scopes({ seen }: Panel) {
   return (
     <Card title="Scopes" hint="who writes which keys">
-      <Table heads={{ Prefix: "", "Writes now": "", Writer: "wide", Fallback: "wide", State: "", Epoch: "n wide" }}>
+      <Table
+        heads={{
+          Prefix: "",
+          "Writes now": "",
+          Writer: "wide",
+          Fallback: "wide",
+          State: "",
+          Epoch: "n wide",
+        }}
+      >
         {seen.scopes.map(({ prefix, owner, writer, fallback, state, epoch }) => (
           <tr key={prefix}>
-            <td class="fill cut"><code>{prefix}*</code></td>
-            <td><b>{owner || "nobody"}</b></td>
+            <td class="fill cut">
+              <code>{prefix}*</code>
+            </td>
+            <td>
+              <b>{owner || "nobody"}</b>
+            </td>
             <td class="soft wide">{writer}</td>
             <td class="soft wide">{fallback || "none"}</td>
             <td>{state}</td>
@@ -136,13 +238,20 @@ export function Overview(panel: Panel) {
         {seen.slots && <SlotsPanel seen={seen} slots={seen.slots} />}
         {seen.scopes.length > 0 && <Scopes {...panel} />}
         <NodesPanel {...panel} />
-        <div class="pair"><PaceChart {...panel} /><TopKeys {...panel} /></div>
+        <div class="pair">
+          <PaceChart {...panel} />
+          <TopKeys {...panel} />
+        </div>
       </div>
       <div class="column">
         <Totals nodes={seen.nodes} />
         {(seen.isCluster || seen.scopes.length > 0) && <RunningNow {...panel} />}
         <Card title="What happened" class="events" missing={seen.missing.events}>
-          <ul>{seen.events.map((event) => <Entry key={event.title + event.unixMs + event.detail} {...event} />)}</ul>
+          <ul>
+            {seen.events.map((event) => (
+              <Entry key={event.title + event.unixMs + event.detail} {...event} />
+            ))}
+          </ul>
           {seen.events.length === 0 && <p class="soft">Nothing so far.</p>}
         </Card>
       </div>

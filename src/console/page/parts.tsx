@@ -28,7 +28,14 @@ export function timeOfDay(unixMs: number, length = 5): string {
   return new Date(unixMs).toTimeString().slice(0, length);
 }
 
-export function Card(props: { title: string; hint?: string; tools?: ComponentChildren; missing?: string | undefined; class?: string; children: ComponentChildren }) {
+export function Card(props: {
+  title: string;
+  hint?: string;
+  tools?: ComponentChildren;
+  missing?: string | undefined;
+  class?: string;
+  children: ComponentChildren;
+}) {
   return (
     <section class={`card ${props.class ?? ""}`} aria-label={props.title}>
       <div class="head">
@@ -43,43 +50,79 @@ export function Card(props: { title: string; hint?: string; tools?: ComponentChi
 }
 
 /** Returns the chosen name, and the buttons that choose. */
-export function useChoice<Name extends string>(labels: Partial<Record<Name, string>>, first?: string) {
+export function useChoice<Name extends string>(
+  labels: Partial<Record<Name, string>>,
+  first?: string,
+) {
   const names = Object.keys(labels) as Name[];
   const [wanted, choose] = useState(first);
   const chosen = names.find((name) => name === wanted) ?? names[0]!;
   const buttons = (
     <span class="choice">
       {names.map((name) => (
-        <button key={name} type="button" aria-pressed={name === chosen} onClick={() => choose(name)}>{labels[name]}</button>
+        <button
+          key={name}
+          type="button"
+          aria-pressed={name === chosen}
+          onClick={() => choose(name)}
+        >
+          {labels[name]}
+        </button>
       ))}
     </span>
   );
   return [chosen, buttons] as const;
 }
 
-export function Button(props: { onClick(): void; disabled?: boolean; children: ComponentChildren }) {
+export function Button(props: {
+  onClick(): void;
+  disabled?: boolean;
+  children: ComponentChildren;
+}) {
   return <button type="button" class="button" {...props} />;
 }
 
 export function Bar({ value, tick, most }: { value: number; tick: number; most: number }) {
-  return <span class="bar" style={{ "--value": percent(value, most), "--tick": percent(tick, most) }} />;
+  return (
+    <span class="bar" style={{ "--value": percent(value, most), "--tick": percent(tick, most) }} />
+  );
 }
 
 /** Calls `onSend` with a reader of the form's fields. */
-export function Form(props: { class: string; onSend(field: (name: string) => string): unknown; children: ComponentChildren }) {
+export function Form(props: {
+  class: string;
+  onSend(field: (name: string) => string): unknown;
+  children: ComponentChildren;
+}) {
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const data = new FormData(event.target as HTMLFormElement);
     props.onSend((name) => String(data.get(name) ?? ""));
   };
-  return <form class={props.class} onSubmit={submit}>{props.children}</form>;
+  return (
+    <form class={props.class} onSubmit={submit}>
+      {props.children}
+    </form>
+  );
 }
 
 /** `heads` maps each column's title to its classes. */
-export function Table(props: { class?: string; heads: Record<string, string>; children: ComponentChildren }) {
+export function Table(props: {
+  class?: string;
+  heads: Record<string, string>;
+  children: ComponentChildren;
+}) {
   return (
     <table class={props.class}>
-      <thead><tr>{Object.entries(props.heads).map(([title, names]) => <th key={title} class={names}>{title}</th>)}</tr></thead>
+      <thead>
+        <tr>
+          {Object.entries(props.heads).map(([title, names]) => (
+            <th key={title} class={names}>
+              {title}
+            </th>
+          ))}
+        </tr>
+      </thead>
       <tbody>{props.children}</tbody>
     </table>
   );
@@ -90,7 +133,9 @@ export function useWidth() {
   const [width, setWidth] = useState(280);
   useLayoutEffect(() => {
     const box = ref.current!;
-    const observer = new ResizeObserver(() => requestAnimationFrame(() => setWidth(box.clientWidth)));
+    const observer = new ResizeObserver(() =>
+      requestAnimationFrame(() => setWidth(box.clientWidth)),
+    );
     setWidth(box.clientWidth);
     observer.observe(box);
     return () => observer.disconnect();

@@ -5,15 +5,38 @@ import { grouped, size } from "../../tool/wording.ts";
 import { Bar, Button, Form, Table, tint, useChoice } from "./parts.tsx";
 import { post, type Seen } from "./requests.ts";
 
-function Details({ plan: { steps, moves = [], balance, notes }, seen }: { plan: Plan; seen: Seen }) {
-  const most = Math.max(0, ...(balance?.nodes.flatMap(({ before, after }) => [before, after]) ?? []));
+function Details({
+  plan: { steps, moves = [], balance, notes },
+  seen,
+}: {
+  plan: Plan;
+  seen: Seen;
+}) {
+  const most = Math.max(
+    0,
+    ...(balance?.nodes.flatMap(({ before, after }) => [before, after]) ?? []),
+  );
   return (
     <>
-      {steps.length === 0 ? <p>There is nothing to do.</p> : <ol>{steps.map((text) => <li key={text}>{text}</li>)}</ol>}
+      {steps.length === 0 ? (
+        <p>There is nothing to do.</p>
+      ) : (
+        <ol>
+          {steps.map((text) => (
+            <li key={text}>{text}</li>
+          ))}
+        </ol>
+      )}
       {moves.length > 0 && (
         <Table heads={{ From: "", To: "", Slots: "n", Keys: "n wide", Size: "n wide" }}>
           {moves.map(({ from, to, slots, keys, bytes }) => (
-            <tr key={from + to}><td>{from}</td><td>{to}</td><td class="n">{grouped(slots)}</td><td class="n wide">{grouped(keys)}</td><td class="n wide">{size(bytes)}</td></tr>
+            <tr key={from + to}>
+              <td>{from}</td>
+              <td>{to}</td>
+              <td class="n">{grouped(slots)}</td>
+              <td class="n wide">{grouped(keys)}</td>
+              <td class="n wide">{size(bytes)}</td>
+            </tr>
           ))}
         </Table>
       )}
@@ -22,22 +45,44 @@ function Details({ plan: { steps, moves = [], balance, notes }, seen }: { plan: 
           {balance.nodes.map(({ name, before, after }) => (
             <tr key={name} style={tint(seen.nodes.find((node) => node.name === name)?.hue)}>
               <td>{name}</td>
-              <td class="fill wide"><Bar value={after} tick={before} most={most} /></td>
-              <td class="n">{measured(balance.by, before)} → <b>{measured(balance.by, after)}</b></td>
+              <td class="fill wide">
+                <Bar value={after} tick={before} most={most} />
+              </td>
+              <td class="n">
+                {measured(balance.by, before)} → <b>{measured(balance.by, after)}</b>
+              </td>
             </tr>
           ))}
         </Table>
       )}
-      {notes.map((text) => <p key={text}>{text}</p>)}
+      {notes.map((text) => (
+        <p key={text}>{text}</p>
+      ))}
     </>
   );
 }
 
-export function PlanDialog({ seen, words, close }: { seen: Seen; words: readonly string[]; close(): void }) {
+export function PlanDialog({
+  seen,
+  words,
+  close,
+}: {
+  seen: Seen;
+  words: readonly string[];
+  close(): void;
+}) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [plan, setPlan] = useState<Plan | null>(null);
   const [error, setError] = useState("");
-  const [by, choice] = useChoice({ slots: "Slots", keys: "Keys", memory: "Memory", ...(seen.slots?.heat.calls && { calls: "Calls" }) }, words[3]);
+  const [by, choice] = useChoice(
+    {
+      slots: "Slots",
+      keys: "Keys",
+      memory: "Memory",
+      ...(seen.slots?.heat.calls && { calls: "Calls" }),
+    },
+    words[3],
+  );
   const isRebalance = words[0] === "rebalance";
   const line = (isRebalance ? [...words.slice(0, 2), "--by", by] : words).join(" ");
   useEffect(() => dialog.current!.showModal(), []);
@@ -45,23 +90,46 @@ export function PlanDialog({ seen, words, close }: { seen: Seen; words: readonly
     let isCurrent = true;
     setPlan(null);
     setError("");
-    post("plan", { words: line.split(" ") }).then((made) => isCurrent && setPlan(made), ({ message }) => isCurrent && setError(message));
+    post("plan", { words: line.split(" ") }).then(
+      (made) => isCurrent && setPlan(made),
+      ({ message }) => isCurrent && setError(message),
+    );
     return () => {
       isCurrent = false;
     };
   }, [line]);
   const start = (field: (name: string) => string) =>
-    post("run", { words: line.split(" "), confirmed: field("confirmed") }).then(close, ({ message }) => setError(message));
+    post("run", { words: line.split(" "), confirmed: field("confirmed") }).then(
+      close,
+      ({ message }) => setError(message),
+    );
   return (
     <dialog ref={dialog} onClose={close} aria-label="Plan">
-      <div class="head"><h2>{plan?.title ?? (error ? "No plan" : "Planning…")}</h2>{isRebalance && choice}</div>
+      <div class="head">
+        <h2>{plan?.title ?? (error ? "No plan" : "Planning…")}</h2>
+        {isRebalance && choice}
+      </div>
       <p class="soft">Only a plan: nothing has changed.</p>
       {plan && <Details plan={plan} seen={seen} />}
-      <div><small>The same in a terminal</small><pre class="sunk">npx zerohop cluster {line}</pre></div>
+      <div>
+        <small>The same in a terminal</small>
+        <pre class="sunk">npx zerohop cluster {line}</pre>
+      </div>
       {error && <p role="alert">{error}</p>}
       <Form class="ask" onSend={start}>
-        {seen.mayWrite ? <input name="confirmed" aria-label="Confirmation" placeholder={`Type ${seen.name} to confirm`} autocomplete="off" /> : <p class="soft">This console is read-only; the command is not.</p>}
-        <button type="submit" class="button" disabled={!seen.mayWrite || !plan?.steps.length}>Start</button>
+        {seen.mayWrite ? (
+          <input
+            name="confirmed"
+            aria-label="Confirmation"
+            placeholder={`Type ${seen.name} to confirm`}
+            autocomplete="off"
+          />
+        ) : (
+          <p class="soft">This console is read-only; the command is not.</p>
+        )}
+        <button type="submit" class="button" disabled={!seen.mayWrite || !plan?.steps.length}>
+          Start
+        </button>
         <Button onClick={() => dialog.current!.close()}>Close</Button>
       </Form>
     </dialog>

@@ -10,8 +10,15 @@ export function logIn(user: string, password: string): void {
   login = [user, password].map(encodeURIComponent).join(":");
 }
 
-export async function post<Name extends keyof Api>(name: Name, body: Api[Name][0]): Promise<Api[Name][1]> {
-  const request = { method: "POST", headers: { "X-ZeroHop-Login": login }, body: JSON.stringify(body) };
+export async function post<Name extends keyof Api>(
+  name: Name,
+  body: Api[Name][0],
+): Promise<Api[Name][1]> {
+  const request = {
+    method: "POST",
+    headers: { "X-ZeroHop-Login": login },
+    body: JSON.stringify(body),
+  };
   const response = await fetch(`/console/${name}`, request).catch(() => {
     throw new Denial(STATUS.failed, "The console's program does not answer.");
   });
@@ -20,7 +27,9 @@ export async function post<Name extends keyof Api>(name: Name, body: Api[Name][0
 }
 
 /** Loads the first page at once, and each further one on `more`. For another list, mount anew. */
-export function usePages<Page extends { next: string | null }>(load: (cursor: string) => Promise<Page>) {
+export function usePages<Page extends { next: string | null }>(
+  load: (cursor: string) => Promise<Page>,
+) {
   const [pages, setPages] = useState<Page[]>([]);
   const [error, setError] = useState("");
   const isLoading = useRef(false);
@@ -30,7 +39,10 @@ export function usePages<Page extends { next: string | null }>(load: (cursor: st
     isLoading.current = true;
     setError("");
     void load(cursor)
-      .then((page) => setPages([...pages, page]), ({ message }) => setError(message))
+      .then(
+        (page) => setPages([...pages, page]),
+        ({ message }) => setError(message),
+      )
       .finally(() => (isLoading.current = false));
   };
   useEffect(more, []);

@@ -12,19 +12,31 @@ const PITCH = 5;
 type Grid = { rows: number; columns: number };
 type Props = { seen: Seen; slots: SlotPicture };
 
-function draw(canvas: HTMLCanvasElement, { rows, columns }: Grid, { seen, slots }: Props, cells: readonly number[]): void {
+function draw(
+  canvas: HTMLCanvasElement,
+  { rows, columns }: Grid,
+  { seen, slots }: Props,
+  cells: readonly number[],
+): void {
   const scale = Math.ceil(devicePixelRatio);
   canvas.width = columns * PITCH * scale;
   canvas.height = rows * PITCH * scale;
   const pen = canvas.getContext("2d")!;
   pen.scale(scale, scale);
   const style = getComputedStyle(canvas);
-  const colours = new Map(seen.nodes.map(({ id, hue, isUp }) => [id, style.getPropertyValue(isUp ? hueName(hue) : "--bad")]));
+  const colours = new Map(
+    seen.nodes.map(({ id, hue, isUp }) => [
+      id,
+      style.getPropertyValue(isUp ? hueName(hue) : "--bad"),
+    ]),
+  );
   // Strength goes by the median, so that one giant slot does not bleach the rest.
   const filled = cells.filter(Boolean).sort((a, b) => a - b);
   const usual = filled[filled.length >> 1] ?? 1;
   // Short ranges come last, so that a single slot shows in a cell that it shares.
-  for (const { first, last, id, toId } of slots.ranges.toSorted((a, b) => b.last - b.first - (a.last - a.first))) {
+  for (const { first, last, id, toId } of slots.ranges.toSorted(
+    (a, b) => b.last - b.first - (a.last - a.first),
+  )) {
     for (let cell = Math.floor(first / SLOTS_PER_CELL); cell * SLOTS_PER_CELL <= last; cell++) {
       const [x, y, side] = [Math.floor(cell / rows) * PITCH, (cell % rows) * PITCH, PITCH - 1];
       pen.clearRect(x, y, side, side);
@@ -42,14 +54,23 @@ function Flag({ slot, label, rows, columns }: Grid & { slot: number; label: stri
   const cell = Math.floor(slot / SLOTS_PER_CELL);
   const column = Math.floor(cell / rows);
   return (
-    <div class={slot > SLOTS / 2 ? "flag left" : "flag"} style={{ left: percent(column + 0.4, columns), top: percent((cell % rows) + 0.4, rows) }}>
-      <span class="cut">slot {slot}: {label}</span>
+    <div
+      class={slot > SLOTS / 2 ? "flag left" : "flag"}
+      style={{ left: percent(column + 0.4, columns), top: percent((cell % rows) + 0.4, rows) }}
+    >
+      <span class="cut">
+        slot {slot}: {label}
+      </span>
     </div>
   );
 }
 
 export function SlotsPanel({ seen, slots }: Props) {
-  const [by, tools] = useChoice<"keys" | "memory" | "calls">({ keys: "Keys", memory: "Memory", ...(slots.heat.calls && { calls: "Calls" }) });
+  const [by, tools] = useChoice<"keys" | "memory" | "calls">({
+    keys: "Keys",
+    memory: "Memory",
+    ...(slots.heat.calls && { calls: "Calls" }),
+  });
   const [box, width] = useWidth();
   const canvas = useRef<HTMLCanvasElement>(null);
   const rows = Math.min(48, Math.ceil(CELLS / Math.floor(width / PITCH)));
@@ -59,13 +80,21 @@ export function SlotsPanel({ seen, slots }: Props) {
   useLayoutEffect(() => draw(canvas.current!, grid, { seen, slots }, cells));
   const explain = ({ offsetX, offsetY }: PointerEvent): void => {
     const pitch = canvas.current!.clientWidth / grid.columns;
-    const cell = Math.min(CELLS - 1, Math.floor(offsetX / pitch) * rows + Math.floor(offsetY / pitch));
+    const cell = Math.min(
+      CELLS - 1,
+      Math.floor(offsetX / pitch) * rows + Math.floor(offsetY / pitch),
+    );
     const slot = cell * SLOTS_PER_CELL;
     const owner = nodeOf(slots.ranges.find(({ last }) => slot <= last)?.id)?.name ?? "nobody";
     canvas.current!.title = `slots ${slot}–${slot + SLOTS_PER_CELL - 1} of ${owner}, ${by}: ${measured(by, cells[cell] ?? 0)}`;
   };
   return (
-    <Card title="Slots" hint={`colour: owner; strength: ${by}; two colours: moving now`} tools={tools} missing={seen.missing.slots}>
+    <Card
+      title="Slots"
+      hint={`colour: owner; strength: ${by}; two colours: moving now`}
+      tools={tools}
+      missing={seen.missing.slots}
+    >
       <div ref={box}>
         <div style={{ maxWidth: `${grid.columns * PITCH}px` }}>
           <div class="slots">
@@ -74,7 +103,11 @@ export function SlotsPanel({ seen, slots }: Props) {
           </div>
           <div class="ribbon wide">
             {slots.ranges.map(({ first, last, id }) => (
-              <small key={first} class="cut" style={{ ...tint(nodeOf(id)?.hue), width: percent(last + 1 - first, SLOTS) }}>
+              <small
+                key={first}
+                class="cut"
+                style={{ ...tint(nodeOf(id)?.hue), width: percent(last + 1 - first, SLOTS) }}
+              >
                 {last - first > SLOTS / 20 && `${nodeOf(id)?.name ?? "nobody"} · ${first}–${last}`}
               </small>
             ))}

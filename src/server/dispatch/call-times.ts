@@ -7,11 +7,11 @@
  */
 
 import type { Args } from "../../base/args.ts";
-import { BIG_ARGUMENT_BYTES } from "../../limits.ts";
 import { cString } from "../../base/bytes.ts";
 import type { Command } from "../../commands/command.ts";
 import { FLAG_FAST, FLAG_SKIP_SLOWLOG } from "../../commands/flags.ts";
 import type { Config } from "../../config/config.ts";
+import { BIG_ARGUMENT_BYTES } from "../../limits.ts";
 import { SAMPLE_EVERY } from "../../observe/command-stats.ts";
 import type { LatencyEvent } from "../../observe/latency-events.ts";
 import type { ThreadContext } from "../context.ts";
@@ -81,10 +81,17 @@ export class CallTimes {
 
   /** Notes the first key of one call in SAMPLE_EVERY, for HOTKEYS. */
   sampleKey({ keyFirst }: Command, args: Args, ms: number, weight: number): void {
-    if (keyFirst <= 0 || keyFirst >= args.count || args.length(keyFirst) >= BIG_ARGUMENT_BYTES) return;
+    if (keyFirst <= 0 || keyFirst >= args.count || args.length(keyFirst) >= BIG_ARGUMENT_BYTES)
+      return;
     if (weight === 1 && (this.unsampled = (this.unsampled + 1) % SAMPLE_EVERY) !== 0) return;
     const { keySamples, store } = this.context;
-    keySamples.add(store.clock.unixMs, Math.max(0, ms * 1000), args.source(keyFirst), args.start[keyFirst]!, args.end[keyFirst]!);
+    keySamples.add(
+      store.clock.unixMs,
+      Math.max(0, ms * 1000),
+      args.source(keyFirst),
+      args.start[keyFirst]!,
+      args.end[keyFirst]!,
+    );
   }
 
   /** Logs a slow call. */

@@ -31,9 +31,9 @@ import { Stats, statsBytes } from "../../observe/counters.ts";
 import { FILE_FACTS_BYTES, FileFacts } from "../../observe/file-facts.ts";
 import { LATENCY_EVENT_BYTES, LatencyEvents } from "../../observe/latency-events.ts";
 import { LatencyHistograms, latencyHistogramBytes } from "../../observe/latency-histogram.ts";
+import { EVENT_RING, KEY_SAMPLE_RING, NoteRing, noteRingBytes } from "../../observe/note-ring.ts";
 import { REPLICATION_FACTS_BYTES, ReplicationFacts } from "../../observe/replication-facts.ts";
 import { allRows, threadRows } from "../../observe/rows.ts";
-import { EVENT_RING, KEY_SAMPLE_RING, NoteRing, noteRingBytes } from "../../observe/note-ring.ts";
 import { SlowLog, slowLogBytes } from "../../observe/slow-log.ts";
 import { clientMemoryBytes } from "../session/client-memory.ts";
 

@@ -27,7 +27,7 @@ function riskOf(shard: readonly Placed[], primaryWeight: number): number {
 
 /** Swaps a replica of each shard if that lowers their risk. */
 function swapReplicas<Node extends Placed>(a: Node[], b: Node[], primaryWeight: number): boolean {
- const risk = (shard: Node[]): number => riskOf(shard, primaryWeight);
+  const risk = (shard: Node[]): number => riskOf(shard, primaryWeight);
   const before = risk(a) + risk(b);
   for (let i = 1; before > 0 && i < a.length; i++) {
     for (let j = 1; j < b.length; j++) {
@@ -50,9 +50,11 @@ export function placeShards<Node extends Placed>(nodes: readonly Node[], count: 
     shards.push([next.node]);
   }
   left.forEach(({ node }, i) => shards[i % count]!.push(node));
-  // First part all neighbours. Of those that remain, two replicas are better than any with a primary.
+  // First part all neighbours. Of those that remain, two replicas are better than any with a
+  // primary.
   for (const weight of [1, nodes.length]) {
-    const improve = (a: Node[]): boolean => shards.some((b) => a !== b && swapReplicas(a, b, weight));
+    const improve = (a: Node[]): boolean =>
+      shards.some((b) => a !== b && swapReplicas(a, b, weight));
     while (shards.filter(improve).length > 0);
   }
   return shards;

@@ -1,0 +1,171 @@
+/** The console in a real browser. The tests share one cluster, and the later ones change it. */
+import assert from "node:assert/strict";
+import { after, before, describe, type TestContext, test } from "node:test";
+import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+import { startServer, type TestCluster } from "../../src/testing.ts";
+import { eventually } from "../client/load.ts";
+import { needs } from "../support/environment.ts";
+import { openBrowser, type Served, skewedCluster, startConsole } from "./stage.ts";
+
+const MARKUP = '<img src=x onerror="document.title=1">';
+
+const panel = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
+const button = (page: Page, name: string) =>
+  page.getByRole("button", { name, exact: true }).first();
+
+/** Presses Tab until the control with this text or label has the focus. */
+async function tabTo(page: Page, name: string): Promise<void> {
+  const focused = "document.activeElement.ariaLabel ?? document.activeElement.textContent";
+  await eventually(async () => {
+    await page.keyboard.press("Tab");
+    return (await page.evaluate(focused)) === name;
+  });
+}
+
+describe("the console", needs("chromium"), () => {
+  let browser: Browser;
+  let cluster: TestCluster;
+  let served: Served;
+
+  before(async () => {
+    cluster = await skewedCluster(1200);
+    cluster.primaryOf(MARKUP).store!.set(MARKUP, MARKUP);
+    served = await startConsole(cluster.seeds[0]!.port);
+    browser = await openBrowser();
+  });
+  after(() => Promise.all([browser?.close(), served?.stop(), cluster?.stop()]));
+
+  /** The test fails if the page throws, or breaks its own security policy. */
+  async function visit(
+    t: TestContext,
+    url = served.url,
+    options: BrowserContextOptions = {},
+  ): Promise<Page> {
+    const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, ...options });
+    const errors: string[] = [];
+    page.setDefaultTimeout(60_000);
+    page.on("pageerror", ({ message }) => errors.push(message));
+    page.on(
+      "console",
+      (line) => /Content.Security.Policy/.test(line.text()) && errors.push(line.text()),
+    );
+    t.after(async () => {
+      await page.close();
+      assert.deepEqual(errors, []);
+    });
+    await page.goto(url);
+    return page;
+  }
+
+  test("shows six nodes, and says which holds the most memory and why, without scrolling", async (t) => {
+    const page = await visit(t);
+    await page
+      .getByText(
+        /cache-1 holds \d+ % of all data\. The key catalog:\{bar\} puts [\d.]+ MB into slot 5061/,
+      )
+      .waitFor();
+    await page.getByText(/cache-2 holds \d+ % of all keys\. The tag \{hot\}/).waitFor();
+    await panel(page, "Keys").getByText("hash, 300 fields").waitFor();
+    assert.equal(await panel(page, "Nodes").locator("tbody tr").count(), 6);
+    assert.equal(await page.evaluate("document.documentElement.scrollHeight"), 900);
+  });
+
+  for (const [colorScheme, paper] of [
+    ["light", "rgb(245, 246, 243)"],
+    ["dark", "rgb(14, 17, 16)"],
+  ] as const) {
+    test(`every tab in ${colorScheme} fits a desk and a phone`, async (t) => {
+      const page = await visit(t, served.url, { colorScheme });
+      for (const width of [1440, 340]) {
+        await page.setViewportSize({ width, height: 900 });
+        for (const [tab, text] of [
+          ["Keys", /keys so far/],
+          ["Command", /newest first/],
+          ["Overview", /What happened/],
+        ] as const) {
+          await button(page, tab).click();
+          await page.getByText(text).waitFor();
+          assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, tab);
+        }
+      }
+      assert.equal(
+        await page.evaluate("getComputedStyle(document.documentElement).backgroundColor"),
+        paper,
+      );
+    });
+  }
+
+  test("by keyboard alone: a plan, a value whose markup stays text, a refused write", async (t) => {
+    const page = await visit(t);
+    const use = async (name: string, text = ""): Promise<void> => {
+      await tabTo(page, name);
+      if (text !== "") await page.keyboard.insertText(text);
+      await page.keyboard.press("Enter");
+    };
+    await use("Promote cache-4");
+    await page.getByText("Make cache-4 the primary instead of cache-1").waitFor();
+    assert.ok(await button(page, "Start").isDisabled());
+    await page.keyboard.press("Escape");
+    await use("Show keys");
+    await use("Pattern", "<img*");
+    await use(MARKUP);
+    assert.equal(await page.locator(".value").textContent(), MARKUP);
+    assert.equal(await page.locator("img").count(), 0);
+    await use("Command");
+    await use("Command line", "DEL events");
+    await page.getByRole("alert").getByText("read-only").waitFor();
+    await use("Command line", "XLEN events");
+    await page.getByText("(integer) 300").waitFor();
+  });
+
+  test("a moved slot changes its colour, and a rebalance from the page evens it out", async (t) => {
+    const writable = await startConsole(cluster.seeds[0]!.port, "--allow-writes");
+    t.after(writable.stop);
+    const page = await visit(t, writable.url);
+    const isBlue =
+      "(([r, , b]) => b > r)(document.querySelector('canvas').getContext('2d').getImageData(0, 0, 1, 1).data)";
+    await page.locator("canvas").waitFor();
+    assert.equal(await page.evaluate(isBlue), true);
+    // The empty key is in slot 0.
+    await cluster.move("", cluster.nodes[1]!);
+    await page.getByText("1 slot moved").waitFor();
+    assert.equal(await page.evaluate(isBlue), false);
+    await button(page, "Plan a rebalance").click();
+    await page.getByLabel("Confirmation").fill(`127.0.0.1:${cluster.seeds[0]!.port}`);
+    await button(page, "Start").click();
+    await page.getByText("Rebalance by slots: done").waitFor();
+    await panel(page, "Nodes")
+      .getByRole("row", { name: /cache-1 .* 5,461/ })
+      .waitFor();
+  });
+
+  test("a killed primary shows as a failover with its steps, although it was the seed", async (t) => {
+    const page = await visit(t);
+    await panel(page, "Nodes").waitFor();
+    await cluster.nodes[0]!.kill();
+    const killedMs = performance.now();
+    await cluster.settled();
+    const entry = page.getByRole("listitem").filter({ hasText: /Failover in .*cache-1 → cache-4/ });
+    assert.match((await entry.textContent())!, /cache-1 has failed.*cache-4 has won the election/);
+    t.diagnostic(`on the page ${Math.round(performance.now() - killedMs)} ms after the kill`);
+  });
+
+  test("asks for the server's password, and stores it nowhere", async (t) => {
+    const server = await startServer({ requirepass: "sé:cret" });
+    const guarded = await startConsole(server.port);
+    t.after(() => Promise.all([guarded.stop(), server.stop()]));
+    const page = await visit(t, guarded.url);
+    for (const [password, text] of [
+      ["wrong", "WRONGPASS"],
+      ["sé:cret", "one server"],
+    ]) {
+      await page.getByLabel("Password").fill(password!);
+      await button(page, "Log in").click();
+      await page.getByText(text!).waitFor();
+    }
+    assert.equal(
+      await page.evaluate("localStorage.length + sessionStorage.length + document.cookie.length"),
+      0,
+    );
+  });
+});

@@ -1,0 +1,211 @@
+/**
+ * The console's program without a browser: what it allows, and what it makes of each kind of
+ * server.
+ */
+import assert from "node:assert/strict";
+import { get } from "node:http";
+import { type TestContext, test } from "node:test";
+import { gzipSync } from "node:zlib";
+import type { Api } from "../../src/console/picture.ts";
+import { startServer } from "../../src/testing.ts";
+import { eventually } from "../client/load.ts";
+import { ask, startNode } from "../cluster/nodes.ts";
+import { needs } from "../support/environment.ts";
+import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { startZeroHop } from "../support/servers.ts";
+import { done } from "../tool/driver.ts";
+import { startConsole } from "./stage.ts";
+
+function visitor(url: string, login = ":") {
+  const send = (name: string, body: object) =>
+    fetch(url + name, {
+      method: "POST",
+      headers: { "X-ZeroHop-Login": login },
+      body: JSON.stringify(body),
+    });
+  const status = async (name: string, body: object = {}): Promise<number> => {
+    const response = await send(name, body);
+    await response.text();
+    return response.status;
+  };
+  return {
+    status,
+    command: (line: string, confirmed = "") => status("command", { node: "key", line, confirmed }),
+    async post<Name extends keyof Api>(name: Name, body: Api[Name][0]): Promise<Api[Name][1]> {
+      const response = await send(name, body);
+      if (!response.ok) assert.fail(await response.text());
+      return response.json() as Promise<Api[Name][1]>;
+    },
+  };
+}
+
+async function single(t: TestContext) {
+  const server = await startServer();
+  const { url, stop } = await startConsole(server.port);
+  t.after(() => Promise.all([stop(), server.stop()]));
+  return { server, store: server.store!, url };
+}
+
+test("other sites get nothing, and the page is small", async (t) => {
+  const { url } = await single(t);
+  assert.equal(
+    await new Promise((resolve) =>
+      get(url, { headers: { host: "evil.example" } }, (answer) =>
+        resolve(answer.resume().statusCode),
+      ),
+    ),
+    421,
+  );
+  for (const method of ["POST", "OPTIONS"])
+    assert.equal((await fetch(`${url}view`, { method })).status, 403);
+  assert.equal((await fetch(`${url}view`)).status, 404);
+  assert.match((await fetch(url)).headers.get("content-security-policy")!, /^default-src 'none'/);
+  const files = await Promise.all(
+    ["", "page.js", "page.css"].map(async (name) => (await fetch(url + name)).text()),
+  );
+  assert.ok(gzipSync(files.join("")).length < 90_000);
+});
+
+test("read-only is the program's rule, not the page's", async (t) => {
+  const { server, store, url } = await single(t);
+  const { command, status } = visitor(url);
+  const confirmed = `127.0.0.1:${server.port}`;
+  for (const line of [
+    "set k v",
+    "getex k ex 1",
+    "FLUSHALL",
+    "config set maxmemory 1",
+    "eval_ro x 0",
+    "publish a b",
+    "keys *",
+    "shutdown",
+    "client kill type normal",
+    "slowlog reset",
+    "debug help",
+  ]) {
+    assert.equal(await command(line, confirmed), 403, line);
+  }
+  for (const line of ["monitor", "blpop k 0", "nonsense", "config nonsense", "get 'k"])
+    assert.equal(await command(line), 400, line);
+  for (const line of ["get k", "info", "config get port"])
+    assert.equal(await command(line), 200, line);
+  assert.equal(await status("run", { words: ["fix", ""], confirmed }), 403);
+  assert.equal(await status("plan", { words: ["add", "", "127.0.0.1:1"] }), 400);
+  assert.equal(await status("command", { node: "127.0.0.1:1", line: "ping" }), 404);
+  assert.equal(store.dbsize(), 0);
+});
+
+test("it has the visitor's rights: a new password counts at once, and a panel names its rule", async (t) => {
+  const { store, url } = await single(t);
+  store.set("k", "v");
+  assert.equal(await visitor(url).status("view"), 200);
+  store.call("ACL", "SETUSER", "ada", "on", ">pw", "+info");
+  store.call("CONFIG", "SET", "requirepass", "other");
+  for (const login of [":", "ada:no"]) assert.equal(await visitor(url, login).status("view"), 401);
+  const { nodes, keys, missing } = await visitor(url, "ada:pw").post("view", {});
+  assert.deepEqual(
+    [nodes[0]!.keys, keys.biggest, missing.keys],
+    [1, [], "This needs the ACL rule +scan."],
+  );
+});
+
+test("keys and values of every type come page by page", async (t) => {
+  const { store, url } = await single(t);
+  for (let i = 0; i < 700; i++) {
+    for (const line of [
+      `hset t:h ${i} v`,
+      `sadd t:s m${i}`,
+      `zadd t:z 1 ${i}`,
+      `rpush t:l ${i}`,
+      "xadd t:x * f v",
+    ])
+      store.call(...(line.split(" ") as [string]));
+  }
+  store.set(Buffer.from([255]), Buffer.from([0, 97]));
+  const { post } = visitor(url);
+  const { keys } = await post("keys", { pattern: "*", cursor: "0" });
+  assert.equal(keys.length, 6);
+  for (const { node, id, name } of keys) {
+    const rows: string[] = [];
+    for (let cursor: string | null = "0"; cursor !== null; ) {
+      const page: Api["value"][1] = await post("value", { node, id, cursor });
+      assert.ok(page.rows.length < 700, name);
+      rows.push(...page.rows.map(String));
+      cursor = page.next;
+    }
+    if (name === "\\xff") assert.deepEqual(rows, ["\\x00a"]);
+    else assert.equal(new Set(rows).size, 700, name);
+  }
+});
+
+test("a primary is found from its replica", async (t) => {
+  const { store, url } = await single(t);
+  const primary = await startServer();
+  t.after(() => primary.stop());
+  store.call("REPLICAOF", "127.0.0.1", primary.port);
+  await eventually(
+    async () =>
+      (await visitor(url).post("view", {})).nodes.map(({ state }) => state).join("; ") ===
+      "primary; replica, in step",
+  );
+});
+
+test("the admin port serves it as admin-console says, with the hot keys of shard owners", async () => {
+  const server = await startZeroHop({ "admin-port": "auto", threads: 2, "shard-owners": 2 });
+  const { post, command, status } = visitor(`http://${server.listeners.get("admin")}/console/`);
+  const client = await server.connect();
+  for (let i = 0; i < 1000; i++) await client.call("GET", i % 3 === 0 ? "foo" : `cold:${i}`);
+  const { kind, keys, findings, name } = await post("view", {});
+  assert.deepEqual([kind, findings], ["ZeroHop · 2 shard owners", []]);
+  assert.deepEqual(
+    keys.hottest.map((line) => [line.name, line.hue]),
+    [["foo", 1]],
+  );
+  assert.equal(await command("set foo 1"), 403);
+  await ask(server, "CONFIG SET admin-console write");
+  await eventually(async () => (await command("set foo 1")) === 200);
+  assert.equal(await ask(server, "GET foo"), "1");
+  assert.deepEqual([await command("flushall"), await command("flushall", name)], [428, 200]);
+  await ask(server, "CONFIG SET admin-console no");
+  await eventually(async () => (await status("view")) === 404);
+  await server.stop();
+});
+
+test("behind a unix socket without a password it shows figures but no keys", async () => {
+  const folder = temporaryFolder();
+  const server = await startZeroHop({
+    port: 0,
+    unixsocket: `${folder}/s`,
+    "admin-port": "auto",
+    threads: 1,
+  });
+  await ask(server, "SET hidden-name v");
+  for (const login of [":", "default:anything"]) {
+    const { post, command, status } = visitor(
+      `http://${server.listeners.get("admin")}/console/`,
+      login,
+    );
+    const picture = await post("view", {});
+    assert.equal(picture.nodes[0]!.keys, 1);
+    assert.doesNotMatch(JSON.stringify(picture), /hidden-name/);
+    assert.deepEqual([await command("get hidden-name"), await status("keys")], [403, 403]);
+  }
+  await server.stop();
+  removeFolder(folder);
+});
+
+test(
+  "it finds the big key of a redis-server cluster, which counts nothing by slot",
+  needs("redis-server"),
+  async (t) => {
+    const [a, b] = [await startNode("theirs"), await startNode("theirs")];
+    const { url, stop } = await startConsole(a.port);
+    t.after(() => Promise.all([stop(), a.stop(), b.stop()]));
+    await done(`create ${a.port} ${b.port}`);
+    await ask(b, "SETRANGE foo 9000000 x");
+    const { findings, keys, missing } = await visitor(url).post("view", {});
+    assert.match(findings[0]!.why, /^The key foo puts [\d.]+ MB into slot 12182/);
+    assert.equal(keys.biggest[0]!.what, "string, 9,000,001 bytes");
+    assert.deepEqual(Object.keys(missing), ["hottest"]);
+  },
+);

@@ -1,0 +1,56 @@
+/** A console, a browser, and a cluster with something to see in it. */
+import { spawn } from "node:child_process";
+import { createInterface } from "node:readline";
+import { type Browser, chromium } from "playwright-core";
+import { startCluster, type TestCluster } from "../../src/testing.ts";
+import { executable } from "../support/build.ts";
+import { requireTool } from "../support/environment.ts";
+
+export type Served = { readonly url: string; stop(): void };
+
+/** Runs `zerohop console`. */
+export async function startConsole(...words: (string | number)[]): Promise<Served> {
+  const child = spawn(process.execPath, [await executable(), "console", ...words.map(String)], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const stop = (): void => {
+    child.kill();
+    process.off("exit", stop);
+  };
+  process.on("exit", stop);
+  for await (const line of createInterface(child.stdout))
+    if (line.includes("http://")) return { url: line.trim(), stop };
+  throw new Error("the console ended without a link");
+}
+
+export function openBrowser(): Promise<Browser> {
+  return chromium.launch({
+    executablePath: requireTool("chromium"),
+    args: ["--disable-gpu", "--disable-lcd-text"],
+  });
+}
+
+/**
+ * Six nodes, cache-1 to cache-6. A tag gives cache-2 the most keys, one key cache-1 the most data.
+ */
+export async function skewedCluster(sessions: number): Promise<TestCluster> {
+  const cluster = await startCluster({ maxmemory: "256mb", clusterNodeTimeout: 60_000 });
+  cluster.nodes.forEach(
+    ({ store }, i) =>
+      void store!.call("CONFIG", "SET", "cluster-announce-human-nodename", `cache-${i + 1}`),
+  );
+  const at = (key: string) => cluster.primaryOf(key).store!;
+  for (let i = 0; i < sessions; i++) {
+    const key = `session:${(i * 2654435761).toString(36)}`;
+    at(key).set(key, "ada", { EX: 3600 });
+    at("{hot}").set(`{hot}:${i}`, "1");
+    if (i % 4 !== 0) continue;
+    at("{bar}").hset("catalog:{bar}", { [`item:${i}`]: "x".repeat(4000) });
+    at("feed:global").zincrby("feed:global", i, `post:${i}`);
+    at("events").xadd("events", { kind: "click" });
+    at("jobs:waiting").rpush("jobs:waiting", `job:${i}`);
+    at("visitors").sadd("visitors", `user:${i}`);
+  }
+  await cluster.settled();
+  return cluster;
+}
