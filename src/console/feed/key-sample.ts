@@ -1,5 +1,6 @@
 /**
- * A sample of one shard's keys that a slow SCAN keeps fresh, and the lists made from all samples.
+ * What a slow, endless SCAN finds in one shard, and the lists made from all shards. SCAN goes slot by
+ * slot, so a part of a pass is no fair sample: its counts are shown as they are, never scaled up.
  */
 import type { Peers } from "../../client/peers.ts";
 import { bytesOf, itemsOf, mapOf, numberOf, stringOf } from "../../client/reply-values.ts";
@@ -9,43 +10,58 @@ import { describeKey, keyFacts, literal, shown } from "../key-browser.ts";
 import type { KeyFacts, KeyLine, Picture } from "../picture.ts";
 
 const KEYS_PER_STEP = 200;
-const SAMPLE_MAX = 4000;
+const GROUPS_MAX = 2000;
 const LINES = 6;
 const PREFIXES = 30;
 
+type Grouping = "tags" | "lasting" | "prefixes";
+type Group = { keys: number; bytes: number };
+
+/** The counts of one pass over a shard. */
+class Tally {
+  keys = 0;
+  readonly groups: Record<Grouping, Map<string, Group>> = { tags: new Map(), lasting: new Map(), prefixes: new Map() };
+
+  add({ name, bytes, ttlMs }: KeyFacts): void {
+    const prefix = /^[^:]*:/.exec(name)?.[0] ?? null;
+    this.keys++;
+    count(this.groups.tags, tagOf(name), bytes);
+    count(this.groups.prefixes, prefix, bytes);
+    if (ttlMs < 0) count(this.groups.lasting, prefix, bytes);
+  }
+}
+
+function largestFirst<Each extends Group>(groups: ReadonlyMap<string, Each>): [string, Each][] {
+  return [...groups].sort((a, b) => b[1].keys - a[1].keys);
+}
+
+function count(groups: Map<string, Group>, name: string | null, bytes: number): void {
+  if (name === null) return;
+  if (groups.size === GROUPS_MAX) for (const [small] of largestFirst(groups).slice(GROUPS_MAX / 2)) groups.delete(small);
+  const old = groups.get(name) ?? { keys: 0, bytes: 0 };
+  groups.set(name, { keys: old.keys + 1, bytes: old.bytes + bytes });
+}
+
 export class KeySample {
-  /** The most recently scanned keys, oldest first, each with the number of its pass. */
-  readonly recent: Map<string, KeyFacts & { pass: number }> = new Map();
   biggest: (KeyFacts & { what: string })[] = [];
-  #scanned = 0;
-  #lastPassKeys = 0;
+  /** The last whole pass, until the running one has seen more. */
+  tally: Tally = new Tally();
+  #running = new Tally();
   #address = "";
   #cursor = "0";
-  #pass = 0;
 
-  /** `suspects` are keys that may be big. They are measured, but would bias the sample. */
+  /** `suspects` are keys that may be big. They are measured out of turn. */
   async step(peers: Peers, address: string, suspects: readonly Buffer[]): Promise<void> {
     if (address !== this.#address) this.#cursor = "0";
+    if (this.#cursor === "0") this.#running = new Tally();
     this.#address = address;
     const [next, names] = itemsOf(
       await peers.call(address, "SCAN", this.#cursor, "COUNT", KEYS_PER_STEP),
     );
     const found = await keyFacts(peers, address, itemsOf(names).map(bytesOf));
-    for (const facts of found) {
-      this.recent.delete(facts.id);
-      this.recent.set(facts.id, { ...facts, pass: this.#pass });
-    }
+    for (const facts of found) this.#running.add(facts);
     this.#cursor = stringOf(next);
-    this.#scanned += found.length;
-    for (const [id, { pass }] of this.recent) {
-      if (this.recent.size > SAMPLE_MAX || (this.#cursor === "0" && pass < this.#pass))
-        this.recent.delete(id);
-    }
-    if (this.#cursor === "0") {
-      this.#pass++;
-      this.#lastPassKeys = this.#scanned;
-      this.#scanned = 0;
-    }
+    if (this.#cursor === "0" || this.#running.keys > this.tally.keys) this.tally = this.#running;
     const again = await keyFacts(peers, address, [
       ...this.biggest.map(({ id }) => Buffer.from(id, "base64")),
       ...suspects,
@@ -66,11 +82,6 @@ export class KeySample {
         );
       }),
     );
-  }
-
-  /** How many keys the search for the biggest has seen. */
-  get seen(): number {
-    return Math.max(this.#scanned, this.#lastPassKeys);
   }
 }
 
@@ -116,42 +127,16 @@ export function hotLines(keys: readonly (HotKey & { hue: number; node: string })
     }));
 }
 
-function prefixOf({ name }: KeyFacts): string | null {
-  return /^[^:]*:/.exec(name)?.[0] ?? null;
-}
-
-/** Groups the sampled keys, and scales each group up to its whole shard. */
-function groupLines(
-  shards: readonly SampledShard[],
-  nameOf: (key: KeyFacts) => string | null,
-  before = "",
-): KeyLine[] {
-  const groups = new Map<string, { hue: number | null; keys: number; bytes: number }>();
-  for (const { hue, keys, sample } of shards) {
-    const scale = keys / sample.recent.size;
-    const biggest = new Set(sample.biggest.map(({ id }) => id));
-    for (const facts of sample.recent.values()) {
-      const name = nameOf(facts);
-      if (name === null) continue;
-      const group = groups.get(name) ?? { hue, keys: 0, bytes: 0 };
-      groups.set(name, group);
-      if (group.hue !== hue) group.hue = null;
-      // The biggest keys stand only for themselves.
-      const weight = biggest.has(facts.id) ? 1 : scale;
-      group.keys += weight;
-      group.bytes += weight * facts.bytes;
+function groupLines(shards: readonly SampledShard[], by: Grouping, most: number): KeyLine[] {
+  const all = new Map<string, Group & { hue: number | null }>();
+  for (const { hue, sample } of shards) {
+    for (const [name, { keys, bytes }] of sample.tally.groups[by]) {
+      const old = all.get(name);
+      all.set(name, old ? { hue: null, keys: old.keys + keys, bytes: old.bytes + bytes } : { hue, keys, bytes });
     }
   }
-  return [...groups]
-    .sort((a, b) => b[1].keys - a[1].keys)
-    .slice(0, PREFIXES)
-    .map(([name, { hue, keys, bytes }]) => ({
-      name,
-      hue,
-      what: `about ${size(bytes)}`,
-      figure: amount(keys),
-      pattern: `${before}${literal(name)}*`,
-    }));
+  return largestFirst(all).slice(0, most).map(([name, { hue, keys, bytes }]) => (
+    { name, hue, what: size(bytes), figure: amount(keys), pattern: `${by === "tags" ? "*" : ""}${literal(name)}*` }));
 }
 
 export function keyLists(
@@ -174,13 +159,11 @@ export function keyLists(
   const total = sum(shards, ({ keys }) => keys);
   return {
     sampled:
-      total === 0 ? 1 : sum(shards, ({ keys, sample }) => Math.min(keys, sample.seen)) / total,
+      total === 0 ? 1 : sum(shards, ({ keys, sample }) => Math.min(keys, sample.tally.keys)) / total,
     keys: {
       biggest,
       hottest,
-      tags: groupLines(shards, ({ name }) => tagOf(name), "*").slice(0, LINES),
-      lasting: groupLines(shards, (key) => (key.ttlMs < 0 ? prefixOf(key) : null)).slice(0, LINES),
-      prefixes: groupLines(shards, prefixOf),
+tags: groupLines(shards, "tags", LINES), lasting: groupLines(shards, "lasting", LINES), prefixes: groupLines(shards, "prefixes", PREFIXES),
     },
   };
 }

@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { counted, duration, size } from "../../tool/wording.ts";
 import type { KeyPage } from "../picture.ts";
-import { Button, Card, Form, type Panel, Table, tint } from "./parts.tsx";
+import { Button, Card, Form, type Panel, seenShare, Table, tint } from "./parts.tsx";
 import { post, type Seen, usePages } from "./requests.ts";
 
 type Key = KeyPage["keys"][number];
@@ -85,7 +85,7 @@ export function KeysTab({ seen, showKeys, pattern }: Panel & { pattern: string }
   };
   return (
     <main class="browser">
-      <Card title="Prefixes" hint="estimated from a sample" missing={seen.missing.keys}>
+      <Card title="Prefixes" hint={seenShare(seen)} missing={seen.missing.keys}>
         {[{ name: "all keys", pattern: "*", figure: "" }, ...seen.keys.prefixes].map((line) => (
           <button
             key={line.name}

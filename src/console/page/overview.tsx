@@ -3,7 +3,7 @@ import { amount, counted, duration, grouped, size, sum } from "../../tool/wordin
 import type { Happening, NodeCard, Running } from "../picture.ts";
 import { NodesPanel } from "./nodes-panel.tsx";
 import { PaceChart } from "./pace-chart.tsx";
-import { Button, Card, type Panel, Table, timeOfDay, tint, useChoice } from "./parts.tsx";
+import { Button, Card, type Panel, seenShare, Table, timeOfDay, tint, useChoice } from "./parts.tsx";
 import { post } from "./requests.ts";
 import { SlotsPanel } from "./slots-panel.tsx";
 
@@ -173,10 +173,7 @@ function TopKeys({ seen, showKeys }: Panel) {
   const missing =
     seen.missing[list === "hottest" ? list : "keys"] ??
     (lines.length === 0 ? "None found." : undefined);
-  const hint =
-    list === "hottest" || seen.sampled > 0.99
-      ? ""
-      : `${Number((100 * seen.sampled).toPrecision(2))} % seen`;
+  const hint = list === "hottest" ? "" : seenShare(seen);
   return (
     <Card title="Keys" hint={hint} tools={tools} missing={missing}>
       <Table class="keys" heads={KEY_HEADS[list]}>

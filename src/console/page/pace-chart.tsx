@@ -21,7 +21,7 @@ export function PaceChart({ seen: { history, missing } }: Panel) {
     0,
     ...history.map(({ paces }) => Math.max(...Object.values(paces).map((pace) => pace[by] ?? 0))),
   );
-  const step = stepFor(Math.max(most, by === "p99" ? 0.02 : 4));
+  const step = stepFor(Math.max(most, by === "p99" ? 0.04 : 4));
   const x = (unixMs: number): number => width - ((endMs - unixMs) / spanMs) * (width - LEFT);
   const y = (value: number): number => BOTTOM - (value / step / 4) * (BOTTOM - TOP);
   const pathOf = (hue: number): string => {

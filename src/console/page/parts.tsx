@@ -24,6 +24,11 @@ export function percent(part: number, whole: number): string {
   return `${whole > 0 ? (100 * part) / whole : 0}%`;
 }
 
+/** Says that the lists of keys are not complete yet. */
+export function seenShare({ sampled }: Seen): string {
+  return sampled > 0.99 ? "" : `${Number((100 * sampled).toPrecision(2))} % seen`;
+}
+
 export function timeOfDay(unixMs: number, length = 5): string {
   return new Date(unixMs).toTimeString().slice(0, length);
 }

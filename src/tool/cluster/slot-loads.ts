@@ -45,8 +45,10 @@ async function readNode(peers: Peers, node: Member, loads: Loads): Promise<void>
   const rows = itemsOf(
     await peers.ask(node.address, "CLUSTER", "SLOT-STATS", "SLOTSRANGE", 0, SLOTS - 1),
   );
+  const owned = new Set(node.slots);
   for (const [first, second] of rows.map(itemsOf)) {
     const [slot, stats] = [numberOf(first), mapOf(second)];
+    if (!owned.has(slot)) continue;
     loads.keys[slot] = numberOf(stats.get("key-count"));
     loads.memory[slot] = numberOf(stats.get("memory-bytes"));
     loads.calls[slot] = numberOf(stats.get("cpu-usec"));
