@@ -1,10 +1,24 @@
 #!/usr/bin/env node
 /** The `zerohop` executable: picks a bundle by the first word, and loads only that one. */
-import { HELP } from "./config/command-line.ts";
 import { REDIS_VERSION, VERSION } from "./version.ts";
 
 type Program = { main(words: readonly string[]): Promise<void> };
 
+const HELP = `ZeroHop, a server for Redis clients. Speaks Redis 7.4.
+
+  zerohop [FILE] [--NAME VALUE ...]     start a server; FILE is a redis.conf, NAME a directive
+  zerohop cluster                       start a whole cluster on this machine
+  zerohop cluster VERB ADDRESS ...      look after a Redis, Valkey or ZeroHop cluster
+  zerohop console [ADDRESS]             look at a server or a cluster in the browser
+  zerohop cli [-c] [-p PORT] [COMMAND]  send commands
+
+  --port 6379     --bind 127.0.0.1     --maxmemory 100mb     --threads 4     --shard-owners 4
+  --appendonly yes     --replicaof "HOST PORT"     --admin-port 7090
+
+In the environment: ZEROHOP_PORT=6379. From standard input: zerohop -
+The command line overrides the environment, which overrides files.
+More: zerohop cluster --help, zerohop console --help, zerohop cli --help, zerohop --version
+`;
 const HELP_WORDS = ["-h", "--help"];
 
 function load(bundle: string): Promise<Program> {

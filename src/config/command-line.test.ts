@@ -7,22 +7,12 @@ type Run = { file?: string; stdin?: true; words: string[][] };
 
 function run(...argv: string[]): Run {
   const line = parseCommandLine(argv);
-  assert.equal(line.kind, "run");
-  if (line.kind !== "run") throw new Error("not a run");
   return {
     ...(line.file === null ? {} : { file: line.file }),
     ...(line.stdin ? { stdin: true } : {}),
     words: line.settings.map((text) => splitWords(text) ?? ["unbalanced"]),
   };
 }
-
-test("help and version only as the first word", () => {
-  assert.equal(parseCommandLine(["--help"]).kind, "help");
-  assert.equal(parseCommandLine(["-h", "x"]).kind, "help");
-  assert.equal(parseCommandLine(["--version"]).kind, "version");
-  assert.equal(parseCommandLine(["-v"]).kind, "version");
-  assert.deepEqual(run("a.conf", "--help"), { file: "a.conf", words: [["help"]] });
-});
 
 test("the first word is the file unless it begins with a hyphen", () => {
   assert.deepEqual(run(), { words: [] });

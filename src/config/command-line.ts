@@ -5,31 +5,10 @@
 import { lowerText } from "../base/bytes.ts";
 import { quote, splitWords } from "./quoting.ts";
 
-export type CommandLine =
-  | { kind: "help" }
-  | { kind: "version" }
-  | { kind: "run"; file: string | null; stdin: boolean; settings: string[] };
-
-export const HELP = `ZeroHop, a server for Redis clients. Speaks Redis 7.4.
-
-  zerohop [FILE] [--NAME VALUE ...]     start a server; FILE is a redis.conf, NAME a directive
-  zerohop cluster                       start a whole cluster on this machine
-  zerohop cluster VERB ADDRESS ...      look after a Redis, Valkey or ZeroHop cluster
-  zerohop console [ADDRESS]             look at a server or a cluster in the browser
-  zerohop cli [-c] [-p PORT] [COMMAND]  send commands
-
-  --port 6379     --bind 127.0.0.1     --maxmemory 100mb     --threads 4     --shard-owners 4
-  --appendonly yes     --replicaof "HOST PORT"     --admin-port 7090
-
-In the environment: ZEROHOP_PORT=6379. From standard input: zerohop -
-The command line overrides the environment, which overrides files.
-More: zerohop cluster --help, zerohop console --help, zerohop cli --help, zerohop --version
-`;
+export type CommandLine = { file: string | null; stdin: boolean; settings: string[] };
 
 export function parseCommandLine(argv: readonly string[]): CommandLine {
   const first = argv[0];
-  if (first === "-h" || first === "--help") return { kind: "help" };
-  if (first === "-v" || first === "--version") return { kind: "version" };
   const file = first === undefined || first.startsWith("-") ? null : first;
   const reader = new OptionReader();
   let stdin = false;
@@ -38,7 +17,7 @@ export function parseCommandLine(argv: readonly string[]): CommandLine {
     if (word === "-" && (i === 0 || i === argv.length - 1)) stdin = true;
     else reader.add(word, argv[i + 1]);
   }
-  return { kind: "run", file, stdin, settings: reader.lines };
+  return { file, stdin, settings: reader.lines };
 }
 
 class OptionReader {

@@ -26,8 +26,6 @@ export type ConfigSource = ConfigHost & {
   /** The arguments after the name of the program. */
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** The line that --version prints. */
-  readonly version: string;
   /** All of standard input; asked for only if the command line says "-". */
   readStdin(): FileText;
   /** Names in a directory, or null if it cannot be read. */

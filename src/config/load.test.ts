@@ -284,13 +284,6 @@ test("rename-command goes to the host, which may refuse it", () => {
   refused(withFile("rename-command A"), "r.conf line 1: rename-command: wrong number of arguments");
 });
 
-test("help and version are printed", () => {
-  const version = load(new FakeSource({ argv: ["-v"] }));
-  assert.deepEqual(version, { kind: "print", text: "ZeroHop server v=7.4.1\n" });
-  const help = load(new FakeSource({ argv: ["--help"] }));
-  assert.match(help.kind === "print" ? help.text : "", /--port 6379/);
-});
-
 test("values of our own", () => {
   const config = started({ parallelism: 6, argv: ["--port", "auto", "--shard-owners", "yes"] });
   assert.equal(config.port, AUTO_PORT);

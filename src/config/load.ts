@@ -10,7 +10,7 @@ import { lowerText } from "../base/bytes.ts";
 import { nearest } from "../base/nearest.ts";
 import { INCLUDE_DEPTH_MAX } from "../limits.ts";
 import { checkConfig } from "./checks.ts";
-import { type CommandLine, HELP, parseCommandLine } from "./command-line.ts";
+import { type CommandLine, parseCommandLine } from "./command-line.ts";
 import { Config } from "./config.ts";
 import { NOT_YET, parseWords, refusal } from "./directive.ts";
 import { environmentSettings, PREFIX, variableName } from "./environment.ts";
@@ -19,10 +19,7 @@ import { hasWildcard, matchingPaths } from "./path-glob.ts";
 import { splitWords, trimLine } from "./quoting.ts";
 import { directiveNames, findDirective, IGNORED_DIRECTIVES, type Named } from "./table.ts";
 
-export type Loaded =
-  | { kind: "start"; config: Config }
-  | { kind: "print"; text: string }
-  | { kind: "error"; message: string };
+export type Loaded = { kind: "start"; config: Config } | { kind: "error"; message: string };
 
 /** Null, or why the start is refused: one line without its place. */
 export type RenameCommand = (from: string, to: string) => string | null;
@@ -47,8 +44,6 @@ type Outcome = string | null;
 /** Who only asks whether a configuration is sound need not know the commands. */
 export function load(source: ConfigSource, renameCommand: RenameCommand = () => null): Loaded {
   const line = parseCommandLine(source.argv);
-  if (line.kind === "help") return { kind: "print", text: HELP };
-  if (line.kind === "version") return { kind: "print", text: `${source.version}\n` };
   const config = new Config(source);
   const state: State = {
     source,

@@ -222,12 +222,11 @@ export class LocalRunner implements Runner {
 function configOf(words: readonly string[], dir: string): Config {
   const argv = words.map((word) => Buffer.from(word).toString("latin1"));
   const loaded = load(
-    { ...systemConfigHost(), cwd: dir, argv, env: {}, version: "" },
+    { ...systemConfigHost(), cwd: dir, argv, env: {} },
     () => "needs a process of its own",
   );
   if (loaded.kind !== "start") {
-    const text = loaded.kind === "error" ? loaded.message : loaded.text;
-    throw new StoreError(`OPTION ${text.replace(/^zerohop: (command line: )?/, "")}`);
+    throw new StoreError(`OPTION ${loaded.message.replace(/^zerohop: (command line: )?/, "")}`);
   }
   for (const [name, off] of Object.entries(NEED_A_PROCESS)) {
     if (loaded.config.text(name) !== off)

@@ -19,7 +19,7 @@ async function connect(t: TestContext, port: number, options = {}): Promise<Clus
 }
 
 async function start(t: TestContext, replicas: number) {
-  const cluster = await startCluster({ replicas });
+  const cluster = await startCluster({ replicas, clusterNodeTimeout: 30_000 });
   const client = await connect(t, cluster.seeds[0]!.port);
   t.after(() => cluster.stop());
   return { cluster, client };
@@ -169,7 +169,7 @@ test("reads, writes and subscriptions go on after the seed dies", async (t) => {
   await client.set("bar", "1");
   await cluster.settled();
   await cluster.primaryOf("bar").kill();
-  assert.equal(await client.get("bar"), "1");
+  assert.equal((await Promise.all([client.get("bar"), cluster.settled()]))[0], "1");
   await eventually(() => heard.has("gap 1") && heard.has("gap 2"));
   await Promise.all([
     client.set("hello", "1"),
@@ -177,4 +177,17 @@ test("reads, writes and subscriptions go on after the seed dies", async (t) => {
     client.publish("news", "extra"),
   ]);
   await eventually(() => ["hello", "foo", "extra"].every((text) => heard.has(text)));
+});
+
+test("a session reads its own writes from a replica, or from the primary if the replica is cut off", async (t) => {
+  const { cluster, client } = await start(t, 1);
+  const replica = cluster.replicasOf("k")[0]!;
+  const session = client.session();
+  for (let n = 1; n <= 30; n++) {
+    if (n === 29) cluster.partition([replica]);
+    await session.incr("k");
+    assert.equal(await session.get("k"), String(n));
+  }
+  assert.match(String(replica.store!.call("INFO", "commandstats")), /cmdstat_get:calls=[1-9]/);
+  assert.notEqual(replica.store!.get("k"), "30");
 });

@@ -21,7 +21,8 @@ import { setTimeout as delay } from "node:timers/promises";
 const START_LIMIT_MS = 60_000;
 const STOP_LIMIT_MS = 60_000;
 const LOOK_MS = 10;
-const READY = "Ready to accept connections";
+/** The last line that a server, a whole cluster or the console prints when it starts. */
+const READY = /Ready to accept connections|^Try: |^ +http:/m;
 
 /** What the pages' runner says of itself; see workshop.ts. */
 const world = {
@@ -82,6 +83,7 @@ async function untilGone(pid: number): Promise<void> {
 function portOf(words: readonly string[]): string {
   const at = words.indexOf("--port");
   if (at >= 0) return words[at + 1] ?? "";
+  if (words[0] === "cluster" || words[0] === "console") fail(`give zerohop ${words[0]} a --port`);
   const file = words[0] === undefined || words[0].startsWith("-") ? "" : readFileSync(words[0]);
   return /^port (\S+)/m.exec(String(file))?.[1] ?? world.port;
 }
@@ -109,7 +111,7 @@ async function startServer(words: readonly string[]): Promise<void> {
   const deadline = Date.now() + START_LIMIT_MS;
   for (;;) {
     const text = readFileSync(log, "utf8");
-    const ready = text.indexOf(READY);
+    const ready = text.search(READY);
     const end = ready < 0 ? -1 : text.indexOf("\n", ready);
     if (end >= 0) {
       const started: Started = { pid: child.pid as number, port };
@@ -191,6 +193,8 @@ async function main([name = "", ...words]: readonly string[]): Promise<void> {
   if (name === "npx" && words[1] === "cli") {
     commandLine(process.execPath, [world.main, "cli"], words.slice(2));
   }
+  if (name === "npx" && words[1] === "cluster" && /^(\w|--help)/.test(words[2] ?? ""))
+    real(process.execPath, [world.main, ...words.slice(1)]);
   if (name === "npx" && words[0] === "zerohop") return startServer(words.slice(1));
   if (name === "node" && words[0] === "dist/main.js") return startServer(words.slice(1));
   if (name === "npm") return npm(words);

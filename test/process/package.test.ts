@@ -33,6 +33,31 @@ function deadLinks(folder: string): string[] {
   return dead;
 }
 
+const TYPED_CLIENT = `import { ClusterClient } from "zerohop/client";
+export async function use(): Promise<[number, string | null]> {
+  const client = await ClusterClient.connect("127.0.0.1", 7001, { readFrom: "replica" });
+  // @ts-expect-error
+  const wrong: number = await client.session().get("k");
+  return client.multi().incr("k").get("k").exec();
+}`;
+
+/** The package's exports and types, as linters and a strict compiler see them. */
+async function checkFace(folder: string, tarball: string): Promise<void> {
+  const tools = path.join(repositoryRoot, "node_modules");
+  for (const name of ["use.mts", "use.cts"]) writeFileSync(path.join(folder, name), TYPED_CLIENT);
+  const strict = "--strict --noEmit --module node16 --types node use.mts use.cts".split(" ");
+  for (const [tool = "", ...words] of [
+    ["publint", "run", tarball, "--strict"],
+    ["attw", tarball, "--profile", "node16", "--no-definitely-typed"],
+    ["tsc", ...strict, "--typeRoots", path.join(tools, "@types")],
+  ]) {
+    const run = await runProgram(path.join(tools, ".bin", tool), words, { folder });
+    assert.equal(run.code, 0, `${tool}: ${run.stdout}${run.stderr}`);
+  }
+  const client = readFileSync(path.join(folder, "node_modules/zerohop/dist/client.cjs"), "utf8");
+  assert.doesNotMatch(client, /engine\.cjs|src\/(server|commands)\//);
+}
+
 test("packed, installed without a registry, and run", needsOurs(), async () => {
   await wholePackage();
   const folder = temporaryFolder();
@@ -56,6 +81,8 @@ test("packed, installed without a registry, and run", needsOurs(), async () => {
     assert.equal(textOf((await client.call("PING")).reply), "PONG");
     const page = await fetch(`http://${server.listeners.get("admin")}/metrics`);
     assert.ok(parseExposition(await page.text(), false).size > 50);
+    const script = await fetch(`http://${server.listeners.get("admin")}/console/page.js`);
+    assert.match(await script.text(), /What happened/);
     await server.stop();
   });
   const program = 'import { open } from "zerohop"; console.log(open().incr("n"));';
@@ -64,6 +91,8 @@ test("packed, installed without a registry, and run", needsOurs(), async () => {
   });
   assert.equal(`${embedded.stdout}${embedded.stderr}`, "1\n");
   assert.ok(existsSync(path.join(own, "dist", "types", "index.d.ts")));
+
+  await checkFace(folder, tarball);
 
   const version = await runProgram(path.join(modules, ".bin", "zerohop"), ["--version"]);
   assert.match(version.stdout, /^ZeroHop server v=\d+\.\d+\.\d+ redis=7\.4\.\d+ node=/);

@@ -19,7 +19,6 @@ export class FakeSource implements ConfigSource {
   readonly parallelism: number;
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  readonly version: string = "ZeroHop server v=7.4.1";
   readonly files: Map<string, string> = new Map();
   /** Set to make every write fail with it. */
   writeError: string | null = null;

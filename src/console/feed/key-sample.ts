@@ -1,6 +1,7 @@
 /**
- * What a slow, endless SCAN finds in one shard, and the lists made from all shards. SCAN goes slot by
- * slot, so a part of a pass is no fair sample: its counts are shown as they are, never scaled up.
+ * What a slow, endless SCAN finds in one shard, and the lists made from all shards. SCAN goes slot
+ * by slot, so a part of a pass is no fair sample: its counts are shown as they are, never scaled
+ * up.
  */
 import type { Peers } from "../../client/peers.ts";
 import { bytesOf, itemsOf, mapOf, numberOf, stringOf } from "../../client/reply-values.ts";
@@ -20,7 +21,11 @@ type Group = { keys: number; bytes: number };
 /** The counts of one pass over a shard. */
 class Tally {
   keys = 0;
-  readonly groups: Record<Grouping, Map<string, Group>> = { tags: new Map(), lasting: new Map(), prefixes: new Map() };
+  readonly groups: Record<Grouping, Map<string, Group>> = {
+    tags: new Map(),
+    lasting: new Map(),
+    prefixes: new Map(),
+  };
 
   add({ name, bytes, ttlMs }: KeyFacts): void {
     const prefix = /^[^:]*:/.exec(name)?.[0] ?? null;
@@ -37,7 +42,8 @@ function largestFirst<Each extends Group>(groups: ReadonlyMap<string, Each>): [s
 
 function count(groups: Map<string, Group>, name: string | null, bytes: number): void {
   if (name === null) return;
-  if (groups.size === GROUPS_MAX) for (const [small] of largestFirst(groups).slice(GROUPS_MAX / 2)) groups.delete(small);
+  if (groups.size === GROUPS_MAX)
+    for (const [small] of largestFirst(groups).slice(GROUPS_MAX / 2)) groups.delete(small);
   const old = groups.get(name) ?? { keys: 0, bytes: 0 };
   groups.set(name, { keys: old.keys + 1, bytes: old.bytes + bytes });
 }
@@ -132,11 +138,21 @@ function groupLines(shards: readonly SampledShard[], by: Grouping, most: number)
   for (const { hue, sample } of shards) {
     for (const [name, { keys, bytes }] of sample.tally.groups[by]) {
       const old = all.get(name);
-      all.set(name, old ? { hue: null, keys: old.keys + keys, bytes: old.bytes + bytes } : { hue, keys, bytes });
+      all.set(
+        name,
+        old ? { hue: null, keys: old.keys + keys, bytes: old.bytes + bytes } : { hue, keys, bytes },
+      );
     }
   }
-  return largestFirst(all).slice(0, most).map(([name, { hue, keys, bytes }]) => (
-    { name, hue, what: size(bytes), figure: amount(keys), pattern: `${by === "tags" ? "*" : ""}${literal(name)}*` }));
+  return largestFirst(all)
+    .slice(0, most)
+    .map(([name, { hue, keys, bytes }]) => ({
+      name,
+      hue,
+      what: size(bytes),
+      figure: amount(keys),
+      pattern: `${by === "tags" ? "*" : ""}${literal(name)}*`,
+    }));
 }
 
 export function keyLists(
@@ -159,11 +175,15 @@ export function keyLists(
   const total = sum(shards, ({ keys }) => keys);
   return {
     sampled:
-      total === 0 ? 1 : sum(shards, ({ keys, sample }) => Math.min(keys, sample.tally.keys)) / total,
+      total === 0
+        ? 1
+        : sum(shards, ({ keys, sample }) => Math.min(keys, sample.tally.keys)) / total,
     keys: {
       biggest,
       hottest,
-tags: groupLines(shards, "tags", LINES), lasting: groupLines(shards, "lasting", LINES), prefixes: groupLines(shards, "prefixes", PREFIXES),
+      tags: groupLines(shards, "tags", LINES),
+      lasting: groupLines(shards, "lasting", LINES),
+      prefixes: groupLines(shards, "prefixes", PREFIXES),
     },
   };
 }

@@ -3,7 +3,16 @@ import { amount, counted, duration, grouped, size, sum } from "../../tool/wordin
 import type { Happening, NodeCard, Running } from "../picture.ts";
 import { NodesPanel } from "./nodes-panel.tsx";
 import { PaceChart } from "./pace-chart.tsx";
-import { Button, Card, type Panel, seenShare, Table, timeOfDay, tint, useChoice } from "./parts.tsx";
+import {
+  Button,
+  Card,
+  type Panel,
+  seenShare,
+  Table,
+  timeOfDay,
+  tint,
+  useChoice,
+} from "./parts.tsx";
 import { post } from "./requests.ts";
 import { SlotsPanel } from "./slots-panel.tsx";
 

@@ -1,0 +1,21 @@
+/** The executable by itself, without the bundles that it loads. */
+import assert from "node:assert/strict";
+import { copyFileSync } from "node:fs";
+import { test } from "node:test";
+import { executable } from "../support/build.ts";
+import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { runProgram } from "../support/servers.ts";
+
+test("help and version load nothing, and an old Node gets one line", async (t) => {
+  const folder = temporaryFolder();
+  t.after(() => removeFolder(folder));
+  copyFileSync(await executable(), `${folder}/main.mjs`);
+  const node = (...words: string[]) => runProgram(process.execPath, words, { folder });
+  assert.match((await node("main.mjs", "--help")).stdout, /zerohop console \[ADDRESS\]/);
+  assert.match((await node("main.mjs", "-v")).stdout, /^ZeroHop server v=/);
+  const old = await node("-e", "delete process.getBuiltinModule; import('./main.mjs')");
+  assert.deepEqual(
+    [old.code, old.stderr],
+    [1, `zerohop needs Node 20.19 or later; this is ${process.version}\n`],
+  );
+});
