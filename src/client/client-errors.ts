@@ -24,3 +24,8 @@ export class ConnectionError extends Error {
     this.code = code;
   }
 }
+
+/** EXEC wraps a refusal that came only after the commands were queued. Returns that refusal. */
+export function refusalIn(message: string): string {
+  return message.replace(/^EXECABORT Transaction discarded because of: (?=[A-Z]+ )/, "");
+}

@@ -58,7 +58,7 @@ export function load(source: ConfigSource, renameCommand: RenameCommand = () => 
     : { kind: "error", message: `zerohop: ${error}` };
 }
 
-function readLayers(state: State, line: CommandLine & { kind: "run" }): Outcome {
+function readLayers(state: State, line: CommandLine): Outcome {
   const { source, config } = state;
   if (line.file !== null) {
     config.file = source.resolvePath(source.cwd, line.file);

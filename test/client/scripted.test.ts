@@ -196,9 +196,15 @@ test("QUIESCED is waited out, and MISDIRECTED is remembered for the prefix", asy
   assert.deepEqual(heard, ["a INCR p:1", "a INCR p:1", "b INCR p:1", "b INCR p:2", "a INCR q"]);
 });
 
+test("a transaction that is refused only at EXEC is sent again", async (t) => {
+  const { replies, connect } = await stage(t);
+  replies.push("+QUEUED", "-EXECABORT Transaction discarded because of: QUIESCED migrating to b:1", "+QUEUED", [5]);
+  assert.deepEqual(await (await connect()).multi().incr("k").exec(), [5]);
+});
+
 test("Writers follows, remembers, never repeats a lost write, and then asks another member", async () => {
   const errors = [
-    "QUIESCED migrating to b:1",
+    "EXECABORT Transaction discarded because of: QUIESCED migrating to b:1",
     "MISDIRECTED writer is b:1",
     "",
     "WRONGTYPE no",

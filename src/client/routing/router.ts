@@ -4,7 +4,7 @@
  */
 import { nowMs, repeat } from "../../env/client-time.ts";
 import { normalAddress } from "../addresses.ts";
-import { ConnectionError, ReplyError } from "../client-errors.ts";
+import { ConnectionError, ReplyError, refusalIn } from "../client-errors.ts";
 import type { Word } from "../connection.ts";
 import { exchange, Peers, type Request } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
@@ -111,7 +111,7 @@ export class Router {
       : peers.send(address, all));
     const token = wantsToken ? replies.pop() : undefined;
     const error = replies.find(({ mark }) => mark === "-");
-    if (error !== undefined) throw new ReplyError(stringOf(error));
+    if (error !== undefined) throw new ReplyError(refusalIn(stringOf(error)));
     if (token?.mark === "$") written!.token = stringOf(token);
     return replies.at(-1)!;
   }

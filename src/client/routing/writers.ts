@@ -1,6 +1,7 @@
 /**
  * Scoped writers for any Redis client: follows MISDIRECTED, remembers it, and waits out QUIESCED.
  */
+import { refusalIn } from "../client-errors.ts";
 import { BackOff, TIMEOUT_MS } from "./back-off.ts";
 
 const MISDIRECTED = /^MISDIRECTED writer is (\S+)$/;
@@ -12,7 +13,7 @@ const REPLY = /^[A-Z]+ /;
 /** ioredis reports a refused transaction as EXECABORT, with the causes beside it. */
 function messageOf(error: unknown): string {
   const { message, previousErrors } = Object(error) as Error & { previousErrors?: Error[] };
-  return String(previousErrors?.[0]?.message ?? message);
+  return refusalIn(String(previousErrors?.[0]?.message ?? message));
 }
 
 export class Writers<Client> {
