@@ -198,7 +198,12 @@ test("QUIESCED is waited out, and MISDIRECTED is remembered for the prefix", asy
 
 test("a transaction that is refused only at EXEC is sent again", async (t) => {
   const { replies, connect } = await stage(t);
-  replies.push("+QUEUED", "-EXECABORT Transaction discarded because of: QUIESCED migrating to b:1", "+QUEUED", [5]);
+  replies.push(
+    "+QUEUED",
+    "-EXECABORT Transaction discarded because of: QUIESCED migrating to b:1",
+    "+QUEUED",
+    [5],
+  );
   assert.deepEqual(await (await connect()).multi().incr("k").exec(), [5]);
 });
 

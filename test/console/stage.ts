@@ -2,6 +2,8 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { type Browser, chromium } from "playwright-core";
+import { slotOf } from "../../src/client/routing/directory.ts";
+import { SLOTS } from "../../src/limits.ts";
 import { startCluster, type TestCluster } from "../../src/testing.ts";
 import { executable } from "../support/build.ts";
 import { requireTool } from "../support/environment.ts";
@@ -39,7 +41,7 @@ export async function skewedCluster(sessions: number): Promise<TestCluster> {
     ({ store }, i) =>
       void store!.call("CONFIG", "SET", "cluster-announce-human-nodename", `cache-${i + 1}`),
   );
-  const at = (key: string) => cluster.primaryOf(key).store!;
+  const at = (key: string) => cluster.nodes[Math.floor(((slotOf(key) + 0.5) * 3) / SLOTS)]!.store!;
   for (let i = 0; i < sessions; i++) {
     const key = `session:${(i * 2654435761).toString(36)}`;
     at(key).set(key, "ada", { EX: 3600 });
