@@ -39,9 +39,11 @@ export class Caller extends TakingLink {
   private readonly handler: LinkHandler;
   private received = "";
 
-  constructor(node: InlineNode) {
+  constructor(node: InlineNode, isPausable = true) {
     super();
-    this.handler = node.servers[0]!.connect(this, -1, false)!;
+    const session = node.servers[0]!.connect(this, -1, false)!;
+    session.isPausable = isPausable;
+    this.handler = session;
   }
 
   write(source: Uint8Array, start: number, end: number): boolean {

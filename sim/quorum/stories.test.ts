@@ -3,6 +3,7 @@
  * is a step, and behind two blanks its outcome, in which "…" stands for anything:
  *
  *   a> GET k            a command and its reply; "a2>" is another connection to a
+ *   a.app> GET k        like a call of the embedded store, which no pause holds
  *   a2< BLPOP k 0       sends a command without waiting; a later bare "a2>" takes the reply
  *   a? GET k            repeats a command until it gets this reply
  *   set abc name value  a directive for these members
@@ -70,7 +71,7 @@ class Story {
     const { node } = boxes.find(({ host }) => host === prompt[0])!;
     const name = prompt.slice(0, -1);
     const callers = this.callers.get(node) ?? new Map<string, Caller>();
-    const caller = callers.get(name) ?? new Caller(node);
+    const caller = callers.get(name) ?? new Caller(node, !name.endsWith(".app"));
     this.callers.set(node, callers.set(name, caller));
     let reply = command === "" ? caller.take() : caller.send(command);
     for (let ms = 0; reply === "" && prompt.endsWith(">") && ms < 10_000; ms++) {

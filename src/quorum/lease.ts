@@ -33,7 +33,7 @@ export class Lease {
   private readonly answered = new Map<string, number>();
   /** Wall clock minus monotonic clock, when last looked at. */
   private apartMs: number;
-  /** Heartbeats sent before this do not count. */
+  /** Heartbeats sent up to this moment do not count. */
   private validFromMs = 0;
 
   constructor(clock: Clock, times: LeaseTimes, needed: number) {
@@ -57,7 +57,7 @@ export class Lease {
   /** `member` has answered the heartbeat sent at `sentMs`. */
   answer(member: string, sentMs: number): void {
     this.holds();
-    if (sentMs < this.validFromMs || sentMs > this.clock.monotonicMs()) return;
+    if (sentMs <= this.validFromMs || sentMs > this.clock.monotonicMs()) return;
     this.answered.set(member, Math.max(sentMs, this.answered.get(member) ?? 0));
     // The majority is this member and the `needed` others that answered last.
     const latest = [...this.answered.values()].sort((a, b) => b - a)[this.needed - 1];

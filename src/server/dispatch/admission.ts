@@ -57,6 +57,7 @@ const FOR_LISTENERS: ReadonlySet<string> = new Set([
   "reset",
 ]);
 export const ABORTED = "EXECABORT Transaction discarded because of: ";
+const FAILING_OVER = "READONLY You can't write while a FAILOVER is in progress.";
 const NOT_IN_MULTI = "ERR Command not allowed inside a transaction";
 
 export type AdmissionParts = {
@@ -165,6 +166,9 @@ export class Admission {
     // In a cluster, EXEC leads to the new primary by itself.
     const isRedirected = session.node >= 0 && context.topology?.isUp !== true;
     const bits = isRedirected ? flagBits : exec.flagBitsOf(session, command, flagBits);
+    // A call of the embedded store cannot wait for the end of a FAILOVER, and would be lost in it.
+    const isUnheld = !session.isPausable && context.replication.failover !== "no-failover";
+    if (isUnheld && (bits & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0) return FAILING_OVER;
     return context.gate.refusal(command, bits) ?? seatRefusal(context, session, command, args);
   }
 
