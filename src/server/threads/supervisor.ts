@@ -145,8 +145,10 @@ export class Supervisor {
     const loaded = new Promise<string | null>((resolve) => {
       this.loaded = resolve;
     });
+    // A connected thread has joined the channel. Before that it would miss what the others publish.
+    const pipes = await connected;
     const serving = this.orderServing(isLoading);
-    this.acceptor.open(await connected);
+    this.acceptor.open(pipes);
     await serving;
     this.decider.open(this.plan.member, { port: this.acceptor.plain.port, busPort: this.busPort });
     const addresses = this.addresses(this.acceptor.ownerPorts());
