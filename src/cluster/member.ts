@@ -52,6 +52,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private lost: number[] = [];
   /** By the monotonic clock: until then nobody can have taken the place of this primary. */
   private leaseMs = 0;
+  private pauses = 0;
 
   constructor(parts: MemberParts) {
     this.parts = parts;
@@ -183,13 +184,23 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   pauseWrites(forMs: number, paused: () => void): void {
     const { threads } = this.parts;
     const nowMs = this.clock.monotonicMs();
+    this.pauses++;
     threads.publish({ kind: "pause", nowMs, endMs: nowMs + forMs, isAll: false });
     // What was changed before is in the log then.
     threads.run({ kind: "visit" }, () => threads.ask(OFFSET, null, paused));
   }
 
+  /**
+   * The step that calls this may have lost the slots, and tells the threads at its end. A write
+   * that resumed before they know would be acknowledged here, and never reach the new primary.
+   */
   resumeWrites(): void {
-    this.parts.threads.publish({ kind: "unpause" });
+    const { threads, timers } = this.parts;
+    const { pauses } = this;
+    const resume = (): void => {
+      if (this.pauses === pauses) threads.publish({ kind: "unpause" });
+    };
+    timers.after(0, () => threads.run({ kind: "rows", rows: [] }, resume));
   }
 
   deliver(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void {

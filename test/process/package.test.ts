@@ -34,7 +34,7 @@ function deadLinks(folder: string): string[] {
 }
 
 const TYPED_CLIENT = `import { ClusterClient } from "zerohop/client";
-export async function use(): Promise<[number, string | null]> {
+export async function use(): Promise<[number | bigint, string | null]> {
   const client = await ClusterClient.connect("127.0.0.1", 7001, { readFrom: "replica" });
   // @ts-expect-error
   const wrong: number = await client.session().get("k");

@@ -134,7 +134,7 @@ export class Chronicle {
     const named = (text: string): string =>
       text
         .replace(
-          /(?:Node )?([\da-f]{40})/g,
+          /(?:[Nn]ode )?([\da-f]{40})/g,
           (_, id: string) => memberById(view, id)?.name ?? id.slice(0, 8),
         )
         .replace("This node", node.name);

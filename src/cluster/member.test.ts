@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Config } from "../config/config.ts";
+import { systemConfigHost } from "../env/config-host.ts";
+import { SystemClock, systemRandom } from "../env/system.ts";
+import { ClusterMember, type MemberParts } from "./member.ts";
+
+/** A member whose timers and jobs run only in `work`. */
+function stage() {
+  const happened: string[] = [];
+  const queue: (() => void)[] = [];
+  const idle = new Proxy({}, { get: () => () => 0 });
+  const threads: Partial<MemberParts["threads"]> = {
+    publish: ({ kind }) => kind.endsWith("pause") && happened.push(kind),
+    run: (job, done) =>
+      queue.push(() => {
+        if (job.kind === "rows" && job.rows.length > 0) happened.push("rows");
+        done(0);
+      }),
+    ask() {},
+    serveUntil() {},
+  };
+  const member = new ClusterMember({
+    ...{ facts: idle, disk: idle, network: idle, saved: null, unfinished: null, threads },
+    config: new Config(systemConfigHost()),
+    place: { port: 1, busPort: 2 },
+    clock: new SystemClock(),
+    random: systemRandom(),
+    timers: { every() {}, after: (ms: number, run: () => void) => ms === 0 && queue.push(run) },
+    newId: () => "a".repeat(40),
+    log() {},
+  } as unknown as MemberParts);
+  const work = (): string[] => {
+    while (queue.length > 0) queue.shift()!();
+    return happened.splice(0);
+  };
+  work();
+  return { member, work };
+}
+
+test("after a manual failover, writes resume only when the threads have the new owners", () => {
+  const { member, work } = stage();
+  member.resumeWrites();
+  member.changed([5]);
+  assert.deepEqual(work(), ["rows", "unpause"]);
+});
+
+test("the end of one pause does not end the next", () => {
+  const { member, work } = stage();
+  member.resumeWrites();
+  member.pauseWrites(1000, () => {});
+  assert.equal(work().at(-1), "pause");
+});
