@@ -127,6 +127,8 @@ export class Selector {
     } else {
       const command = this.catalog.declared(name);
       if (command !== null) this.set(command, isAllowed);
+      else if (isAllowed && this.catalog.declared(/^(.*\|.*)\|/.exec(name)?.[1] ?? "") !== null)
+        return "Allowing first-arg of a subcommand is not supported";
       else if (!isAllowed || !this.allowFirstArgument(name)) return UNKNOWN;
     }
     if (!isAllowed) this.hasAllCommands = false;

@@ -129,6 +129,7 @@ function writeError(reply: Reply, text: string, isCounted: boolean): void {
 }
 
 function oneLine(text: string): string {
+  if (text === "OK") return text;
   return text.split("\0", 1)[0]!.replace(/[\r\n]/g, " ");
 }
 

@@ -2,8 +2,10 @@
  * The library `redis` of scripts: calls of commands, and what is about the script itself. Errors
  * are tables with the text in `err`, as those of commands are.
  */
+
 import { latin1Bytes } from "../base/bytes.ts";
 import { sha1Hex } from "../base/sha1.ts";
+import { STEPS, spend } from "../lua/budget.ts";
 import { LuaError, Stop } from "../lua/errors.ts";
 import { type Library, libraryTable } from "../lua/library/library.ts";
 import { toText } from "../lua/operate.ts";
@@ -17,6 +19,8 @@ import { takeValue } from "./reply-value.ts";
 const MINUS = 45;
 const LOG_LEVELS = ["debug", "verbose", "notice", "warning"] as const;
 const REPL_ALL = 3;
+/** A command may take long, so a script that calls many looks at the clock after 100 of them. */
+const STEPS_OF_CALL = STEPS / 100;
 const ACL_UNKNOWN = "ERR Invalid command passed to redis.acl_check_cmd()";
 
 /** Commands that a script calls, and what it has set for itself. */
@@ -50,6 +54,7 @@ export class RedisCalls {
   private run(values: readonly LuaValue[], raises: boolean): LuaValue {
     const { caller, reply, words } = this;
     if (caller === null) raise("redis.call/pcall can only be called inside a script invocation");
+    spend(STEPS_OF_CALL);
     const problem = words.fill(values);
     if (problem !== undefined) return failed(textTable(problem), raises);
     if (!caller.call(words.args, reply)) throw new Stop(0);

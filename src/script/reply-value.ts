@@ -9,6 +9,7 @@ import { LuaTable, type LuaValue } from "../lua/table.ts";
 import type { Reply } from "../protocol/reply.ts";
 
 const CR = 13;
+const ZERO = 48;
 
 /** Reads the one reply that was written, and forgets it. */
 export function takeValue(reply: Reply): LuaValue {
@@ -37,6 +38,11 @@ class ReplyReader {
 
   value(): LuaValue {
     const mark = String.fromCharCode(this.#reply.buffer[this.#at++]!);
+    if (mark === "$" || mark === "*") {
+      const count = this.#count();
+      if (count < 0) return false;
+      return mark === "$" ? this.#bytes(count) : LuaTable.of(this.#list(count));
+    }
     const line = this.#line();
     switch (mark) {
       case "+":
@@ -45,10 +51,6 @@ class ReplyReader {
         return errorTable(line);
       case ":":
         return Number(line);
-      case "$":
-        return line === "-1" ? false : this.#bytes(Number(line));
-      case "*":
-        return line === "-1" ? false : LuaTable.of(this.#list(Number(line)));
       case "%":
         return LuaTable.record(["map", this.#map(Number(line))]);
       case "~":
@@ -72,10 +74,20 @@ class ReplyReader {
     }
   }
 
+  /** The rest of a line as a length; negative for "-1". */
+  #count(): number {
+    const { buffer } = this.#reply;
+    let count = 0;
+    while (buffer[this.#at] !== CR) count = count * 10 + buffer[this.#at++]! - ZERO;
+    this.#at += 2;
+    return count;
+  }
+
   #line(): string {
     const { buffer } = this.#reply;
     const start = this.#at;
-    const end = buffer.indexOf(CR, start);
+    let end = start;
+    while (buffer[end] !== CR) end++;
     this.#at = end + 2;
     return latin1(buffer, start, end);
   }

@@ -103,7 +103,7 @@ class LuaRoom implements ScriptRoom {
     const problem = problemOfKeys(args, NOT_AN_INTEGER);
     if (problem !== null) return problem;
     const found = isBySha
-      ? this.scripts.find(args.lower(1))
+      ? (this.scripts.find(args.text(1)) ?? this.scripts.find(args.lower(1)))
       : this.scripts.add(args.text(1), false);
     if (found === null) return NOSCRIPT;
     return "error" in found ? found.error : found;

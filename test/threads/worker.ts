@@ -3,6 +3,7 @@
  * without sockets and without an event loop. A change holds its locks for a random while, so that
  * commands of other threads meet it, wait and park.
  */
+
 import assert from "node:assert/strict";
 import {
   BroadcastChannel,
@@ -25,6 +26,7 @@ import type { ChunkMessage } from "../../src/memory/pool.ts";
 import { withoutReplication } from "../../src/server/replication.ts";
 import type { ClientSession } from "../../src/server/session/client-session.ts";
 import { Bus, type BusMessage } from "../../src/server/threads/bus.ts";
+import { withoutDisk } from "../../src/server/threads/inline-threads.ts";
 import { ServerThread, type ThreadHost } from "../../src/server/threads/server-thread.ts";
 import {
   newLockCounters,
@@ -201,7 +203,7 @@ class Worker {
       threads: shared.threads,
       waiting: systemWaiting,
       counters,
-      makePersistence: () => ({}) as never,
+      makePersistence: withoutDisk,
       makeScripts: () => ({}) as never,
       makeReplication: withoutReplication,
     });

@@ -25,7 +25,7 @@ const staleness: ValueType = {
 export const SECURITY: readonly Directive[] = [
   {
     name: "requirepass",
-    type: optionalText,
+    type: { ...optionalText, byLength: true },
     default: "",
     set: "live",
     support: "works",
@@ -80,7 +80,7 @@ export const REPLICATION: readonly Directive[] = [
   },
   {
     name: "masterauth",
-    type: optionalText,
+    type: { ...optionalText, byLength: true },
     default: "",
     set: "live",
     support: "works",

@@ -366,13 +366,16 @@ export class Dispatcher implements ShardsHost {
     if (isShown) monitors.prepare(command, args);
     const before = reply.errors;
     const bigHeads = headsOfBigs(args);
-    const began = this.waiting.now();
+    const isTimed = bigHeads !== null || this.isTimed(command);
+    const began = isTimed ? this.waiting.now() : 0;
     if (command.locks === LOCKS_SCRIPT) this.scripts.runInExec(session, command, args, reply);
     else if (caller === null) nested.run(session, command, args, reply);
     else nested.runPlaced(session, command, lockSetOf(command, args), args, reply);
-    const ms = this.waiting.now() - began;
-    this.times.sampleKey(command, args, ms, 1);
-    if (this.ran(command, reply.errors - before, reply) && this.times.record(command, ms, 1)) {
+    const ms = isTimed ? this.waiting.now() - began : 0;
+    const weight = this.weightOf(command, bigHeads !== null);
+    if (isTimed) this.times.sampleKey(command, args, ms, weight);
+    const isCounted = this.ran(command, reply.errors - before, reply) && isTimed;
+    if (isCounted && this.times.record(command, ms, weight)) {
       this.times.log(caller?.inSlowLog ?? session, ms, shownWords(command, args, bigHeads));
     }
     if (isShown) monitors.ran(session, caller?.inMonitor);

@@ -48,12 +48,13 @@ export function refusalInScript(session: Session, command: Command, args: Args):
 function denialOf(session: Session, command: Command, args: Args, where: string): string | null {
   const { server, user } = session;
   if (user.isFree) return null;
+  // For the log, also of what this command goes on to call.
+  if (!session.isNested) server.clients.setLast(session.row, server.store.clock.unixMs, command.id);
   const users = server.services.users as Users;
   const denial = users.deny(user as User, command, args);
   if (denial === null) return null;
   const { kind, object } = denial;
   server.stats.add(statIndex(`acl_denied_${kind}`), 1);
-  if (!session.isNested) server.clients.setLast(session.row, server.store.clock.unixMs, command.id);
   logRefusal(server as ThreadContext, session, kind, object, user.name, where);
   return kind === "command"
     ? commandRefused(user.name, object)

@@ -308,6 +308,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   deliverMail(): void {
     if (this.isInTurn) return;
+    const { controlLog } = this.context;
+    if (controlLog.isBehind()) controlLog.take();
     this.mailboxes.take();
     if (this.hasDue) this.sendDue();
   }

@@ -30,7 +30,7 @@ export type InlineOptions = GroupOptions & {
 };
 
 const NO_DISK = "there is no disk";
-const withoutDisk: MakePersistence = ({ soon }) => ({
+export const withoutDisk: MakePersistence = ({ soon }) => ({
   load: () => assert(false, NO_DISK),
   save: (done) => soon(() => done(NO_DISK)),
   rewriteLog: () => {},
