@@ -20,8 +20,8 @@ keys lock all shards while they do.
 /** Of Redis 7.4, by what they are about. */
 const MISSING: readonly (readonly [names: string, reason: string])[] = [
   ["`AOF-FLUSH-SLEEP`, `REPLICATE`", "The simulator brings such faults about."],
-  ["`HTSTATS-KEY`, `LISTPACK`, `QUICKLIST`, `QUICKLIST-PACKED-THRESHOLD`", "Only strings."],
-  ["`SCRIPT`, `SET-DISABLE-DENY-SCRIPTS`", "There are no scripts."],
+  ["`HTSTATS-KEY`, `LISTPACK`, `QUICKLIST`", "They print Redis's own structures."],
+  ["`SCRIPT`, `SET-DISABLE-DENY-SCRIPTS`", "For tests of Redis's own Lua."],
   ["`CLUSTERLINK`, `DROP-CLUSTER-PACKET-FILTER`", "The simulator cuts links and drops packets."],
   ["`CLIENT-EVICTION`", "Clients are not kept in pools by size."],
   ["`CRASH-AND-RECOVER`, `RESTART`", "A supervisor or a container restarts the process."],

@@ -297,7 +297,7 @@ export class Config {
     const follows = this.port > 0 ? this.port + 1 : this.port;
     this.ownersPort = first === 0 ? follows : first;
     this.ownersAnnouncePort = this.number("shard-owners-announce-port");
-    this.ownersCrossSlot = this.flag("shard-owners-cross-slot");
+    this.ownersCrossSlot = this.flag("shard-owners-cross-slot") && !this.flag("cluster-enabled");
     this.ownersSeeAll = this.text("shard-owners-keyspace") === "all";
     this.announceIp = this.text("cluster-announce-ip");
     this.announceHostname = this.text("cluster-announce-hostname");

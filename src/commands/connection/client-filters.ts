@@ -1,6 +1,6 @@
 /**
  * What CLIENT LIST and CLIENT KILL are asked for: the arguments as a filter, and which clients it
- * lets through. All clients are of the user `default`.
+ * lets through.
  */
 
 import type { Args } from "../../base/args.ts";

@@ -30,6 +30,9 @@ export function redirectOfKeys(
   const { config, router } = context;
   if (router === null || session.node < 0 || keys.count === 0) return null;
   const slot = args.slot[keys.at[0]!]!;
+  // One process has all slots, so a transaction or a script that has begun here goes on here.
+  const hasBegun = session.isNested || session.transaction.isOpen;
+  if (config.ownersCrossSlot && hasBegun && router.isUp) return null;
   if (!config.ownersCrossSlot && !keys.areInOneSlot(args)) {
     return rowState(router.slots[slot]!) === SLOT_NOBODY ? CLUSTERDOWN_UNBOUND : CROSSSLOT;
   }

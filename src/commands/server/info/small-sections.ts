@@ -65,7 +65,7 @@ export const DEBUG: Section = {
       "eventloop_usec_max",
     ),
     most("eventloop_cmd_per_cycle_max", "Commands of a turn, likewise.", "eventloop_commands_max"),
-    ...idle("There are no scripts and functions.", {
+    ...idle("Lua has no allocator of its own.", {
       allocator_allocated_lua: 0,
       allocator_active_lua: 0,
       allocator_resident_lua: 0,

@@ -35,7 +35,7 @@ export const STATS: Section = {
       "KiB written in the last second.",
       "output_bytes_per_sec",
     ),
-    ...idle("There is no replication.", {
+    ...idle("Not sampled; the totals are above.", {
       instantaneous_input_repl_kbps: "0.00",
       instantaneous_output_repl_kbps: "0.00",
     }),
