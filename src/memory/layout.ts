@@ -84,7 +84,7 @@ export const H_LEASE = 132;
 export const H_LEASE_TIME = 133;
 
 /**
- * As two halves of a double: unix milliseconds until which a node of a cluster serves keys, unless
+ * As two halves of a double: the monotonic time until which a node of a cluster serves keys, unless
  * its main thread says more.
  */
 export const H_SERVED_UNTIL = 140;

@@ -1,5 +1,5 @@
 /** Files in memory. They outlive a node that is killed, as those of a real disk do. */
-import type { Disk, InputFile, Opened, OutputFile } from "../../env/disk.ts";
+import type { Disk, InputFile, Opened, OutputFile } from "./disk.ts";
 
 const MISSING = { ok: false, error: "No such file or directory", isMissing: true } as const;
 

@@ -1,0 +1,69 @@
+/**
+ * Invariants of several worlds. They ask the servers as a client would, and know none of the rules.
+ */
+import assert from "node:assert/strict";
+import type { SimServer } from "./server.ts";
+import type { Stage } from "./stage.ts";
+
+const PROBE_MS = 25;
+
+/** The servers that would take a write of a key with this prefix in this instant. */
+export function writersOf(servers: readonly SimServer[], prefix: string): SimServer[] {
+  return servers.filter((server) => server.askWithin(0, ["DEL", `${prefix}probe`]) === "0");
+}
+
+/** From now on, two servers must never take writes of one prefix in the same instant. */
+export function watchWriters(
+  stage: Stage,
+  servers: readonly SimServer[],
+  prefixes: readonly string[],
+  areRivals: (writers: SimServer[]) => boolean = () => true,
+): () => void {
+  const last = new Map<string, SimServer>();
+  return stage.time.timers.every(PROBE_MS, () => {
+    for (const prefix of prefixes) {
+      const writers = writersOf(servers, prefix);
+      const [writer] = writers;
+      if (writers.length > 1)
+        assert(!areRivals(writers), `two writers of ${prefix}: ${writers.map(({ name }) => name)}`);
+      if (writer === undefined || last.get(prefix) === writer) continue;
+      if (last.has(prefix)) stage.count("new writers");
+      stage.note(`--- ${writer.name} writes ${prefix}`);
+      last.set(prefix, writer);
+    }
+  });
+}
+
+/** Why a server is not up, or a replica not linked; null if all are. */
+export function unlinked(servers: readonly SimServer[]): string | null {
+  const late = servers.find(
+    (server) => server.phase !== "running" || server.replication("master_link_status") === "down",
+  );
+  return late === undefined ? null : `${late.name} is ${late.phase} without a link`;
+}
+
+/** Null if both have the same data. */
+export function difference(a: SimServer, b: SimServer): string | null {
+  const digest = String(a.ask("DEBUG", "DIGEST"));
+  if (/^[0-9a-f]{40}$/.test(digest) && digest === b.ask("DEBUG", "DIGEST")) return null;
+  const keys = new Set([a, b].flatMap((server) => server.ask("KEYS", "*") as string[]));
+  const digestOf = (server: SimServer, key: string): string =>
+    String(server.ask("DEBUG", "DIGEST-VALUE", key));
+  return `${a.name} and ${b.name} differ: ${[...keys].filter((key) => digestOf(a, key) !== digestOf(b, key))}`;
+}
+
+/** Null if every replica has the data of its primary. */
+export function unequalReplica(servers: readonly SimServer[]): string | null {
+  let reason = unlinked(servers);
+  for (const server of servers) {
+    const host = server.replication("master_host");
+    const primary = servers.find((other) => other.host === host);
+    if (primary !== undefined) reason ??= difference(primary, server);
+  }
+  return reason;
+}
+
+export function checkHeaps(servers: readonly SimServer[]): void {
+  for (const server of servers)
+    assert.doesNotMatch(String(server.ask("DEBUG", "ARENA", "CHECK") ?? "-"), /^-/);
+}

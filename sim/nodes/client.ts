@@ -1,0 +1,177 @@
+/**
+ * A client on a machine of its own. It appends ever new numbers to two lists in one transaction and
+ * remembers what it was told of each; the same transaction changes keys of all types at random.
+ */
+import assert from "node:assert/strict";
+import { ReplyReader } from "../../src/client/reply-reader.ts";
+import type { Link } from "../../src/env/env.ts";
+import { encodeRequests, type Request, type Value } from "../../src/testing/exchange.ts";
+import { PORT, readReplies, type SimServer } from "./server.ts";
+import type { Stage } from "./stage.ts";
+
+const TIMEOUT_MS = 700;
+
+/** K is a key of the type, N a small number, T a short time. */
+const NOISE: readonly string[] = [
+  ...[
+    "SET Ks N",
+    "SET Kt N PX T",
+    "INCRBYFLOAT Ks 0.1",
+    "GETDEL Ks",
+    "APPEND Kt N",
+    "COPY Kz Kc REPLACE",
+  ],
+  ...["HSET Kh N N", "HINCRBY Kh N N", "HPEXPIRE Kh T FIELDS 1 N", "SADD Ke N N N", "SPOP Ke"],
+  ...[
+    "ZADD Kz N N",
+    "ZPOPMIN Kz",
+    "LPUSH Kl N N",
+    "RPOP Kl",
+    "PEXPIRE Kl T",
+    "XADD Kx MAXLEN 5 * f N",
+  ],
+  "EVAL return(redis.call('INCR',KEYS[1])) 1 Kn",
+];
+
+export type ClientPlan = {
+  readonly servers: readonly SimServer[];
+  /** All its keys begin with this. */
+  readonly prefix: string;
+  readonly db: number;
+  /** A write counts as kept only once WAIT has found so many replicas. */
+  readonly replicas: number;
+  /** The longest pause between two writes. */
+  readonly pauseMs: number;
+};
+
+export class SimClient {
+  readonly host: string = "10.0.1.1";
+  /** Writes that must never be lost, with the time of their acknowledgement. */
+  readonly kept: Map<number, number> = new Map();
+  private readonly refused: Set<number> = new Set();
+  private readonly stage: Stage;
+  readonly plan: ClientPlan;
+  private link: Link | null = null;
+  private last = 0;
+  private expected = 0;
+  private cancelTimer: () => void = () => {};
+  private giveUp: () => void = () => {};
+
+  constructor(stage: Stage, plan: ClientPlan) {
+    this.stage = stage;
+    this.plan = plan;
+    this.reconnect("");
+  }
+
+  stop(): void {
+    this.cancelTimer();
+    this.giveUp();
+    this.link?.destroy();
+    this.link = null;
+  }
+
+  private after(ms: number, run: () => void): void {
+    this.cancelTimer();
+    this.cancelTimer = this.stage.time.after(ms, run);
+  }
+
+  /** Goes to the server that an error names, or to any. */
+  private reconnect(error: string): void {
+    const { pauseMs, servers } = this.plan;
+    const server =
+      servers.find(({ host }) => error.includes(`${host}:`)) ?? this.stage.random.pick(servers);
+    this.stop();
+    this.after(pauseMs, () => this.connect(server));
+  }
+
+  private connect({ host, threads }: SimServer): void {
+    const { network, random } = this.stage;
+    this.after(TIMEOUT_MS, () => this.reconnect(""));
+    this.giveUp = network.of(this).connect({ host, port: PORT + random.below(threads) }, (link) => {
+      const reader = new ReplyReader();
+      const values: Value[] = [];
+      const lost = (): void => {
+        if (this.link === link) this.reconnect("");
+      };
+      this.link = link;
+      if (link === null) lost();
+      else this.write();
+      const onData = (chunk: Uint8Array): void => {
+        readReplies(reader, chunk, values);
+        if (values.length === this.expected) this.answered(values.splice(0));
+      };
+      return { onData, onDrain: () => {}, onEnd: lost, onClose: lost };
+    });
+  }
+
+  private noise(): Request {
+    const { random } = this.stage;
+    return random
+      .pick(NOISE)
+      .split(" ")
+      .map((word) => {
+        if (word === "N") return random.below(20);
+        return word === "T" ? 1 + random.below(300) : word.replace(/^K/, this.plan.prefix);
+      });
+  }
+
+  private write(): void {
+    const { db, prefix, replicas } = this.plan;
+    const number = ++this.last;
+    const requests: Request[] = [
+      ["SELECT", db],
+      this.noise(),
+      ["MULTI"],
+      ["RPUSH", `${prefix}a`, number],
+      this.noise(),
+      ["RPUSH", `${prefix}b`, number],
+      ["EXEC"],
+      ["WAIT", replicas, TIMEOUT_MS / 2],
+    ];
+    const bytes = encodeRequests(requests);
+    this.expected = requests.length;
+    this.link!.write(bytes, 0, bytes.length);
+    this.after(TIMEOUT_MS, () => this.reconnect(""));
+  }
+
+  private answered(values: Value[]): void {
+    const { stage, plan } = this;
+    if (!Array.isArray(values.at(-2))) {
+      this.refused.add(this.last);
+      this.reconnect(String(values));
+      return;
+    }
+    if (Number(values.at(-1)) >= plan.replicas) {
+      this.kept.set(this.last, stage.time.nowMs);
+      stage.count("writes");
+    }
+    this.after(stage.random.float() * plan.pauseMs, () => this.write());
+  }
+
+  /** Writes that were acknowledged from this time on may be lost. */
+  forgiveSince(ms: number): void {
+    for (const [number, atMs] of this.kept) if (atMs >= ms) this.kept.delete(number);
+  }
+
+  /** No write is lost, doubled or half done, and none that was refused has happened. */
+  check(server: SimServer): void {
+    const { db, prefix } = this.plan;
+    server.ask("SELECT", db);
+    const list = server.ask("LRANGE", `${prefix}a`, 0, -1);
+    assert(Array.isArray(list), `${server.name} answers ${list}`);
+    assert(
+      String(list) === String(server.ask("LRANGE", `${prefix}b`, 0, -1)),
+      `half a transaction of ${prefix}`,
+    );
+    const numbers = new Set(list.map(Number));
+    assert(numbers.size === list.length, `a write of ${prefix} is doubled`);
+    for (const [number, atMs] of this.kept) {
+      assert(
+        numbers.has(number),
+        `write ${number} of ${prefix} is lost, acknowledged at ${(atMs % 1e6).toFixed(1)}`,
+      );
+    }
+    for (const number of this.refused)
+      assert(!numbers.has(number), `refused write ${number} of ${prefix} has happened`);
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * A disk that promises only what was synced. A power cut keeps any part of the rest: a file ends at
+ * any byte, a later sector may be there without an earlier one, and each name is the old or the
+ * new.
+ */
+import type { Random } from "../../src/base/random.ts";
+import { folderOf, MemoryDisk, type MemoryFile } from "../../src/env/memory-disk.ts";
+
+const SECTOR_BYTES = 512;
+
+export class FaultyDisk extends MemoryDisk {
+  state: "sound" | "slow" | "full" = "sound";
+  /** Files in which a power cut has left a sector of zeros. */
+  readonly holed: Set<MemoryFile> = new Set();
+  private readonly random: Random;
+  private durable: Map<string, MemoryFile> = new Map();
+
+  constructor(random: Random) {
+    super();
+    this.random = random;
+  }
+
+  delayMs(): number {
+    return this.random.float() * (this.state === "slow" ? 300 : 3);
+  }
+
+  protected override append(file: MemoryFile, bytes: Uint8Array): string | null {
+    if (this.state !== "full") return super.append(file, bytes);
+    file.append(bytes.subarray(0, this.random.below(bytes.length + 1)));
+    return "No space left on device";
+  }
+
+  /** As on ext4 and XFS, the sync of a new file keeps its name too. */
+  protected override sync(file: MemoryFile): string | null {
+    for (const [path, named] of this.files) if (named === file) this.durable.set(path, file);
+    return super.sync(file);
+  }
+
+  protected override syncName(path: string): null {
+    this.settleNames((other) => folderOf(other) === folderOf(path));
+    return null;
+  }
+
+  private settleNames(isKept: (path: string) => boolean): void {
+    for (const path of new Set([...this.durable.keys(), ...this.files.keys()])) {
+      if (!isKept(path)) continue;
+      const file = this.files.get(path);
+      if (file === undefined) this.durable.delete(path);
+      else this.durable.set(path, file);
+    }
+  }
+
+  cutPower(): void {
+    const { random } = this;
+    this.settleNames(() => random.chance(0.5));
+    // A rename is atomic, so no file keeps two names.
+    for (const [path, file] of this.durable) {
+      const isTwin = [...this.durable.values()].filter((other) => other === file).length > 1;
+      if (isTwin && this.files.get(path) !== file) this.durable.delete(path);
+    }
+    this.files = new Map(this.durable);
+    for (const file of this.files.values()) {
+      file.truncate(file.synced + random.below(file.size - file.synced + 1));
+      const room = file.size - file.synced - SECTOR_BYTES;
+      if (room > 0 && random.chance(0.3)) {
+        const at = file.synced + random.below(room);
+        file.bytes.fill(0, at, at + SECTOR_BYTES);
+        this.holed.add(file);
+      }
+      file.synced = file.size;
+    }
+  }
+}

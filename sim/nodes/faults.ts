@@ -1,0 +1,112 @@
+/** What can go wrong with a machine. Each fault begins at once and returns what ends it. */
+import type { Machine } from "../../src/testing/machine/memory-network.ts";
+import type { SimServer } from "./server.ts";
+import type { Stage } from "./stage.ts";
+
+export type Fault = (server: SimServer, stage: Stage, servers: readonly SimServer[]) => () => void;
+export type Faults = Readonly<Record<string, Fault>>;
+
+export function nothing(): void {}
+
+function diskIs(state: "slow" | "full"): Fault {
+  return ({ disk }) => {
+    disk.state = state;
+    return () => (disk.state = "sound");
+  };
+}
+
+/** Cuts between the server and some or all of the others. Clients still reach everybody. */
+function cut(isOut: boolean, isIn: boolean): Fault {
+  return (server, stage, servers) => {
+    const share = stage.random.pick([0.5, 1]);
+    const others: Machine[] = servers.filter(
+      (other) => other !== server && stage.random.chance(share),
+    );
+    stage.note(`    with ${others.map(({ host }) => host)}`);
+    return stage.cut(
+      (from, to) =>
+        (isOut && from === server && others.includes(to)) ||
+        (isIn && to === server && others.includes(from)),
+    );
+  };
+}
+
+export const OF_MACHINES: Faults = {
+  kill(server) {
+    server.kill();
+    return () => server.start();
+  },
+  "power cut"(server) {
+    server.cutPower();
+    return () => server.start();
+  },
+  pause(server) {
+    server.pause();
+    return () => server.resume();
+  },
+  "clock jump"(server, { random }) {
+    server.skewMs = random.below(10_000) - 5000;
+    return () => (server.skewMs = 0);
+  },
+  "slow disk": diskIs("slow"),
+  "full disk": diskIs("full"),
+  rewrite(server, { random }) {
+    server.ask(random.pick(["BGSAVE", "BGREWRITEAOF"]));
+    return nothing;
+  },
+};
+
+export const OF_NETWORKS: Faults = {
+  cut: cut(true, true),
+  mute: cut(true, false),
+  deaf: cut(false, true),
+  split(server, stage, servers) {
+    const side: Machine[] = servers.filter((other) => other === server || stage.random.chance(0.3));
+    const isServer = (machine: Machine): boolean => servers.includes(machine as SimServer);
+    stage.note(`    with ${side.map(({ host }) => host)}`);
+    return stage.cut(
+      (from, to) => isServer(from) && isServer(to) && side.includes(from) !== side.includes(to),
+    );
+  },
+  reset(server, { network }) {
+    for (const link of network.links) if (link.machine === server) link.reset();
+    return nothing;
+  },
+};
+
+export type Weather = {
+  readonly faults: Faults;
+  readonly rounds: number;
+  readonly longestMs: number;
+  /** Waits for the servers to recover after each fault. Null lets faults overlap. */
+  readonly recover: (() => void) | null;
+};
+
+/** Draws faults, from a few kinds only so that rare combinations run pure, and ends them all. */
+export function inflict(stage: Stage, servers: readonly SimServer[], weather: Weather): void {
+  const { random, time } = stage;
+  const names = Array.from({ length: 2 + random.below(5) }, () =>
+    random.pick(Object.keys(weather.faults)),
+  );
+  const ends = new Map<SimServer, () => void>();
+  const end = (server: SimServer): void => {
+    if (!ends.has(server)) return;
+    stage.note(`=== ${server.name} is left in peace`);
+    ends.get(server)!();
+    ends.delete(server);
+  };
+  for (let round = 0; round < weather.rounds; round++) {
+    const server = random.pick(servers);
+    const name = random.pick(names);
+    end(server);
+    stage.until(() => (server.phase === "running" ? null : `${server.name} is ${server.phase}`));
+    time.run(random.below(200));
+    stage.note(`=== ${server.name}: ${name}`);
+    stage.count(name);
+    ends.set(server, weather.faults[name]!(server, stage, servers));
+    time.run(random.float() * random.pick([30, weather.longestMs, weather.longestMs]));
+    end(weather.recover === null ? random.pick(servers) : server);
+    weather.recover?.();
+  }
+  for (const server of servers) end(server);
+}

@@ -1,0 +1,209 @@
+/** One machine with its disk and its clock, and the whole server that runs on it. */
+import assert from "node:assert/strict";
+import { ReplyReader } from "../../src/client/reply-reader.ts";
+import { serverCommands } from "../../src/commands/all.ts";
+import { Config } from "../../src/config/config.ts";
+import { testConfigHost } from "../../src/config/test-host.ts";
+import type { Clock, LinkHandler } from "../../src/env/env.ts";
+import { TakingLink } from "../../src/env/test-link.ts";
+import type { World } from "../../src/env/world.ts";
+import { InlineNode } from "../../src/node/inline-node.ts";
+import {
+  encodeRequests,
+  fieldOf,
+  type Request,
+  type Value,
+  valueOf,
+} from "../../src/testing/exchange.ts";
+import { FaultyDisk } from "./disk.ts";
+import type { Stage } from "./stage.ts";
+
+export const PORT = 6379;
+const START_UNIX_MS = 1_800_000_000_000;
+const COMMANDS = serverCommands();
+const PROCESS = { processId: 1, nodeVersion: "20.0.0", os: "simulated", executable: "/zerohop" };
+
+export type Directives = Readonly<Record<string, string | number>>;
+
+const DEFAULTS: Directives = {
+  dir: "/data",
+  shards: 4,
+  databases: 2,
+  maxclients: 100,
+  "memory-chunk": 8 << 20,
+  "enable-debug-command": "yes",
+  "protected-mode": "no",
+  "repl-diskless-sync-delay": 0,
+  "repl-ping-replica-period": 1,
+  "repl-timeout": 3,
+};
+
+/** Adds the replies that these bytes complete. An error is its text behind a minus. */
+export function readReplies(reader: ReplyReader, bytes: Uint8Array, values: Value[]): void {
+  reader.push(Buffer.from(bytes));
+  for (let reply = reader.next(); reply !== null; reply = reader.next()) {
+    values.push(reply.mark === "-" ? `-${valueOf(reply)}` : valueOf(reply));
+  }
+}
+
+/** A connection that no fault of the network reaches. */
+class Console extends TakingLink {
+  readonly values: Value[] = [];
+  session: LinkHandler | null = null;
+  private readonly reader = new ReplyReader();
+
+  override write(source: Uint8Array, start: number, end: number): boolean {
+    readReplies(this.reader, source.subarray(start, end), this.values);
+    return true;
+  }
+}
+
+export class SimServer {
+  readonly name: string;
+  readonly host: string;
+  readonly disk: FaultyDisk;
+  readonly threads: number;
+  phase: "down" | "loading" | "running" | "paused" = "down";
+  /** How far its wall clock is ahead. */
+  skewMs = 0;
+  directives: Directives;
+  private readonly stage: Stage;
+  private node: InlineNode | null = null;
+  private console: Console | null = null;
+  private powerOn: () => void = () => {};
+
+  constructor(stage: Stage, number: number, directives: Directives) {
+    this.stage = stage;
+    this.name = `n${number}`;
+    this.host = `10.0.0.${number}`;
+    this.disk = new FaultyDisk(stage.random);
+    this.threads = stage.random.pick([1, 1, 2]);
+    this.directives = directives;
+    this.start();
+  }
+
+  private world(): World {
+    const { network, random, time } = this.stage;
+    const unixMs = (): number => START_UNIX_MS + Math.floor(time.nowMs) + this.skewMs;
+    const clock: Clock = {
+      unixMs: unixMs(),
+      refresh() {
+        clock.unixMs = unixMs();
+      },
+      monotonicMs: () => time.nowMs,
+      unixUsec: () => unixMs() * 1000,
+    };
+    return {
+      clock,
+      random,
+      timers: time.timers,
+      network: network.of(this),
+      disk: this.disk.view((run) => time.after(this.disk.delayMs(), run)),
+      lockedDisk: this.disk.view((run) => run()),
+      // A turn takes time, or a task that polls would stop the world.
+      soon: (run) => time.after(0.02, run),
+    };
+  }
+
+  start(): void {
+    const { host, name, stage, threads } = this;
+    const resolvePath = (base: string, path: string): string =>
+      path.startsWith("/") ? path : `${base}/${path}`;
+    const config = new Config({ ...testConfigHost(threads), resolvePath });
+    const directives = Object.entries({ ...DEFAULTS, ...this.directives });
+    config.apply(
+      directives.map(([directive, value]) => ({ name: directive, text: String(value) })),
+    );
+    this.powerOn();
+    this.phase = "loading";
+    const node = new InlineNode({
+      config,
+      host,
+      commands: COMMANDS,
+      world: this.world(),
+      process: PROCESS,
+      checked: true,
+      log: (_level, text) => stage.note(`${name}: ${text}`),
+      sleep: () => {},
+      ready: (problem) => this.loaded(problem),
+      ended: () => this.kill(),
+    });
+    this.node = node;
+    // Clients choose their thread by the port.
+    for (let thread = 1; thread < threads; thread++) {
+      node.life.world.network.listen({ host, port: PORT + thread }, (link) =>
+        node.servers[thread]!.connect(link, -1, false),
+      );
+    }
+  }
+
+  /** Only a hole may stop a start. The operator then cuts the file at the offset that is named. */
+  private loaded(problem: string | null): void {
+    if (problem === null) {
+      this.phase = "running";
+      return;
+    }
+    const { files, holed } = this.disk;
+    const [, name, offset] = /^(\S+\.incr\.aof): .* at offset (\d+)/.exec(problem) ?? [];
+    const file = files.get(`/data/appendonlydir/${name}`);
+    assert(file !== undefined && holed.delete(file), `${this.name} does not start: ${problem}`);
+    this.stage.count("repairs");
+    this.stage.note(`${this.name} is repaired: ${problem}`);
+    file.truncate(Number(offset));
+    this.kill();
+    this.start();
+  }
+
+  kill(): void {
+    this.node?.life.close();
+    this.node = null;
+    this.console = null;
+    this.phase = "down";
+  }
+
+  /**
+   * The others hear nothing until the machine is back, and then that their connections are gone.
+   */
+  cutPower(): void {
+    const { stage } = this;
+    this.powerOn();
+    this.powerOn = stage.cut((from, to) => from === this || to === this);
+    for (const link of stage.network.links) if (link.machine === this) link.reset();
+    this.kill();
+    this.disk.cutPower();
+  }
+
+  pause(): void {
+    this.phase = "paused";
+    this.node!.life.pause();
+  }
+
+  resume(): void {
+    this.phase = "running";
+    this.node!.life.resume();
+  }
+
+  /** Sends a request and waits for up to `ms`. Returns undefined if no reply has come by then. */
+  askWithin(ms: number, request: Request): Value | undefined {
+    const { node, stage } = this;
+    if (node === null || this.phase === "paused") return undefined;
+    const line = this.console ?? new Console();
+    this.console = null;
+    line.session ??= node.servers[0]!.connect(line, -1, false);
+    const bytes = new Uint8Array(encodeRequests([request]));
+    line.session?.onData(bytes, bytes.length);
+    for (let waited = 0; waited < ms && line.values.length === 0; waited++) stage.time.run(1);
+    if (this.node !== node) return undefined;
+    if (line.values.length > 0 && this.console === null) this.console = line;
+    else line.session?.onClose();
+    return line.values.shift();
+  }
+
+  ask(...request: Request): Value | undefined {
+    return this.askWithin(1000, request);
+  }
+
+  replication(field: string): string {
+    return fieldOf(this.ask("INFO", "replication"), field);
+  }
+}

@@ -1,0 +1,59 @@
+/** What the machines of one run share: the seed's numbers, the time, the network and the record. */
+import { Random } from "../../src/base/random.ts";
+import { type Machine, MemoryNetwork } from "../../src/testing/machine/memory-network.ts";
+import { Scheduler } from "../../src/testing/machine/scheduler.ts";
+
+const LOOK_MS = 100;
+const GIVE_UP_MS = 120_000;
+
+export class Stage {
+  readonly random: Random;
+  readonly time: Scheduler = new Scheduler();
+  readonly network: MemoryNetwork = new MemoryNetwork(this.time);
+  readonly events: string[] = [];
+  /** How often each thing has happened, so that a test can tell a run in which nothing did. */
+  readonly counts: Map<string, number> = new Map();
+  private readonly cuts: Set<(from: Machine, to: Machine) => boolean> = new Set();
+  private readonly beganMs = this.time.nowMs;
+
+  constructor(seed: string) {
+    const random = new Random(seed);
+    const mostMs = random.pick([0.2, 2, 10]);
+    const splits = random.pick([0, 0.2]);
+    this.random = random;
+    this.network.delayMs = () => random.float() * mostMs;
+    this.network.readBytes = (waiting) =>
+      random.chance(splits) ? 1 + random.below(waiting) : waiting;
+  }
+
+  note(text: string): void {
+    this.events.push(`${(this.time.nowMs - this.beganMs).toFixed(1).padStart(8)} ${text}`);
+  }
+
+  count(what: string): void {
+    this.counts.set(what, (this.counts.get(what) ?? 0) + 1);
+  }
+
+  /** Adds a cut to the others. Returns the function that ends it. */
+  cut(isCut: (from: Machine, to: Machine) => boolean): () => void {
+    const apply = (): void => {
+      const cuts = [...this.cuts];
+      this.network.cut((from, to) => cuts.some((cut) => cut(from, to)));
+    };
+    this.cuts.add(isCut);
+    apply();
+    return () => {
+      this.cuts.delete(isCut);
+      apply();
+    };
+  }
+
+  /** Lets time pass until `obstacle` finds none. Throws with the last one if that never happens. */
+  until(obstacle: () => string | null): void {
+    const endMs = this.time.nowMs + GIVE_UP_MS;
+    for (let reason = obstacle(), looks = 0; reason !== null; reason = obstacle()) {
+      if (this.time.nowMs > endMs) throw new Error(`no rest: ${reason}`);
+      this.time.run(Math.min(5 * 2 ** looks, LOOK_MS + 10 * looks++));
+    }
+  }
+}

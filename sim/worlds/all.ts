@@ -1,0 +1,33 @@
+/** The worlds of whole servers, by name. */
+import { collectGarbage } from "../../src/env/system.ts";
+import { Stage } from "../nodes/stage.ts";
+import { clusterWorld } from "./cluster.ts";
+import { journalWorld } from "./journal.ts";
+import { quorumWorld, scopesWorld } from "./quorum.ts";
+import { replicationWorld } from "./replication.ts";
+
+export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
+  journal: journalWorld,
+  replication: replicationWorld,
+  cluster: clusterWorld,
+  quorum: quorumWorld,
+  scopes: scopesWorld,
+};
+
+/** V8 does not count the shared memory of servers that have ended. */
+const COLLECT_FROM_BYTES = 500 << 20;
+
+export type Outcome = Pick<Stage, "counts" | "events"> & { readonly failure: Error | null };
+
+export function runWorld(name: string, seed: number): Outcome {
+  if (process.memoryUsage.rss() > COLLECT_FROM_BYTES) collectGarbage();
+  const stage = new Stage(`${name} ${seed}`);
+  const { counts, events } = stage;
+  try {
+    WORLDS[name]!(stage);
+    return { counts, events, failure: null };
+  } catch (error) {
+    stage.note("failed");
+    return { counts, events, failure: error as Error };
+  }
+}

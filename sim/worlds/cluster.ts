@@ -1,0 +1,100 @@
+/**
+ * Three primaries with a replica each. No slot ever has two writers, and in the end all nodes
+ * agree. Where faults come one at a time, no write is lost that WAIT has confirmed.
+ */
+import assert from "node:assert/strict";
+import { SLOTS } from "../../src/limits.ts";
+import { slotOf } from "../../src/testing/dataset.ts";
+import { fieldOf } from "../../src/testing/exchange.ts";
+import { checkHeaps, unequalReplica, unlinked, watchWriters, writersOf } from "../nodes/checks.ts";
+import { SimClient } from "../nodes/client.ts";
+import { type Faults, inflict, nothing, OF_MACHINES, OF_NETWORKS } from "../nodes/faults.ts";
+import { PORT, SimServer } from "../nodes/server.ts";
+import type { Stage } from "../nodes/stage.ts";
+
+/** One in the slots of each primary. */
+const PREFIXES = ["{b}", "{c}", "{a}"];
+const DIRECTIVES = {
+  "cluster-enabled": "yes",
+  "cluster-node-timeout": 1000,
+  appendonly: "yes",
+  appendfsync: "always",
+};
+
+const OF_OPERATORS: Faults = {
+  failover(server) {
+    server.ask("CLUSTER", "FAILOVER");
+    return nothing;
+  },
+  move(server, stage) {
+    const slot = slotOf(stage.random.pick(PREFIXES));
+    stage.note(`    slot ${slot}: ${server.ask("CLUSTER", "MIGRATION", "IMPORT", slot, slot)}`);
+    return nothing;
+  },
+};
+
+export function clusterWorld(stage: Stage): void {
+  const servers = [1, 2, 3, 4, 5, 6].map((number) => new SimServer(stage, number, DIRECTIVES));
+  const recover = (): void => stage.until(() => unlinked(servers) ?? discord(servers));
+  found(stage, servers);
+  recover();
+  const clients = PREFIXES.map(
+    (prefix) => new SimClient(stage, { servers, prefix, db: 0, replicas: 1, pauseMs: 150 }),
+  );
+  const stopWatching = watchWriters(stage, servers, PREFIXES);
+  const isCalm = stage.random.chance(0.5);
+  const faults = { ...OF_MACHINES, ...OF_NETWORKS, ...OF_OPERATORS };
+  inflict(stage, servers, {
+    faults,
+    rounds: isCalm ? 4 : 7,
+    longestMs: 3500,
+    recover: isCalm ? recover : null,
+  });
+  recover();
+  for (const client of clients) client.stop();
+  stopWatching();
+  stage.until(() => unequalReplica(servers) ?? discord(servers));
+  for (const client of clients) {
+    if (!isCalm) client.forgiveSince(0);
+    client.check(writersOf(servers, client.plan.prefix)[0]!);
+  }
+  checkHeaps(servers);
+}
+
+function found(stage: Stage, servers: readonly SimServer[]): void {
+  const first = (index: number): number => Math.round((index * SLOTS) / 3);
+  stage.until(() => unlinked(servers));
+  for (const [index, server] of servers.entries()) {
+    assert.equal(server.ask("CLUSTER", "SET-CONFIG-EPOCH", index + 1), "OK");
+    if (index < 3) server.ask("CLUSTER", "ADDSLOTSRANGE", first(index), first(index + 1) - 1);
+    if (index > 0) server.ask("CLUSTER", "MEET", servers[0]!.host, PORT);
+  }
+  for (const [index, server] of servers.slice(3).entries()) {
+    const id = String(servers[index]!.ask("CLUSTER", "MYID"));
+    stage.until(() =>
+      server.ask("CLUSTER", "REPLICATE", id) === "OK" ? null : "they do not meet",
+    );
+  }
+}
+
+/** Null if all nodes serve, see the same roles and slots, and suspect nobody. */
+function discord(servers: readonly SimServer[]): string | null {
+  const views = new Set<string>();
+  for (const server of servers) {
+    if (fieldOf(server.ask("CLUSTER", "INFO"), "cluster_state") !== "ok")
+      return `${server.name} is down`;
+    const table = String(server.ask("CLUSTER", "NODES"));
+    if (/fail|handshake|\[/.test(table)) return `${server.name} sees\n${table}`;
+    const rows = table.split("\n").map((line) => line.split(" "));
+    views.add(
+      rows
+        .map((row) => `${row[0]} ${row[3]} ${row.slice(8)}`)
+        .sort()
+        .join("\n"),
+    );
+  }
+  if (views.size > 1) return `the nodes disagree:${[...views].join("\n")}`;
+  return PREFIXES.every((prefix) => writersOf(servers, prefix).length === 1)
+    ? null
+    : "a slot has no writer";
+}
