@@ -1,6 +1,7 @@
 /** What the doors of the package share: the store and the server's threads, in one bundle. */
 import { serverCommands } from "./commands/all.ts";
 import { StoreBroken, StoreError } from "./embed/errors.ts";
+import { openReplicaStore } from "./embed/node/open-replica.ts";
 import { openStore } from "./embed/open.ts";
 import { ROOMS } from "./node/rooms.ts";
 import { runThread } from "./server/threads/worker.ts";
@@ -9,6 +10,7 @@ import { runLocalCluster } from "./testing/cluster-command.ts";
 import { startServer } from "./testing/server.ts";
 
 export {
+  openReplicaStore,
   openStore,
   ROOMS,
   runLocalCluster,

@@ -51,6 +51,7 @@ import type {
   XreadgroupOptions,
 } from "./embed/methods/stream-groups.ts";
 import type { ExpiryOptions, GetexOptions, Pairs, SetOptions } from "./embed/methods/string.ts";
+import { openReplicaStore } from "./embed/node/open-replica.ts";
 import { openStore } from "./embed/open.ts";
 import type { Multi, Watch } from "./embed/sessions/multi.ts";
 import type { Database, Store } from "./embed/store.ts";
@@ -60,6 +61,7 @@ import type {
   ListenOptions,
   OpenOptions,
   OptionValue,
+  ReplicaOptions,
   StoreHandle,
   StoreOptions,
   Text,
@@ -76,6 +78,15 @@ let commands: CommandTable | null = null;
 export function open(options: OpenOptions = {}): Store {
   commands ??= serverCommands();
   return openStore(options, commands);
+}
+
+/**
+ * Makes a store that follows the server at `url` (Redis, Valkey, ZeroHop, or a store that listens)
+ * and refuses writes. It reconnects by itself, and keeps the process alive until it is closed.
+ */
+export function openReplica(url: string, options: ReplicaOptions = {}): Promise<Store> {
+  commands ??= serverCommands();
+  return openReplicaStore(url, options, commands);
 }
 
 export type {
@@ -114,6 +125,7 @@ export type {
   PoppedElements,
   Position,
   RangeBound,
+  ReplicaOptions,
   ScanOptions,
   ScanPage,
   Scored,

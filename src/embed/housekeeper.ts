@@ -5,7 +5,6 @@
  * last kept house; who finds that too long ago takes it. A handle whose thread never comes to its
  * event loop does nothing of this: its calls expire what they meet.
  */
-import { systemTimers } from "../env/system.ts";
 import { H_LEASE, H_LEASE_TIME } from "../memory/layout.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import type { Members } from "./members.ts";
@@ -28,6 +27,7 @@ export type HouseholdHandle = {
   readonly endings: ReadonlySet<unknown>;
   /** Gives back what ended threads had. */
   bury(): void;
+  after(ms: number, run: () => void): () => void;
   breakIfCutOff(): void;
   /** Runs what the event loop asks for. False if it could not be run. */
   guarded(run: () => void): boolean;
@@ -43,7 +43,7 @@ export class Housekeeper {
 
   constructor(thread: HouseholdHandle) {
     this.thread = thread;
-    this.cancelBeat = systemTimers.after(KEEPER_BEAT_MS, () => this.beat());
+    this.cancelBeat = this.thread.after(KEEPER_BEAT_MS, () => this.beat());
   }
 
   stop(): void {
@@ -52,9 +52,9 @@ export class Housekeeper {
   }
 
   private next(): void {
-    const isNeeded = this.isKeeper || this.thread.endings.size > 0;
+    const isNeeded = this.isKeeper || this.thread.row === 0 || this.thread.endings.size > 0;
     const ms = isNeeded ? KEEPER_BEAT_MS : OTHER_BEAT_MS;
-    this.cancelBeat = systemTimers.after(ms, () => this.beat());
+    this.cancelBeat = this.thread.after(ms, () => this.beat());
   }
 
   private beat(): void {
@@ -79,7 +79,7 @@ export class Housekeeper {
 
   private catchUpSoon(): void {
     this.isBehind = true;
-    this.cancelCatchUp = systemTimers.after(CATCH_UP_MS, () => {
+    this.cancelCatchUp = this.thread.after(CATCH_UP_MS, () => {
       this.isBehind = false;
       this.thread.guarded(() => {
         if (this.isKeeper && this.thread.server.catchUp()) this.catchUpSoon();

@@ -6,7 +6,7 @@
 
 import { errorText } from "../env/config-host.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
-import { type Listener as Listening, listenTcp, listenUnix } from "../env/listen.ts";
+import { type Listener as Listening, listenAt, listenTcp, listenUnix } from "../env/listen.ts";
 import { type AcceptedHandle, SocketLink } from "../env/socket-link.ts";
 import { systemTimers } from "../env/system.ts";
 import { UNIX_PATH_BYTES_MAX } from "../limits.ts";
@@ -132,7 +132,7 @@ export class Listener implements Ending {
 
   /** Throws a StoreError when the place cannot be had. */
   async open(): Promise<Listening> {
-    const { thread, place } = this;
+    const { place } = this;
     const name = place.path === "" ? `${place.host}:${place.port}` : place.path;
     if (Buffer.byteLength(place.path) > UNIX_PATH_BYTES_MAX) {
       throw new StoreError(`LISTEN ${name}: longer than ${UNIX_PATH_BYTES_MAX} bytes`);
@@ -145,17 +145,41 @@ export class Listener implements Ending {
           ? await listenTcp({ ...place, ipv6Only: false, reusePort: false }, accepted)
           : await listenUnix(place, accepted);
     } catch (error) {
-      const isTaken = place.path === "" && (error as { code?: string }).code === "EADDRINUSE";
-      const hint = isTaken ? "; without port the system chooses one" : "";
-      throw new StoreError(`LISTEN ${name}: ${errorText(error)}${hint}`, { cause: error });
+      throw this.failure(name, error);
     }
+    return this.opened(listening);
+  }
+
+  /** Like `open`, at once: for a port at an address in numbers. */
+  openNow(): void {
+    const { place } = this;
+    try {
+      this.opened(
+        listenAt({ ...place, ipv6Only: false, reusePort: false }, (handle) =>
+          this.connected(handle),
+        ),
+      );
+    } catch (error) {
+      throw this.failure(`${place.host}:${place.port}`, error);
+    }
+  }
+
+  private failure(name: string, error: unknown): StoreError {
+    const isTaken = this.place.path === "" && (error as { code?: string }).code === "EADDRINUSE";
+    const hint = isTaken ? "; without port the system chooses one" : "";
+    return new StoreError(`LISTEN ${name}: ${errorText(error)}${hint}`, { cause: error });
+  }
+
+  private opened(listening: Listening): Listening {
+    const { thread } = this;
     this.listening = listening;
     if (!thread.isOpen) {
       this.halt();
       thread.attend();
     }
     thread.endings.add(this);
-    if (listening.port !== 0) thread.listenPort = listening.port;
+    if (listening.port !== 0 && !(thread.listenPort > 0 && thread.server.context.config.port > 0))
+      thread.listenPort = listening.port;
     hearBell(thread);
     return listening;
   }
@@ -194,6 +218,7 @@ export class Listener implements Ending {
     const drained = new Promise<void>((resolve) => {
       this.allGone = resolve;
     });
+    thread.node.feedReplicas();
     thread.guarded(() => {
       for (const { session } of this.links) session?.end();
     });

@@ -13,6 +13,7 @@ import { REDIS_VERSION, VERSION } from "../version.ts";
 import { kindOf } from "./checks.ts";
 import { StoreError } from "./errors.ts";
 import { isWholeHandle, type WholeHandle } from "./handle.ts";
+import { Listener } from "./listener.ts";
 import { membersBytes } from "./members.ts";
 import { configOf } from "./options.ts";
 import { Store } from "./store.ts";
@@ -30,9 +31,23 @@ export function openStore(options: OpenOptions, commands: CommandTable): Store {
   // A handle that got lost on its way must not make another store, empty and shared by nobody.
   if ("handle" in options)
     return new Store(new StoreThread(given(options, options.handle), commands));
+  return new Store(startThread(options, commands));
+}
+
+/** The first handle of a new store, with its data loaded. Throws with nothing left open. */
+export function startThread(options: StoreOptions, commands: CommandTable): StoreThread {
   const thread = new StoreThread(newStore(options, commands), commands);
-  thread.load();
-  return new Store(thread);
+  try {
+    if (options.listen !== undefined) {
+      const { bind, port, tcpBacklog: backlog } = thread.server.context.config;
+      new Listener(thread, { host: bind[0]!, port, backlog, path: "", permissions: 0 }).openNow();
+    }
+    thread.node.begin();
+  } catch (error) {
+    thread.close(false);
+    throw error;
+  }
+  return thread;
 }
 
 function given(options: object, handle: unknown): WholeHandle {

@@ -1,14 +1,16 @@
 /**
  * The options of `open`: directives of the one configuration table, in camelCase. Those that are
- * about a server's ports, files, threads or other processes are refused by name.
+ * about a server's ports, threads or process are refused by name.
  */
 
 import { nearest } from "../base/nearest.ts";
+import { checkConfig } from "../config/checks.ts";
 import { type Change, Config } from "../config/config.ts";
 import { refusal } from "../config/directive.ts";
 import { ENCODING, LATENCY, MEMORY } from "../config/directives/memory.ts";
 import { DIRECTIVES, findDirective } from "../config/table.ts";
 import { systemConfigHost } from "../env/config-host.ts";
+import { PORT_MAX } from "../limits.ts";
 import { StoreError } from "./errors.ts";
 import type { OptionValue } from "./types.ts";
 
@@ -33,9 +35,49 @@ const ALSO: readonly string[] = [
   "unixsocketperm",
 ];
 
+/** The append-only file, replication, and being a member of a quorum. */
+const OF_A_NODE: readonly string[] = [
+  "appendonly",
+  "appendfsync",
+  "appendfilename",
+  "appenddirname",
+  "aof-load-truncated",
+  "auto-aof-rewrite-percentage",
+  "auto-aof-rewrite-min-size",
+  "requirepass",
+  "replicaof",
+  "masterauth",
+  "masteruser",
+  "replica-serve-stale-data",
+  "replica-priority",
+  "replica-name",
+  "replica-max-staleness-ms",
+  "replica-announce-ip",
+  "replica-announce-port",
+  "min-replicas-to-write",
+  "min-replicas-max-lag",
+  "repl-timeout",
+  "repl-ping-replica-period",
+  "repl-backlog-size",
+  "repl-reconnect-min-ms",
+  "repl-reconnect-max-ms",
+  "quorum-node-id",
+  "quorum-peers",
+  "quorum-port",
+  "quorum-bind",
+  "quorum-secret",
+  "quorum-heartbeat-ms",
+  "quorum-down-after-ms",
+  "quorum-election-timeout-ms",
+  "scopes",
+  "scope-quiesce-ms",
+  "scope-follow",
+];
+
 const TAKEN: ReadonlySet<string> = new Set([
   ...[...MEMORY, ...ENCODING, ...LATENCY].map(({ name }) => name),
   ...ALSO,
+  ...OF_A_NODE,
 ]);
 
 const LISTEN = "use store.listen({ port, host, path })";
@@ -52,6 +94,7 @@ const INSTEAD: ReadonlyMap<string, string> = new Map([
 const DEFAULTS: readonly Change[] = [
   { name: "port", text: "0" },
   { name: "bind", text: "127.0.0.1" },
+  { name: "repl-diskless-sync-delay", text: "0" },
   // Each has a row of 1 KiB from the start.
   { name: "maxclients", text: "1000" },
   // There is no snapshot unless a folder is named for it.
@@ -65,7 +108,8 @@ const WITH_DIR: readonly Change[] = [
 
 /** Names of all options, for the reference. */
 export function optionNames(): string[] {
-  return DIRECTIVES.filter(({ name }) => TAKEN.has(name)).map(({ name }) => camelCase(name));
+  const taken = DIRECTIVES.filter(({ name }) => TAKEN.has(name));
+  return [...taken.map(({ name }) => camelCase(name)), "listen"];
 }
 
 export function camelCase(directive: string): string {
@@ -88,10 +132,36 @@ export function configOf(options: Readonly<Record<string, OptionValue | undefine
   if (options["dir"] !== undefined) config.apply(WITH_DIR);
   const changes: Change[] = [];
   for (const [option, value] of Object.entries(options)) {
-    if (value !== undefined) changes.push(changeOf(config, option, value));
+    if (value === undefined) continue;
+    changes.push(...(option === "listen" ? placeOf(value) : [changeOf(config, option, value)]));
   }
   config.apply(changes);
+  checkTogether(config, options["dir"] !== undefined);
   return config;
+}
+
+function placeOf(listen: OptionValue): Change[] {
+  const [, four, six, port] = /^(?:([\d.]+)|\[(.+)\]):(\d+)$/.exec(String(listen)) ?? [];
+  if (!(Number(port) >= 1 && Number(port) <= PORT_MAX)) {
+    throw refused(
+      "listen",
+      `write an address in numbers and a port, as in "0.0.0.0:6379", or ${LISTEN}`,
+    );
+  }
+  return [
+    { name: "bind", text: four ?? six! },
+    { name: "port", text: port! },
+  ];
+}
+
+function checkTogether(config: Config, hasDir: boolean): void {
+  if (config.flag("appendonly") && !hasDir) throw refused("appendonly", "needs dir");
+  if (["quorum-peers", "quorum-node-id", "scopes"].every((name) => config.text(name) === ""))
+    return;
+  if (config.port === 0) throw refused("listen", "a member needs it, for the others to reach it");
+  if (!hasDir) throw refused("dir", "a member needs it, to keep its votes");
+  const broken = checkConfig(config);
+  if (broken !== null) throw new StoreError(`OPTION ${broken}`);
 }
 
 function changeOf(config: Config, option: string, value: OptionValue): Change {

@@ -17,7 +17,7 @@ import { VERSION } from "../version.ts";
 type Held = { isLate: boolean; write: ((reply: Reply) => void) | null };
 
 function unanswered(reply: Reply): void {
-  reply.error("PENDING The command has begun, but a call cannot wait for its end");
+  reply.error("PENDING The command has begun, but only callAsync() can wait for its end");
 }
 
 export class StoreSession implements Session {

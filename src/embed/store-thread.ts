@@ -9,7 +9,6 @@ import type { ServerFacts, Session } from "../commands/session.ts";
 import type { CommandTable } from "../commands/table.ts";
 import { Config } from "../config/config.ts";
 import { systemConfigHost } from "../env/config-host.ts";
-import { waitingDisk } from "../env/disk.ts";
 import type { LoopUse } from "../env/env.ts";
 import type { OomScoreFile } from "../env/oom-score.ts";
 import { openChannel } from "../env/store-channel.ts";
@@ -22,13 +21,11 @@ import {
   SystemClock,
   soon,
   systemRandom,
-  systemTimers,
   systemWaiting,
 } from "../env/system.ts";
 import { hasEnded, nodeThread, onWorkerEnd, ownThread } from "../env/thread-life.ts";
 import { systemUsage, type Usage } from "../env/usage.ts";
-import { type Devices, systemWorld } from "../env/world.ts";
-import { filePersistence } from "../journal/persistence.ts";
+import type { Devices } from "../env/world.ts";
 import { freeLooseOf, unpinAllOf } from "../keyspace/big-string.ts";
 import { disownGarbage, freeGarbageSlice, hasGarbage } from "../keyspace/flush.ts";
 import { HANDLES_MAX, REPLY_BYTES_MAX, SPAN_BYTES } from "../limits.ts";
@@ -47,10 +44,8 @@ import { acquire, release } from "../memory/lock.ts";
 import type { ChunkMessage } from "../memory/pool.ts";
 import { SESSION_GAUGES, statIndex } from "../observe/counters.ts";
 import type { Reply } from "../protocol/reply.ts";
-import { luaScripts } from "../script/script-room.ts";
 import { DONE } from "../server/dispatch/outcome.ts";
-import { withoutReplication } from "../server/replication.ts";
-import { Answerer, LISTEN, type Question } from "../server/threads/asks.ts";
+import type { Question } from "../server/threads/asks.ts";
 import type { ControlEntry } from "../server/threads/control-entry.ts";
 import { ServerThread, type ThreadHost } from "../server/threads/server-thread.ts";
 import { newLockCounters, type ThreadView, viewShared } from "../server/threads/shared-state.ts";
@@ -63,6 +58,7 @@ import { catchUp } from "./joining.ts";
 import { StoreLocks } from "./locks.ts";
 import { busyWord, Members } from "./members.ts";
 import { enter, leave } from "./membership.ts";
+import { StoreNode } from "./node/store-node.ts";
 import { hearBell } from "./sessions/bell.ts";
 import { StoreBus, type StoreMessage } from "./store-bus.ts";
 import { StoreWaiting, throwIfBroken } from "./waiting.ts";
@@ -110,15 +106,15 @@ export class StoreThread implements CallHost, ThreadHost {
   private readonly locks: StoreLocks;
   readonly bells: Int32Array;
   readonly isBlocking: true = true;
-  readonly devices: Devices = { ...systemWorld(0), disk: waitingDisk };
+  readonly devices: Devices;
   readonly server: ServerThread;
   readonly reply: Reply;
   readonly clientId: number;
   readonly clientRow: number;
-  private readonly answerer: Answerer = new Answerer();
+  readonly node: StoreNode;
   isOpen = true;
-  /** What the store has is to be saved by its last handle. */
-  private isUnsaved = true;
+  /** The last warning that a server would have logged. */
+  lastWarning = "";
   /** Port that `listen` has bound last. */
   listenPort = 0;
   /** Listeners, which end with the handle. */
@@ -140,13 +136,8 @@ export class StoreThread implements CallHost, ThreadHost {
   /** Joins the store, or throws with nothing left behind. */
   constructor(handle: WholeHandle, commands: CommandTable) {
     const { shared } = handle;
-    this.answerer.on(LISTEN, ({ bind }, done) =>
-      done({
-        directive: bind === null ? "port" : "bind",
-        reason:
-          "The port of an embedded store belongs to its application: use listen() and close().",
-      }),
-    );
+    this.node = new StoreNode(this, shared);
+    this.devices = this.node.world;
     this.about = sharedOf(handle);
     this.control = new Int32Array(shared.control);
     this.bells = new Int32Array(shared.bells);
@@ -182,6 +173,7 @@ export class StoreThread implements CallHost, ThreadHost {
     this.forgetWorkers = onWorkerEnd((worker) => this.workerEnded(worker));
     this.housekeeper = new Housekeeper(this);
     openHere.add(this);
+    if (this.row === 0) this.node.answerOthers();
   }
 
   private makeUndertaker(): Undertaker {
@@ -244,9 +236,7 @@ export class StoreThread implements CallHost, ThreadHost {
       threads: shared.threads,
       waiting: this.waiting,
       counters: this.counters,
-      makePersistence: filePersistence,
-      makeScripts: luaScripts,
-      makeReplication: withoutReplication,
+      ...this.node.rooms,
     });
   }
 
@@ -281,6 +271,16 @@ export class StoreThread implements CallHost, ThreadHost {
     server.dispatcher.memory.release();
     if (server.registry.hasTurnHooks) this.work(() => server.registry.afterTurn());
     if (reply.isOverflown) this.overflown();
+    if (server.context.store.effects !== null) this.journalled();
+  }
+
+  private journalled(): void {
+    const { store } = this.server.context;
+    store.isTimeless = false;
+    const error = this.node.afterCall();
+    if (error === null) return;
+    this.reply.discard();
+    throw new StoreError(error);
   }
 
   private execute(session: Session, args: Args): void {
@@ -432,6 +432,7 @@ export class StoreThread implements CallHost, ThreadHost {
   private halt(): void {
     this.housekeeper.stop();
     this.endListening();
+    this.node.close();
   }
 
   private endListening(): void {
@@ -484,37 +485,11 @@ export class StoreThread implements CallHost, ThreadHost {
     forgetScratchRanges();
   }
 
-  /** True if the store has a file for its data. */
-  private get hasFile(): boolean {
-    return this.server.context.config.text("dbfilename") !== "";
-  }
-
-  /** Takes the data from the store's file. Throws, with the handle closed, if it cannot be read. */
-  load(): void {
-    if (!this.hasFile) return;
-    let problem: string | null = null;
-    this.work(() => this.server.persistence.load((error) => (problem = error)));
-    if (problem === null) return;
-    this.isUnsaved = false;
-    this.close();
-    throw new StoreError(`DATA ${this.server.context.config.text("dbfilename")}: ${problem}`);
-  }
-
-  /** Saves the data if this is the last handle. Throws if that fails, and the handle stays open. */
-  private saveLast(): void {
-    const { config } = this.server.context;
-    if (!this.isUnsaved || !this.hasFile || config.text("save") === "") return;
-    if (this.members.count() > 1 || this.control[H_BROKEN] !== 0) return;
-    let problem: string | null = null;
-    this.work(() => this.server.persistence.save((error) => (problem = error)));
-    if (problem !== null) throw new StoreError(`DATA The store could not be saved: ${problem}`);
-  }
-
   /** Closes the handle. True if it was the last one. */
-  close(): boolean {
+  close(saves = true): boolean {
     if (!this.isOpen) return false;
     this.breakIfCutOff();
-    this.saveLast();
+    if (saves && this.control[H_BROKEN] === 0) this.node.save(this.members.count() === 1);
     const { control, members, server } = this;
     this.halt();
     this.housekeeper.giveUpLease();
@@ -543,18 +518,26 @@ export class StoreThread implements CallHost, ThreadHost {
     hearBell(this);
   }
 
-  hurry(): void {}
+  hurry(isDone: () => boolean): void {
+    this.node.hurry(isDone);
+  }
+
+  neighbours(): StoreNode[] {
+    return [...openHere]
+      .filter(({ about }) => about.channel === this.about.channel)
+      .map(({ node }) => node);
+  }
 
   ring(thread: number): void {
     ringBell(this.bells, thread);
   }
 
   soon(run: () => void): void {
-    soon(() => this.guarded(run));
+    this.node.tasks.soon(run);
   }
 
   after(ms: number, run: () => void): () => void {
-    return systemTimers.after(ms, () => this.guarded(run));
+    return this.node.tasks.after(ms, run);
   }
 
   sleep(ms: number): void {
@@ -570,7 +553,9 @@ export class StoreThread implements CallHost, ThreadHost {
   }
 
   /** The host's application has the standard output. */
-  log(): void {}
+  log(level: string, text: string): void {
+    if (level === "warning") this.lastWarning = text;
+  }
 
   ordered(run: () => void): void {
     while (!acquire(this.control, H_CONTROL_LOCK, this.row, this.waiting, 1000, this.counters)) {
@@ -594,10 +579,8 @@ export class StoreThread implements CallHost, ThreadHost {
     write: () => "the process is the application's",
   };
 
-  /** There is no other thread to ask: answers at once, since a call waits without events. */
   askMain(question: Question): void {
-    const { main } = this.server;
-    this.answerer.asked(this.row, question, (answer) => main.answered(answer));
+    this.node.askMain(question);
   }
 
   /** A client may not end the application; it ends what it can reach. */

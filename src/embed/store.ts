@@ -8,10 +8,13 @@ import { Caller } from "./caller.ts";
 import { checkOptions, checkPlace, kindOf, optionKinds } from "./checks.ts";
 import { StoreError } from "./errors.ts";
 import type { WholeHandle } from "./handle.ts";
+import { Listener } from "./listener.ts";
 import { BlockingMethods } from "./methods/blocking.ts";
+import { decoded } from "./methods/deferred.ts";
 import { commandName } from "./request.ts";
 import { beginMulti, beginWatch, type Multi, type Watch } from "./sessions/multi.ts";
 import { Subscriber } from "./sessions/subscriber.ts";
+import { waitFor } from "./sessions/wait.ts";
 import type { StoreThread } from "./store-thread.ts";
 import type { ListenAddress, ListenOptions, StoreHandle, Text, Word } from "./types.ts";
 
@@ -32,6 +35,11 @@ export class Database extends BlockingMethods {
   /** As `call`, with a Buffer for every string, keys of maps included. */
   callBuffer(command: string, ...words: Word[]): unknown {
     return this.caller.call(command, words, true);
+  }
+
+  /** Like `call`, for a command that waits for others: WAIT, REPL WAIT, MOVE-SCOPE, FAILOVER. */
+  async callAsync(command: string, ...words: Word[]): Promise<unknown> {
+    return decoded(await waitFor(this.caller, [command, ...words]));
   }
 
   /** Begins a transaction: `multi().incr("a").get("b").exec()`. */
@@ -138,7 +146,6 @@ export class Store extends Database {
     thread.attend();
     checkOptions(options, LISTEN_OPTIONS, "listen({ port: 7000 })");
     checkPlace(options);
-    const { Listener } = await import("./listener.ts");
     const { config } = thread.server.context;
     const path = options.path ?? "";
     const listener = new Listener(thread, {

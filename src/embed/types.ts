@@ -53,11 +53,23 @@ export type StoreOptions = {
   dir?: string | undefined;
   /** "300 100 60 10000": after so many seconds if there were so many changes; "" is never. */
   save?: string | undefined;
+  /** Logs every change in `dir`, so that the data outlives a crash. */
+  appendonly?: boolean | "yes" | "no" | undefined;
+  /** With "always" a call returns when its change is on the disk; "everysec" is the default. */
+  appendfsync?: "always" | "everysec" | "no" | undefined;
+  /** "0.0.0.0:6379": serves clients, replicas and other members there from the start. */
+  listen?: string | undefined;
+  /** This store's name among `quorumPeers`. A member needs `dir` and `listen`. */
+  quorumNodeId?: string | undefined;
+  /** All members, this one included: "a@10.0.0.1:6379,b@10.0.0.2:6379,c@10.0.0.3:6379". */
+  quorumPeers?: string | undefined;
+  /** The writer of each prefix, and its fallback: "billing:=a|b". */
+  scopes?: string | undefined;
   /** Connections of `listen`; 1000 if not said. */
   maxclients?: number | undefined;
   /** Seconds after which an idle connection of `listen` is closed; 0 is never. */
   timeout?: number | undefined;
-  /** False lets `listen` serve clients of other hosts; there is no password. */
+  /** False lets `listen` serve clients of other hosts without `requirepass`. */
   protectedMode?: boolean | "yes" | "no" | undefined;
   /** Whether DEBUG is served; "local": to connections of this machine, of which a handle is one. */
   enableDebugCommand?: boolean | "yes" | "no" | "local" | undefined;
@@ -65,6 +77,36 @@ export type StoreOptions = {
 
 /** Further directives that the embedded store takes. */
 export type OtherOption =
+  | "appendfilename"
+  | "appenddirname"
+  | "aofLoadTruncated"
+  | "autoAofRewritePercentage"
+  | "autoAofRewriteMinSize"
+  | "requirepass"
+  | "replicaof"
+  | "masterauth"
+  | "masteruser"
+  | "replicaServeStaleData"
+  | "replicaPriority"
+  | "replicaName"
+  | "replicaMaxStalenessMs"
+  | "replicaAnnounceIp"
+  | "replicaAnnouncePort"
+  | "minReplicasToWrite"
+  | "minReplicasMaxLag"
+  | "replTimeout"
+  | "replPingReplicaPeriod"
+  | "replBacklogSize"
+  | "replReconnectMinMs"
+  | "replReconnectMaxMs"
+  | "quorumPort"
+  | "quorumBind"
+  | "quorumSecret"
+  | "quorumHeartbeatMs"
+  | "quorumDownAfterMs"
+  | "quorumElectionTimeoutMs"
+  | "scopeQuiesceMs"
+  | "scopeFollow"
   | "dbfilename"
   | "rdbcompression"
   | "unixsocketperm"
@@ -112,6 +154,17 @@ export type OtherOption =
   | "latencyMonitorThreshold"
   | "latencyTracking"
   | "latencyTrackingInfoPercentiles";
+
+export type ReplicaOptions = StoreOptions & {
+  /** What the primary's INFO calls this replica. */
+  name?: string | undefined;
+  /** The first and the longest pause between two attempts to connect: 100 and 5000. */
+  reconnect?: { minMs?: number | undefined; maxMs?: number | undefined } | undefined;
+  /** False resolves at once, with a store that is empty until the primary's data has come. */
+  waitForSync?: boolean | undefined;
+  /** How long `waitForSync` tries to reach the primary; 10,000 by default. */
+  timeoutMs?: number | undefined;
+};
 
 /** Goes to other threads as it is; what is in it is the store's own business. */
 export type StoreHandle = {

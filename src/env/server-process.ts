@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { atExit } from "./system.ts";
 
 export type ServerProcess = {
   /** The rest of the ready line: "tcp=127.0.0.1:7000 owners=127.0.0.1:7001-7003". */
@@ -16,22 +17,6 @@ export type ServerProcess = {
 const LEASH = `import { isMainThread } from "node:worker_threads";
   if (isMainThread) process.stdin.once("end", () => process.kill(process.pid)).resume();`;
 const READY = /Ready to accept connections (.*)\n/;
-
-const cleanups = new Set<() => void>();
-
-function cleanUp(): void {
-  for (const run of [...cleanups].reverse()) run();
-}
-
-/** Returns the function that takes it back. */
-function atExit(run: () => void): () => void {
-  if (cleanups.size === 0) process.on("exit", cleanUp);
-  cleanups.add(run);
-  return () => {
-    cleanups.delete(run);
-    if (cleanups.size === 0) process.off("exit", cleanUp);
-  };
-}
 
 /** The folder of a server: a named one, or for null a new one that ends with this process. */
 export class ServerFolder {

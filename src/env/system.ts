@@ -158,3 +158,19 @@ export function makeSharedBuffer(bytes: number): SharedArrayBuffer | null {
     throw error;
   }
 }
+
+const cleanups = new Set<() => void>();
+
+function cleanUp(): void {
+  for (const run of [...cleanups].reverse()) run();
+}
+
+/** Runs something when this thread exits. Returns the function that takes it back. */
+export function atExit(run: () => void): () => void {
+  if (cleanups.size === 0) process.on("exit", cleanUp);
+  cleanups.add(run);
+  return () => {
+    cleanups.delete(run);
+    if (cleanups.size === 0) process.off("exit", cleanUp);
+  };
+}

@@ -39,7 +39,7 @@ export class FilePersistence implements Persistence {
   /** It has a file; it is for replicas. */
   private isLogging = false;
   private isReplicated = false;
-  private isFlushing = false;
+  isFlushing = false;
   /** The journal is written to its end. */
   private isFinishing = false;
 

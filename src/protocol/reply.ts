@@ -89,6 +89,13 @@ export class Reply {
     this.view = new DataView(this.buffer.buffer);
   }
 
+  /** Exchanges everything with another reply. */
+  swap(other: Reply): void {
+    const own = { ...this };
+    Object.assign(this, other);
+    Object.assign(other, own);
+  }
+
   /** Takes a fresh buffer: the old one belongs to a link now. */
   renew(): void {
     this.buffer = new Uint8Array(new ArrayBuffer(INITIAL_BYTES));

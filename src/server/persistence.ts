@@ -19,6 +19,8 @@ export type Persistence = PersistenceHost & {
   attach(ring: SharedArrayBuffer | null, thread: number): void;
   /** The ring as of now, for a thread that comes late. */
   attached(): { ring: SharedArrayBuffer | null; thread: number };
+  /** This thread has changes for which the ring had no room. */
+  readonly isFlushing: boolean;
   /** The doorbell of this thread rang. */
   rung(): void;
 };

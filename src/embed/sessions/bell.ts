@@ -1,4 +1,4 @@
-/** A handle hears its doorbell only while it has sessions: its own calls wait in place. */
+/** A handle hears its doorbell while it has sessions, and the first one always: for the journal. */
 import { whenRung } from "../../env/system.ts";
 import { BELL_WORDS, takeBellBack } from "../../memory/doorbell.ts";
 import type { CallHost } from "../call-host.ts";
@@ -13,7 +13,7 @@ export function hearBell(thread: BellOwner): void {
   hearing.add(thread);
   const listen = (): void => {
     const { bells, row, endings } = thread;
-    if (!thread.isOpen || endings.size === 0) {
+    if (!thread.isOpen || (endings.size === 0 && row > 0)) {
       hearing.delete(thread);
       return;
     }

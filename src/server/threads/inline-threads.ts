@@ -38,6 +38,7 @@ export const withoutDisk: MakePersistence = ({ soon }) => ({
   tick: () => {},
   attach: () => {},
   attached: () => ({ ring: null, thread: 0 }),
+  isFlushing: false,
   rung: () => {},
   prepareEnd: ({ forces, saves }, done) =>
     soon(() => done(saves === "save" && !forces ? NO_DISK : null)),

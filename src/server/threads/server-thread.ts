@@ -469,9 +469,9 @@ export class ServerThread {
     registry.clientMemory.evict();
     store.blockCopy.tick();
     if (this.context.leftOvers.length > 0) runLeftOvers(this.context);
-    if (this.house.isFirst) this.replication.tick();
+    this.replication.tick();
     if (!this.keepsHouse) return false;
-    if (this.house.isFirst) this.persistence.tick();
+    if (this.keepsFiles) this.persistence.tick();
     dispatcher.memory.tick();
     const hasGarbage = this.house.freeGarbage(true);
     const isBehind = this.expireDue();
@@ -490,6 +490,15 @@ export class ServerThread {
   /** Keys stay as they are while the dataset is loaded. */
   private get keepsHouse(): boolean {
     return !this.settings.isCronPaused && (this.context.gate.reasons & LOADING) === 0;
+  }
+
+  /**
+   * In an embedded store any handle may keep house and save, but the journal stays in one place.
+   */
+  private get keepsFiles(): boolean {
+    const { config, thread } = this.context;
+    const hasJournal = config.flag("appendonly") || this.persistence.attached().ring !== null;
+    return hasJournal ? thread === JOURNAL_THREAD : this.house.isFirst;
   }
 
   private enterTick(): void {

@@ -1,0 +1,58 @@
+/** `openReplica`: a store that follows a server. */
+import type { CommandTable } from "../../commands/table.ts";
+import { realTime } from "../../env/real-time.ts";
+import { StoreError } from "../errors.ts";
+import { startThread } from "../open.ts";
+import { Store } from "../store.ts";
+import type { ReplicaOptions, StoreOptions } from "../types.ts";
+
+const LOOK_MS = 5;
+const TIMEOUT_MS = 10_000;
+
+export async function openReplicaStore(
+  url: string,
+  options: ReplicaOptions,
+  commands: CommandTable,
+): Promise<Store> {
+  const { name, reconnect, waitForSync = true, timeoutMs = TIMEOUT_MS, ...directives } = options;
+  const primary = primaryOf(url);
+  const thread = startThread(
+    {
+      replicaName: name,
+      replReconnectMinMs: reconnect?.minMs,
+      replReconnectMaxMs: reconnect?.maxMs,
+      ...primary,
+      ...directives,
+    },
+    commands,
+  );
+  const store = new Store(thread);
+  const { context } = thread.server;
+  for (const sinceMs = realTime.nowMs(); waitForSync; await realTime.sleep(LOOK_MS)) {
+    thread.attend();
+    const state = context.replication.primary?.state;
+    if (state === "connected") break;
+    // A primary that has answered may take long for its snapshot; repl-timeout bounds that.
+    if (realTime.nowMs() - sinceMs < timeoutMs || state === "sync" || state === "handshake")
+      continue;
+    thread.close(false);
+    const why = thread.lastWarning || "no answer";
+    throw new StoreError(
+      `TIMEOUT No data from ${primary.replicaof} within ${timeoutMs} ms: ${why}`,
+    );
+  }
+  return store;
+}
+
+function primaryOf(text: string): StoreOptions {
+  const url = URL.canParse(text) ? new URL(text) : null;
+  if (url?.protocol !== "redis:" || url.hostname === "") {
+    throw new StoreError("OPTION url: write redis://[user:password@]host[:port]");
+  }
+  const binary = (part: string): string => Buffer.from(decodeURIComponent(part)).toString("latin1");
+  return {
+    replicaof: `${url.hostname.replace(/^\[|\]$/g, "")} ${url.port || 6379}`,
+    masteruser: binary(url.username),
+    masterauth: binary(url.password),
+  };
+}

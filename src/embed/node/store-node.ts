@@ -1,0 +1,261 @@
+/**
+ * What makes a store a node among others: its files, its links and its member. The handle that made
+ * the store does this work, as the first thread of a server does, and is its main thread too; every
+ * other handle only feeds the journal.
+ */
+
+import { errorText } from "../../env/config-host.ts";
+import { type Done, deferredDisk, waitingDisk } from "../../env/disk.ts";
+import { MemoryDisk } from "../../env/memory-disk.ts";
+import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
+import { systemWorld, type World } from "../../env/world.ts";
+import { planMember } from "../../node/member.ts";
+import { OwnedWorld } from "../../node/owned-world.ts";
+import { ROOMS } from "../../node/rooms.ts";
+import { Reply } from "../../protocol/reply.ts";
+import { OFFSET } from "../../replication/waits.ts";
+import { LOG_FAILS } from "../../server/dispatch/gate.ts";
+import { type Answer, LISTEN, type Question, type Topic } from "../../server/threads/asks.ts";
+import { busPortOf, Decider } from "../../server/threads/decider.ts";
+import type { Rooms } from "../../server/threads/server-thread.ts";
+import type { SharedState } from "../../server/threads/shared-state.ts";
+import type { CallHost } from "../call-host.ts";
+import { StoreError } from "../errors.ts";
+import { HandleTasks } from "./handle-tasks.ts";
+
+/** From another handle to the first one. */
+const TO_MAIN: Topic<Question, Answer> = { name: "main" };
+const KEEP_ALIVE_SECONDS = 300;
+/** Calls that write give the journal a turn this often, in case the event loop does not. */
+const TURN_MS = 5;
+const TURN_ROUNDS = 8;
+/** How long a call waits for the first handle's thread. */
+const PATIENCE_MS = 10_000;
+const POLL_MS = 0.2;
+
+const OWN_PORT =
+  "The port of an embedded store belongs to its application: use listen() and close().";
+const FIRST_CLOSED = "MISCONF The handle that made this store is closed, and its journal with it";
+const NOT_LOGGED = "MISCONF The write is made, but the append-only file cannot be written";
+const NOT_TAKEN =
+  "TIMEOUT The write is made, but not logged: the thread that made the store does not run";
+const LAPSED = "NOREPLICAS The lease ended during this write, which may be lost";
+
+export type NodeHandle = CallHost & {
+  /** The nodes of all handles that this thread has of the store. */
+  neighbours(): StoreNode[];
+};
+
+export class StoreNode {
+  readonly tasks: HandleTasks;
+  readonly world: World;
+  readonly rooms: Rooms;
+  private readonly handle: NodeHandle;
+  private readonly life: OwnedWorld;
+  private readonly decider: Decider;
+  private readonly releases: (() => void)[] = [];
+  /** Holds the reply of a call while other work uses the thread's. */
+  private spare: Reply | null = null;
+  private changes = 0;
+  private turnMs = 0;
+
+  constructor(handle: NodeHandle, shared: SharedState) {
+    const guarded = (run: () => void): void => void handle.guarded(run);
+    const soon = (run: () => void): void => this.tasks.soon(run);
+    this.handle = handle;
+    this.tasks = new HandleTasks(guarded);
+    const disk = deferredDisk(waitingDisk, soon);
+    this.life = new OwnedWorld({ ...systemWorld(KEEP_ALIVE_SECONDS), disk, soon }, guarded);
+    this.world = this.life.world;
+    this.rooms = {
+      ...ROOMS,
+      // Without a folder, a full sync must leave no file in the application's.
+      makeReplication: (parts) => {
+        const hasFolder = parts.context.config.text("dbfilename") !== "";
+        return ROOMS.makeReplication(
+          hasFolder ? parts : { ...parts, disk: new MemoryDisk().view(soon) },
+        );
+      },
+    };
+    this.decider = new Decider(shared, {
+      publish: (entry) => handle.server.context.controlLog.publish(entry),
+      askFirst: (question) =>
+        soon(() =>
+          handle.server.answerer.asked(-1, question, (answer) =>
+            soon(() => this.decider.first.answered(answer)),
+          ),
+        ),
+    });
+  }
+
+  askMain(question: Question): void {
+    const { journal, main } = this.handle.server;
+    if (question.topic === LISTEN.name) {
+      const directive = (question.question as { bind: unknown }).bind === null ? "port" : "bind";
+      main.answered({ number: question.number, answer: { directive, reason: OWN_PORT } });
+    } else journal.ask(TO_MAIN, question, (answer) => main.answered(answer));
+  }
+
+  /** For the handle in the first row, which gets the mail of the others. */
+  answerOthers(): void {
+    this.handle.server.answerer.on(TO_MAIN, (question, done, thread) =>
+      this.decider.asked(thread, question, done),
+    );
+    this.handle.hearBell();
+  }
+
+  /** For the handle that has made the store: loads the data and begins to talk to others. */
+  begin(): void {
+    const { decider, handle, releases } = this;
+    const { context, persistence, replication } = handle.server;
+    const { config } = context;
+    const plan = planMember(config, this.world, () => {});
+    if (typeof plan === "string") throw new StoreError(`DATA ${plan}`);
+    const file = config.flag("appendonly")
+      ? config.text("appenddirname")
+      : config.text("dbfilename");
+    const problem = file === "" ? null : this.finish((done) => persistence.load(done));
+    if (problem !== null) throw new StoreError(`DATA ${file}: ${problem}`);
+    const place = { port: context.tcpPort, busPort: plan === null ? 0 : busPortOf(plan, config) };
+    for (const host of plan?.bind ?? []) {
+      try {
+        plan!.network.listen({ host, port: place.busPort }, (link) => decider.accept(link));
+      } catch (error) {
+        throw new StoreError(`LISTEN ${host}:${place.busPort}: ${errorText(error)}`, {
+          cause: error,
+        });
+      }
+    }
+    handle.work(() => {
+      replication.begin();
+      decider.open(plan, place);
+    });
+    if (config.text("replicaof") !== "") releases.push(holdProcess());
+    if (config.flag("appendonly"))
+      releases.push(atExit(() => handle.guarded(() => {}) && this.sync()));
+  }
+
+  /** Runs the tasks of this thread's handles until `isDone`, or until none has come for long. */
+  hurry(isDone: () => boolean): void {
+    const { handle } = this;
+    this.aside(() => {
+      for (let busyMs = systemWaiting.now(); !isDone(); ) {
+        handle.attend();
+        if (this.turn()) busyMs = systemWaiting.now();
+        else if (systemWaiting.now() - busyMs > PATIENCE_MS) return;
+        else if (!isDone()) block(POLL_MS);
+      }
+    });
+  }
+
+  private aside(run: () => void): void {
+    const { reply } = this.handle;
+    this.spare ??= new Reply();
+    reply.swap(this.spare);
+    try {
+      run();
+    } finally {
+      reply.swap(this.spare);
+    }
+  }
+
+  /** One turn in place of the event loop. True if more is due at once. */
+  private turn(): boolean {
+    let isBusy = false;
+    for (const { handle, tasks } of this.handle.neighbours()) {
+      handle.guarded(() => handle.server.rung());
+      if (tasks.runDue()) isBusy = true;
+    }
+    return isBusy;
+  }
+
+  /** Begins something and waits in place for its end. Returns its error, or null. */
+  private finish(begin: (done: Done) => void, isHopeless = (): boolean => false): string | null {
+    let result: string | null | undefined;
+    this.handle.work(() => begin((error) => (result = error)));
+    this.hurry(() => result !== undefined || isHopeless());
+    return result === undefined ? "it does not come to an end" : result;
+  }
+
+  /** Waits until the append-only file has all changes. Returns the error for a call, or null. */
+  private sync(): string | null {
+    const { context, replication } = this.handle.server;
+    const hasFailed = (): boolean => (context.gate.reasons & LOG_FAILS) !== 0;
+    if (this.finish((done) => replication.afterSync(() => done(null)), hasFailed) === null)
+      return null;
+    return hasFailed() ? NOT_LOGGED : NOT_TAKEN;
+  }
+
+  /**
+   * After each call while there is a journal. Returns the error that replaces its reply, or null.
+   */
+  afterCall(): string | null {
+    const { context, persistence } = this.handle.server;
+    const hasLapsed = context.seats?.takeLapse();
+    if (context.store.changes === this.changes) return null;
+    this.changes = context.store.changes;
+    if (hasLapsed) return LAPSED;
+    if (persistence.isFlushing) {
+      this.hurry(() => !persistence.isFlushing);
+      if (persistence.isFlushing) return NOT_TAKEN;
+    }
+    if (context.syncsReplies) return this.sync();
+    if (this.world.clock.monotonicMs() - this.turnMs < TURN_MS) return null;
+    this.aside(() => {
+      for (let round = 0; round < TURN_ROUNDS && this.turn(); round++);
+    });
+    this.turnMs = this.world.clock.monotonicMs();
+    return null;
+  }
+
+  /** Gives the links of replicas all that was written, before they are closed. */
+  feedReplicas(): void {
+    const { row, server } = this.handle;
+    if (row > 0 || server.context.store.effects === null || !this.handle.guarded(() => {})) return;
+    this.finish((done) => server.journal.ask(OFFSET, null, () => done(null)));
+  }
+
+  /** Writes what the handle owes to the files. Throws if that fails, and the handle stays open. */
+  save(isLast: boolean): void {
+    const { row, server } = this.handle;
+    const { context, persistence, settings } = server;
+    const { config } = context;
+    const isLogged = config.flag("appendonly");
+    this.hurry(
+      () =>
+        !persistence.isFlushing &&
+        (row > 0 ||
+          context.files.get("rewriting_since") === 0 ||
+          (context.gate.reasons & LOG_FAILS) !== 0),
+    );
+    const endsJournal = row === 0 && persistence.attached().ring !== null;
+    let problem = row === 0 && isLogged ? this.sync() : null;
+    if (
+      problem === null &&
+      isLast &&
+      config.text("dbfilename") !== "" &&
+      config.text("save") !== ""
+    ) {
+      problem = this.finish((done) => persistence.save(done));
+    }
+    if (problem !== null) throw new StoreError(`DATA The store could not be saved: ${problem}`);
+    if (!endsJournal) return;
+    if (isLogged || context.seats !== null)
+      this.handle.work(() => settings.setReason(LOG_FAILS, true, FIRST_CLOSED));
+    // This lets the calls of other threads end, and gives the file and the replicas the rest.
+    this.finish((done) => persistence.prepareEnd({ saves: "nosave", forces: true }, done));
+    this.handle.work(() => {
+      settings.setJournal(null, 0);
+      settings.freeze(false);
+      settings.changeReplicationId();
+      settings.publishConfig([{ name: "appendonly", text: "no" }]);
+    });
+  }
+
+  /** Ends all links, timers and files at once. */
+  close(): void {
+    this.life.close();
+    this.tasks.clear();
+    for (const release of this.releases.splice(0)) release();
+  }
+}

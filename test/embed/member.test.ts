@@ -1,0 +1,80 @@
+/**
+ * A billing writer inside an application, a server as its fallback, and a store that only reads.
+ */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { test } from "node:test";
+import { camelCase } from "../../src/embed/options.ts";
+import { open, StoreError, type StoreOptions } from "../../src/index.ts";
+import { type Member, planTrio, TIMINGS } from "../quorum/members.ts";
+import { until } from "../replication/support.ts";
+
+function optionsOf({ address, dir, id, options, quorumPort }: Member): StoreOptions {
+  const shared = Object.entries({ ...TIMINGS, ...options }).map(([name, value]) => [
+    camelCase(name),
+    value,
+  ]);
+  return {
+    ...Object.fromEntries(shared),
+    dir,
+    listen: address,
+    quorumNodeId: id,
+    quorumPort,
+    appendonly: true,
+    replicaPriority: 0,
+  };
+}
+
+function untilGives(call: () => unknown, wanted: unknown): Promise<void> {
+  return until(`${call} gives ${wanted}`, async () => {
+    try {
+      return call() === wanted;
+    } catch (error) {
+      assert.ok(error instanceof StoreError, error as Error);
+      return error.message === wanted;
+    }
+  });
+}
+
+const APPLICATION = `
+  import { open } from ${JSON.stringify(new URL("../../src/index.js", import.meta.url).href)};
+  const store = open(JSON.parse(process.argv[1]));
+  const timer = setInterval(() => {
+    try { store.set("billing:n", "1"); } catch { return; }
+    clearInterval(timer);
+  }, 20);`;
+
+test("the writer dies, the fallback takes over, the writer returns", async (t) => {
+  const stores: { close(): Promise<void> }[] = [];
+  t.after(() => Promise.all(stores.map((store) => store.close())));
+  const [billing, fallback, third] = await planTrio(t, { scopes: "billing:=a|b" });
+  const application = spawn(
+    process.execPath,
+    ["--input-type=module", "-e", APPLICATION, JSON.stringify(optionsOf(billing))],
+    { stdio: "inherit" },
+  );
+  t.after(() => application.kill("SIGKILL"));
+  const reader = open(optionsOf(third));
+  stores.push(reader);
+  await fallback.start();
+  await untilGives(() => reader.get("billing:n"), "1");
+  await fallback.untilSays("GET billing:n", "1");
+  await untilGives(() => reader.incr("billing:n"), `MISDIRECTED writer is ${billing.address}`);
+
+  application.kill("SIGKILL");
+  await once(application, "exit");
+  await fallback.untilSays("INCR billing:n", ":2");
+  await untilGives(() => reader.get("billing:n"), "2");
+
+  const writer = open(optionsOf(billing));
+  stores.push(writer);
+  assert.throws(() => writer.incr("billing:n"), { code: "NOREPLICAS" });
+  await untilGives(() => writer.incr("billing:n"), 3);
+  await fallback.untilSays("DEL billing:x", `-MISDIRECTED writer is ${billing.address}`);
+  await untilGives(() => reader.get("billing:n"), "3");
+  assert.equal((writer.call("QUORUM", "MEMBERS") as unknown[]).length, 3);
+
+  assert.equal(await writer.callAsync("MOVE-SCOPE", "billing:", "FROM", "a", "TO", "c"), "OK");
+  await untilGives(() => reader.incr("billing:n"), 4);
+});

@@ -1,0 +1,52 @@
+/** An embedded store as a replica, and as a primary. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { open, openReplica } from "../../src/index.ts";
+import { startServer } from "../../src/testing/server.ts";
+import { linked, say, until } from "../replication/support.ts";
+import { needsRedis } from "../support/environment.ts";
+import { startRedis } from "../support/servers.ts";
+
+test("a replica follows through a restart of its primary, and refuses writes", async (t) => {
+  const server = await startServer({ requirepass: "p@ss", data: { old: "1" } });
+  t.after(() => server.stop());
+  await assert.rejects(openReplica(server.url, { timeoutMs: 1000 }), { code: "TIMEOUT" });
+  await assert.rejects(openReplica("localhost:6379"), { code: "OPTION" });
+  const replica = await openReplica(server.url.replace("//", "//:p%40ss@"), { name: "mine" });
+  const other = open({ handle: replica.handle });
+  t.after(() => Promise.all([replica.close(), other.close()]));
+  assert.equal(other.get("old"), "1");
+  assert.throws(() => other.set("k", "v"), { code: "READONLY" });
+  assert.match(String(server.store!.call("INFO", "replication")), /name=mine/);
+  const heard = new Promise((resolve) => replica.subscribe("news", resolve));
+  assert.equal(replica.publish("news", "local"), 1);
+  assert.equal(await heard, "local");
+  await server.kill();
+  assert.equal(replica.get("old"), "1");
+  await server.restart();
+  server.store!.set("new", "2");
+  await server.store!.callAsync("WAIT", 1, 0);
+  assert.deepEqual(other.call("KEYS", "*"), ["new"]);
+});
+
+test("a store feeds redis-server, which feeds a store", needsRedis(), async (t) => {
+  const writer = open();
+  t.after(() => writer.close());
+  writer.set("before", "1");
+  const { host, port } = await writer.listen();
+  const redis = await startRedis({ "repl-diskless-sync-delay": 0 });
+  t.after(() => redis.end("SIGKILL"));
+  const client = await redis.connect();
+  await say(client, "REPLICAOF", host, port);
+  await linked(client);
+  const replica = await openReplica(`redis://127.0.0.1:${redis.port}`);
+  t.after(() => replica.close());
+  for (let i = 0; i < 1000; i++) writer.rpush("list", String(i));
+  assert.equal(await writer.callAsync("WAIT", 1, 0), 1);
+  writer.set("almost", "1");
+  writer.set("last", "1");
+  await writer.close();
+  await until("the last write arrives", async () => replica.get("last") === "1");
+  assert.equal(replica.llen("list"), 1000);
+  assert.equal(replica.get("before"), "1");
+});
