@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { open, openReplica } from "../../src/index.ts";
 import { startServer } from "../../src/testing/server.ts";
 import { linked, say, until } from "../replication/support.ts";
-import { needsRedis } from "../support/environment.ts";
+import { needs } from "../support/environment.ts";
 import { startRedis } from "../support/servers.ts";
 
 test("a replica follows through a restart of its primary, and refuses writes", async (t) => {
@@ -29,7 +29,7 @@ test("a replica follows through a restart of its primary, and refuses writes", a
   assert.deepEqual(other.call("KEYS", "*"), ["new"]);
 });
 
-test("a store feeds redis-server, which feeds a store", needsRedis(), async (t) => {
+test("a store feeds redis-server, which feeds a store", needs("redis-server"), async (t) => {
   const writer = open();
   t.after(() => writer.close());
   writer.set("before", "1");
