@@ -17,15 +17,14 @@ export function watchWriters(
   stage: Stage,
   servers: readonly SimServer[],
   prefixes: readonly string[],
-  areRivals: (writers: SimServer[]) => boolean = () => true,
 ): () => void {
   const last = new Map<string, SimServer>();
   return stage.time.timers.every(PROBE_MS, () => {
     for (const prefix of prefixes) {
       const writers = writersOf(servers, prefix);
       const [writer] = writers;
-      if (writers.length > 1)
-        assert(!areRivals(writers), `two writers of ${prefix}: ${writers.map(({ name }) => name)}`);
+      
+        assert(writers.length < 2, `two writers of ${prefix}: ${writers.map(({ name }) => name)}`);
       if (writer === undefined || last.get(prefix) === writer) continue;
       if (last.has(prefix)) stage.count("new writers");
       stage.note(`--- ${writer.name} writes ${prefix}`);
