@@ -9,7 +9,7 @@ import { processFacts } from "../../src/env/process-facts.ts";
 import { TakingLink } from "../../src/env/test-link.ts";
 import { InlineNode } from "../../src/node/inline-node.ts";
 import { requestBytes } from "../../src/protocol/request.ts";
-import { MemoryDisk, type MemoryFile } from "../../src/testing/machine/memory-disk.ts";
+import { MemoryDisk, type MemoryFile } from "../../src/env/memory-disk.ts";
 import { MemoryNetwork } from "../../src/testing/machine/memory-network.ts";
 import { Scheduler } from "../../src/testing/machine/scheduler.ts";
 
