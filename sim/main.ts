@@ -22,19 +22,19 @@ function option(name: string, fallback: number): number {
 }
 
 function runWorlds(name: string): void {
-if (!(name in WORLDS)) throw new Error(`--world takes one of ${Object.keys(WORLDS).join(", ")}`);
-const first = option("seed", SEED);
-const seeds = option("seeds", 1);
-let failed = 0;
-for (let seed = first; seed < first + seeds; seed++) {
-const { events, failure } = runWorld(name, seed);
-if (seeds === 1) console.log(events.join("\n"));
-if (failure === null) continue;
-console.log(`seed ${seed}: ${seeds === 1 ? failure.stack : failure.message}`);
-failed++;
-}
-console.log(`${failed} of ${seeds} seeds have failed`);
-if (failed > 0) process.exitCode = 1;
+  if (!(name in WORLDS)) throw new Error(`--world takes one of ${Object.keys(WORLDS).join(", ")}`);
+  const first = option("seed", SEED);
+  const seeds = option("seeds", 1);
+  let failed = 0;
+  for (let seed = first; seed < first + seeds; seed++) {
+    const { events, failure } = runWorld(name, seed);
+    if (seeds === 1) console.log(events.join("\n"));
+    if (failure === null) continue;
+    console.log(`seed ${seed}: ${seeds === 1 ? failure.stack : failure.message}`);
+    failed++;
+  }
+  console.log(`${failed} of ${seeds} seeds have failed`);
+  if (failed > 0) process.exitCode = 1;
 }
 
 function runThreads(): void {
@@ -47,9 +47,9 @@ function runThreads(): void {
 }
 
 try {
-const at = process.argv.indexOf("--world");
-if (at < 0) runThreads();
-else runWorlds(process.argv[at + 1] ?? "");
+  const at = process.argv.indexOf("--world");
+  if (at < 0) runThreads();
+  else runWorlds(process.argv[at + 1] ?? "");
 } catch (error) {
   console.error(`sim: ${(error as Error).message}`);
   process.exitCode = 1;

@@ -23,8 +23,8 @@ export function watchWriters(
     for (const prefix of prefixes) {
       const writers = writersOf(servers, prefix);
       const [writer] = writers;
-      
-        assert(writers.length < 2, `two writers of ${prefix}: ${writers.map(({ name }) => name)}`);
+
+      assert(writers.length < 2, `two writers of ${prefix}: ${writers.map(({ name }) => name)}`);
       if (writer === undefined || last.get(prefix) === writer) continue;
       if (last.has(prefix)) stage.count("new writers");
       stage.note(`--- ${writer.name} writes ${prefix}`);

@@ -5,11 +5,11 @@ import { serverCommands } from "../../src/commands/all.ts";
 import { Config } from "../../src/config/config.ts";
 import { testConfigHost } from "../../src/config/test-host.ts";
 import type { Clock, LinkHandler } from "../../src/env/env.ts";
+import { MemoryDisk, type MemoryFile } from "../../src/env/memory-disk.ts";
 import { processFacts } from "../../src/env/process-facts.ts";
 import { TakingLink } from "../../src/env/test-link.ts";
 import { InlineNode } from "../../src/node/inline-node.ts";
 import { requestBytes } from "../../src/protocol/request.ts";
-import { MemoryDisk, type MemoryFile } from "../../src/env/memory-disk.ts";
 import { MemoryNetwork } from "../../src/testing/machine/memory-network.ts";
 import { Scheduler } from "../../src/testing/machine/scheduler.ts";
 

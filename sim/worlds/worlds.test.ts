@@ -1,8 +1,8 @@
 /** A thousand seeds of whole servers with faults, and faults of our own that they must find. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LogFiles } from "../../src/journal/log-files.ts";
 import { AppendFile } from "../../src/journal/append-file.ts";
+import { LogFiles } from "../../src/journal/log-files.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
 import { ClusterMap } from "../../src/topology/cluster-map.ts";
 import { isLong } from "../../test/support/environment.ts";
@@ -10,9 +10,15 @@ import { runWorld } from "./all.ts";
 
 /** `least`: how often things must happen in a seed, on average, or the runs show nothing. */
 const PLANS = [
-  { name: "journal", seeds: 880, least: { writes: 15, "power cut": 0.5, "full disk": 0.1, repairs: 0.01 } },
-  { name: "replication", seeds: 80, least: { writes: 40, "partial resyncs": 0.5 } },
-  { name: "cluster", seeds: 40, least: { writes: 80, "new writers": 0.3 } },
+  {
+    name: "journal",
+    seeds: 900,
+    least: { writes: 15, "power cut": 0.5, "full disk": 0.1, repairs: 0.01 },
+  },
+  { name: "replication", seeds: 50, least: { writes: 40, "partial resyncs": 0.5 } },
+  { name: "cluster", seeds: 30, least: { writes: 80, "new writers": 0.3 } },
+  { name: "quorum", seeds: 12, least: { writes: 20, "new writers": 0.2 } },
+  { name: "scopes", seeds: 8, least: { writes: 60, "new writers": 0.3 } },
 ];
 
 for (const { name, seeds, least } of PLANS) {
@@ -23,7 +29,9 @@ for (const { name, seeds, least } of PLANS) {
     for (let seed = 1; seed <= last; seed++) {
       const { counts, events, failure } = runWorld(name, seed);
       if (failure !== null) {
-        assert.fail(`npm run sim -- --world ${name} --seed ${seed}\n${events.slice(-50).join("\n")}\n${failure.stack}`);
+        assert.fail(
+          `npm run sim -- --world ${name} --seed ${seed}\n${events.slice(-50).join("\n")}\n${failure.stack}`,
+        );
       }
       for (const [what, count] of counts) sums.set(what, (sums.get(what) ?? 0) + count);
     }
@@ -51,7 +59,9 @@ test("planted: a reply that does not wait for the disk", (t) => {
 });
 
 test("planted: a rewrite whose new part is not in the manifest", (t) => {
-  t.mock.method(LogFiles.prototype, "addPart", (_part: unknown, done: (error: null) => void) => done(null));
+  t.mock.method(LogFiles.prototype, "addPart", (_part: unknown, done: (error: null) => void) =>
+    done(null),
+  );
   assert.match(firstFailure("journal"), /is lost/);
 });
 

@@ -119,7 +119,9 @@ export class AppendOnly {
     journal.openFile(this.parts.disk, this.files.pathOf(last.name), this.lastBytes);
     this.countBytes(journal);
     this.parts.context.files.set("log_base_bytes", this.earlierBytes + this.lastBytes);
-    done(null);
+    // A process that was killed may have left the end of the part unsynced, and clients will see
+    // it.
+    this.files.secure(last, this.lastBytes, done);
   }
 
   /** The append-only file cannot be written, for this reason; null: it can again. */

@@ -163,7 +163,7 @@ export class LogApplier {
     reply.errors = 0;
     if (this.hasRequest) this.parser.finish();
     this.hasRequest = false;
-    if (!this.isInTransaction) this.applied = this.before + bytes;
+    if (!this.isInTransaction && this.problem === "") this.applied = this.before + bytes;
     return this.problem === "";
   }
 

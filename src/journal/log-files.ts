@@ -2,7 +2,7 @@
  * Which files the append-only log is made of: the manifest and the names in it, in `appenddirname`.
  *
  * Whatever happens, the manifest names files that together are the whole log: a file is named
- * before it is written to, and removed once no manifest names it.
+ * after it is made and before it is written to, and removed once no manifest names it.
  */
 import type { Config } from "../config/config.ts";
 import { type Disk, type Done, replaceText } from "../env/disk.ts";
@@ -78,10 +78,27 @@ export class LogFiles {
     return { name: baseName(this.fileName, sequence), sequence };
   }
 
-  /** Names one more part. */
+  /** Makes one more part, empty, and names it. */
   addPart(part: LogPart, done: Done): void {
     const { manifest } = this;
-    this.write({ ...manifest, increments: [...manifest.increments, part] }, done);
+    this.secure(part, 0, (error) => {
+      if (error === null)
+        this.write({ ...manifest, increments: [...manifest.increments, part] }, done);
+      else done(error);
+    });
+  }
+
+  /** Makes sure that a part exists, ends after `size` bytes, and outlives the machine like that. */
+  secure(part: LogPart, size: number, done: Done): void {
+    const opened = this.disk.openOutput(this.pathOf(part.name), size);
+    if (!opened.ok) {
+      done(opened.error);
+      return;
+    }
+    opened.file.sync((error) => {
+      opened.file.close();
+      done(error);
+    });
   }
 
   /**
