@@ -8,6 +8,7 @@
 import { H_LEASE, H_LEASE_TIME } from "../memory/layout.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import type { Members } from "./members.ts";
+import type { HandleTasks } from "./node/handle-tasks.ts";
 
 const KEEPER_BEAT_MS = 100;
 const OTHER_BEAT_MS = 1000;
@@ -27,7 +28,7 @@ export type HouseholdHandle = {
   readonly endings: ReadonlySet<unknown>;
   /** Gives back what ended threads had. */
   bury(): void;
-  after(ms: number, run: () => void): () => void;
+  readonly node: { readonly tasks: HandleTasks };
   breakIfCutOff(): void;
   /** Runs what the event loop asks for. False if it could not be run. */
   guarded(run: () => void): boolean;
@@ -43,7 +44,7 @@ export class Housekeeper {
 
   constructor(thread: HouseholdHandle) {
     this.thread = thread;
-    this.cancelBeat = this.thread.after(KEEPER_BEAT_MS, () => this.beat());
+    this.cancelBeat = this.thread.node.tasks.after(KEEPER_BEAT_MS, () => this.beat());
   }
 
   stop(): void {
@@ -54,7 +55,7 @@ export class Housekeeper {
   private next(): void {
     const isNeeded = this.isKeeper || this.thread.row === 0 || this.thread.endings.size > 0;
     const ms = isNeeded ? KEEPER_BEAT_MS : OTHER_BEAT_MS;
-    this.cancelBeat = this.thread.after(ms, () => this.beat());
+    this.cancelBeat = this.thread.node.tasks.after(ms, () => this.beat());
   }
 
   private beat(): void {
@@ -79,7 +80,7 @@ export class Housekeeper {
 
   private catchUpSoon(): void {
     this.isBehind = true;
-    this.cancelCatchUp = this.thread.after(CATCH_UP_MS, () => {
+    this.cancelCatchUp = this.thread.node.tasks.after(CATCH_UP_MS, () => {
       this.isBehind = false;
       this.thread.guarded(() => {
         if (this.isKeeper && this.thread.server.catchUp()) this.catchUpSoon();

@@ -533,11 +533,11 @@ export class StoreThread implements CallHost, ThreadHost {
   }
 
   soon(run: () => void): void {
-    this.node.tasks.soon(run);
+    this.node.tasks.soon(() => this.guarded(run));
   }
 
   after(ms: number, run: () => void): () => void {
-    return this.node.tasks.after(ms, run);
+    return this.node.tasks.after(ms, () => this.guarded(run));
   }
 
   sleep(ms: number): void {

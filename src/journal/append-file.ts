@@ -98,6 +98,13 @@ export class AppendFile implements LogReader {
     else if (this.isSyncDue()) this.sync(this.file);
     else if (isAtEnd) this.turnOver(this.file, this.turnover!);
     else if (this.offset < this.log.end) this.log.feed(this);
+    // Writes are refused meanwhile, so after a failed sync or turnover no append would end that.
+    else this.recover();
+  }
+
+  private recover(): void {
+    if (this.error !== null) this.host.failed(null);
+    this.error = null;
   }
 
   private isSyncDue(): boolean {
@@ -159,8 +166,7 @@ export class AppendFile implements LogReader {
         written();
         this.isDirty ||= bytes.length > 0;
         this.size += bytes.length;
-        if (this.error !== null) this.host.failed(null);
-        this.error = null;
+        this.recover();
       },
     );
   }

@@ -7,14 +7,9 @@ import { soon, systemTimers, systemWaiting } from "../../env/system.ts";
 type Task = { readonly dueMs: number; readonly run: () => void; cancel(): void };
 
 export class HandleTasks {
-  private readonly guarded: (run: () => void) => void;
   private readonly tasks: Set<Task> = new Set();
   private readonly ready: (() => void)[] = [];
   private isScheduled = false;
-
-  constructor(guarded: (run: () => void) => void) {
-    this.guarded = guarded;
-  }
 
   soon(run: () => void): void {
     this.ready.push(run);
@@ -51,11 +46,11 @@ export class HandleTasks {
   }
 
   private runReady(): void {
-    for (const run of this.ready.splice(0)) this.guarded(run);
+    for (const run of this.ready.splice(0)) run();
   }
 
   private run(task: Task): void {
     task.cancel();
-    this.guarded(task.run);
+    task.run();
   }
 }

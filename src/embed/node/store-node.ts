@@ -47,7 +47,7 @@ export type NodeHandle = CallHost & {
 };
 
 export class StoreNode {
-  readonly tasks: HandleTasks;
+  readonly tasks: HandleTasks = new HandleTasks();
   readonly world: World;
   readonly rooms: Rooms;
   private readonly handle: NodeHandle;
@@ -61,9 +61,8 @@ export class StoreNode {
 
   constructor(handle: NodeHandle, shared: SharedState) {
     const guarded = (run: () => void): void => void handle.guarded(run);
-    const soon = (run: () => void): void => this.tasks.soon(run);
+    const soon = (run: () => void): void => this.tasks.soon(() => guarded(run));
     this.handle = handle;
-    this.tasks = new HandleTasks(guarded);
     const disk = deferredDisk(waitingDisk, soon);
     this.life = new OwnedWorld({ ...systemWorld(KEEP_ALIVE_SECONDS), disk, soon }, guarded);
     this.world = this.life.world;
