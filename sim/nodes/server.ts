@@ -30,7 +30,7 @@ const DEFAULTS: Directives = {
   shards: 4,
   databases: 2,
   maxclients: 100,
-// Above 32 MiB, malloc takes fresh pages instead of clearing old ones.
+  // Above 32 MiB, malloc takes fresh pages instead of clearing old ones.
   "memory-chunk": 36 << 20,
   "enable-debug-command": "yes",
   "protected-mode": "no",

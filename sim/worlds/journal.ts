@@ -58,7 +58,7 @@ export function journalWorld(stage: Stage): void {
     for (const client of clients) client.check(server);
   }
   for (const client of clients) client.stop();
-if (random.chance(0.8)) return;
+  if (random.chance(0.8)) return;
   // Until everything with a time to live has gone.
   time.run(1000);
   checkHeaps([server]);
