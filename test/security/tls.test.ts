@@ -7,6 +7,7 @@ import { after, before, describe, test } from "node:test";
 import tls from "node:tls";
 import { Redis } from "ioredis";
 import { ask, clusterTool, startNode, untilAll } from "../cluster/nodes.ts";
+import { planTrio } from "../quorum/members.ts";
 import { needs, requireTool } from "../support/environment.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import {
@@ -174,6 +175,28 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
     await untilAll([ours], async () => ours.output().includes("Error opening a TLS connection"));
     assert.doesNotMatch(await ask(primary, "INFO commandstats"), /ping|replconf/);
     for (const server of [ours, primary]) await server.stop();
+  });
+
+  test("members elect and follow scopes over TLS, with passwords", async (t) => {
+    const links = {
+      "tls-quorum": "yes",
+      "tls-replication": "yes",
+      requirepass: "p",
+      masterauth: "p",
+    };
+    const members = await planTrio(t, { ...links, scopes: "x:=b" });
+    const [a, b] = members;
+    for (const { options } of members) Object.assign(options, await directives());
+    const peers = members.map(
+      (one) => `${one.id}@127.0.0.1:${one.options["tls-port"]}@${one.quorumPort}`,
+    );
+    for (const member of [a, b]) {
+      member.options["quorum-peers"] = peers.join();
+      await member.start();
+      await member.say("AUTH p");
+    }
+    await b.untilSays("SET x:k v", "+OK");
+    await a.untilSays("GET x:k", "v");
   });
 
   test("joins redis-server in a cluster, and leads each client to its kind of port", async () => {
