@@ -27,12 +27,13 @@ import { withoutReplication } from "../../src/server/replication.ts";
 import type { ClientSession } from "../../src/server/session/client-session.ts";
 import { Bus, type BusMessage } from "../../src/server/threads/bus.ts";
 import { withoutDisk } from "../../src/server/threads/inline-threads.ts";
-import { ServerThread, type ThreadHost } from "../../src/server/threads/server-thread.ts";
+import { ServerThread } from "../../src/server/threads/server-thread.ts";
 import {
   newLockCounters,
   type SharedState,
   viewShared,
 } from "../../src/server/threads/shared-state.ts";
+import type { ThreadHost } from "../../src/server/threads/thread-parts.ts";
 import { Random } from "../support/random.ts";
 import { encodeCommand } from "../support/resp.ts";
 import { FrameReader, show, textOf } from "../support/resp-parser.ts";

@@ -13,7 +13,10 @@ import type { ThreadContext } from "../context.ts";
 const NOAUTH = "NOAUTH Authentication required.";
 
 /** True if a session must log in before anything else. */
-export function mustLogIn({ isAuthenticated, server }: Session): boolean {
+export function mustLogIn({
+  isAuthenticated,
+  server,
+}: Pick<Session, "isAuthenticated" | "server">): boolean {
   return !isAuthenticated && !server.services.users.initial.isOpen;
 }
 

@@ -8,35 +8,27 @@
  * event, as in Redis; else it soon stops reading, which slows the client down.
  */
 
-import { assert } from "../../base/assert.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
-import { clientLine } from "../../commands/connection/client-line.ts";
 import type { TrackingOptions } from "../../commands/connection/host.ts";
-import type { SessionUser } from "../../commands/server/host.ts";
-import type { Block, ReplySetting, Session } from "../../commands/session.ts";
+import type { Block, Session } from "../../commands/session.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import { quote } from "../../config/quoting.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { AcceptedHandle } from "../../env/socket-link.ts";
-import { CLASS_NORMAL, CLASS_PUBSUB, CLASS_REPLICA } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { PARKED } from "../dispatch/outcome.ts";
 import { mustLogIn } from "../dispatch/permissions.ts";
 import type { MemoryClient } from "./client-memory.ts";
 import { SessionRow, type ShownSession } from "./client-row.ts";
-import { SessionInput } from "./input.ts";
 import { type OutputOwner, SessionOutput } from "./output.ts";
-import { comesAfter, type Phase, type WaitsFor } from "./phase.ts";
 import { Pushes } from "./pushes.ts";
-import { ReplyMode } from "./reply-mode.ts";
 import type { RequestSession } from "./requests.ts";
 import type { SessionHost, SessionStart } from "./session-host.ts";
-import { SessionState } from "./session-state.ts";
-import type { StreamClient, StreamEvents } from "./stream-client.ts";
+import { SessionStatus } from "./session-status.ts";
+import type { StreamClient } from "./stream-client.ts";
 
 const NET_INPUT = statIndex("net_input_bytes");
-const REPLICA_OUTPUT = statIndex("net_repl_output_bytes");
 const READS = statIndex("reads_processed");
 const QUERY_LIMIT = statIndex("query_limit_disconnections");
 const PROTOCOL_ERRORS = statIndex("protocol_errors");
@@ -50,7 +42,7 @@ const SHOWN_BYTES = 64;
 const INPUT_KEPT_BYTES = 128 << 10;
 
 export class ClientSession
-  extends SessionState
+  extends SessionStatus
   implements
     LinkHandler,
     MemoryClient,
@@ -62,80 +54,20 @@ export class ClientSession
 {
   memoryBytes = 0;
   requestBytes = 0;
-  lastUseMs: number;
-  /** Id of the last command, -1 for none or an unknown one. */
-  lastCommand = -1;
-  phase: Phase = "open";
-  waitsFor: WaitsFor = "nothing";
-  /** The client has sent much that could not be run yet, and is not read from. */
-  isReadingPaused = false;
-  /** It waits, is muted, or sees what is run. */
-  hasAfterRequestWork = false;
-  readonly input: SessionInput;
-  /** The dispatcher must look closer at its commands. */
-  private isSpecial = false;
-  /** Its turn is under way. */
-  private isRunning = false;
   private readonly pushes: Pushes = new Pushes();
-  /** Who hears of the stream to a replica. */
-  private streamEvents: StreamEvents | null = null;
-  private readonly host: SessionHost<ClientSession>;
-  readonly link: Link;
-  private readonly replies: ReplyMode = new ReplyMode();
-  private readonly output: SessionOutput;
-  private readonly shown: SessionRow;
+  protected readonly host: SessionHost<ClientSession>;
+  protected readonly output: SessionOutput;
+  protected readonly shown: SessionRow;
 
   constructor(host: SessionHost<ClientSession>, link: Link, start: SessionStart) {
     super(host.context, link, start);
-    const { clientMemory, context } = host;
+    const { clientMemory } = host;
     this.host = host;
-    this.link = link;
-    this.lastUseMs = this.createdMs;
-    this.input = new SessionInput(context.store.heap);
     this.output = new SessionOutput(this, link);
     this.shown = new SessionRow(this, clientMemory, link);
     this.shown.publishAll();
     this.careChanged();
     this.shown.publishUse();
-  }
-
-  private advance(to: Phase): void {
-    assert(comesAfter(to, this.phase), "a session went back in its life");
-    this.phase = to;
-  }
-
-  /** Begins to wait for something, or ends that. */
-  private wait(what: WaitsFor): void {
-    const isFree = this.waitsFor === "nothing";
-    assert(isFree !== (what === "nothing"), "a session waits for one thing at a time");
-    this.waitsFor = what;
-  }
-
-  /** Nothing more is run. */
-  get isClosing(): boolean {
-    return this.phase === "closing" || this.phase === "closed";
-  }
-
-  get mayBlock(): boolean {
-    return !this.isNested;
-  }
-
-  subscriptionsChanged(): void {
-    this.kind = this.subscriptions.isEmpty ? CLASS_NORMAL : CLASS_PUBSUB;
-    this.careChanged();
-    this.publish();
-  }
-
-  careChanged(): void {
-    const { isAuthenticated, subscriptions, transaction, user } = this;
-    const mayAll = user.isFree && isAuthenticated;
-    const isTracking = this.tracking !== null;
-    this.isSpecial =
-      !mayAll || isTracking || this.isAsking || transaction.isOpen || !subscriptions.isEmpty;
-    this.shown.publishCounts();
-    if (!this.isRunning) return;
-    this.host.dispatcher.careFor(this.isSpecial);
-    this.host.parserLimits.unauthenticated = mustLogIn(this);
   }
 
   track(options: TrackingOptions | null): void {
@@ -145,32 +77,6 @@ export class ClientSession
     if (options === null) tracking.end(this);
     else tracking.begin(this);
     this.careChanged();
-  }
-
-  login(user: SessionUser): void {
-    this.user = user;
-    this.isAuthenticated = true;
-    this.careChanged();
-    this.publish();
-  }
-
-  /** The command under way waits for an event. */
-  get isBlocked(): boolean {
-    return this.waitsFor === "event";
-  }
-
-  /** It may wait for long: it is not waited for, should its client leave. */
-  private get isHeldUp(): boolean {
-    return this.waitsFor === "pause" || this.waitsFor === "event";
-  }
-
-  private get isStopped(): boolean {
-    return this.waitsFor !== "nothing" || this.output.isPaused;
-  }
-
-  /** Something that was received has not been run to its end. */
-  private get hasWork(): boolean {
-    return this.waitsFor !== "nothing" || !this.input.isEmpty;
   }
 
   onData(chunk: Uint8Array, length: number): void {
@@ -257,40 +163,10 @@ export class ClientSession
     return true;
   }
 
-  /** Redis: the answers of SUBSCRIBE and its like are pushes, which CLIENT REPLY does not mute. */
-  private get hasPushed(): boolean {
-    const command = this.server.commands.list[this.host.dispatcher.lastCommand];
-    return this.isRunning && command?.name.endsWith("subscribe") === true;
-  }
-
-  /** Its next request can be read and answered outside of a turn: see busy-desk.ts. */
-  get isBetweenRequests(): boolean {
-    const { input, waitsFor } = this;
-    const isFree =
-      !this.isRunning && (waitsFor === "nothing" || waitsFor === "lock") && this.progress === null;
-    return (
-      isFree &&
-      this.phase === "open" &&
-      !this.hasAfterRequestWork &&
-      this.streamEvents === null &&
-      input.parser.idle &&
-      !input.hasRequest
-    );
-  }
-
   /** Its user may not go on. The reply under way is still sent. */
   closeForUser(): void {
     if (this.isRunning) this.closeAfterReply();
     else this.destroy();
-  }
-
-  private findAfterRequestWork(): void {
-    const { isMonitoring, replies, waitsFor } = this;
-    this.hasAfterRequestWork = waitsFor !== "nothing" || isMonitoring || replies.isUnusual;
-  }
-
-  get isMuted(): boolean {
-    return this.replies.isMuted;
   }
 
   flush(): boolean {
@@ -327,13 +203,6 @@ export class ClientSession
     this.hasAfterRequestWork = true;
     this.showHeldUp();
     this.host.blocked.add(this, block);
-  }
-
-  /** Before it is counted as blocked: who sees the count sees in which command, too. */
-  private showHeldUp(): void {
-    this.lastCommand = this.host.dispatcher.lastCommand;
-    this.shown.publishUse();
-    this.shown.publishFlags();
   }
 
   /** Ends a block; `write` writes the answer. Not within a turn, whose replies are written then. */
@@ -444,13 +313,6 @@ export class ClientSession
     this.shown.publishFlags();
   }
 
-  private resumeReading(): void {
-    if (!this.isReadingPaused) return;
-    this.isReadingPaused = false;
-    this.link.resume();
-    this.shown.publishFlags();
-  }
-
   overQueryLimit(source: Uint8Array, start: number, end: number): void {
     const { server } = this;
     server.stats.add(QUERY_LIMIT, 1);
@@ -481,45 +343,6 @@ export class ClientSession
     if (!isWaiting && !this.isClosing && this.phase !== "linkGone") this.resumeReading();
   }
 
-  /** Bytes taken for what was received and is not run. */
-  get inputBytes(): number {
-    return this.input.capacity;
-  }
-
-  get outputBytes(): number {
-    return this.link.pending();
-  }
-
-  /** The line of CLIENT LIST, for the log, with bytes of replies that are on no link yet. */
-  describe(unwritten = 0): string {
-    const own = this.server.clients.read(this.row);
-    if (own === null) return `id=${this.id}`;
-    // The row says what was so before the turn under way.
-    own.command = this.isRunning ? this.host.dispatcher.lastCommand : this.lastCommand;
-    own.outputBytes = this.link.pending() + unwritten;
-    own.queryBytes = this.input.unparsed;
-    return clientLine(this.server, own);
-  }
-
-  /** Logs what befell this client, if lines about single clients are asked for. */
-  private tell(line: (client: string) => string): void {
-    if (this.server.isTalkative) this.server.log("verbose", line(this.describe()));
-  }
-
-  /** Sends lines that answer no request. True if the bytes may be used again at once. */
-  push(bytes: Uint8Array, start: number, end: number): boolean {
-    return this.isMuted || this.send(bytes, start, end);
-  }
-
-  send(bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.isClosing || this.phase === "linkGone") return true;
-    this.server.countFor(this.ownerPort);
-    const isFree = this.output.push(bytes, start, end);
-    this.lastUseMs = this.server.store.clock.unixMs;
-    this.shown.publishUse();
-    return isFree;
-  }
-
   /** Somebody has asked for it, or clients take too much memory. */
   closeKilled(): void {
     if (this.phase === "closed") return;
@@ -529,18 +352,6 @@ export class ClientSession
       this.server.log("notice", `Evicting client: ${this.describe()}`);
     }
     this.destroy();
-  }
-
-  /** It was not told of all that it should see. */
-  closeForLoss(): void {
-    if (this.phase === "closed") return;
-    this.server.countFor(this.ownerPort);
-    this.output.closeOverLimit();
-  }
-
-  /** Redis: who only listens is not closed for being silent. */
-  private get mayBeIdle(): boolean {
-    return !this.isMonitoring && this.subscriptions.isEmpty && this.streamEvents === null;
   }
 
   /** Idle time and output limits, which must hold for a client that does nothing as well. */
@@ -653,11 +464,6 @@ export class ClientSession
     this.publish();
   }
 
-  setReply(setting: ReplySetting): void {
-    this.replies.set(setting);
-    this.findAfterRequestWork();
-  }
-
   monitor(): boolean {
     if (this.isMonitoring) return false;
     this.isMonitoring = true;
@@ -665,23 +471,6 @@ export class ClientSession
     this.host.monitors.join(this);
     this.shown.publishFlags();
     return true;
-  }
-
-  publish(): void {
-    this.shown.publish();
-  }
-
-  beginStream(events: StreamEvents, kind: number = CLASS_REPLICA): void {
-    this.streamEvents = events;
-    this.kind = kind;
-    this.publish();
-  }
-
-  stream(bytes: Uint8Array, start: number, end: number): void {
-    if (this.phase !== "open") return;
-    this.server.countFor(this.ownerPort);
-    this.server.stats.add(REPLICA_OUTPUT, end - start);
-    this.link.write(bytes, start, end);
   }
 
   refuse(error: string): void {

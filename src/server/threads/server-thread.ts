@@ -6,22 +6,16 @@
 
 import { Users } from "../../acl/users.ts";
 import { CHANNEL, SHARD_CHANNEL } from "../../commands/pubsub/host.ts";
-import type { ProcessHost } from "../../commands/server/host.ts";
 import type { Services } from "../../commands/services.ts";
 import { runLeftOvers } from "../../commands/under-shard.ts";
 import { secured } from "../../config/tls.ts";
-import type { Link, LoopUse } from "../../env/env.ts";
-import type { OomScoreFile } from "../../env/oom-score.ts";
-import type { Devices } from "../../env/world.ts";
+import type { Link } from "../../env/env.ts";
 import { SideTables } from "../../keyspace/side-table.ts";
-import type { LockCounters, Waiting } from "../../memory/lock.ts";
-import { MAIL_INVALIDATION, MAIL_PUBLISHED } from "../../memory/mail-kinds.ts";
 import { Mailboxes } from "../../memory/mailbox.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { threadRows } from "../../observe/rows.ts";
-import { Channels } from "../../pubsub/channels.ts";
-import { Tracking } from "../../pubsub/tracking.ts";
-import { type ContextParts, ThreadContext } from "../context.ts";
+import type { Channels } from "../../pubsub/channels.ts";
+import { ThreadContext } from "../context.ts";
 import { CallTimes } from "../dispatch/call-times.ts";
 import { Dispatcher, type DispatcherParts } from "../dispatch/dispatcher.ts";
 import { LOADING } from "../dispatch/gate.ts";
@@ -29,69 +23,30 @@ import { MemoryGate, type MemoryHost } from "../dispatch/memory-gate.ts";
 import { RunningScript } from "../dispatch/running-script.ts";
 import { DispatchLocks } from "../dispatch/shard-locks.ts";
 import { NO_PEERS, Peers } from "../peers.ts";
-import type { MakePersistence, Persistence, PersistenceParts } from "../persistence.ts";
-import type { MakeReplication, Replication } from "../replication.ts";
-import type { MakeScripts } from "../scripts.ts";
+import type { Persistence, PersistenceParts } from "../persistence.ts";
+import type { Replication } from "../replication.ts";
 import type { ClientSession } from "../session/client-session.ts";
 import { Monitors } from "../session/monitors.ts";
 import { Pause } from "../session/pause.ts";
 import { SessionRegistry } from "../session/registry.ts";
-import { Answerer, Asker, askByMail, LISTEN, type Question } from "./asks.ts";
+import { Answerer, Asker, askByMail, LISTEN } from "./asks.ts";
 import { CLUSTER, JOB, QUORUM, SPREAD, type Spread } from "./cluster-port.ts";
-import type { ControlEntry } from "./control-entry.ts";
-import { type ControlChannel, ControlLog } from "./control-log.ts";
+import { ControlLog } from "./control-log.ts";
 import { Housekeeper } from "./housekeeper.ts";
 import { Housekeeping } from "./housekeeping.ts";
 import { LoopMeter } from "./loop-meter.ts";
+import { openChannels, openTracking } from "./messaging.ts";
 import { Rates } from "./rates.ts";
 import { RecentMost } from "./recent-peaks.ts";
 import { ThreadSettings } from "./settings.ts";
 import { ShardJobs } from "./shard-jobs.ts";
+import type { ThreadHost, ThreadParts } from "./thread-parts.ts";
 
 /** The thread that loads the dataset, and keeps the journal. */
 const JOURNAL_THREAD = 0;
 const HEAP_USED = statIndex("js_heap_used");
 const RECENT_INPUT = statIndex("recent_input_buffer_max");
 const RECENT_OUTPUT = statIndex("recent_output_buffer_max");
-
-export type ThreadHost = ControlChannel<ControlEntry> &
-  Omit<ProcessHost, "listenOn"> & {
-    /** Passes a question to main, whose answer goes to `ServerThread.main`. */
-    askMain(question: Question): void;
-    /** Makes another thread look at its parked sessions, its clients and its mail. */
-    ring(thread: number): void;
-    /** Runs something on this thread once the current turn is over. */
-    soon(run: () => void): void;
-    /** Like `soon`, after so many milliseconds; calling what is returned prevents it. */
-    after(ms: number, run: () => void): () => void;
-    /** Calls run to their end before the event loop comes again: they wait by trying again. */
-    readonly isBlocking?: true;
-    /** This thread has so many units of memory reserved now; see `MemoryHost`. */
-    reserves?(units: number): void;
-    /** Takes new connections although the event loop stands still. */
-    acceptNow?(): void;
-    log(level: string, text: string): void;
-    heapUsed(): number;
-    loopUse(): LoopUse;
-    readonly oomScore: OomScoreFile;
-    readonly devices: Devices;
-  };
-
-/** The rooms above this one, which `node/rooms.ts` lists. */
-export type Rooms = {
-  readonly makePersistence: MakePersistence;
-  readonly makeReplication: MakeReplication;
-  readonly makeScripts: MakeScripts;
-};
-
-export type ThreadParts = Rooms &
-  Omit<ContextParts, "controlLog" | "log"> & {
-    readonly host: ThreadHost;
-    readonly clientMemory: SharedArrayBuffer;
-    readonly mailboxes: SharedArrayBuffer;
-    readonly waiting: Waiting;
-    readonly counters: LockCounters;
-  };
 
 export class ServerThread {
   readonly context: ThreadContext;
@@ -154,9 +109,9 @@ export class ServerThread {
     });
     const { registry } = this;
     this.house = new Housekeeping(context, dispatcher);
-    const channels = this.openChannels(tables);
+    const channels = openChannels(context, this.mailboxes, tables);
     this.openJobs(channels, locks);
-    const tracking = this.openTracking();
+    const tracking = openTracking(context, this.mailboxes, registry, host);
     const users = this.openUsers();
     this.settings = new ThreadSettings({
       users,
@@ -244,25 +199,6 @@ export class ServerThread {
     };
   }
 
-  private openChannels(tables: SideTables): Channels {
-    const { store, thread, threads } = this.context;
-    const channels = new Channels({
-      thread,
-      threads,
-      control: store.control,
-      tables,
-      post: (to, bytes) => {
-        if (threads === 1) channels.receive(bytes);
-        else this.mailboxes.post(to, MAIL_PUBLISHED, bytes, bytes.length);
-      },
-    });
-    this.mailboxes.register(MAIL_PUBLISHED, {
-      message: (_sender, bytes) => channels.receive(bytes),
-      lost: () => channels.lost(),
-    });
-    return channels;
-  }
-
   /** What other threads, and other nodes by way of main, ask of this one. */
   private openJobs(channels: Channels, locks: DispatchLocks): void {
     const jobs = new ShardJobs(this.context, {
@@ -291,27 +227,6 @@ export class ServerThread {
         this.ringOthers();
       },
     });
-  }
-
-  private openTracking(): Tracking {
-    const { config, shards, store, thread, threads } = this.context;
-    const tracking = new Tracking({
-      thread,
-      threads,
-      shards,
-      control: store.control,
-      keysMax: () => config.number("tracking-table-max-keys"),
-      stats: this.context.stats,
-      soon: (run) => this.host.soon(run),
-      post: (to, bytes) => this.mailboxes.post(to, MAIL_INVALIDATION, bytes, bytes.length),
-      push: (client, resp3, resp2) => this.registry.push(client, resp3, resp2),
-    });
-    store.tracker = tracking;
-    this.mailboxes.register(MAIL_INVALIDATION, {
-      message: (_sender, bytes) => tracking.receive(bytes),
-      lost: () => tracking.lost(),
-    });
-    return tracking;
   }
 
   /** What commands may ask for; `parts` are those that the thread itself does not need. */

@@ -13,8 +13,9 @@ import type { ChunkMessage } from "../../memory/pool.ts";
 import { Topology, type TopologyNode } from "../../topology/slot-map.ts";
 import { Bus, type BusMessage } from "./bus.ts";
 import { Decider } from "./decider.ts";
-import { type Rooms, ServerThread, type ThreadHost } from "./server-thread.ts";
+import { ServerThread } from "./server-thread.ts";
 import { makeSharedState, newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
+import type { Rooms, ThreadHost } from "./thread-parts.ts";
 
 export type GroupOptions = {
   commands: CommandTable;

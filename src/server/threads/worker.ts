@@ -60,8 +60,9 @@ import type { Adoption } from "./acceptor.ts";
 import type { Answer, Question } from "./asks.ts";
 import { Bus, type BusMessage } from "./bus.ts";
 import { flightRecord } from "./flight-recorder.ts";
-import { type Rooms, ServerThread, type ThreadHost } from "./server-thread.ts";
+import { ServerThread } from "./server-thread.ts";
 import { newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
+import type { Rooms, ThreadHost } from "./thread-parts.ts";
 
 const LEAVE_MS = 5;
 

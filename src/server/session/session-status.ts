@@ -1,0 +1,236 @@
+/**
+ * Where a connection stands, what follows from that, and how others are told of it. Nothing here
+ * runs a request or ends the connection: `ClientSession` does.
+ */
+import { assert } from "../../base/assert.ts";
+import { clientLine } from "../../commands/connection/client-line.ts";
+import type { SessionUser } from "../../commands/server/host.ts";
+import type { ReplySetting } from "../../commands/session.ts";
+import type { Link } from "../../env/env.ts";
+import { CLASS_NORMAL, CLASS_PUBSUB, CLASS_REPLICA } from "../../observe/client-table.ts";
+import { statIndex } from "../../observe/counters.ts";
+import type { ThreadContext } from "../context.ts";
+import { mustLogIn } from "../dispatch/permissions.ts";
+import type { SessionRow } from "./client-row.ts";
+import { SessionInput } from "./input.ts";
+import type { SessionOutput } from "./output.ts";
+import { comesAfter, type Phase, type WaitsFor } from "./phase.ts";
+import { ReplyMode } from "./reply-mode.ts";
+import type { SessionHost, SessionStart } from "./session-host.ts";
+import { SessionState } from "./session-state.ts";
+import type { StreamEvents } from "./stream-client.ts";
+
+const REPLICA_OUTPUT = statIndex("net_repl_output_bytes");
+
+export abstract class SessionStatus extends SessionState {
+  lastUseMs: number;
+  /** Id of the last command, -1 for none or an unknown one. */
+  lastCommand = -1;
+  phase: Phase = "open";
+  waitsFor: WaitsFor = "nothing";
+  /** The client has sent much that could not be run yet, and is not read from. */
+  isReadingPaused = false;
+  /** It waits, is muted, or sees what is run. */
+  hasAfterRequestWork = false;
+  readonly input: SessionInput;
+  /** The dispatcher must look closer at its commands. */
+  protected isSpecial = false;
+  /** Its turn is under way. */
+  protected isRunning = false;
+  /** Who hears of the stream to a replica. */
+  protected streamEvents: StreamEvents | null = null;
+  readonly link: Link;
+  protected readonly replies: ReplyMode = new ReplyMode();
+  protected abstract readonly host: Pick<SessionHost<never>, "dispatcher" | "parserLimits">;
+  protected abstract readonly output: SessionOutput;
+  protected abstract readonly shown: SessionRow;
+
+  constructor(context: ThreadContext, link: Link, start: SessionStart) {
+    super(context, link, start);
+    this.link = link;
+    this.lastUseMs = this.createdMs;
+    this.input = new SessionInput(context.store.heap);
+  }
+
+  protected advance(to: Phase): void {
+    assert(comesAfter(to, this.phase), "a session went back in its life");
+    this.phase = to;
+  }
+
+  /** Begins to wait for something, or ends that. */
+  protected wait(what: WaitsFor): void {
+    const isFree = this.waitsFor === "nothing";
+    assert(isFree !== (what === "nothing"), "a session waits for one thing at a time");
+    this.waitsFor = what;
+  }
+
+  /** Nothing more is run. */
+  get isClosing(): boolean {
+    return this.phase === "closing" || this.phase === "closed";
+  }
+
+  get mayBlock(): boolean {
+    return !this.isNested;
+  }
+
+  /** The command under way waits for an event. */
+  get isBlocked(): boolean {
+    return this.waitsFor === "event";
+  }
+
+  /** It may wait for long: it is not waited for, should its client leave. */
+  protected get isHeldUp(): boolean {
+    return this.waitsFor === "pause" || this.waitsFor === "event";
+  }
+
+  protected get isStopped(): boolean {
+    return this.waitsFor !== "nothing" || this.output.isPaused;
+  }
+
+  protected resumeReading(): void {
+    if (!this.isReadingPaused) return;
+    this.isReadingPaused = false;
+    this.link.resume();
+    this.shown.publishFlags();
+  }
+
+  /** Something that was received has not been run to its end. */
+  protected get hasWork(): boolean {
+    return this.waitsFor !== "nothing" || !this.input.isEmpty;
+  }
+
+  get isMuted(): boolean {
+    return this.replies.isMuted;
+  }
+
+  /** Redis: the answers of SUBSCRIBE and its like are pushes, which CLIENT REPLY does not mute. */
+  protected get hasPushed(): boolean {
+    const command = this.server.commands.list[this.host.dispatcher.lastCommand];
+    return this.isRunning && command?.name.endsWith("subscribe") === true;
+  }
+
+  /** Its next request can be read and answered outside of a turn: see busy-desk.ts. */
+  get isBetweenRequests(): boolean {
+    const { input, waitsFor } = this;
+    const isFree =
+      !this.isRunning && (waitsFor === "nothing" || waitsFor === "lock") && this.progress === null;
+    return (
+      isFree &&
+      this.phase === "open" &&
+      !this.hasAfterRequestWork &&
+      this.streamEvents === null &&
+      input.parser.idle &&
+      !input.hasRequest
+    );
+  }
+
+  /** Redis: who only listens is not closed for being silent. */
+  protected get mayBeIdle(): boolean {
+    return !this.isMonitoring && this.subscriptions.isEmpty && this.streamEvents === null;
+  }
+
+  /** Bytes taken for what was received and is not run. */
+  get inputBytes(): number {
+    return this.input.capacity;
+  }
+
+  get outputBytes(): number {
+    return this.link.pending();
+  }
+
+  subscriptionsChanged(): void {
+    this.kind = this.subscriptions.isEmpty ? CLASS_NORMAL : CLASS_PUBSUB;
+    this.careChanged();
+    this.publish();
+  }
+
+  careChanged(): void {
+    const { isAuthenticated, subscriptions, transaction, user } = this;
+    const mayAll = user.isFree && isAuthenticated;
+    const isTracking = this.tracking !== null;
+    this.isSpecial =
+      !mayAll || isTracking || this.isAsking || transaction.isOpen || !subscriptions.isEmpty;
+    this.shown.publishCounts();
+    if (!this.isRunning) return;
+    this.host.dispatcher.careFor(this.isSpecial);
+    this.host.parserLimits.unauthenticated = mustLogIn(this);
+  }
+
+  login(user: SessionUser): void {
+    this.user = user;
+    this.isAuthenticated = true;
+    this.careChanged();
+    this.publish();
+  }
+
+  setReply(setting: ReplySetting): void {
+    this.replies.set(setting);
+    this.findAfterRequestWork();
+  }
+
+  protected findAfterRequestWork(): void {
+    const { isMonitoring, replies, waitsFor } = this;
+    this.hasAfterRequestWork = waitsFor !== "nothing" || isMonitoring || replies.isUnusual;
+  }
+
+  publish(): void {
+    this.shown.publish();
+  }
+
+  /** Before it is counted as blocked: who sees the count sees in which command, too. */
+  protected showHeldUp(): void {
+    this.lastCommand = this.host.dispatcher.lastCommand;
+    this.shown.publishUse();
+    this.shown.publishFlags();
+  }
+
+  /** The line of CLIENT LIST, for the log, with bytes of replies that are on no link yet. */
+  describe(unwritten = 0): string {
+    const own = this.server.clients.read(this.row);
+    if (own === null) return `id=${this.id}`;
+    // The row says what was so before the turn under way.
+    own.command = this.isRunning ? this.host.dispatcher.lastCommand : this.lastCommand;
+    own.outputBytes = this.link.pending() + unwritten;
+    own.queryBytes = this.input.unparsed;
+    return clientLine(this.server, own);
+  }
+
+  /** Logs what befell this client, if lines about single clients are asked for. */
+  protected tell(line: (client: string) => string): void {
+    if (this.server.isTalkative) this.server.log("verbose", line(this.describe()));
+  }
+
+  /** Sends lines that answer no request. True if the bytes may be used again at once. */
+  push(bytes: Uint8Array, start: number, end: number): boolean {
+    return this.isMuted || this.send(bytes, start, end);
+  }
+
+  send(bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.isClosing || this.phase === "linkGone") return true;
+    this.server.countFor(this.ownerPort);
+    const isFree = this.output.push(bytes, start, end);
+    this.lastUseMs = this.server.store.clock.unixMs;
+    this.shown.publishUse();
+    return isFree;
+  }
+
+  /** It was not told of all that it should see. */
+  closeForLoss(): void {
+    if (this.phase === "closed") return;
+    this.server.countFor(this.ownerPort);
+    this.output.closeOverLimit();
+  }
+
+  beginStream(events: StreamEvents, kind: number = CLASS_REPLICA): void {
+    this.streamEvents = events;
+    this.kind = kind;
+    this.publish();
+  }
+
+  stream(bytes: Uint8Array, start: number, end: number): void {
+    if (this.phase !== "open") return;
+    this.server.countFor(this.ownerPort);
+    this.server.stats.add(REPLICA_OUTPUT, end - start);
+    this.link.write(bytes, start, end);
+  }
+}

@@ -1,0 +1,51 @@
+import type { ProcessHost } from "../../commands/server/host.ts";
+import type { LoopUse } from "../../env/env.ts";
+import type { OomScoreFile } from "../../env/oom-score.ts";
+import type { Devices } from "../../env/world.ts";
+import type { LockCounters, Waiting } from "../../memory/lock.ts";
+import type { ContextParts } from "../context.ts";
+import type { MakePersistence } from "../persistence.ts";
+import type { MakeReplication } from "../replication.ts";
+import type { MakeScripts } from "../scripts.ts";
+import type { Question } from "./asks.ts";
+import type { ControlEntry } from "./control-entry.ts";
+import type { ControlChannel } from "./control-log.ts";
+
+export type ThreadHost = ControlChannel<ControlEntry> &
+  Omit<ProcessHost, "listenOn"> & {
+    /** Passes a question to main, whose answer goes to `ServerThread.main`. */
+    askMain(question: Question): void;
+    /** Makes another thread look at its parked sessions, its clients and its mail. */
+    ring(thread: number): void;
+    /** Runs something on this thread once the current turn is over. */
+    soon(run: () => void): void;
+    /** Like `soon`, after so many milliseconds; calling what is returned prevents it. */
+    after(ms: number, run: () => void): () => void;
+    /** Calls run to their end before the event loop comes again: they wait by trying again. */
+    readonly isBlocking?: true;
+    /** This thread has so many units of memory reserved now; see `MemoryHost`. */
+    reserves?(units: number): void;
+    /** Takes new connections although the event loop stands still. */
+    acceptNow?(): void;
+    log(level: string, text: string): void;
+    heapUsed(): number;
+    loopUse(): LoopUse;
+    readonly oomScore: OomScoreFile;
+    readonly devices: Devices;
+  };
+
+/** The rooms above this one, which `node/rooms.ts` lists. */
+export type Rooms = {
+  readonly makePersistence: MakePersistence;
+  readonly makeReplication: MakeReplication;
+  readonly makeScripts: MakeScripts;
+};
+
+export type ThreadParts = Rooms &
+  Omit<ContextParts, "controlLog" | "log"> & {
+    readonly host: ThreadHost;
+    readonly clientMemory: SharedArrayBuffer;
+    readonly mailboxes: SharedArrayBuffer;
+    readonly waiting: Waiting;
+    readonly counters: LockCounters;
+  };
