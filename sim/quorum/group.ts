@@ -1,4 +1,5 @@
 /** Whole servers that form a quorum, on a virtual clock, network and disk. */
+
 import assert from "node:assert/strict";
 import { Random } from "../../src/base/random.ts";
 import { serverCommands } from "../../src/commands/all.ts";
@@ -7,6 +8,7 @@ import { testConfigHost } from "../../src/config/test-host.ts";
 import type { Clock, LinkHandler } from "../../src/env/env.ts";
 import { MemoryDisk, type MemoryFile } from "../../src/env/memory-disk.ts";
 import { processFacts } from "../../src/env/process-facts.ts";
+import { collectGarbage } from "../../src/env/system.ts";
 import { TakingLink } from "../../src/env/test-link.ts";
 import { InlineNode } from "../../src/node/inline-node.ts";
 import { requestBytes } from "../../src/protocol/request.ts";
@@ -180,6 +182,8 @@ export class Group {
   private readonly cuts = new Set<string>();
 
   constructor(seed: number, ids: readonly string[], directives: Directives = {}) {
+    // V8 does not count the shared memory of dead nodes, so it would not collect them in time.
+    if (process.memoryUsage.rss() > 2 ** 30) collectGarbage();
     this.random = new Random(seed);
     this.boxes = ids.map((id) => new Box(this, id));
     for (const box of this.boxes) Object.assign(box.directives, directives);

@@ -264,6 +264,8 @@ export class AppendOnly {
   /** The log is not written any more: what is in it is outdated with the next change. */
   stopped(): void {
     this.stops++;
+    // The file that failed is given up, so it will never report that it works again.
+    if (this.parts.context.files.get("log_failed") !== 0) this.failed(null);
     this.isComplete = false;
     this.parts.context.files.set("log_on", 0);
   }

@@ -10,12 +10,12 @@ type Line = readonly [name: string, about: string, value: (seats: SeatMap) => st
 const LINES: readonly Line[] = [
   [
     "quorum_state",
-    "ok while this member hears a majority, itself included; else no-quorum.",
+    "`ok` while this member hears a majority, itself included; else `no-quorum`.",
     ({ roster, view }) => (2 * view.election.alive > roster.members.length ? "ok" : "no-quorum"),
   ],
   ["quorum_epoch", "Grows with each election.", ({ view }) => view.rows[PRIMARY_SEAT]!.epoch],
   ["quorum_voted_for", "This member's vote in that epoch.", ({ view }) => view.election.votedFor],
-  ["quorum_role", "primary, replica or candidate.", ({ view }) => view.election.role],
+  ["quorum_role", "`primary`, `replica` or `candidate`.", ({ view }) => view.election.role],
   ["quorum_primary", "The last known primary.", ({ view }) => view.rows[PRIMARY_SEAT]!.owner],
   ["quorum_members", "Members in `quorum-peers`.", ({ roster }) => roster.members.length],
   [
