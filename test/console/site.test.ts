@@ -155,6 +155,7 @@ test("the admin port serves it as admin-console says, with the hot keys of shard
   const { post, command, status } = visitor(`http://${server.listeners.get("admin")}/console/`);
   const client = await server.connect();
   for (let i = 0; i < 1000; i++) await client.call("GET", i % 3 === 0 ? "foo" : `cold:${i}`);
+  for (let i = 0; i < 300; i++) await client.call("TYPE", "watched");
   const { kind, keys, findings, name } = await post("view", {});
   assert.deepEqual([kind, findings], ["ZeroHop · 2 shard owners", []]);
   assert.deepEqual(

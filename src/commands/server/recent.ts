@@ -91,7 +91,7 @@ export const HOTKEYS_COMMANDS: readonly CommandSpec[] = [
     differs:
       `Always on, so there is no START or STOP. It samples the first key of one call in ${SAMPLE_EVERY} and sums ` +
       `the last ${KEY_SAMPLE_RING.cells} samples of the last minute. It adds by-calls, counts no network bytes, ` +
-      `and cuts keys at ${KEY_SAMPLE_RING.textBytes} bytes.`,
+      `leaves out TYPE, PTTL and subcommands, and cuts keys at ${KEY_SAMPLE_RING.textBytes} bytes.`,
     locks: "none",
     run({ server }, _args, reply) {
       const { clock } = server.store;

@@ -169,7 +169,8 @@ export class Watcher {
     );
     await this.#panel("events", [view], async () => moves.push(...(await this.#readScopes(view))));
     const primaries = livePrimaries(view);
-    const nodes = view.members.map((node) => this.#card(view, node));
+    // In the order of the colours, so that rows stay in place while slots move.
+    const nodes = view.members.map((node) => this.#card(view, node)).sort((a, b) => a.hue - b.hue);
     const paces = nodes
       .filter((node) => node.isUp && node.isPrimary)
       .map(({ hue, calls, p99 }) => [hue, { calls, p99 }]);

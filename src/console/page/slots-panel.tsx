@@ -108,7 +108,8 @@ export function SlotsPanel({ seen, slots }: Props) {
                 class="cut"
                 style={{ ...tint(nodeOf(id)?.hue), width: percent(last + 1 - first, SLOTS) }}
               >
-                {last - first > SLOTS / 20 && `${nodeOf(id)?.name ?? "nobody"} · ${first}–${last}`}
+                {last - first > SLOTS / 20 && (nodeOf(id)?.name ?? "nobody")}
+{last - first > SLOTS / 5 && ` · ${first}–${last}`}
               </small>
             ))}
           </div>

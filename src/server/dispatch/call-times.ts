@@ -80,7 +80,9 @@ export class CallTimes {
   }
 
   /** Notes the first key of one call in SAMPLE_EVERY, for HOTKEYS. */
-  sampleKey({ keyFirst }: Command, args: Args, ms: number, weight: number): void {
+  sampleKey({ keyFirst, container, name }: Command, args: Args, ms: number, weight: number): void {
+    // Tools that watch a key, as with MEMORY USAGE, must not make it hot.
+    if (container !== null || name === "type" || name === "pttl") return;
     if (keyFirst <= 0 || keyFirst >= args.count || args.length(keyFirst) >= BIG_ARGUMENT_BYTES)
       return;
     if (weight === 1 && (this.unsampled = (this.unsampled + 1) % SAMPLE_EVERY) !== 0) return;
