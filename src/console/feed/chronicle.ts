@@ -38,7 +38,7 @@ const SETTINGS = [
 const OWN_CALLS = /^(cluster|info|command|latency|hotkeys|events|config|slowlog|psync)$/i;
 const TOOK_OVER = /taken over from (\w+) in epoch (\d+)/;
 /** Warnings that other entries tell better, and notices that are worth an entry. */
-const ROUTINE = /cluster is (up|down)|connect/i;
+const ROUTINE = /cluster is (up|down)|connect|socket/i;
 const NOTEWORTHY = /^No vote|committed|aborted/;
 export const CLIENT_NAME = "zerohop-console";
 

@@ -32,7 +32,7 @@ function draw(
   );
   // Strength goes by the median, so that one giant slot does not bleach the rest.
   const filled = cells.filter(Boolean).sort((a, b) => a - b);
-  const usual = filled[filled.length >> 1] ?? 1;
+  const usual = Math.max(2, filled[filled.length >> 1] ?? 0);
   // Short ranges come last, so that a single slot shows in a cell that it shares.
   for (const { first, last, id, toId } of slots.ranges.toSorted(
     (a, b) => b.last - b.first - (a.last - a.first),
@@ -40,7 +40,7 @@ function draw(
     for (let cell = Math.floor(first / SLOTS_PER_CELL); cell * SLOTS_PER_CELL <= last; cell++) {
       const [x, y, side] = [Math.floor(cell / rows) * PITCH, (cell % rows) * PITCH, PITCH - 1];
       pen.clearRect(x, y, side, side);
-      pen.globalAlpha = toId === null ? Math.min(1, 0.22 + (0.26 * (cells[cell] ?? 0)) / usual) : 1;
+      pen.globalAlpha = toId === null ? Math.min(1, 0.28 + (0.22 * (cells[cell] ?? 0)) / usual) : 1;
       pen.fillStyle = colours.get(id ?? "") ?? style.getPropertyValue("--faint");
       pen.fillRect(x, y, side, side);
       if (toId === null) continue;
@@ -109,7 +109,7 @@ export function SlotsPanel({ seen, slots }: Props) {
                 style={{ ...tint(nodeOf(id)?.hue), width: percent(last + 1 - first, SLOTS) }}
               >
                 {last - first > SLOTS / 20 && (nodeOf(id)?.name ?? "nobody")}
-{last - first > SLOTS / 5 && ` · ${first}–${last}`}
+                {last - first > SLOTS / 5 && ` · ${first}–${last}`}
               </small>
             ))}
           </div>
