@@ -34,7 +34,11 @@ import { checkStore } from "./test-check.ts";
 import { VALUE_TYPES } from "./value-types.ts";
 
 /** All that commands of values see of a session: they answer at once. */
-const NO_SESSION = { mayBlock: false, server: { cluster: null } } as Session;
+const NO_SESSION = {
+  mayBlock: false,
+  user: { isFree: true },
+  server: { cluster: null },
+} as Session;
 
 export type TestClock = Clock & { unixMs: number };
 

@@ -183,10 +183,10 @@ describe("CONFIG SET", () => {
 
   test("what is not supported is refused by name", () => {
     assert.equal(
-      error(["aof-timestamp-enabled", "YES"]),
-      failure("aof-timestamp-enabled", "'yes' is not supported yet"),
+      error(["locale-collate", "C"]),
+      failure("locale-collate", "'C' is not supported yet"),
     );
-    set(fresh(), "save", "60 1", "aof-timestamp-enabled", "NO", "oom-score-adj", "no");
+    set(fresh(), "save", "60 1", "locale-collate", "", "oom-score-adj", "no");
   });
 
   test("maxclients stays within the connections there is room for", () => {

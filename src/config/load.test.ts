@@ -217,18 +217,15 @@ describe("what is refused, with its place", () => {
   });
 
   test("what is not supported yet, unless a later layer takes it back", () => {
-    const two = withFile("port 1\naof-timestamp-enabled yes\nrdb-del-sync-files yes");
+    const two = withFile("port 1\nsocket-mark-id 1\nlocale-collate C");
     refused(
       two,
-      "r.conf line 2: aof-timestamp-enabled: 'yes' is not supported yet; " +
-        "r.conf line 3: rdb-del-sync-files: 'yes' is not supported yet",
+      "r.conf line 2: socket-mark-id: '1' is not supported yet; " +
+        "r.conf line 3: locale-collate: 'C' is not supported yet",
     );
-    const first = { ZEROHOP_AOF_TIMESTAMP_ENABLED: "no" };
-    refused(
-      { ...two, env: first },
-      "r.conf line 3: rdb-del-sync-files: 'yes' is not supported yet",
-    );
-    started({ ...two, env: { ...first, ZEROHOP_RDB_DEL_SYNC_FILES: "no" } });
+    const first = { ZEROHOP_SOCKET_MARK_ID: "0" };
+    refused({ ...two, env: first }, "r.conf line 3: locale-collate: 'C' is not supported yet");
+    started({ ...two, env: { ...first, ZEROHOP_LOCALE_COLLATE: "" } });
     started({ argv: ["--slaveof", "a", "1"] });
     started({ argv: ["--slaveof", "no", "one"] });
     refused(withFile("loadmodule x.so"), "r.conf line 1: loadmodule: not supported yet");

@@ -159,11 +159,11 @@ function buildList(
   return outcome === LOADED;
 }
 
-function sort(db: Database, args: Args, canStore: boolean, reply: Reply, session?: Session): void {
+function sort(db: Database, args: Args, canStore: boolean, reply: Reply, session: Session): void {
   const options = optionsOrReply(db, args, canStore, reply);
   if (options === null) return;
   const option = options.by?.isConstant === false ? "BY" : options.gets.length > 0 ? "GET" : null;
-  if (option !== null && session?.user.mayReadAllKeys?.(canStore ? "sort" : "sort_ro") === false) {
+  if (option !== null && session.user.mayReadAllKeys?.(canStore ? "sort" : "sort_ro") === false) {
     reply.error(`ERR ${option} option of SORT denied due to insufficient ACL permissions.`);
     return;
   }
@@ -174,8 +174,7 @@ function sort(db: Database, args: Args, canStore: boolean, reply: Reply, session
     return;
   }
   const elements = new Texts();
-  const chosen =
-    type === null ? NONE : choose(db, p, type, options, elements, session?.isNested === true);
+  const chosen = type === null ? NONE : choose(db, p, type, options, elements, session.isNested);
   if (typeof chosen === "string" || elements.isFull) {
     reply.error(typeof chosen === "string" ? chosen : OOM);
     return;
@@ -221,7 +220,7 @@ export const SORT: CommandSpec = {
   findKeys: findKeysOfSort,
   differs: ALPHA_DIFFERS,
   locks: locksOfSort,
-  run: (db: Database, args: Args, reply: Reply, session?: Session) =>
+  run: (db: Database, args: Args, reply: Reply, session: Session) =>
     sort(db, args, true, reply, session),
 };
 
@@ -239,6 +238,6 @@ export const SORT_RO: CommandSpec = {
   findKeys: (_args, base, out) => out.push(base + 1, KEY_RO | KEY_ACCESS),
   differs: ALPHA_DIFFERS,
   locks: locksOfSort,
-  run: (db: Database, args: Args, reply: Reply, session?: Session) =>
+  run: (db: Database, args: Args, reply: Reply, session: Session) =>
     sort(db, args, false, reply, session),
 };
