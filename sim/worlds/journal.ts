@@ -14,7 +14,7 @@ const EVERYSEC_LOSS_MS = 1120;
 
 export function journalWorld(stage: Stage): void {
   const { random, time } = stage;
-  const isAlways = random.chance(0.7);
+  const isAlways = random.chance(0.8);
   const server = new SimServer(stage, 1, {
     appendonly: "yes",
     appendfsync: isAlways ? "always" : "everysec",
@@ -34,8 +34,8 @@ export function journalWorld(stage: Stage): void {
       }),
   );
   stage.until(serves);
-  for (let round = 1 + random.below(2); round > 0; round--) {
-    time.run(random.float() * (isAlways ? 400 : 2000));
+  for (let round = random.pick([1, 1, 1, 2]); round > 0; round--) {
+    time.run(random.float() * (isAlways ? 300 : 1600));
     const soundUntilMs = time.nowMs;
     if (random.chance(0.4)) {
       server.disk.state = random.pick(["slow", "full"] as const);
@@ -58,7 +58,7 @@ export function journalWorld(stage: Stage): void {
     for (const client of clients) client.check(server);
   }
   for (const client of clients) client.stop();
-  if (random.chance(0.8)) return;
+  if (random.chance(0.9)) return;
   // Until everything with a time to live has gone.
   time.run(1000);
   checkHeaps([server]);

@@ -37,6 +37,9 @@ import { allRows, threadRows } from "../../observe/rows.ts";
 import { SlowLog, slowLogBytes } from "../../observe/slow-log.ts";
 import { clientMemoryBytes } from "../session/client-memory.ts";
 
+/** From this size on, malloc maps pages lazily and returns them; less is cleared, and kept. */
+const MAPPED_BYTES = 32 << 20;
+
 export type SharedState = {
   control: SharedArrayBuffer;
   stats: SharedArrayBuffer;
@@ -75,6 +78,8 @@ export type SharedOptions = {
   /** Sizes other than those of a server: of the slow log, and of the ring of each mailbox. */
   slowLogBytes?: number;
   ringBytes?: number;
+  /** The process may make thousands of these, one after another. */
+  isShortLived?: true;
 };
 
 export function makeSharedState(options: SharedOptions): SharedState {
@@ -92,7 +97,9 @@ export function makeSharedState(options: SharedOptions): SharedState {
     control,
     stats: new SharedArrayBuffer(statsBytes(rows)),
     commandStats: new SharedArrayBuffer(commandStatsBytes(rows, options.commands)),
-    latencyHistograms: new SharedArrayBuffer(latencyHistogramBytes(options.commands)),
+    latencyHistograms: new SharedArrayBuffer(
+      Math.max(latencyHistogramBytes(options.commands), options.isShortLived ? MAPPED_BYTES : 0),
+    ),
     latencyEvents: new SharedArrayBuffer(LATENCY_EVENT_BYTES),
     slowLog: new SharedArrayBuffer(slowLogBytes(options.slowLogBytes)),
     aclLog: new SharedArrayBuffer(slowLogBytes(ACL_LOG_BYTES)),

@@ -66,6 +66,7 @@ export class ThreadGroup {
       owners: options.nodes?.length ?? 0,
       chunkBytes: memoryChunk,
       memoryLimit: 0,
+      isShortLived: true,
       unixMs: options.clock.unixMs,
     });
     const control = new Int32Array(this.shared.control);

@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Config } from "../config/config.ts";
+import { testConfigHost } from "../config/test-host.ts";
+import { MemoryDisk } from "../env/memory-disk.ts";
+import { AppendFile } from "./append-file.ts";
+import { LogFiles } from "./log-files.ts";
+import { StreamLog } from "./stream-log.ts";
+
+for (const end of ["tick", "close"] as const) {
+  test(`after a failed turnover, ${end}() lets writes in again`, () => {
+    const told: (string | null)[] = [];
+    let nowMs = 0;
+    const file = new AppendFile(new MemoryDisk().view((run) => run()), new StreamLog(0), "/1", 0, {
+      policy: "everysec",
+      nowMs: () => nowMs,
+      synced: () => {},
+      failed: (error) => told.push(error),
+    });
+    file.turnOverAt({ offset: 0, path: "/2", prepare: (done) => done(nowMs === 0 ? "full" : null), done: () => {} });
+    nowMs = 1000;
+    file[end]();
+    assert.deepEqual(told, ["full", null]);
+  });
+}
+
+test("a part exists when the manifest names it", () => {
+  const disk = new MemoryDisk().view((run) => run());
+  const files = new LogFiles(disk, new Config(testConfigHost(1)));
+  files.addPart(files.nextPart(), assert.ifError);
+  assert.ok(disk.openInput(files.pathOf(files.parts[0]!.name)).ok);
+});
