@@ -11,13 +11,24 @@ for (const end of ["tick", "close"] as const) {
   test(`after a failed turnover, ${end}() lets writes in again`, () => {
     const told: (string | null)[] = [];
     let nowMs = 0;
-    const file = new AppendFile(new MemoryDisk().view((run) => run()), new StreamLog(0), "/1", 0, {
-      policy: "everysec",
-      nowMs: () => nowMs,
-      synced: () => {},
-      failed: (error) => told.push(error),
+    const file = new AppendFile(
+      new MemoryDisk().view((run) => run()),
+      new StreamLog(0),
+      "/1",
+      0,
+      {
+        policy: "everysec",
+        nowMs: () => nowMs,
+        synced: () => {},
+        failed: (error) => told.push(error),
+      },
+    );
+    file.turnOverAt({
+      offset: 0,
+      path: "/2",
+      prepare: (done) => done(nowMs === 0 ? "full" : null),
+      done: () => {},
     });
-    file.turnOverAt({ offset: 0, path: "/2", prepare: (done) => done(nowMs === 0 ? "full" : null), done: () => {} });
     nowMs = 1000;
     file[end]();
     assert.deepEqual(told, ["full", null]);

@@ -253,7 +253,7 @@ export class AppendFile implements LogReader {
     // What is under way closes the file itself.
     if (this.state === "idle") this.file?.close();
     this.state = "closed";
-this.recover();
+    this.recover();
     this.file = null;
     for (const { done } of this.waiters.splice(0)) done(null);
     this.turnover?.done();

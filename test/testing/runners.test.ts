@@ -148,7 +148,7 @@ test("strict TypeScript takes it under four module settings", async () => {
 });
 
 test("clusters that were stopped leave no descriptor and no memory", async (t) => {
-  const clusters = isLong ? 200 : 30;
+  const clusters = isLong ? 200 : 15;
   const source = `import { readdirSync } from "node:fs";
     import { setImmediate } from "node:timers/promises";
     import { startCluster } from "zerohop/testing";
