@@ -1,11 +1,13 @@
 /** The rows of the bench, in the order in which a full run prints them. */
 
 import type { Row } from "./row.ts";
+import { cluster } from "./rows/cluster.ts";
 import { commands, sizes } from "./rows/commands.ts";
 import { cpu } from "./rows/cpu.ts";
 import { embedded } from "./rows/embedded.ts";
 import { eviction } from "./rows/eviction.ts";
 import { heap } from "./rows/heap.ts";
+import { journal, snapshot } from "./rows/journal.ts";
 import { latency } from "./rows/latency.ts";
 import { lock } from "./rows/lock.ts";
 import { memory } from "./rows/memory.ts";
@@ -30,4 +32,7 @@ export const ROWS: readonly Row[] = [
   heap,
   eviction,
   embedded,
+  journal,
+  snapshot,
+  cluster,
 ];

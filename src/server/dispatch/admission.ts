@@ -19,6 +19,7 @@ import { endTransaction } from "../../commands/transactions/watch.ts";
 import { CLUSTERDOWN, OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { ROUTE_WRITES } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
 import type { PauseGate } from "./care.ts";
 import type { Exec } from "./exec.ts";
@@ -27,6 +28,7 @@ import type { MemoryGate } from "./memory-gate.ts";
 import type { NestedCalls } from "./nested-calls.ts";
 import { DONE, PARKED, POSTPONED } from "./outcome.ts";
 import { refusalFor } from "./permissions.ts";
+import { redirectOfKeys, routingOf } from "./routing.ts";
 import { seatRefusal } from "./seat-check.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
@@ -235,9 +237,17 @@ export class Admission {
     reply: Reply,
   ): boolean {
     if (session.node < 0 || !command.hasKeys) return false;
-    const { host, nested } = this.parts;
+    const { context, exec, host, nested } = this.parts;
+    // A script may declare that it writes.
+    const writes = (exec.flagBitsOfCall(command, args) & FLAG_WRITE) === 0 ? 0 : ROUTE_WRITES;
     nested.findKeys(command, args);
-    const redirect = nested.redirect(session, command, args);
+    const redirect = redirectOfKeys(
+      context,
+      session,
+      args,
+      nested.keys,
+      routingOf(session, command) | writes,
+    );
     if (redirect === null) return false;
     host.refuseNested(command, reply, redirect);
     return true;
