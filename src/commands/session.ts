@@ -126,8 +126,8 @@ export type Block = {
   readonly forMs: number;
   /** Writes the answer for when nothing has happened: at that time, or after CLIENT UNBLOCK. */
   timedOut(reply: Reply): void;
-  /** The error that ends the wait because its keys are served elsewhere now, or null. */
-  redirect?(): string | null;
+  /** The error that ends the wait because it cannot succeed any more, or null. */
+  failure?(): string | null;
   /** The wait is over, in whatever way. */
   ended?(): void;
 };

@@ -104,7 +104,7 @@ function join(
   }
   const routing = ROUTE_ASKING | (WAITING[place]!.isWrite ? ROUTE_WRITES : 0);
   session.block({
-    redirect: () =>
+    failure: () =>
       server.cluster && redirectOf(server.cluster, session, names[0]!.slot[1]!, routing),
     forMs: wait.forMs,
     timedOut: (to) => to.nilArray(),

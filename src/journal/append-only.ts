@@ -181,8 +181,8 @@ export class AppendOnly {
   /** Writes a new base, and from now on a new part. */
   rewrite(journal: Journal, done: Done): void {
     const { context, unixSeconds } = this.parts;
-    context.files.set("rewrite_asked", 0);
     context.files.set("rewriting_since", unixSeconds());
+    context.files.set("rewrite_asked", 0);
     this.triedAt = unixSeconds();
     const base = this.files.nextBase();
     const part = this.files.nextPart();

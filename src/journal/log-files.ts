@@ -42,7 +42,7 @@ export class LogFiles {
   }
 
   /** The one file that the log was before Redis 7. */
-  get oldPath(): string {
+  private get oldPath(): string {
     return this.config.host.resolvePath(this.config.dir, this.fileName);
   }
 
@@ -55,6 +55,23 @@ export class LogFiles {
     if (typeof manifest === "string") return `${name}: ${manifest}`;
     this.manifest = manifest;
     return null;
+  }
+
+  /**
+   * Makes the one file of Redis 6 the base. The manifest comes first, so a crash can repeat this.
+   */
+  adoptOld(done: Done): void {
+    const { disk, fileName, oldPath } = this;
+    const path = this.pathOf(fileName);
+    const isHalfDone = this.manifest.base?.name === fileName && disk.sizeOf(path) <= 0;
+    const move: Done = (error) => (error === null ? disk.rename(oldPath, path, done) : done(error));
+    if (disk.sizeOf(oldPath) <= 0 || !(this.isEmpty || isHalfDone)) {
+      done(null);
+      return;
+    }
+    const problem = this.makeFolder();
+    if (isHalfDone || problem !== null) move(problem);
+    else this.rebase({ name: fileName, sequence: 1 }, null, move);
   }
 
   get isEmpty(): boolean {

@@ -64,10 +64,15 @@ export class FilePersistence implements Persistence {
       if (problem === null && isLogged) this.beginLog(end);
       else end(problem);
     };
-    const problem = isLogged ? this.appendOnly.files.read() : null;
-    if (problem !== null) end(problem);
-    else if (isLogged && !this.appendOnly.files.isEmpty) this.appendOnly.load(loaded);
-    else this.loadSnapshot(loaded);
+    const { files } = this.appendOnly;
+    const choose: Done = (error) => {
+      if (error !== null) end(error);
+      else if (isLogged && !files.isEmpty) this.appendOnly.load(loaded);
+      else this.loadSnapshot(loaded);
+    };
+    const problem = isLogged ? files.read() : null;
+    if (isLogged && problem === null) files.adoptOld(choose);
+    else choose(problem);
   }
 
   private loadSnapshot(done: Done): void {

@@ -48,7 +48,7 @@ class LogWatcher implements LogReader {
     this.show();
   }
 
-  private show(): void {
+  show(): void {
     const { log } = this.journal;
     this.context.replicationFacts.set("log_start", log.start);
     this.context.replicationFacts.set("log_end", log.end);
@@ -134,6 +134,7 @@ export class Keeper {
       },
       replaced: (id, offset) => {
         this.persistence.restartLog(this.openJournal(), offset);
+        this.watcher!.show();
         this.changeHistory({ id });
       },
     });

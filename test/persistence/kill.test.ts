@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { Ledger } from "../cluster/ledger.ts";
@@ -7,7 +7,7 @@ import { figure, load, say, stopAll, until } from "../replication/support.ts";
 import { isLong, needs, needsOurs } from "../support/environment.ts";
 import { everyType } from "../support/every-type.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
-import { converse } from "../support/resp.ts";
+import { converse, encodeCommand } from "../support/resp.ts";
 import { startRedis } from "../support/servers.ts";
 import { DEBUG, digest, start } from "./support.ts";
 
@@ -85,3 +85,19 @@ test(
     removeFolder(dir);
   },
 );
+
+test("the one file of Redis 6 is loaded; WAITAOF ends when the log does", needsOurs(), async () => {
+  const dir = temporaryFolder();
+  writeFileSync(path.join(dir, "appendonly.aof"), encodeCommand(["INCR", "n"]));
+  const options = { appendonly: "yes", appendfsync: "no" };
+  await (await start(dir, options)).stop();
+  const server = await start(dir, options);
+  const [client, other] = [await server.connect(), await server.connect()];
+  assert.equal(await say(client, "INCR", "n"), ":2");
+  const waiting = say(client, "WAITAOF", 1, 0, 0);
+  await until("it waits", async () => (await figure(other, "blocked_clients")) === "1");
+  await say(other, "CONFIG", "SET", "appendonly", "no");
+  assert.match(await waiting, /appendonly is disabled/);
+  await server.stop();
+  removeFolder(dir);
+});

@@ -4,6 +4,7 @@
  *   - before each block it sends FUNCTION FLUSH, which a server without functions refuses;
  *   - it starts src/valkey-cli and src/valkey-benchmark, for which redis-cli and redis-benchmark
  *     stand in;
+ *   - tests of replication set dual-channel-replication-enabled, which Redis does not have;
  *   - after an error between cases it takes a server off its stack twice, and ends;
  *   - it does not print which case begins, so that nobody sees that an error was within one.
  */
@@ -34,6 +35,13 @@ export function copyCheckout(from: string): string {
   for (const name of ["cli", "benchmark"] as const) {
     const tool = toolPath(`redis-${name}`);
     if (tool !== undefined) symlinkSync(tool, path.join(to, "src", `valkey-${name}`));
+  }
+  const checker = '#!/bin/sh\nexec redis-check-aof "$@"\n';
+  writeFileSync(path.join(to, "src", "valkey-check-aof"), checker, { mode: 0o755 });
+  for (const name of ["replication.tcl", "replication-psync.tcl"]) {
+    replaceInFile(path.join(to, "tests", "integration", name), [
+      [/^.* config set dual-channel-replication-enabled .*$/gm, ""],
+    ]);
   }
   replaceInFile(path.join(to, "tests", "support", "server.tcl"), [
     [/^( *)r function flush$/m, "$1catch {r function flush}"],

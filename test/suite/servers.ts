@@ -111,7 +111,7 @@ export async function writeStandIn(
   const quoted = [program, ...first].map((word) => `'${word}'`).join(" ");
   const more = name === "zerohop" && threads !== null ? ` --threads ${threads}` : "";
   const drop = NOT_KNOWN[name].map((directive) => `-e '/^${directive} /d'`).join(" ");
-  const mark = "sed -u 's/^zerohop: /FATAL CONFIG FILE ERROR: /'";
+  const mark = "sed -u '/loading the DB/!s/^zerohop: /FATAL CONFIG FILE ERROR: /'";
   const lines = [
     "#!/bin/bash",
     `if [ -f "$1" ]; then sed -i ${drop} "$1"; fi`,

@@ -43,7 +43,9 @@ function waitFor(
     const place = { thread: server.thread, id: session.id };
     clients.serve(place, finished.buffer.slice(0, finished.length));
   });
-  session.block({ forMs, timedOut: answer, ended: () => wait.end() });
+  const failure = (): string | null =>
+    files > 0 && !server.config.flag("appendonly") ? NO_APPEND_ONLY_FILE : null;
+  session.block({ forMs, failure, timedOut: answer, ended: () => wait.end() });
 }
 
 export const WAIT: CommandSpec = {

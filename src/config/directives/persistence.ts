@@ -198,8 +198,9 @@ export const PERSISTENCE: readonly Directive[] = [
     type: yesNo,
     default: "yes",
     set: "live",
-    support: "works",
+    support: "accepted",
     summary: "Begins a rewritten log with a snapshot.",
+    differs: "It always does.",
   },
   {
     name: "aof-timestamp-enabled",

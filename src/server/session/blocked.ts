@@ -40,7 +40,7 @@ type Entry = {
   readonly block: Block;
   readonly endMs: number;
   cancelTimer: () => void;
-  redirect?: string | null;
+  failure?: string | null;
   isDismissed?: true;
 };
 
@@ -115,8 +115,8 @@ export class BlockedSessions {
   look(session: BlockedClient): void {
     const entry = this.entries.get(session);
     if (entry === undefined) return;
-    entry.redirect ??= entry.block.redirect?.() ?? null;
-    if (entry.redirect !== null || this.context.clients.isAskedToUnblock(session.row))
+    entry.failure ??= entry.block.failure?.() ?? null;
+    if (entry.failure !== null || this.context.clients.isAskedToUnblock(session.row))
       this.answer(session, entry);
   }
 
@@ -152,7 +152,7 @@ export class BlockedSessions {
       });
     } else if (asked === UNBLOCK_BY_ERROR)
       session.unblock((reply: Reply) => reply.error(UNBLOCKED));
-    else if (entry.redirect) session.unblock((reply: Reply) => reply.error(entry.redirect!));
+    else if (entry.failure) session.unblock((reply: Reply) => reply.error(entry.failure!));
     else session.unblock((reply: Reply) => block.timedOut(reply));
   }
 }

@@ -90,8 +90,14 @@ export const PERSISTENCE: Section = {
     field("aof_enabled", "1 while changes go to an append-only file.", ({ server }) =>
       server.files.get("log_on"),
     ),
-    field("aof_rewrite_in_progress", "1 while the log is rewritten.", ({ server }) =>
-      server.files.get("rewriting_since") === 0 ? 0 : 1,
+    field(
+      "aof_rewrite_in_progress",
+      "1 while the log is rewritten, or about to be.",
+      ({ server }) => {
+        const { config, files } = server;
+        const isStarting = config.flag("appendonly") && files.get("log_on") === 0;
+        return isStarting || files.get("rewrite_asked") + files.get("rewriting_since") > 0 ? 1 : 0;
+      },
     ),
     field(
       "aof_rewrite_scheduled",
