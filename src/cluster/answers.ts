@@ -1,10 +1,12 @@
 /** What the node on the main thread answers to CLUSTER. */
+
 import type { ClusterAnswer, ClusterOrder } from "../commands/cluster/host.ts";
 import type { ClusterBus } from "./bus/bus.ts";
 import type { ClusterState } from "./state/cluster-state.ts";
 import { infoText } from "./state/info.ts";
 import { describeNodes } from "./state/nodes-conf.ts";
 import type { Operations, Refusal } from "./state/operations.ts";
+import type { View } from "./state/view.ts";
 
 export type Answering = {
   readonly state: ClusterState;
@@ -81,6 +83,11 @@ function change(order: Change, to: Answering): void {
       run(to, (node) => onPrimary(to, () => node.closeSlot(order.slot)));
       return;
     case "give-slot":
+      // redis-cli tells the new owner first, so the bus has usually brought the news by now.
+      if (isGiven(to.state.view, order.slot, order.id)) {
+        to.settled(() => to.done(OK));
+        return;
+      }
       to.count([order.slot], (keys) =>
         run(to, (node) => onPrimary(to, () => node.giveSlot(order.slot, order.id, keys))),
       );
@@ -115,6 +122,11 @@ function change(order: Change, to: Answering): void {
       run(to, () => null);
       return;
   }
+}
+
+function isGiven({ myself, slots }: View, slot: number, id: string): boolean {
+  const isOpen = slots.migrating.has(slot) || slots.importing.has(slot);
+  return myself.isPrimary && id !== myself.id && slots.ownerOf(slot)?.id === id && !isOpen;
 }
 
 function onPrimary({ state }: Answering, run: () => Refusal): Refusal {

@@ -88,7 +88,10 @@ test(
 
 test("the one file of Redis 6 is loaded; WAITAOF ends when the log does", needsOurs(), async () => {
   const dir = temporaryFolder();
-  writeFileSync(path.join(dir, "appendonly.aof"), encodeCommand(["INCR", "n"]));
+  writeFileSync(
+    path.join(dir, "appendonly.aof"),
+    encodeCommand(["EVAL", "redis.call('incr', 'n')", 0]),
+  );
   const options = { appendonly: "yes", appendfsync: "no" };
   await (await start(dir, options)).stop();
   const server = await start(dir, options);

@@ -7,6 +7,8 @@ import type { View } from "./view.ts";
 
 /** After an error of the disk. */
 const RETRY_MS = 1000;
+/** After an awaited write the next one is likely (a reshard), so others stand back this long. */
+const LAZY_MS = 100;
 
 /** Gets null, or the error of the system. */
 type Written = (error: string | null) => void;
@@ -23,6 +25,7 @@ export class ConfigFile {
   #mustSync = false;
   #isStale = false;
   #retryAtMs = 0;
+  #lazyAtMs = 0;
 
   constructor(view: View, afterWrite: () => void) {
     this.#view = view;
@@ -30,8 +33,8 @@ export class ConfigFile {
   }
 
   /**
-   * Calls `written` once the file holds what the view says now. What nobody has heard of yet need not
-   * outlive the machine, only this process: operators wait for that.
+   * Calls `written` once the file holds what the view says now. What nobody has heard of yet need
+   * not outlive the machine, only this process: operators wait for that.
    */
   persist(written: Written, mustSync = true): void {
     this.#isStale = true;
@@ -59,6 +62,8 @@ export class ConfigFile {
     const { host, nowMs } = this.#view;
     if (!this.#isStale || this.#isWriting || nowMs < this.#retryAtMs) return;
     const waiting = this.#waiting;
+    if (waiting.length === 0 && nowMs < this.#lazyAtMs) return;
+    if (waiting.length > 0) this.#lazyAtMs = nowMs + LAZY_MS;
     this.#waiting = [];
     this.#isStale = false;
     this.#isWriting = true;

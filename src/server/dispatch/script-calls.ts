@@ -249,8 +249,8 @@ export class ScriptCalls implements ScriptCaller {
     if ((this.parts.context.gate.reasons & STALE) !== 0 && (flagBits & FLAG_STALE) === 0) {
       return "ERR Can not execute the command on a stale replica";
     }
-    // What has begun to write goes on.
-    if (this.hasWritten) return null;
+    // A script that has begun to write goes on, and so does one from a log.
+    if (this.hasWritten || this.session!.isApplying) return null;
     if (this.isOutOfMemory && (flagBits & FLAG_DENYOOM) !== 0) return OOM;
     return (flagBits & FLAG_WRITE) === 0 ? null : this.parts.context.gate.refusal(command);
   }
