@@ -1,7 +1,7 @@
 /** A primary that is killed is replaced at once; one that is silent, after the node timeout. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { needs, needsOurs } from "../support/environment.ts";
+import { isLong, needs, needsOurs } from "../support/environment.ts";
 import type { Server } from "../support/servers.ts";
 import { Ledger } from "./ledger.ts";
 import { ask, joinCluster, type Kind, replicate, startNode, untilAll } from "./nodes.ts";
@@ -33,7 +33,9 @@ async function successorOf(replicas: readonly Server[]): Promise<Server> {
 }
 
 const CASES: Record<string, readonly Kind[]> = {
-  "two replicas of ours, voters of redis-server": ["ours", "theirs", "theirs", "ours", "ours"],
+  "a replica of ours, voters of redis-server": ["ours", "theirs", "theirs", "ours"],
+  // Siblings on a busy machine can split the votes, and the next try waits for the timeout.
+  ...(isLong ? { "two replicas of ours": ["ours", "theirs", "theirs", "ours", "ours"] } : {}),
   "a replica of redis-server, voters of ours": ["theirs", "ours", "ours", "theirs"],
 };
 

@@ -92,17 +92,13 @@ async function crash(victims: readonly number[]): Promise<void> {
   for (const n of victims) {
     const { folder: dir, port } = nodes[n]!;
     const announced = { "cluster-announce-port": n === SOURCE ? wire.port : 0 };
-    // A short timeout shortens the wait of a primary that comes back.
     nodes[n] = await startNode("ours", {
       ...DURABLE,
       ...announced,
       dir,
       port,
-      "cluster-node-timeout": 2000,
     });
   }
-  await untilUp(nodes);
-  for (const node of nodes) await ask(node, "CONFIG SET cluster-node-timeout 15000");
   await untilUp(nodes);
 }
 

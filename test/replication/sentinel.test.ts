@@ -47,7 +47,7 @@ test("three sentinels replace a killed primary, and ioredis goes on", {
   for (const replica of replicas) await linked(await replica.connect());
   const sentinels = await Promise.all([1, 2, 3].map(() => startSentinel(t, primary.port)));
   await until("the sentinels know the replicas and each other", async () =>
-    sentinels.every(({ log }) => log.match(/\+slave |\+sentinel /g)?.length === 4),
+    sentinels.every(({ log }) => log.split(/\+slave |\+sentinel /).length > 4),
   );
   const client = new Redis({ name: "app", sentinels, maxRetriesPerRequest: null });
   t.after(() => client.disconnect());

@@ -173,7 +173,9 @@ function prepare(
   { server }: Session,
 ): Sent | null {
   const kept = args.keep(i);
-  if (server.cluster?.isOpen(args.slot[i]!) === true && !isCopy && goesInPieces(db, p)) {
+  const slot = args.slot[i]!;
+  const isMigrating = server.cluster?.isOpen(slot) === true && server.cluster.isOfShard(slot);
+  if (isMigrating && !isCopy && goesInPieces(db, p)) {
     const held = holdKey(db, kept, 1);
     return held < 0 ? null : { args: kept, version: held, command: null };
   }
