@@ -82,6 +82,10 @@ describe("options of a method", () => {
 });
 
 describe("arguments of a method", () => {
+  test("that hset would drop are refused", () => {
+    refused("hset", ["h", "a", "1", "b", "2"], /^write several fields as in hset/);
+  });
+
   test("that are no text and no bytes are refused", () => {
     refused("get", [], /^argument 1 is undefined: a string, a number, a Buffer or a Uint8Array$/);
     refused("getrange", ["k", 0], /^argument 3 is undefined: a string, a number, /);

@@ -10,6 +10,8 @@ import type { Api } from "../../src/console/picture.ts";
 import { startServer } from "../../src/testing.ts";
 import { eventually } from "../client/load.ts";
 import { ask, startNode } from "../cluster/nodes.ts";
+import { startTrio } from "../quorum/members.ts";
+import { until } from "../replication/support.ts";
 import { needs } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { startZeroHop } from "../support/servers.ts";
@@ -210,3 +212,16 @@ test(
     assert.deepEqual(Object.keys(missing), ["hottest"]);
   },
 );
+
+test("a quorum with scopes is named so, and a copied key is listed once", async (t) => {
+  const members = await startTrio(t, { scopes: "bill:=a" });
+  await members[0].untilSays("SET bill:1 x", "+OK");
+  for (const member of members) await member.untilSays("GET bill:1", "x");
+  const { url, stop } = await startConsole(members[0].port);
+  t.after(stop);
+  const { post } = visitor(url);
+  await until("the key is sampled", async () => (await post("view", {})).keys.biggest.length > 0);
+  const { kind, keys } = await post("view", {});
+  assert.equal(kind, "ZeroHop · a quorum of 3");
+  assert.equal(keys.biggest.length, 1);
+});

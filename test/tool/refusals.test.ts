@@ -185,3 +185,11 @@ test("--json prints one object a line, refusals too", async (t) => {
   ]);
   assert.deepEqual([refusal.type, refusal.advice], ["refused", "Add: --yes"]);
 });
+
+test("add in the order of redis-cli does not advise to remove a serving node", async (t) => {
+  const lone = { says: { "CLUSTER NODES": "new :0@1 myself,master - 0 0 0 connected" } };
+  assert.match(
+    await run(t, [...HALVES, lone], "add @3 @1"),
+    /^2 Refused: .*Name the cluster first: zerohop cluster add @1 @3\n$/s,
+  );
+});

@@ -126,7 +126,7 @@ export class Chronicle {
     this.#entries.set(`slow ${node.info["run_id"]}`, {
       unixMs: 1000 * numberOf(seconds),
       title: `${node.name} slow for ${duration(numberOf(usec) / 1000)}`,
-      detail: `${command} from ${stringOf(name) || stringOf(address)}`,
+      detail: [command, stringOf(name) || stringOf(address)].filter(Boolean).join(" from "),
     });
   }
 

@@ -69,6 +69,8 @@ function kindOf(view: View): string {
     return `${product} · ${counted(primaries, "shard owner")}`;
   if (isCluster(view))
     return `${product} cluster · ${counted(primaries, "primary", "primaries")}, ${replicas}`;
+  if (live !== undefined && "quorum_state" in live.info)
+    return `${product} · a quorum of ${live.info["quorum_members"]}`;
   return `${product} · ${view.members.length === 1 ? "one server" : `a primary, ${replicas}`}`;
 }
 
@@ -169,6 +171,11 @@ export class Watcher {
     );
     await this.#panel("events", [view], async () => moves.push(...(await this.#readScopes(view))));
     const primaries = livePrimaries(view);
+    // Members with scopes copy each other's keys, so the fullest one stands for all.
+    const holders =
+      this.#scopes.length === 0
+        ? primaries
+        : [...primaries].sort((a, b) => keyCount(b) - keyCount(a)).slice(0, 1);
     // In the order of the colours, so that rows stay in place while slots move.
     const nodes = view.members.map((node) => this.#card(view, node)).sort((a, b) => a.hue - b.hue);
     const paces = nodes
@@ -185,7 +192,7 @@ export class Watcher {
       slots: isCluster(view) ? { ranges: slotRanges(view, moving), heat: this.#heat.heat } : null,
       history: this.#history,
       ...keyLists(
-        primaries.map((node) => ({ ...this.#of(node), keys: keyCount(node) })),
+        holders.map((node) => ({ ...this.#of(node), keys: keyCount(node) })),
         this.#hottest,
       ),
       scopes: this.#scopes,

@@ -39,15 +39,16 @@ function Findings({ seen, showKeys, showPlan }: Panel) {
   );
 }
 
-function Totals({ nodes }: { nodes: readonly NodeCard[] }) {
+function Totals({ nodes, areCopies }: { nodes: readonly NodeCard[]; areCopies: boolean }) {
   const primaries = nodes.filter(({ isPrimary, isUp }) => isPrimary && isUp);
   const total = (
     name: "keys" | "expiring" | "memory" | "maxmemory" | "calls" | "clients" | "waiting",
   ) => sum(primaries, (node) => node[name]);
+  const keys = areCopies ? Math.max(0, ...primaries.map((node) => node.keys)) : total("keys");
   const figures = [
     [
       "Keys",
-      amount(total("keys")),
+      amount(keys),
       `${Math.round((100 * total("expiring")) / (total("keys") || 1))} % expire`,
     ],
     [
@@ -250,7 +251,7 @@ export function Overview(panel: Panel) {
         </div>
       </div>
       <div class="column">
-        <Totals nodes={seen.nodes} />
+        <Totals nodes={seen.nodes} areCopies={seen.scopes.length > 0} />
         {(seen.isCluster || seen.scopes.length > 0) && <RunningNow {...panel} />}
         <Card title="What happened" class="events" missing={seen.missing.events}>
           <ul>

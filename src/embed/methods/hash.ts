@@ -86,7 +86,9 @@ export class HashMethods extends HyperLogLogMethods {
   /** Sets a field, or several of an object, a Map or a list of pairs; how many of them are new. */
   hset(key: Text, field: Text, value: Text): number;
   hset(key: Text, fields: Pairs): number;
-  hset(key: Text, field: Text | Pairs, value?: Text): number {
+  hset(key: Text, field: Text | Pairs, value?: Text, surplus?: unknown): number {
+    if (surplus !== undefined)
+      throw new TypeError("write several fields as in hset(key, { a: 1, b: 2 })");
     const { caller } = this;
     if (value === undefined) {
       return caller.integer(HSET, key, ...pairWords(field as Pairs)) as number;

@@ -218,6 +218,13 @@ export async function add(context: Context, flags: Flags): Promise<Job> {
     ...nodes,
   ];
   refuseLoopbackMix(all);
+  // redis-cli's add-node names the new node first.
+  const veteran = fresh.find((node) => node.sees.some(({ ranges }) => ranges.length > 0));
+  if (veteran && view.members.length === 1 && view.members[0]!.ranges.length === 0)
+    throw new Refusal(
+      `${veteran.name} is in a cluster, and ${context.seed} is the new node.`,
+      `Name the cluster first: zerohop cluster add ${veteran.address} ${context.seed}`,
+    );
   for (const node of fresh) await refuseUsed(context, node, [...view.members, ...nodes]);
   const source = livePrimaries(view)[0];
   const steps = primary || !source ? [] : await functionSteps(context, source, fresh);
