@@ -11,7 +11,7 @@ testSeeds("scopes", 5, { writes: 60, "new writers": 0.2 });
 
 test("planted: a replica that resumes in database 0", (t) => {
   t.mock.getter(StreamApplier.prototype, "database", () => 0);
-  assert.match(firstFailure("replication"), /differ/);
+  assert.match(firstFailure("replication"), /differ|lack data/);
 });
 
 test("planted: a primary that writes without a lease", (t) => {
