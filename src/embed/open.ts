@@ -29,8 +29,11 @@ export function openStore(options: OpenOptions, commands: CommandTable): Store {
   }
   if (options instanceof Store || isWholeHandle(options)) throw new StoreError(WRITE_HANDLE);
   // A handle that got lost on its way must not make another store, empty and shared by nobody.
-  if ("handle" in options)
-    return new Store(new StoreThread(given(options, options.handle), commands));
+  if ("handle" in options) {
+    const thread = new StoreThread(given(options, options.handle), commands);
+    thread.node.lockDir(true);
+    return new Store(thread);
+  }
   return new Store(startThread(options, commands));
 }
 
@@ -38,6 +41,7 @@ export function openStore(options: OpenOptions, commands: CommandTable): Store {
 export function startThread(options: StoreOptions, commands: CommandTable): StoreThread {
   const thread = new StoreThread(newStore(options, commands), commands);
   try {
+    thread.node.lockDir(false);
     if (options.listen !== undefined) {
       const { bind, port, tcpBacklog: backlog } = thread.server.context.config;
       new Listener(thread, { host: bind[0]!, port, backlog, path: "", permissions: 0 }).openNow();

@@ -27,9 +27,9 @@ export type FolderLock =
 
 type Other = "gone" | "looking" | "holding";
 
-const NAME = /^(.+)\.lock\.(\d+)\.[0-9a-f]{12}$/;
+export const NAME: RegExp = /^(.+)\.lock\.(\d+)\.[0-9a-f]{12}$/;
 const LOOKING = "looking\n";
-const HOLDING = "holding\n";
+export const HOLDING = "holding\n";
 
 /** The path as it is shortest: that of a socket may have a hundred bytes. */
 function socketPath(folder: string, name: string): string {

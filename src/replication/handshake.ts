@@ -57,7 +57,11 @@ function anything(): null {
 /** The arguments of AUTH towards another server; none without a password. */
 export function loginWords(config: Config): string[] {
   const [user, password] = [config.text("masteruser"), config.text("masterauth")];
-  if (password === "") return [];
+  if (password === "") {
+    // The members of a quorum stand in for each other, so they share their clients' password.
+    const own = config.text("quorum-peers") === "" ? "" : config.text("requirepass");
+    return own === "" ? [] : [own];
+  }
   return user === "" ? [password] : [user, password];
 }
 

@@ -1,10 +1,13 @@
 /** An embedded store with a folder has its data again when it is opened anew. */
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
 import { open, StoreError } from "../../src/index.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { runProgram } from "../support/servers.ts";
+
+const INDEX = new URL("../../src/index.js", import.meta.url).href;
 
 describe("a store with a folder", () => {
   test("saves what it has when its last handle is closed, and loads it", async () => {
@@ -48,6 +51,37 @@ describe("a store with a folder", () => {
     removeFolder(path.join(dir, "other.rdb"));
     await store.close();
     assert.throws(() => store.get("k"), /closed/);
+    removeFolder(dir);
+  });
+
+  test("keeps other stores out until its last handle is closed, however long the path", async () => {
+    const root = temporaryFolder();
+    for (const dir of [path.join(root, "d"), path.join(root, "d".repeat(120))]) {
+      mkdirSync(dir);
+      const first = open({ dir });
+      assert.throws(() => open({ dir }), /DATA .* is in use/);
+      const second = open({ handle: first.handle });
+      await first.close();
+      assert.throws(() => open({ dir }), /DATA .* is in use/);
+      await second.close();
+      assert.deepEqual(readdirSync(dir), ["dump.rdb"]);
+    }
+    removeFolder(root);
+  });
+
+  test("keeps other processes out, and takes over from one that was killed", async () => {
+    const dir = temporaryFolder();
+    const source = `
+      import { open } from ${JSON.stringify(INDEX)};
+      open(${JSON.stringify({ dir })});
+      process.kill(process.pid, "SIGKILL");`;
+    const run = () => runProgram(process.execPath, ["--input-type=module", "--eval", source]);
+    await run();
+    assert.match(readdirSync(dir).join(), /zerohop\.lock/);
+    const store = open({ dir });
+    assert.match((await run()).stderr, new RegExp(`in use by a store of process ${process.pid}`));
+    await store.close();
+    assert.deepEqual(readdirSync(dir), ["dump.rdb"]);
     removeFolder(dir);
   });
 

@@ -4,8 +4,9 @@
  * other handle only feeds the journal.
  */
 
-import { errorText } from "../../env/config-host.ts";
+import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/disk.ts";
+import { lockFolderSync } from "../../env/folder-lock-sync.ts";
 import { MemoryDisk } from "../../env/memory-disk.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
@@ -101,6 +102,19 @@ export class StoreNode {
       this.decider.asked(thread, question, done),
     );
     this.handle.hearBell();
+  }
+
+  /** Keeps other stores out of the folder while this handle is open, where the system can. */
+  lockDir(joins: boolean): void {
+    const { config } = this.handle.server.context;
+    if (config.text("dbfilename") === "" && !config.flag("appendonly")) return;
+    const dir = toPath(config.dir);
+    const lock = lockFolderSync(dir, joins);
+    if (lock.kind === "held") this.releases.push(lock.release);
+    else if (lock.kind === "used") {
+      const way = "close it, share it with open({ handle }), or use another dir";
+      throw new StoreError(`DATA ${dir} is in use by a store of process ${lock.processId}: ${way}`);
+    }
   }
 
   /** For the handle that has made the store: loads the data and begins to talk to others. */
