@@ -6,7 +6,8 @@
 import type { Random } from "../../src/base/random.ts";
 import { folderOf, MemoryDisk, type MemoryFile } from "../../src/env/memory-disk.ts";
 
-const SECTOR_BYTES = 512;
+/** Small, since the files of a run are. */
+const SECTOR_BYTES = 64;
 
 export class FaultyDisk extends MemoryDisk {
   state: "sound" | "slow" | "full" = "sound";
@@ -62,7 +63,7 @@ export class FaultyDisk extends MemoryDisk {
     for (const file of this.files.values()) {
       file.truncate(file.synced + random.below(file.size - file.synced + 1));
       const room = file.size - file.synced - SECTOR_BYTES;
-      if (room > 0 && random.chance(0.3)) {
+      if (room > 0 && random.chance(0.7)) {
         const at = file.synced + random.below(room);
         file.bytes.fill(0, at, at + SECTOR_BYTES);
         this.holed.add(file);
