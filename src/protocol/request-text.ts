@@ -115,6 +115,11 @@ export class RequestText implements CommandWriter {
   }
 
   integer(value: number): void {
+    // Far expiries and the counters of streams. The largest int64 rounds up to 2^63 as a number.
+    if (value > Number.MAX_SAFE_INTEGER) {
+      this.text(String(value < 2 ** 63 ? BigInt(value) : 2n ** 63n - 1n));
+      return;
+    }
     const digits = value < 0 ? 1 + decimalDigits(-value) : decimalDigits(value);
     this.reserve(digits + HEAD_BYTES);
     this.number(DOLLAR, digits);
