@@ -102,14 +102,29 @@ function join(
     }
     names.push(key);
   }
-  const routing = ROUTE_ASKING | (WAITING[place]!.isWrite ? ROUTE_WRITES : 0);
+  const { isWrite } = WAITING[place]!;
+  const routing = ROUTE_ASKING | (isWrite ? ROUTE_WRITES : 0);
   session.block({
-    failure: () =>
-      server.cluster && redirectOf(server.cluster, session, names[0]!.slot[1]!, routing),
+    failure: () => {
+      if (server.cluster) return redirectOf(server.cluster, session, names[0]!.slot[1]!, routing);
+      return isWrite ? movedScope(server, names) : null;
+    },
     forMs: wait.forMs,
     timedOut: (to) => to.nilArray(),
     ended: () => leave(server, db.index, names, client),
   });
+}
+
+/** The redirection for a key whose scope another member owns by now, or null. */
+function movedScope({ seats }: Server, keys: readonly Args[]): string | null {
+  if (seats === null) return null;
+  for (const { buffer } of keys) {
+    const seat = seats.seatOf(buffer, 0, buffer.length);
+    const { heir, owner, writer } = seats.view.rows[seat]!;
+    const isSettled = writer !== "" && owner !== "" && heir === "";
+    if (isSettled && owner !== seats.roster.self.id) return seats.refusal(seat);
+  }
+  return null;
 }
 
 /** Takes a client out of the queues of its keys. */

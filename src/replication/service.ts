@@ -89,6 +89,10 @@ class ThreadReplication implements Replication {
     this.syncs.after(run);
   }
 
+  releaseSyncs(): void {
+    this.syncs.release();
+  }
+
   token(done: (token: string) => void): void {
     this.parts.journal.ask(TOKEN, null, done);
   }

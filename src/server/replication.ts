@@ -40,6 +40,7 @@ const NO_REPLICATION = "ERR there is no replication here";
 export const withoutReplication: MakeReplication = () => ({
   attach: () => NO_REPLICATION,
   afterSync: (run) => run(),
+  releaseSyncs: () => {},
   token: (done) => done(`${NO_ID}:0`),
   watch: () => () => {},
   settle: (_waitMs, done) => done(null),

@@ -85,6 +85,26 @@ describe("a store with a folder", () => {
     removeFolder(dir);
   });
 
+  for (const order of ["first", "last"]) {
+    test(`hands out what its waits have taken when the handle with the files closes ${order}`, async () => {
+      const dir = temporaryFolder();
+      const store = open({ dir, appendonly: true, appendfsync: "always" });
+      const handles = [store, open({ handle: store.handle })];
+      store.call("RPUSH", "jobs", "a", "b");
+      const jobs = Promise.all(handles.map((handle) => handle.blpop("jobs", { timeout: 0 })));
+      const idle = handles.map((handle) =>
+        assert.rejects(handle.blpop("none", { timeout: 0 }), /CLOSED/),
+      );
+      for (const handle of order === "first" ? handles : handles.reverse()) await handle.close();
+      assert.deepEqual(await jobs, [
+        ["jobs", "a"],
+        ["jobs", "b"],
+      ]);
+      await Promise.all(idle);
+      removeFolder(dir);
+    });
+  }
+
   test("without one nothing is written", async () => {
     const store = open({});
     store.set("k", "v");

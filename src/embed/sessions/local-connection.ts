@@ -84,7 +84,8 @@ export class LocalConnection implements Link, Ending {
     const { onClose } = this;
     if (onClose === null) return;
     if (this.session.isBlocked) this.interrupt();
-    else this.halt();
+    // With `appendfsync always` the reply may still wait for the disk.
+    else if (!this.thread.guarded(() => this.session.end())) this.halt();
     await new Promise<void>((resolve) => onClose.push(resolve));
   }
 

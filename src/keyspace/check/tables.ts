@@ -40,6 +40,7 @@ import {
 import { BIG_BLOCK_LOOSE, BIG_BLOCK_ORPHAN, bigCapacity } from "../big-string.ts";
 import type { Database } from "../database.ts";
 import { dueTime, isMissed } from "../expiry.ts";
+import { I_FIRST } from "../interest.ts";
 import { unitsOfValue, V_KIND, V_NEXT, valueWord } from "../large-value.ts";
 import { SIDE_TABLES } from "../side-table.ts";
 import { type HeapCheck, hex, reach, unitsAt } from "./marks.ts";
@@ -203,7 +204,7 @@ export function checkRemoved(check: HeapCheck, db: Database): void {
 
 /** Reaches the tables that hold no keys: rows of interest, and those of the side shard. */
 export function checkHidden(check: HeapCheck, db: Database): void {
-  const { heap, shards, table } = db.store;
+  const { heap, interest, shards, table, waiters } = db.store;
   const reachAll = (root: number, what: string): void => {
     if (root === 0) return;
     if (depthOf(table, root) > 0) reach(check, root, what);
@@ -214,7 +215,14 @@ export function checkHidden(check: HeapCheck, db: Database): void {
   };
   for (let shard = 0; shard < shards; shard++) {
     const what = `shard ${shard}: rows of interest`;
-    attempt(check, what, () => reachAll(heap.control[shardRow(shard) + S_INTEREST_ROOT]!, what));
+    attempt(check, what, () => {
+      const root = heap.control[shardRow(shard) + S_INTEREST_ROOT]!;
+      reachAll(root, what);
+      eachRecord(table, root, (row) => {
+        let p = interest.word(row, I_FIRST);
+        while (p !== 0 && reach(check, p, what) !== 0) p = waiters.next(p);
+      });
+    });
     const kept = `shard ${shard}: keys kept for a snapshot`;
     attempt(check, kept, () => {
       const root = heap.control[shardRow(shard) + S_KEPT]!;

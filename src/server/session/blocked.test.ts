@@ -50,6 +50,12 @@ function unblock(w: World, by: TestClient, client: TestClient, how = ""): string
   return reply;
 }
 
+test("the heap check knows the requests that wait for a key", () => {
+  const { a, b, c } = world();
+  for (const client of [a, c]) assert.equal(client.say("BLPOP k other 0"), "");
+  assert.equal(b.say("DEBUG HEAP-CHECK"), "+OK\r\n");
+});
+
 describe("WAIT and WAITAOF", () => {
   test("answer at once where no replica is asked for", () => {
     const { a, b } = world();
