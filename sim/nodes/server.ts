@@ -148,6 +148,7 @@ export class SimServer {
     const [, name, offset] = /^(\S+\.incr\.aof): .* at offset (\d+)/.exec(problem) ?? [];
     const file = files.get(`/data/appendonlydir/${name}`);
     assert(file !== undefined && holed.delete(file), `${this.name} does not start: ${problem}`);
+    this.stage.count("repairs");
     this.stage.note(`${this.name} is repaired: ${problem}`);
     file.truncate(Number(offset));
     this.kill();
@@ -171,7 +172,6 @@ export class SimServer {
     for (const link of stage.network.links) if (link.machine === this) link.reset();
     this.kill();
     this.disk.cutPower();
-    if (this.disk.holed.size > 0) stage.count("holes");
   }
 
   pause(): void {

@@ -4,7 +4,7 @@ import { AppendFile } from "../../src/journal/append-file.ts";
 import { LogFiles } from "../../src/journal/log-files.ts";
 import { firstFailure, testSeeds } from "./seeds.ts";
 
-testSeeds("journal", 920, { writes: 15, "power cut": 0.5, "full disk": 0.1, holes: 0.05 });
+testSeeds("journal", 920, { writes: 15, "power cut": 0.5, "full disk": 0.1, repairs: 0.01 });
 
 test("planted: a reply that does not wait for the disk", (t) => {
   t.mock.method(AppendFile.prototype, "whenSynced", (done: (error: null) => void) => done(null));

@@ -127,6 +127,8 @@ export class LogApplier {
       }
       const result = parser.feed(chunk, at, end, this.limits);
       at = parser.consumed;
+      if (parser.zeroAt >= 0) return this.hole(parser.zeroAt);
+      if (result === COMPLETE && chunk[at - 1] === 0) return this.hole(at);
       if (result === NEED_MORE || result === NO_ROOM) break;
       if (result !== COMPLETE || parser.outOfMemory) {
         this.isGarbled = result === FAILED;
@@ -136,6 +138,13 @@ export class LogApplier {
       this.hasRequest = true;
       if (!this.run(parser.args, at - start)) return at;
     }
+    return at;
+  }
+
+  /** A block that never reached the disk reads as zeros, which a client's parser lets pass. */
+  private hole(at: number): number {
+    this.isGarbled = true;
+    this.problem = "there are zeros in place of a command";
     return at;
   }
 

@@ -66,8 +66,8 @@ export class Parser {
   consumed = 0;
   /** Text behind "ERR Protocol error: " after FAILED. */
   error = "";
-  /** A zero byte was met in a line, which so has no end. */
-  private isBlind = false;
+  /** Where in its chunk a zero byte was met in a line, which so has no end; else -1. */
+  zeroAt = -1;
   /** Bytes looked at, for the bound of twice the bytes received. */
   scanned = 0;
   private readonly heap: Heap;
@@ -157,7 +157,7 @@ export class Parser {
     this.lineBytes = 0;
     this.bigBytes = 0;
     this.argumentBytes = 0;
-    this.isBlind = false;
+    this.zeroAt = -1;
     this.args.count = 0;
     this.args.bigs = null;
   }
@@ -171,7 +171,7 @@ export class Parser {
     const multibulk = this.state !== INLINE;
     const wasCut =
       multibulk &&
-      !this.isBlind &&
+      this.zeroAt < 0 &&
       this.lineBytes > 0 &&
       this.buffer[this.used + this.lineBytes - 1] === CR;
     if (wasCut) {
@@ -183,8 +183,8 @@ export class Parser {
     let at = start;
     // Redis looks for the end of a line as C does: it never sees one behind a zero byte.
     while (at < end && chunk[at] !== stop && chunk[at] !== 0) at++;
-    if (at < end && chunk[at] === 0) this.isBlind = true;
-    if (this.isBlind) at = end;
+    if (at < end && chunk[at] === 0) this.zeroAt = at;
+    if (this.zeroAt >= 0) at = end;
     this.scanned += at - start;
     const found = at < end;
     const keep = found && (!multibulk || at + 1 < end) ? at : found ? at + 1 : at;

@@ -153,6 +153,13 @@ describe("the append-only log", needsOurs(), () => {
       writeFileSync(file, damaged);
       const result = await runZeroHop(args);
       assert.match(result.stderr, /Fatal error loading the DB, .*incr\.aof: .*, at offset \d+/);
+      writeFileSync(file, Buffer.from(bytes).fill(0, 500, 600));
+      assert.match((await runZeroHop(args)).stderr, /incr\.aof: there are zeros .* at offset \d+/);
+      // Zeros up to the end are a torn end, and no part of the value in which they begin.
+      writeFileSync(file, Buffer.from(bytes).fill(0, bytes.indexOf("99\r\n") + 1));
+      const zeroed = await start(folder, LOG);
+      assert.equal(await say(await zeroed.connect(), "LINDEX", "list", "-1"), '$"98"');
+      await zeroed.stop();
       removeFolder(folder);
     }));
 });
