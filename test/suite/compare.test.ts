@@ -29,7 +29,7 @@ function result(unit: string, cases: readonly [string, string][]): UnitResult {
 }
 
 const REASONS: Reasons = {
-  errors: [{ error: "unknown command '(sadd)'", category: "later type", reason: "sets" }],
+  errors: [{ error: "unknown command '(sadd)'", category: "modules", reason: "sets" }],
   cases: [
     { unit: "u", case: "/^MOVE", category: "leftovers", reason: "keys were left" },
     { unit: "u", case: "never", category: "ours", reason: "of no use", skip: true },
@@ -66,7 +66,7 @@ test("what redis-server passes and we do not is listed, with its reason or witho
     missing.map(({ name, reason }) => [name, reason?.category]),
     [
       ["twice", undefined],
-      ["set", "later type"],
+      ["set", "modules"],
       ["MOVE it", "leftovers"],
       ["not run", undefined],
     ],

@@ -10,14 +10,6 @@ import path from "node:path";
 import type { Mode } from "./options.ts";
 
 export const CATEGORIES = {
-  "later type": "needs a type of value that is not there yet",
-  scripting: "needs EVAL, FUNCTION or SCRIPT",
-  transactions: "needs MULTI, EXEC or WATCH",
-  "publish and subscribe": "needs channels, keyspace events or client tracking",
-  users: "needs ACL or passwords",
-  persistence: "needs snapshots or the append-only file",
-  replication: "needs a replica, a replication stream or MIGRATE",
-  cluster: "needs a cluster of processes",
   modules: "needs modules, which are C",
   "newer than 7.4": "shows what Redis 7.4 does not do",
   ours: "we do otherwise on purpose; docs/limits.md says so",
