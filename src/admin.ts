@@ -8,8 +8,8 @@ import { answer } from "./admin/routes.ts";
 import type { Config } from "./config/config.ts";
 import type { Visit } from "./console/site.ts";
 import { errorText } from "./env/config-host.ts";
-import { type HttpAnswer, type HttpRequest, makeHttpServer } from "./env/http-server.ts";
 import { onDemand } from "./env/on-demand.ts";
+import { type HttpAnswer, type HttpRequest, makeHttpServer } from "./env/sockets/http-server.ts";
 import { CONSOLE_IDLE_MS } from "./limits.ts";
 import type { AdminPort } from "./server/threads/supervisor.ts";
 

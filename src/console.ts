@@ -3,8 +3,8 @@ import { normalAddress } from "./client/addresses.ts";
 import type { Access } from "./client/peers.ts";
 import { quote, splitWords } from "./config/quoting.ts";
 import { Site } from "./console/site.ts";
-import { makeHttpServer } from "./env/http-server.ts";
 import { answerOnDemand } from "./env/on-demand.ts";
+import { makeHttpServer } from "./env/sockets/http-server.ts";
 import { systemTerminal, type Terminal } from "./env/terminal.ts";
 import { ACCESS_FLAGS, accessOf, Flags, Refusal } from "./tool/flags.ts";
 

@@ -2,7 +2,11 @@
  * What the admin port answers to what: metrics, whether the process is alive, whether it may be
  * sent clients. These take only GET and HEAD. The console answers for itself.
  */
-import { type HttpAnswer, type HttpRequest, refuseForeignHost } from "../env/http-server.ts";
+import {
+  type HttpAnswer,
+  type HttpRequest,
+  refuseForeignHost,
+} from "../env/sockets/http-server.ts";
 import { prefersOpenMetrics } from "./accept.ts";
 import type { Format } from "./metrics-page.ts";
 

@@ -1,5 +1,5 @@
 /** Addresses are texts as Redis writes them: `host:port`, IPv6 without brackets. */
-import type { Endpoint } from "../env/client-socket.ts";
+import type { Endpoint } from "../env/sockets/client-socket.ts";
 
 const DEFAULT_PORT = 6379;
 

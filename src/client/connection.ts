@@ -1,11 +1,12 @@
 /** A connection to a server: requests are pipelined, and replies come back in their order. */
+
+import { repeat } from "../env/client-time.ts";
 import {
   type ClientSocket,
   type Endpoint,
   openSocket,
   type TlsOptions,
-} from "../env/client-socket.ts";
-import { repeat } from "../env/client-time.ts";
+} from "../env/sockets/client-socket.ts";
 import { ReplyReader, type ServerReply } from "./reply-reader.ts";
 
 export type Word = string | Uint8Array | number | bigint;

@@ -1,5 +1,5 @@
 /** One logged-in connection for each server, opened on first use and again after it is lost. */
-import type { TlsOptions } from "../env/client-socket.ts";
+import type { TlsOptions } from "../env/sockets/client-socket.ts";
 import { parseAddress } from "./addresses.ts";
 import { ConnectionError } from "./client-errors.ts";
 import { Connection, type Word } from "./connection.ts";

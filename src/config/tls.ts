@@ -5,8 +5,8 @@
  */
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
-import { loadTls, type TlsContexts, type TlsIdentity } from "../env/tls-context.ts";
-import { type TlsRole, withTls } from "../env/tls-link.ts";
+import { loadTls, type TlsContexts, type TlsIdentity } from "../env/sockets/tls-context.ts";
+import { type TlsRole, withTls } from "../env/sockets/tls-link.ts";
 import type { Change, Config } from "./config.ts";
 
 type Log = (level: "warning", text: string) => void;

@@ -8,7 +8,11 @@ import { livePrimaries } from "../client/cluster-view.ts";
 import { type Access, Peers } from "../client/peers.ts";
 import { stringOf } from "../client/reply-values.ts";
 import { nowMs, repeat } from "../env/client-time.ts";
-import { type HttpAnswer, type HttpRequest, refuseForeignHost } from "../env/http-server.ts";
+import {
+  type HttpAnswer,
+  type HttpRequest,
+  refuseForeignHost,
+} from "../env/sockets/http-server.ts";
 import { CONSOLE_IDLE_MS } from "../limits.ts";
 import type { Words } from "../tool/cli/cli.ts";
 import { planOf } from "../tool/cluster/job.ts";

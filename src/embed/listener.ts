@@ -6,8 +6,13 @@
 
 import { errorText } from "../env/config-host.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
-import { type Listener as Listening, listenAt, listenTcp, listenUnix } from "../env/listen.ts";
-import { type AcceptedHandle, SocketLink } from "../env/socket-link.ts";
+import {
+  type Listener as Listening,
+  listenAt,
+  listenTcp,
+  listenUnix,
+} from "../env/sockets/listen.ts";
+import { type AcceptedHandle, SocketLink } from "../env/sockets/socket-link.ts";
 import { systemTimers } from "../env/system.ts";
 import { UNIX_PATH_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";

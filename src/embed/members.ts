@@ -107,7 +107,7 @@ export class Members {
     return Atomics.exchange(this.words, row * ROW_WORDS + RESERVED, 0);
   }
 
-  /** The words for blocks that are pinned; see keyspace/big-block. */
+  /** The words for blocks that are pinned; see keyspace/big-string. */
   pinned(row: number): Int32Array {
     return this.words.subarray(row * ROW_WORDS + PINNED, (row + 1) * ROW_WORDS);
   }

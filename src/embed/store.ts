@@ -2,7 +2,7 @@
  * The embedded store as an application sees it: an open handle, and views of its databases.
  */
 
-import { unixUrl } from "../env/unix-path.ts";
+import { unixUrl } from "../env/sockets/unix-path.ts";
 import type { CallHost } from "./call-host.ts";
 import { Caller } from "./caller.ts";
 import { checkOptions, checkPlace, kindOf, optionKinds } from "./checks.ts";

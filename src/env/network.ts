@@ -6,9 +6,9 @@
 import { getSystemErrorName } from "node:util";
 import { PORT_MAX } from "../limits.ts";
 import type { Link, LinkHandler } from "./env.ts";
-import { listenAt } from "./listen.ts";
-import { type AcceptedHandle, SocketLink } from "./socket-link.ts";
-import { binding } from "./stream-binding.ts";
+import { listenAt } from "./sockets/listen.ts";
+import { type AcceptedHandle, SocketLink } from "./sockets/socket-link.ts";
+import { binding } from "./sockets/stream-binding.ts";
 
 export type Place = { readonly host: string; readonly port: number };
 

@@ -18,9 +18,15 @@ import { compareToItem, StreamId } from "../structures/stream-id.ts";
 import { Table } from "../structures/table.ts";
 import { BlockCopy } from "./big-string-copy.ts";
 import type { Effects } from "./effects.ts";
+import {
+  LFU_INITIAL,
+  type LfuSettings,
+  lfuAccess,
+  lfuMinutes,
+  lruClock,
+} from "./eviction/last-use.ts";
 import { Interest } from "./interest.ts";
 import { KeyArgs } from "./key-args.ts";
-import { LFU_INITIAL, type LfuSettings, lfuAccess, lfuMinutes, lruClock } from "./last-use.ts";
 import { defaultThresholds, type Thresholds } from "./thresholds.ts";
 import { type ReadyKey, Waiters } from "./waiters.ts";
 

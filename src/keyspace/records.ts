@@ -17,8 +17,8 @@ import {
   STRING_LAST,
   TYPE_MASK,
 } from "../structures/record.ts";
+import { ACCESS_MASK } from "./eviction/last-use.ts";
 import { unitsOfValue } from "./large-value.ts";
-import { ACCESS_MASK } from "./last-use.ts";
 
 export class Records {
   /** The heap's views, by chunk. */

@@ -9,8 +9,8 @@ import {
   type HandleSender,
   PASS_CONNECTION,
   receiveHandles,
-} from "../env/handle-pipe.ts";
-import type { AcceptedHandle } from "../env/socket-link.ts";
+} from "../env/sockets/handle-pipe.ts";
+import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import type { Answerer, Asker, Topic } from "../server/threads/asks.ts";
 
 /** Numbers of connections that a pipe can carry. */

@@ -7,7 +7,7 @@ import {
   type ReplicationView,
   type WantedPart,
 } from "../commands/server/replication-host.ts";
-import type { AcceptedHandle } from "../env/socket-link.ts";
+import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import type { FileParts } from "../journal/file-parts.ts";
 import type { Journal } from "../journal/journal.ts";
 import type { FilePersistence } from "../journal/persistence.ts";

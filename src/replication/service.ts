@@ -10,8 +10,8 @@ import type {
   ReplicaWait,
   WantedPart,
 } from "../commands/server/replication-host.ts";
-import { RelayedLink } from "../env/relay.ts";
-import { type AcceptedHandle, SocketLink } from "../env/socket-link.ts";
+import { RelayedLink } from "../env/sockets/relay.ts";
+import { type AcceptedHandle, SocketLink } from "../env/sockets/socket-link.ts";
 import { fileParts } from "../journal/file-parts.ts";
 import { FilePersistence } from "../journal/persistence.ts";
 import type { Replication, ReplicationParts } from "../server/replication.ts";

@@ -26,8 +26,8 @@ import {
   NOT_NOW,
   NOTHING_LEFT,
   REMOVED,
-} from "../../keyspace/eviction.ts";
-import { ExpirySweep } from "../../keyspace/eviction-sweep.ts";
+} from "../../keyspace/eviction/eviction.ts";
+import { ExpirySweep } from "../../keyspace/eviction/sweep.ts";
 import { freeGarbageSlice, hasGarbage, type ShardLocks } from "../../keyspace/flush.ts";
 import { usedBytes } from "../../keyspace/roots.ts";
 import type { Store } from "../../keyspace/store.ts";

@@ -14,7 +14,7 @@ import type { Block, Session } from "../../commands/session.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import { quote } from "../../config/quoting.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
-import type { AcceptedHandle } from "../../env/socket-link.ts";
+import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { PARKED } from "../dispatch/outcome.ts";

@@ -1,6 +1,6 @@
 /** A session as the room sees it that replicates the dataset. */
 import type { SessionUser } from "../../commands/server/host.ts";
-import type { AcceptedHandle } from "../../env/socket-link.ts";
+import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
 
 /** A connection that has become a stream to a replica. It still takes requests. */
 export type StreamClient = {

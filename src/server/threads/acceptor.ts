@@ -8,15 +8,15 @@
  */
 import type { ListenError, ListenPlace } from "../../commands/server/host.ts";
 import type { Config } from "../../config/config.ts";
+import { writeLog } from "../../env/log.ts";
 import {
   type HandleSender,
   PASS_CONNECTION,
   PASS_LISTENER,
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
-} from "../../env/handle-pipe.ts";
-import { writeLog } from "../../env/log.ts";
-import type { AcceptedHandle } from "../../env/socket-link.ts";
+} from "../../env/sockets/handle-pipe.ts";
+import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
 import { systemTimers } from "../../env/system.ts";
 import { Stats } from "../../observe/counters.ts";
 import { allRows } from "../../observe/rows.ts";

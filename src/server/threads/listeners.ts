@@ -6,8 +6,8 @@ import type { Server } from "node:net";
 import { AUTO_PORT, type Config } from "../../config/config.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { entropy } from "../../env/entropy.ts";
-import { type Listener, listenTcp, listenUnix } from "../../env/listen.ts";
-import type { AcceptedHandle } from "../../env/socket-link.ts";
+import { type Listener, listenTcp, listenUnix } from "../../env/sockets/listen.ts";
+import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
 import {
   OWNER_PORT_TRIES,
   OWNER_PORTS_FROM,

@@ -15,8 +15,8 @@ import type { EndOptions } from "../../commands/server/host.ts";
 import type { ServerFacts } from "../../commands/session.ts";
 import type { Change, Config } from "../../config/config.ts";
 import { errorText } from "../../env/config-host.ts";
-import { HandleHub, type HandleSender } from "../../env/handle-pipe.ts";
 import { writeLog } from "../../env/log.ts";
+import { HandleHub, type HandleSender } from "../../env/sockets/handle-pipe.ts";
 import {
   collectGarbage,
   setProcessTitle,

@@ -24,6 +24,8 @@ import { type Change, Config } from "../../config/config.ts";
 import { acceptTls } from "../../config/tls.ts";
 import { systemConfigHost } from "../../env/config-host.ts";
 import type { Link, LoopUse } from "../../env/env.ts";
+import { writeLog } from "../../env/log.ts";
+import { type OomScoreFile, systemOomScore } from "../../env/oom-score.ts";
 import {
   adoptHandle,
   PASS_CONNECTION,
@@ -31,11 +33,9 @@ import {
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
   receiveHandles,
-} from "../../env/handle-pipe.ts";
-import { type ListeningHandle, takeConnections } from "../../env/listen.ts";
-import { writeLog } from "../../env/log.ts";
-import { type OomScoreFile, systemOomScore } from "../../env/oom-score.ts";
-import { type AcceptedHandle, SocketLink } from "../../env/socket-link.ts";
+} from "../../env/sockets/handle-pipe.ts";
+import { type ListeningHandle, takeConnections } from "../../env/sockets/listen.ts";
+import { type AcceptedHandle, SocketLink } from "../../env/sockets/socket-link.ts";
 import {
   block,
   collectGarbage,

@@ -3,8 +3,8 @@
  */
 import { Connection, errorOf, type Word } from "../../client/connection.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
-import type { TlsOptions } from "../../env/client-socket.ts";
 import type { Place } from "../../env/network.ts";
+import type { TlsOptions } from "../../env/sockets/client-socket.ts";
 import type { Terminal } from "../../env/terminal.ts";
 import type { CliOptions } from "./options.ts";
 

@@ -10,7 +10,7 @@ import {
 } from "../../../client/cluster-view.ts";
 import { bytesOf, itemsOf, stringOf } from "../../../client/reply-values.ts";
 import { type Range, slotsIn } from "../../../client/slot-ranges.ts";
-import { ipOf } from "../../../env/client-socket.ts";
+import { ipOf } from "../../../env/sockets/client-socket.ts";
 import { SLOTS } from "../../../limits.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { counted } from "../../wording.ts";

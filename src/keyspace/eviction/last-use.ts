@@ -9,7 +9,7 @@
  * All arithmetic is Redis's, also where a clock wraps. Changing the policy converts nothing: what
  * was written by the other one is read as if it were right, until the key is used again.
  */
-import type { RandomSource } from "../env/env.ts";
+import type { RandomSource } from "../../env/env.ts";
 
 export const ACCESS_MASK = 0xffffff;
 /** Counter of a new key, so that it is not the first to go. */

@@ -5,9 +5,9 @@
  * done with a shard once somebody has been round it in the last moment. Rounds over all shards are
  * at least FRESH_MS apart, and as far apart as keeps their cost below a fiftieth of the time.
  */
-import { expireSlice, isSwept } from "./expiry.ts";
-import type { ShardLocks } from "./flush.ts";
-import type { Store } from "./store.ts";
+import { expireSlice, isSwept } from "../expiry.ts";
+import type { ShardLocks } from "../flush.ts";
+import type { Store } from "../store.ts";
 
 /** A shard that was swept this recently is not swept again. */
 export const FRESH_MS = 100;

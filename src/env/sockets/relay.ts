@@ -3,8 +3,8 @@
  * ways over a channel of their own.
  */
 import { BroadcastChannel } from "node:worker_threads";
-import { randomHex } from "./entropy.ts";
-import type { Link, LinkHandler } from "./env.ts";
+import { randomHex } from "../entropy.ts";
+import type { Link, LinkHandler } from "../env.ts";
 
 type ToLink = Uint8Array | "pause" | "resume" | "end" | "destroy";
 /** A number says that so many more bytes have been sent. */

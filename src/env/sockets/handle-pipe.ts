@@ -8,7 +8,7 @@
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { getSystemErrorName } from "node:util";
-import { randomHex } from "./entropy.ts";
+import { randomHex } from "../entropy.ts";
 import { type ListeningHandle, listenPath } from "./listen.ts";
 import type { AcceptedHandle } from "./socket-link.ts";
 import { binding, lastWriteWasAsync, newWriteRequest } from "./stream-binding.ts";

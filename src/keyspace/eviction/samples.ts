@@ -5,18 +5,18 @@
  * To look at them is to wait for memory, so whatever is read of many of them is read in one short
  * loop of its own, in which those waits overlap.
  */
-import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
+import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import {
   drawExpiring,
   drawRecord,
   makeSamples,
   randomRun,
   type Samples,
-} from "../structures/table-samples.ts";
-import type { Database } from "./database.ts";
-import type { KeyWeights } from "./eviction-weights.ts";
+} from "../../structures/table-samples.ts";
+import type { Database } from "../database.ts";
+import type { Store } from "../store.ts";
 import { ACCESS_MASK } from "./last-use.ts";
-import type { Store } from "./store.ts";
+import type { KeyWeights } from "./weights.ts";
 
 /** Of the keys of a shard at most an eighth is drawn at once. */
 const SHARD_PART_SHIFT = 3;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect } from "node:net";
 import { type TestContext, test } from "node:test";
-import { HTTP_CONNECTION_REQUESTS_MAX } from "../limits.ts";
+import { HTTP_CONNECTION_REQUESTS_MAX } from "../../limits.ts";
 import { type Answerer, makeHttpServer } from "./http-server.ts";
 
 async function serve(

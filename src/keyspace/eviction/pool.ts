@@ -11,8 +11,8 @@ export const POOL_SIZE = 16;
 export class EvictionPool {
   length = 0;
   /**
-   * Entries, the best one last: the first `length` of these are in use. So a change moves bytes, and
-   * what an entry says stays where it is.
+   * Entries, the best one last: the first `length` of these are in use. So a change moves bytes,
+   * and what an entry says stays where it is.
    */
   readonly order: Uint8Array = Uint8Array.from({ length: POOL_SIZE }, (_, i) => i);
   // By entry.

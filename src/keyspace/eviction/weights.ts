@@ -11,8 +11,8 @@
  *
  * What is drawn may be gone then, which the caller sees.
  */
-import type { Database } from "./database.ts";
-import type { Store } from "./store.ts";
+import type { Database } from "../database.ts";
+import type { Store } from "../store.ts";
 
 /** The sums of a shard are good for this many draws at least. */
 const SLOT_DRAWS_MIN = 4;
@@ -87,8 +87,8 @@ export class KeyWeights {
   }
 
   /**
-   * A slot of what `draw` chose, -1 if it has no keys any more. The slot may have lost its keys; then
-   * `forgetSlots` makes the next draw read anew. The shard is locked.
+   * A slot of what `draw` chose, -1 if it has no keys any more. The slot may have lost its keys;
+   * then `forgetSlots` makes the next draw read anew. The shard is locked.
    */
   drawSlot(): number {
     const { store } = this;

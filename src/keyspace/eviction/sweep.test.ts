@@ -1,10 +1,10 @@
 /** Sweeps remove all that has expired, by slices, and pause in proportion to what they cost. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { freeLocks, keyStore } from "../commands/generic/test-keys.ts";
-import type { TestStore } from "../commands/test-store.ts";
-import { ExpirySweep, FRESH_MS } from "./eviction-sweep.ts";
-import { isSwept } from "./expiry.ts";
+import { freeLocks, keyStore } from "../../commands/generic/test-keys.ts";
+import type { TestStore } from "../../commands/test-store.ts";
+import { isSwept } from "../expiry.ts";
+import { ExpirySweep, FRESH_MS } from "./sweep.ts";
 
 function fill(t: TestStore, keys: number): void {
   for (let i = 0; i < keys; i++) {

@@ -14,7 +14,7 @@ import {
   HTTP_IDLE_MS,
   HTTP_REQUEST_MS,
   HTTP_SEND_MS,
-} from "../limits.ts";
+} from "../../limits.ts";
 
 export type HttpRequest = {
   readonly method: string;

@@ -12,14 +12,14 @@
  * evicted.
  */
 
-import { FLAG_EXPIRY } from "../structures/record.ts";
-import type { Database } from "./database.ts";
-import { EvictionPool } from "./eviction-pool.ts";
-import { EvictionSamples } from "./eviction-samples.ts";
-import { KeyWeights } from "./eviction-weights.ts";
-import type { ShardLocks } from "./flush.ts";
+import { FLAG_EXPIRY } from "../../structures/record.ts";
+import type { Database } from "../database.ts";
+import type { ShardLocks } from "../flush.ts";
+import type { Store } from "../store.ts";
 import { frequencyAt, idleSeconds, LFU_MAX, lfuMinutes } from "./last-use.ts";
-import type { Store } from "./store.ts";
+import { EvictionPool } from "./pool.ts";
+import { EvictionSamples } from "./samples.ts";
+import { KeyWeights } from "./weights.ts";
 
 /** Outcomes of `removeSome`. */
 export const REMOVED = 1;

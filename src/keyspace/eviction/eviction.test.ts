@@ -1,11 +1,11 @@
 /** What each policy evicts, in which order, and what it leaves alone. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { Random, seedText, testSeed } from "../../test/support/random.ts";
-import { freeGarbage, freeLocks, keyStore } from "../commands/generic/test-keys.ts";
-import { integer, type TestStore } from "../commands/test-store.ts";
+import { Random, seedText, testSeed } from "../../../test/support/random.ts";
+import { freeGarbage, freeLocks, keyStore } from "../../commands/generic/test-keys.ts";
+import { integer, type TestStore } from "../../commands/test-store.ts";
+import type { ShardLocks } from "../flush.ts";
 import { Eviction, evictionPolicy, NOT_NOW, NOTHING_LEFT, REMOVED } from "./eviction.ts";
-import type { ShardLocks } from "./flush.ts";
 
 const ALLKEYS = ["allkeys-lru", "allkeys-lfu", "allkeys-random"];
 const VOLATILE = ["volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl"];

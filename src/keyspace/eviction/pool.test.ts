@@ -1,8 +1,8 @@
 /** The pool against a naive one: a list that is sorted and cut after every candidate. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Random, seedText, testSeed } from "../../test/support/random.ts";
-import { EvictionPool, POOL_SIZE } from "./eviction-pool.ts";
+import { Random, seedText, testSeed } from "../../../test/support/random.ts";
+import { EvictionPool, POOL_SIZE } from "./pool.ts";
 
 type Candidate = {
   score: number;

@@ -5,9 +5,9 @@
  */
 import { Duplex } from "node:stream";
 import type { SecureContext, TLSSocket } from "node:tls";
-import type { Link, LinkHandler } from "./env.ts";
+import type { Link, LinkHandler } from "../env.ts";
+import { systemTimers } from "../system.ts";
 import { relayFrom } from "./relay.ts";
-import { systemTimers } from "./system.ts";
 
 const HANDSHAKE_MS = 30_000;
 

@@ -1,7 +1,7 @@
 /** Clocks and counters of use against a naive model of Redis's arithmetic. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Random, seedText, testSeed } from "../../test/support/random.ts";
+import { Random, seedText, testSeed } from "../../../test/support/random.ts";
 import {
   frequencyAt,
   idleSeconds,

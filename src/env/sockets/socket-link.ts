@@ -10,7 +10,7 @@
  */
 import { readSync } from "node:fs";
 import { Socket } from "node:net";
-import type { Link, LinkHandler } from "./env.ts";
+import type { Link, LinkHandler } from "../env.ts";
 import {
   lastWriteFailed,
   lastWriteWasAsync,
