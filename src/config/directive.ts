@@ -70,6 +70,9 @@ export type Directive = {
   differs?: string;
 };
 
+/** A directive as it is written: it is live and works unless it says otherwise. */
+export type DirectiveSpec = Omit<Directive, "set" | "support"> & Partial<Directive>;
+
 /** What CONFIG SET or a line says, by a type: the words that it is to read. */
 export function parseWords(
   type: ValueType,

@@ -3,7 +3,7 @@
  * command line, files, the environment and `docs/reference/config.md` all read this one list.
  */
 import { lowerText } from "../base/bytes.ts";
-import type { Directive } from "./directive.ts";
+import type { Directive, DirectiveSpec } from "./directive.ts";
 import { CLUSTER, CORES, OWNERS, QUORUM, SCOPES } from "./directives/cluster.ts";
 import { ENCODING, LATENCY, MEMORY } from "./directives/memory.ts";
 import { NETWORK, TLS } from "./directives/network.ts";
@@ -13,24 +13,28 @@ import { REPLICATION, SECURITY } from "./directives/replication.ts";
 
 export type Family = { title: string; rows: readonly Directive[] };
 
+function family(title: string, specs: readonly DirectiveSpec[]): Family {
+  return { title, rows: specs.map((spec) => ({ set: "live", support: "works", ...spec })) };
+}
+
 export const FAMILIES: readonly Family[] = [
-  { title: "Network", rows: NETWORK },
-  { title: "Threads and memory chunks", rows: CORES },
-  { title: "Shard owners", rows: OWNERS },
-  { title: "Memory, expiry and eviction", rows: MEMORY },
-  { title: "Encodings", rows: ENCODING },
-  { title: "Process and logs", rows: PROCESS },
-  { title: "Latency", rows: LATENCY },
-  { title: "Users", rows: SECURITY },
-  { title: "Persistence", rows: PERSISTENCE },
-  { title: "Replication", rows: REPLICATION },
-  { title: "Redis Cluster", rows: CLUSTER },
-  { title: "Quorum", rows: QUORUM },
-  { title: "Scopes", rows: SCOPES },
-  { title: "TLS", rows: TLS },
+  family("Network", NETWORK),
+  family("Threads and memory chunks", CORES),
+  family("Shard owners", OWNERS),
+  family("Memory, expiry and eviction", MEMORY),
+  family("Encodings", ENCODING),
+  family("Process and logs", PROCESS),
+  family("Latency", LATENCY),
+  family("Users", SECURITY),
+  family("Persistence", PERSISTENCE),
+  family("Replication", REPLICATION),
+  family("Redis Cluster", CLUSTER),
+  family("Quorum", QUORUM),
+  family("Scopes", SCOPES),
+  family("TLS", TLS),
 ];
 
-export const DIRECTIVES: readonly Directive[] = FAMILIES.flatMap((family) => family.rows);
+export const DIRECTIVES: readonly Directive[] = FAMILIES.flatMap(({ rows }) => rows);
 
 /** A name a directive can be given by. An alias is shown and named in errors as itself. */
 export type Named = { name: string; row: Directive };

@@ -8,7 +8,7 @@ import {
   SPAN_BYTES,
   THREADS_MAX,
 } from "../../limits.ts";
-import type { Directive } from "../directive.ts";
+import type { DirectiveSpec } from "../directive.ts";
 import {
   bindAddresses,
   hostnameError,
@@ -31,13 +31,12 @@ import {
   yesNo,
 } from "../value-types.ts";
 
-export const CLUSTER: readonly Directive[] = [
+export const CLUSTER: readonly DirectiveSpec[] = [
   {
     name: "cluster-enabled",
     type: yesNo,
     default: "no",
     set: "fixed",
-    support: "works",
     summary: "Makes the process a node of a Redis Cluster.",
   },
   {
@@ -45,7 +44,6 @@ export const CLUSTER: readonly Directive[] = [
     type: text(),
     default: "nodes.conf",
     set: "fixed",
-    support: "works",
     summary: "File of the node's view of the cluster, in dir.",
   },
   {
@@ -53,23 +51,18 @@ export const CLUSTER: readonly Directive[] = [
     type: integer(0, PORT_MAX),
     default: "0",
     set: "fixed",
-    support: "works",
     summary: "Port of the cluster bus; 0 is port + 10000, or any where port is auto.",
   },
   {
     name: "cluster-announce-ip",
     type: optionalText,
     default: "",
-    set: "live",
-    support: "works",
     summary: "Address shown to cluster clients.",
   },
   {
     name: "cluster-announce-hostname",
     type: text({ emptyIsUnset: true, check: hostnameError }),
     default: "",
-    set: "live",
-    support: "works",
     summary:
       "Host name shown to cluster clients; used in redirections if " +
       "cluster-preferred-endpoint-type is hostname.",
@@ -78,56 +71,42 @@ export const CLUSTER: readonly Directive[] = [
     name: "cluster-announce-human-nodename",
     type: text({ emptyIsUnset: true, check: nodeNameError }),
     default: "",
-    set: "live",
-    support: "works",
     summary: "Name of the node in logs.",
   },
   {
     name: "cluster-preferred-endpoint-type",
     type: oneOf(["ip", "hostname", "unknown-endpoint"]),
     default: "ip",
-    set: "live",
-    support: "works",
     summary: "Which of address and host name cluster clients are sent to.",
   },
   {
     name: "cluster-announce-port",
     type: integer(0, PORT_MAX),
     default: "0",
-    set: "live",
-    support: "works",
     summary: "Port shown to cluster clients; 0 is the real one.",
   },
   {
     name: "cluster-announce-tls-port",
     type: integer(0, PORT_MAX),
     default: "0",
-    set: "live",
-    support: "works",
     summary: "TLS port shown to cluster clients; 0 is the real one.",
   },
   {
     name: "cluster-announce-bus-port",
     type: integer(0, PORT_MAX),
     default: "0",
-    set: "live",
-    support: "works",
     summary: "Bus port shown to cluster nodes; 0 is the real one.",
   },
   {
     name: "cluster-node-timeout",
     type: integer(0, INT64_MAX),
     default: "15000",
-    set: "live",
-    support: "works",
     summary: "Milliseconds of silence after which a node is taken for failed.",
   },
   {
     name: "failover-on-crash",
     type: yesNo,
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "A replica with proof that its primary's process has ended asks for votes at once.",
     differs: "Ours.",
   },
@@ -135,8 +114,6 @@ export const CLUSTER: readonly Directive[] = [
     name: "cluster-slot-migration-write-pause-timeout",
     type: integer(0, INT64_MAX),
     default: "10000",
-    set: "live",
-    support: "works",
     summary: "Milliseconds after which the hand-over of CLUSTER MIGRATION is given up.",
     differs: "The destination's value counts.",
   },
@@ -144,8 +121,6 @@ export const CLUSTER: readonly Directive[] = [
     name: "cluster-ping-interval",
     type: integer(0, INT64_MAX),
     default: "0",
-    set: "live",
-    support: "works",
     hidden: true,
     summary: "Milliseconds between pings of a node. For tests.",
   },
@@ -154,32 +129,24 @@ export const CLUSTER: readonly Directive[] = [
     alias: "cluster-slave-validity-factor",
     type: integer(0, INT_MAX),
     default: "10",
-    set: "live",
-    support: "works",
     summary: "How stale a replica may be to take over.",
   },
   {
     name: "cluster-migration-barrier",
     type: integer(0, INT_MAX),
     default: "1",
-    set: "live",
-    support: "works",
     summary: "Replicas that a master keeps when others move away.",
   },
   {
     name: "cluster-allow-replica-migration",
     type: yesNo,
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "Replicas move to masters that have none.",
   },
   {
     name: "cluster-require-full-coverage",
     type: yesNo,
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "Stops the cluster while a slot has no owner.",
   },
   {
@@ -187,43 +154,34 @@ export const CLUSTER: readonly Directive[] = [
     alias: "cluster-slave-no-failover",
     type: yesNo,
     default: "no",
-    set: "live",
-    support: "works",
     summary: "This replica never takes over by itself.",
   },
   {
     name: "cluster-allow-reads-when-down",
     type: yesNo,
     default: "no",
-    set: "live",
-    support: "works",
     summary: "Answers reads while the cluster is down.",
   },
   {
     name: "cluster-allow-pubsubshard-when-down",
     type: yesNo,
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "Serves sharded channels while the cluster is down.",
   },
   {
     name: "cluster-link-sendbuf-limit",
     type: memory(0, UINT64_MAX),
     default: "0",
-    set: "live",
-    support: "works",
     summary: "Bytes waiting on a link of the bus beyond which it is closed; 0 is no bound.",
   },
 ];
 
-export const CORES: readonly Directive[] = [
+export const CORES: readonly DirectiveSpec[] = [
   {
     name: "threads",
     type: integerOrAuto(1, THREADS_MAX),
     default: "auto",
     set: "fixed",
-    support: "works",
     summary: "Threads that serve clients; auto is one for each processor that may be used.",
   },
   {
@@ -231,7 +189,6 @@ export const CORES: readonly Directive[] = [
     type: powerOfTwoOrAuto(SHARDS_MIN, SHARDS_MAX),
     default: "auto",
     set: "fixed",
-    support: "works",
     summary: "Parts of the keyspace with a lock each; auto is 16 a thread and at least 64.",
   },
   {
@@ -239,7 +196,6 @@ export const CORES: readonly Directive[] = [
     type: memoryInSteps(CHUNK_BYTES_MIN, CHUNK_BYTES_MAX, SPAN_BYTES),
     default: "1073741824",
     set: "fixed",
-    support: "works",
     summary: "Size of the pieces in which memory is taken from the system; there are at most 32.",
   },
   {
@@ -247,26 +203,22 @@ export const CORES: readonly Directive[] = [
     type: integerOrAuto(0, PORT_MAX),
     default: "0",
     set: "fixed",
-    support: "works",
     summary: "HTTP port on loopback for metrics, health and the console; 0 listens on none.",
   },
   {
     name: "admin-console",
     type: oneOf(["no", "read", "write"]),
     default: "read",
-    set: "live",
-    support: "works",
     summary: "Whether the admin port serves the console, and whether that may change anything.",
   },
 ];
 
-export const OWNERS: readonly Directive[] = [
+export const OWNERS: readonly DirectiveSpec[] = [
   {
     name: "shard-owners",
     type: ownerCount,
     default: "no",
     set: "fixed",
-    support: "works",
     summary:
       "Masters that the process shows as a cluster, each on its own port; yes is one a thread.",
   },
@@ -275,7 +227,6 @@ export const OWNERS: readonly Directive[] = [
     type: integerOrAuto(0, PORT_MAX),
     default: "0",
     set: "fixed",
-    support: "works",
     summary:
       "Port of the first owner, the others follow; 0 is port + 1, or a free block of its own " +
       "where port is auto.",
@@ -284,24 +235,18 @@ export const OWNERS: readonly Directive[] = [
     name: "shard-owners-announce-port",
     type: integer(0, PORT_MAX),
     default: "0",
-    set: "live",
-    support: "works",
     summary: "Port of the first owner as shown to clients; 0 is the real one.",
   },
   {
     name: "shard-owners-cross-slot",
     type: yesNo,
     default: "no",
-    set: "live",
-    support: "works",
     summary: "Serves commands whose keys are in several slots, instead of CROSSSLOT.",
   },
   {
     name: "shard-owners-keyspace",
     type: oneOf(["own", "all"]),
     default: "own",
-    set: "live",
-    support: "works",
     summary: "What DBSIZE, SCAN, FLUSHALL and the like see on an owner's port.",
   },
   {
@@ -314,13 +259,12 @@ export const OWNERS: readonly Directive[] = [
   },
 ];
 
-export const QUORUM: readonly Directive[] = [
+export const QUORUM: readonly DirectiveSpec[] = [
   {
     name: "quorum-node-id",
     type: text({ emptyIsUnset: true, check: memberNameError }),
     default: "",
     set: "fixed",
-    support: "works",
     summary: "Name of this member: 1 to 32 letters, digits, dots, hyphens and underscores.",
   },
   {
@@ -328,7 +272,6 @@ export const QUORUM: readonly Directive[] = [
     type: optionalText,
     default: "",
     set: "fixed",
-    support: "works",
     summary: "All members, as id@host:port or id@host:port@quorum-port, with commas between.",
   },
   {
@@ -336,7 +279,6 @@ export const QUORUM: readonly Directive[] = [
     type: integer(0, PORT_MAX),
     default: "0",
     set: "fixed",
-    support: "works",
     summary: "Port for the other members; 0 is port + 200.",
   },
   {
@@ -344,7 +286,6 @@ export const QUORUM: readonly Directive[] = [
     type: bindAddresses,
     default: "",
     set: "fixed",
-    support: "works",
     summary: "Addresses of quorum-port; by default those of bind.",
   },
   {
@@ -352,7 +293,6 @@ export const QUORUM: readonly Directive[] = [
     type: optionalText,
     default: "",
     set: "fixed",
-    support: "works",
     sensitive: true,
     summary: "Secret that members prove to each other.",
   },
@@ -361,7 +301,6 @@ export const QUORUM: readonly Directive[] = [
     type: integer(20, 10000),
     default: "200",
     set: "fixed",
-    support: "works",
     summary: "Milliseconds between heartbeats.",
   },
   {
@@ -369,7 +308,6 @@ export const QUORUM: readonly Directive[] = [
     type: integer(200, 600000),
     default: "5000",
     set: "fixed",
-    support: "works",
     summary: "Milliseconds of silence after which a member is down.",
   },
   {
@@ -377,7 +315,6 @@ export const QUORUM: readonly Directive[] = [
     type: integer(50, 60000),
     default: "3000",
     set: "fixed",
-    support: "works",
     summary: "Milliseconds after which an election is tried again.",
   },
   {
@@ -385,26 +322,22 @@ export const QUORUM: readonly Directive[] = [
     type: yesNo,
     default: "no",
     set: "fixed",
-    support: "works",
     summary: "TLS between members.",
   },
 ];
 
-export const SCOPES: readonly Directive[] = [
+export const SCOPES: readonly DirectiveSpec[] = [
   {
     name: "scopes",
     type: optionalText,
     default: "",
     set: "fixed",
-    support: "works",
     summary: "Key prefixes with their writers, as prefix=writer|fallback, with commas between.",
   },
   {
     name: "scope-quiesce-ms",
     type: integer(1, INT_MAX),
     default: "5000",
-    set: "live",
-    support: "works",
     summary: "Longest silence at the end of a move, in milliseconds.",
   },
   {
@@ -412,7 +345,6 @@ export const SCOPES: readonly Directive[] = [
     type: text(),
     default: "all",
     set: "fixed",
-    support: "works",
     summary: "Whose scopes this member replicates: all, none, or names with commas between.",
   },
 ];

@@ -1,6 +1,6 @@
 /** Directives about memory, databases, expiry, eviction, encodings and measuring. */
 import { DATABASES_MAX, HZ_MAX, HZ_MIN } from "../../limits.ts";
-import type { Directive } from "../directive.ts";
+import type { DirectiveSpec } from "../directive.ts";
 import { defragError, keyspaceEvents, percentiles } from "../special-types.ts";
 import {
   cappedInteger,
@@ -15,13 +15,11 @@ import {
   yesNoUnless,
 } from "../value-types.ts";
 
-export const MEMORY: readonly Directive[] = [
+export const MEMORY: readonly DirectiveSpec[] = [
   {
     name: "maxmemory",
     type: memory(0, UINT64_MAX),
     default: "0",
-    set: "live",
-    support: "works",
     summary:
       "Bytes for data: INFO used_memory. At this many, keys are evicted by maxmemory-policy; if none " +
       "can be, writes are answered with -OOM. 0 is no bound.",
@@ -39,8 +37,6 @@ export const MEMORY: readonly Directive[] = [
       "noeviction",
     ]),
     default: "noeviction",
-    set: "live",
-    support: "works",
     summary:
       "What is evicted when maxmemory is reached: of allkeys or of volatile, those with an expiry, " +
       "the least recently (lru) or least frequently (lfu) used, the nearest to expire (ttl), or any.",
@@ -49,16 +45,12 @@ export const MEMORY: readonly Directive[] = [
     name: "maxmemory-samples",
     type: integer(1, 64),
     default: "5",
-    set: "live",
-    support: "works",
     summary: "Keys drawn and compared for each that is evicted.",
   },
   {
     name: "maxmemory-eviction-tenacity",
     type: integer(0, 100),
     default: "10",
-    set: "live",
-    support: "works",
     summary:
       "How long one command may evict: 50 microseconds a step up to 10, 15% more for each step " +
       "beyond, without end at 100.",
@@ -68,15 +60,12 @@ export const MEMORY: readonly Directive[] = [
     type: integer(1, DATABASES_MAX),
     default: "16",
     set: "fixed",
-    support: "works",
     summary: "Databases that SELECT can reach.",
   },
   {
     name: "active-expire-effort",
     type: integer(1, 10),
     default: "1",
-    set: "live",
-    support: "works",
     summary:
       "How eagerly expired keys are looked for: milliseconds of each round of background work.",
   },
@@ -84,15 +73,12 @@ export const MEMORY: readonly Directive[] = [
     name: "hz",
     type: cappedInteger(BigInt(HZ_MIN), BigInt(HZ_MAX)),
     default: "10",
-    set: "live",
-    support: "works",
     summary: "Rounds of background work in a second.",
   },
   {
     name: "dynamic-hz",
     type: yesNo,
     default: "yes",
-    set: "live",
     support: "accepted",
     summary: "Raises hz with the number of clients.",
   },
@@ -100,7 +86,6 @@ export const MEMORY: readonly Directive[] = [
     name: "activerehashing",
     type: yesNo,
     default: "yes",
-    set: "live",
     support: "accepted",
     summary: "Grows tables in the background; tables here grow a segment at a time.",
   },
@@ -108,23 +93,18 @@ export const MEMORY: readonly Directive[] = [
     name: "lfu-log-factor",
     type: integer(0, INT_MAX),
     default: "10",
-    set: "live",
-    support: "works",
     summary: "How slowly the counter of uses saturates, with an lfu policy.",
   },
   {
     name: "lfu-decay-time",
     type: integer(0, INT_MAX),
     default: "1",
-    set: "live",
-    support: "works",
     summary: "Minutes without use after which the counter falls by one; 0 is never.",
   },
   {
     name: "lazyfree-lazy-eviction",
     type: yesNo,
     default: "no",
-    set: "live",
     support: "accepted",
     summary: "Frees evicted values later. Here they are freed at once, which takes no time.",
   },
@@ -132,7 +112,6 @@ export const MEMORY: readonly Directive[] = [
     name: "lazyfree-lazy-expire",
     type: yesNo,
     default: "no",
-    set: "live",
     support: "accepted",
     summary: "Frees expired values later, which is always so here.",
   },
@@ -140,7 +119,6 @@ export const MEMORY: readonly Directive[] = [
     name: "lazyfree-lazy-server-del",
     type: yesNo,
     default: "no",
-    set: "live",
     support: "accepted",
     summary: "Frees overwritten values later, which is always so here.",
   },
@@ -148,7 +126,6 @@ export const MEMORY: readonly Directive[] = [
     name: "lazyfree-lazy-user-del",
     type: yesNo,
     default: "no",
-    set: "live",
     support: "accepted",
     summary: "DEL frees later as UNLINK, which is always so here.",
   },
@@ -156,7 +133,6 @@ export const MEMORY: readonly Directive[] = [
     name: "lazyfree-lazy-user-flush",
     type: yesNo,
     default: "no",
-    set: "live",
     support: "accepted",
     summary: "FLUSHALL, FLUSHDB and FUNCTION FLUSH free later, which is always so here.",
   },
@@ -164,7 +140,6 @@ export const MEMORY: readonly Directive[] = [
     name: "tracking-table-max-keys",
     type: integer(0, INT64_MAX),
     default: "1000000",
-    set: "live",
     support: "accepted",
     summary: "Keys remembered for client-side caches.",
   },
@@ -172,15 +147,12 @@ export const MEMORY: readonly Directive[] = [
     name: "notify-keyspace-events",
     type: keyspaceEvents,
     default: "",
-    set: "live",
-    support: "works",
     summary: "Events published about keys.",
   },
   {
     name: "activedefrag",
     type: yesNoUnless(defragError),
     default: "no",
-    set: "live",
     support: "accepted",
     summary: "Moves blocks to close gaps in the heap.",
   },
@@ -188,7 +160,6 @@ export const MEMORY: readonly Directive[] = [
     name: "active-defrag-cycle-min",
     type: integer(1, 99),
     default: "1",
-    set: "live",
     support: "accepted",
     summary: "Least effort of active defragmentation, in percent.",
   },
@@ -196,7 +167,6 @@ export const MEMORY: readonly Directive[] = [
     name: "active-defrag-cycle-max",
     type: integer(1, 99),
     default: "25",
-    set: "live",
     support: "accepted",
     summary: "Most effort of active defragmentation, in percent.",
   },
@@ -204,7 +174,6 @@ export const MEMORY: readonly Directive[] = [
     name: "active-defrag-threshold-lower",
     type: integer(0, 1000),
     default: "10",
-    set: "live",
     support: "accepted",
     summary: "Fragmentation that starts defragmentation, in percent.",
   },
@@ -212,7 +181,6 @@ export const MEMORY: readonly Directive[] = [
     name: "active-defrag-threshold-upper",
     type: integer(0, 1000),
     default: "100",
-    set: "live",
     support: "accepted",
     summary: "Fragmentation that needs the most effort, in percent.",
   },
@@ -220,7 +188,6 @@ export const MEMORY: readonly Directive[] = [
     name: "active-defrag-ignore-bytes",
     type: memory(1, INT64_MAX),
     default: "104857600",
-    set: "live",
     support: "accepted",
     summary: "Waste below which nothing is defragmented.",
   },
@@ -228,7 +195,6 @@ export const MEMORY: readonly Directive[] = [
     name: "active-defrag-max-scan-fields",
     type: integer(1, INT64_MAX),
     default: "1000",
-    set: "live",
     support: "accepted",
     summary: "Elements beyond which a value is defragmented apart.",
   },
@@ -236,7 +202,6 @@ export const MEMORY: readonly Directive[] = [
     name: "jemalloc-bg-thread",
     type: yesNo,
     default: "yes",
-    set: "live",
     support: "accepted",
     summary: "Lets Redis's allocator work in a thread of its own.",
   },
@@ -258,14 +223,12 @@ export const MEMORY: readonly Directive[] = [
   },
 ];
 
-export const ENCODING: readonly Directive[] = [
+export const ENCODING: readonly DirectiveSpec[] = [
   {
     name: "hash-max-listpack-entries",
     alias: "hash-max-ziplist-entries",
     type: integer(0, INT64_MAX),
     default: "512",
-    set: "live",
-    support: "works",
     summary: "Fields up to which a hash is a listpack.",
   },
   {
@@ -273,8 +236,6 @@ export const ENCODING: readonly Directive[] = [
     alias: "hash-max-ziplist-value",
     type: memory(0, INT64_MAX),
     default: "64",
-    set: "live",
-    support: "works",
     summary: "Bytes of a field or value up to which a hash is a listpack.",
   },
   {
@@ -282,15 +243,12 @@ export const ENCODING: readonly Directive[] = [
     alias: "list-max-ziplist-size",
     type: integer(INT_MIN, INT_MAX),
     default: "-2",
-    set: "live",
-    support: "works",
     summary: "Elements up to which a list is a listpack; -1 to -5 are 4, 8, 16, 32 and 64 KiB.",
   },
   {
     name: "list-compress-depth",
     type: integer(0, INT_MAX),
     default: "0",
-    set: "live",
     support: "accepted",
     summary: "Nodes at each end of a list that are not compressed; 0 compresses none.",
   },
@@ -298,24 +256,18 @@ export const ENCODING: readonly Directive[] = [
     name: "set-max-intset-entries",
     type: integer(0, INT64_MAX),
     default: "512",
-    set: "live",
-    support: "works",
     summary: "Members up to which a set of integers is an intset.",
   },
   {
     name: "set-max-listpack-entries",
     type: integer(0, INT64_MAX),
     default: "128",
-    set: "live",
-    support: "works",
     summary: "Members up to which a set is a listpack.",
   },
   {
     name: "set-max-listpack-value",
     type: integer(0, INT64_MAX),
     default: "64",
-    set: "live",
-    support: "works",
     summary: "Bytes of a member up to which a set is a listpack.",
   },
   {
@@ -323,8 +275,6 @@ export const ENCODING: readonly Directive[] = [
     alias: "zset-max-ziplist-entries",
     type: integer(0, INT64_MAX),
     default: "128",
-    set: "live",
-    support: "works",
     summary: "Members up to which a sorted set is a listpack.",
   },
   {
@@ -332,59 +282,45 @@ export const ENCODING: readonly Directive[] = [
     alias: "zset-max-ziplist-value",
     type: memory(0, INT64_MAX),
     default: "64",
-    set: "live",
-    support: "works",
     summary: "Bytes of a member up to which a sorted set is a listpack.",
   },
   {
     name: "hll-sparse-max-bytes",
     type: memory(0, INT64_MAX),
     default: "3000",
-    set: "live",
-    support: "works",
     summary: "Bytes up to which a HyperLogLog is sparse.",
   },
   {
     name: "stream-node-max-bytes",
     type: memory(0, INT64_MAX),
     default: "4096",
-    set: "live",
-    support: "works",
     summary: "Bytes of a stream's node; 0 is no bound.",
   },
   {
     name: "stream-node-max-entries",
     type: integer(0, INT64_MAX),
     default: "100",
-    set: "live",
-    support: "works",
     summary: "Entries of a stream's node; 0 is no bound.",
   },
 ];
 
-export const LATENCY: readonly Directive[] = [
+export const LATENCY: readonly DirectiveSpec[] = [
   {
     name: "latency-monitor-threshold",
     type: integer(0, INT64_MAX),
     default: "0",
-    set: "live",
-    support: "works",
     summary: "Milliseconds above which an event is remembered for LATENCY; 0 is never.",
   },
   {
     name: "latency-tracking",
     type: yesNo,
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "Keeps a distribution of latencies for each command.",
   },
   {
     name: "latency-tracking-info-percentiles",
     type: percentiles,
     default: "50 99 99.9",
-    set: "live",
-    support: "works",
     summary: "Percentiles of latency in INFO.",
   },
 ];

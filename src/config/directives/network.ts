@@ -1,6 +1,6 @@
 /** Directives about listening, connections and their buffers, and TLS. */
 import { PORT_MAX } from "../../limits.ts";
-import type { Directive } from "../directive.ts";
+import type { DirectiveSpec } from "../directive.ts";
 import { bindAddresses, outputBufferLimits } from "../special-types.ts";
 import {
   INT_MAX,
@@ -16,13 +16,11 @@ import {
   yesNo,
 } from "../value-types.ts";
 
-export const NETWORK: readonly Directive[] = [
+export const NETWORK: readonly DirectiveSpec[] = [
   {
     name: "port",
     type: integerOrAuto(0, PORT_MAX),
     default: "6379",
-    set: "live",
-    support: "works",
     summary: "TCP port. 0 listens on none, auto lets the system choose one.",
     differs: "auto is ours, at the start only.",
   },
@@ -30,8 +28,6 @@ export const NETWORK: readonly Directive[] = [
     name: "bind",
     type: bindAddresses,
     default: "* -::*",
-    set: "live",
-    support: "works",
     summary: "Addresses to listen on, IPv4 or IPv6, wildcards included. An empty text is none.",
     differs: "With shard owners at the start only.",
   },
@@ -39,7 +35,6 @@ export const NETWORK: readonly Directive[] = [
     name: "bind-source-addr",
     type: optionalText,
     default: "",
-    set: "live",
     support: "default",
     summary: "Local address of connections to a master or to cluster nodes.",
   },
@@ -48,7 +43,6 @@ export const NETWORK: readonly Directive[] = [
     type: optionalText,
     default: "",
     set: "fixed",
-    support: "works",
     summary: "Path of a unix socket to listen on.",
   },
   {
@@ -56,7 +50,6 @@ export const NETWORK: readonly Directive[] = [
     type: octal(0, 0o777),
     default: "0",
     set: "fixed",
-    support: "works",
     summary: "Permissions of the unix socket; 0 leaves the system's.",
   },
   {
@@ -64,38 +57,30 @@ export const NETWORK: readonly Directive[] = [
     type: integer(0, INT_MAX),
     default: "511",
     set: "fixed",
-    support: "works",
     summary: "How many connections may wait to be accepted.",
   },
   {
     name: "tcp-keepalive",
     type: integer(0, INT_MAX),
     default: "300",
-    set: "live",
-    support: "works",
     summary: "Seconds of silence before TCP asks whether the client is there; 0 never asks.",
   },
   {
     name: "timeout",
     type: integer(0, INT_MAX),
     default: "0",
-    set: "live",
-    support: "works",
     summary: "Seconds after which an idle client is disconnected; 0 is never.",
   },
   {
     name: "maxclients",
     type: integer(1, UINT_MAX),
     default: "10000",
-    set: "live",
-    support: "works",
     summary: "Connections served at once.",
   },
   {
     name: "max-new-connections-per-cycle",
     type: integer(1, 1000),
     default: "10",
-    set: "live",
     support: "accepted",
     summary: "Connections accepted in one turn of the event loop.",
   },
@@ -103,7 +88,6 @@ export const NETWORK: readonly Directive[] = [
     name: "max-new-tls-connections-per-cycle",
     type: integer(1, 1000),
     default: "1",
-    set: "live",
     support: "accepted",
     summary: "TLS connections accepted in one turn of the event loop.",
   },
@@ -111,8 +95,6 @@ export const NETWORK: readonly Directive[] = [
     name: "protected-mode",
     type: yesNo,
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "Refuses clients from other hosts while there is no password.",
   },
   {
@@ -127,16 +109,12 @@ export const NETWORK: readonly Directive[] = [
     name: "client-output-buffer-limit",
     type: outputBufferLimits,
     default: "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60",
-    set: "live",
-    support: "works",
     summary: "Replies waiting for a client beyond which it is disconnected, for each class.",
   },
   {
     name: "client-query-buffer-limit",
     type: memory(1024 * 1024, INT64_MAX),
     default: "1073741824",
-    set: "live",
-    support: "works",
     summary:
       "Argument, or commands that wait behind CLIENT PAUSE, beyond which a client is closed.",
   },
@@ -144,16 +122,12 @@ export const NETWORK: readonly Directive[] = [
     name: "proto-max-bulk-len",
     type: memory(1024 * 1024, INT64_MAX),
     default: "536870912",
-    set: "live",
-    support: "works",
     summary: "Longest argument of a request, and longest string.",
   },
   {
     name: "maxmemory-clients",
     type: memoryOrPercent(),
     default: "0",
-    set: "live",
-    support: "works",
     summary: "Memory of all clients beyond which the largest are disconnected; 0 is no bound.",
   },
   {
@@ -176,20 +150,17 @@ export const NETWORK: readonly Directive[] = [
   },
 ];
 
-export const TLS: readonly Directive[] = [
+export const TLS: readonly DirectiveSpec[] = [
   {
     name: "tls-port",
     type: integer(0, PORT_MAX),
     default: "0",
-    set: "live",
-    support: "works",
     summary: "TCP port for TLS; 0 listens on none.",
   },
   {
     name: "tls-session-cache-size",
     type: integer(0, INT_MAX),
     default: "20480",
-    set: "live",
     support: "accepted",
     summary: "TLS sessions kept for resumption; here clients keep them, as tickets.",
   },
@@ -197,48 +168,36 @@ export const TLS: readonly Directive[] = [
     name: "tls-session-cache-timeout",
     type: integer(0, INT_MAX),
     default: "300",
-    set: "live",
-    support: "works",
     summary: "Seconds a TLS session is kept.",
   },
   {
     name: "tls-session-caching",
     type: yesNo,
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "Keeps TLS sessions for resumption.",
   },
   {
     name: "tls-cluster",
     type: yesNo,
     default: "no",
-    set: "live",
-    support: "works",
     summary: "TLS on the cluster bus.",
   },
   {
     name: "tls-replication",
     type: yesNo,
     default: "no",
-    set: "live",
-    support: "works",
     summary: "TLS to the primary.",
   },
   {
     name: "tls-auth-clients",
     type: oneOf(["no", "yes", "optional"]),
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "Whether TLS clients must show a certificate.",
   },
   {
     name: "tls-prefer-server-ciphers",
     type: yesNo,
     default: "no",
-    set: "live",
-    support: "works",
     summary: "The server's order of ciphers counts.",
   },
   ...(
@@ -254,15 +213,13 @@ export const TLS: readonly Directive[] = [
       ["tls-ciphers", "Ciphers of TLS 1.2 and older."],
       ["tls-ciphersuites", "Cipher suites of TLS 1.3."],
     ] as const
-  ).map(([name, summary]): Directive => {
+  ).map(([name, summary]): DirectiveSpec => {
     return { name, type: optionalText, default: "", set: "live", support: "works", summary };
   }),
   {
     name: "tls-key-file-pass",
     type: optionalText,
     default: "",
-    set: "live",
-    support: "works",
     sensitive: true,
     summary: "Password of the server's private key.",
   },
@@ -270,8 +227,6 @@ export const TLS: readonly Directive[] = [
     name: "tls-client-key-file-pass",
     type: optionalText,
     default: "",
-    set: "live",
-    support: "works",
     sensitive: true,
     summary: "Password of the private key for connections that the server makes.",
   },

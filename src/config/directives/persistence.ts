@@ -1,6 +1,6 @@
 /** Directives about snapshots and the append-only log. */
 import { RDB_VERSION_DEFAULT, RDB_VERSION_MAX } from "../../limits.ts";
-import type { Directive } from "../directive.ts";
+import type { DirectiveSpec } from "../directive.ts";
 import { fileNameError, savePoints } from "../special-types.ts";
 import {
   INT_MAX,
@@ -13,13 +13,11 @@ import {
   yesNo,
 } from "../value-types.ts";
 
-export const PERSISTENCE: readonly Directive[] = [
+export const PERSISTENCE: readonly DirectiveSpec[] = [
   {
     name: "save",
     type: savePoints,
     default: "",
-    set: "live",
-    support: "works",
     summary: "Saves a snapshot after so many seconds with so many changes.",
     differs: "Off by default: Redis's default is 3600 1 300 100 60 10000.",
   },
@@ -28,15 +26,12 @@ export const PERSISTENCE: readonly Directive[] = [
     type: text({ check: fileNameError("dbfilename", "filename", true) }),
     default: "dump.rdb",
     set: "protected",
-    support: "works",
     summary: "Name of the snapshot in dir.",
   },
   {
     name: "rdb-write-version",
     type: integer(RDB_VERSION_DEFAULT, RDB_VERSION_MAX),
     default: String(RDB_VERSION_DEFAULT),
-    set: "live",
-    support: "works",
     summary:
       "Version of the snapshots and DUMP payloads that are written; higher where a value would " +
       "lose something.",
@@ -46,8 +41,6 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "rdbcompression",
     type: yesNo,
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "Compresses strings in snapshots and DUMP payloads.",
   },
   {
@@ -62,8 +55,6 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "rdb-del-sync-files",
     type: yesNo,
     default: "no",
-    set: "live",
-    support: "works",
     summary: "Deletes snapshots that were made for replication only.",
     differs: "They are deleted in any case.",
   },
@@ -71,7 +62,6 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "rdb-save-incremental-fsync",
     type: yesNo,
     default: "yes",
-    set: "live",
     support: "accepted",
     summary: "Syncs a snapshot to disk piece by piece.",
   },
@@ -79,8 +69,6 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "snapshot-copy-limit",
     type: memory(0, INT64_MAX),
     default: "0",
-    set: "live",
-    support: "works",
     summary:
       "Bytes that may be kept beside the data while a snapshot is written and clients go on writing: " +
       "beyond it the snapshot fails, never a command. 0 is a quarter of maxmemory, or no bound.",
@@ -90,7 +78,6 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "rdb-key-save-delay",
     type: integer(INT_MIN, INT_MAX),
     default: "0",
-    set: "live",
     support: "default",
     hidden: true,
     summary: "Microseconds of delay for each key saved. For tests.",
@@ -99,7 +86,6 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "key-load-delay",
     type: integer(INT_MIN, INT_MAX),
     default: "0",
-    set: "live",
     support: "default",
     hidden: true,
     summary: "Microseconds of delay for each key loaded. For tests.",
@@ -108,7 +94,6 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "loading-process-events-interval-bytes",
     type: memory(1024, INT_MAX),
     default: "2097152",
-    set: "live",
     support: "accepted",
     hidden: true,
     summary: "Bytes loaded between two looks at clients.",
@@ -117,15 +102,12 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "stop-writes-on-bgsave-error",
     type: yesNo,
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "Refuses writes while the last snapshot has failed.",
   },
   {
     name: "sanitize-dump-payload",
     type: oneOf(["no", "yes", "clients"]),
     default: "no",
-    set: "live",
     support: "accepted",
     summary: "Checks dumped values deeply before they are restored.",
   },
@@ -133,8 +115,6 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "appendonly",
     type: yesNo,
     default: "no",
-    set: "live",
-    support: "works",
     summary: "Writes every change to a log.",
   },
   {
@@ -142,7 +122,6 @@ export const PERSISTENCE: readonly Directive[] = [
     type: text({ check: fileNameError("appendfilename", "filename", false) }),
     default: "appendonly.aof",
     set: "fixed",
-    support: "works",
     summary: "Name of the log's files.",
   },
   {
@@ -150,22 +129,18 @@ export const PERSISTENCE: readonly Directive[] = [
     type: text({ check: fileNameError("appenddirname", "dirname", false) }),
     default: "appendonlydir",
     set: "fixed",
-    support: "works",
     summary: "Directory of the log's files, in dir.",
   },
   {
     name: "appendfsync",
     type: oneOf(["everysec", "always", "no"]),
     default: "everysec",
-    set: "live",
-    support: "works",
     summary: "When the log is synced to disk.",
   },
   {
     name: "no-appendfsync-on-rewrite",
     type: yesNo,
     default: "no",
-    set: "live",
     support: "accepted",
     summary: "Does not sync the log while it is rewritten.",
   },
@@ -173,7 +148,6 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "auto-aof-rewrite-percentage",
     type: integer(0, INT_MAX),
     default: "100",
-    set: "live",
     support: "accepted",
     summary: "Growth of the log that starts a rewrite, in percent.",
   },
@@ -181,7 +155,6 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "auto-aof-rewrite-min-size",
     type: memory(0, INT64_MAX),
     default: "67108864",
-    set: "live",
     support: "accepted",
     summary: "Size below which the log is not rewritten.",
   },
@@ -189,15 +162,12 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "aof-load-truncated",
     type: yesNo,
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "Loads a log whose end is cut off.",
   },
   {
     name: "aof-use-rdb-preamble",
     type: yesNo,
     default: "yes",
-    set: "live",
     support: "accepted",
     summary: "Begins a rewritten log with a snapshot.",
     differs: "It always does.",
@@ -206,15 +176,12 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "aof-timestamp-enabled",
     type: yesNo,
     default: "no",
-    set: "live",
-    support: "works",
     summary: "Writes times into the log.",
   },
   {
     name: "aof-rewrite-incremental-fsync",
     type: yesNo,
     default: "yes",
-    set: "live",
     support: "accepted",
     summary: "Syncs a rewritten log to disk piece by piece.",
   },
@@ -222,7 +189,6 @@ export const PERSISTENCE: readonly Directive[] = [
     name: "aof-disable-auto-gc",
     type: yesNo,
     default: "no",
-    set: "live",
     support: "accepted",
     hidden: true,
     summary: "Keeps the log's files that are not needed any more.",

@@ -1,5 +1,5 @@
 /** Directives about the process: files, logs, signals, what it may be asked to do. */
-import type { Directive } from "../directive.ts";
+import type { DirectiveSpec } from "../directive.ts";
 import { directory, oomScores, titleTemplateError } from "../special-types.ts";
 import {
   INT_MAX,
@@ -17,13 +17,12 @@ const signalChoices = someOf(["default", "save", "nosave", "now", "force"], {
   of: ["save", "nosave"],
   error: "shutdown options SAVE and NOSAVE can't be used simultaneously",
 });
-export const PROCESS: readonly Directive[] = [
+export const PROCESS: readonly DirectiveSpec[] = [
   {
     name: "dir",
     type: directory,
     default: ".",
     set: "protected",
-    support: "works",
     summary: "Directory of every file the server writes; by default the one it was started in.",
   },
   {
@@ -31,7 +30,6 @@ export const PROCESS: readonly Directive[] = [
     type: optionalText,
     default: "",
     set: "fixed",
-    support: "works",
     summary: "File that holds the process id while the server runs.",
   },
   {
@@ -39,22 +37,18 @@ export const PROCESS: readonly Directive[] = [
     type: text(),
     default: "",
     set: "fixed",
-    support: "works",
     summary: "File for the log; an empty text is standard output.",
   },
   {
     name: "loglevel",
     type: oneOf(["debug", "verbose", "notice", "warning", "nothing"]),
     default: "notice",
-    set: "live",
-    support: "works",
     summary: "The least important messages that are logged.",
   },
   {
     name: "hide-user-data-from-log",
     type: yesNo,
     default: "no",
-    set: "live",
     support: "accepted",
     summary: "Keeps keys and values out of crash reports, which never hold any here.",
   },
@@ -108,7 +102,6 @@ export const PROCESS: readonly Directive[] = [
     type: yesNo,
     default: "no",
     set: "fixed",
-    support: "works",
     summary: "Shows the picture at start wherever the log goes, not only on a terminal.",
   },
   {
@@ -116,22 +109,18 @@ export const PROCESS: readonly Directive[] = [
     type: yesNo,
     default: "yes",
     set: "fixed",
-    support: "works",
     summary: "Shows the server's state in the list of processes.",
   },
   {
     name: "proc-title-template",
     type: text({ check: titleTemplateError }),
     default: "{title} {listen-addr} {server-mode}",
-    set: "live",
-    support: "works",
     summary: "Form of the title in the list of processes.",
   },
   {
     name: "locale-collate",
     type: text(),
     default: "",
-    set: "live",
     support: "default",
     summary: "Order of texts in SORT ALPHA.",
   },
@@ -139,24 +128,18 @@ export const PROCESS: readonly Directive[] = [
     name: "shutdown-timeout",
     type: integer(0, INT_MAX),
     default: "10",
-    set: "live",
-    support: "works",
     summary: "Seconds that a shutdown waits for replicas.",
   },
   {
     name: "shutdown-on-sigint",
     type: signalChoices,
     default: "default",
-    set: "live",
-    support: "works",
     summary: "How SIGINT ends the server.",
   },
   {
     name: "shutdown-on-sigterm",
     type: signalChoices,
     default: "default",
-    set: "live",
-    support: "works",
     summary: "How SIGTERM ends the server.",
   },
   {
@@ -164,7 +147,6 @@ export const PROCESS: readonly Directive[] = [
     type: allowed,
     default: "no",
     set: "fixed",
-    support: "works",
     summary: "Who may CONFIG SET the protected directives; local is a client on this host.",
   },
   {
@@ -172,7 +154,6 @@ export const PROCESS: readonly Directive[] = [
     type: allowed,
     default: "no",
     set: "fixed",
-    support: "works",
     summary: "Who may use DEBUG; local is a client on this host.",
   },
   {
@@ -187,15 +168,12 @@ export const PROCESS: readonly Directive[] = [
     name: "crash-log-enabled",
     type: yesNo,
     default: "yes",
-    set: "live",
-    support: "works",
     summary: "Writes a report when the process crashes.",
   },
   {
     name: "crash-memcheck-enabled",
     type: yesNo,
     default: "yes",
-    set: "live",
     support: "accepted",
     summary: "Tests the memory of the machine after a crash; not done here.",
   },
@@ -203,7 +181,6 @@ export const PROCESS: readonly Directive[] = [
     name: "use-exit-on-panic",
     type: yesNo,
     default: "no",
-    set: "live",
     support: "accepted",
     hidden: true,
     summary: "Ends the process by exit instead of abort.",
@@ -212,7 +189,6 @@ export const PROCESS: readonly Directive[] = [
     name: "watchdog-period",
     type: integer(0, INT_MAX),
     default: "0",
-    set: "live",
     support: "accepted",
     hidden: true,
     summary: "Redis's software watchdog.",
@@ -221,7 +197,6 @@ export const PROCESS: readonly Directive[] = [
     name: "ignore-warnings",
     type: text(),
     default: "",
-    set: "live",
     support: "accepted",
     summary: "Warnings about the system that do not stop the start.",
   },
@@ -229,16 +204,12 @@ export const PROCESS: readonly Directive[] = [
     name: "oom-score-adj",
     type: oneOf(["no", "yes", "relative", "absolute"], { relative: "yes" }),
     default: "no",
-    set: "live",
-    support: "works",
     summary: "Tells the kernel which process to kill first when memory runs out.",
   },
   {
     name: "oom-score-adj-values",
     type: oomScores,
     default: "0 200 800",
-    set: "live",
-    support: "works",
     summary: "Scores of a master, a replica and a background child for oom-score-adj.",
   },
   {
@@ -256,7 +227,7 @@ export const PROCESS: readonly Directive[] = [
       ["aof-rewrite-cpulist", "aof_rewrite_cpulist", "Processors of the log's rewrite."],
       ["bgsave-cpulist", "bgsave_cpulist", "Processors of the background save."],
     ] as const
-  ).map(([name, alias, summary]): Directive => {
+  ).map(([name, alias, summary]): DirectiveSpec => {
     return {
       name,
       alias,
@@ -272,16 +243,12 @@ export const PROCESS: readonly Directive[] = [
     alias: "lua-time-limit",
     type: integer(0, INT64_MAX),
     default: "5000",
-    set: "live",
-    support: "works",
     summary: "Milliseconds after which a script makes other clients see BUSY.",
   },
   {
     name: "script-busy-scope",
     type: oneOf(["shards", "process"]),
     default: "shards",
-    set: "live",
-    support: "works",
     summary:
       "Who sees BUSY: clients of the script's thread and commands that need its shards, or all, as in Redis.",
   },
@@ -289,16 +256,12 @@ export const PROCESS: readonly Directive[] = [
     name: "slowlog-log-slower-than",
     type: integer(-1, INT64_MAX),
     default: "10000",
-    set: "live",
-    support: "works",
     summary: "Microseconds above which a command goes to the slow log; -1 is never.",
   },
   {
     name: "slowlog-max-len",
     type: integer(0, INT64_MAX),
     default: "128",
-    set: "live",
-    support: "works",
     summary: "Entries of the slow log, as far as they fit 16 MiB.",
   },
 ];
