@@ -1,5 +1,5 @@
 /**
- * Takes a snapshot while others write to the store: in turns of a millisecond, and only as fast as
+ * Takes a snapshot while others write to the store: in short turns, and only as fast as
  * its receiver takes the bytes. One runs at a time in a process; the next waits.
  */
 import type { Done } from "../env/disk.ts";
@@ -10,7 +10,12 @@ import type { RdbWriter } from "../rdb/writer.ts";
 import type { FileParts } from "./file-parts.ts";
 import { Snapshot } from "./snapshot.ts";
 
-const TURN_MS = 1;
+/**
+ * A turn is as long as the clients had the thread since the last one, within these bounds: a lone
+ * client hardly waits, and a crowd does not starve the snapshot.
+ */
+const TURN_MIN_MS = 0.1;
+const TURN_MAX_MS = 1;
 /** How often a job looks whether another snapshot has ended. */
 const BUSY_MS = 10;
 /** Pause when every shard that is left is locked. */
@@ -67,11 +72,12 @@ export class SnapshotJob {
     return config.maxmemory > 0 ? config.maxmemory / 4 : Number.POSITIVE_INFINITY;
   }
 
-  private turn(): void {
+  private turn(pausedMs = 0): void {
     const { after, context, soon } = this.parts;
     const { clock } = context.store;
     const { plan, snapshot } = this;
     const began = clock.monotonicMs();
+    const turnMs = Math.min(Math.max(pausedMs, TURN_MIN_MS), TURN_MAX_MS);
     let misses = 0;
     while (!snapshot.isDone && snapshot.problem === "" && plan.writer.length < plan.pieceBytes) {
       misses = snapshot.step(plan.writer) ? 0 : misses + 1;
@@ -79,8 +85,9 @@ export class SnapshotJob {
         after(LOCKED_MS, () => this.turn());
         return;
       }
-      if (clock.monotonicMs() - began < TURN_MS) continue;
-      soon(() => this.turn());
+      const now = clock.monotonicMs();
+      if (now - began < turnMs) continue;
+      soon(() => this.turn(clock.monotonicMs() - now));
       return;
     }
     if (snapshot.problem !== "") this.giveUp(snapshot.problem);
