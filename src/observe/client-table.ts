@@ -237,7 +237,7 @@ export class ClientTable {
     this.f64[(base + 16) >> 3] = client.createdMs;
     this.i32[(base + 56) >> 2] = client.owner;
     this.i32[(base + DESCRIPTOR_AT) >> 2] = client.descriptor;
-    this.counts(client.row).fill(0);
+    this.u8.fill(0, base + COUNTS_AT, base + COUNTS_AT + 4 * COUNTS);
     this.setState(client);
     this.setUse(client.row, client.createdMs, client.command, 0, 0, 0, 0);
     Atomics.store(this.i32, (base >> 2) + 1, ~client.id);
