@@ -106,6 +106,10 @@ async function measure(nodes: Nodes, { keys, seconds, smoke }: Options): Promise
   for (let n = 0; n < 20 * slots; n++)
     await Promise.all([client.set(`{bar}${n % 1000}`, 1), client.set(`key:${n}`, 1)]);
   await row("nothing", "key:", () => delay(seconds * 1000));
+  const maps = `-p ${first.port} -c ${slots} -n ${20 * slots} CLUSTER SLOTS`;
+  await row(`${slots} clients ask for the map 20 times`, "key:", () =>
+    promisify(execFile)("redis-benchmark", maps.split(" ")),
+  );
   await row(`reshard of ${slots} slots`, "key:", () =>
     promisify(execFile)("redis-cli", reshard.split(" ")),
   );

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
+import { Cluster } from "ioredis";
 import { figure, say } from "../replication/support.ts";
 import { isLong, needs, needsOurs } from "../support/environment.ts";
 import { everyType } from "../support/every-type.ts";
@@ -38,6 +39,22 @@ async function agreed(nodes: readonly Server[]): Promise<void> {
       .join();
   await untilAll([nodes[0]!], async () => new Set(await Promise.all(nodes.map(layout))).size === 1);
   await untilUp(nodes);
+}
+
+/** Emptying a primary must cost its clients no error and no write (redis#4896). */
+async function whileWriting(node: Server, during: () => Promise<unknown>): Promise<void> {
+  const key = `{${await ask(node, "RANDOMKEY")}}count`;
+  const client = new Cluster([{ host: "127.0.0.1", port: node.port }]);
+  let isOver = false;
+  const write = async (): Promise<void> => {
+    for (let n = 1; !isOver; n++) assert.equal(await client.incr(key), n);
+    await client.del(key);
+  };
+  try {
+    await Promise.all([write(), during().finally(() => (isOver = true))]);
+  } finally {
+    client.disconnect();
+  }
 }
 
 async function keysInBackup(entry: string, dir: string): Promise<number> {
@@ -88,7 +105,9 @@ for (const kinds of isLong ? MIXES : MIXES.slice(0, 1)) {
     );
     await agreed(nodes);
     assert.notEqual(await ask(nodes[3]!, "DBSIZE"), "0");
-    await clusterTool("rebalance", entry, "--cluster-weight", `${fourth}=0`);
+    await whileWriting(nodes[3]!, () =>
+      clusterTool("rebalance", entry, "--cluster-weight", `${fourth}=0`),
+    );
     await agreed(nodes);
     await clusterTool("set-timeout", entry, 20_000);
     const timeouts = await clusterTool("call", entry, "CONFIG", "GET", "cluster-node-timeout");

@@ -74,6 +74,16 @@ test("a replica with old data never stands, unless it is told to", () => {
   world.mustSoon("it takes over", () => d.accepts(0), 2000);
 });
 
+test("with two of three primaries gone nobody is elected, and it says why (redis#6424)", () => {
+  const world = cluster(33, 1);
+  const { a, b, d } = world.named;
+  a.crash();
+  b.crash();
+  world.run(5 * NODE_TIMEOUT_MS);
+  assert.ok(!d.accepts(0));
+  assert.equal(d.state.election.obstacle, "no-majority");
+});
+
 test("a replica that must not stand leaves it to its sibling", () => {
   const world = cluster(32, 2);
   const { a, d, g } = world.named;

@@ -29,11 +29,12 @@ const TIMEOUT_MS_MIN = 2000;
 const VOTE_TIMEOUTS = 2;
 
 /** Why a replica has not taken over yet. */
-export type Obstacle = "none" | "old-data" | "delay" | "expired" | "votes";
+export type Obstacle = "none" | "old-data" | "no-majority" | "delay" | "expired" | "votes";
 
 const EXPLANATIONS: Partial<Record<Obstacle, string>> = {
   "old-data":
     "it has no data of its primary, or older data than cluster-replica-validity-factor allows",
+  "no-majority": "half of the primaries or more do not answer",
   expired: "no majority of the primaries has voted for it in time",
 };
 
@@ -174,7 +175,7 @@ export class Election {
     const isManual = this.#manual.isStanding;
     const isGone = this.#cause === "crash" ? this.#knowsOffsets(primary!) : primary?.is(NODE_FAIL);
     const isWanted = isManual || (isGone && !settings.replicaNoFailover);
-    this.obstacle = "none";
+    this.obstacle = primary?.isWorking === false && !isWanted ? this.#whyNotFailed() : "none";
     if (primary === null || primary.slotCount === 0 || !isWanted) return null;
     const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = settings;
     // For as long as it took to find the failure every replica has heard nothing.
@@ -183,6 +184,13 @@ export class Election {
     if (isManual || replicaValidityFactor === 0 || silenceMs <= mostMs) return primary;
     this.obstacle = "old-data";
     return null;
+  }
+
+  /** Without a majority a silent primary is never even called failed. */
+  #whyNotFailed(): Obstacle {
+    const { nodes, quorum } = this.#view;
+    const voters = nodes.all.filter((node) => node.isVoter && node.isWorking);
+    return voters.length < quorum ? "no-majority" : "none";
   }
 
   /** After a crash: this node's offset is final, and its siblings have had time to say theirs. */
