@@ -1,7 +1,6 @@
 /**
  * A copy of the parts of a Valkey checkout that its test runner reads, in a temporary folder, with
  * the changes without which it could not be run at all:
- *   - before each block it sends FUNCTION FLUSH, which a server without functions refuses;
  *   - it starts src/valkey-cli and src/valkey-benchmark, for which redis-cli and redis-benchmark
  *     stand in;
  *   - tests of replication set dual-channel-replication-enabled, which Redis does not have;
@@ -22,6 +21,8 @@ import { toolPath } from "../support/environment.ts";
 import { temporaryFolder } from "../support/ports.ts";
 import { UsageError } from "./options.ts";
 
+/** The script that makes the certificates for unit/tls. */
+export const CERTIFICATES = "utils/gen-test-certs.sh";
 /** In Tcl: prints the mark of a case that begins. */
 const SAY_BEGIN = 'puts "\\[testing\\]: $$data"';
 
@@ -31,6 +32,7 @@ export function copyCheckout(from: string): string {
   const to = temporaryFolder();
   cpSync(path.join(realpathSync(from), "tests"), path.join(to, "tests"), { recursive: true });
   mkdirSync(path.join(to, "tests", "tmp"), { recursive: true });
+  cpSync(path.join(from, CERTIFICATES), path.join(to, CERTIFICATES));
   mkdirSync(path.join(to, "src"));
   for (const name of ["cli", "benchmark"] as const) {
     const tool = toolPath(`redis-${name}`);
@@ -44,7 +46,6 @@ export function copyCheckout(from: string): string {
     ]);
   }
   replaceInFile(path.join(to, "tests", "support", "server.tcl"), [
-    [/^( *)r function flush$/m, "$1catch {r function flush}"],
     [
       /^( *)\} else \{\n[^\n]*\n *error \$error \$backtrace$/m,
       '$1    dict unset srv "client"\n$1    lappend ::servers $$srv\n$&',

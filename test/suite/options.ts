@@ -69,7 +69,8 @@ export const HELP: string = `npm run suite -- --valkey DIR [options]
   --only CASE       a case by its name, or by "/" and a regular expression; may be repeated
   --server NAME     zerohop or redis-server; default: both, and a comparison
   --mode MODE       external: a fresh server for each unit (default);
-                    normal: the runner starts what it needs, with us in its place
+                    normal: the runner starts what it needs, with us in its place;
+                    for integration/*, unit/wait and unit/tls (which needs tcl-tls)
   --threads N       threads of zerohop
   --timeout SECONDS without a result after which a case is hung; default 120
   --logs DIR        keeps the output of each run there

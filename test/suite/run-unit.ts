@@ -4,9 +4,10 @@
  * A case that hangs ends the whole runner. It is run again without that case, which counts as
  * failed, so that the ones behind it are executed too.
  */
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
+import { CERTIFICATES } from "./checkout.ts";
 import type { ServerName, SuiteOptions } from "./options.ts";
 import { parseOutput, type UnitOutput } from "./output.ts";
 import { startServer } from "./servers.ts";
@@ -72,6 +73,10 @@ async function runOnce(run: UnitRun, skip: readonly string[], turn: number): Pro
     await running.stop();
   } else {
     words.push("--clients", String(TEST_CLIENTS), "--dump-logs");
+    if (unit === "unit/tls") {
+      execFileSync("bash", [CERTIFICATES], { cwd: checkout, stdio: "ignore" });
+      words.push("--tls");
+    }
     text = await runTcl(checkout, words);
   }
   if (options.logs !== null) {
