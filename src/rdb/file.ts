@@ -30,6 +30,7 @@ const END = 255;
  * Valkey's files of this version hold only types that Redis knows too, but for hashes with times.
  */
 const VALKEY_VERSION_MAX = 80;
+const CHECK_SUM_SINCE = 5;
 const HEAD_BYTES = 9;
 
 /** The first version whose files have values of an RDB type; 0 for the old types. */
@@ -116,7 +117,8 @@ export class RdbFileReader {
   expiryMs = 0;
   idleSeconds = -1;
   frequency = -1;
-  private isBegun = false;
+  /** -1 until the head is read. */
+  private version = -1;
   private input: Uint8Array = new Uint8Array(0);
   private inputEnd = 0;
   private readonly sum: Crc64 = { hi: 0, lo: 0 };
@@ -135,7 +137,7 @@ export class RdbFileReader {
   }
 
   next(): RdbItem {
-    if (!this.isBegun && !this.begin()) return this.problem === "" ? "more" : "bad";
+    if (this.version < 0 && !this.begin()) return this.problem === "" ? "more" : "bad";
     for (;;) {
       const item = this.one();
       if (item === null) {
@@ -156,7 +158,7 @@ export class RdbFileReader {
     if (Number.isNaN(version)) this.problem = "it does not begin as an RDB file";
     else if (version > most) this.problem = `it has version ${version}, ${most} is the last known`;
     if (this.problem !== "") return false;
-    this.isBegun = true;
+    this.version = version;
     this.reader.at += HEAD_BYTES;
     this.took(this.reader.at);
     return true;
@@ -243,8 +245,10 @@ export class RdbFileReader {
   private end(): RdbItem {
     const { reader } = this;
     const { at } = reader;
-    if (!reader.int64()) return "more";
+    const hasSum = this.version >= CHECK_SUM_SINCE;
+    if (hasSum && !reader.int64()) return "more";
     this.took(at);
+    if (!hasSum) return "end";
     const { hi, lo } = int64;
     const isRight = hi === this.sum.hi && (lo | 0) === this.sum.lo;
     this.taken = reader.at;
