@@ -12,7 +12,7 @@ import { needs } from "../support/environment.ts";
 import type { RespClient } from "../support/resp.ts";
 import { type Server, startRedis } from "../support/servers.ts";
 import { compareCommand, type Difference, type Plain, plainReply } from "./metadata.ts";
-import { ALLOWED, allows, NEWER, OUR_COMMANDS } from "./metadata-allowlist.ts";
+import { ALLOWED, allows, isBeyondOracle } from "./metadata-allowlist.ts";
 
 type PlainMap = { [name: string]: Plain };
 
@@ -40,10 +40,7 @@ describe("command metadata against redis-server", needs("redis-server"), () => {
     for (const command of (await describedCommands()).list) {
       const theirs = info.get(command.name);
       if (theirs === undefined) {
-        assert.ok(
-          NEWER.has(command.name) || OUR_COMMANDS.includes(command.name.split("|")[0]!),
-          `redis-server does not have ${command.name}`,
-        );
+        assert.ok(isBeyondOracle(command.name), `redis-server does not have ${command.name}`);
       } else {
         differences.push(...compareCommand(command, theirs, docs[command.name] as Plain));
       }

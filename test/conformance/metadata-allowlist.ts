@@ -252,10 +252,10 @@ export const ALLOWED: readonly Allowed[] = [
 ];
 
 /** Commands and containers that no Redis has. */
-export const OUR_COMMANDS: readonly string[] = ["events", "move-scope", "quorum", "repl", "scope"];
+const OUR_COMMANDS: readonly string[] = ["events", "move-scope", "quorum", "repl", "scope"];
 
 /** Commands that redis-server 7.0.15 does not have. */
-export const NEWER: ReadonlyMap<string, string> = new Map([
+const NEWER: ReadonlyMap<string, string> = new Map([
   ["client|no-touch", "7.2.0"],
   ["client|setinfo", "7.2.0"],
   ["cluster|myshardid", "7.2.0"],
@@ -280,6 +280,11 @@ export const NEWER: ReadonlyMap<string, string> = new Map([
   ["hotkeys|help", "8.6.0"],
   ["hotkeys|reset", "8.6.0"],
 ]);
+
+/** Whether a command, as COMMAND LIST names it, is one that redis-server 7.0.15 cannot know. */
+export function isBeyondOracle(name: string): boolean {
+  return NEWER.has(name) || OUR_COMMANDS.includes(name.split("|")[0]!);
+}
 
 export function allows(line: Allowed, { command, path }: Difference): boolean {
   if (line.commands !== "*" && !line.commands.includes(command)) return false;

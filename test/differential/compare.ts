@@ -3,6 +3,7 @@
  * reply cannot be equal by its nature, with the reason and what is compared instead; the list of
  * version differences is in `allowlist.ts`.
  */
+import { isBeyondOracle } from "../conformance/metadata-allowlist.ts";
 import { itemsOf, type Reply, show, textOf } from "../support/resp-parser.ts";
 
 /** When a command was at work at the earliest and at the latest, in unix milliseconds. */
@@ -27,15 +28,6 @@ export type Rule = {
 };
 
 const CLIENT_FIELDS_KEPT = "name db sub psub ssub multi user redir resp flags cmd".split(" ");
-
-/** Names in COMMAND LIST that came after 7.0. */
-const NEWER = new Set(
-  (
-    "client|no-touch client|setinfo cluster|myshardid cluster|slot-stats hexpire hexpireat hexpiretime " +
-    "hotkeys hotkeys|get hotkeys|help hotkeys|reset " +
-    "hgetdel hgetex hpersist hsetex hpexpire hpexpireat hpexpiretime hpttl httl waitaof"
-  ).split(" "),
-);
 
 export const rules: readonly Rule[] = [
   {
@@ -417,5 +409,5 @@ function clients(side: Side): string[] {
 
 function isSubset(smaller: Reply, larger: Reply): boolean {
   const names = new Set(itemsOf(larger).map(show));
-  return itemsOf(smaller).every((name) => names.has(show(name)) || NEWER.has(textOf(name)));
+  return itemsOf(smaller).every((name) => names.has(show(name)) || isBeyondOracle(textOf(name)));
 }

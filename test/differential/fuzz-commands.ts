@@ -5,6 +5,7 @@
 
 import { COMMANDS } from "../../src/commands/all.ts";
 import { CommandTable } from "../../src/commands/table.ts";
+import { isBeyondOracle } from "../conformance/metadata-allowlist.ts";
 
 const DATA_GROUPS: readonly string[] = ["string", "generic", "list"];
 const GROUPS: readonly string[] = [...DATA_GROUPS, "connection", "server"];
@@ -18,9 +19,6 @@ const LEFT_OUT: readonly (readonly [string, string])[] = [
   ["object help", "as client help"],
   ["latency help", "as client help"],
   ["slowlog help", "as client help"],
-  ["client no-touch", "new in 7.2"],
-  ["client setinfo", "new in 7.2"],
-  ["waitaof", "new in 7.2"],
   ["wait", "without replicas Redis waits for the timeout"],
   ["client kill", "ids and addresses are each server's own"],
   ["client pause", "stops everything for a while"],
@@ -69,7 +67,7 @@ export function fuzzedCommands(): FuzzedCommands {
   for (const { name, spec } of new CommandTable(COMMANDS).list) {
     const words = name.replace("|", " ");
     if (spec.locks === "container" || !GROUPS.includes(spec.group)) continue;
-    if (isLeftOut(words)) continue;
+    if (isBeyondOracle(name) || isLeftOut(words)) continue;
     (DATA_GROUPS.includes(spec.group) ? commands.data : commands.others).push(words);
   }
   return commands;
