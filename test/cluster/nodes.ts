@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import { requireTool } from "../support/environment.ts";
-import { freePort } from "../support/ports.ts";
+import { freePort, HIGHEST_WITH_BUS } from "../support/ports.ts";
 import { textOf } from "../support/resp-parser.ts";
 import {
   type Options,
@@ -14,7 +14,6 @@ import {
 
 const LIMIT_MS = 60_000;
 const LOOK_MS = 50;
-const BUS_HIGHEST = 32_768;
 const MINUS = 45;
 const COLON = 58;
 
@@ -22,8 +21,7 @@ export type Kind = "ours" | "theirs";
 
 export async function startNode(kind: Kind, options: Options = {}): Promise<Server> {
   const all: Options = {
-    // The bus is 10,000 above, and must be below the ports that systems choose.
-    port: await freePort(BUS_HIGHEST - 10_000),
+    port: await freePort(HIGHEST_WITH_BUS),
     "cluster-enabled": "yes",
     // The machine may be busy: a node that is held up is no failure.
     "cluster-node-timeout": 15_000,

@@ -24,7 +24,7 @@ describe("three primaries", () => {
   const nodes: Server[] = [];
   before(async () => {
     const ports: number[] = [];
-    for (let i = 0; i < 3; i++) ports.push(await freePort(22_000));
+    for (let i = 0; i < 3; i++) ports.push(await freePort());
     for (const range of RANGES) {
       const options = {
         bind: "127.0.0.1",

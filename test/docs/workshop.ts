@@ -19,7 +19,12 @@ import path from "node:path";
 import { build } from "esbuild";
 import { executable } from "../support/build.ts";
 import { repositoryRoot } from "../support/environment.ts";
-import { removeFolder, reservePortBlock, temporaryFolder } from "../support/ports.ts";
+import {
+  HIGHEST_WITH_BUS,
+  removeFolder,
+  reservePortBlock,
+  temporaryFolder,
+} from "../support/ports.ts";
 import { type Block, fileName } from "./pages.ts";
 
 const BLOCK_LIMIT_MS = 180_000;
@@ -70,7 +75,7 @@ export class Workshop {
 
   static async open(): Promise<Workshop> {
     const main = await executable();
-    const ports = await reservePortBlock(SHOWN_PORTS + 1);
+    const ports = await reservePortBlock(SHOWN_PORTS + 1, HIGHEST_WITH_BUS);
     await ports.release();
     return new Workshop(main, ports.first);
   }

@@ -5,7 +5,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { subjectRedis } from "./environment.ts";
-import { freePort } from "./ports.ts";
+import { freePort, HIGHEST_WITH_BUS } from "./ports.ts";
 import type { RespClient } from "./resp.ts";
 import { textOf } from "./resp-parser.ts";
 import { type Options, type Server, startRedis, startZeroHop } from "./servers.ts";
@@ -75,8 +75,7 @@ export async function startRealCluster(count: number, binary?: string): Promise<
 
 async function joinNodes(servers: Server[], count: number, binary?: string): Promise<Owners> {
   for (let i = 0; i < count; i++) {
-    // The bus port is the client port + 10000: below the ephemeral ports too.
-    const port = await freePort(22_000);
+    const port = await freePort(HIGHEST_WITH_BUS);
     servers.push(await startRedis({ port, "cluster-enabled": "yes" }, binary));
   }
   const clients = await Promise.all(servers.map((server) => server.connect()));

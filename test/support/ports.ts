@@ -18,6 +18,8 @@ export type PortBlock = { first: number; count: number; release(): Promise<void>
 /** Below the ranges from which systems choose ephemeral ports, and apart from those of bench/. */
 const LOWEST = 20_000;
 const HIGHEST = 30_000;
+/** Below this, a node's bus port is no ephemeral one either. */
+export const HIGHEST_WITH_BUS = 22_000;
 const RANGE = 128;
 
 type Lease = { readonly first: number; next: number };
