@@ -3,6 +3,7 @@
  * or what it is to be sent when a turn is over. They are handed over as a whole.
  */
 const NO_BYTES = new Uint8Array(0);
+const REUSED_BYTES_MAX = 4096;
 
 export class Backlog {
   length = 0;
@@ -27,7 +28,9 @@ export class Backlog {
       bigger.set(this.bytes.subarray(0, this.length));
       this.bytes = bigger;
     }
-    this.bytes.set(chunk.subarray(start, end), this.length);
+    // A view costs more than the copy of a short message.
+    const isWhole = end - start === chunk.length;
+    this.bytes.set(isWhole ? chunk : chunk.subarray(start, end), this.length);
     this.length = needed;
   }
 
@@ -41,6 +44,6 @@ export class Backlog {
 
   /** Takes back a small buffer that is free again. */
   reuse(bytes: Uint8Array): void {
-    if (this.length === 0 && bytes.length === this.leastBytes) this.bytes = bytes;
+    if (this.length === 0 && bytes.length <= REUSED_BYTES_MAX) this.bytes = bytes;
   }
 }
