@@ -147,6 +147,17 @@ test("an owner that cannot be reached: no other node is tried, and the error nam
   assert.deepEqual(heard, ["b INCR k"]);
 });
 
+test("a seed is asked again when every known node is gone (jedis#2907)", async (t) => {
+  const { a, b, at, world, heard, connect } = await stage(t);
+  world.slots = at(b);
+  const client = await connect();
+  await client.get("k");
+  b.stop();
+  world.slots = at(a);
+  await client.get("k");
+  assert.deepEqual(heard, ["b GET k", "a GET k"]);
+});
+
 test("a failed start lists each node with its own cause", async (t) => {
   const { a, connect } = await stage(t);
   a.script = () => "-NOAUTH Authentication required.";
