@@ -1,6 +1,6 @@
 /**
  * Scripts on several threads: they are atomic whatever they touch, and one that does not end stops
- * those who wait for it, can be killed, and nobody else notices.
+ * those who wait for it, can be killed, and other threads go on.
  */
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
@@ -63,7 +63,7 @@ describe("scripts on several threads", needsOurs(), () => {
     await Promise.all([writer(1), writer(2), writer(5), reader(), reader()]);
   });
 
-  /** Connections on other threads than the one that runs an endless script. */
+  /** Runs with the connections that an endless script has made wait, as they are refused. */
   async function whileEndless(
     script: string,
     run: (others: readonly RespClient[]) => Promise<void>,
@@ -75,7 +75,7 @@ describe("scripts on several threads", needsOurs(), () => {
     const refused: RespClient[] = [];
     let isOver = false;
     const ask = async (client: RespClient): Promise<void> => {
-      // It may come before the script, or be on its thread and wait for its end.
+      // It may come before the script.
       while ((await say(client, "GET", "held")) !== BUSY) if (isOver) return;
       refused.push(client);
     };
@@ -89,8 +89,13 @@ describe("scripts on several threads", needsOurs(), () => {
   }
 
   test("an endless script makes those that wait see BUSY, and is killed", async () => {
-    const ended = await whileEndless("while true do end", async ([client]) => {
-      assert.equal(await say(client!, "SET", "free", 1), "+OK");
+    const ended = await whileEndless("while true do end", async (refused) => {
+      // The script's own thread refuses everything; the others serve what it does not hold.
+      let client: RespClient | undefined;
+      await until("a client of another thread is served", async () => {
+        for (const one of refused) if ((await say(one, "SET", "free", 1)) === "+OK") client = one;
+        return client !== undefined;
+      });
       assert.equal(await say(client!, "EVAL", "return 1", 0), BUSY);
       assert.equal(await say(client!, "MULTI"), "+OK");
       assert.equal(await say(client!, "GET", "held"), "+QUEUED");
