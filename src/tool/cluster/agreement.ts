@@ -47,11 +47,12 @@ export function notServing(view: View): string | null {
   return node === undefined ? null : `${node.name} says that the cluster is down`;
 }
 
-/** Reads the view, giving the nodes a moment to agree. */
+/** Reads the view, giving the nodes a moment to agree, and a new replica to load. */
 export async function calmView({ peers, seed }: Context): Promise<View> {
   for (const endMs = nowMs() + GOSSIP_MS; ; await sleep(100)) {
     const view = await readView(peers, seed);
-    if (disagreement(view) === null || nowMs() > endMs) return view;
+    const isLoading = view.members.some(({ silence }) => silence?.startsWith("LOADING"));
+    if ((!isLoading && disagreement(view) === null) || nowMs() > endMs) return view;
   }
 }
 
