@@ -33,7 +33,9 @@ export abstract class Changes extends RecordWriter {
 
   /** The second key of the change that `changed` was just called for: RENAME is one change. */
   changedToo(event: string, args: Args, i: number, also = ""): void {
-    this.store.changes++;
+    const { store } = this;
+    store.changes++;
+    if (store.ownKeys !== null && !store.isApplying) store.ownKeys.written(this.index, args, i);
     this.notes(event, args, i, also);
   }
 

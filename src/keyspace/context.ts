@@ -89,6 +89,12 @@ export type StoreOptions = {
 /** By how much the system's clock may be set back, and time in the shards just stands still. */
 export const SET_BACK_MS = 1000;
 
+/** See own-keys.ts. */
+export type OwnWrites = {
+  written(database: number, args: Args, i: number): void;
+  expireSlice(): boolean;
+};
+
 export class StoreContext {
   readonly heap: Heap;
   /** The copy of a big string that this thread makes under no lock. */
@@ -152,6 +158,8 @@ export class StoreContext {
   rdbCompression = true;
   rdbWriteVersion: number = RDB_VERSION_DEFAULT;
   listener: ChangeListener | null = null;
+  /** Hears what clients write to a replica; null on a primary. */
+  ownKeys: OwnWrites | null = null;
   /** Null where no client can keep values. */
   tracker: ChangeTracker | null = null;
   readonly interest: Interest;

@@ -56,8 +56,10 @@ export class Housekeeping {
   /** True if there are more keys to expire now. */
   expireDue(): boolean {
     const { context, dispatcher, shareFirst, shareStep } = this;
-    if (!this.isExpiring || !this.isKeeper) return false;
     const { shards, store } = context;
+    if (!this.isExpiring) return false;
+    if (context.keepsKeys) return store.ownKeys?.expireSlice() ?? false;
+    if (!this.isKeeper) return false;
     const began = store.clock.monotonicMs();
     const budgetMs = BUDGET_MS * context.config.activeExpireEffort;
     let shard = this.expiryShard;

@@ -428,9 +428,9 @@ export class ServerThread {
     this.house.keepAll(isKeeper);
   }
 
-  /** True if there are more keys to expire now; none does in a pause, and on a replica. */
+  /** True if there are more keys to expire now; none does in a pause. */
   private expireDue(): boolean {
-    return !this.registry.pause.isOn && !this.context.keepsKeys && this.house.expireDue();
+    return !this.registry.pause.isOn && this.house.expireDue();
   }
 
   /** Once a second: idle clients, empty pages, figures that cost something. */

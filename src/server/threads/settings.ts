@@ -11,6 +11,7 @@ import { applyOomScore } from "../../config/oom-score.ts";
 import { readThresholds } from "../../config/thresholds.ts";
 import type { OomScoreFile } from "../../env/oom-score.ts";
 import { keysOfSlots } from "../../keyspace/key-choice.ts";
+import { OwnKeys } from "../../keyspace/own-keys.ts";
 import { QUERY_BYTES_MAX } from "../../limits.ts";
 import { GAUGES, STAT_NAMES } from "../../observe/counters.ts";
 import type { Channels } from "../../pubsub/channels.ts";
@@ -228,6 +229,8 @@ export class ThreadSettings implements SettingsHost {
     dispatcher.watch(
       pause.isOn || pause.isFrozen || monitors.isOn || context.keepsKeys || isRefusing,
     );
+    if (isReplica) context.store.ownKeys ??= new OwnKeys(context.store, dispatcher.locks);
+    else context.store.ownKeys = null;
     if (!pause.isOn) context.store.isHiding = context.keepsKeys;
     // Calls of an embedded store go on in a pause, so their limit does too.
     dispatcher.memory.isPaused =
