@@ -3,7 +3,7 @@
  * the changes without which it could not be run at all:
  *   - it starts src/valkey-cli and src/valkey-benchmark, for which redis-cli and redis-benchmark
  *     stand in;
- *   - tests of replication set dual-channel-replication-enabled, which Redis does not have;
+ *   - tests of replication use a second channel, which Redis does not have, and Valkey's "primary";
  *   - after an error between cases it takes a server off its stack twice, and ends;
  *   - it does not print which case begins, so that nobody sees that an error was within one.
  */
@@ -40,11 +40,16 @@ export function copyCheckout(from: string): string {
   }
   const checker = '#!/bin/sh\nexec redis-check-aof "$@"\n';
   writeFileSync(path.join(to, "src", "valkey-check-aof"), checker, { mode: 0o755 });
-  for (const name of ["replication.tcl", "replication-psync.tcl"]) {
+  for (const name of ["replication.tcl", "replication-psync.tcl", "replication-buffer.tcl"]) {
     replaceInFile(path.join(to, "tests", "integration", name), [
       [/^.* config set dual-channel-replication-enabled .*$/gm, ""],
+      [/foreach dualchannel \{"?yes"? "?no"?\}/g, "foreach dualchannel {no}"],
     ]);
   }
+  replaceInFile(path.join(to, "tests", "integration", "replication.tcl"), [
+    [/^.*replicas_waiting_psync.*$/m, ""],
+    [/connecting to the PRIMARY/, "connecting to the MASTER"],
+  ]);
   replaceInFile(path.join(to, "tests", "support", "server.tcl"), [
     [
       /^( *)\} else \{\n[^\n]*\n *error \$error \$backtrace$/m,

@@ -30,7 +30,6 @@ const VALKEY_ONLY: readonly string[] = [
   "cluster-ping-interval",
   "enable-debug-assert",
   "hide-user-data-from-log",
-  "propagation-error-behavior",
   "unixsocketgroup",
 ];
 
