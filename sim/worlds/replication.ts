@@ -17,6 +17,8 @@ export function replicationWorld(stage: Stage): void {
     appendfsync: random.pick(["always", "everysec"]),
     "repl-backlog-size": random.pick([16 << 10, 1 << 20]),
     "repl-diskless-sync": random.pick(["yes", "no"]),
+    "repl-diskless-load": random.pick(["disabled", "on-empty-db", "swapdb"]),
+    "rdb-key-save-delay": random.pick([0, 5000]),
   };
   const servers = [1, 2, 3].map((number) => new SimServer(stage, number, directives));
   const arrange = (): SimServer => {

@@ -59,6 +59,11 @@ const STAT_METRICS: Readonly<Record<Counted, StatMetric | null>> = {
   net_repl_output_bytes: ["counter", "replication_output_bytes_total", "Bytes to replicas."],
   sync_full: ["counter", "full_syncs_total", "Full syncs of replicas."],
   sync_partial_ok: ["counter", "partial_syncs_total", "Replicas that went on where they were."],
+  unexpected_errors: [
+    "counter",
+    "replication_errors_total",
+    "Commands of the primary or the append-only file that failed here.",
+  ],
   sync_partial_err: [
     "counter",
     "refused_partial_syncs_total",

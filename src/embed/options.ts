@@ -95,6 +95,8 @@ const DEFAULTS: readonly Change[] = [
   { name: "port", text: "0" },
   { name: "bind", text: "127.0.0.1" },
   { name: "repl-diskless-sync-delay", text: "0" },
+  // A replica leaves no file in the application's folder.
+  { name: "repl-diskless-load", text: "swapdb" },
   // Each has a row of 1 KiB from the start.
   { name: "maxclients", text: "1000" },
   // There is no snapshot unless a folder is named for it.

@@ -20,6 +20,7 @@ import type { LogPart } from "./manifest.ts";
 import { saveSnapshot } from "./save-job.ts";
 import { positionOfNote } from "./saved-position.ts";
 import type { SnapshotFile } from "./snapshot-file.ts";
+import { CANCELLED } from "./snapshot-job.ts";
 
 const STOPPED = "the log was stopped";
 const MISCONF = "MISCONF Errors writing to the AOF file: ";
@@ -79,7 +80,7 @@ export class AppendOnly {
     const { config, log } = context;
     const opened = disk.openInput(path);
     if (!opened.ok) {
-      done(`${name}: ${opened.error}`);
+      done(`${name} cannot be opened: ${opened.error}`);
       return;
     }
     const applier = new LogApplier({
@@ -95,7 +96,8 @@ export class AppendOnly {
       const { isTorn } = taker;
       applier.release();
       if (problem !== null) {
-        done(`${name}: ${problem}, at offset ${taker.good}`);
+        const kind = applier.isGarbled ? " (Bad file format reading the append only file)" : "";
+        done(`${name}: ${problem}, at offset ${taker.good}${kind}`);
       } else if (!isTorn) {
         done(null);
       } else if (isLast && config.flag("aof-load-truncated")) {
@@ -103,7 +105,10 @@ export class AppendOnly {
         log("warning", `AOF ${name} loaded anyway because aof-load-truncated is enabled`);
         done(null);
       } else {
-        done(`${name}: it ends within a command, at offset ${taker.good}`);
+        done(
+          `${name}: it ends within a command, at offset ${taker.good} ` +
+            "(Unexpected end of file reading the append only file)",
+        );
       }
     });
   }
@@ -112,8 +117,15 @@ export class AppendOnly {
   begin(journal: Journal, done: Done): void {
     this.parts.context.files.set("log_on", 1);
     const last = this.files.manifest.increments.at(-1);
-    if (!this.isComplete || last === undefined) {
+    if (!this.isComplete) {
       this.rewrite(journal, done);
+      return;
+    }
+    if (last === undefined) {
+      [this.earlierBytes, this.lastBytes] = [this.lastBytes, 0];
+      this.files.addFirstPart(this.earlierBytes, (error) =>
+        error === null ? this.begin(journal, done) : done(error),
+      );
       return;
     }
     journal.openFile(this.parts.disk, this.files.pathOf(last.name), this.lastBytes);
@@ -155,8 +167,9 @@ export class AppendOnly {
       else end(error);
     };
     const path = this.files.pathOf(base.name);
+    const isWanted = (): boolean => !context.isFrozen && !context.config.flag("appendonly");
     if (problem !== null) end(problem);
-    else saveSnapshot(this.parts, { path, isBase: true, begun: () => {}, done });
+    else saveSnapshot(this.parts, { path, isWanted, isBase: true, begun: () => {}, done });
   }
 
   /** Many times a second: rewrites the log when it was asked for or is due. */
@@ -164,7 +177,7 @@ export class AppendOnly {
     const { context, unixSeconds } = this.parts;
     const { config, files, log } = context;
     this.countBytes(journal);
-    if (files.get("rewriting_since") !== 0) return;
+    if (files.get("rewriting_since") !== 0 || context.isFrozen) return;
     const hasFailed = files.get("rewrite_failures") > 0;
     if (hasFailed && unixSeconds() - this.triedAt <= RETRY_SECONDS) return;
     const bytes = files.get("log_bytes");
@@ -183,6 +196,7 @@ export class AppendOnly {
     const { context, unixSeconds } = this.parts;
     context.files.set("rewriting_since", unixSeconds());
     context.files.set("rewrite_asked", 0);
+    context.files.set("log_begins", this.isComplete ? 0 : 1);
     this.triedAt = unixSeconds();
     const base = this.files.nextBase();
     const part = this.files.nextPart();
@@ -210,7 +224,8 @@ export class AppendOnly {
       journal.mark(() => (stopped() ? half(null) : this.turnOver(journal, part, () => half(null))));
     };
     const saved: Done = (error) => (hasBegun ? half(error) : end(error));
-    saveSnapshot(this.parts, { path, isBase: true, begun, done: saved });
+    const isWanted = (): boolean => !stopped() && !(context.isFrozen && this.isComplete);
+    saveSnapshot(this.parts, { path, isBase: true, isWanted, begun, done: saved });
   }
 
   /** Everything behind this place of the log goes to a new part. */
@@ -239,7 +254,8 @@ export class AppendOnly {
     const { files, log } = context;
     files.set("rewrite_seconds", unixSeconds() - files.get("rewriting_since"));
     files.set("rewriting_since", 0);
-    if (error !== STOPPED)
+    files.set("log_begins", 0);
+    if (error !== STOPPED && error !== CANCELLED)
       files.set("rewrite_failures", error === null ? 0 : files.get("rewrite_failures") + 1);
     if (error === null) {
       files.set("rewrites", files.get("rewrites") + 1);

@@ -6,6 +6,7 @@
 import { Args } from "../base/args.ts";
 import { latin1 } from "../base/bytes.ts";
 import { endTransaction } from "../commands/transactions/watch.ts";
+import { statIndex } from "../observe/counters.ts";
 import {
   COMPLETE,
   FAILED,
@@ -19,6 +20,7 @@ import type { Dispatcher } from "../server/dispatch/dispatcher.ts";
 import { AGAIN, DONE } from "../server/dispatch/outcome.ts";
 import type { ApplySession } from "./apply-session.ts";
 
+const UNEXPECTED = statIndex("unexpected_errors");
 const HASH = 35;
 const LF = 10;
 const SHOWN_BYTES = 128;
@@ -179,7 +181,14 @@ export class LogApplier {
   private tellError(request: Args, reply: Uint8Array, length: number): void {
     const error = latin1(reply, 0, Math.min(length, SHOWN_BYTES)).trim();
     const name = request.head(0, SHOWN_BYTES);
+    const { config, replication, stats } = this.parts.session.server;
+    stats.add(UNEXPECTED, 1);
+    const behavior = config.text("propagation-error-behavior");
+    const isMirror = replication.primary !== null && config.flag("replica-read-only");
+    const isStrict = behavior === "panic" || (behavior === "panic-on-replicas" && isMirror);
+    if (isStrict)
+      throw new Error(`propagation-error-behavior is ${behavior}, and ${name} got ${error}`);
     if (/unknown (?:sub)?command|^-OOM/.test(error)) this.problem = `${name}: ${error}`;
-    else this.parts.failed(name, error, this.applied);
+    else this.parts.failed(name.toLowerCase(), error, this.applied);
   }
 }

@@ -1,5 +1,7 @@
 import type { PersistenceParts } from "../server/persistence.ts";
-import type { Locked } from "./rdb-file.ts";
+
+/** Runs something while all shards are locked, and then something when they are not. */
+export type Locked = (run: () => void, after: () => void) => void;
 
 export type FileParts = PersistenceParts & {
   readonly locked: Locked;

@@ -105,6 +105,14 @@ export class LogFiles {
     });
   }
 
+  /** Adds a part behind a base that was the last file, and so may be torn behind `baseBytes`. */
+  addFirstPart(baseBytes: number, done: Done): void {
+    this.secure(this.manifest.base!, baseBytes, (error) => {
+      if (error === null) this.addPart(this.nextPart(), done);
+      else done(error);
+    });
+  }
+
   /** Makes sure that a part exists, ends after `size` bytes, and outlives the machine like that. */
   secure(part: LogPart, size: number, done: Done): void {
     const opened = this.disk.openOutput(this.pathOf(part.name), size);

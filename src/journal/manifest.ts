@@ -16,6 +16,9 @@ export type Manifest = {
   readonly history: readonly LogPart[];
 };
 
+const LINE_MAX = 1024;
+const INVALID = "Invalid AOF manifest file format";
+
 export const NO_PARTS: Manifest = { base: null, increments: [], history: [] };
 
 export function manifestName(fileName: string): string {
@@ -45,31 +48,44 @@ export function writeManifest({ base, history, increments }: Manifest): string {
   ].join("");
 }
 
-/** What a manifest says, or what is wrong with it. */
+function readLine(line: string): { part: LogPart; type: string } | string {
+  if (line.length >= LINE_MAX) return "The AOF manifest file contains too long line";
+  const words = splitWords(line);
+  if (words === null || words.length < 6 || words.length % 2 !== 0) return INVALID;
+  const said = new Map<string, string>();
+  for (let i = 0; i < words.length; i += 2) said.set(words[i]!.toLowerCase(), words[i + 1]!);
+  const name = said.get("file") ?? "";
+  const sequence = Number(said.get("seq"));
+  if (name === "" || name.includes("/") || !(sequence > 0)) return INVALID;
+  return { part: { name, sequence }, type: said.get("type") ?? "" };
+}
+
+/** What a manifest says, or what is wrong with it in the words of Redis. */
 export function readManifest(text: string): Manifest | string {
   let base: LogPart | null = null;
   const increments: LogPart[] = [];
   const history: LogPart[] = [];
   const lines = text.split("\n");
-  if (lines.pop() !== "") return "its last line is cut off";
+  if (lines.pop() !== "") return `${INVALID}: its last line is cut off`;
   for (const [n, line] of lines.entries()) {
     if (line.startsWith("#")) continue;
     const where = `line ${n + 1}`;
-    const words = splitWords(line);
-    if (words === null || words.length < 6 || words.length % 2 !== 0) return `${where} is no part`;
-    const said = new Map<string, string>();
-    for (let i = 0; i < words.length; i += 2) said.set(words[i]!.toLowerCase(), words[i + 1]!);
-    const name = said.get("file") ?? "";
-    const sequence = Number(said.get("seq"));
-    if (name === "" || name.includes("/") || !(sequence > 0)) return `${where} names no file`;
-    const part = { name, sequence };
-    const type = said.get("type");
-    if (type === "b" && base === null) base = part;
-    else if (type === "h") history.push(part);
-    else if (type === "i" && sequence > (increments.at(-1)?.sequence ?? 0)) increments.push(part);
-    else return `${where} has a type or a place that it cannot have`;
+    const read = readLine(line);
+    if (typeof read === "string") return `${where}: ${read}`;
+    const { part, type } = read;
+    if (type === "b") {
+      if (base !== null) return `${where}: Found duplicate base file information`;
+      base = part;
+    } else if (type === "i") {
+      const isLater = part.sequence > (increments.at(-1)?.sequence ?? 0);
+      if (!isLater) return `${where}: Found a non-monotonic sequence number`;
+      increments.push(part);
+    } else if (type === "h") {
+      history.push(part);
+    } else {
+      return `${where}: Unknown AOF file type`;
+    }
   }
-  return base === null && increments.length === 0
-    ? "it names no file"
-    : { base, increments, history };
+  if (base === null && increments.length === 0) return "Found an empty AOF manifest";
+  return { base, increments, history };
 }

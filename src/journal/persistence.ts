@@ -338,13 +338,17 @@ export class FilePersistence implements Persistence {
   }
 
   prepareEnd({ saves, forces, isNow }: EndOptions, done: Done): void {
-    const { context, settings } = this.parts;
+    const { after, context, isBlocking, settings } = this.parts;
     const isWanted =
       saves === "save" || (saves === "as-configured" && context.config.text("save") !== "");
     settings.freeze(true);
     const end: Done = (error) => {
       if (!context.isFrozen) {
         done("the shutdown was aborted");
+        return;
+      }
+      if (error === null && !forces && !isBlocking && context.files.get("log_begins") !== 0) {
+        after(POLL_MS, () => end(null));
         return;
       }
       if (error === null || forces) {
@@ -365,7 +369,7 @@ export class FilePersistence implements Persistence {
       context.log("notice", "Saving the final RDB snapshot before exiting.");
       this.snapshot.save(end, position);
     };
-    if (this.parts.isBlocking || !context.replication.hasBacklog) save(null);
+    if (isBlocking || !context.replication.hasBacklog) save(null);
     else
       context.services.replication.settle(
         isNow ? 0 : context.config.number("shutdown-timeout") * 1000,

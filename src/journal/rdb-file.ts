@@ -2,6 +2,7 @@
 
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { Disk, Done, OutputFile } from "../env/disk.ts";
+import type { Database } from "../keyspace/database.ts";
 import { emptyDatabase } from "../keyspace/flush.ts";
 import type { Store } from "../keyspace/store.ts";
 import { SLOTS } from "../limits.ts";
@@ -9,10 +10,11 @@ import { writeFact, writeFileEnd, writeFileHead, writeLibrary } from "../rdb/fil
 import { RdbWriter } from "../rdb/writer.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { FileTaker } from "./file-feed.ts";
+import { atOnce, type FileParts, type Locked } from "./file-parts.ts";
+import { KeyDelay } from "./key-delay.ts";
 import type { RdbLoader } from "./rdb-loader.ts";
 
-/** Runs something while all shards are locked, and then something when they are not. */
-export type Locked = (run: () => void, after: () => void) => void;
+export const NO_MEMORY = "Cannot allocate memory";
 
 export function newRdbWriter(store: Store): RdbWriter {
   const writer = new RdbWriter();
@@ -55,7 +57,7 @@ export class NewRdbFile {
   flush(done: Done): void {
     const { writer } = this;
     if (writer.isFull) {
-      done("Cannot allocate memory");
+      done(NO_MEMORY);
       return;
     }
     const bytes = writer.bytes.subarray(0, writer.length);
@@ -105,12 +107,14 @@ export class RdbTaker implements FileTaker {
   /** Bytes that are loaded. */
   taken = 0;
   private readonly locked: Locked;
-  private readonly progress: (bytes: number) => void;
+  private readonly parts: FileParts;
+  private readonly delay: KeyDelay;
 
-  constructor(loader: RdbLoader, locked: Locked, progress: (bytes: number) => void) {
+  constructor(parts: FileParts, loader: RdbLoader, locked: Locked) {
     this.loader = loader;
     this.locked = locked;
-    this.progress = progress;
+    this.parts = parts;
+    this.delay = new KeyDelay(parts, "key-load-delay");
   }
 
   get isDone(): boolean {
@@ -127,10 +131,12 @@ export class RdbTaker implements FileTaker {
       taken = this.loader.take(bytes, view, 0, length);
       this.taken += taken;
     };
-    this.locked(load, () => {
-      this.progress(this.taken);
-      next(taken);
-    });
+    const loaded = (): void => {
+      this.parts.context.files.set("loaded_bytes", this.taken);
+      const mayPause = this.locked !== atOnce && this.problem === "";
+      if (!(mayPause && this.delay.pauses(this.loader.keys, loaded))) next(taken);
+    };
+    this.locked(load, loaded);
   }
 
   ended(): string {
@@ -138,8 +144,14 @@ export class RdbTaker implements FileTaker {
   }
 }
 
-/** Removes all keys and functions before a file takes their place. All shards are locked. */
-export function emptyStore({ services, store }: ThreadContext): void {
+/**
+ * Removes all keys and functions, for those of a file or of staged databases to take their place.
+ * All shards are locked.
+ */
+export function emptyStore(
+  { services, store }: ThreadContext,
+  staged: readonly Database[] = [],
+): void {
   const { changes } = store;
   services.functions.flush();
   for (const db of store.databases) {
@@ -148,6 +160,11 @@ export function emptyStore({ services, store }: ThreadContext): void {
     if (!db.isMade()) continue;
     db.changesAll(0);
     emptyDatabase(db);
+  }
+  for (const twin of staged) {
+    const db = store.databases[twin.index]!;
+    db.changesAll(0, twin);
+    db.swapWith(twin);
   }
   store.kept.databasesChange();
   // No command has made this change, so the journal must not take the next one for it.

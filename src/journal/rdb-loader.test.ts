@@ -10,10 +10,12 @@ import { COMMANDS } from "../commands/all.ts";
 import { TestStore } from "../commands/test-store.ts";
 import { writeFact, writeFileEnd, writeFileHead } from "../rdb/file.ts";
 import { RdbWriter } from "../rdb/writer.ts";
-import { type LoadedFile, RdbLoader } from "./rdb-loader.ts";
+import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
 
-const ANY: LoadedFile = { fact: () => {}, library: () => null, wants: () => true };
+function loaderOf({ store }: TestStore): RdbLoader {
+  return new RdbLoader(store, { fact: () => {}, library: () => null, databases: store.databases });
+}
 
 function filled(): TestStore {
   const t = new TestStore({ commands: COMMANDS, shards: 4 });
@@ -53,7 +55,7 @@ function fileOf(t: TestStore): Uint8Array {
 /** Loads a file that comes in pieces of so many bytes. */
 function load(file: Uint8Array, piece: number): TestStore {
   const t = new TestStore({ commands: COMMANDS, shards: 4 });
-  const loader = new RdbLoader(t.store, ANY);
+  const loader = loaderOf(t);
   let kept = new Uint8Array(0);
   for (let at = 0; at < file.length; at += piece) {
     const input = Buffer.concat([kept, file.subarray(at, at + piece)]);
@@ -81,7 +83,7 @@ test("damaged files are refused with a reason", () => {
   const file = fileOf(filled());
   const problemOf = (bytes: Uint8Array): string => {
     const t = new TestStore({ commands: COMMANDS, shards: 4 });
-    const loader = new RdbLoader(t.store, ANY);
+    const loader = loaderOf(t);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     loader.take(bytes, view, 0, bytes.length);
     return loader.isDone ? "done" : loader.problem;
@@ -91,7 +93,7 @@ test("damaged files are refused with a reason", () => {
   assert.equal(problemOf(file.subarray(0, file.length - 9)), "");
   const damaged = file.slice();
   damaged[damaged.length - 1]! ^= 1;
-  assert.equal(problemOf(damaged), "its check sum is wrong");
+  assert.equal(problemOf(damaged), "its check sum is wrong (RDB CRC error)");
 });
 
 test("redis-server loads what we save, and we what it saves", needs("redis-server"), async () => {

@@ -17,8 +17,8 @@ export type LoadedFile = {
   fact(name: string, value: string): void;
   /** A library of functions. Returns what is wrong with it, or null. */
   library(code: Uint8Array): string | null;
-  /** False for a key that is not to be loaded: its slot belongs to another node. */
-  wants(slot: number): boolean;
+  /** Where the keys go. */
+  readonly databases: readonly Database[];
 };
 
 export class RdbLoader {
@@ -65,8 +65,14 @@ export class RdbLoader {
     return file.taken;
   }
 
+  /** Frees a value whose end will never come. */
+  release(): void {
+    if (this.hasKey) dropLoaded(this.db!, this.store.shardOf(this.args.slot[KEY]!), this.value);
+    this.hasKey = false;
+  }
+
   private get db(): Database | undefined {
-    return this.store.databases[this.file.database];
+    return this.about.databases[this.file.database];
   }
 
   private beginValue(): void {
@@ -120,9 +126,9 @@ export class RdbLoader {
   private link(db: Database, shard: number): void {
     const { args, file, store, value } = this;
     const { expiryMs, frequency, idleSeconds } = file;
-    if ((expiryMs > 0 && expiryMs <= store.now) || !this.about.wants(args.slot[KEY]!)) {
+    if (expiryMs > 0 && expiryMs <= store.now) {
       dropLoaded(db, shard, value);
-      if (expiryMs > 0) this.expired++;
+      this.expired++;
       return;
     }
     const p = linkLoaded(db, args, KEY, db.find(args, KEY), value, expiryMs);

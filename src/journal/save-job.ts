@@ -16,12 +16,13 @@ export type SavePlan = {
   readonly choice?: KeyChoice;
   /** See `SnapshotPlan`. It may write more facts. */
   begun(to: RdbWriter): void;
+  isWanted(): boolean;
   readonly done: Done;
 };
 
 export function saveSnapshot(parts: FileParts, plan: SavePlan): void {
   const { context, disk, pathOf } = parts;
-  const { choice = ALL_KEYS, done, isBase, path } = plan;
+  const { choice = ALL_KEYS, done, isBase, isWanted, path } = plan;
   // Jobs wait for each other with their files open, so no two may share a name.
   const temporary = pathOf(`temp-${context.facts.processId}-${context.random.u32()}.rdb`);
   const opened = disk.openOutput(temporary, 0);
@@ -37,6 +38,7 @@ export function saveSnapshot(parts: FileParts, plan: SavePlan): void {
   };
   new SnapshotJob(parts, {
     choice,
+    isWanted,
     writer,
     pieceBytes: PIECE_BYTES,
     begun() {

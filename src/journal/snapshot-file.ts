@@ -3,19 +3,14 @@ import type { Disk, Done, InputFile, Opened } from "../env/disk.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import { SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
 import { FileFeed } from "./file-feed.ts";
-import type { FileParts } from "./file-parts.ts";
-import {
-  beginRdb,
-  type Locked,
-  loadLibrary,
-  NewRdbFile,
-  newRdbWriter,
-  RdbTaker,
-} from "./rdb-file.ts";
+import type { FileParts, Locked } from "./file-parts.ts";
+import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, RdbTaker } from "./rdb-file.ts";
 import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
 import { saveSnapshot } from "./save-job.ts";
 import { positionOfFacts, writePosition } from "./saved-position.ts";
+import { FLUSHED } from "./snapshot.ts";
+import { CANCELLED } from "./snapshot-job.ts";
 
 /** Bytes that are written at once. */
 const PIECE_BYTES = 1 << 20;
@@ -57,9 +52,9 @@ export class SnapshotFile {
         if (name === "ctime") log("notice", `RDB age ${unixSeconds() - Number(value)} seconds`);
       },
       library: (code) => loadLibrary(context, code),
-      wants: () => true,
+      databases: store.databases,
     });
-    return new RdbTaker(loader, locked, (bytes) => context.files.set("loaded_bytes", bytes));
+    return new RdbTaker(this.parts, loader, locked);
   }
 
   load(file: InputFile, locked: Locked, done: Done): void {
@@ -98,7 +93,9 @@ export class SnapshotFile {
     }
     let changes = 0;
     const ended = this.begin(() => changes, done);
+    const isFinal = context.isFrozen;
     const plan = {
+      isWanted: () => isFinal || !context.isFrozen,
       path: this.path,
       isBase: false,
       begun(to: RdbWriter) {
@@ -137,6 +134,12 @@ export class SnapshotFile {
     files.set("saving_since", unixSeconds());
     return (error) => {
       files.set("saving_since", 0);
+      // The disk is not at fault then, so writes go on, and a save point tries again.
+      if (error === CANCELLED || error === FLUSHED) {
+        log("notice", `Background saving was given up: ${error}`);
+        done(error);
+        return;
+      }
       files.set("tried_at", unixSeconds());
       files.set("save_failed", error === null ? 0 : 1);
       files.set("save_seconds", Math.floor((store.clock.monotonicMs() - began) / 1000));
@@ -196,6 +199,7 @@ export class SnapshotFile {
     const { context, unixSeconds } = this.parts;
     const { config, files, log, stats } = context;
     if (config.text("dbfilename") === "" || files.get("saving_since") !== 0) return;
+    if (context.isFrozen) return;
     this.refuseWrites();
     const now = unixSeconds();
     if (files.get("save_failed") !== 0 && now - files.get("tried_at") <= RETRY_SECONDS) return;

@@ -2,12 +2,14 @@
  * Takes a snapshot while others write to the store: in short turns, and only as fast as
  * its receiver takes the bytes. One runs at a time in a process; the next waits.
  */
+
 import type { Done } from "../env/disk.ts";
 import { SNAPSHOT_NONE } from "../keyspace/kept-values.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
 import { H_SNAPSHOT } from "../memory/layout.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import type { FileParts } from "./file-parts.ts";
+import { KeyDelay } from "./key-delay.ts";
 import { Snapshot } from "./snapshot.ts";
 
 /**
@@ -21,6 +23,8 @@ const BUSY_MS = 10;
 /** Pause when every shard that is left is locked. */
 const LOCKED_MS = 1;
 
+export const CANCELLED = "it is not needed any more";
+
 export type SnapshotPlan = {
   readonly choice: KeyChoice;
   readonly writer: RdbWriter;
@@ -31,6 +35,8 @@ export type SnapshotPlan = {
    * then runs where the log goes on behind the snapshot.
    */
   begun(): void;
+  /** Once this is false the snapshot ends with `CANCELLED`, and makes way for the next. */
+  isWanted(): boolean;
   /** Empties the writer. An error ends the snapshot. */
   flush(done: Done): void;
   /** Without an error, the writer holds the last keys. */
@@ -41,11 +47,13 @@ export class SnapshotJob {
   private readonly parts: FileParts;
   private readonly plan: SnapshotPlan;
   private readonly snapshot: Snapshot;
+  private readonly delay: KeyDelay;
 
   constructor(parts: FileParts, plan: SnapshotPlan) {
     this.parts = parts;
     this.plan = plan;
     this.snapshot = new Snapshot(parts.context.store, parts.locks, plan.choice);
+    this.delay = new KeyDelay(parts, "rdb-key-save-delay");
   }
 
   begin(): void {
@@ -60,7 +68,8 @@ export class SnapshotJob {
       if (this.snapshot.isBegun) this.turn();
       else after(BUSY_MS, () => this.begin());
     };
-    if (isFree()) locked(start, goOn);
+    if (!this.plan.isWanted()) this.plan.done(CANCELLED);
+    else if (isFree()) locked(start, goOn);
     else goOn();
   }
 
@@ -76,13 +85,19 @@ export class SnapshotJob {
     const { after, context, soon } = this.parts;
     const { clock } = context.store;
     const { plan, snapshot } = this;
+    if (!plan.isWanted()) {
+      this.giveUp(CANCELLED);
+      return;
+    }
+    const again = (): void => this.turn();
     const began = clock.monotonicMs();
     const turnMs = Math.min(Math.max(pausedMs, TURN_MIN_MS), TURN_MAX_MS);
     let misses = 0;
     while (!snapshot.isDone && snapshot.problem === "" && plan.writer.length < plan.pieceBytes) {
+      if (this.delay.pauses(snapshot.keys, again)) return;
       misses = snapshot.step(plan.writer) ? 0 : misses + 1;
       if (misses > snapshot.shardsLeft) {
-        after(LOCKED_MS, () => this.turn());
+        after(LOCKED_MS, again);
         return;
       }
       const now = clock.monotonicMs();

@@ -30,7 +30,11 @@ function digestOf(writer: RdbWriter, unixMs: number): string {
   const t = new TestStore({ commands: COMMANDS, shards: 4 });
   t.clock.unixMs = unixMs;
   t.store.setApplying(true);
-  const loader = new RdbLoader(t.store, { fact: () => {}, library: () => null, wants: () => true });
+  const loader = new RdbLoader(t.store, {
+    fact: () => {},
+    library: () => null,
+    databases: t.store.databases,
+  });
   const { bytes, length } = writer;
   loader.take(bytes, new DataView(bytes.buffer), 0, length);
   assert.equal(loader.problem, "");

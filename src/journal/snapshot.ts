@@ -38,6 +38,9 @@ import type { RdbWriter } from "../rdb/writer.ts";
 import { isLarge, STRING_BIG } from "../structures/record.ts";
 import { dismantle, HASH_END, scanTable } from "../structures/table-walks.ts";
 
+export const FLUSHED = "the data was flushed";
+export const KEEPS_TOO_MUCH = "there is no memory for changed keys";
+
 const RDB_STRING = 0;
 /** Keys that are written under one lock, and slots that are looked at. */
 const KEYS_PER_LOCK = 64;
@@ -59,8 +62,6 @@ export class Snapshot {
   isBegun = false;
   /** Keys written so far. */
   keys = 0;
-  /** Why it can never be whole; "" while it can. */
-  problem = "";
   private readonly store: Store;
   private readonly locks: ShardLocks;
   private readonly choice: KeyChoice;
@@ -114,18 +115,21 @@ export class Snapshot {
     return this.isBegun && this.left.length === 0;
   }
 
+  /** Why it can never be whole; "" while it can. */
+  get problem(): string {
+    const state = Atomics.load(this.store.control, H_SNAPSHOT);
+    if (state === SNAPSHOT_RUNS || this.left.length === 0) return "";
+    return state === SNAPSHOT_FLUSHED ? FLUSHED : KEEPS_TOO_MUCH;
+  }
+
   /** Writes some keys of one shard. False if that is locked: another one comes next. */
   step(to: RdbWriter): boolean {
     const { control } = this.store;
-    if (Atomics.load(control, H_SNAPSHOT) !== SNAPSHOT_RUNS) {
-      const isFlushed = control[H_SNAPSHOT] === SNAPSHOT_FLUSHED;
-      this.problem = isFlushed ? "the data was flushed" : "there is no memory for changed keys";
-      return true;
-    }
     const shard = this.left[0]!;
     let isOver = false;
     const got = this.locks.tryShard(shard, () => {
-      isOver = this.stepLocked(shard, to);
+      // Writers make it fail under a lock, and keep nothing for it from then on.
+      isOver = this.problem === "" && this.stepLocked(shard, to);
     });
     this.writeBigs(to);
     if (!got && this.parts.length === 0) this.left.push(this.left.shift()!);

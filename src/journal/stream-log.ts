@@ -60,6 +60,13 @@ export class StreamLog {
     return this.pieces[0]!.offset;
   }
 
+  /** From here on the log is kept on purpose. In front of it, a piece is only not dropped yet. */
+  get keptFrom(): number {
+    let from = this.end - this.backlogBytes;
+    for (const reader of this.readers) if (reader.mustHaveAll) from = Math.min(from, reader.offset);
+    return Math.max(from, this.start);
+  }
+
   /** Forgets everything and goes on at another offset, of another history. */
   restart(offset: number): void {
     this.pieces.length = 0;
@@ -154,10 +161,7 @@ export class StreamLog {
 
   /** Drops whole pieces. */
   private trim(): void {
-    let needed = this.end - this.backlogBytes;
-    for (const { mustHaveAll, offset } of this.readers) {
-      if (mustHaveAll) needed = Math.min(needed, offset);
-    }
+    const needed = this.keptFrom;
     const { pieces } = this;
     let dropped = 0;
     while (dropped < pieces.length - 1 && pieces[dropped + 1]!.offset <= needed) dropped++;

@@ -39,7 +39,8 @@ export class SlotTables extends Records {
   /** View and first word of the roots block; meaningless while the pointer is 0. */
   protected cells: Int32Array = NO_CELLS;
   protected base = 0;
-  private readonly row: number;
+  /** The word of the control memory that points to the roots. */
+  row: number;
 
   constructor(store: StoreContext, index: number) {
     super(store.heap);
@@ -108,6 +109,13 @@ export class SlotTables extends Records {
   shardKeys(shard: number): number {
     if (!this.attach()) return 0;
     return this.cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_KEYS]!;
+  }
+
+  hasKeys(): boolean {
+    for (let shard = 0; shard < this.store.shards; shard++) {
+      if (this.shardKeys(shard) > 0) return true;
+    }
+    return false;
   }
 
   shardExpires(shard: number): number {

@@ -113,6 +113,8 @@ export const H_KEPT_MAX = 153;
 export const DATABASE_ROW_WORDS = 2;
 /** Pointer to the block of slot roots, 0 while the database never had a key. */
 export const DB_ROOTS = 0;
+/** Likewise for the keys that a replica loads beside those that it serves. */
+export const DB_STAGED = 1;
 
 export const CHUNK_ROWS_AT: number = HEADER_WORDS;
 export const BITMAPS_AT: number = CHUNK_ROWS_AT + CHUNKS_MAX * CHUNK_ROW_WORDS;

@@ -46,6 +46,7 @@ const NAMES = [
   "sync_full",
   "sync_partial_ok",
   "sync_partial_err",
+  "unexpected_errors",
   "reads_processed",
   "writes_processed",
   "error_replies",

@@ -6,6 +6,8 @@
 const NAMES = [
   /** Unix seconds since when a file is loaded, 0 if none is. */
   "loading_since",
+  /** 1 while clients read the old data meanwhile. */
+  "loading_beside",
   "loading_bytes",
   "loaded_bytes",
   "loaded_keys",
@@ -21,9 +23,13 @@ const NAMES = [
   "save_seconds",
   /** Unix seconds since when one is written, 0 if none is. */
   "saving_since",
+  /** 1 while a snapshot is taken for replicas. */
+  "syncing",
   "saves",
   /** 1 while changes go to an append-only file. */
   "log_on",
+  /** 1 while its first base is written, without which the files do not hold the dataset. */
+  "log_begins",
   /** 1 while that cannot be written. */
   "log_failed",
   /** 1 while a thread waits until all that was logged is on the disk. */

@@ -253,6 +253,6 @@ export class RdbFileReader {
     const isRight = hi === this.sum.hi && (lo | 0) === this.sum.lo;
     this.taken = reader.at;
     if ((hi === 0 && lo === 0) || isRight) return "end";
-    return this.fail("its check sum is wrong");
+    return this.fail("its check sum is wrong (RDB CRC error)");
   }
 }

@@ -11,7 +11,7 @@ import { statIndex } from "../observe/counters.ts";
 import type { StreamClients } from "../server/replication.ts";
 import { type Agreement, loginWords } from "./handshake.ts";
 import { showPrimary } from "./primary-row.ts";
-import { loadSnapshot } from "./snapshot-loader.ts";
+import { SnapshotLoader } from "./snapshot-loader.ts";
 import { StreamApplier } from "./stream-applier.ts";
 import { Upstream, type UpstreamHost } from "./upstream.ts";
 
@@ -53,7 +53,7 @@ export class Follower implements UpstreamHost {
   private applier: StreamApplier | null = null;
   /** The database that the stream was in when it broke off. */
   lastDatabase = 0;
-  private agreement: Agreement | null = null;
+  private loader: SnapshotLoader | null = null;
   private triedMs = Number.NEGATIVE_INFINITY;
   private waitMs = 0;
   private saidMs = 0;
@@ -73,13 +73,17 @@ export class Follower implements UpstreamHost {
     return this.parts.context.store.clock.monotonicMs();
   }
 
+  private get isLoading(): boolean {
+    return this.parts.context.files.get("loading_since") !== 0;
+  }
+
   begin(place: Place): void {
     this.place = place;
     this.waitMs = 0;
     this.triedMs = Number.NEGATIVE_INFINITY;
     this.setState("connect");
     this.parts.context.replicationFacts.set("primary_down_since", 0);
-    this.connect();
+    if (!this.isLoading) this.connect();
   }
 
   /** Follows nobody any more. What has run is in the log. */
@@ -105,6 +109,8 @@ export class Follower implements UpstreamHost {
     this.giveUp = () => {};
     this.upstream = null;
     upstream?.stop();
+    this.loader?.stop();
+    this.loader = null;
     this.hideRow();
     if (applier === null) return;
     applier.stop();
@@ -179,11 +185,11 @@ export class Follower implements UpstreamHost {
 
   agreed(how: Agreement): void {
     const { context } = this.parts;
-    this.agreement = how;
     this.host.switchover.answered(true);
     this.makeApplier();
     if (how.kind === "full") {
       context.log("notice", `Full resync from master: ${how.id}:${how.offset}`);
+      this.loader = this.makeLoader(how.id, how.offset);
       this.setState("sync");
     } else if (how.kind === "partial") {
       context.log("notice", "Successful partial resynchronization with master.");
@@ -208,20 +214,11 @@ export class Follower implements UpstreamHost {
     this.acknowledge();
   }
 
-  private get path(): string {
-    const { context, pathOf } = this.parts;
-    return pathOf(`temp-${context.facts.processId}.received`);
-  }
-
-  openFile(): ReturnType<UpstreamHost["openFile"]> {
-    const opened = this.parts.disk.openOutput(this.path, 0);
-    return opened.ok ? opened.file : opened.error;
-  }
-
-  receiving(size: number): void {
+  openFile(size: number): ReturnType<UpstreamHost["openFile"]> {
     const { replicationFacts: facts } = this.parts.context;
     facts.set("sync_bytes", size);
     facts.set("sync_received", 0);
+    return this.loader!.open(size);
   }
 
   received(bytes: number): void {
@@ -232,35 +229,31 @@ export class Follower implements UpstreamHost {
   }
 
   snapshot(): void {
-    const { context, disk } = this.parts;
-    const { agreement, upstream } = this;
-    const opened = disk.openInput(this.path);
-    disk.remove(this.path);
-    if (!opened.ok || agreement?.kind !== "full" || upstream === null) {
-      upstream?.fail(`The snapshot of the master is gone: ${opened.ok ? "" : opened.error}`);
-      return;
-    }
-    context.log("notice", "MASTER <-> REPLICA sync: Loading DB in memory");
     // Behind what was read already the primary keeps the stream.
-    upstream.pause(true);
-    context.replicationFacts.set("primary_down_since", 0);
-    this.host.emptied();
-    loadSnapshot(this.parts, opened.file, (error, database) =>
-      this.loaded(upstream, error, database),
-    );
+    this.upstream!.pause(true);
+    this.loader!.received();
   }
 
-  private loaded(upstream: Upstream, error: string | null, database: number): void {
-    if (this.upstream !== upstream) return;
-    if (error !== null) {
-      upstream.fail(`Failed trying to load the MASTER synchronization DB: ${error}`);
-      return;
-    }
-    const { id, offset } = this.agreement as Agreement & { kind: "full" };
-    this.host.replaced(id, offset);
-    this.parts.context.log("notice", "MASTER <-> REPLICA sync: Finished with success");
-    upstream.pause(false);
-    this.goOn(database);
+  private makeLoader(id: string, offset: number): SnapshotLoader {
+    const { log, replicationFacts: facts } = this.parts.context;
+    const upstream = this.upstream!;
+    return new SnapshotLoader(this.parts, id, {
+      emptied: () => {
+        facts.set("primary_down_since", 0);
+        this.host.emptied();
+      },
+      done: (error, database) => {
+        this.loader = null;
+        if (error !== null) {
+          upstream.fail(`Failed trying to load the MASTER synchronization DB: ${error}`);
+          return;
+        }
+        this.host.replaced(id, offset);
+        log("notice", "MASTER <-> REPLICA sync: Finished with success");
+        upstream.pause(false);
+        this.goOn(database);
+      },
+    });
   }
 
   stream(bytes: Uint8Array): void {
@@ -288,8 +281,7 @@ export class Follower implements UpstreamHost {
     const { config } = this.parts.context;
     const { nowMs, upstream } = this;
     if (this.state === "connect") {
-      const isLoading = this.parts.context.files.get("loading_since") !== 0;
-      if (nowMs - this.triedMs >= this.waitMs && !isLoading) this.connect();
+      if (nowMs - this.triedMs >= this.waitMs && !this.isLoading) this.connect();
       return;
     }
     if (nowMs - this.saidMs >= SECOND_MS) {
@@ -304,10 +296,12 @@ export class Follower implements UpstreamHost {
   }
 
   private timedOut(): void {
-    const { context } = this.parts;
-    // It is not read from while the snapshot is loaded.
-    if (context.files.get("loading_since") !== 0) return;
-    if (this.upstream === null) this.lost("Timeout connecting to the MASTER...");
-    else this.upstream.fail("MASTER timeout: no data nor PING received...");
+    if (this.loader?.isReceived) return;
+    const isLinked = this.state === "sync" || this.state === "connected";
+    this.lost(
+      isLinked
+        ? "MASTER timeout: no data nor PING received..."
+        : "Timeout connecting to the MASTER...",
+    );
   }
 }

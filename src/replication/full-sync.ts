@@ -1,24 +1,25 @@
 /**
- * Brings replicas to where the log can go on: one snapshot for all who wait, in a file that has no
- * name any more once it is sent. The snapshot begins with all shards locked, so that the log
- * splits exactly there: what is in front of that offset is in the file, what comes behind is kept.
+ * Brings replicas to where the log can go on, with one snapshot for all who wait. The snapshot
+ * begins with all shards locked, so that the log splits exactly there: what is in front of that
+ * offset is in the snapshot, what comes behind is kept.
  *
- *   $<bytes>\r\n <file>                  to a replica that wants a length
- *   $EOF:<40 bytes>\r\n <file> <40 bytes>  with `repl-diskless-sync`, to one that takes that
+ *   $EOF:<40 bytes>\r\n <snapshot> <40 bytes>   while it is taken, with `repl-diskless-sync`
+ *   $<bytes>\r\n <snapshot>                     from a temporary file
  */
 
-import { latin1Bytes } from "../base/bytes.ts";
 import type { InputFile } from "../env/disk.ts";
 import type { FileParts } from "../journal/file-parts.ts";
 import type { Journal } from "../journal/journal.ts";
 import { saveSnapshot } from "../journal/save-job.ts";
+import { KEEPS_TOO_MUCH } from "../journal/snapshot.ts";
 import { ALL_KEYS, keysOfSlots } from "../keyspace/key-choice.ts";
 import { writeFact } from "../rdb/file.ts";
+import type { RdbWriter } from "../rdb/writer.ts";
 import { FileTransfer } from "./file-transfer.ts";
 import { newHistoryId } from "./history.ts";
+import { type LivePlan, LiveTransfer } from "./live-transfer.ts";
 import type { Replica } from "./replica.ts";
 
-const NEWLINE: Uint8Array = latin1Bytes("\n");
 const ALIVE_EVERY_MS = 1000;
 
 export type FullSyncHost = {
@@ -31,6 +32,8 @@ export type FullSyncHost = {
   synced(replica: Replica): void;
 };
 
+type Wish = Pick<LivePlan, "choice" | "isWanted">;
+
 export class FullSync {
   private readonly parts: FileParts;
   private readonly host: FullSyncHost;
@@ -38,8 +41,10 @@ export class FullSync {
   private firstMs = 0;
   private aliveMs = 0;
   private files = 0;
-  /** Replicas whose snapshot is being written. */
+  /** Replicas whose snapshot is being taken. */
   private saving: readonly Replica[] = [];
+  /** The last snapshot ran out of memory for changed keys. A file may take the next one faster. */
+  private wasTooSlow = false;
 
   constructor(parts: FileParts, host: FullSyncHost) {
     this.parts = parts;
@@ -60,94 +65,142 @@ export class FullSync {
     return this.parts.context.store.clock.monotonicMs();
   }
 
+  private isDiskless(replicas: readonly Replica[]): boolean {
+    const isTaken = replicas.every(({ options }) => options.takesUnsized);
+    return isTaken && !this.wasTooSlow && this.parts.context.config.flag("repl-diskless-sync");
+  }
+
   /** Redis: only a snapshot that is not kept waits for others who may want it. */
   private get isDue(): boolean {
-    const { config } = this.parts.context;
-    if (this.waiting.size === 0 || this.saving.length > 0) return false;
-    const wantsFile = [...this.waiting].some(({ options }) => !options.takesUnsized);
-    if (wantsFile || !config.flag("repl-diskless-sync")) return true;
+    const { config, isFrozen } = this.parts.context;
+    if (this.waiting.size === 0 || this.saving.length > 0 || isFrozen) return false;
+    if (!this.isDiskless([...this.waiting])) return true;
     const most = config.number("repl-diskless-sync-max-replicas");
     if (most > 0 && this.waiting.size >= most) return true;
     return this.nowMs - this.firstMs >= config.number("repl-diskless-sync-delay") * 1000;
   }
 
   tick(): void {
+    // A transfer that waits for a replica must notice a shutdown.
+    this.saving[0]?.transfer?.advance();
     if (this.isDue) {
       this.begin();
     } else if (this.nowMs - this.aliveMs >= ALIVE_EVERY_MS) {
       this.aliveMs = this.nowMs;
-      for (const { client } of [...this.waiting, ...this.saving])
-        client.stream(NEWLINE, 0, NEWLINE.length);
+      for (const replica of [...this.waiting, ...this.saving]) {
+        if (replica.transfer === null) replica.say("\n");
+      }
     }
   }
 
   private begin(): void {
-    const { context, pathOf } = this.parts;
+    const { context } = this.parts;
     const { wantsKeys } = [...this.waiting][0]!.options;
     const replicas = [...this.waiting].filter(({ options }) => options.wantsKeys === wantsKeys);
     for (const replica of replicas) this.waiting.delete(replica);
     this.saving = replicas;
+    context.files.set("syncing", 1);
+    const wish: Wish = {
+      choice: wantsKeys ? ALL_KEYS : keysOfSlots([]),
+      isWanted: () => !context.isFrozen && replicas.some(({ isGone }) => !isGone),
+    };
+    if (this.isDiskless(replicas)) this.sendLive(replicas, wish);
+    else this.saveFirst(wish);
+  }
+
+  /** All shards are locked. Tells the replicas their offset once it is known, and calls back. */
+  private split(to: RdbWriter, told: () => void): void {
+    const { context, soon } = this.parts;
+    const { saving } = this;
     const journal = this.host.journal();
-    const path = pathOf(`temp-${context.facts.processId}-${++this.files}.sync`);
-    const keepChanges = (): void => {
+    writeFact(to, "repl-stream-db", String(Math.max(0, this.host.streamDatabase())));
+    const tell = (): void => {
+      for (const replica of saving.filter(({ isOld }) => !isOld)) {
+        replica.say(`+FULLRESYNC ${context.replication.id} ${replica.offset}\r\n`);
+      }
+      told();
+    };
+    journal.mark(() => {
       journal.merge.forgetDatabase();
-      for (const replica of replicas.filter(({ isGone }) => !isGone)) {
+      for (const replica of saving.filter(({ isGone }) => !isGone)) {
         replica.offset = journal.log.end;
         journal.log.add(replica);
       }
-    };
-    context.log("notice", "Starting BGSAVE for SYNC with target: disk");
-    saveSnapshot(this.parts, {
-      path,
-      isBase: false,
-      choice: wantsKeys ? ALL_KEYS : keysOfSlots([]),
-      begun: (writer) => {
-        writeFact(writer, "repl-stream-db", String(Math.max(0, this.host.streamDatabase())));
-        journal.mark(keepChanges);
-      },
-      done: (problem) => journal.mark(() => this.start(replicas, path, problem)),
+      soon(tell);
     });
   }
 
-  private start(replicas: readonly Replica[], path: string, problem: string | null): void {
-    const { context, disk } = this.parts;
+  /** The snapshot is over. Returns the replicas that can go on. */
+  private end(problem: string | null): readonly Replica[] {
+    const replicas = this.saving.filter(({ isGone }) => !isGone);
     this.saving = [];
-    for (const replica of replicas) {
-      if (replica.isGone) continue;
-      const opened = disk.openInput(path);
-      if (problem === null && opened.ok) {
-        this.send(replica, opened.file);
-        continue;
+    this.parts.context.files.set("syncing", 0);
+    this.wasTooSlow = problem === KEEPS_TOO_MUCH;
+    if (problem === null) return replicas;
+    for (const replica of replicas) this.fail(replica, problem);
+    return [];
+  }
+
+  private fail({ client, name }: Replica, problem: string): void {
+    this.parts.context.log("warning", `No snapshot for replica ${name}: ${problem}`);
+    client.destroy();
+  }
+
+  private sendLive(replicas: readonly Replica[], wish: Wish): void {
+    const { log, random } = this.parts.context;
+    log("notice", "Starting BGSAVE for SYNC with target: replicas sockets");
+    const mark = newHistoryId(random);
+    const told = (): void => {
+      for (const replica of replicas) replica.say(`$EOF:${mark}\r\n`);
+      transfer.sendTo(replicas);
+    };
+    const done = (problem: string | null): void => {
+      // The stream waits for an acknowledgement: right behind the mark it would hide the mark.
+      for (const replica of this.end(problem)) {
+        replica.say(mark);
+        this.host.synced(replica);
       }
-      const reason = problem ?? (opened.ok ? "" : opened.error);
-      context.log("warning", `No snapshot for replica ${replica.name}: ${reason}`);
-      replica.client.destroy();
-    }
-    disk.remove(path);
-    this.host.changed();
+    };
+    const transfer = new LiveTransfer(this.parts, {
+      ...wish,
+      begun: (to) => this.split(to, told),
+      done,
+    });
+    transfer.begin();
+  }
+
+  private saveFirst(wish: Wish): void {
+    const { context, disk, pathOf, soon } = this.parts;
+    context.log("notice", "Starting BGSAVE for SYNC with target: disk");
+    const journal = this.host.journal();
+    const path = pathOf(`temp-${context.facts.processId}-${++this.files}.sync`);
+    const saved = (problem: string | null): void => {
+      for (const replica of this.end(problem)) {
+        const opened = disk.openInput(path);
+        if (opened.ok) this.send(replica, opened.file);
+        else this.fail(replica, opened.error);
+      }
+      disk.remove(path);
+      this.host.changed();
+    };
+    saveSnapshot(this.parts, {
+      ...wish,
+      path,
+      isBase: false,
+      begun: (to) => this.split(to, () => {}),
+      // The same way as in `split`, so that the file comes behind the offset.
+      done: (problem) => journal.mark(() => soon(() => saved(problem))),
+    });
   }
 
   private send(replica: Replica, file: InputFile): void {
-    const { context } = this.parts;
-    const { client, options } = replica;
-    const isUnsized = options.takesUnsized && context.config.flag("repl-diskless-sync");
-    const mark = isUnsized ? newHistoryId(context.random) : "";
-    const say = (text: string): void => client.stream(latin1Bytes(text), 0, text.length);
     replica.state = "send_bulk";
-    if (!replica.isOld) say(`+FULLRESYNC ${context.replication.id} ${replica.offset}\r\n`);
-    say(isUnsized ? `$EOF:${mark}\r\n` : `$${file.size}\r\n`);
-    const transfer = new FileTransfer(client, file, (error) => {
-      if (error !== null) {
-        context.log("warning", `Cannot send the snapshot to replica ${replica.name}: ${error}`);
-        client.destroy();
-        return;
-      }
-      say(mark);
-      // What came right behind the mark would be taken for a part of the file.
-      replica.isStreaming = !isUnsized;
-      this.host.synced(replica);
+    replica.say(`$${file.size}\r\n`);
+    replica.transfer = new FileTransfer(replica.client, file, (error) => {
+      replica.isStreaming = error === null;
+      if (error === null) this.host.synced(replica);
+      else this.fail(replica, error);
     });
-    replica.transfer = transfer;
-    transfer.advance();
+    replica.transfer.advance();
   }
 }

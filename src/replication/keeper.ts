@@ -50,7 +50,7 @@ class LogWatcher implements LogReader {
 
   show(): void {
     const { log } = this.journal;
-    this.context.replicationFacts.set("log_start", log.start);
+    this.context.replicationFacts.set("log_start", log.keptFrom);
     this.context.replicationFacts.set("log_end", log.end);
   }
 
@@ -354,6 +354,7 @@ export class Keeper {
   tick(): void {
     this.obey();
     this.primary.tick();
+    if (this.journal !== null) this.watcher!.show();
     this.follower.tick();
     this.copies.tick();
     this.switchover.look();

@@ -15,6 +15,7 @@ import { statIndex } from "../observe/counters.ts";
 import { REPLICAS_MAX } from "../observe/replication-facts.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
 import { PRIMARY_SEAT } from "../topology/seat-map.ts";
+import { UNSENT_MOST } from "./file-transfer.ts";
 import { FullSync } from "./full-sync.ts";
 import { isCommon, newHistoryId } from "./history.ts";
 import { Replica } from "./replica.ts";
@@ -82,6 +83,7 @@ export class Primary {
     const replica = new Replica(client, { options, isOld: wanted === null, row, since: unixMs });
     context.log("notice", `Replica ${replica.name} asks for synchronization`);
     const goesOn = wanted !== null && this.mayGoOn(replica, wanted);
+    replica.tookMs = this.nowMs;
     this.replicas.set(client.id, replica);
     context.replicationFacts.heard(row, 0, -1, unixMs);
     client.beginStream({ drained: () => this.drained(replica), closed: () => this.gone(replica) });
@@ -127,6 +129,7 @@ export class Primary {
       context.log("notice", `Full resync requested by replica ${replica.name}`);
       return false;
     }
+    this.configure();
     let reason = "";
     if (!isCommon(replication, id, offset)) {
       reason =
@@ -135,7 +138,7 @@ export class Primary {
     } else if (
       !replication.hasBacklog ||
       journal === null ||
-      offset < journal.log.start ||
+      offset < journal.log.keptFrom ||
       offset > journal.log.end
     ) {
       reason =
@@ -153,8 +156,7 @@ export class Primary {
     const { log } = this.journal!;
     context.stats.add(SYNC_PARTIAL, 1);
     const id = replica.options.takesNewId ? ` ${context.replication.id}` : "";
-    const line = latin1Bytes(`+CONTINUE${id}\r\n`);
-    replica.client.stream(line, 0, line.length);
+    replica.say(`+CONTINUE${id}\r\n`);
     replica.offset = offset;
     replica.state = "online";
     replica.isStreaming = true;
@@ -201,6 +203,7 @@ export class Primary {
   }
 
   private drained(replica: Replica): void {
+    replica.tookMs = this.nowMs;
     replica.transfer?.advance();
     if (replica.isStreaming) this.journal!.log.feed(replica);
   }
@@ -336,13 +339,20 @@ export class Primary {
     const { config, log, replicationFacts: facts, store } = this.parts.context;
     const { client, row, state } = replica;
     const { unixMs } = store.clock;
-    if (state === "online" && !replica.isOld && unixMs - facts.heardAt(row) > silentMs) {
-      log("warning", `Disconnecting timedout replica (streaming sync): ${replica.name}`);
+    if (client.outputBytes < UNSENT_MOST) replica.tookMs = this.nowMs;
+    const isOnline = state === "online";
+    const quietMs = isOnline ? unixMs - facts.heardAt(row) : this.nowMs - replica.tookMs;
+    if (quietMs > silentMs && !(isOnline && replica.isOld)) {
+      const stage = isOnline ? "streaming" : "full";
+      log("warning", `Disconnecting timedout replica (${stage} sync): ${replica.name}`);
       client.destroy();
       return;
     }
-    if (state === "wait_bgsave") return;
-    const lacking = this.journal!.log.end - replica.offset + client.outputBytes;
-    if (replica.watch.isOver(config.replicaLimit, lacking, unixMs)) client.closeForLoss();
+    if (replica.offset < 0) return;
+    const lacking =
+      this.journal!.log.end - replica.offset + (replica.isStreaming ? client.outputBytes : 0);
+    // Redis: what the backlog keeps anyway counts against nobody.
+    const counted = lacking > config.number("repl-backlog-size") ? lacking : 0;
+    if (replica.watch.isOver(config.replicaLimit, counted, unixMs)) client.closeForLoss();
   }
 }

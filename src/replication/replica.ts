@@ -2,7 +2,9 @@
  * One replica that follows this server: a reader of the log with a connection. While it waits for
  * its snapshot, and while that is on its way, the log keeps for it what has changed since.
  */
+
 import { assert } from "../base/assert.ts";
+import { latin1Bytes } from "../base/bytes.ts";
 import type {
   ReplicaOptions,
   ReplicaState,
@@ -11,12 +13,21 @@ import type {
 import type { LogReader } from "../journal/stream-log.ts";
 import { OutputWatch } from "../server/session/output-limit.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
-import { type FileTransfer, UNSENT_MOST } from "./file-transfer.ts";
+import { UNSENT_MOST } from "./file-transfer.ts";
 
 const PIECE_BYTES = 1 << 16;
 
+/** A snapshot on its way to replicas. */
+export type Transfer = {
+  /** Sends more, if there is room for it. */
+  advance(): void;
+  /** A replica is gone. */
+  stop(): void;
+};
+
 export class Replica implements LogReader {
-  offset = 0;
+  /** -1 until its snapshot has begun. */
+  offset = -1;
   readonly mustHaveAll = true;
   state: ReplicaState = "wait_bgsave";
   /** It gets changes. After a snapshot of unknown length it must say first that it has that. */
@@ -30,8 +41,9 @@ export class Replica implements LogReader {
   readonly since: number;
   readonly watch: OutputWatch = new OutputWatch();
   isGone = false;
-  /** The snapshot on its way to it. */
-  transfer: FileTransfer | null = null;
+  transfer: Transfer | null = null;
+  /** When it last had room for more of its snapshot. */
+  tookMs = 0;
 
   constructor(
     client: StreamClient,
@@ -60,6 +72,10 @@ export class Replica implements LogReader {
   get shown(): ShownReplica {
     const { address, options, row, state } = this;
     return { name: options.name, address, port: options.port, owners: options.owners, state, row };
+  }
+
+  say(text: string): void {
+    this.client.stream(latin1Bytes(text), 0, text.length);
   }
 
   take(source: Uint8Array, start: number, end: number): number {

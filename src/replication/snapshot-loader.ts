@@ -1,42 +1,187 @@
-/** Puts the snapshot of a primary in the place of all the data that there is. */
-import type { Done, InputFile } from "../env/disk.ts";
+/**
+ * Puts the snapshot of a primary in the place of all the data that there is. `repl-diskless-load`
+ * chooses the way:
+ *
+ *   disabled      into a file; then the old data goes and the file is loaded
+ *   on-empty-db   straight from the socket if there is nothing to lose, else as above
+ *   swapdb        straight from the socket into staged databases, which are swapped in at the end
+ *
+ * A load that breaks off leaves the old data or none, never a part of the new.
+ */
+import type { InputFile, OutputFile } from "../env/disk.ts";
 import { FileFeed } from "../journal/file-feed.ts";
-import type { FileParts } from "../journal/file-parts.ts";
+import type { FileParts, Locked } from "../journal/file-parts.ts";
 import { emptyStore, loadLibrary, RdbTaker } from "../journal/rdb-file.ts";
 import { RdbLoader } from "../journal/rdb-loader.ts";
-import { LOADING } from "../server/dispatch/gate.ts";
+import { DIRTY } from "../keyspace/changes.ts";
+import type { Database } from "../keyspace/database.ts";
+import { emptyDatabase } from "../keyspace/flush.ts";
+import { ASYNC_LOADING, LOADING } from "../server/dispatch/gate.ts";
+import { MemoryPipe } from "./memory-pipe.ts";
 
-/** Calls back with the database that the stream behind the snapshot begins in. */
-export function loadSnapshot(
-  parts: FileParts,
-  file: InputFile,
-  done: (error: string | null, database: number) => void,
-): void {
-  const { context, locked, settings, unixSeconds } = parts;
-  const { files, log, store } = context;
-  let database = 0;
-  const loader = new RdbLoader(store, {
-    fact(name, value) {
-      if (name === "repl-stream-db") database = Math.max(0, Number(value));
-    },
-    library: (code) => loadLibrary(context, code),
-    wants: () => true,
-  });
-  const taker = new RdbTaker(loader, locked, (bytes) => files.set("loaded_bytes", bytes));
-  const end: Done = (error) => {
-    store.setApplying(false);
-    files.set("loading_since", 0);
-    settings.setReason(LOADING, false);
-    if (error === null) log("notice", `Done loading RDB, keys loaded: ${loader.keys}`);
-    done(error, database);
-  };
-  files.set("loading_since", unixSeconds());
-  files.set("loading_bytes", file.size);
-  settings.setReason(LOADING, true);
-  // The primary says when a key goes.
-  store.setApplying(true);
-  locked(
-    () => emptyStore(context),
-    () => void new FileFeed(file, taker, end),
-  );
+export type LoadHost = {
+  /** The old data is about to go. */
+  emptied(): void;
+  /** With the database that the stream behind the snapshot begins in. Not called after `stop`. */
+  done(error: string | null, database: number): void;
+};
+
+export class SnapshotLoader {
+  /** All bytes have come, so the primary has nothing to say until they are loaded. */
+  isReceived = false;
+  private readonly parts: FileParts;
+  private readonly host: LoadHost;
+  /** Of the file that takes the snapshot first; null without one. */
+  private readonly path: string | null;
+  /** Empty unless the snapshot is loaded beside the old data. */
+  private readonly staged: readonly Database[];
+  private readonly reason: number;
+  private readonly loader: RdbLoader;
+  private readonly libraries: Uint8Array[] = [];
+  private database = 0;
+  private isStopped = false;
+  /** The last key is loaded, and the mark behind it has not come yet. */
+  private awaitsMark = false;
+
+  /** `id` names the history that the snapshot is of. */
+  constructor(parts: FileParts, id: string, host: LoadHost) {
+    const { config, facts, replication, seats, store } = parts.context;
+    this.parts = parts;
+    this.host = host;
+    const way = config.text("repl-diskless-load");
+    const isBeside = way === "swapdb";
+    const isDiskless = isBeside || (way === "on-empty-db" && this.isEmpty);
+    this.path = isDiskless ? null : parts.pathOf(`temp-${facts.processId}.received`);
+    this.staged = isBeside ? store.databases.map((db) => db.staged()) : [];
+    // Redis serves only data of the same history meanwhile. A member of a quorum must stay able to
+    // change its role, however slowly the snapshot comes.
+    this.reason = isBeside && (id === replication.id || seats !== null) ? ASYNC_LOADING : LOADING;
+    this.loader = new RdbLoader(store, {
+      fact: (name, value) => {
+        if (name === "repl-stream-db") this.database = Math.max(0, Number(value));
+      },
+      library: (code) => {
+        this.libraries.push(code.slice());
+        return null;
+      },
+      databases: isBeside ? this.staged : store.databases,
+    });
+  }
+
+  private get isEmpty(): boolean {
+    const { services, store } = this.parts.context;
+    const libraries = [...services.functions.libraries()];
+    return libraries.length === 0 && !store.databases.some((db) => db.hasKeys());
+  }
+
+  /** Where the snapshot's bytes go, or why they cannot. `size` is -1 if it is not known. */
+  open(size: number): OutputFile | string {
+    if (this.path !== null) {
+      const opened = this.parts.disk.openOutput(this.path, 0);
+      return opened.ok ? opened.file : opened.error;
+    }
+    const pipe = new MemoryPipe(Math.max(size, 0), this.parts.soon);
+    this.load(pipe.input);
+    return pipe.output;
+  }
+
+  /** The output has got the last byte, and is closed. */
+  received(): void {
+    const { disk } = this.parts;
+    this.isReceived = true;
+    if (this.awaitsMark) this.end(null);
+    if (this.path === null) return;
+    const opened = disk.openInput(this.path);
+    disk.remove(this.path);
+    if (opened.ok) this.load(opened.file);
+    else this.host.done(opened.error, 0);
+  }
+
+  /** The link is gone. `loading_since` tells when what was loaded is gone too. */
+  stop(): void {
+    this.isStopped = true;
+    this.loader.problem = "the link to the master is gone";
+    if (this.path !== null) this.parts.disk.remove(this.path);
+    if (this.awaitsMark) this.end(this.loader.problem);
+  }
+
+  private load(file: InputFile): void {
+    const { parts } = this;
+    const { context } = parts;
+    const { files, log, store } = context;
+    log("notice", "MASTER <-> REPLICA sync: Loading DB in memory");
+    files.set("loading_bytes", file.size);
+    files.set("loaded_bytes", 0);
+    this.showLoading(true);
+    // The primary says when a key goes.
+    const locked: Locked = (run, after) =>
+      parts.locked(() => {
+        store.setApplying(true);
+        run();
+        store.setApplying(false);
+      }, after);
+    const feed = (): void =>
+      void new FileFeed(file, new RdbTaker(parts, this.loader, locked), (error) => {
+        if (error === null && !this.isReceived) this.awaitsMark = true;
+        else this.end(error);
+      });
+    if (this.staged.length > 0) {
+      feed();
+      return;
+    }
+    this.host.emptied();
+    parts.locked(() => emptyStore(context), feed);
+  }
+
+  private showLoading(isOn: boolean): void {
+    const { context, settings, unixSeconds } = this.parts;
+    context.files.set("loading_beside", isOn && this.reason === ASYNC_LOADING ? 1 : 0);
+    context.files.set("loading_since", isOn ? unixSeconds() : 0);
+    settings.setReason(this.reason, isOn);
+  }
+
+  private end(error: string | null): void {
+    const { context, locked } = this.parts;
+    let problem = error;
+    let hasSwapped = false;
+    this.awaitsMark = false;
+    const settle = (): void => {
+      if (problem !== null || this.isStopped) {
+        this.discard();
+        return;
+      }
+      hasSwapped = this.staged.length > 0;
+      problem = this.adopt();
+    };
+    locked(settle, () => {
+      if (hasSwapped) this.host.emptied();
+      this.showLoading(false);
+      if (this.isStopped) context.log("warning", "Internal error in RDB reading: it broke off");
+      else this.host.done(problem, this.database);
+    });
+  }
+
+  /** Makes what was loaded the dataset. All shards are locked. Returns what is wrong, or null. */
+  private adopt(): string | null {
+    const { context } = this.parts;
+    const { keys } = this.loader;
+    if (this.staged.length > 0) emptyStore(context, this.staged);
+    for (const code of this.libraries) {
+      const problem = loadLibrary(context, code);
+      if (problem === null) continue;
+      emptyStore(context);
+      return problem;
+    }
+    // The snapshot file still has the old data, so a save point must come due.
+    context.stats.add(DIRTY, Math.max(keys, 1));
+    context.files.set("loaded_keys", keys);
+    context.log("notice", `Done loading RDB, keys loaded: ${keys}`);
+    return null;
+  }
+
+  private discard(): void {
+    this.loader.release();
+    for (const db of this.staged) emptyDatabase(db);
+    if (this.staged.length === 0) emptyStore(this.parts.context);
+  }
 }

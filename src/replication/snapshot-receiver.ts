@@ -17,8 +17,6 @@ export type ReceiverHost = {
 };
 
 export class SnapshotReceiver {
-  /** Bytes of the snapshot, -1 if that is not known. */
-  readonly size: number;
   private readonly file: OutputFile;
   private readonly host: ReceiverHost;
   private readonly mark: Uint8Array;
@@ -34,8 +32,7 @@ export class SnapshotReceiver {
   /** `head` is what stands behind the "$". */
   constructor(head: string, file: OutputFile, host: ReceiverHost) {
     const mark = /^EOF:(.{40})$/.exec(head)?.[1];
-    this.size = mark === undefined ? Number(head) : -1;
-    this.left = mark === undefined ? this.size : Number.POSITIVE_INFINITY;
+    this.left = mark === undefined ? Number(head) : Number.POSITIVE_INFINITY;
     this.mark = latin1Bytes(mark ?? "");
     this.file = file;
     this.host = host;
@@ -45,7 +42,9 @@ export class SnapshotReceiver {
     return this.state !== "open";
   }
 
-  /** Takes bytes `start..end`; returns the index behind the last one that belongs to the snapshot. */
+  /**
+   * Takes bytes `start..end`; returns the index behind the last one that belongs to the snapshot.
+   */
   take(bytes: Uint8Array, start: number, end: number): number {
     const piece = bytes.slice(start, Math.min(end, start + this.left));
     this.left -= piece.length;

@@ -61,8 +61,14 @@ export class Switchover {
     );
     if (level !== undefined) this.promote({ host: level.address, port: level.port });
     else if (store.clock.monotonicMs() < attempt.endMs) return;
-    else if (isForced) this.promote(to!);
-    else this.abort("Replica never caught up before timeout");
+    else if (!isForced) this.abort("Replica never caught up before timeout");
+    else {
+      this.parts.context.log(
+        "notice",
+        `FAILOVER to ${this.target} time out exceeded, failing over.`,
+      );
+      this.promote(to!);
+    }
   }
 
   /** The target has answered PSYNC, or cannot be reached. */

@@ -17,8 +17,7 @@ export type UpstreamHost = {
   heard(): void;
   agreed(how: Agreement): void;
   /** A file for the snapshot, or why there is none. Its size is -1 if it is not known. */
-  openFile(): OutputFile | string;
-  receiving(size: number): void;
+  openFile(size: number): OutputFile | string;
   received(bytes: number): void;
   /** All of it is in the file. `stream` may be called before. */
   snapshot(): void;
@@ -107,11 +106,11 @@ export class Upstream implements LinkHandler {
 
   private beginSnapshot(line: string): void {
     const { host, link } = this;
-    if (!/^\$(?:\d+|EOF:.{40})$/.test(line)) {
+    if (!/^\$(?:[1-9]\d*|EOF:.{40})$/.test(line)) {
       this.fail(`Bad protocol from MASTER, the first byte is not '$': ${line}`);
       return;
     }
-    const file = host.openFile();
+    const file = host.openFile(line.startsWith("$EOF") ? -1 : Number(line.slice(1)));
     if (typeof file === "string") {
       this.fail(`Opening the temp file needed for MASTER <-> REPLICA synchronization: ${file}`);
       return;
@@ -126,7 +125,6 @@ export class Upstream implements LinkHandler {
     });
     this.receiver = receiver;
     this.stage = "snapshot";
-    host.receiving(receiver.size);
   }
 
   /** So much has run here, and so much is on the disk (-1: nothing is kept there). */

@@ -39,15 +39,16 @@ async function assertEqual(primary: RespClient, replica: RespClient): Promise<vo
 }
 
 describe("a replica", { ...needsOurs(), ...needs("redis-server") }, () => {
-  for (const [name, startPrimary] of [
-    ["redis-server", startOther],
-    ["ZeroHop", start],
+  for (const [name, startPrimary, way] of [
+    ["redis-server", startOther, "disabled"],
+    ["redis-server without a file", startOther, "swapdb"],
+    ["ZeroHop", start, "disabled"],
   ] as const) {
     test(`follows ${name} under load, and goes on after each cut`, async () => {
       const primary = await startPrimary({ "repl-backlog-size": "64mb" });
       const client = await primary.connect();
       const loads = await load(primary, 30);
-      const replica = await start();
+      const replica = await start({ "repl-diskless-load": way });
       const reader = await replica.connect();
       await follow(reader, primary);
       for (let n = 0; n < 4; n++) {

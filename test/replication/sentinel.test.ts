@@ -34,11 +34,11 @@ async function startSentinel(t: TestContext, primary: number): Promise<Sentinel>
   return sentinel;
 }
 
-test("three sentinels replace a killed primary, and ioredis goes on", {
+test("three sentinels replace a killed primary, ioredis goes on, and the old one returns as a replica", {
   ...needsOurs(),
   ...needs("redis-server"),
 }, async (t) => {
-  const primary = await startZeroHop(COMMON);
+  const primary = await startZeroHop({ ...COMMON, port: await freePort() });
   const following = { ...COMMON, replicaof: [host, primary.port] };
   const replicas = [
     await startZeroHop(following),
@@ -65,5 +65,12 @@ test("three sentinels replace a killed primary, and ioredis goes on", {
   const reader = await replicas[1].connect();
   assert.equal(await figure(reader, "master_port"), String(replicas[0].port));
   assert.equal(await say(reader, "GET", "n"), '$"2"');
-  for (const replica of replicas) await replica.stop();
+  const returned = await startZeroHop({ ...COMMON, port: primary.port });
+  // Sentinel closes all clients when it reconfigures a server.
+  await until("the old primary has synced", async () =>
+    returned.output().includes("Finished with success"),
+  );
+  const late = await returned.connect();
+  assert.equal(await say(late, "GET", "n"), '$"2"');
+  for (const replica of [returned, ...replicas]) await replica.stop();
 });

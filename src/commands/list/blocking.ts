@@ -76,14 +76,16 @@ export const BLMPOP: CommandSpec = waitingCommand(
   },
 );
 
-/** Moves as LMOVE does, and is told to others as that. */
+/** Moves as LMOVE or RPOPLPUSH does, and is told to others as that. */
 function move(db: Database, args: Args, fromLeft: boolean, toLeft: boolean, reply: Reply): boolean {
   const before = reply.errors;
   if (!moveOrReply(db, args, fromLeft, toLeft, reply)) return false;
   const { effects } = db.store;
   if (effects === null || reply.errors !== before) return true;
-  const words = effects.command("LMOVE", 5);
+  const hasSides = args.is(0, "BLMOVE");
+  const words = effects.command(hasSides ? "LMOVE" : "RPOPLPUSH", args.count - 1);
   for (let i = 1; i <= 2; i++) words.word(args.source(i), args.start[i]!, args.end[i]!);
+  if (!hasSides) return true;
   words.text(fromLeft ? "left" : "right");
   words.text(toLeft ? "left" : "right");
   return true;

@@ -38,8 +38,10 @@ function replyHeapCheck(db: Database, _args: Args, reply: Reply): void {
   reply.error(`ERR ${lines.slice(0, HEAP_LINES_SHOWN).join("; ")}${more}`);
 }
 
+/** Redis shows a key that has expired, too, and leaves it where it is. */
 function replyObject(db: Database, args: Args, reply: Reply): void {
-  const p = db.find(args, KEY);
+  const { view, start, end } = args.range(KEY);
+  const p = db.store.table.find(db.rootOf(args.slot[KEY]!), args.hash[KEY]!, view, start, end);
   if (p === 0) {
     reply.error(NO_SUCH_KEY);
     return;
@@ -106,13 +108,8 @@ function addDatabase(db: Database, all: Digest): void {
 
 function replyDigest(db: Database, _args: Args, reply: Reply): void {
   const all = new Digest();
-  for (const each of db.databases) if (hasKeys(each)) addDatabase(each, all);
+  for (const each of db.databases) if (each.hasKeys()) addDatabase(each, all);
   reply.simple(all.text);
-}
-
-function hasKeys(db: Database): boolean {
-  for (let shard = 0; shard < db.store.shards; shard++) if (db.shardKeys(shard) > 0) return true;
-  return false;
 }
 
 function replyValueDigests(db: Database, args: Args, reply: Reply): void {

@@ -140,7 +140,6 @@ export const MEMORY: readonly DirectiveSpec[] = [
     name: "tracking-table-max-keys",
     type: integer(0, INT64_MAX),
     default: "1000000",
-    support: "accepted",
     summary: "Keys remembered for client-side caches.",
   },
   {

@@ -183,7 +183,6 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     name: "repl-backlog-ttl",
     type: integer(0, INT64_MAX),
     default: "3600",
-    support: "accepted",
     summary: "Seconds after the last replica until those bytes are freed; 0 keeps them.",
   },
   {
@@ -215,15 +214,15 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     name: "repl-diskless-load",
     type: oneOf(["disabled", "on-empty-db", "swapdb"]),
     default: "disabled",
-    support: "accepted",
-    summary: "Loads a snapshot without a file.",
+    summary:
+      "Loads the master's snapshot from the socket: if there is no data to lose, or beside the old data, which takes memory for both.",
   },
   {
     name: "propagation-error-behavior",
     type: oneOf(["ignore", "panic", "panic-on-replicas"]),
     default: "ignore",
-    support: "accepted",
     summary: "What happens when a replicated command fails.",
+    differs: "At a command that it does not know a replica drops its link, even with ignore.",
   },
   {
     name: "replica-max-staleness-ms",

@@ -21,7 +21,10 @@ export function checkHeap(databases: readonly Database[]): string[] {
   const garbage: number[] = [];
   eachGarbage(store, (pointer) => garbage.push(pointer));
   store.heap.pool.frozen(() => {
-    for (const db of databases) checkDatabase(check, db);
+    for (const db of databases) {
+      checkDatabase(check, db);
+      checkDatabase(check, db.staged());
+    }
     checkGarbage(check, databases[0]!, garbage);
     checkRemoved(check, databases[0]!);
     checkHidden(check, databases[0]!);

@@ -7,9 +7,6 @@ import { keySlot } from "../../base/crc16.ts";
 import { BIG_STRING_BYTES, SLOTS } from "../../limits.ts";
 import {
   CHUNK_SHIFT,
-  DATABASE_ROW_WORDS,
-  DATABASES_AT,
-  DB_ROOTS,
   S_INTEREST_ROOT,
   S_KEPT,
   S_REMOVED,
@@ -78,7 +75,7 @@ function attempt(check: HeapCheck, what: string, run: () => void): void {
 
 export function checkDatabase(check: HeapCheck, db: Database): void {
   const { store } = db;
-  const row = DATABASES_AT + db.index * DATABASE_ROW_WORDS + DB_ROOTS;
+  const row = db.row;
   const pointer = store.control[row]!;
   if (pointer === 0) return;
   if (reach(check, pointer, `database ${db.index}`) === 0) return;

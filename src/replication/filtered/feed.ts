@@ -98,7 +98,16 @@ export class Feed implements LogReader {
     };
     const done: Done = (error) => (error === null ? flush(end) : end(error));
     const choice = choiceOf(filter);
-    new SnapshotJob(parts, { choice, writer, pieceBytes: FRAME_BYTES, begun, flush, done }).begin();
+    const isWanted = (): boolean => this.state !== "closed" && !parts.context.isFrozen;
+    new SnapshotJob(parts, {
+      choice,
+      isWanted,
+      writer,
+      pieceBytes: FRAME_BYTES,
+      begun,
+      flush,
+      done,
+    }).begin();
   }
 
   private addFunctions({ commands }: Rebuilder): void {
@@ -194,6 +203,8 @@ export class Feed implements LogReader {
       this.fail("it is silent");
     } else if (this.watch.isOver(config.replicaLimit, lacking, store.clock.unixMs)) {
       this.fail("it lags by more than client-output-buffer-limit allows a replica");
+    } else if (this.whenDrained !== null && this.parts.context.isFrozen) {
+      this.fail("its copy holds up the shutdown");
     } else if (nowMs - this.saidMs >= HEARTBEAT_MS) {
       this.saidMs = nowMs;
       this.send("");

@@ -6,6 +6,8 @@ import type { Command } from "../../commands/command.ts";
 import { FLAG_LOADING, FLAG_READONLY, FLAG_STALE, FLAG_WRITE } from "../../commands/flags.ts";
 
 export const LOADING = 1;
+/** A replica loads a snapshot beside the data that it serves. */
+export const ASYNC_LOADING = 2;
 /** This server follows another, and clients may not write. */
 export const READONLY = 4;
 /** It is not level with its primary, and must not answer with old data. */
@@ -64,6 +66,8 @@ export class Gate {
     if (isWrite && (reasons & READONLY) !== 0) return READONLY_ERROR;
     if ((reasons & STALE) !== 0 && (flagBits & FLAG_STALE) === 0) return STALE_ERROR;
     if ((reasons & LOADING) !== 0 && (flagBits & FLAG_LOADING) === 0) return LOADING_ERROR;
+    if ((reasons & ASYNC_LOADING) !== 0 && command.spec.flags.includes("no_async_loading"))
+      return LOADING_ERROR;
     const isRead = (flagBits & (FLAG_READONLY | FLAG_STALE)) === FLAG_READONLY;
     if ((reasons & AGING) !== 0 && isRead && this.isTooOld()) return TOO_OLD_ERROR;
     return null;

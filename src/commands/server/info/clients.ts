@@ -8,10 +8,15 @@ export const CLIENTS: Section = {
   inDefault: true,
   about: "Connections; on an owner's port, those that came by it.",
   entries: [
-    field("connected_clients", "Clients connected now.", (view) =>
-      view.isOwner ? view.server.clients.countOf(view.owner) : view.server.clients.count(),
+    field(
+      "connected_clients",
+      "Clients connected now, without replicas.",
+      ({ isOwner, owner, server }) =>
+        isOwner
+          ? server.clients.countOf(owner)
+          : Math.max(0, server.clients.count() - server.replication.replicas.length),
     ),
-    ...idle("There is no cluster bus.", { cluster_connections: 0 }),
+    ...idle("The links of the cluster bus are in CLUSTER LINKS.", { cluster_connections: 0 }),
     field("maxclients", "The directive `maxclients`.", ({ server }) => server.config.maxclients),
     field(
       "client_recent_max_input_buffer",

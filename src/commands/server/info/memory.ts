@@ -16,6 +16,7 @@ import {
 } from "../../../memory/layout.ts";
 import { rowMemory } from "../../../observe/client-table.ts";
 import type { LibraryFacts, ScriptCounts } from "../../scripting/host.ts";
+import { keptLogBytes } from "./replication.ts";
 import { type Field, field, idle, ratio, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
 
@@ -133,6 +134,10 @@ function compared(name: string, what: string, part: Bytes, whole: Bytes): Field[
   ];
 }
 
+function backlogBytes(view: InfoView): number {
+  return Math.min(keptLogBytes(view), view.server.config.number("repl-backlog-size"));
+}
+
 export const MEMORY: Section = {
   title: "Memory",
   names: ["memory"],
@@ -175,12 +180,20 @@ export const MEMORY: Section = {
       "Bytes of the roots of databases with keys, which neither `used_memory` nor `maxmemory` counts.",
       ({ server }) => (Atomics.load(server.store.control, H_ROOT_UNITS) >>> 0) * UNIT_BYTES,
     ),
-    ...idle("Nothing is logged or replicated, and all of `used_memory` counts.", {
+    ...idle("All of `used_memory` counts: the log lies outside of it.", {
       mem_not_counted_for_evict: 0,
-      mem_replication_backlog: 0,
-      mem_total_replication_buffers: 0,
-      mem_clients_slaves: 0,
     }),
+    field(
+      "mem_replication_backlog",
+      "Bytes of the log kept for replicas that come back.",
+      backlogBytes,
+    ),
+    field("mem_total_replication_buffers", "Bytes of the log that are kept.", keptLogBytes),
+    field(
+      "mem_clients_slaves",
+      "Bytes kept beyond the backlog, for replicas that lag.",
+      (view) => keptLogBytes(view) - backlogBytes(view),
+    ),
     field("mem_clients_normal", "Bytes that clients take, their buffers included.", clients),
     ...idle("Nothing of it exists.", {
       mem_cluster_links: 0,

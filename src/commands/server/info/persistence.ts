@@ -46,10 +46,12 @@ export const PERSISTENCE: Section = {
   about: "Snapshots of the dataset.",
   entries: [
     field("loading", "1 while a snapshot is loaded.", ({ server }) =>
-      server.files.get("loading_since") === 0 ? 0 : 1,
+      server.files.get("loading_since") === 0 ? 0 : 1 - server.files.get("loading_beside"),
+    ),
+    field("async_loading", "1 while a replica loads one and serves its old data.", ({ server }) =>
+      server.files.get("loading_beside"),
     ),
     ...idle("There is no copy of the process.", {
-      async_loading: 0,
       current_cow_peak: 0,
       current_cow_size: 0,
       current_cow_size_age: 0,
@@ -63,7 +65,7 @@ export const PERSISTENCE: Section = {
       ({ server }) => Math.max(0, server.stats.sum("dirty") - server.files.get("saved_changes")),
     ),
     field("rdb_bgsave_in_progress", "1 while a snapshot is written.", ({ server }) =>
-      server.files.get("saving_since") === 0 ? 0 : 1,
+      server.files.get("saving_since") === 0 ? server.files.get("syncing") : 1,
     ),
     field("rdb_last_save_time", "When the last snapshot was written, or the start.", ({ server }) =>
       server.files.get("saved_at"),

@@ -63,6 +63,11 @@ function replicaLines(view: InfoView): string[] {
   return lines;
 }
 
+export function keptLogBytes({ server }: InfoView): number {
+  const { replication, replicationFacts: facts } = server;
+  return replication.hasBacklog ? facts.get("log_end") - facts.get("log_start") : 0;
+}
+
 export const REPLICATION: Section = {
   title: "Replication",
   names: ["replication"],
@@ -118,9 +123,6 @@ export const REPLICATION: Section = {
     field("repl_backlog_first_byte_offset", "The first of those that are there.", ({ server }) =>
       server.replication.hasBacklog ? server.replicationFacts.get("log_start") + 1 : 0,
     ),
-    field("repl_backlog_histlen", "Bytes that are there.", ({ server }) => {
-      const facts = server.replicationFacts;
-      return server.replication.hasBacklog ? facts.get("log_end") - facts.get("log_start") : 0;
-    }),
+    field("repl_backlog_histlen", "Bytes that are there.", keptLogBytes),
   ],
 };

@@ -53,7 +53,7 @@ export const DEBUG: Section = {
   inAll: false,
   about: "More about the event loops; shown only when it is named.",
   entries: [
-    ...idle("There is no log of commands.", { eventloop_duration_aof_sum: 0 }),
+    ...idle("The log is not written within the event loop.", { eventloop_duration_aof_sum: 0 }),
     field(
       "eventloop_duration_cron_sum",
       "Microseconds of the housekeeping of all threads.",

@@ -114,9 +114,11 @@ export const STATS: Section = {
       "Prefixes that clients track, counted by each thread.",
       "tracking_prefixes",
     ),
-    ...idle("Not counted.", {
-      unexpected_error_replies: 0,
-    }),
+    counter(
+      "unexpected_error_replies",
+      "Commands of the primary or the append-only file that failed here.",
+      "unexpected_errors",
+    ),
     counter("total_error_replies", "Error replies.", "error_replies"),
     ...idle("Nothing is restored.", { dump_payload_sanitizations: 0 }),
     counter("total_reads_processed", "Reads from connections.", "reads_processed"),

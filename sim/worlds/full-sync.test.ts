@@ -1,0 +1,181 @@
+/** Stories of snapshots that are slow, broken off or not needed any more. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fieldOf } from "../../src/testing/exchange.ts";
+import { checkHeaps, unequalReplica } from "../nodes/checks.ts";
+import { type Directives, PORT, SimServer } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
+
+const LIBRARY =
+  "#!lua name=lib\nredis.register_function{function_name='f', flags={'no-writes'}, callback=function() return 1 end}";
+
+function figure(server: SimServer, name: string): string {
+  return fieldOf(server.ask("INFO"), name);
+}
+
+/** A primary with 3 MB, which is more than a link takes at once, and an empty server. */
+function pair(directives: Directives = {}) {
+  const stage = new Stage("full sync");
+  const all = { rdbcompression: "no", ...directives };
+  const [primary, replica] = [new SimServer(stage, 1, all), new SimServer(stage, 2, all)];
+  stage.time.run(100);
+  primary.ask("DEBUG", "POPULATE", 300, "key", 10_000);
+  primary.ask("FUNCTION", "LOAD", LIBRARY);
+  const reach = (server: SimServer, name: string, value: string): void =>
+    stage.until(() => (figure(server, name) === value ? null : `${name} is not ${value}`));
+  return {
+    stage,
+    primary,
+    replica,
+    reach,
+    follow: () => replica.ask("REPLICAOF", primary.host, PORT),
+    slow: (ms: number) => primary.ask("CONFIG", "SET", "rdb-key-save-delay", ms * 1000),
+    level(): void {
+      stage.until(() => unequalReplica([primary, replica]));
+      assert.equal(replica.ask("FCALL", "f", 0), "1");
+      checkHeaps([primary, replica]);
+    },
+  };
+}
+
+for (const way of ["on-empty-db", "swapdb"]) {
+  test(`${way}: a full sync needs no disk on either end`, () => {
+    const { follow, level, primary, replica } = pair({ "repl-diskless-load": way });
+    primary.disk.state = "full";
+    replica.disk.state = "full";
+    follow();
+    level();
+    assert.equal(figure(primary, "sync_full"), "1");
+  });
+
+  test(`${way}: a sync that breaks off within a value leaves nothing of it`, () => {
+    const { follow, primary, reach, replica, stage } = pair({ "repl-diskless-load": way });
+    primary.ask("FLUSHALL");
+    for (let n = 0; n < 100; n++) primary.ask("SET", `key${n}`, n);
+    const fields = Array.from({ length: 8000 }, (_, n) => String(n).padEnd(500));
+    primary.ask("HSET", "hash", ...fields);
+    if (way === "swapdb") replica.ask("SET", "old", 1);
+    follow();
+    while (!(Number(figure(replica, "loading_loaded_bytes")) > 0)) stage.time.run(0.5);
+    primary.cutPower();
+    reach(replica, "loading", "0");
+    assert.deepEqual(replica.ask("KEYS", "*"), way === "swapdb" ? ["old"] : []);
+    checkHeaps([replica]);
+  });
+}
+
+test("swapdb: a replica serves its old data until the new is whole", () => {
+  const { follow, level, primary, reach, replica, slow } = pair({
+    "repl-diskless-load": "swapdb",
+    "repl-backlog-size": 16384,
+  });
+  follow();
+  level();
+  replica.pause();
+  primary.ask("CLIENT", "KILL", "TYPE", "replica");
+  primary.ask("SET", "new", "x".repeat(5 << 20));
+  slow(5);
+  replica.resume();
+  reach(replica, "async_loading", "1");
+  assert.equal(figure(replica, "loading"), "0");
+  assert.equal(replica.ask("DBSIZE"), "300");
+  assert.equal(replica.ask("FCALL", "f", 0), "1");
+  assert.match(String(replica.ask("REPLICAOF", "NO", "ONE")), /^-LOADING/);
+  level();
+});
+
+test("a replica that takes nothing of its snapshot is closed, and frees the next snapshot", () => {
+  const { follow, level, primary, reach, replica, slow, stage } = pair();
+  slow(1);
+  follow();
+  reach(replica, "master_sync_in_progress", "1");
+  const mend = stage.cut(() => true);
+  assert.equal(primary.askWithin(10_000, ["SAVE"]), "OK");
+  assert.ok(stage.events.some((event) => event.includes("timedout replica (full sync)")));
+  mend();
+  level();
+});
+
+test("a snapshot for replicas ends with the last of them, and leaves no file", () => {
+  for (const diskless of ["yes", "no"]) {
+    const { follow, primary, reach, replica, slow } = pair({ "repl-diskless-sync": diskless });
+    slow(1000);
+    follow();
+    reach(replica, "master_sync_in_progress", "1");
+    assert.equal(figure(primary, "rdb_bgsave_in_progress"), "1");
+    replica.ask("REPLICAOF", "NO", "ONE");
+    reach(primary, "rdb_bgsave_in_progress", "0");
+    assert.deepEqual([...primary.disk.files.keys(), ...replica.disk.files.keys()], []);
+  }
+});
+
+test("a sync that keeps too many changed keys is tried again through a file", () => {
+  const { follow, level, primary, reach, replica, slow, stage } = pair({
+    "snapshot-copy-limit": 50_000,
+  });
+  slow(5);
+  follow();
+  reach(replica, "master_sync_in_progress", "1");
+  primary.ask("DEL", ...Array.from({ length: 100 }, (_, n) => `key:${n}`));
+  level();
+  assert.ok(stage.events.some((event) => event.includes("target: disk")));
+});
+
+test("a replica saves what a full sync has brought", () => {
+  const { follow, level, reach, replica } = pair({ save: "1 1" });
+  follow();
+  level();
+  reach(replica, "rdb_saves", "1");
+});
+
+test("a snapshot that SWAPDB has ended refuses no write", () => {
+  const { primary, reach, slow, stage } = pair({ save: "900 1" });
+  slow(1000);
+  primary.ask("BGSAVE");
+  stage.time.run(10);
+  primary.ask("SWAPDB", 0, 1);
+  reach(primary, "rdb_bgsave_in_progress", "0");
+  assert.equal(primary.ask("SET", "key", 1), "OK");
+});
+
+test("a shutdown waits for the first base of the log", () => {
+  const { primary, reach, slow, stage } = pair();
+  slow(5);
+  primary.ask("CONFIG", "SET", "appendonly", "yes");
+  reach(primary, "aof_enabled", "1");
+  primary.askWithin(5000, ["SHUTDOWN"]);
+  assert.equal(primary.phase, "down");
+  primary.directives = { appendonly: "yes" };
+  primary.start();
+  stage.time.run(1000);
+  assert.equal(primary.ask("DBSIZE"), "300");
+});
+
+test("a shutdown does not wait for the snapshot of a replica that is cut off", () => {
+  const { follow, primary, reach, replica, slow, stage } = pair({ "repl-timeout": 600 });
+  slow(1);
+  follow();
+  reach(replica, "master_sync_in_progress", "1");
+  stage.cut(() => true);
+  stage.time.run(1000);
+  primary.askWithin(5000, ["SHUTDOWN", "SAVE"]);
+  assert.equal(primary.phase, "down");
+  assert.deepEqual([...primary.disk.files.keys()], ["/data/dump.rdb"]);
+});
+
+test("a writable replica expires what its clients wrote, and counts what fails for it", () => {
+  const { follow, level, primary, replica, stage } = pair({ "replica-read-only": "no" });
+  follow();
+  level();
+  primary.ask("DEBUG", "SET-ACTIVE-EXPIRE", 0);
+  replica.ask("SET", "own", "text", "PX", 500);
+  replica.ask("HSET", "hash", "field", 1);
+  replica.ask("HPEXPIRE", "hash", 500, "FIELDS", 1, "field");
+  primary.ask("SET", "theirs", 1, "PX", 500);
+  primary.ask("INCR", "own");
+  stage.time.run(200);
+  assert.equal(replica.ask("DBSIZE"), "303");
+  stage.time.run(1000);
+  assert.equal(replica.ask("DBSIZE"), "301");
+  assert.equal(figure(replica, "unexpected_error_replies"), "1");
+});
