@@ -89,7 +89,7 @@ export const PEER_IDLE_MS = 10_000;
 export const BUS_MESSAGE_BYTES_MAX: number = 640 * 1024 * 1024;
 /** How long a node that CLUSTER FORGET removes is not learned of again. */
 export const CLUSTER_FORGET_MS = 60_000;
-/** A primary serves nothing for so long after its start ... */
+/** A primary serves nothing for so long after a restart ... */
 export const CLUSTER_START_MS = 2000;
 /** ... and for the node timeout, within these, after it was cut off from the majority. */
 export const CLUSTER_REJOIN_MS_MIN = 500;

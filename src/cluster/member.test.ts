@@ -51,3 +51,16 @@ test("the end of one pause does not end the next", () => {
   member.pauseWrites(1000, () => {});
   assert.equal(work().at(-1), "pause");
 });
+
+test("CLUSTER INFO and NODES report new owners only once the threads route by them", () => {
+  const { member, work } = stage();
+  for (const kind of ["info", "nodes"] as const) {
+    let answers = 0;
+    member.ask({ kind }, () => answers++);
+    member.changed([5]);
+    member.ask({ kind }, () => answers++);
+    assert.equal(answers, 1);
+    work();
+    assert.equal(answers, 2);
+  }
+});

@@ -94,6 +94,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       migrations.ask(order, done);
       return;
     }
+    const isReport = order.kind === "info" || order.kind === "nodes";
     answerTo(order, {
       migrations: migrations.running === null ? 0 : 1,
       state: this.state,
@@ -102,7 +103,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
         threads.run({ kind: "count", slots: slots === null ? ALL_SLOTS : slots }, counted),
       settled: (then) => threads.run({ kind: "rows", rows: [] }, then),
       soon: (run) => timers.after(0, run),
-      done,
+      // A client that reads "ok" or a new owner here must find every thread routing by it.
+      done: isReport ? (answer) => this.rows.whenInForce(() => done(answer)) : done,
     });
   }
 

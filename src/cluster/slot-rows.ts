@@ -29,6 +29,8 @@ export class SlotRows {
   readonly #own = new Set<number>();
   /** What the threads were told last. */
   #told = "";
+  /** Jobs with rows that the threads have not finished. */
+  #underWay = 0;
 
   constructor(view: View, threads: ClusterThreads) {
     this.#view = view;
@@ -61,9 +63,17 @@ export class SlotRows {
     if (slots.length === 0) return;
     const rows = slots.map((slot) => [slot, this.#slotRow(slot)] as const);
     const left = slots.filter((slot) => this.#hasLeft(slot));
+    this.#underWay++;
     this.#threads.run({ kind: "rows", rows }, () => {
+      this.#underWay--;
       if (left.length > 0) this.#threads.publish({ kind: "slots-left", slots: left });
     });
+  }
+
+  /** Calls back once the threads route by every row so far, which is nearly always at once. */
+  whenInForce(then: () => void): void {
+    if (this.#underWay === 0) then();
+    else this.#threads.run({ kind: "rows", rows: [] }, then);
   }
 
   /** True once for a slot that this shard had. */

@@ -197,3 +197,26 @@ test("primaries that begin with one epoch get epochs of their own", () => {
   world.run(10_000);
   assert.deepEqual(epochs(), before);
 });
+
+test("new primaries serve as soon as all have answered; one that restarts waits", () => {
+  for (let seed = 1; seed <= 5; seed++) {
+    const world = new World(seed);
+    const nodes = Array.from({ length: 8 }, () => world.add({ nodeTimeoutMs: 15_000 }));
+    const [first] = nodes as [SimNode];
+    for (const [i, node] of nodes.entries()) {
+      node.must((run) => run.changeSlots([i * 2048, i * 2048 + 2047], true));
+      node.must((run) => run.setConfigEpoch(i + 1));
+      if (i > 0)
+        node.must((run) => run.meet("127.0.0.1", first.settings.tcpPort, first.settings.busPort));
+    }
+    const hasHeardAll = ({ state }: SimNode): boolean =>
+      state.view.nodes.all.filter(({ confirmedMs }) => confirmedMs > 0).length === 7;
+    for (const node of nodes) {
+      world.mustSoon("answers", () => hasHeardAll(node), 20_000);
+      world.mustSoon(`service, seed ${seed}`, () => node.state.view.isOk, 200);
+    }
+    first.crash();
+    first.start();
+    assert.ok(world.mustSoon("service", () => first.accepts(0), 20_000) >= 2000);
+  }
+});

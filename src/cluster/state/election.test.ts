@@ -25,7 +25,7 @@ function countVotes(world: World): { asked: Set<string>; given: string[] } {
 }
 
 test("two candidates of one epoch share the votes, and one wins in the end", () => {
-  for (let seed = 1; seed <= 30; seed++) {
+  for (let seed = 1; seed <= 200; seed++) {
     const world = cluster(seed, 2);
     const { a, d, g } = world.named;
     const { asked, given } = countVotes(world);

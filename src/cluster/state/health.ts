@@ -7,7 +7,7 @@
  * has stopped before it can be replaced. That end is its lease.
  *
  * A primary that comes back, or out of a minority, waits before it serves: somebody may have its
- * slots, and must have time to say so.
+ * slots, and must have time to say so. A new node has nothing to wait for.
  */
 import {
   CLUSTER_REJOIN_MS_MAX,
@@ -21,13 +21,17 @@ import type { View } from "./view.ts";
 
 export class Health {
   readonly #view: View;
-  readonly #startedMs: number;
+  /** When this node came back from its file. */
+  readonly #restartedMs: number;
+  /** When it last knew no other node. Nobody can call it failed for a node timeout from then. */
+  #aloneMs = Number.NEGATIVE_INFINITY;
   /** When this node was last among a minority. */
   #cutOffMs = Number.NEGATIVE_INFINITY;
 
   constructor(view: View) {
     this.#view = view;
-    this.#startedMs = view.nowMs;
+    const isNew = view.nodes.all.length === 1 && view.myself.slotCount === 0;
+    this.#restartedMs = isNew ? Number.NEGATIVE_INFINITY : view.nowMs;
   }
 
   evaluate(): void {
@@ -38,8 +42,10 @@ export class Health {
     const endMs = this.#leaseEnd(voters);
     host.leaseUntil(endMs);
     const hasMajority = nowMs < endMs;
+    if (nodes.all.length === 1) this.#aloneMs = nowMs;
+    const isJoining = nowMs - this.#aloneMs < settings.nodeTimeoutMs;
     // Where nobody has had a slot yet, nobody can have taken one over.
-    if (!hasMajority && voters.length > 0) this.#cutOffMs = nowMs;
+    if (!hasMajority && voters.length > 0 && !isJoining) this.#cutOffMs = nowMs;
     const served = nodes.all.reduce(
       (sum, node) => sum + (node.is(NODE_FAIL) ? 0 : node.slotCount),
       0,
@@ -51,7 +57,7 @@ export class Health {
         Math.max(nodeTimeoutMs, CLUSTER_REJOIN_MS_MIN),
         CLUSTER_REJOIN_MS_MAX,
       );
-      if (nowMs - this.#startedMs < CLUSTER_START_MS || nowMs - this.#cutOffMs < rejoinMs) return;
+      if (nowMs - this.#restartedMs < CLUSTER_START_MS || nowMs - this.#cutOffMs < rejoinMs) return;
     }
     if (view.isOk === isOk) return;
     view.isOk = isOk;
