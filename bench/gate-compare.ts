@@ -158,6 +158,14 @@ export function compareGate(
   );
 }
 
+/** True if qps has dropped by so nearly its budget that the noise of these runs could decide. */
+export function isCloseCall(base: GateFigures, head: GateFigures, budgets: Budgets): boolean {
+  const { limit } = budgets[QPS_METRIC];
+  const drop = -compareMetric(QPS_METRIC, base[QPS_METRIC], head[QPS_METRIC], limit).delta!;
+  const noise = Math.max(summarize(base[QPS_METRIC]).spread, summarize(head[QPS_METRIC]).spread);
+  return drop > limit / 2 && Math.abs(drop - limit) < noise;
+}
+
 /** The worst verdict of all rows; of no rows there is none. */
 export function overall(rows: readonly GateRow[]): GateVerdict {
   if (rows.length !== METRICS.length) throw new MissingFigure("a metric has no verdict");

@@ -14,6 +14,7 @@ import {
   type GateFigures,
   type GateRow,
   gateCells,
+  isCloseCall,
   overall,
   parseBudgets,
 } from "./gate-compare.ts";
@@ -38,6 +39,8 @@ const GATE_CELL: Omit<Cell, "keys"> = {
 };
 
 const WARMUP_SECONDS_MAX = 1;
+/** A close call gets up to this many times the repetitions, and is judged by all of them. */
+const BATCHES_MAX = 3;
 
 /** One repetition: figures that are judged, and figures that are only printed. */
 export interface Repetition {
@@ -92,8 +95,8 @@ function figuresOf(repetitions: readonly Repetition[]): GateFigures {
 }
 
 interface Measured {
-  readonly base: readonly Repetition[] | undefined;
-  readonly head: readonly Repetition[];
+  readonly base: Repetition[] | undefined;
+  readonly head: Repetition[];
 }
 
 async function measureBoth(
@@ -187,9 +190,16 @@ export async function runGate(
     const entry = buildHead(root);
     const base = await startable(built, options);
     const measured = await measureBoth(base, entry, options, measure);
+    for (let batches = 1; measured.base !== undefined && batches < BATCHES_MAX; batches++) {
+      if (!isCloseCall(figuresOf(measured.base), figuresOf(measured.head), budgets)) break;
+      const more = await measureBoth(base, entry, options, measure);
+      measured.base.push(...more.base!);
+      measured.head.push(...more.head);
+    }
+    const repetitions = measured.head.length;
     const baseFigures = measured.base === undefined ? undefined : figuresOf(measured.base);
     const rows = compareGate(baseFigures, figuresOf(measured.head), budgets);
-    const text = `${report(base, rows, options)}\n${printedOnly(measured)}`;
+    const text = `${report(base, rows, { ...options, repetitions })}\n${printedOnly(measured)}`;
     return { text, isFail: overall(rows) === "FAIL" };
   });
 }

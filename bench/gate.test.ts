@@ -127,6 +127,24 @@ test("a server that became slower fails, one that became faster does not", async
   assert.match(faster.text, /Overall: PASS/);
 });
 
+test("a close call among noisy runs is decided by more of them, either way", async () => {
+  const repository = makeRepository("noisy", { ...PLAIN, wasteUs: 100 });
+  writeServer(repository, PLAIN);
+  commit(repository, "head");
+  const options = parseGateOptions(["--repository", repository, "--base", "HEAD~1"]);
+  for (const [first, later, isFail] of [
+    [8000, 10_000, false],
+    [9000, 8000, true],
+  ] as const) {
+    let runs = 0;
+    const outcome = await runGate(options, async (plan) => {
+      const told = await speedsAsTold(plan);
+      return told.cpuUs === 100 ? told : { ...told, qps: ++runs <= 3 ? first : later };
+    });
+    assert.equal(outcome.isFail, isFail, outcome.text);
+  }
+});
+
 test("the base is the merge-base, not the tip of the other branch", () => {
   const repository = makeRepository("branches", PLAIN);
   git(repository, "checkout", "-q", "-b", "other");
