@@ -16,11 +16,14 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
 
 /** V8 does not count the shared memory of servers that have ended. */
 const COLLECT_FROM_BYTES = 500 << 20;
+/** The resident size may stay above that, and a collection takes longer than a short run. */
+const COLLECT_EVERY_SEEDS = 10;
 
 export type Outcome = Pick<Stage, "counts" | "events"> & { readonly failure: Error | null };
 
 export function runWorld(name: string, seed: number): Outcome {
-  if (process.memoryUsage.rss() > COLLECT_FROM_BYTES) collectGarbage();
+  if (seed % COLLECT_EVERY_SEEDS === 0 && process.memoryUsage.rss() > COLLECT_FROM_BYTES)
+    collectGarbage();
   const stage = new Stage(`${name} ${seed}`);
   const { counts, events } = stage;
   try {
