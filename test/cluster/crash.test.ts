@@ -4,7 +4,15 @@ import { test } from "node:test";
 import { isLong, needs, needsOurs } from "../support/environment.ts";
 import type { Server } from "../support/servers.ts";
 import { Ledger } from "./ledger.ts";
-import { ask, joinCluster, type Kind, replicate, startNode, untilAll } from "./nodes.ts";
+import {
+  ask,
+  joinCluster,
+  type Kind,
+  replicate,
+  startNode,
+  untilAll,
+  untilLinked,
+} from "./nodes.ts";
 
 const NEEDS = { ...needsOurs(), ...needs("redis-server") };
 /** Longer than any wait of a test: only proof of a crash can bring a failover about. */
@@ -58,15 +66,17 @@ test(
     const nodes = await start(["ours", "theirs", "ours", "ours"]);
     const [old, , , replica] = nodes as [Server, Server, Server, Server];
     for (const node of nodes) await ask(node, "CONFIG SET cluster-node-timeout 2000");
+    // The lease is as long as the former timeout until the next tick, which also sends the pings.
+    const pings = async () => /ping_sent:\d+/.exec(await ask(old, "CLUSTER INFO"))![0];
+    const before = await pings();
+    await untilAll([old], async () => (await pings()) !== before);
     old.child.kill("SIGSTOP");
     await successorOf([replica]);
     assert.doesNotMatch(replica.output(), /refuse connections/);
     const late = ask(old, "RPUSH ledger late");
     old.child.kill("SIGCONT");
     assert.match(await late, /^CLUSTERDOWN|^MOVED/);
-    await untilAll([old], async (node) =>
-      (await ask(node, "INFO")).includes("master_link_status:up"),
-    );
+    await untilLinked(old);
     for (const node of nodes) await node.end("SIGKILL");
   },
 );

@@ -7,7 +7,7 @@ import { needs } from "../support/environment.ts";
 import { keySlot } from "../support/owners.ts";
 import { show } from "../support/resp-parser.ts";
 import type { Server } from "../support/servers.ts";
-import { addressOf, ask, clusterTool, startNode, untilAll } from "./nodes.ts";
+import { addressOf, agreed, ask, clusterTool, startNode, untilAll } from "./nodes.ts";
 
 /** Its slot is the first node's. */
 const KEY = "{bar}1";
@@ -43,7 +43,7 @@ describe("primaries and replicas of both kinds", needs("redis-server", "redis-cl
     assert.equal(await ask(ofFirst, `CLUSTER REPLICATE ${ids[0]}`), "OK");
     assert.equal(await ask(ofSecond, `CLUSTER REPLICATE ${ids[1]}`), "OK");
     await untilAll([ofFirst, ofSecond], isLevel);
-    await untilAll(nodes, async (node) => (await ask(node, "CLUSTER INFO")).includes("state:ok"));
+    await agreed(nodes);
   });
   after(async () => {
     for (const node of nodes) if (node !== nodes[1]) await node.stop();
@@ -76,10 +76,12 @@ describe("primaries and replicas of both kinds", needs("redis-server", "redis-cl
     assert.equal(await ask(replica, "CLUSTER FAILOVER"), "OK");
     await untilAll([replica], isPrimary);
     await untilAll([first], async (node) => !(await isPrimary(node)) && (await isLevel(node)));
+    await agreed(nodes);
     assert.equal(await ask(replica, `INCR ${KEY}`), "2");
     assert.equal(await ask(first, "CLUSTER FAILOVER"), "OK");
     await untilAll([first], isPrimary);
     await untilAll([first], async (node) => (await ask(node, `GET ${KEY}`)) === "2");
+    await agreed(nodes);
   });
 
   test("a replica of ours takes the place of a primary that is killed", async () => {

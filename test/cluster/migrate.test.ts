@@ -6,7 +6,15 @@ import { freePort } from "../support/ports.ts";
 import type { RespClient } from "../support/resp.ts";
 import { show, textOf } from "../support/resp-parser.ts";
 import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
-import { addressOf, ask, clusterTool, createCluster, startNode, untilAll } from "./nodes.ts";
+import {
+  addressOf,
+  agreed,
+  ask,
+  clusterTool,
+  createCluster,
+  startNode,
+  untilAll,
+} from "./nodes.ts";
 
 describe("MIGRATE between servers by themselves", needs("redis-server"), () => {
   const sources: Server[] = [];
@@ -165,6 +173,7 @@ test("slots move under load, to and from redis-server, and no write is lost", {
       60,
       "--cluster-yes",
     );
+    await agreed(nodes);
   }
   for (const counter of counters) counter.isEnding = true;
   await Promise.all(runs);

@@ -48,7 +48,7 @@ export function addressOf({ port }: Server): string {
 /** Makes a cluster of primaries with equal shares and waits until all serve. */
 export async function createCluster(nodes: readonly Server[]): Promise<void> {
   await clusterTool("create", ...nodes.map(addressOf), "--cluster-replicas", 0, "--cluster-yes");
-  await untilAll(nodes, async (node) => (await ask(node, "CLUSTER INFO")).includes("state:ok"));
+  await agreed(nodes);
 }
 
 /** One request of words without blanks; its reply as text, that of an error too. */
@@ -86,12 +86,26 @@ export async function joinCluster(
     if (ranges[i]) await ask(node, `CLUSTER ADDSLOTSRANGE ${ranges[i]}`);
     for (const { port } of nodes.slice(0, i)) await ask(node, `CLUSTER MEET 127.0.0.1 ${port}`);
   }
-  const ids = await Promise.all(nodes.map((node) => ask(node, "CLUSTER MYID")));
-  await untilAll(nodes, async (node) => {
-    const known = await ask(node, "CLUSTER NODES");
-    return ids.every((id) => known.includes(id));
-  });
+  await agreed(nodes);
+}
+
+/**
+ * Waits until all nodes serve, are connected to each other, and see the same roles and slots.
+ * Before that, redis-cli refuses to work, and votes and published messages can get lost.
+ */
+export async function agreed(nodes: readonly Server[]): Promise<void> {
+  const layout = async (node: Server): Promise<string> =>
+    (await ask(node, "CLUSTER NODES"))
+      .split("\n")
+      .map((line) => line.replace(/myself,| \d+ \d+ \d+(?= connected)/g, ""))
+      .sort()
+      .join();
+  await untilAll([nodes[0]!], async () => new Set(await Promise.all(nodes.map(layout))).size === 1);
   await untilUp(nodes);
+}
+
+export function untilLinked(replica: Server): Promise<void> {
+  return untilAll([replica], async () => (await ask(replica, "INFO")).includes("link_status:up"));
 }
 
 export function untilUp(nodes: readonly Server[]): Promise<void> {
@@ -108,5 +122,5 @@ export async function replicate(
   assert.equal(await ask(replica, `CLUSTER REPLICATE ${id}`), "OK");
   const line = new RegExp(`${own} .* ${id}`);
   await untilAll(nodes, async (node) => line.test(await ask(node, "CLUSTER NODES")));
-  await untilAll([replica], async (node) => (await ask(node, "INFO")).includes("link_status:up"));
+  await untilLinked(replica);
 }

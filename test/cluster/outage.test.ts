@@ -30,7 +30,8 @@ describe("three primaries", () => {
         bind: "127.0.0.1",
         "cluster-port": ports.pop()!,
         "cluster-announce-ip": "127.0.0.1",
-        "cluster-node-timeout": 2000,
+        "cluster-node-timeout": 4000,
+        "cluster-ping-interval": 200,
       };
       const node = await startNode("ours", options);
       nodes.push(node);

@@ -8,7 +8,7 @@ import { hasIpv6, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { encodeCommand, type RespClient } from "../support/resp.ts";
 import { show } from "../support/resp-parser.ts";
 import type { Server } from "../support/servers.ts";
-import { ask, joinCluster, replicate, startNode, untilAll, untilUp } from "./nodes.ts";
+import { agreed, ask, joinCluster, replicate, startNode, untilAll, untilUp } from "./nodes.ts";
 import { STORIES } from "./stories.ts";
 
 const QUICK = { "cluster-ping-interval": 200 };
@@ -18,7 +18,7 @@ describe("reports of users", needsOurs(), () => {
   const names = new Map<string, string>();
 
   async function play(line: string, clients: Map<string, RespClient>): Promise<void> {
-    const [, who = "", request = "", how, wanted = ""] = /^(\w+)>(.*?)(?: ([=~!])> (.*))?$/.exec(
+    const [, who = "", request = "", how, wanted = ""] = /^(\w+)>(.*?)(?: ([=~!-])> (.*))?$/.exec(
       line,
     )!;
     const client = clients.get(who) ?? (await nodes.get(who[0]!)!.connect());
@@ -31,6 +31,7 @@ describe("reports of users", needsOurs(), () => {
       words.length > 0 ? say(client, ...words) : show((await client.next()).reply);
     if (how === undefined) client.sendRaw(encodeCommand(words));
     else if (how === "~") await until(line, async () => pattern.test(await reply()));
+    else if (how === "-") await until(line, async () => !pattern.test(await reply()));
     else if (how === "!") assert.doesNotMatch(await reply(), pattern);
     else assert.match(await reply(), pattern);
   }
@@ -68,6 +69,7 @@ describe("reports of users", needsOurs(), () => {
     await ask(empty, `CLUSTER MEET 127.0.0.1 ${b.port}`);
     await untilUp([empty]);
     assert.equal(await ask(empty, `CLUSTER REPLICATE ${names.get("$a")}`), "OK");
+    await agreed([a, b, nodes.get("c")!, empty]);
     await a.end("SIGKILL");
     await untilAll([empty], async (node) =>
       (await ask(node, "CLUSTER INFO")).includes("obstacle:old-data"),

@@ -2,7 +2,7 @@
  * What users of Redis Cluster have reported, as conversations: `node> request => start of the
  * reply`. Nodes a, b and c are primaries, r replicates c; "bar" belongs to a, "foo" to c. A digit
  * makes another connection to the node. $a is a node's id, @a its port, … anything; `~>` asks until
- * the reply fits, `=>` without a request reads what comes next.
+ * the reply fits, `->` until it does not, `=>` without a request reads what comes next.
  */
 
 const OPEN = `
@@ -18,6 +18,8 @@ function move(from: string, to: string): string {
   ${to}9> CLUSTER MIGRATION IMPORT 12182 12182 => $"
   ${from}9> GET foo ~> -MOVED 12182 127.0.0.1:@${to}
   ${to}9> GET foo => $
+  ${from}9> CLUSTER INFO -> …active_tasks
+  ${to}9> CLUSTER INFO -> …active_tasks
   b9> GET foo ~> -MOVED 12182 127.0.0.1:@${to}
   r9> GET foo ~> -MOVED 12182 127.0.0.1:@${to}`;
 }

@@ -6,7 +6,15 @@ import { after, before, describe, test } from "node:test";
 import { needs, requireTool } from "../support/environment.ts";
 import { keySlot } from "../support/owners.ts";
 import { runProgram, type Server } from "../support/servers.ts";
-import { addressOf, ask, clusterTool, createCluster, startNode, untilAll } from "./nodes.ts";
+import {
+  addressOf,
+  agreed,
+  ask,
+  clusterTool,
+  createCluster,
+  startNode,
+  untilAll,
+} from "./nodes.ts";
 
 const SLOT = keySlot("{foo}1");
 
@@ -33,7 +41,7 @@ describe("two of ours and one redis-server", needs("redis-server", "redis-cli"),
     const words = ["--cluster", "fix", addressOf(nodes[0]!)];
     const settings = { stdin: "yes\n".repeat(8) };
     await runProgram(requireTool("redis-cli"), words, settings);
-    await untilAll(nodes, async (node) => (await ask(node, "CLUSTER INFO")).includes("state:ok"));
+    await agreed(nodes);
   }
 
   const keysAt = async (node: Server): Promise<number> => {
@@ -72,7 +80,7 @@ describe("two of ours and one redis-server", needs("redis-server", "redis-cli"),
     const id = await ask(fresh, "CLUSTER MYID");
     const knows = async (node: Server): Promise<boolean> =>
       (await ask(node, "CLUSTER NODES")).includes(id);
-    await untilAll(nodes, knows);
+    await agreed([...nodes, fresh]);
     await clusterTool("del-node", addressOf(nodes[0]!), id);
     await untilAll(nodes, async (node) => !(await knows(node)));
     assert.equal((await ask(fresh, "CLUSTER NODES")).trim().split("\n").length, 1);

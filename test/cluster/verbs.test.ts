@@ -9,14 +9,14 @@ import { everyType } from "../support/every-type.ts";
 import { type Server, startRedis } from "../support/servers.ts";
 import {
   addressOf,
+  agreed,
   ask,
   clusterTool,
   createCluster,
   joinCluster,
   type Kind,
   startNode,
-  untilAll,
-  untilUp,
+  untilLinked,
 } from "./nodes.ts";
 
 const NEEDS = { ...needsOurs(), ...needs("redis-cli", "redis-server") };
@@ -28,18 +28,6 @@ const MIXES: readonly (readonly Kind[])[] = [
   ["ours", "ours", "ours", "ours", "ours"],
   ["theirs", "ours", "theirs", "theirs", "ours"],
 ];
-
-/** redis-cli refuses to work while nodes disagree. */
-async function agreed(nodes: readonly Server[]): Promise<void> {
-  const layout = async (node: Server): Promise<string> =>
-    (await ask(node, "CLUSTER NODES"))
-      .split("\n")
-      .map((line) => line.replace(/myself,| \d+ \d+ \d+ \w*connected/g, ""))
-      .sort()
-      .join();
-  await untilAll([nodes[0]!], async () => new Set(await Promise.all(nodes.map(layout))).size === 1);
-  await untilUp(nodes);
-}
 
 /** Emptying a primary must cost its clients no error and no write (redis#4896). */
 async function whileWriting(node: Server, during: () => Promise<unknown>): Promise<void> {
@@ -92,6 +80,7 @@ for (const kinds of isLong ? MIXES : MIXES.slice(0, 1)) {
       first!,
     );
     await agreed(nodes);
+    await untilLinked(nodes[4]!);
     await clusterTool(
       "reshard",
       entry,

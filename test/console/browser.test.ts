@@ -146,10 +146,9 @@ describe("the console", needs("chromium"), () => {
     const killedMs = performance.now();
     await cluster.settled();
     const entry = page.getByRole("listitem").filter({ hasText: /Failover in .*cache-1 → cache-4/ });
-    assert.match(
-      (await entry.textContent())!,
-      /cache-1 has (ended|failed).*cache-4 has won the election/,
-    );
+    await entry
+      .filter({ hasText: /cache-1 has (ended|failed).*cache-4 has won the election/ })
+      .waitFor();
     t.diagnostic(`on the page ${Math.round(performance.now() - killedMs)} ms after the kill`);
   });
 

@@ -46,7 +46,8 @@ async function play(server: Server, script: string, protocol: number): Promise<s
       heard.push(`${line[0]} ${show((await client.next()).reply)}`);
     }
   }
-  for (const client of [watcher, ...clients]) client.close();
+  // The next scene counts subscribers, so the server must have seen these go.
+  await Promise.all([watcher, ...clients].map((client) => client.finish()));
   return heard;
 }
 

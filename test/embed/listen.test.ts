@@ -7,6 +7,7 @@ import path from "node:path";
 import { describe, test } from "node:test";
 import { Redis } from "ioredis";
 import { createClient } from "redis";
+import { systemTimers } from "../../src/env/system.ts";
 import { open, type Store } from "../../src/index.ts";
 import { needs, requireTool } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
@@ -182,7 +183,12 @@ describe("listen", () => {
     await store.close();
   });
 
-  test("SHUTDOWN ends the listeners and nothing else", async () => {
+  test("SHUTDOWN ends the listeners and nothing else", async (t) => {
+    // Closing gives replies one second, in which a busy machine does not carry 30 MB.
+    const { after } = systemTimers;
+    t.mock.method(systemTimers, "after", (ms: number, run: () => void) =>
+      after(ms === 1000 ? 60_000 : ms, run),
+    );
     const store = newStore();
     const address = await store.listen();
     const client = await RespClient.connect(address);

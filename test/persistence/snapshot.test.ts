@@ -10,6 +10,7 @@ import {
 } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
+import { until } from "../replication/support.ts";
 import { needs, needsOurs } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { encodeCommand, type RespClient } from "../support/resp.ts";
@@ -104,7 +105,9 @@ describe("the snapshot", needsOurs(), () => {
     for (let n = 0; n < 5; n++) await client.call("SET", `k${n}`, "v");
     while ((await figure(client, "rdb_saves")) === "0");
     assert.ok(existsSync(path.join(folder, "dump.rdb")));
-    assert.match(server.output(), /5 changes in 1 seconds\. Saving\.\.\./);
+    await until("the log says why", async () =>
+      server.output().includes("5 changes in 1 seconds. Saving..."),
+    );
     await server.stop();
     removeFolder(folder);
   });

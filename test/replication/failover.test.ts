@@ -61,7 +61,7 @@ async function mishaps(t: TestContext, isOurs: boolean): Promise<string[]> {
   await ask(writer, "PSYNC x 1 FAILOVER");
   await ask(replica.client, "FAILOVER", "PSYNC x 1 FAILOVER");
 
-  replica.server.child.kill("SIGSTOP");
+  await replica.server.freeze();
   await ask(client, "INCR n", "FAILOVER TIMEOUT 50", "INCR n");
   await ask(client, "FAILOVER", "FAILOVER", "REPLICAOF NO ONE", "CLIENT UNPAUSE");
   const held = say(writer, "INCR", "n");

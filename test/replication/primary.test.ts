@@ -3,7 +3,17 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { needs, needsOurs } from "../support/environment.ts";
 import { type Options, type Server, startRedis, startZeroHop } from "../support/servers.ts";
-import { digests, figure, follow, linked, load, say, stopAll, until } from "./support.ts";
+import {
+  cutReplica,
+  digests,
+  figure,
+  follow,
+  linked,
+  load,
+  say,
+  stopAll,
+  until,
+} from "./support.ts";
 
 const DEBUG = { "enable-debug-command": "yes" };
 
@@ -54,8 +64,7 @@ describe("a primary", { ...needsOurs(), ...needs("redis-server") }, () => {
     for (let n = 0; n < 5; n++) {
       const { written } = loads[0]!;
       await until("more is written", async () => loads[0]!.written > written + 500);
-      assert.equal(await say(client, "CLIENT", "KILL", "TYPE", "replica"), ":1");
-      await until("it is back", async () => (await figure(client, "connected_slaves")) === "1");
+      await cutReplica(client);
     }
     await stopAll(loads);
     await linked(other);
@@ -81,7 +90,7 @@ describe("a primary", { ...needsOurs(), ...needs("redis-server") }, () => {
     await until("writes pass", async () => (await say(client, "SET", "key", "new")) === "+OK");
     assert.equal(await say(client, "WAIT", 1, 0), ":1");
     assert.equal(await say(other, "GET", "key"), '$"new"');
-    assert.equal(await say(client, "WAIT", 2, 10), ":1");
+    await until("one answers in time", async () => (await say(client, "WAIT", 2, 10)) === ":1");
     await replica.stop();
     await until("they do not", async () => (await say(client, "SET", "key", "x")) === refusal);
     await primary.stop();

@@ -6,6 +6,7 @@ import { freePort } from "../support/ports.ts";
 import type { RespClient } from "../support/resp.ts";
 import { type Options, type Server, startRedis, startZeroHop } from "../support/servers.ts";
 import {
+  cutReplica,
   digests,
   figure,
   follow,
@@ -26,6 +27,17 @@ function start(options: Options = {}): Promise<Server> {
 
 function startOther(options: Options = {}): Promise<Server> {
   return startRedis({ ...COMMON, ...options });
+}
+
+/** DEBUG POPULATE is not replicated, so a password keeps replicas out until it is done. */
+async function startFilled(keys: number, options: Options): Promise<Server> {
+  const server = await startOther({ ...options, requirepass: "closed" });
+  await (await server.connect()).pipeline([
+    ["AUTH", "closed"],
+    ["DEBUG", "POPULATE", keys, "key", 100],
+    ["CONFIG", "SET", "requirepass", ""],
+  ]);
+  return server;
 }
 
 async function writeMore([first]: readonly Load[], commands = 500): Promise<void> {
@@ -53,8 +65,7 @@ describe("a replica", { ...needsOurs(), ...needs("redis-server") }, () => {
       await follow(reader, primary);
       for (let n = 0; n < 4; n++) {
         await writeMore(loads);
-        assert.equal(await say(client, "CLIENT", "KILL", "TYPE", "replica"), ":1");
-        await until("it is back", async () => (await figure(client, "connected_slaves")) === "1");
+        await cutReplica(client);
       }
       await stopAll(loads);
       await linked(reader);
@@ -101,17 +112,14 @@ describe("a replica", { ...needsOurs(), ...needs("redis-server") }, () => {
     const replica = await start({ replicaof: ["127.0.0.1", port] });
     const reader = await replica.connect();
     for (let n = 0; n < 3; n++) {
-      const primary = await startOther({ port, "rdb-key-save-delay": 200 });
-      const client = await primary.connect();
-      await say(client, "DEBUG", "POPULATE", 20_000, "key", 100);
+      const primary = await startFilled(20_000, { port, "rdb-key-save-delay": 200 });
       await until("the snapshot comes", async () => {
         return (await figure(reader, "master_sync_in_progress")) === "1";
       });
       await primary.end("SIGKILL");
     }
-    const primary = await startOther({ port });
+    const primary = await startFilled(30_000, { port });
     const client = await primary.connect();
-    await say(client, "DEBUG", "POPULATE", 30_000, "key", 100);
     await linked(reader);
     await assertEqual(client, reader);
     await replica.stop();

@@ -1,6 +1,7 @@
 /**
  * What tests of replication have in common: a load of every kind of write, and comparing servers.
  */
+import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "../support/random.ts";
 import type { Argument, RespClient } from "../support/resp.ts";
@@ -39,6 +40,14 @@ export async function follow(replica: RespClient, primary: Server): Promise<void
 
 export async function linked(replica: RespClient): Promise<void> {
   await until("the link is up", async () => (await figure(replica, "master_link_status")) === "up");
+}
+
+/** Ends the link to the only replica, and waits until that has gone on by a partial sync. */
+export async function cutReplica(primary: RespClient): Promise<void> {
+  const before = await figure(primary, "sync_partial_ok");
+  assert.equal(await say(primary, "CLIENT", "KILL", "TYPE", "replica"), ":1");
+  await until("it is back", async () => (await figure(primary, "sync_partial_ok")) !== before);
+  await until("it is listed", async () => (await figure(primary, "connected_slaves")) === "1");
 }
 
 /** Waits until a replica has all, and returns the digests of both. Nobody writes meanwhile. */

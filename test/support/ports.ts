@@ -128,5 +128,6 @@ export function temporaryFolder(): string {
 }
 
 export function removeFolder(folder: string): void {
-  rmSync(folder, { recursive: true, force: true });
+  // A process that has just been killed may still add a file.
+  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 }

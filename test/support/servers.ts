@@ -5,8 +5,10 @@
  * that owns it, with the end of its log.
  */
 import { type ChildProcess, spawn } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { after } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
 import { executable } from "./build.ts";
 import { requireTool, subjectRedis } from "./environment.ts";
 import { freePort, removeFolder, temporaryFolder } from "./ports.ts";
@@ -98,6 +100,13 @@ export class Server {
 
   connectTo(port: number, host = "127.0.0.1"): Promise<RespClient> {
     return this.connect({ host, port });
+  }
+
+  /** SIGSTOP. The other threads run on until the one that takes the signal gets a core. */
+  async freeze(): Promise<void> {
+    this.child.kill("SIGSTOP");
+    const stat = `/proc/${this.pid}/stat`;
+    while (existsSync(stat) && !readFileSync(stat, "latin1").includes(") T ")) await delay(1);
   }
 
   /** Ends the server as an operator would and checks that it went well. */

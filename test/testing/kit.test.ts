@@ -134,7 +134,9 @@ describe("the process of the test", needsOurs(), () => {
     );
     const [line] = await once(createInterface(child.stdout!), "line");
     const probe = connect({ port: Number(line), host: "127.0.0.1" });
-    await once(probe, "connect");
+    // A connection that the server has not accepted yet would be reset, not closed.
+    probe.write("PING\r\n");
+    await once(probe, "data");
     child.kill("SIGKILL");
     // The server closes its connections when it ends; nothing else does.
     probe.resume();

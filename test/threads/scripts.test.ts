@@ -113,9 +113,14 @@ describe("scripts on several threads", needsOurs(), () => {
 
   test("one that has written cannot be killed", async () => {
     const script =
-      "redis.call('SET', KEYS[1], 1) local t = os.clock() while os.clock() < t + 1 do end return 1";
+      "redis.call('SET', KEYS[1], 1) repeat until redis.call('INFO', 'clients'):find('pubsub_clients:1') return 1";
     const ended = await whileEndless(script, async ([client]) => {
       assert.match(await say(client!, "SCRIPT", "KILL"), /^-UNKILLABLE /);
+      // Only a client of another thread can subscribe, which is the script's sign to end.
+      await until(
+        "a subscriber",
+        async () => (await say(await server.connect(), "SUBSCRIBE", "end")) !== BUSY,
+      );
     });
     assert.equal(ended, ":1");
   });
