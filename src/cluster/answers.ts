@@ -13,17 +13,16 @@ export type Answering = {
   readonly bus: ClusterBus;
   /** Slot migrations under way. */
   readonly migrations: number;
-  /** Counts the keys of slots; null: of all. */
-  count(slots: readonly number[] | null, counted: (keys: number) => void): void;
+  /** Counts the keys of a slot; null: of all. */
+  count(slot: number | null, counted: (keys: number) => void): void;
   /** Calls back once all threads go by what they were told before. */
   settled(then: () => void): void;
-  /** Runs something after the step under way. */
-  soon(run: () => void): void;
   done(answer: ClusterAnswer): void;
 };
 
 const OK: ClusterAnswer = { kind: "status", text: "OK" };
-const ONLY_PRIMARIES = "ERR You can use SETSLOT only with masters.";
+/** redis-cli expects these words from a source that became a replica with its last slot. */
+const ONLY_PRIMARIES = "ERR Please use SETSLOT only with masters.";
 
 export function answerTo(order: Exclude<ClusterOrder, { kind: "migration" }>, to: Answering): void {
   const { bus, state } = to;
@@ -83,14 +82,7 @@ function change(order: Change, to: Answering): void {
       run(to, (node) => onPrimary(to, () => node.closeSlot(order.slot)));
       return;
     case "give-slot":
-      // redis-cli tells the new owner first, so the bus has usually brought the news by now.
-      if (isGiven(to.state.view, order.slot, order.id)) {
-        to.settled(() => to.done(OK));
-        return;
-      }
-      to.count([order.slot], (keys) =>
-        run(to, (node) => onPrimary(to, () => node.giveSlot(order.slot, order.id, keys))),
-      );
+      giveSlot(order.slot, order.id, to);
       return;
     case "bump-epoch": {
       let text = "";
@@ -124,6 +116,17 @@ function change(order: Change, to: Answering): void {
   }
 }
 
+function giveSlot(slot: number, id: string, to: Answering): void {
+  const { view } = to.state;
+  const give = (keys: number): void =>
+    run(to, (node) => onPrimary(to, () => node.giveSlot(slot, id, keys)));
+  // redis-cli tells the new owner first, so the bus has usually brought the news by now.
+  if (isGiven(view, slot, id)) to.settled(() => to.done(OK));
+  // Only the owner's keys can stand in the way.
+  else if (view.myself.hasSlot(slot)) to.count(slot, give);
+  else give(0);
+}
+
 function isGiven({ myself, slots }: View, slot: number, id: string): boolean {
   const isOpen = slots.migrating.has(slot) || slots.importing.has(slot);
   return myself.isPrimary && id !== myself.id && slots.ownerOf(slot)?.id === id && !isOpen;
@@ -144,18 +147,11 @@ function run(
   const end = (): void => {
     if (--left === 0) to.done(answer());
   };
-  let isClaim = false;
   state.order(operation, (error) => {
-    if (error !== null) {
-      to.done({ kind: "error", text: error });
-      return;
-    }
-    // Threads are told of slots that were won at the end of the step that saved them.
-    if (isClaim) to.soon(() => to.settled(end));
-    end();
+    if (error === null) end();
+    else to.done({ kind: "error", text: error });
   });
-  isClaim = state.file.unsavedClaims > 0;
-  if (!isClaim) to.settled(end);
+  state.whenClaimed(() => to.settled(end));
 }
 
 function linksOf({ bus, state }: Answering): (ClusterAnswer & { kind: "links" })["links"] {

@@ -35,7 +35,9 @@ export type MemberParts = MigrationParts & {
   log(level: string, text: string): void;
 };
 
-const ALL_SLOTS: readonly number[] = Array.from({ length: SLOTS }, (_, slot) => slot);
+function allSlots(): number[] {
+  return Array.from({ length: SLOTS }, (_, slot) => slot);
+}
 
 export class ClusterMember implements ClusterHost, ClusterPort {
   readonly settings: ClusterSettings;
@@ -66,7 +68,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const { primary } = this.view.myself;
     this.migrations = new Migrations(this.state, parts);
     if (primary !== null) this.follow(primary);
-    else this.dropStrays();
+    else if (parts.saved !== null) this.dropStrays();
   }
 
   /** The files may have keys of slots that this node lost just before it ended. */
@@ -74,7 +76,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const { myself, slots } = this.view;
     const isStray = (slot: number): boolean =>
       !slots.isFree(slot) && slots.ownerOf(slot) !== myself && !slots.importing.has(slot);
-    this.parts.threads.run({ kind: "empty", slots: ALL_SLOTS.filter(isStray) }, () => {});
+    this.parts.threads.run({ kind: "empty", slots: allSlots().filter(isStray) }, () => {});
   }
 
   accept(link: Link): LinkHandler {
@@ -83,7 +85,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   ask(order: ClusterOrder, done: (answer: ClusterAnswer) => void): void {
     this.clock.refresh();
-    const { threads, timers } = this.parts;
+    const { threads } = this.parts;
     const migrations = this.migrations!;
     const refusal = migrations.refusal(order);
     if (refusal !== null) {
@@ -99,10 +101,12 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       migrations: migrations.running === null ? 0 : 1,
       state: this.state,
       bus: this.bus,
-      count: (slots, counted) =>
-        threads.run({ kind: "count", slots: slots === null ? ALL_SLOTS : slots }, counted),
-      settled: (then) => threads.run({ kind: "rows", rows: [] }, then),
-      soon: (run) => timers.after(0, run),
+      count: (slot, counted) =>
+        threads.run(
+          { kind: "count", first: slot ?? 0, end: slot === null ? SLOTS : slot + 1 },
+          counted,
+        ),
+      settled: (then) => this.rows.whenInForce(then),
       // A client that reads "ok" or a new owner here must find every thread routing by it.
       done: isReport ? (answer) => this.rows.whenInForce(() => done(answer)) : done,
     });
@@ -180,7 +184,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   empty(): void {
-    this.drop(ALL_SLOTS);
+    this.drop(allSlots());
   }
 
   pauseWrites(forMs: number, paused: () => void): void {
@@ -202,7 +206,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const resume = (): void => {
       if (this.pauses === pauses) threads.publish({ kind: "unpause" });
     };
-    timers.after(0, () => threads.run({ kind: "rows", rows: [] }, resume));
+    timers.after(0, () => this.rows.whenInForce(resume));
   }
 
   deliver(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void {

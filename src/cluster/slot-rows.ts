@@ -3,7 +3,9 @@
  * it keeps as long as it is known; this process is 0.
  */
 import { assert } from "../base/assert.ts";
+import { SLOTS } from "../limits.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
+import type { RowRun } from "../server/threads/shard-jobs.ts";
 import type { ClusterRow } from "../topology/cluster-map.ts";
 import {
   SLOT_IMPORTING,
@@ -25,12 +27,12 @@ export class SlotRows {
   readonly #taken = new Set<number>([0]);
   #next = 0;
   #ready = "";
-  /** Slots of this shard. */
-  readonly #own = new Set<number>();
+  /** 1 for the slots of this shard. */
+  readonly #own = new Uint8Array(SLOTS);
   /** What the threads were told last. */
   #told = "";
-  /** Jobs with rows that the threads have not finished. */
-  #underWay = 0;
+  /** Callbacks that wait for the newest change of rows; null once the threads have it. */
+  #waiting: (() => void)[] | null = null;
 
   constructor(view: View, threads: ClusterThreads) {
     this.#view = view;
@@ -61,27 +63,45 @@ export class SlotRows {
       this.#threads.publish({ kind: "cluster", nodes });
     }
     if (slots.length === 0) return;
-    const rows = slots.map((slot) => [slot, this.#slotRow(slot)] as const);
-    const left = slots.filter((slot) => this.#hasLeft(slot));
-    this.#underWay++;
+    const rows = this.#runsOf(slots);
+    const left = rows.flatMap((run) => this.#leaving(run));
+    const waiting: (() => void)[] = [];
+    this.#waiting = waiting;
     this.#threads.run({ kind: "rows", rows }, () => {
-      this.#underWay--;
       if (left.length > 0) this.#threads.publish({ kind: "slots-left", slots: left });
+      if (this.#waiting === waiting) this.#waiting = null;
+      for (const then of waiting) then();
     });
   }
 
-  /** Calls back once the threads route by every row so far, which is nearly always at once. */
+  /** Calls back once the threads route by every update so far. */
   whenInForce(then: () => void): void {
-    if (this.#underWay === 0) then();
-    else this.#threads.run({ kind: "rows", rows: [] }, then);
+    if (this.#waiting === null) then();
+    else this.#waiting.push(then);
   }
 
-  /** True once for a slot that this shard had. */
-  #hasLeft(slot: number): boolean {
+  #runsOf(changed: readonly number[]): RowRun[] {
+    const runs: RowRun[] = [];
+    let run: RowRun | null = null;
+    for (const slot of changed) {
+      const row = this.#slotRow(slot);
+      if (run !== null && run.end === slot && run.row === row) run.end++;
+      else runs.push((run = { first: slot, end: slot + 1, row }));
+    }
+    return runs;
+  }
+
+  /** Notes whose a run is, and returns the slots of it that this shard has just lost. */
+  #leaving({ first, end }: RowRun): number[] {
     const { slots, myself } = this.#view;
-    if (slots.ownerOf(slot) !== myself.speaksFor) return this.#own.delete(slot);
-    this.#own.add(slot);
-    return false;
+    const isOwn = slots.ownerOf(first) === myself.speaksFor;
+    const marks = this.#own.subarray(first, end);
+    const left: number[] = [];
+    if (!isOwn) {
+      for (let i = marks.indexOf(1); i >= 0; i = marks.indexOf(1, i + 1)) left.push(first + i);
+    }
+    marks.fill(isOwn ? 1 : 0);
+    return left;
   }
 
   #indexOf(node: ClusterNode): number {

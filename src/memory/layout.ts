@@ -88,6 +88,8 @@ export const H_LEASE_TIME = 133;
  * its main thread says more.
  */
 export const H_SERVED_UNTIL = 140;
+/** Raised after every change of the rows of slots. */
+export const H_SLOT_ROWS = 142;
 /** Clients that subscribe to something, in all threads. */
 export const H_LISTENERS = 146;
 /** Keys that MIGRATE is sending away: see `keyspace/held.ts`. */

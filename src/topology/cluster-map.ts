@@ -5,7 +5,7 @@
 import { assert } from "../base/assert.ts";
 import type { Config, EndpointType } from "../config/config.ts";
 import type { Clock } from "../env/env.ts";
-import { H_SERVED_UNTIL } from "../memory/layout.ts";
+import { H_SERVED_UNTIL, H_SLOT_ROWS } from "../memory/layout.ts";
 import {
   ask,
   CLUSTERDOWN,
@@ -14,6 +14,7 @@ import {
   moved,
   TRYAGAIN,
 } from "../protocol/errors.ts";
+import { EncodedReplies } from "./encoded-replies.ts";
 import type { Router } from "./redirect.ts";
 import { ROUTE_ASKING, ROUTE_CHANNEL, ROUTE_MIGRATE, ROUTE_WRITES } from "./route-bits.ts";
 import {
@@ -50,6 +51,9 @@ export class ClusterMap implements Router {
   nodes: readonly ClusterRow[] = [];
   /** True for slots that are being handed over: their commands wait. Null while none is. */
   isHeld: ((slot: number) => boolean) | null = null;
+  readonly encoded: EncodedReplies = new EncodedReplies();
+  readonly #control: Int32Array;
+  #nodeChanges = 0;
   /** Takes what the main thread has sent and nobody has looked at. */
   readonly #catchUp: () => void;
   readonly #config: Config;
@@ -67,6 +71,7 @@ export class ClusterMap implements Router {
     parts: { config: Config; clock: Clock; catchUp(): void },
   ) {
     this.slots = slots;
+    this.#control = control;
     this.#times = new Float64Array(control.buffer);
     this.#config = parts.config;
     this.#clock = parts.clock;
@@ -76,6 +81,18 @@ export class ClusterMap implements Router {
   setNodes(nodes: readonly ClusterRow[]): void {
     this.nodes = nodes;
     this.#byIndex = new Map(nodes.map((node) => [node.index, node]));
+    this.#nodeChanges++;
+  }
+
+  /** The caller holds the lock of these slots' shard. */
+  setRows(first: number, end: number, row: number): void {
+    this.slots.fill(row, first, end);
+    Atomics.add(this.#control, H_SLOT_ROWS, 1);
+  }
+
+  /** Changes whenever the map that clients get may have changed. */
+  get generation(): number {
+    return this.#config.generation + this.#nodeChanges + Atomics.load(this.#control, H_SLOT_ROWS);
   }
 
   /** Whether there are other nodes: of this shard, or at all. */

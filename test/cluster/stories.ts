@@ -50,6 +50,18 @@ export const STORIES: Readonly<Record<string, string>> = {
     r> GET foo => $nil
     r> SET foo 1 => -MOVED 12182
     r> GET bar => -MOVED 5061`,
+  "a replica refuses SETSLOT in the words that redis-cli knows": `
+    r> CLUSTER SETSLOT 1 NODE $a => -ERR Please use SETSLOT only with masters.`,
+  "the kept map follows slots and protocol (valkey-go#140, lettuce#2468)": `
+    a> CLUSTER SLOTS => *[*[:0 :5460
+    a> CLUSTER SHARDS => …*[$"slots" *[:0 :5460]
+    a> CLUSTER DELSLOTS 0 => +OK
+    a> CLUSTER SLOTS => *[*[:1 :5460
+    a> CLUSTER SHARDS => …*[$"slots" *[:1 :5460]
+    a> HELLO 3 => %
+    a> CLUSTER SHARDS => *[%
+    a> CLUSTER ADDSLOTS 0 => +OK
+    a> CLUSTER INFO ~> …cluster_state:ok`,
   "keys on both sides of a move give TRYAGAIN (redis#9526)": `
     c> MSET {foo}1 1 {foo}2 2 => +OK ${OPEN}
     c> MGET {foo}1 {foo}2 => *[$"1" $"2"]

@@ -3,9 +3,8 @@
  * config epoch, and the greater epoch wins. A replica says what its primary claims.
  */
 import { equalBytes } from "../../base/bytes.ts";
-import { SLOTS } from "../../limits.ts";
 import type { Body, Header } from "../bus/packet.ts";
-import { type ClusterNode, hasBit } from "./node.ts";
+import { type ClusterNode, slotsBeyond } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
 import type { Voice } from "./voice.ts";
@@ -87,17 +86,14 @@ export class Claims {
     const { slots, myself } = this.#view;
     const mine = myself.speaksFor;
     const lost: number[] = [];
-    let count = 0;
-    for (let slot = 0; slot < SLOTS; slot++) {
+    const wanted = slotsBeyond(claimed, node.slots);
+    const count = wanted.length + slots.noteClaims(node, claimed);
+    for (const slot of wanted) {
       const owner = slots.ownerOf(slot);
-      const isClaimed = hasBit(claimed, slot);
-      if (isClaimed) count++;
-      if (owner === node) slots.setClaimed(slot, isClaimed);
-      else if (isClaimed && (slots.isFree(slot) || owner!.configEpoch < configEpoch)) {
-        if (owner === mine) lost.push(slot);
-        slots.assign(slot, node);
-        this.#view.changed();
-      }
+      if (!slots.isFree(slot) && owner!.configEpoch >= configEpoch) continue;
+      if (owner === mine) lost.push(slot);
+      slots.assign(slot, node);
+      this.#view.changed();
     }
     if (lost.length === 0) return;
     // Who has lost everything follows the slots, as do its replicas.
@@ -118,9 +114,9 @@ export class Claims {
   #correct(sender: ClusterNode, header: Header): void {
     const { slots } = this.#view;
     const owners = new Set<ClusterNode>();
-    for (let slot = 0; slot < SLOTS; slot++) {
+    for (const slot of slotsBeyond(header.slots, sender.slots)) {
       const owner = slots.ownerOf(slot);
-      if (owner === null || owner === sender || !hasBit(header.slots, slot)) continue;
+      if (owner === null) continue;
       if (owner.configEpoch > header.configEpoch && !slots.isFree(slot)) owners.add(owner);
     }
     for (const owner of owners) {

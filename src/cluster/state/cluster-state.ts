@@ -116,6 +116,12 @@ export class ClusterState {
     this.#settle();
   }
 
+  /** Calls back once every claim so far is durable and the host has been told of it. */
+  whenClaimed(then: () => void): void {
+    if (this.file.unsavedClaims === 0) then();
+    else this.#whenClaimed.push(then);
+  }
+
   /** Takes these slots too, under a new epoch beyond `epoch`. `then`: the claim is durable. */
   claimSlots(slots: readonly number[], epoch: number, then: () => void): void {
     const { view } = this;
@@ -344,12 +350,9 @@ export class ClusterState {
     const isHeld = file.unsavedClaims > 0;
     if (hasChanged && !isHeld) this.voice.refresh();
     // Slots that are lost are lost at once; those that are won are served once that is durable.
-    const { changed } = view.slots;
-    const isDue = (slot: number): boolean => !isHeld || view.slots.ownerOf(slot) !== view.myself;
-    const slots = [...changed].filter(isDue);
+    const slots = view.slots.takeChanged(isHeld ? view.myself : null);
     if (!hasChanged && slots.length === 0 && view.isOk === this.#wasOk) return;
     this.#wasOk = view.isOk;
-    for (const slot of slots) changed.delete(slot);
     this.#host.changed(slots);
   }
 }

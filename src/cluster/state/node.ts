@@ -121,3 +121,14 @@ export function setBit(bitmap: Uint8Array, slot: number, isSet: boolean): void {
   if (isSet) bitmap[slot >> 3]! |= 1 << (slot & 7);
   else bitmap[slot >> 3]! &= ~(1 << (slot & 7));
 }
+
+/** The slots that `bitmap` has and `other` lacks. */
+export function slotsBeyond(bitmap: Uint8Array, other: Uint8Array): number[] {
+  const slots: number[] = [];
+  for (let i = 0; i < bitmap.length; i++) {
+    for (let bits = bitmap[i]! & ~other[i]!, slot = i << 3; bits !== 0; bits >>= 1, slot++) {
+      if ((bits & 1) !== 0) slots.push(slot);
+    }
+  }
+  return slots;
+}

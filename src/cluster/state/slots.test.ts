@@ -56,7 +56,10 @@ test("a slot that its owner has given up is free, until somebody claims it", () 
   assert.ok(table.isFree(7));
   table.assign(7, a);
   assert.ok(!table.isFree(7));
-  table.setClaimed(7, false);
+  assert.equal(table.noteClaims(a, b.slots), 0);
+  assert.equal(table.noteClaims(a, a.slots), 1);
+  assert.ok(!table.isFree(7));
+  table.noteClaims(a, b.slots);
   assert.ok(table.isFree(7) && table.ownerOf(7) === a && !hasBit(table.claimsOf(a), 7));
   table.assign(7, b);
   assert.ok(!table.isFree(7) && hasBit(table.claimsOf(b), 7));
@@ -66,9 +69,9 @@ test("changes are noted once, and only changes", () => {
   const table = new SlotTable();
   const [a, b] = newNodes();
   const changes = (run: () => void): number[] => {
-    table.changed.clear();
+    table.takeChanged(null);
     run();
-    return [...table.changed];
+    return table.takeChanged(null);
   };
   assert.deepEqual(
     changes(() => table.assign(1, a)),

@@ -4,21 +4,28 @@
  */
 import { assert } from "../../base/assert.ts";
 import { SLOTS } from "../../limits.ts";
-import { type ClusterNode, setBit } from "./node.ts";
+import { type ClusterNode, setBit, slotsBeyond } from "./node.ts";
 
 export class SlotTable {
   /** Slots that this node gives to another. */
   readonly migrating: Map<number, ClusterNode> = new Map();
   /** Slots that this node takes from another. */
   readonly importing: Map<number, ClusterNode> = new Map();
-  /** Slots that have changed since somebody emptied this. */
-  readonly changed: Set<number> = new Set();
+  /** Slots that have changed since `takeChanged`; a slot may be listed twice. */
+  #changed: number[] = [];
   readonly #owners: (ClusterNode | null)[] = new Array(SLOTS).fill(null);
   /** Slots whose owner does not claim them any more. They stay its until another claims them. */
   readonly #abandoned = new Set<number>();
 
   ownerOf(slot: number): ClusterNode | null {
     return this.#owners[slot] ?? null;
+  }
+
+  /** Returns the changed slots and forgets them. Those of `except` stay for a later call. */
+  takeChanged(except: ClusterNode | null): number[] {
+    const changed = this.#changed;
+    this.#changed = except === null ? [] : changed.filter((slot) => except.hasSlot(slot));
+    return except === null ? changed : changed.filter((slot) => !except.hasSlot(slot));
   }
 
   /** Gives a slot to a node, or to nobody. */
@@ -36,7 +43,7 @@ export class SlotTable {
     }
     this.#owners[slot] = node;
     this.migrating.delete(slot);
-    this.changed.add(slot);
+    this.#changed.push(slot);
   }
 
   /** Gives all slots of a node to another, or to nobody. Returns them. */
@@ -54,10 +61,12 @@ export class SlotTable {
     return slots;
   }
 
-  /** The owner says that it has this slot, or that it has not. */
-  setClaimed(slot: number, isClaimed: boolean): void {
-    if (isClaimed) this.#abandoned.delete(slot);
-    else this.#abandoned.add(slot);
+  /** Notes which of its slots a node still claims, and returns their number. */
+  noteClaims(node: ClusterNode, claimed: Uint8Array): number {
+    for (const slot of this.#abandoned) if (node.hasSlot(slot)) this.#abandoned.delete(slot);
+    const abandoned = slotsBeyond(node.slots, claimed);
+    for (const slot of abandoned) this.#abandoned.add(slot);
+    return node.slotCount - abandoned.length;
   }
 
   /** Whether anybody may take this slot, however old the claim is. */
@@ -83,7 +92,7 @@ export class SlotTable {
   #setOpen(open: Map<number, ClusterNode>, slot: number, other: ClusterNode | null): void {
     if (other === null ? !open.delete(slot) : open.get(slot) === other) return;
     if (other !== null) open.set(slot, other);
-    this.changed.add(slot);
+    this.#changed.push(slot);
   }
 
   closeAll(): void {
@@ -102,12 +111,14 @@ export class SlotTable {
   /** First and last slots of every run with one owner, in order. */
   *ranges(): Generator<readonly [first: number, last: number, owner: ClusterNode]> {
     const owners = this.#owners;
-    let first = 0;
-    for (let slot = 1; slot <= SLOTS; slot++) {
+    for (let first = 0, end = 1; first < SLOTS; first = end++) {
       const owner = owners[first] ?? null;
-      if (slot < SLOTS && owners[slot] === owner) continue;
-      if (owner !== null) yield [first, slot - 1, owner];
-      first = slot;
+      if (owner === null) continue;
+      // A byte of the bitmap at a time: every SETSLOT comes here for nodes.conf.
+      while (end < SLOTS && owners[end] === owner) {
+        end = owner.slots[end >> 3] === 0xff ? (end | 7) + 1 : end + 1;
+      }
+      yield [first, end - 1, owner];
     }
   }
 }

@@ -12,7 +12,19 @@ import type { Session } from "../session.ts";
 
 type Range = { readonly first: number; readonly last: number; readonly owner: number };
 
+type Run = (cluster: ClusterMap, session: Session, args: unknown, reply: Reply) => void;
+
 const NOBODY = -1;
+
+export const runSlots: Run = encodedOnce("slots", writeSlots);
+export const runShards: Run = encodedOnce("shards", writeShards);
+
+function encodedOnce(name: string, write: typeof writeSlots): Run {
+  return (cluster, session, _args, reply) => {
+    const key = `${name} ${reply.proto} ${session.isSecure}`;
+    cluster.encoded.put(reply, cluster.generation, key, () => write(cluster, session, reply));
+  };
+}
 
 function ownerOf(cluster: ClusterMap, slot: number): number {
   const row = cluster.slots[slot]!;
@@ -40,12 +52,7 @@ function isAvailable({ hasFailed, offset }: ClusterRow): boolean {
 }
 
 /** Array of [first, last, primary, replica, ...] with [endpoint, port, id, metadata] each. */
-export function runSlots(
-  cluster: ClusterMap,
-  session: Session,
-  _args: unknown,
-  reply: Reply,
-): void {
+function writeSlots(cluster: ClusterMap, session: Session, reply: Reply): void {
   const { nodes } = cluster;
   const byIndex = new Map(nodes.map((node) => [node.index, node]));
   const ranges = rangesOf(cluster).filter(({ owner }) => byIndex.has(owner));
@@ -86,12 +93,7 @@ function writeSlotNode(
 }
 
 /** Array of maps `slots` and `nodes`, one for each primary with its replicas. */
-export function runShards(
-  cluster: ClusterMap,
-  _session: Session,
-  _args: unknown,
-  reply: Reply,
-): void {
+function writeShards(cluster: ClusterMap, _session: Session, reply: Reply): void {
   const ranges = rangesOf(cluster);
   const shards = new Map<string, ClusterRow[]>();
   for (const node of cluster.nodes) {

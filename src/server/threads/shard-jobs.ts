@@ -6,21 +6,27 @@
 
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 import { keysOfSlot } from "../../keyspace/walk.ts";
+import { SLOTS } from "../../limits.ts";
 import { rowNode, rowState, SLOT_IMPORTING } from "../../topology/slot-map.ts";
 import type { ThreadContext } from "../context.ts";
 import { LOADING } from "../dispatch/gate.ts";
 import { type DropHost, dropKeys } from "../drop-keys.ts";
 
+/** Neighbouring slots with the same row; `end` is the first slot behind them. */
+export type RowRun = { readonly first: number; end: number; readonly row: number };
+
 export type ShardJob =
   /** Gives slots new rows: see `topology/slot-map.ts`. */
-  | { readonly kind: "rows"; readonly rows: readonly (readonly [slot: number, row: number])[] }
+  | { readonly kind: "rows"; readonly rows: readonly RowRun[] }
   /** Deletes the keys of these slots. */
   | { readonly kind: "empty"; readonly slots: readonly number[] }
-  /** Counts the keys of these slots. */
-  | { readonly kind: "count"; readonly slots: readonly number[] }
+  /** Counts the keys of a run of slots. */
+  | { readonly kind: "count"; readonly first: number; readonly end: number }
   /** Every command that began before has ended when this has. */
   | { readonly kind: "visit" };
 
+type Run = Pick<RowRun, "first" | "end">;
+type Step = { readonly shard: number; readonly run: () => void };
 type Task = { readonly job: ShardJob; readonly done: (keys: number) => void };
 
 const RETRY_MS = 1;
@@ -31,8 +37,8 @@ export class ShardJobs {
   private readonly host: DropHost;
   private readonly emptying: Set<KeyChoice> = new Set();
   private readonly tasks: Task[] = [];
-  /** Steps of the first task that are left, by shard. */
-  private steps: Map<number, () => void> = new Map();
+  /** Steps of the first task that are left. */
+  private steps: Step[] = [];
   private keys = 0;
 
   constructor(context: ThreadContext, host: DropHost) {
@@ -67,10 +73,11 @@ export class ShardJobs {
     if (job.kind === "visit" || this.emptying.size === 0) return false;
     const isServed = (row: number): boolean =>
       rowNode(row) === 0 || rowState(row) === SLOT_IMPORTING;
-    const slots =
-      job.kind === "rows"
-        ? job.rows.filter(([, row]) => isServed(row)).map(([slot]) => slot)
-        : job.slots;
+    const slotsOf = ({ first, end }: Run): number[] =>
+      Array.from({ length: end - first }, (_, i) => first + i);
+    let slots: readonly number[];
+    if (job.kind === "rows") slots = job.rows.filter(({ row }) => isServed(row)).flatMap(slotsOf);
+    else slots = job.kind === "count" ? slotsOf(job) : job.slots;
     return [...this.emptying].some(({ hasSlot }) => slots.some(hasSlot));
   }
 
@@ -92,11 +99,8 @@ export class ShardJobs {
 
   private goOn(): void {
     this.context.countFor(-1);
-    for (const [shard, step] of this.steps) {
-      if (!this.host.locks.tryShard(shard, step)) continue;
-      this.steps.delete(shard);
-    }
-    if (this.steps.size > 0) {
+    this.steps = this.steps.filter(({ shard, run }) => !this.host.locks.tryShard(shard, run));
+    if (this.steps.length > 0) {
       this.host.after(RETRY_MS, () => this.goOn());
       return;
     }
@@ -104,38 +108,31 @@ export class ShardJobs {
     this.begin();
   }
 
-  private stepsOf(job: Exclude<ShardJob, { kind: "empty" }>): Map<number, () => void> {
-    const { slots } = this.context.router!;
+  private stepsOf(job: Exclude<ShardJob, { kind: "empty" }>): Step[] {
+    const { cluster, store } = this.context;
     switch (job.kind) {
-      case "rows": {
-        const rows = new Map(job.rows);
-        return this.eachSlot([...rows.keys()], (slot) =>
-          Atomics.store(slots, slot, rows.get(slot)!),
+      case "rows":
+        return job.rows.flatMap((run) =>
+          this.byShard(run, (first, end) => cluster!.setRows(first, end, run.row)),
         );
-      }
-      case "count": {
-        const db = this.context.store.databases[0]!;
-        return this.eachSlot(job.slots, (slot) => {
-          this.keys += keysOfSlot(db, slot);
+      case "count":
+        return this.byShard(job, (first, end) => {
+          const db = store.databases[0]!;
+          for (let slot = first; slot < end; slot++) this.keys += keysOfSlot(db, slot);
         });
-      }
       case "visit":
-        return new Map(
-          Array.from({ length: this.context.shards }, (_, shard) => [shard, () => {}]),
-        );
+        return this.byShard({ first: 0, end: SLOTS }, () => {});
     }
   }
 
-  private eachSlot(slots: readonly number[], run: (slot: number) => void): Map<number, () => void> {
-    const byShard = new Map<number, number[]>();
-    for (const slot of slots) {
-      const shard = this.context.store.shardOf(slot);
-      const there = byShard.get(shard);
-      if (there === undefined) byShard.set(shard, [slot]);
-      else there.push(slot);
+  private byShard({ first, end }: Run, work: (first: number, end: number) => void): Step[] {
+    const { store } = this.context;
+    const steps: Step[] = [];
+    for (let shard = store.shardOf(first); shard <= store.shardOf(end - 1); shard++) {
+      const from = Math.max(first, store.firstSlot(shard));
+      const to = Math.min(end, store.firstSlot(shard + 1));
+      steps.push({ shard, run: () => work(from, to) });
     }
-    return new Map(
-      [...byShard].map(([shard, own]) => [shard, () => own.forEach((slot) => run(slot))]),
-    );
+    return steps;
   }
 }
