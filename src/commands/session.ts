@@ -89,8 +89,8 @@ export type Session = {
   readonly subscriptions: Subscriptions;
   /** It subscribes to more, or to less. */
   subscriptionsChanged(): void;
-  /** Sends bytes that answer no request. */
-  queuePush(bytes: Uint8Array, start: number, end: number): void;
+  /** Sends bytes that answer no request. They must stay as they are. */
+  queuePush(bytes: Uint8Array): void;
   /** Closes it, because it has missed something. */
   closeForLoss(): void;
   /** Whether its commands take the longer path may have changed. */

@@ -6,6 +6,7 @@
  * it holds the side shard's lock. So all subscribers see all messages in one order.
  */
 import type { Args } from "../base/args.ts";
+import type { ByteRange, ViewedRange } from "../base/byte-range.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
 import { globMatch } from "../base/glob.ts";
@@ -17,11 +18,9 @@ import {
   SHARD_CHANNEL,
   type Subscriber,
 } from "../commands/pubsub/host.ts";
-import type { SideTables } from "../keyspace/side-table.ts";
+import { rangeOf, type SideTables } from "../keyspace/side-table.ts";
 import { H_LISTENERS } from "../memory/layout.ts";
-import { packMessage, pushOf, unpackMessage } from "./messages.ts";
-
-const MESSAGE_WORDS = ["message", "pmessage", "smessage"] as const;
+import { messageOf, packMessage, pushOf, unpackMessage } from "./messages.ts";
 
 export type ChannelParts = {
   readonly thread: number;
@@ -89,7 +88,7 @@ export class Channels implements ChannelsHost {
 
   publish(kind: ChannelKind, args: Args, channel: number, message: number): number {
     if (!this.hasListeners) return 0;
-    return this.send(kind, args.take(channel), args.take(message));
+    return this.post(kind, args.range(channel), args.range(message), -1);
   }
 
   /**
@@ -97,6 +96,15 @@ export class Channels implements ChannelsHost {
    * `slot` of its key.
    */
   send(kind: ChannelKind, channel: Uint8Array, message: Uint8Array, slot = -1): number {
+    return this.post(
+      kind,
+      rangeOf(channel),
+      { source: message, start: 0, end: message.length },
+      slot,
+    );
+  }
+
+  private post(kind: ChannelKind, channel: ViewedRange, message: ByteRange, slot: number): number {
     const { post, tables, threads } = this.parts;
     const { receivers } = this;
     receivers.fill(0);
@@ -109,13 +117,12 @@ export class Channels implements ChannelsHost {
       }
     };
     tables.lock();
-    const view = new DataView(channel.buffer, channel.byteOffset, channel.length);
-    const p = tables.find(kind, { source: channel, view, start: 0, end: channel.length });
+    const p = tables.find(kind, channel);
     if (p !== 0) count(p);
     if (kind === CHANNEL) {
       tables.each(PATTERN, (row, { source, start, end }) => {
         const pattern = source.subarray(start, end);
-        if (globMatch(pattern, channel, 0, channel.length, false)) count(row);
+        if (globMatch(pattern, channel.source, channel.start, channel.end, false)) count(row);
       });
     }
     if (total > 0) {
@@ -129,15 +136,13 @@ export class Channels implements ChannelsHost {
 
   /** A message for clients of this thread has come. */
   receive(bytes: Uint8Array): void {
-    const { kind, channel, message, slot } = unpackMessage(bytes);
-    const name = latin1(channel, 0, channel.length);
-    const clients = this.clients[kind]!.get(name);
-    if (clients !== undefined) push(clients, slot, [MESSAGE_WORDS[kind], channel, message]);
+    const { kind, slot, start, end } = unpackMessage(bytes);
+    const clients = this.clients[kind]!.get(latin1(bytes, start, end));
+    if (clients !== undefined) push(clients, slot, bytes, null);
     if (kind !== CHANNEL) return;
     for (const [pattern, matching] of this.clients[PATTERN]!) {
-      const bytesOfPattern = latin1Bytes(pattern);
-      if (!globMatch(bytesOfPattern, channel, 0, channel.length, false)) continue;
-      push(matching, slot, [MESSAGE_WORDS[PATTERN], bytesOfPattern, channel, message]);
+      if (globMatch(latin1Bytes(pattern), bytes, start, end, false))
+        push(matching, slot, bytes, pattern);
     }
   }
 
@@ -150,7 +155,7 @@ export class Channels implements ChannelsHost {
         this.unsubscribe(client, SHARD_CHANNEL, name);
         const left = client.subscriptions.count(SHARD_CHANNEL);
         const bytes = pushOf(["sunsubscribe", source, left], client.proto);
-        client.queuePush(bytes, 0, bytes.length);
+        client.queuePush(bytes);
         client.subscriptionsChanged();
       }
     }
@@ -193,21 +198,21 @@ export class Channels implements ChannelsHost {
   }
 }
 
-function named(name: string): { source: Uint8Array; view: DataView; start: number; end: number } {
-  const source = latin1Bytes(name);
-  return { source, view: new DataView(source.buffer), start: 0, end: source.length };
+function named(name: string): ViewedRange {
+  return rangeOf(latin1Bytes(name));
 }
 
-/** Sends the same words to many; both forms are written at most once. */
+/** Sends a message to many; both forms are written at most once. */
 function push(
   clients: ReadonlySet<Subscriber>,
   slot: number,
-  words: readonly (string | Uint8Array)[],
+  packed: Uint8Array,
+  pattern: string | null,
 ): void {
   const forms: (Uint8Array | undefined)[] = [];
   for (const client of clients) {
     if (slot >= 0 && client.seesSlot?.(slot) === false) continue;
-    const bytes = (forms[client.proto] ??= pushOf(words, client.proto));
-    client.queuePush(bytes, 0, bytes.length);
+    const bytes = (forms[client.proto] ??= messageOf(packed, pattern, client.proto));
+    client.queuePush(bytes);
   }
 }

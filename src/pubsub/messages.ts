@@ -1,45 +1,76 @@
 /**
  * Messages as clients get them, and as they go from thread to thread:
  *
- *   u8 kind of channel | u32 bytes of the channel | i16 slot of a key event, else -1
- *   the channel | the message
+ *   u8 kind of channel | u16 slot of a key event plus 1, else 0
+ *   the channel and the message as bulk strings
  */
-import { latin1Bytes, writeLatin1 } from "../base/bytes.ts";
-import type { ChannelKind } from "../commands/pubsub/host.ts";
 
-const HEADER_BYTES = 7;
+import type { ByteRange } from "../base/byte-range.ts";
+import { latin1Bytes, writeLatin1 } from "../base/bytes.ts";
+import { type ChannelKind, SHARD_CHANNEL } from "../commands/pubsub/host.ts";
+
+const HEADER_BYTES = 3;
+const CR = 13;
+const ZERO = 48;
+/** A view of fewer bytes costs more than their copy one by one. */
+const VIEWED_BYTES_MIN = 32;
+
+function writeBulk(
+  to: Uint8Array,
+  from: number,
+  head: string,
+  { source, start, end }: ByteRange,
+): number {
+  const at = writeLatin1(to, from, head);
+  if (end - start >= VIEWED_BYTES_MIN) to.set(source.subarray(start, end), at);
+  else for (let i = start; i < end; i++) to[at + i - start] = source[i]!;
+  return writeLatin1(to, at + end - start, "\r\n");
+}
 
 export function packMessage(
   kind: ChannelKind,
-  channel: Uint8Array,
-  message: Uint8Array,
+  channel: ByteRange,
+  message: ByteRange,
   slot: number,
 ): Uint8Array {
-  const bytes = new Uint8Array(HEADER_BYTES + channel.length + message.length);
+  const channelBytes = channel.end - channel.start;
+  const messageBytes = message.end - message.start;
+  const first = `$${channelBytes}\r\n`;
+  const second = `$${messageBytes}\r\n`;
+  const bytes = new Uint8Array(
+    HEADER_BYTES + first.length + channelBytes + second.length + messageBytes + 4,
+  );
   bytes[0] = kind;
-  const view = new DataView(bytes.buffer);
-  view.setUint32(1, channel.length, true);
-  view.setInt16(5, slot, true);
-  bytes.set(channel, HEADER_BYTES);
-  bytes.set(message, HEADER_BYTES + channel.length);
+  bytes[1] = slot + 1;
+  bytes[2] = (slot + 1) >> 8;
+  writeBulk(bytes, writeBulk(bytes, HEADER_BYTES, first, channel), second, message);
   return bytes;
 }
 
-export function unpackMessage(bytes: Uint8Array): {
+/** The name of the channel is in `packed[start..end]`. */
+export function unpackMessage(packed: Uint8Array): {
   kind: ChannelKind;
-  channel: Uint8Array;
-  message: Uint8Array;
   slot: number;
+  start: number;
+  end: number;
 } {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const middle = HEADER_BYTES + view.getUint32(1, true);
-  const channel = bytes.subarray(HEADER_BYTES, middle);
-  return {
-    kind: bytes[0] as ChannelKind,
-    channel,
-    message: bytes.subarray(middle),
-    slot: view.getInt16(5, true),
-  };
+  let at = HEADER_BYTES + 1;
+  let length = 0;
+  while (packed[at] !== CR) length = length * 10 + packed[at++]! - ZERO;
+  const slot = packed[1]! + (packed[2]! << 8) - 1;
+  return { kind: packed[0] as ChannelKind, slot, start: at + 2, end: at + 2 + length };
+}
+
+/** A packed message as a client gets it, by a pattern or (null) by its channel. */
+export function messageOf(packed: Uint8Array, pattern: string | null, proto: number): Uint8Array {
+  let head = packed[0] === SHARD_CHANNEL ? "*3\r\n$8\r\nsmessage\r\n" : "*3\r\n$7\r\nmessage\r\n";
+  if (pattern !== null) head = `*4\r\n$8\r\npmessage\r\n$${pattern.length}\r\n${pattern}\r\n`;
+  const bytes = new Uint8Array(head.length + packed.length - HEADER_BYTES);
+  // The head is written over the header.
+  bytes.set(packed, head.length - HEADER_BYTES);
+  writeLatin1(bytes, 0, head);
+  if (proto === 3) writeLatin1(bytes, 0, ">");
+  return bytes;
 }
 
 /** A push of these words and numbers: an array in RESP2. Only the first byte differs. */

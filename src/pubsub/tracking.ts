@@ -208,7 +208,7 @@ export class Tracking implements TrackingHost, ChangeTracker {
       if (this.parts.push(redirect, bytes, invalidationOf(keys, 2))) return;
       bytes = pushOf(["tracking-redir-broken", redirect.id], 3);
     }
-    if (client.proto === 3) client.queuePush(bytes, 0, bytes.length);
+    if (client.proto === 3) client.queuePush(bytes);
   }
 }
 

@@ -22,7 +22,7 @@ export type TrackingClient = {
   readonly tracking: TrackingOptions | null;
   /** What CLIENT CACHING has said of the next request. */
   readonly caching: boolean | null;
-  queuePush(bytes: Uint8Array, start: number, end: number): void;
+  queuePush(bytes: Uint8Array): void;
 };
 
 export type TrackingHost = {

@@ -29,8 +29,8 @@ export class Subscriptions {
 export type Subscriber = {
   readonly proto: number;
   readonly subscriptions: Subscriptions;
-  /** Sends bytes that answer no request. */
-  queuePush(bytes: Uint8Array, start: number, end: number): void;
+  /** Sends bytes that answer no request. They must stay as they are. */
+  queuePush(bytes: Uint8Array): void;
   /** Whether it is shown the key events of a slot; without this, of all. */
   seesSlot?(slot: number): boolean;
   /** It subscribes to more, or to less. */

@@ -1,9 +1,8 @@
 /**
- * Bytes that wait, in one buffer that doubles: what a session has read while it could run nothing,
- * or what it is to be sent when a turn is over. They are handed over as a whole.
+ * Bytes that wait, in one buffer that doubles: what a session has read while it could run nothing.
+ * They are handed over as a whole.
  */
 const NO_BYTES = new Uint8Array(0);
-const REUSED_BYTES_MAX = 4096;
 
 export class Backlog {
   length = 0;
@@ -28,9 +27,7 @@ export class Backlog {
       bigger.set(this.bytes.subarray(0, this.length));
       this.bytes = bigger;
     }
-    // A view costs more than the copy of a short message.
-    const isWhole = end - start === chunk.length;
-    this.bytes.set(isWhole ? chunk : chunk.subarray(start, end), this.length);
+    this.bytes.set(chunk.subarray(start, end), this.length);
     this.length = needed;
   }
 
@@ -40,10 +37,5 @@ export class Backlog {
     this.bytes = NO_BYTES;
     this.length = 0;
     return bytes;
-  }
-
-  /** Takes back a small buffer that is free again. */
-  reuse(bytes: Uint8Array): void {
-    if (this.length === 0 && bytes.length <= REUSED_BYTES_MAX) this.bytes = bytes;
   }
 }

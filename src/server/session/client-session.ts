@@ -229,11 +229,13 @@ export class ClientSession
     return true;
   }
 
-  /** Sends bytes that answer no request, together with others, when no turn is under way. */
-  queuePush(bytes: Uint8Array, start: number, end: number): void {
+  /** Sends bytes that answer no request, together with others, and before the next turn. */
+  queuePush(bytes: Uint8Array): void {
     if (this.isClosing || this.phase === "linkGone") return;
-    if (this.pushes.messages.length === 0) this.host.due(this);
-    this.pushes.messages.keep(bytes, start, end);
+    if (this.pushes.messages.push(bytes) > 1) return;
+    // After this turn it may subscribe to nothing, and then takes no mail before the next one.
+    if (this.isRunning) this.host.due(this);
+    else this.host.pushed(this);
   }
 
   /** Sends what has come since the last turn. */
@@ -330,6 +332,7 @@ export class ClientSession
     if (this.isClosing) return;
     if (this.waitsFor === "lock") this.wait("nothing");
     if (this.isStopped || this.isRunning) return;
+    this.sendDue();
     if (this.input.isEmpty) {
       this.turnDone();
       return;

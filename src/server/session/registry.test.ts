@@ -39,7 +39,7 @@ function serve({ server }: World, from: number, client: TestClient, reply: strin
 
 function push(client: TestClient, text: string): void {
   const bytes = latin1Bytes(text);
-  client.session.queuePush(bytes, 0, bytes.length);
+  client.session.queuePush(bytes);
 }
 
 function lines(...commands: string[]): string {

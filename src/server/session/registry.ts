@@ -80,6 +80,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   private readonly parkedSessions: ClientSession[] = [];
   /** Sessions that something must be sent to. */
   private readonly dueSessions: ClientSession[] = [];
+  private readonly pushedSessions: ClientSession[] = [];
   private desk: BusyDesk | null = null;
   private isSending = false;
   private readonly mailboxes: Mailboxes;
@@ -293,6 +294,16 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.dueSessions.push(session);
   }
 
+  pushed(session: ClientSession): void {
+    if (this.pushedSessions.push(session) === 1) this.host.soon(() => this.sendPushed());
+  }
+
+  private sendPushed(): void {
+    for (const session of this.pushedSessions) this.dueSessions.push(session);
+    this.pushedSessions.length = 0;
+    if (this.hasDue) this.sendDue();
+  }
+
   get hasDue(): boolean {
     return this.dueSessions.length > 0 && !this.isSending;
   }
@@ -311,7 +322,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     const { controlLog } = this.context;
     if (controlLog.isBehind()) controlLog.take();
     this.mailboxes.take();
-    if (this.hasDue) this.sendDue();
+    this.sendPushed();
   }
 
   /** A script of this thread is past its time. */
@@ -375,6 +386,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   /** Answers what was received and closes all. */
   end(): void {
+    if (!this.isInTurn) this.sendPushed();
     for (const session of this.sessions.values()) session.end();
   }
 
@@ -389,8 +401,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
 /** In RESP2 only who subscribes to something takes what it has not asked for. */
 function pushTo(session: ClientSession, resp3: Uint8Array, resp2: Uint8Array): void {
-  if (session.proto === 3) session.queuePush(resp3, 0, resp3.length);
-  else if (!session.subscriptions.isEmpty) session.queuePush(resp2, 0, resp2.length);
+  if (session.proto === 3) session.queuePush(resp3);
+  else if (!session.subscriptions.isEmpty) session.queuePush(resp2);
 }
 
 const idBytes = new Float64Array(1);

@@ -31,6 +31,8 @@ export type SessionHost<S> = {
   due(session: S): void;
   readonly hasDue: boolean;
   sendDue(): void;
+  /** As `due`, for messages: they gather until the event loop has served all who are ready. */
+  pushed(session: S): void;
   /** Sends clients what other threads have mailed for them. */
   deliverMail(): void;
   closed(session: S): void;
