@@ -6,7 +6,7 @@
 export type Problem = { readonly line: number; readonly text: string };
 
 const COLUMNS_MAX = 100;
-const FILE_LINES_MAX = 700;
+const FILE_LINES_MAX = 500;
 const FUNCTION_LINES_MAX = 70;
 
 const BANNED_IN_COMMENTS: readonly (readonly [RegExp, string])[] = [

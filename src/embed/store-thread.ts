@@ -3,59 +3,44 @@
  * ServerThread that runs its calls. To the engine a handle is a thread, though handles may share a
  * thread of the system.
  */
+
 import type { Args } from "../base/args.ts";
 import { forgetScratchRanges } from "../base/byte-range.ts";
-import type { ServerFacts, Session } from "../commands/session.ts";
+import type { Session } from "../commands/session.ts";
 import type { CommandTable } from "../commands/table.ts";
-import { Config } from "../config/config.ts";
-import { systemConfigHost } from "../env/config-host.ts";
-import type { LoopUse } from "../env/env.ts";
-import type { OomScoreFile } from "../env/oom-score.ts";
 import { openChannel } from "../env/store-channel.ts";
-import {
-  block,
-  collectGarbage,
-  heapUsed,
-  loopUse,
-  makeSharedBuffer,
-  SystemClock,
-  soon,
-  systemRandom,
-  systemWaiting,
-} from "../env/system.ts";
+import { block, collectGarbage, soon, systemWaiting } from "../env/system.ts";
 import { hasEnded, nodeThread, onWorkerEnd, ownThread } from "../env/thread-life.ts";
-import { systemUsage, type Usage } from "../env/usage.ts";
 import type { Devices } from "../env/world.ts";
 import { freeLooseOf, unpinAllOf } from "../keyspace/big-string.ts";
 import { disownGarbage, freeGarbageSlice, hasGarbage } from "../keyspace/flush.ts";
-import { HANDLES_MAX, REPLY_BYTES_MAX, SPAN_BYTES } from "../limits.ts";
+import { REPLY_BYTES_MAX } from "../limits.ts";
 import { ringBell } from "../memory/doorbell.ts";
 import {
   H_ATTENTION,
   H_BROKEN,
-  H_CHUNK_BYTES,
   H_CONTROL_LOCK,
   H_CONTROL_SERIAL,
   H_RESERVED_UNITS,
-  H_SPANS_PEAK,
   H_WANTED,
 } from "../memory/layout.ts";
 import { acquire, release } from "../memory/lock.ts";
-import type { ChunkMessage } from "../memory/pool.ts";
 import { SESSION_GAUGES, statIndex } from "../observe/counters.ts";
 import type { Reply } from "../protocol/reply.ts";
 import { DONE } from "../server/dispatch/outcome.ts";
 import type { Question } from "../server/threads/asks.ts";
 import type { ControlEntry } from "../server/threads/control-entry.ts";
-import { ServerThread } from "../server/threads/server-thread.ts";
-import { newLockCounters, type ThreadView, viewShared } from "../server/threads/shared-state.ts";
+import type { ServerThread } from "../server/threads/server-thread.ts";
+import { newLockCounters } from "../server/threads/shared-state.ts";
 import type { ThreadHost } from "../server/threads/thread-parts.ts";
 import { BROKEN_BY_FAULT, breakStore, buryEnded, type Undertaker } from "./burial.ts";
-import type { CallHost, Ending } from "./call-host.ts";
+import type { CallHost } from "./call-host.ts";
+import { storeClosed } from "./closed-stores.ts";
 import { CLOSED, StoreBroken, StoreError } from "./errors.ts";
+import { GuestHost } from "./guest-host.ts";
 import { type StoreShared, type StoreState, sharedOf, type WholeHandle } from "./handle.ts";
+import { makeServer } from "./handle-server.ts";
 import { Housekeeper } from "./housekeeper.ts";
-import { catchUp } from "./joining.ts";
 import { StoreLocks } from "./locks.ts";
 import { busyWord, Members } from "./members.ts";
 import { enter, leave } from "./membership.ts";
@@ -71,22 +56,6 @@ const STACK_OVERFLOW = "Maximum call stack size exceeded";
 const COUNT_EVERY = 1024;
 /** Records of flushed databases that a call frees at once when memory is out. */
 const RELIEF_RECORDS = 4096;
-/** What a store takes beside its data, as far as it may be in memory. */
-const TABLE_BYTES = 8 * 1024 * 1024;
-/** A buffer up to this long may be resident as a whole, used or not: malloc may zero it. */
-const MALLOC_BYTES_MAX = 32 * 1024 * 1024;
-/** Memory of closed stores that is worth a collection. */
-const COLLECT_FROM_BYTES = 128 * 1024 * 1024;
-
-/** Of stores that this thread closed since the last collection: V8 knows nothing of their size. */
-let uncollectedBytes = 0;
-
-function storeClosed(dataBytes: number): void {
-  uncollectedBytes += TABLE_BYTES + dataBytes;
-  if (uncollectedBytes < COLLECT_FROM_BYTES) return;
-  uncollectedBytes = 0;
-  soon(collectGarbage);
-}
 
 /** Handles that are open in this thread of Node. */
 const openHere: Set<StoreThread> = new Set();
@@ -99,14 +68,13 @@ export function asOfNow(handle: WholeHandle): WholeHandle {
   return handle;
 }
 
-export class StoreThread implements CallHost, ThreadHost {
+export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   readonly about: StoreShared;
   readonly members: Members;
   readonly row: number;
   readonly control: Int32Array;
   private readonly locks: StoreLocks;
   readonly bells: Int32Array;
-  readonly isBlocking: true = true;
   readonly devices: Devices;
   readonly server: ServerThread;
   readonly reply: Reply;
@@ -114,12 +82,8 @@ export class StoreThread implements CallHost, ThreadHost {
   readonly clientRow: number;
   readonly node: StoreNode;
   isOpen = true;
-  /** The last warning that a server would have logged. */
-  lastWarning = "";
   /** Port that `listen` has bound last. */
   listenPort = 0;
-  /** Listeners, which end with the handle. */
-  readonly endings: Set<Ending> = new Set();
   private readonly bus: StoreBus;
   private readonly waiting: StoreWaiting;
   private readonly counters = newLockCounters();
@@ -136,6 +100,7 @@ export class StoreThread implements CallHost, ThreadHost {
 
   /** Joins the store, or throws with nothing left behind. */
   constructor(handle: WholeHandle, commands: CommandTable) {
+    super();
     const { shared } = handle;
     this.node = new StoreNode(this, shared);
     this.devices = this.node.world;
@@ -158,13 +123,16 @@ export class StoreThread implements CallHost, ThreadHost {
       openChannel<StoreMessage>(handle.channel, (message) => this.arrived(message)),
     );
     try {
-      this.server = this.makeServer(handle, commands);
+      const { bus, counters, waiting } = this;
+      const dropped = (): void => this.chunkDropped();
+      this.server = makeServer(handle, { host: this, commands, bus, counters, waiting, dropped });
     } catch (error) {
       this.bus.close();
       leave(this.control, this.members, this.row);
       throw error;
     }
-    const { clients, reply } = this.server.context;
+    const { clients, reply, store } = this.server.context;
+    store.heap.pinned = this.members.pinned(this.row);
     this.reply = reply;
     // There are rows for all handles beyond those of the most connections.
     this.clientRow = clients.claim(this.row);
@@ -189,56 +157,6 @@ export class StoreThread implements CallHost, ThreadHost {
       sleep: block,
       giveBack: (row) => this.giveBack(row),
     };
-  }
-
-  private makeServer(handle: WholeHandle, commands: CommandTable): ServerThread {
-    const { row, waiting, counters, bus } = this;
-    const config = new Config(systemConfigHost());
-    for (const entry of handle.settings) if (entry.kind === "config") config.apply(entry.changes);
-    const random = systemRandom();
-    const pool = {
-      thread: row,
-      waiting,
-      counters,
-      publish: (message: ChunkMessage) => bus.common.postChunk(message),
-      receive: () => bus.common.nextChunk(),
-      makeBuffer: makeSharedBuffer,
-      dropped: () => this.chunkDropped(),
-    };
-    const world = { clock: new SystemClock(), random, pool };
-    const view = viewShared(handle.shared, row, config.databases, world, handle.chunks);
-    const state = catchUp(this.control, view.store.heap.pool, bus, handle);
-    config.clientsMax = view.clients.rows - HANDLES_MAX;
-    const server = this.serverOn(view, config, commands, random);
-    for (const entry of state.settings) server.settings.apply(entry);
-    server.context.controlLog.take();
-    server.keepAll(false);
-    server.context.store.heap.pinned = this.members.pinned(row);
-    return server;
-  }
-
-  private serverOn(
-    view: ThreadView,
-    config: Config,
-    commands: CommandTable,
-    random: ReturnType<typeof systemRandom>,
-  ): ServerThread {
-    const { about } = this;
-    const { facts, shared } = about;
-    return new ServerThread({
-      ...view,
-      host: this,
-      commands,
-      config,
-      topology: null,
-      random,
-      facts: factsWithPort(facts, () => this.listenPort),
-      thread: this.row,
-      threads: shared.threads,
-      waiting: this.waiting,
-      counters: this.counters,
-      ...this.node.rooms,
-    });
   }
 
   /** Runs the request in `args`; its reply is in `reply` then. */
@@ -436,13 +354,6 @@ export class StoreThread implements CallHost, ThreadHost {
     this.node.close();
   }
 
-  private endListening(): void {
-    const endings = [...this.endings];
-    // First, since a broken store comes here again from within.
-    this.endings.clear();
-    for (const ending of endings) ending.halt();
-  }
-
   private arrived(message: StoreMessage): void {
     if (message.to !== "wanted") this.bus.accept(message);
     else this.guarded(() => {});
@@ -509,9 +420,7 @@ export class StoreThread implements CallHost, ThreadHost {
     server.context.store.heap.pool.forget();
     this.forgetViews();
     const isLast = leave(control, members, this.row);
-    const chunkBytes = control[H_CHUNK_BYTES]!;
-    const peakBytes = control[H_SPANS_PEAK]! * SPAN_BYTES;
-    if (isLast) storeClosed(chunkBytes > MALLOC_BYTES_MAX ? peakBytes : peakBytes + chunkBytes);
+    if (isLast) storeClosed(control);
     return isLast;
   }
 
@@ -541,21 +450,12 @@ export class StoreThread implements CallHost, ThreadHost {
     return this.node.tasks.after(ms, () => this.guarded(run));
   }
 
-  sleep(ms: number): void {
-    block(ms);
-  }
-
   isThread(thread: number): boolean {
     return this.members.threadOf(thread) !== 0;
   }
 
   reserves(units: number): void {
     this.members.setReserved(this.row, units);
-  }
-
-  /** The host's application has the standard output. */
-  log(level: string, text: string): void {
-    if (level === "warning") this.lastWarning = text;
   }
 
   ordered(run: () => void): void {
@@ -574,42 +474,7 @@ export class StoreThread implements CallHost, ThreadHost {
     return this.bus.common.takeControl();
   }
 
-  /** The score is the application's. */
-  readonly oomScore: OomScoreFile = {
-    read: () => null,
-    write: () => "the process is the application's",
-  };
-
   askMain(question: Question): void {
     this.node.askMain(question);
   }
-
-  /** A client may not end the application; it ends what it can reach. */
-  shutdown(): void {
-    soon(() => {
-      for (const ending of this.endings) void ending.close();
-    });
-  }
-
-  heapUsed(): number {
-    return heapUsed();
-  }
-
-  loopUse(): LoopUse {
-    return loopUse();
-  }
-
-  usage(): Usage {
-    return systemUsage();
-  }
-}
-
-/** The port is known once something listens. */
-function factsWithPort(facts: ServerFacts, port: () => number): ServerFacts {
-  return {
-    ...facts,
-    get tcpPort(): number {
-      return port();
-    },
-  };
 }

@@ -42,7 +42,7 @@ export function isLoose(m: Int32Array, at: number): boolean {
 export function freeLooseOf(heap: Heap, thread: number): number {
   const loose: number[] = [];
   heap.pool.frozen(() => {
-    heap.eachLarge((block) => {
+    heap.pages.eachLarge((block) => {
       const m = heap.i32[block >>> CHUNK_SHIFT]!;
       const at = (block & UNIT_MASK) << 1;
       if (m[at] === 0 && m[at + BIG_BLOCK_LOOSE] === looseBy(thread)) loose.push(block);
@@ -62,8 +62,8 @@ export function bigStart(block: number): number {
 }
 
 /**
- * Keeps the block alive and unchanged until `unpin`. Its record's shard is locked. Where threads may
- * be terminated it is written down in `heap.pinned`, as far as there is room.
+ * Keeps the block alive and unchanged until `unpin`. Its record's shard is locked. Where threads
+ * may be terminated it is written down in `heap.pinned`, as far as there is room.
  */
 export function pin(heap: Heap, block: number): void {
   const { pinned } = heap;

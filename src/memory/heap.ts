@@ -22,22 +22,14 @@
  */
 
 import { assert } from "../base/assert.ts";
-import { CHUNK_BYTES_MAX, CHUNKS_MAX, UNIT_BYTES } from "../limits.ts";
+import { CHUNK_BYTES_MAX, UNIT_BYTES } from "../limits.ts";
 import { BlockMap } from "./checked.ts";
 import {
-  BITMAP_WORDS,
-  BITMAPS_AT,
-  CHUNK_FIRST_SPAN,
-  CHUNK_ROW_WORDS,
-  CHUNK_ROWS_AT,
   CHUNK_SHIFT,
-  CHUNK_SPANS,
-  CHUNK_STATE,
   FLUSH_MASK,
   H_GARBAGE,
   H_LARGE_UNITS,
   H_SHARDS,
-  KIND_FREE,
   KIND_LARGE,
   KIND_SLAB,
   KIND_SLAB_BODY,
@@ -46,12 +38,9 @@ import {
   P_KIND,
   P_NEXT,
   P_PREVIOUS,
-  P_SPAN_MASK,
-  P_SPAN_OWNER,
   P_USED,
   PAGE_IN_CHUNK,
   PAGE_UNIT_SHIFT,
-  PAGES_PER_SPAN,
   pageRow,
   S_CLASS_LISTS,
   S_FLUSHES,
@@ -61,8 +50,6 @@ import {
   S_QUARANTINE_LAST,
   S_REMOTE_FREE,
   S_REMOTE_REST,
-  S_SPAN_LISTS,
-  S_SPANS,
   S_UNITS_USED,
   SPAN_UNIT_SHIFT,
   shardRow,
@@ -70,6 +57,7 @@ import {
   USED_MASK,
   USED_SHIFT,
 } from "./layout.ts";
+import { PAGE_CHUNK_SHIFT, Pages } from "./pages.ts";
 import { ChunkPool, type PoolHost } from "./pool.ts";
 import {
   CLASS_COUNT,
@@ -81,9 +69,7 @@ import {
 } from "./size-classes.ts";
 import { Work } from "./work.ts";
 
-const PAGE_CHUNK_SHIFT = CHUNK_SHIFT - PAGE_UNIT_SHIFT;
 const SPAN_UNITS = 1 << SPAN_UNIT_SHIFT;
-const ALL_PAGES = 0xff;
 /** Most remote frees that one allocation makes good. */
 const DRAIN_MAX = 512;
 /** Most old slabs that one `trim` makes like new. */
@@ -91,18 +77,9 @@ const RENEWED_MAX = 512;
 /** Small blocks of a shard that nobody gets again soon, in checked mode. */
 const QUARANTINE_BLOCKS = 64;
 
-/** Longest run of set bits in a byte, and where the first run of at least n bits starts. */
-const LONGEST_RUN = new Uint8Array(256);
-for (let mask = 0; mask < 256; mask++) {
-  let run = 0;
-  for (let bit = 0; bit < 8; bit++) {
-    run = mask & (1 << bit) ? run + 1 : 0;
-    if (run > LONGEST_RUN[mask]!) LONGEST_RUN[mask] = run;
-  }
-}
-
 export class Heap {
   readonly pool: ChunkPool;
+  readonly pages: Pages;
   readonly control: Int32Array;
   /** The thread whose views these are. */
   readonly thread: number;
@@ -128,6 +105,7 @@ export class Heap {
     this.control = control;
     this.thread = host.thread;
     this.pool = new ChunkPool(control, host, checked);
+    this.pages = new Pages(control, this.pool);
     this.i32 = this.pool.i32;
     this.u8 = this.pool.u8;
     this.view = this.pool.view;
@@ -191,8 +169,8 @@ export class Heap {
   }
 
   /**
-   * A block over 64 KiB: a run of spans of the pool. Needs no shard's lock. With a `mark`, its first
-   * word is 0 and its second the mark before anybody else can find it.
+   * A block over 64 KiB: a run of spans of the pool. Needs no shard's lock. With a `mark`, its
+   * first word is 0 and its second the mark before anybody else can find it.
    */
   allocLarge(units: number, mark = 0): number {
     if (units > CHUNK_BYTES_MAX / UNIT_BYTES) return 0;
@@ -221,29 +199,6 @@ export class Heap {
     this.pool.giveLarge(p);
   }
 
-  /** Calls `visit` with every large block; in `pool.frozen` only. */
-  eachLarge(visit: (p: number) => void): void {
-    const { control } = this;
-    for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) {
-      const row = CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS;
-      if (control[row + CHUNK_STATE] === 0) continue;
-      const m = this.i32[chunk]!;
-      const bits = BITMAPS_AT + chunk * BITMAP_WORDS;
-      let span = control[row + CHUNK_FIRST_SPAN]!;
-      const end = span + control[row + CHUNK_SPANS]!;
-      while (span < end) {
-        const isFree = (control[bits + (span >>> 5)]! & (1 << (span & 31))) !== 0;
-        const at = pageRow(span * PAGES_PER_SPAN);
-        if (isFree || m[at + P_KIND] !== KIND_LARGE) {
-          span++;
-          continue;
-        }
-        visit((chunk << CHUNK_SHIFT) | (span << SPAN_UNIT_SHIFT));
-        span += m[at + P_USED]!;
-      }
-    }
-  }
-
   private takeFromSlab(row: number, slab: number, cls: number): number {
     const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
     const at = pageRow(slab);
@@ -258,7 +213,7 @@ export class Heap {
       m[at + P_BUMP] = unit + units;
     }
     m[at + P_USED] = m[at + P_USED]! + 1;
-    if (this.isFull(m, at, cls)) this.unlinkSlab(row + S_CLASS_LISTS + cls, slab);
+    if (this.isFull(m, at, cls)) this.pages.unlinkSlab(row + S_CLASS_LISTS + cls, slab);
     const control = this.control;
     control[row + S_UNITS_USED] = (control[row + S_UNITS_USED]! + units) | 0;
     this.allocatedUnits = (this.allocatedUnits + units) | 0;
@@ -301,7 +256,7 @@ export class Heap {
     m[at + P_FREE_HEAD] = 0;
     m[at + P_USED] = this.control[row + S_FLUSHES]! << USED_SHIFT;
     m[at + P_BUMP] = 0;
-    this.linkSlab(row + S_CLASS_LISTS + cls, slab);
+    this.pages.linkSlab(row + S_CLASS_LISTS + cls, slab);
     return slab;
   }
 
@@ -330,12 +285,12 @@ export class Heap {
     for (; renewed < most; renewed++) {
       const slab = control[row + S_OLD_LISTS + cls]!;
       if (slab === 0) break;
-      this.unlinkSlab(row + S_OLD_LISTS + cls, slab);
+      this.pages.unlinkSlab(row + S_OLD_LISTS + cls, slab);
       const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
       const at = pageRow(slab);
       const used = m[at + P_USED]! & USED_MASK;
       m[at + P_USED] = used | (control[row + S_FLUSHES]! << USED_SHIFT);
-      this.linkSlab(row + S_CLASS_LISTS + cls, slab);
+      this.pages.linkSlab(row + S_CLASS_LISTS + cls, slab);
     }
     return renewed;
   }
@@ -382,7 +337,7 @@ export class Heap {
     const list = this.listOf(row, m[at + P_USED]!, cls);
     if (wasFull) {
       const head = this.control[list]!;
-      this.linkSlab(list, slab);
+      this.pages.linkSlab(list, slab);
       if (head !== 0) this.giveIfEmpty(shard, list, head, cls);
     }
     if (!isEmpty) return;
@@ -398,8 +353,8 @@ export class Heap {
   private giveIfEmpty(shard: number, list: number, slab: number, cls: number): void {
     const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
     if ((m[pageRow(slab) + P_USED]! & USED_MASK) !== 0) return;
-    this.unlinkSlab(list, slab);
-    this.givePages(shard, slab, SLAB_PAGES[cls]!);
+    this.pages.unlinkSlab(list, slab);
+    this.pages.givePages(shard, slab, SLAB_PAGES[cls]!);
   }
 
   /** Checked mode: puts a freed block at the end of the quarantine. */
@@ -509,31 +464,14 @@ export class Heap {
   /** First page of `pages` free neighbours in a span of the shard, 0 when memory is out. */
   private takePages(shard: number, pages: number): number {
     const row = shardRow(shard);
-    let first = this.spanWith(row, pages);
+    let first = this.pages.spanWith(row, pages);
     if (first === 0) {
       this.giveEmptySlabs(shard);
-      first = this.spanWith(row, pages);
+      first = this.pages.spanWith(row, pages);
     }
-    if (first === 0) first = this.takeSpan(shard);
+    if (first === 0) first = this.pages.takeSpan(shard);
     if (first === 0) return 0;
-    const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
-    const mask = m[pageRow(first) + P_SPAN_MASK]!;
-    const wanted = (1 << pages) - 1;
-    let offset = 0;
-    while ((mask & (wanted << offset)) !== wanted << offset) {
-      assert(++offset < PAGES_PER_SPAN, "takePages: a span on the wrong list");
-    }
-    this.setSpanMask(row, first, mask & ~(wanted << offset));
-    return first + offset;
-  }
-
-  /** A span of the shard with so many free neighbours, the fewest that do; 0 if there is none. */
-  private spanWith(row: number, pages: number): number {
-    let first = 0;
-    for (let run = pages; run <= PAGES_PER_SPAN && first === 0; run++) {
-      first = this.control[row + S_SPAN_LISTS + run - 1]!;
-    }
-    return first;
+    return this.pages.takeFromSpan(row, first, pages);
   }
 
   /** As `takePages`, but makes good all remote frees before it fails. */
@@ -542,91 +480,5 @@ export class Heap {
     if (page !== 0) return page;
     this.trim(shard);
     return this.takePages(shard, pages);
-  }
-
-  private takeSpan(shard: number): number {
-    const p = this.pool.take(1);
-    if (p === 0) return 0;
-    const first = p >>> PAGE_UNIT_SHIFT;
-    const row = shardRow(shard);
-    const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
-    for (let i = 0; i < PAGES_PER_SPAN; i++) m[pageRow(first + i) + P_KIND] = KIND_FREE;
-    m[pageRow(first) + P_SPAN_OWNER] = shard;
-    m[pageRow(first) + P_SPAN_MASK] = 0;
-    this.control[row + S_SPANS] = this.control[row + S_SPANS]! + 1;
-    this.setSpanMask(row, first, ALL_PAGES);
-    return first;
-  }
-
-  private givePages(shard: number, page: number, pages: number): void {
-    const first = page & ~(PAGES_PER_SPAN - 1);
-    const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
-    for (let i = 0; i < pages; i++) m[pageRow(page + i) + P_KIND] = KIND_FREE;
-    const mask = m[pageRow(first) + P_SPAN_MASK]!;
-    const given = ((1 << pages) - 1) << (page - first);
-    const row = shardRow(shard);
-    this.setSpanMask(row, first, mask | given);
-    if ((mask | given) !== ALL_PAGES) return;
-    this.setSpanMask(row, first, 0);
-    this.control[row + S_SPANS] = this.control[row + S_SPANS]! - 1;
-    this.pool.give(first << PAGE_UNIT_SHIFT, 1);
-  }
-
-  /** Sets a span's mask of free pages and moves it to the list of its longest run. */
-  private setSpanMask(row: number, first: number, mask: number): void {
-    const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
-    const at = pageRow(first);
-    const links = pageRow(first + 1);
-    const control = this.control;
-    const before = LONGEST_RUN[m[at + P_SPAN_MASK]!]!;
-    const after = LONGEST_RUN[mask]!;
-    m[at + P_SPAN_MASK] = mask;
-    if (before === after) return;
-    if (before !== 0) {
-      const next = m[links + P_SPAN_MASK]!;
-      const previous = m[links + P_SPAN_OWNER]!;
-      if (previous === 0) control[row + S_SPAN_LISTS + before - 1] = next;
-      else this.setSpanLink(previous, P_SPAN_MASK, next);
-      if (next !== 0) this.setSpanLink(next, P_SPAN_OWNER, previous);
-    }
-    if (after !== 0) {
-      const head = control[row + S_SPAN_LISTS + after - 1]!;
-      m[links + P_SPAN_MASK] = head;
-      m[links + P_SPAN_OWNER] = 0;
-      if (head !== 0) this.setSpanLink(head, P_SPAN_OWNER, first);
-      control[row + S_SPAN_LISTS + after - 1] = first;
-    }
-  }
-
-  private setSpanLink(first: number, word: number, value: number): void {
-    const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
-    m[pageRow(first + 1) + word] = value;
-  }
-
-  /** Puts a slab in front of the list at a word of the control buffer. */
-  private linkSlab(list: number, slab: number): void {
-    const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
-    const at = pageRow(slab);
-    const head = this.control[list]!;
-    m[at + P_NEXT] = head;
-    m[at + P_PREVIOUS] = 0;
-    if (head !== 0) {
-      this.i32[head >>> PAGE_CHUNK_SHIFT]![pageRow(head) + P_PREVIOUS] = slab;
-    }
-    this.control[list] = slab;
-  }
-
-  private unlinkSlab(list: number, slab: number): void {
-    const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
-    const at = pageRow(slab);
-    const next = m[at + P_NEXT]!;
-    const previous = m[at + P_PREVIOUS]!;
-    if (previous === 0) this.control[list] = next;
-    else this.i32[previous >>> PAGE_CHUNK_SHIFT]![pageRow(previous) + P_NEXT] = next;
-    if (next !== 0) {
-      this.i32[next >>> PAGE_CHUNK_SHIFT]![pageRow(next) + P_PREVIOUS] = previous;
-    }
-    m[at + P_NEXT] = 0;
-    m[at + P_PREVIOUS] = 0;
   }
 }

@@ -4,9 +4,6 @@
  */
 
 import {
-  CLASS_MASTER,
-  CLASS_REPLICA,
-  type ClientRow,
   FLAG_BLOCKED,
   FLAG_BROADCAST,
   FLAG_CLOSING,
@@ -20,6 +17,11 @@ import {
   FLAG_TRACKING,
   FLAG_UNBLOCKED,
   FLAG_UNIX,
+} from "../../observe/client-flags.ts";
+import {
+  CLASS_MASTER,
+  CLASS_REPLICA,
+  type ClientRow,
   rowMemory,
 } from "../../observe/client-table.ts";
 import type { Server } from "../session.ts";

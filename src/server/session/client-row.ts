@@ -6,7 +6,6 @@
 import type { Session } from "../../commands/session.ts";
 import type { Link } from "../../env/env.ts";
 import {
-  type ClientCounts,
   FLAG_BLOCKED,
   FLAG_BROADCAST,
   FLAG_CLOSING,
@@ -19,7 +18,8 @@ import {
   FLAG_SUBSCRIBED,
   FLAG_TRACKING,
   FLAG_UNIX,
-} from "../../observe/client-table.ts";
+} from "../../observe/client-flags.ts";
+import type { ClientCounts } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { ClientMemory, MemoryClient } from "./client-memory.ts";
 import type { SessionInput } from "./input.ts";

@@ -1,0 +1,53 @@
+import type { LoopUse } from "../env/env.ts";
+import type { OomScoreFile } from "../env/oom-score.ts";
+import { block, heapUsed, loopUse, soon } from "../env/system.ts";
+import { systemUsage, type Usage } from "../env/usage.ts";
+import type { Ending } from "./call-host.ts";
+
+export class GuestHost {
+  readonly isBlocking: true = true;
+  /** The last warning that a server would have logged. */
+  lastWarning = "";
+  /** Listeners, which end with the handle. */
+  readonly endings: Set<Ending> = new Set();
+  /** The score is the application's. */
+  readonly oomScore: OomScoreFile = {
+    read: () => null,
+    write: () => "the process is the application's",
+  };
+
+  sleep(ms: number): void {
+    block(ms);
+  }
+
+  /** The host's application has the standard output. */
+  log(level: string, text: string): void {
+    if (level === "warning") this.lastWarning = text;
+  }
+
+  heapUsed(): number {
+    return heapUsed();
+  }
+
+  loopUse(): LoopUse {
+    return loopUse();
+  }
+
+  usage(): Usage {
+    return systemUsage();
+  }
+
+  /** A client may not end the application; it ends what it can reach. */
+  shutdown(): void {
+    soon(() => {
+      for (const ending of this.endings) void ending.close();
+    });
+  }
+
+  protected endListening(): void {
+    const endings = [...this.endings];
+    // First, since a broken store comes here again from within.
+    this.endings.clear();
+    for (const ending of endings) ending.halt();
+  }
+}

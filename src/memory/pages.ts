@@ -1,0 +1,188 @@
+/**
+ * The pages that slabs are made of. A shard keeps its spans in lists by their longest run of free
+ * pages, and its slabs in lists by class; both change only under that shard's lock.
+ */
+import { assert } from "../base/assert.ts";
+import { CHUNKS_MAX } from "../limits.ts";
+import {
+  BITMAP_WORDS,
+  BITMAPS_AT,
+  CHUNK_FIRST_SPAN,
+  CHUNK_ROW_WORDS,
+  CHUNK_ROWS_AT,
+  CHUNK_SHIFT,
+  CHUNK_SPANS,
+  CHUNK_STATE,
+  KIND_FREE,
+  KIND_LARGE,
+  P_KIND,
+  P_NEXT,
+  P_PREVIOUS,
+  P_SPAN_MASK,
+  P_SPAN_OWNER,
+  P_USED,
+  PAGE_UNIT_SHIFT,
+  PAGES_PER_SPAN,
+  pageRow,
+  S_SPAN_LISTS,
+  S_SPANS,
+  SPAN_UNIT_SHIFT,
+  shardRow,
+} from "./layout.ts";
+import type { ChunkPool } from "./pool.ts";
+
+export const PAGE_CHUNK_SHIFT: number = CHUNK_SHIFT - PAGE_UNIT_SHIFT;
+const ALL_PAGES = 0xff;
+
+/** Longest run of set bits in a byte. */
+const LONGEST_RUN = new Uint8Array(256);
+for (let mask = 0; mask < 256; mask++) {
+  let run = 0;
+  for (let bit = 0; bit < 8; bit++) {
+    run = mask & (1 << bit) ? run + 1 : 0;
+    if (run > LONGEST_RUN[mask]!) LONGEST_RUN[mask] = run;
+  }
+}
+
+export class Pages {
+  private readonly control: Int32Array;
+  private readonly pool: ChunkPool;
+  private readonly i32: Int32Array[];
+
+  constructor(control: Int32Array, pool: ChunkPool) {
+    this.control = control;
+    this.pool = pool;
+    this.i32 = pool.i32;
+  }
+
+  /** First of `pages` free neighbours in the span that begins with page `first`. */
+  takeFromSpan(row: number, first: number, pages: number): number {
+    const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
+    const mask = m[pageRow(first) + P_SPAN_MASK]!;
+    const wanted = (1 << pages) - 1;
+    let offset = 0;
+    while ((mask & (wanted << offset)) !== wanted << offset) {
+      assert(++offset < PAGES_PER_SPAN, "takePages: a span on the wrong list");
+    }
+    this.setSpanMask(row, first, mask & ~(wanted << offset));
+    return first + offset;
+  }
+
+  /** A span of the shard with so many free neighbours, the fewest that do; 0 if there is none. */
+  spanWith(row: number, pages: number): number {
+    let first = 0;
+    for (let run = pages; run <= PAGES_PER_SPAN && first === 0; run++) {
+      first = this.control[row + S_SPAN_LISTS + run - 1]!;
+    }
+    return first;
+  }
+
+  takeSpan(shard: number): number {
+    const p = this.pool.take(1);
+    if (p === 0) return 0;
+    const first = p >>> PAGE_UNIT_SHIFT;
+    const row = shardRow(shard);
+    const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
+    for (let i = 0; i < PAGES_PER_SPAN; i++) m[pageRow(first + i) + P_KIND] = KIND_FREE;
+    m[pageRow(first) + P_SPAN_OWNER] = shard;
+    m[pageRow(first) + P_SPAN_MASK] = 0;
+    this.control[row + S_SPANS] = this.control[row + S_SPANS]! + 1;
+    this.setSpanMask(row, first, ALL_PAGES);
+    return first;
+  }
+
+  givePages(shard: number, page: number, pages: number): void {
+    const first = page & ~(PAGES_PER_SPAN - 1);
+    const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
+    for (let i = 0; i < pages; i++) m[pageRow(page + i) + P_KIND] = KIND_FREE;
+    const mask = m[pageRow(first) + P_SPAN_MASK]!;
+    const given = ((1 << pages) - 1) << (page - first);
+    const row = shardRow(shard);
+    this.setSpanMask(row, first, mask | given);
+    if ((mask | given) !== ALL_PAGES) return;
+    this.setSpanMask(row, first, 0);
+    this.control[row + S_SPANS] = this.control[row + S_SPANS]! - 1;
+    this.pool.give(first << PAGE_UNIT_SHIFT, 1);
+  }
+
+  /** Sets a span's mask of free pages and moves it to the list of its longest run. */
+  private setSpanMask(row: number, first: number, mask: number): void {
+    const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
+    const at = pageRow(first);
+    const links = pageRow(first + 1);
+    const control = this.control;
+    const before = LONGEST_RUN[m[at + P_SPAN_MASK]!]!;
+    const after = LONGEST_RUN[mask]!;
+    m[at + P_SPAN_MASK] = mask;
+    if (before === after) return;
+    if (before !== 0) {
+      const next = m[links + P_SPAN_MASK]!;
+      const previous = m[links + P_SPAN_OWNER]!;
+      if (previous === 0) control[row + S_SPAN_LISTS + before - 1] = next;
+      else this.setSpanLink(previous, P_SPAN_MASK, next);
+      if (next !== 0) this.setSpanLink(next, P_SPAN_OWNER, previous);
+    }
+    if (after !== 0) {
+      const head = control[row + S_SPAN_LISTS + after - 1]!;
+      m[links + P_SPAN_MASK] = head;
+      m[links + P_SPAN_OWNER] = 0;
+      if (head !== 0) this.setSpanLink(head, P_SPAN_OWNER, first);
+      control[row + S_SPAN_LISTS + after - 1] = first;
+    }
+  }
+
+  private setSpanLink(first: number, word: number, value: number): void {
+    const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
+    m[pageRow(first + 1) + word] = value;
+  }
+
+  /** Puts a slab in front of the list at a word of the control buffer. */
+  linkSlab(list: number, slab: number): void {
+    const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
+    const at = pageRow(slab);
+    const head = this.control[list]!;
+    m[at + P_NEXT] = head;
+    m[at + P_PREVIOUS] = 0;
+    if (head !== 0) {
+      this.i32[head >>> PAGE_CHUNK_SHIFT]![pageRow(head) + P_PREVIOUS] = slab;
+    }
+    this.control[list] = slab;
+  }
+
+  unlinkSlab(list: number, slab: number): void {
+    const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
+    const at = pageRow(slab);
+    const next = m[at + P_NEXT]!;
+    const previous = m[at + P_PREVIOUS]!;
+    if (previous === 0) this.control[list] = next;
+    else this.i32[previous >>> PAGE_CHUNK_SHIFT]![pageRow(previous) + P_NEXT] = next;
+    if (next !== 0) {
+      this.i32[next >>> PAGE_CHUNK_SHIFT]![pageRow(next) + P_PREVIOUS] = previous;
+    }
+    m[at + P_NEXT] = 0;
+    m[at + P_PREVIOUS] = 0;
+  }
+
+  /** Calls `visit` with every large block; in `pool.frozen` only. */
+  eachLarge(visit: (p: number) => void): void {
+    const { control } = this;
+    for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) {
+      const row = CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS;
+      if (control[row + CHUNK_STATE] === 0) continue;
+      const m = this.i32[chunk]!;
+      const bits = BITMAPS_AT + chunk * BITMAP_WORDS;
+      let span = control[row + CHUNK_FIRST_SPAN]!;
+      const end = span + control[row + CHUNK_SPANS]!;
+      while (span < end) {
+        const isFree = (control[bits + (span >>> 5)]! & (1 << (span & 31))) !== 0;
+        const at = pageRow(span * PAGES_PER_SPAN);
+        if (isFree || m[at + P_KIND] !== KIND_LARGE) {
+          span++;
+          continue;
+        }
+        visit((chunk << CHUNK_SHIFT) | (span << SPAN_UNIT_SHIFT));
+        span += m[at + P_USED]!;
+      }
+    }
+  }
+}

@@ -1,0 +1,18 @@
+/** Bits in the flags of a client's row, which CLIENT LIST shows as letters. */
+export const FLAG_UNIX: number = 1 << 0;
+export const FLAG_NO_EVICT: number = 1 << 1;
+export const FLAG_NO_TOUCH: number = 1 << 2;
+export const FLAG_READONLY: number = 1 << 3;
+export const FLAG_CLOSING: number = 1 << 4;
+/** It runs MONITOR. */
+export const FLAG_MONITOR: number = 1 << 5;
+/** Its request waits, for CLIENT PAUSE to end. */
+export const FLAG_BLOCKED: number = 1 << 6;
+/** It is not read from: it has sent much that could not be run yet. */
+export const FLAG_READING_PAUSED: number = 1 << 7;
+/** Its request waited, and somebody has asked that it be answered; shown instead of blocked. */
+export const FLAG_UNBLOCKED: number = 1 << 8;
+export const FLAG_SUBSCRIBED: number = 1 << 9;
+export const FLAG_IN_MULTI: number = 1 << 10;
+export const FLAG_TRACKING: number = 1 << 11;
+export const FLAG_BROADCAST: number = 1 << 12;
