@@ -171,10 +171,12 @@ test("a writable replica expires what its clients wrote, and counts what fails f
   replica.ask("SET", "own", "text", "PX", 500);
   replica.ask("HSET", "hash", "field", 1);
   replica.ask("HPEXPIRE", "hash", 500, "FIELDS", 1, "field");
-  primary.ask("SET", "theirs", 1, "PX", 500);
+  primary.ask("PFADD", "theirs", 1);
+  primary.ask("PEXPIRE", "theirs", 500);
   primary.ask("INCR", "own");
   stage.time.run(200);
   assert.equal(replica.ask("DBSIZE"), "303");
+  assert.equal(replica.ask("PFCOUNT", "theirs"), "1");
   stage.time.run(1000);
   assert.equal(replica.ask("DBSIZE"), "301");
   assert.equal(figure(replica, "unexpected_error_replies"), "1");

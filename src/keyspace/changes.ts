@@ -35,7 +35,9 @@ export abstract class Changes extends RecordWriter {
   changedToo(event: string, args: Args, i: number, also = ""): void {
     const { store } = this;
     store.changes++;
-    if (store.ownKeys !== null && !store.isApplying) store.ownKeys.written(this.index, args, i);
+    // PFCOUNT has no event: it only renews a cache, and the key stays the primary's.
+    if (store.ownKeys !== null && !store.isApplying && event !== "")
+      store.ownKeys.written(this.index, args, i);
     this.notes(event, args, i, also);
   }
 
