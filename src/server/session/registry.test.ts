@@ -130,8 +130,18 @@ describe("pushed bytes", () => {
         for (const client of [w.a, w.b]) push(client, text);
     });
     assert.equal(taken(w.a), "+OK >1 >2 >3");
-    assert.equal(taken(w.b), ">1 >2 >3");
-    assert.equal(writes(w.a) - before, 3);
+    during(w, w.a, () => push(w.b, ">4\r\n"));
+    w.server.host.settle();
+    assert.equal(taken(w.b), ">1 >2 >3 >4");
+    assert.equal(writes(w.a) - before, 4);
+  });
+
+  test("keep their order, whatever their sizes", () => {
+    const w = world();
+    const texts = [3, 40_000, 40_000, 70_000, 5].map((size, n) => `>${String(n).repeat(size)}`);
+    for (const text of texts) push(w.b, `${text}\r\n`);
+    w.server.host.settle();
+    assert.equal(taken(w.b), texts.join(" "));
   });
 
   test("come soon where no turn is under way", () => {
