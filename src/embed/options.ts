@@ -9,6 +9,7 @@ import { type Change, Config } from "../config/config.ts";
 import { refusal } from "../config/directive.ts";
 import { ENCODING, LATENCY, MEMORY } from "../config/directives/memory.ts";
 import { DIRECTIVES, findDirective } from "../config/table.ts";
+import { tlsProblem } from "../config/tls.ts";
 import { systemConfigHost } from "../env/config-host.ts";
 import { PORT_MAX } from "../limits.ts";
 import { StoreError } from "./errors.ts";
@@ -61,6 +62,12 @@ const OF_A_NODE: readonly string[] = [
   "repl-backlog-size",
   "repl-reconnect-min-ms",
   "repl-reconnect-max-ms",
+  "repl-diskless-load",
+  "tls-replication",
+  "tls-cert-file",
+  "tls-key-file",
+  "tls-key-file-pass",
+  "tls-ca-cert-file",
   "quorum-node-id",
   "quorum-peers",
   "quorum-port",
@@ -95,8 +102,7 @@ const DEFAULTS: readonly Change[] = [
   { name: "port", text: "0" },
   { name: "bind", text: "127.0.0.1" },
   { name: "repl-diskless-sync-delay", text: "0" },
-  // A replica leaves no file in the application's folder.
-  { name: "repl-diskless-load", text: "swapdb" },
+  { name: "repl-diskless-load", text: "on-empty-db" },
   // Each has a row of 1 KiB from the start.
   { name: "maxclients", text: "1000" },
   // There is no snapshot unless a folder is named for it.
@@ -158,8 +164,12 @@ function placeOf(listen: OptionValue): Change[] {
 
 function checkTogether(config: Config, hasDir: boolean): void {
   if (config.flag("appendonly") && !hasDir) throw refused("appendonly", "needs dir");
+  const problem = tlsProblem(config);
+  if (problem !== null) throw refused("tlsReplication", problem);
   if (["quorum-peers", "quorum-node-id", "scopes"].every((name) => config.text(name) === ""))
     return;
+  if (config.flag("tls-replication"))
+    throw refused("tlsReplication", "a member listens without TLS");
   if (config.port === 0) throw refused("listen", "a member needs it, for the others to reach it");
   if (!hasDir) throw refused("dir", "a member needs it, to keep its votes");
   const broken = checkConfig(config);

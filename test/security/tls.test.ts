@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import tls from "node:tls";
 import { Redis } from "ioredis";
+import { openReplica } from "../../src/index.ts";
 import { ask, clusterTool, startNode, untilAll } from "../cluster/nodes.ts";
 import { planTrio } from "../quorum/members.ts";
 import { needs, requireTool } from "../support/environment.ts";
@@ -161,6 +162,21 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
     for (const replica of replicas) await replica.stop();
     await untilShown(ours, "INFO replication", "connected_slaves:0");
     for (const server of [ours, primary]) await server.stop();
+  });
+
+  test("an embedded replica follows over TLS", async (t) => {
+    const options = await directives();
+    const primary = await startRedis({ ...options, "repl-diskless-sync-delay": 0 });
+    await ask(primary, "SET key value");
+    const replica = await openReplica(`redis://127.0.0.1:${options["tls-port"]}`, {
+      tlsReplication: true,
+      tlsCertFile: path("first.crt"),
+      tlsKeyFile: path("first.key"),
+      tlsCaCertFile: path("ca.crt"),
+    });
+    t.after(() => replica.close());
+    await untilAll([primary], async () => replica.get("key") === "value");
+    await primary.stop();
   });
 
   test("tells a primary that it does not trust nothing", async () => {
