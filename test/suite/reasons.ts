@@ -11,6 +11,8 @@ import type { Mode } from "./options.ts";
 
 export const CATEGORIES = {
   modules: "needs modules, which are C",
+  fork: "looks at a forked child, or kills it; snapshots do not fork",
+  "log words": "looks for a line that our log words otherwise",
   "newer than 7.4": "shows what Redis 7.4 does not do",
   ours: "we do otherwise on purpose; docs/limits.md says so",
   leftovers: "an earlier case, which has a reason of its own, left keys or settings behind",

@@ -228,7 +228,8 @@ export abstract class SessionStatus extends SessionState {
   }
 
   stream(bytes: Uint8Array, start: number, end: number): void {
-    if (this.phase !== "open") return;
+    // CLIENT KILL on another thread holds from its reply on, though its bell may ring later.
+    if (this.phase !== "open" || this.server.clients.isKilled(this.row, this.id)) return;
     this.server.countFor(this.ownerPort);
     this.server.stats.add(REPLICA_OUTPUT, end - start);
     this.link.write(bytes, start, end);

@@ -1,5 +1,5 @@
 /** Unions, intersections and differences of sorted sets. */
-export const SORTED_SET_ALGEBRA: string = String.raw`
+export const SORTED_SET_ALGEBRA = `
 # ZUNION and ZUNIONSTORE
 ZADD a 1 x 2 y 3 z
 ZADD b 10 y 20 z 30 w

@@ -1,5 +1,5 @@
 /** Consumer groups of streams, and what XINFO says. */
-export const STREAM_GROUPS: string = String.raw`
+export const STREAM_GROUPS = `
 # XGROUP
 XGROUP CREATE s g $
 XGROUP CREATE s g $ MKSTREAM

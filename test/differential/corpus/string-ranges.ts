@@ -1,5 +1,5 @@
 /** Commands on parts of strings. */
-export const STRING_RANGES: string = String.raw`
+export const STRING_RANGES = `
 # APPEND and STRLEN
 APPEND k abc
 APPEND k def
