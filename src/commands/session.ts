@@ -122,6 +122,8 @@ export type ReplySetting = "on" | "off" | "skip";
 
 /** What a command that waits for something to happen says of its waiting. */
 export type Block = {
+  /** The request, where it has keys: its user may lose the right to them meanwhile. */
+  readonly words?: readonly string[];
   /** For how long; 0 if for ever. */
   readonly forMs: number;
   /** Writes the answer for when nothing has happened: at that time, or after CLIENT UNBLOCK. */

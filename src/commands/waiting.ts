@@ -104,7 +104,10 @@ function join(
   }
   const { isWrite } = WAITING[place]!;
   const routing = ROUTE_ASKING | (isWrite ? ROUTE_WRITES : 0);
+  const words: string[] = [];
+  for (let i = 0; i < args.count; i++) words.push(args.text(i));
   session.block({
+    words,
     failure: () => {
       if (server.cluster) return redirectOf(server.cluster, session, names[0]!.slot[1]!, routing);
       return isWrite ? movedScope(server, names) : null;

@@ -88,5 +88,7 @@ export function replyWhole(reply: Reply, n: number): void {
     reply.integer(n);
     return;
   }
-  reply.int64(Math.floor(n / 2 ** 32) | 0, (n % 2 ** 32) | 0);
+  // The largest int64 rounds up to 2^63 as a double.
+  if (n >= 2 ** 63) reply.int64(0x7fffffff, -1);
+  else reply.int64(Math.floor(n / 2 ** 32) | 0, (n % 2 ** 32) | 0);
 }

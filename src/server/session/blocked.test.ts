@@ -452,3 +452,16 @@ describe("a blocked client that goes", () => {
     assert.equal(w.server.host.servers[0]?.context.stats.sum("blocked_clients"), 0);
   });
 });
+
+test("a client that loses the right to its key waits for it no longer", () => {
+  const w = world();
+  w.a.say("ACL SETUSER worker on nopass +@all allkeys");
+  for (const client of [w.b, w.c]) client.say("AUTH worker any");
+  w.b.say("BLPOP kept 0");
+  w.c.say("BLPOP lost 0");
+  w.a.say("ACL SETUSER worker resetkeys ~kept");
+  pass(w, 0);
+  assert.equal(taken(w.c), "-NOPERM No permissions to access a key\r\n");
+  for (const key of ["kept", "lost"]) w.a.say(`RPUSH ${key} 1`);
+  assert.equal(w.a.say("KEYS *"), "*1\r\n$4\r\nlost\r\n");
+});

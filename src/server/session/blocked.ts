@@ -6,6 +6,8 @@
  * A session that is blocked runs nothing and goes on reading, as one that CLIENT PAUSE holds up.
  */
 
+import { Args } from "../../base/args.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
 import type { Block } from "../../commands/session.ts";
 import { UNBLOCK_BY_ERROR } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
@@ -43,6 +45,19 @@ type Entry = {
   failure?: string | null;
   isDismissed?: true;
 };
+
+function argsOf(words: readonly string[]): Args {
+  const args = new Args();
+  args.reserve(words.length);
+  args.count = words.length;
+  args.buffer = latin1Bytes(words.join(""));
+  args.view = new DataView(args.buffer.buffer);
+  for (const [i, { length }] of words.entries()) {
+    args.start[i] = i === 0 ? 0 : args.end[i - 1]!;
+    args.end[i] = args.start[i]! + length;
+  }
+  return args;
+}
 
 function noTimer(): void {}
 
@@ -118,6 +133,14 @@ export class BlockedSessions {
     entry.failure ??= entry.block.failure?.() ?? null;
     if (entry.failure !== null || this.context.clients.isAskedToUnblock(session.row))
       this.answer(session, entry);
+  }
+
+  /** Ends a wait with the error that its request would get now, if any. */
+  recheck(session: BlockedClient, refusalOf: (request: Args) => string | null): void {
+    const entry = this.entries.get(session);
+    if (entry?.block.words === undefined) return;
+    entry.failure ??= refusalOf(argsOf(entry.block.words));
+    this.look(session);
   }
 
   /** Ends a wait as if its time were up. */

@@ -17,7 +17,7 @@ import type { ParserLimits } from "../../protocol/parser.ts";
 import type { ThreadContext } from "../context.ts";
 import { Ahead } from "../dispatch/ahead.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
-import { logRefusal } from "../dispatch/permissions.ts";
+import { logRefusal, refusalFor } from "../dispatch/permissions.ts";
 import { BlockedSessions } from "./blocked.ts";
 import { BusyDesk } from "./busy-desk.ts";
 import { ClientMemory } from "./client-memory.ts";
@@ -372,6 +372,18 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
         [...patterns].every((name) => user.mayUseChannel(name, true));
       if (isHeard) session.careChanged();
       else session.closeForUser();
+    }
+    // Not from here: the turn of ACL SETUSER may be under way.
+    this.host.soon(() => this.recheckBlocked());
+  }
+
+  private recheckBlocked(): void {
+    for (const session of this.sessions.values()) {
+      if (session.user.isFree) continue;
+      this.blocked.recheck(session, (request) => {
+        const command = this.context.commands.resolve(request, 0);
+        return command === null ? null : refusalFor(session, command, request);
+      });
     }
   }
 

@@ -241,6 +241,10 @@ XINFO FOO s
 XINFO
 XINFO HELP
 
+# The largest count of read entries
+XGROUP CREATE s g 0 MKSTREAM ENTRIESREAD 9223372036854775807
+XINFO GROUPS s
+
 # How far behind a group is
 XADD s 1-1 a 1
 XADD s 2-1 a 2
