@@ -20,7 +20,11 @@ export function hashToWrite(db: Database, args: Args, reply: Reply): number {
 }
 
 function checked(db: Database, p: number, reply: Reply): number {
-  if (p === 0 || isHash(db, p)) return p;
+  return isHashOrReply(db, p, reply) ? p : NO_HASH;
+}
+
+export function isHashOrReply(db: Database, p: number, reply: Reply): boolean {
+  if (p === 0 || isHash(db, p)) return true;
   reply.error(WRONGTYPE);
-  return NO_HASH;
+  return false;
 }

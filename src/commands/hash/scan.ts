@@ -1,13 +1,13 @@
 /** HSCAN. */
+
 import type { Database } from "../../keyspace/database.ts";
-import { INVALID_CURSOR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { HASH } from "../../structures/record.ts";
-import { cursorOf, type ScanOptions, scanElements, scanOptions } from "../generic/cursor.ts";
-import { int, key, opt, pattern, token } from "../grammar.ts";
+import { type ScanOptions, scanElements } from "../generic/cursor.ts";
+import { elementScan } from "../generic/element-scan.ts";
 import type { CommandSpec } from "../spec.ts";
 import { isPast } from "./field-expiry.ts";
-import { hashToRead, NO_HASH } from "./lookup.ts";
+import { isHashOrReply } from "./lookup.ts";
 import { eachField, fieldTime, nameText, replyField, replyName } from "./value.ts";
 
 function replyPage(
@@ -43,43 +43,9 @@ function replyPage(
   reply.endArray(mark, count);
 }
 
-export const HSCAN: CommandSpec = {
+export const HSCAN: CommandSpec = elementScan({
   name: "HSCAN",
-  since: "2.8.0",
-  complexity:
-    "O(1) for every call. O(N) for a complete iteration, including enough command calls for " +
-    "the cursor to return back to 0. N is the number of elements inside the collection.",
   summary: "Iterates over fields and values of a hash.",
-  flags: ["readonly"],
-  args: [
-    key(["RO", "access"]),
-    int("cursor"),
-    opt(token("MATCH", pattern("pattern"))),
-    opt(token("COUNT", int("count"))),
-    opt(token("NOVALUES")),
-  ],
-  tips: ["nondeterministic_output"],
-  differs:
-    "One call looks at 4,096 fields at most, so that a page may hold fewer than COUNT before the " +
-    "end.",
-  locks: "keys",
-  run(db, args, reply) {
-    const cursor = cursorOf(args, 2);
-    if (cursor < 0) {
-      reply.error(INVALID_CURSOR);
-      return;
-    }
-    const p = hashToRead(db, args, reply);
-    if (p === NO_HASH) return;
-    const options = p === 0 ? null : scanOptions(args, 3, "HSCAN");
-    if (typeof options === "string") {
-      reply.error(options);
-    } else if (options === null) {
-      reply.array(2);
-      reply.text("0");
-      reply.array(0);
-    } else {
-      replyPage(db, p, cursor, options, reply);
-    }
-  },
-};
+  isOwnOrReply: isHashOrReply,
+  replyPage,
+});

@@ -1,11 +1,11 @@
 /** ZSCAN. */
+
 import { formatDouble, formatPrecise } from "../../base/double.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { INVALID_CURSOR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ZSET } from "../../structures/record.ts";
-import { cursorOf, type ScanOptions, scanElements, scanOptions } from "../generic/cursor.ts";
-import { int, key, opt, pattern, token } from "../grammar.ts";
+import { type ScanOptions, scanElements } from "../generic/cursor.ts";
+import { elementScan } from "../generic/element-scan.ts";
 import { Member } from "../set/member.ts";
 import { loadMember } from "../set/members.ts";
 import type { CommandSpec } from "../spec.ts";
@@ -39,6 +39,10 @@ function replyPage(
   options: ScanOptions,
   reply: Reply,
 ): void {
+  if (db.kindOf(p) !== ZSET) {
+    replySmall(db, p, options, reply);
+    return;
+  }
   const { store } = db;
   const page = scanElements(store, db.blockOf(p), cursor, options);
   reply.array(2);
@@ -53,44 +57,9 @@ function replyPage(
   }
 }
 
-export const ZSCAN: CommandSpec = {
+export const ZSCAN: CommandSpec = elementScan({
   name: "ZSCAN",
-  since: "2.8.0",
-  complexity:
-    "O(1) for every call. O(N) for a complete iteration, including enough command calls for " +
-    "the cursor to return back to 0. N is the number of elements inside the collection.",
   summary: "Iterates over members and scores of a sorted set.",
-  flags: ["readonly"],
-  args: [
-    key(["RO", "access"]),
-    int("cursor"),
-    opt(token("MATCH", pattern("pattern"))),
-    opt(token("COUNT", int("count"))),
-  ],
-  tips: ["nondeterministic_output"],
-  differs:
-    "One call looks at 4,096 members at most, so that a page may hold fewer than COUNT before the " +
-    "end.",
-  locks: "keys",
-  run(db, args, reply) {
-    const cursor = cursorOf(args, 2);
-    if (cursor < 0) {
-      reply.error(INVALID_CURSOR);
-      return;
-    }
-    const p = db.findRead(args, 1);
-    if (!isSortedSetOrReply(db, p, reply)) return;
-    const options = p === 0 ? null : scanOptions(args, 3, "ZSCAN");
-    if (typeof options === "string") {
-      reply.error(options);
-    } else if (options === null) {
-      reply.array(2);
-      reply.text("0");
-      reply.array(0);
-    } else if (db.kindOf(p) !== ZSET) {
-      replySmall(db, p, options, reply);
-    } else {
-      replyPage(db, p, cursor, options, reply);
-    }
-  },
-};
+  isOwnOrReply: isSortedSetOrReply,
+  replyPage,
+});
