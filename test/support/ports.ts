@@ -29,11 +29,18 @@ const leases: Lease[] = [];
 /** Different in every process, so that they seldom ask for the same range. */
 const choice = new Random(process.pid ^ Date.now());
 
+let lastReserved: Promise<unknown> = Promise.resolve();
+
 /** Holds `count` consecutive ports below `highest` on every interface, of this process's own. */
-export async function reservePortBlock(
-  count: number,
-  highest: number = HIGHEST,
-): Promise<PortBlock> {
+export function reservePortBlock(count: number, highest: number = HIGHEST): Promise<PortBlock> {
+  // One after another, or each caller would lease one of the few ranges for itself.
+  const next = (): Promise<PortBlock> => reserve(count, highest);
+  const block = lastReserved.then(next, next);
+  lastReserved = block;
+  return block;
+}
+
+async function reserve(count: number, highest: number): Promise<PortBlock> {
   const unfit = new Set<Lease>();
   for (let attempt = 0; attempt < 2 * RANGE; attempt++) {
     const lease = await leaseFor(count, highest, unfit);

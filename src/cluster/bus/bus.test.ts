@@ -4,7 +4,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
 import { needs } from "../../../test/support/environment.ts";
-import { freePort, removeFolder, temporaryFolder } from "../../../test/support/ports.ts";
+import {
+  freePort,
+  HIGHEST_WITH_BUS,
+  removeFolder,
+  temporaryFolder,
+} from "../../../test/support/ports.ts";
 import type { RespClient } from "../../../test/support/resp.ts";
 import { type Options, type Server, startRedis } from "../../../test/support/servers.ts";
 import { infoText, shardsOf } from "../state/info.ts";
@@ -12,8 +17,9 @@ import { describeNodes, parseNodesConf } from "../state/nodes-conf.ts";
 import type { Refusal } from "../state/operations.ts";
 import { TestNode } from "./test-node.ts";
 
-const LIMIT_MS = 30_000;
-const NODE_TIMEOUT_MS = 1000;
+const LIMIT_MS = 60_000;
+/** Also how long a handshake may take, which nobody repeats. */
+const NODE_TIMEOUT_MS = 4000;
 
 /** What both kinds of node can be told and asked. */
 type Member = {
@@ -49,6 +55,7 @@ class Real implements Member {
 
   static async start(options: Options = {}): Promise<Real> {
     const server = await startRedis({
+      port: await freePort(HIGHEST_WITH_BUS),
       "cluster-enabled": "yes",
       "cluster-node-timeout": NODE_TIMEOUT_MS,
       // Our nodes have no data to give, so that a replica's link to one is never up.
@@ -174,7 +181,9 @@ async function untilOwner(members: readonly Member[], owner: Member): Promise<vo
   await until("a new owner", () => every(members, agrees));
 }
 
-describe("a cluster of our nodes and real ones", needs("redis-server"), () => {
+const SIDE_BY_SIDE = { ...needs("redis-server"), concurrency: true };
+
+describe("a cluster of our nodes and real ones", SIDE_BY_SIDE, () => {
   test("forms, and passes published messages on", async () => {
     const real = [await Real.start(), await Real.start()] as const;
     const ours = [await Ours.start(), await Ours.start()] as const;
@@ -243,10 +252,10 @@ describe("a cluster of our nodes and real ones", needs("redis-server"), () => {
     const real = await Real.start({ dir: folder });
     await form([ours, real]);
     const path = join(folder, "nodes.conf");
-    await until("the file", async () => !(await real.nodes()).includes("?"));
+    await until("the file", async () => ours.node.disk.includes(real.id));
     await real.server.stop();
     writeFileSync(path, ours.node.disk);
-    const again = await Real.start({ dir: folder, port: await freePort() });
+    const again = await Real.start({ dir: folder });
     assert.equal(again.id, ours.id);
     assert.ok(typeof parseNodesConf(ours.node.disk, false) !== "string");
     await again.server.stop();
