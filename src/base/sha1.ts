@@ -1,6 +1,6 @@
 /**
  * SHA-1 (FIPS 180-4). For identifiers that other programs compute the same way; nothing here relies
- * on its strength. Once per start or per script, so plain code.
+ * on its strength. DEBUG DIGEST takes several sums per element, so short ones share their buffers.
  *
  *   padded message   | bytes | 0x80 | zeros | length in bits, 64, big-endian |   a multiple of 64
  */
@@ -9,6 +9,9 @@ const BLOCK_BYTES = 64;
 const ROUNDS = 80;
 const SUM_BYTES = 20;
 const HEX = "0123456789abcdef";
+
+const words = new Int32Array(ROUNDS);
+const short = new Uint8Array(16 * BLOCK_BYTES);
 
 /** The sum of `bytes` as 40 lower-case hexadecimal digits. */
 export function sha1Hex(bytes: Uint8Array): string {
@@ -21,32 +24,31 @@ export function sha1Hex(bytes: Uint8Array): string {
 export function sha1(bytes: Uint8Array): Uint8Array {
   const message = padded(bytes);
   const state = Int32Array.of(0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476, 0xc3d2e1f0);
-  const words = new Int32Array(ROUNDS);
+
   for (let at = 0; at < message.byteLength; at += BLOCK_BYTES) {
     for (let i = 0; i < 16; i++) words[i] = message.getInt32(at + 4 * i);
     for (let i = 16; i < ROUNDS; i++) {
       words[i] = rotated(words[i - 3]! ^ words[i - 8]! ^ words[i - 14]! ^ words[i - 16]!, 1);
     }
-    takeBlock(state, words);
+    takeBlock(state);
   }
   const sum = new Uint8Array(SUM_BYTES);
-  const view = new DataView(sum.buffer);
-  for (const [i, word] of state.entries()) view.setInt32(4 * i, word);
+  for (let i = 0; i < SUM_BYTES; i++) sum[i] = state[i >> 2]! >>> (24 - 8 * (i & 3));
   return sum;
 }
 
 function padded(bytes: Uint8Array): DataView {
   const size = Math.ceil((bytes.length + 9) / BLOCK_BYTES) * BLOCK_BYTES;
-  const message = new Uint8Array(size);
+  const message = size <= short.length ? short.fill(0, 0, size) : new Uint8Array(size);
   message.set(bytes);
   message[bytes.length] = 0x80;
-  const view = new DataView(message.buffer);
+  const view = new DataView(message.buffer, 0, size);
   view.setUint32(size - 8, Math.floor(bytes.length / 2 ** 29));
   view.setUint32(size - 4, (bytes.length << 3) >>> 0);
   return view;
 }
 
-function takeBlock(state: Int32Array, words: Int32Array): void {
+function takeBlock(state: Int32Array): void {
   let a = state[0]!;
   let b = state[1]!;
   let c = state[2]!;
