@@ -6,8 +6,10 @@
 import { getPriority } from "node:os";
 import { isLong } from "../test/support/environment.ts";
 
-/** Under `nice`, a file runs only while nobody else wants a core. */
+export const PATIENT_TIMEOUT_MS = 5_400_000;
+
+/** At a low priority, a file runs only while nobody else wants a core. */
 const isPatient = isLong || getPriority() > 0;
 
 /** A file that takes longer hangs, or ought to be two files. */
-export const FILE_TIMEOUT_MS: number = isPatient ? 5_400_000 : 600_000;
+export const FILE_TIMEOUT_MS: number = isPatient ? PATIENT_TIMEOUT_MS : 600_000;
