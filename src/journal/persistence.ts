@@ -77,8 +77,10 @@ export class FilePersistence implements Persistence {
 
   private loadSnapshot(done: Done): void {
     const opened = this.snapshot.open(this.parts.disk);
-    if (opened.ok) this.snapshot.load(opened.file, this.parts.locked, done);
-    else done(opened.isMissing ? null : opened.error);
+    const name = this.parts.context.config.text("dbfilename");
+    const end: Done = (problem) => done(problem === null ? null : `${name}: ${problem}`);
+    if (opened.ok) this.snapshot.load(opened.file, this.parts.locked, end);
+    else end(opened.isMissing ? null : opened.error);
   }
 
   /** Begins the file of the journal. */

@@ -163,3 +163,16 @@ describe("the append-only log", needsOurs(), () => {
       removeFolder(folder);
     }));
 });
+
+test("a log has one server, and one that leaves it aside says so", needsOurs(), async () => {
+  const folder = temporaryFolder();
+  const first = await start(folder, LOG);
+  await say(await first.connect(), "SAVE");
+  const second = await runZeroHop(["--port", "auto", "--dir", folder, "--appendonly", "yes"]);
+  assert.match(second.stderr, /already used by a different server with appendonly/);
+  const beside = await start(folder, { ...LOG, appendfilename: "other.aof" });
+  const without = await start(folder, { save: "" });
+  assert.match(without.output(), /appendonlydir is neither loaded.*changes are not saved/s);
+  for (const server of [first, beside, without]) await server.stop();
+  removeFolder(folder);
+});

@@ -152,7 +152,10 @@ describe("files that cannot be used", needsOurs(), () => {
       writeFileSync(file, bytes);
       const result = await runZeroHop(["--port", "auto", "--dir", folder]);
       assert.equal(result.code, 1);
-      assert.match(result.stderr, new RegExp(`^zerohop: Fatal error loading the DB, .*${reason}`));
+      assert.match(
+        result.stderr,
+        new RegExp(`^zerohop: Fatal error loading the DB, dump.rdb: .*${reason}`),
+      );
       assert.deepEqual(readFileSync(file), Buffer.from(bytes));
     }
     removeFolder(folder);

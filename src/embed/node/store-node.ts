@@ -128,7 +128,7 @@ export class StoreNode {
       ? config.text("appenddirname")
       : config.text("dbfilename");
     const problem = file === "" ? null : this.finish((done) => persistence.load(done));
-    if (problem !== null) throw new StoreError(`DATA ${file}: ${problem}`);
+    if (problem !== null) throw new StoreError(`DATA ${problem}`);
     const place = { port: context.tcpPort, busPort: plan === null ? 0 : busPortOf(plan, config) };
     for (const host of plan?.bind ?? []) {
       try {

@@ -154,7 +154,8 @@ export class Supervisor {
     const addresses = this.addresses(this.acceptor.ownerPorts());
     const problem = isLoading ? await loaded : null;
     // As in Redis: a server that cannot read its dataset must not begin with an empty one.
-    if (problem !== null) this.refuseStart(`Fatal error loading the DB, ${problem}. Exiting.`);
+    if (problem !== null)
+      this.refuseStart(`Fatal error loading the DB, ${problem}, in ${this.config.dir}. Exiting.`);
     this.isReady = true;
     this.showTitle();
     this.log("notice", `Ready to accept connections ${addresses}`);
