@@ -184,8 +184,11 @@ export class LogApplier {
     const { config, replication, stats } = this.parts.session.server;
     stats.add(UNEXPECTED, 1);
     const behavior = config.text("propagation-error-behavior");
-    const isMirror = replication.primary !== null && config.flag("replica-read-only");
-    const isStrict = behavior === "panic" || (behavior === "panic-on-replicas" && isMirror);
+    // The own clients of a writable replica may have caused it.
+    const isStrict =
+      replication.primary === null
+        ? behavior === "panic"
+        : behavior !== "ignore" && config.flag("replica-read-only");
     if (isStrict)
       throw new Error(`propagation-error-behavior is ${behavior}, and ${name} got ${error}`);
     if (/unknown (?:sub)?command|^-OOM/.test(error)) this.problem = `${name}: ${error}`;

@@ -78,7 +78,9 @@ export class SnapshotLoader {
   open(size: number): OutputFile | string {
     if (this.path !== null) {
       const opened = this.parts.disk.openOutput(this.path, 0);
-      return opened.ok ? opened.file : opened.error;
+      return opened.ok
+        ? opened.file
+        : `${this.path}: ${opened.error} (repl-diskless-load swapdb needs no file)`;
     }
     const pipe = new MemoryPipe(Math.max(size, 0), this.parts.soon);
     this.load(pipe.input);

@@ -57,7 +57,7 @@ export class Switchover {
       (one) =>
         one.state === "online" &&
         facts.appliedBy(one.row) >= attempt.offset &&
-        (to === null || isAt(one, to)),
+        (to === null ? one.port !== 0 : isAt(one, to)),
     );
     if (level !== undefined) this.promote({ host: level.address, port: level.port });
     else if (store.clock.monotonicMs() < attempt.endMs) return;

@@ -12,12 +12,14 @@ test("a replica follows through a restart of its primary, and refuses writes", a
   t.after(() => server.stop());
   await assert.rejects(openReplica(server.url, { timeoutMs: 1000 }), { code: "TIMEOUT" });
   await assert.rejects(openReplica("localhost:6379"), { code: "OPTION" });
+  await assert.rejects(openReplica(`${server.url}/1`), { code: "OPTION" });
   const replica = await openReplica(server.url.replace("//", "//:p%40ss@"), { name: "mine" });
   const other = open({ handle: replica.handle });
   t.after(() => Promise.all([replica.close(), other.close()]));
   assert.equal(other.get("old"), "1");
   assert.throws(() => other.set("k", "v"), { code: "READONLY" });
   assert.match(String(server.store!.call("INFO", "replication")), /name=mine/);
+  await assert.rejects(server.store!.callAsync("FAILOVER"), /requires connected replicas/);
   const heard = new Promise((resolve) => replica.subscribe("news", resolve));
   assert.equal(replica.publish("news", "local"), 1);
   assert.equal(await heard, "local");

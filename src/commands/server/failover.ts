@@ -29,7 +29,8 @@ export function failoverRefusal(view: ReplicationView, order: FailoverOrder | nu
   const { isForced, timeoutMs, to } = order;
   if (isRunning) return FAILOVER_ERRORS.running;
   if (view.primary !== null) return FAILOVER_ERRORS.replica;
-  if (view.replicas.length === 0) return FAILOVER_ERRORS.alone;
+  // An embedded replica has no port, so nobody could follow it.
+  if (view.replicas.every(({ port }) => port === 0)) return FAILOVER_ERRORS.alone;
   if (isForced && (to === null || timeoutMs === 0)) return FAILOVER_ERRORS.force;
   if (to === null) return null;
   const target = view.replicas.find((replica) => isAt(replica, to));

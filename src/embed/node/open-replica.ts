@@ -49,6 +49,11 @@ function primaryOf(text: string): StoreOptions {
   if (url?.protocol !== "redis:" || url.hostname === "") {
     throw new StoreError("OPTION url: write redis://[user:password@]host[:port]");
   }
+  if (!/^\/?0?$/.test(url.pathname)) {
+    throw new StoreError(
+      'OPTION url: a replica copies all databases; choose one with call("SELECT", n)',
+    );
+  }
   const binary = (part: string): string => Buffer.from(decodeURIComponent(part)).toString("latin1");
   return {
     replicaof: `${url.hostname.replace(/^\[|\]$/g, "")} ${url.port || 6379}`,
