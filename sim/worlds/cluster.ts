@@ -61,7 +61,7 @@ export function clusterWorld(stage: Stage): void {
   checkHeaps(servers);
 }
 
-function found(stage: Stage, servers: readonly SimServer[]): void {
+export function found(stage: Stage, servers: readonly SimServer[]): void {
   const first = (index: number): number => Math.round((index * SLOTS) / 3);
   stage.until(() => unlinked(servers));
   for (const [index, server] of servers.entries()) {
@@ -78,7 +78,7 @@ function found(stage: Stage, servers: readonly SimServer[]): void {
 }
 
 /** Null if all nodes serve, see the same roles and slots, and suspect nobody. */
-function discord(servers: readonly SimServer[]): string | null {
+export function discord(servers: readonly SimServer[]): string | null {
   const views = new Set<string>();
   for (const server of servers) {
     if (fieldOf(server.ask("CLUSTER", "INFO"), "cluster_state") !== "ok")

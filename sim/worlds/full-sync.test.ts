@@ -1,42 +1,8 @@
 /** Stories of snapshots that are slow, broken off or not needed any more. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fieldOf } from "../../src/testing/exchange.ts";
-import { checkHeaps, unequalReplica } from "../nodes/checks.ts";
-import { type Directives, PORT, SimServer } from "../nodes/server.ts";
-import { Stage } from "../nodes/stage.ts";
-
-const LIBRARY =
-  "#!lua name=lib\nredis.register_function{function_name='f', flags={'no-writes'}, callback=function() return 1 end}";
-
-function figure(server: SimServer, name: string): string {
-  return fieldOf(server.ask("INFO"), name);
-}
-
-/** A primary with 3 MB, which is more than a link takes at once, and an empty server. */
-function pair(directives: Directives = {}) {
-  const stage = new Stage("full sync");
-  const all = { rdbcompression: "no", ...directives };
-  const [primary, replica] = [new SimServer(stage, 1, all), new SimServer(stage, 2, all)];
-  stage.time.run(100);
-  primary.ask("DEBUG", "POPULATE", 300, "key", 10_000);
-  primary.ask("FUNCTION", "LOAD", LIBRARY);
-  const reach = (server: SimServer, name: string, value: string): void =>
-    stage.until(() => (figure(server, name) === value ? null : `${name} is not ${value}`));
-  return {
-    stage,
-    primary,
-    replica,
-    reach,
-    follow: () => replica.ask("REPLICAOF", primary.host, PORT),
-    slow: (ms: number) => primary.ask("CONFIG", "SET", "rdb-key-save-delay", ms * 1000),
-    level(): void {
-      stage.until(() => unequalReplica([primary, replica]));
-      assert.equal(replica.ask("FCALL", "f", 0), "1");
-      checkHeaps([primary, replica]);
-    },
-  };
-}
+import { checkHeaps } from "../nodes/checks.ts";
+import { figure, pair } from "./pair.ts";
 
 for (const way of ["on-empty-db", "swapdb"]) {
   test(`${way}: a full sync needs no disk on either end`, () => {

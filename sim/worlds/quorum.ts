@@ -5,11 +5,11 @@
 import { checkHeaps, difference, unlinked, watchWriters, writersOf } from "../nodes/checks.ts";
 import { SimClient } from "../nodes/client.ts";
 import { type Fault, inflict, nothing, OF_MACHINES, OF_NETWORKS } from "../nodes/faults.ts";
-import { PORT, SimServer } from "../nodes/server.ts";
+import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
 
 const NUMBERS = [1, 2, 3];
-const DIRECTIVES = {
+export const DIRECTIVES: Directives = {
   "quorum-peers": NUMBERS.map((number) => `n${number}@10.0.0.${number}:${PORT}`).join(","),
   "quorum-heartbeat-ms": 100,
   "quorum-down-after-ms": 1000,

@@ -5,9 +5,45 @@
  */
 import { checkHeaps, unequalReplica, unlinked } from "../nodes/checks.ts";
 import { SimClient } from "../nodes/client.ts";
-import { inflict, OF_MACHINES, OF_NETWORKS } from "../nodes/faults.ts";
+import {
+  type Fault,
+  type Faults,
+  inflict,
+  nothing,
+  OF_MACHINES,
+  OF_NETWORKS,
+} from "../nodes/faults.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
+
+/** Commands at a bad moment. None of them may cost an acknowledged write. */
+const OF_OPERATORS: Faults = {
+  shutdown(server) {
+    server.ask("SHUTDOWN");
+    return () => {
+      server.kill();
+      server.start();
+    };
+  },
+  "aborted shutdown"(server, { random, time }) {
+    server.askWithin(random.below(10), ["SHUTDOWN", "SAVE"]);
+    server.ask("SHUTDOWN", "ABORT");
+    time.run(1000);
+    if (server.phase === "down") server.start();
+    return nothing;
+  },
+  "full sync": says("DEBUG CHANGE-REPL-ID", "CLIENT KILL TYPE replica"),
+  "swap twice": says("MULTI", "SWAPDB 0 1", "SWAPDB 0 1", "EXEC"),
+  "client pause": says("CLIENT PAUSE 300 WRITE"),
+  reload: says("DEBUG RELOAD"),
+};
+
+function says(...commands: string[]): Fault {
+  return (server) => {
+    for (const command of commands) if (server.ask(...command.split(" ")) === undefined) break;
+    return nothing;
+  };
+}
 
 export function replicationWorld(stage: Stage): void {
   const { random } = stage;
@@ -19,6 +55,8 @@ export function replicationWorld(stage: Stage): void {
     "repl-diskless-sync": random.pick(["yes", "no"]),
     "repl-diskless-load": random.pick(["disabled", "on-empty-db", "swapdb"]),
     "rdb-key-save-delay": random.pick([0, 5000]),
+    "key-load-delay": random.pick([0, 20_000]),
+    save: random.pick(["", "1 1"]),
   };
   const servers = [1, 2, 3].map((number) => new SimServer(stage, number, directives));
   const arrange = (): SimServer => {
@@ -39,7 +77,7 @@ export function replicationWorld(stage: Stage): void {
     (db) => new SimClient(stage, { servers, prefix: `c${db}:`, db, replicas: 0, pauseMs: 80 }),
   );
   const weather = {
-    faults: { ...OF_MACHINES, ...OF_NETWORKS },
+    faults: { ...OF_MACHINES, ...OF_NETWORKS, ...OF_OPERATORS },
     rounds: 3,
     longestMs: random.pick([500, 500, 4000]),
     recover: null,

@@ -59,6 +59,8 @@ export type Session = {
   noEvict: boolean;
   /** It is sent every command that is run: MONITOR. */
   readonly isMonitoring: boolean;
+  /** The connection carries the stream to a replica. */
+  readonly isStream?: boolean;
   /** Its commands come from a log and are run whatever else holds. */
   readonly isApplying: boolean;
   /** Its commands wait while clients are paused. */

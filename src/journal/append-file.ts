@@ -154,6 +154,10 @@ export class AppendFile implements LogReader {
     this.advance();
   }
 
+  get isFailing(): boolean {
+    return this.error !== null;
+  }
+
   /** Bytes of the log that wait for a disk that works. */
   get lag(): number {
     return this.error === null ? this.log.end - this.offset : 0;
@@ -193,6 +197,7 @@ export class AppendFile implements LogReader {
     run((error) => {
       if (this.state === "closed") {
         file?.close();
+        this.turnover?.done();
         return;
       }
       this.state = "idle";
@@ -250,12 +255,13 @@ export class AppendFile implements LogReader {
   }
 
   close(): void {
-    // What is under way closes the file itself.
-    if (this.state === "idle") this.file?.close();
+    // What is under way closes the file and ends the turnover itself: it may be writing a manifest.
+    const isIdle = this.state === "idle";
+    if (isIdle) this.file?.close();
     this.state = "closed";
     this.recover();
     this.file = null;
     for (const { done } of this.waiters.splice(0)) done(null);
-    this.turnover?.done();
+    if (isIdle) this.turnover?.done();
   }
 }

@@ -19,6 +19,7 @@ import { LogTaker } from "./log-taker.ts";
 import type { LogPart } from "./manifest.ts";
 import { saveSnapshot } from "./save-job.ts";
 import { positionOfNote } from "./saved-position.ts";
+import { FLUSHED } from "./snapshot.ts";
 import type { SnapshotFile } from "./snapshot-file.ts";
 import { CANCELLED } from "./snapshot-job.ts";
 
@@ -34,8 +35,8 @@ export class AppendOnly {
   /** Good bytes in the last part that was loaded, and bytes of the parts before it. */
   private lastBytes = 0;
   private earlierBytes = 0;
-  /** The files that the manifest names are all of the dataset. */
-  isComplete = false;
+  /** A full sync has replaced the data of a running log, and the new base is not written yet. */
+  owesBase = false;
   /** Where the server ended that wrote the loaded log, if it said so. */
   position: Position | null = null;
   /** How often the log was stopped, which ends a rewrite that is under way. */
@@ -46,6 +47,11 @@ export class AppendOnly {
     this.parts = parts;
     this.snapshot = snapshot;
     this.files = new LogFiles(parts.disk, parts.context.config);
+  }
+
+  /** The files that the manifest names are all of the dataset. */
+  get isComplete(): boolean {
+    return this.parts.context.files.get("log_whole") !== 0;
   }
 
   /** Loads all parts in their order. */
@@ -68,7 +74,7 @@ export class AppendOnly {
       files.set("loading_since", 0);
       const seconds = ((store.clock.monotonicMs() - began) / 1000).toFixed(3);
       if (problem === null) log("notice", `DB loaded from append only file: ${seconds} seconds`);
-      this.isComplete = problem === null;
+      files.set("log_whole", problem === null ? 1 : 0);
       done(problem);
     };
     next(null);
@@ -118,6 +124,8 @@ export class AppendOnly {
     this.parts.context.files.set("log_on", 1);
     const last = this.files.manifest.increments.at(-1);
     if (!this.isComplete) {
+      // The files of an earlier run stay whole until ours replace them. A bad manifest names none.
+      this.files.read();
       this.rewrite(journal, done);
       return;
     }
@@ -177,8 +185,9 @@ export class AppendOnly {
     const { context, unixSeconds } = this.parts;
     const { config, files, log } = context;
     this.countBytes(journal);
-    if (files.get("rewriting_since") !== 0 || context.isFrozen) return;
-    const hasFailed = files.get("rewrite_failures") > 0;
+    if (files.get("rewriting_since") !== 0 || (context.isFrozen && this.isComplete)) return;
+    // A shutdown waits for the first base.
+    const hasFailed = files.get("rewrite_failures") > 0 && !context.isFrozen;
     if (hasFailed && unixSeconds() - this.triedAt <= RETRY_SECONDS) return;
     const bytes = files.get("log_bytes");
     const base = Math.max(files.get("log_base_bytes"), 1);
@@ -196,14 +205,17 @@ export class AppendOnly {
     const { context, unixSeconds } = this.parts;
     context.files.set("rewriting_since", unixSeconds());
     context.files.set("rewrite_asked", 0);
-    context.files.set("log_begins", this.isComplete ? 0 : 1);
     this.triedAt = unixSeconds();
     const base = this.files.nextBase();
     const part = this.files.nextPart();
     const path = this.files.pathOf(base.name);
     const { stops } = this;
     const stopped = (): string | null => (stops === this.stops ? null : STOPPED);
-    const end: Done = (error) => this.rewritten(journal, path, stopped() ?? error, done);
+    const end: Done = (error) => {
+      this.rewritten(journal, path, stopped() ?? error);
+      this.files.removeUnnamed([base, part]);
+      done(stopped() ?? error);
+    };
     const failure = this.files.makeFolder();
     if (failure !== null) {
       end(failure);
@@ -249,17 +261,20 @@ export class AppendOnly {
     journal.beginPart();
   }
 
-  private rewritten(journal: Journal, path: string, error: string | null, done: Done): void {
+  private rewritten(journal: Journal, path: string, error: string | null): void {
     const { context, disk, unixSeconds } = this.parts;
     const { files, log } = context;
     files.set("rewrite_seconds", unixSeconds() - files.get("rewriting_since"));
     files.set("rewriting_since", 0);
-    files.set("log_begins", 0);
-    if (error !== STOPPED && error !== CANCELLED)
+    const isGivenUp = error === STOPPED || error === CANCELLED || error === FLUSHED;
+    if (error === FLUSHED) files.set("rewrite_asked", 1);
+    if (!isGivenUp)
       files.set("rewrite_failures", error === null ? 0 : files.get("rewrite_failures") + 1);
     if (error === null) {
       files.set("rewrites", files.get("rewrites") + 1);
-      this.isComplete = true;
+      files.set("log_whole", 1);
+      if (this.owesBase && !journal.file?.isFailing) this.failed(null);
+      this.owesBase = false;
       this.earlierBytes = disk.sizeOf(path);
       this.countBytes(journal);
       files.set("log_base_bytes", files.get("log_bytes"));
@@ -268,13 +283,8 @@ export class AppendOnly {
       log("warning", `Background AOF rewrite failed: ${error}`);
       // Without a base it would be no log.
       if (!this.isComplete) journal.closeFile();
-      if (
-        this.files.manifest.base === null ||
-        this.files.pathOf(this.files.manifest.base.name) !== path
-      )
-        disk.remove(path);
+      if (this.owesBase && !isGivenUp && context.replication.primary === null) this.failed(error);
     }
-    done(error);
   }
 
   /** The log is not written any more: what is in it is outdated with the next change. */
@@ -282,7 +292,7 @@ export class AppendOnly {
     this.stops++;
     // The file that failed is given up, so it will never report that it works again.
     if (this.parts.context.files.get("log_failed") !== 0) this.failed(null);
-    this.isComplete = false;
+    this.parts.context.files.set("log_whole", 0);
     this.parts.context.files.set("log_on", 0);
   }
 }

@@ -148,6 +148,13 @@ export class LogFiles {
     });
   }
 
+  /** Removes the files of a rewrite that the manifest has not come to name. */
+  removeUnnamed(made: readonly LogPart[]): void {
+    for (const { name } of made) {
+      if (!this.parts.some((part) => part.name === name)) this.disk.remove(this.pathOf(name));
+    }
+  }
+
   makeFolder(): string | null {
     return this.disk.makeFolder(this.folder);
   }

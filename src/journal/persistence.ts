@@ -20,6 +20,7 @@ import { SnapshotFile } from "./snapshot-file.ts";
 
 /** How often a thread looks whether another one has written the log to its end. */
 const POLL_MS = 2;
+const NO_BASE = "the append-only file has no base";
 
 export class FilePersistence implements Persistence {
   /** Called when `log_synced` has changed. */
@@ -49,12 +50,16 @@ export class FilePersistence implements Persistence {
     this.appendOnly = new AppendOnly(this.parts, this.snapshot);
   }
 
-  load(done: Done): void {
+  load(done: Done, prepare: () => void = () => {}): void {
     const { context, settings } = this.parts;
     const isLogged = context.config.flag("appendonly");
+    context.gate.hold(LOADING, true);
+    settings.careChanged();
     const end: Done = (problem) => {
-      const isLoading = (context.gate.reasons & LOADING) !== 0;
-      if (problem === null && isLoading) settings.setReason(LOADING, false);
+      if (problem === null) {
+        prepare();
+        settings.setReason(LOADING, false);
+      }
       done(problem);
     };
     const loaded: Done = (problem) => {
@@ -186,13 +191,30 @@ export class FilePersistence implements Persistence {
     else this.journal.flush(done);
   }
 
-  /** All data was replaced: the log begins anew, and so does its file. */
-  restartLog(journal: Journal, offset: number): void {
-    journal.closeFile();
-    journal.log.restart(offset);
+  /** A full sync removes all data. The files stay as they are until `refilled`. */
+  emptied(): void {
+    this.parts.context.files.set("emptied", 1);
+    this.journal?.closeFile();
     if (this.isLogging) this.appendOnly.stopped();
     this.showSynced();
     this.isLogging = false;
+  }
+
+  /** What the store holds is the dataset again: the primary's, or nothing after a promotion. */
+  refilled(): void {
+    const { config, files } = this.parts.context;
+    if (files.get("emptied") === 0) return;
+    files.set("emptied", 0);
+    this.appendOnly.owesBase = config.flag("appendonly");
+    this.tickLog();
+  }
+
+  /** `syncLog` for a client, to whom a synced part is worth nothing without its base. */
+  syncWrites(done: Done): void {
+    if (this.appendOnly.owesBase && this.parts.context.replication.primary === null) {
+      this.tickLog();
+      done(NO_BASE);
+    } else this.syncLog(done);
   }
 
   attach(ring: SharedArrayBuffer | null, thread: number): void {
@@ -267,6 +289,8 @@ export class FilePersistence implements Persistence {
         return;
       }
       if (empties) emptyStore(context);
+      // The log and the replicas must be told when a key expires, so the load drops none.
+      context.store.setApplying(this.ring !== null || context.keepsKeys);
       this.snapshot.load(opened.file, atOnce, failed);
     };
     if (isBlocking) locked(run, () => done(problem));
@@ -282,13 +306,20 @@ export class FilePersistence implements Persistence {
   }
 
   tick(): void {
-    const { config, files } = this.parts.context;
+    if (this.parts.context.files.get("emptied") !== 0) return;
     this.snapshot.tick();
+    this.tickLog();
+  }
+
+  private tickLog(): void {
+    const { config, files } = this.parts.context;
     this.showSynced();
     const isLogged = config.flag("appendonly");
     const { isLogging, journal } = this;
+    this.appendOnly.owesBase &&= isLogged;
     if (isLogged && !isLogging) {
-      if (files.get("rewriting_since") === 0) this.beginLog(() => {});
+      // The last log may still be on its way to the disk.
+      if (files.get("rewriting_since") === 0 && !journal?.file) this.beginLog(() => {});
     } else if (journal !== null && isLogging) {
       if (!isLogged) this.endLog(journal);
       else {
@@ -302,7 +333,8 @@ export class FilePersistence implements Persistence {
 
   private endLog(journal: Journal): void {
     this.isLogging = false;
-    if (this.isReplicated) journal.flush(() => journal.closeFile());
+    const { file } = journal;
+    if (this.isReplicated) journal.flush(() => journal.file === file && journal.closeFile());
     else this.endJournal(journal);
     this.appendOnly.stopped();
   }
@@ -341,16 +373,20 @@ export class FilePersistence implements Persistence {
 
   prepareEnd({ saves, forces, isNow }: EndOptions, done: Done): void {
     const { after, context, isBlocking, settings } = this.parts;
-    const isWanted =
-      saves === "save" || (saves === "as-configured" && context.config.text("save") !== "");
+    const { config, files, gate } = context;
+    const failures = files.get("rewrite_failures");
+    // Half a dataset must not replace the files.
+    const hasData = (): boolean => (gate.reasons & LOADING) === 0 && files.get("emptied") === 0;
+    const isWanted = saves === "save" || (saves === "as-configured" && config.text("save") !== "");
     settings.freeze(true);
     const end: Done = (error) => {
       if (!context.isFrozen) {
         done("the shutdown was aborted");
         return;
       }
-      if (error === null && !forces && !isBlocking && context.files.get("log_begins") !== 0) {
-        after(POLL_MS, () => end(null));
+      const lacksBase = config.flag("appendonly") && !this.appendOnly.isComplete && hasData();
+      if (error === null && !forces && !isBlocking && lacksBase) {
+        after(POLL_MS, () => end(files.get("rewrite_failures") > failures ? NO_BASE : null));
         return;
       }
       if (error === null || forces) {
@@ -363,8 +399,7 @@ export class FilePersistence implements Persistence {
       done(error);
     };
     const save = (position: Position | null): void => {
-      // Half a dataset must not replace the file.
-      if (!isWanted || !context.isFrozen || (context.gate.reasons & LOADING) !== 0) {
+      if (!isWanted || !context.isFrozen || !hasData()) {
         end(null);
         return;
       }

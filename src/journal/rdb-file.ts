@@ -6,7 +6,13 @@ import type { Database } from "../keyspace/database.ts";
 import { emptyDatabase } from "../keyspace/flush.ts";
 import type { Store } from "../keyspace/store.ts";
 import { SLOTS } from "../limits.ts";
-import { writeFact, writeFileEnd, writeFileHead, writeLibrary } from "../rdb/file.ts";
+import {
+  RdbFileReader,
+  writeFact,
+  writeFileEnd,
+  writeFileHead,
+  writeLibrary,
+} from "../rdb/file.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { FileTaker } from "./file-feed.ts";
@@ -67,7 +73,8 @@ export class NewRdbFile {
     });
   }
 
-  finish(done: Done): void {
+  /** `objection` is asked last: during a slow sync a newer snapshot may have taken the place. */
+  finish(done: Done, objection: () => string | null = () => null): void {
     const { disk, file, path, temporary } = this;
     writeFileEnd(this.writer);
     this.flush((notWritten) => {
@@ -77,8 +84,9 @@ export class NewRdbFile {
       }
       file.sync((notSynced) => {
         this.close();
-        if (notSynced === null) disk.rename(temporary, path, done);
-        else done(notSynced);
+        const problem = notSynced ?? objection();
+        if (problem === null) disk.rename(temporary, path, done);
+        else done(problem);
       });
     });
   }
@@ -101,11 +109,19 @@ export function loadLibrary(context: ThreadContext, code: Uint8Array): string | 
   return "error" in loaded ? `a library of functions: ${loaded.error}` : null;
 }
 
+function isLoadable(bytes: Uint8Array, view: DataView, length: number): boolean {
+  const head = new RdbFileReader();
+  head.open(bytes, view, 0, length);
+  return head.next() !== "bad" && head.taken > 0;
+}
+
 /** Takes a snapshot from its file, with all locks given back between the pieces. */
 export class RdbTaker implements FileTaker {
   readonly loader: RdbLoader;
   /** Bytes that are loaded. */
   taken = 0;
+  /** Called once the head of the file has shown a version that can be loaded. */
+  beforeKeys: ((goOn: () => void) => void) | null = null;
   private readonly locked: Locked;
   private readonly parts: FileParts;
   private readonly delay: KeyDelay;
@@ -126,6 +142,12 @@ export class RdbTaker implements FileTaker {
   }
 
   take(bytes: Uint8Array, view: DataView, length: number, next: (taken: number) => void): void {
+    const { beforeKeys } = this;
+    if (beforeKeys !== null && this.problem === "" && isLoadable(bytes, view, length)) {
+      this.beforeKeys = null;
+      beforeKeys(() => this.take(bytes, view, length, next));
+      return;
+    }
     let taken = 0;
     const load = (): void => {
       taken = this.loader.take(bytes, view, 0, length);

@@ -4,7 +4,7 @@ import { ALL_KEYS, type KeyChoice } from "../keyspace/key-choice.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import type { FileParts } from "./file-parts.ts";
 import { beginRdb, NewRdbFile, newRdbWriter } from "./rdb-file.ts";
-import { SnapshotJob } from "./snapshot-job.ts";
+import { CANCELLED, SnapshotJob } from "./snapshot-job.ts";
 
 /** Bytes that are written at once. */
 const PIECE_BYTES = 1 << 17;
@@ -36,6 +36,7 @@ export function saveSnapshot(parts: FileParts, plan: SavePlan): void {
     if (error !== null) file.giveUp();
     done(error);
   };
+  const objection = (): string | null => (isWanted() ? null : CANCELLED);
   new SnapshotJob(parts, {
     choice,
     isWanted,
@@ -46,6 +47,6 @@ export function saveSnapshot(parts: FileParts, plan: SavePlan): void {
       plan.begun(writer);
     },
     flush: (flushed) => file.flush(flushed),
-    done: (error) => (error === null ? file.finish(end) : end(error)),
+    done: (error) => (error === null ? file.finish(end, objection) : end(error)),
   }).begin();
 }

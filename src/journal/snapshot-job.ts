@@ -58,7 +58,10 @@ export class SnapshotJob {
 
   begin(): void {
     const { after, context, locked } = this.parts;
-    const isFree = (): boolean => context.store.control[H_SNAPSHOT] === SNAPSHOT_NONE;
+    const { files, store } = context;
+    const isHalfLoaded = (): boolean =>
+      files.get("emptied") !== 0 && files.get("loading_since") !== 0;
+    const isFree = (): boolean => store.control[H_SNAPSHOT] === SNAPSHOT_NONE && !isHalfLoaded();
     const start = (): void => {
       if (!isFree()) return;
       this.snapshot.begin(this.keptMax());

@@ -30,6 +30,8 @@ import { KeyArgs } from "./key-args.ts";
 import { defaultThresholds, type Thresholds } from "./thresholds.ts";
 import { type ReadyKey, Waiters } from "./waiters.ts";
 
+const BULK_MAX: number = 512 << 20;
+
 const SLOT_BITS = 14;
 /** Expiring keys of a shard and database up to which the expiry walk is exact to its tick. */
 export const EXACT_KEYS_MAX = 256;
@@ -151,8 +153,8 @@ export class StoreContext {
   isArriving: ((slot: number) => boolean) | null = null;
   /** The running command is a cluster client's, for whom there is no database but 0. */
   isInCluster = false;
-  /** Longest string that APPEND and SETRANGE may make: `proto-max-bulk-len`. */
-  bulkMax: number = 512 * 1024 * 1024;
+  /** `proto-max-bulk-len`. */
+  clientBulkMax: number = BULK_MAX;
   readonly thresholds: Thresholds = defaultThresholds();
   /** How DUMP writes: `rdbcompression` and `rdb-write-version`. */
   rdbCompression = true;
@@ -227,6 +229,11 @@ export class StoreContext {
   setApplying(isApplying: boolean): void {
     this.isApplying = isApplying;
     this.setTime(this.clock.unixMs);
+  }
+
+  /** Longest string that a command may make. A lowered limit does not undo what a log holds. */
+  get bulkMax(): number {
+    return this.isApplying ? Math.max(this.clientBulkMax, BULK_MAX) : this.clientBulkMax;
   }
 
   /** Like `now`, but also while a log is applied: for times that are stored, not compared. */

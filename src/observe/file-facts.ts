@@ -8,6 +8,8 @@ const NAMES = [
   "loading_since",
   /** 1 while clients read the old data meanwhile. */
   "loading_beside",
+  /** 1 while a full sync has removed the old data and not brought the new. The files keep the old. */
+  "emptied",
   "loading_bytes",
   "loaded_bytes",
   "loaded_keys",
@@ -28,8 +30,8 @@ const NAMES = [
   "saves",
   /** 1 while changes go to an append-only file. */
   "log_on",
-  /** 1 while its first base is written, without which the files do not hold the dataset. */
-  "log_begins",
+  /** 1 once it has a base, without which its files do not hold the dataset. */
+  "log_whole",
   /** 1 while that cannot be written. */
   "log_failed",
   /** 1 while a thread waits until all that was logged is on the disk. */

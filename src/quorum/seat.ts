@@ -158,12 +158,12 @@ export class Seat implements ElectionHost {
   /** Gives the data an order and notes how far it is then. */
   order(order: DataOrder, done: (holding: Holding) => void = () => {}): void {
     this.parts.order(order, (holding) => {
-      const { generation, isTorn, offset } = holding;
+      const { generation, hasOldFiles, isTorn, offset } = holding;
       const isGone = isTorn || order.kind === "drop";
       this.isTorn = isTorn;
       if (generation > 0 || isGone) this.isRestored = false;
       if (!this.isRestored) this.known = generation > 0 ? { generation, offset } : NOTHING;
-      if ((generation > 0 || isGone) && generation !== this.saved.generation) {
+      if ((generation > 0 || isGone) && !hasOldFiles && generation !== this.saved.generation) {
         this.keep({ generation, hasLed: holding.origin !== null }, () => {});
       }
       done(holding);

@@ -66,7 +66,10 @@ export class Follower implements UpstreamHost {
 
   /** The database of the stream while it comes, else -1. */
   get database(): number {
-    return this.place === null ? -1 : (this.applier?.database ?? this.lastDatabase);
+    if (this.place === null) return -1;
+    return this.state === "sync"
+      ? this.lastDatabase
+      : (this.applier?.database ?? this.lastDatabase);
   }
 
   private get nowMs(): number {
@@ -75,6 +78,11 @@ export class Follower implements UpstreamHost {
 
   private get isLoading(): boolean {
     return this.parts.context.files.get("loading_since") !== 0;
+  }
+
+  /** A snapshot is on its way, perhaps from a dead primary, and the old data is still there. */
+  get mayBreakOff(): boolean {
+    return this.loader?.isReceived === false && this.parts.context.files.get("emptied") === 0;
   }
 
   begin(place: Place): void {
@@ -164,6 +172,8 @@ export class Follower implements UpstreamHost {
   }
 
   lost(reason: string): void {
+    // A whole snapshot may be the last copy of the data, so its load goes on without the link.
+    if (this.loader?.isReceived) return;
     const { config, log } = this.parts.context;
     log("warning", reason);
     this.close();
@@ -245,13 +255,15 @@ export class Follower implements UpstreamHost {
       done: (error, database) => {
         this.loader = null;
         if (error !== null) {
-          upstream.fail(`Failed trying to load the MASTER synchronization DB: ${error}`);
+          this.lost(`Failed trying to load the MASTER synchronization DB: ${error}`);
           return;
         }
+        this.lastDatabase = database;
         this.host.replaced(id, offset);
         log("notice", "MASTER <-> REPLICA sync: Finished with success");
         upstream.pause(false);
         this.goOn(database);
+        if (this.upstream?.isOver) this.lost("Connection with master lost.");
       },
     });
   }
@@ -296,7 +308,6 @@ export class Follower implements UpstreamHost {
   }
 
   private timedOut(): void {
-    if (this.loader?.isReceived) return;
     const isLinked = this.state === "sync" || this.state === "connected";
     this.lost(
       isLinked

@@ -126,6 +126,7 @@ export class Keeper {
       renamed: (id) => this.renameHistory(id),
       emptied: () => {
         this.primary.closeAll();
+        persistence.emptied();
         this.changeHistory({
           id: newHistoryId(context.random),
           previousId: NO_ID,
@@ -133,9 +134,10 @@ export class Keeper {
         });
       },
       replaced: (id, offset) => {
-        this.persistence.restartLog(this.openJournal(), offset);
+        this.openJournal().log.restart(offset);
         this.watcher!.show();
         this.changeHistory({ id });
+        persistence.refilled();
       },
     });
     this.answerOthers();
@@ -148,7 +150,9 @@ export class Keeper {
     const { after, answerer, context, soon } = this.parts;
     const { persistence } = this;
     const sync = (done: () => void): void =>
-      persistence.syncLog((error) => (error === null ? done() : after(RETRY_MS, () => sync(done))));
+      persistence.syncWrites((error) =>
+        error === null ? done() : after(RETRY_MS, () => sync(done)),
+      );
     answerer.on(SYNC, (_, answer) => sync(() => answer(null)));
     answerer.on(RELOAD_LOG, (_, answer) => persistence.reloadLog(answer));
     answerer.on(SETTLE, (waitMs, answer) => this.settle(waitMs, answer));
@@ -171,7 +175,8 @@ export class Keeper {
   }
 
   private obey(): void {
-    if ((this.parts.context.gate.reasons & LOADING) !== 0) return;
+    const isLoading = (this.parts.context.gate.reasons & LOADING) !== 0;
+    if (isLoading && !this.follower.mayBreakOff) return;
     for (const order of this.orders.splice(0)) order();
   }
 
@@ -183,7 +188,7 @@ export class Keeper {
       this.changeHistory({ previousId: position.id, previousEnd: position.offset + 1 });
       this.follower.restored = position;
     }
-    this.obey();
+    for (const order of this.orders.splice(0)) order();
   }
 
   private settle(waitMs: number | null, done: (position: Position | null) => void): void {
@@ -348,6 +353,7 @@ export class Keeper {
     settings.setJournal(journal.ring, context.thread);
     settings.publishConfig([{ name: "replicaof", text: "" }]);
     this.changeHistory({ primary: null });
+    this.persistence.refilled();
     context.log("notice", "MASTER MODE enabled");
   }
 

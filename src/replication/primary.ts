@@ -86,7 +86,11 @@ export class Primary {
     replica.tookMs = this.nowMs;
     this.replicas.set(client.id, replica);
     context.replicationFacts.heard(row, 0, -1, unixMs);
-    client.beginStream({ drained: () => this.drained(replica), closed: () => this.gone(replica) });
+    client.beginStream({
+      drained: () => this.drained(replica),
+      heard: () => this.hear(replica, 0, -1),
+      closed: () => this.gone(replica),
+    });
     if (goesOn) {
       this.goOn(replica, wanted.offset);
       return null;
@@ -213,7 +217,7 @@ export class Primary {
     replica.transfer = null;
     if (replica.options.wantsSnapshotOnly) {
       context.log("notice", `Replica ${replica.name} wanted a snapshot only, and has it`);
-      replica.client.closeAfterReply();
+      replica.client.end();
       return;
     }
     replica.state = "online";

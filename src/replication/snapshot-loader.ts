@@ -40,6 +40,7 @@ export class SnapshotLoader {
   private readonly libraries: Uint8Array[] = [];
   private database = 0;
   private isStopped = false;
+  private hasEmptied = false;
   /** The last key is loaded, and the mark behind it has not come yet. */
   private awaitsMark = false;
 
@@ -122,17 +123,18 @@ export class SnapshotLoader {
         run();
         store.setApplying(false);
       }, after);
-    const feed = (): void =>
-      void new FileFeed(file, new RdbTaker(parts, this.loader, locked), (error) => {
-        if (error === null && !this.isReceived) this.awaitsMark = true;
-        else this.end(error);
-      });
-    if (this.staged.length > 0) {
-      feed();
-      return;
-    }
+    const taker = new RdbTaker(parts, this.loader, locked);
+    if (this.staged.length === 0) taker.beforeKeys = (goOn) => this.empty(goOn);
+    new FileFeed(file, taker, (error) => {
+      if (error === null && !this.isReceived) this.awaitsMark = true;
+      else this.end(error);
+    });
+  }
+
+  private empty(done: () => void): void {
+    this.hasEmptied = true;
     this.host.emptied();
-    parts.locked(() => emptyStore(context), feed);
+    this.parts.locked(() => emptyStore(this.parts.context), done);
   }
 
   private showLoading(isOn: boolean): void {
@@ -184,6 +186,6 @@ export class SnapshotLoader {
   private discard(): void {
     this.loader.release();
     for (const db of this.staged) emptyDatabase(db);
-    if (this.staged.length === 0) emptyStore(this.parts.context);
+    if (this.hasEmptied) emptyStore(this.parts.context);
   }
 }

@@ -67,9 +67,10 @@ export class SnapshotReceiver {
   }
 
   private write(): void {
-    if (this.isWriting || this.state === "over") return;
-    const piece = this.waiting.shift();
+    if (this.state === "over") return;
     this.pause(this.waitingBytes > WAITING_MOST);
+    if (this.isWriting) return;
+    const piece = this.waiting.shift();
     if (piece === undefined) {
       if (this.state === "complete") this.end(null);
       return;

@@ -41,7 +41,7 @@ export class Upstream implements LinkHandler {
   }
 
   private send(bytes: Uint8Array): void {
-    this.link.write(bytes, 0, bytes.length);
+    if (!this.isOver) this.link.write(bytes, 0, bytes.length);
   }
 
   onData(chunk: Uint8Array, length: number): void {
@@ -58,7 +58,7 @@ export class Upstream implements LinkHandler {
     }
   }
 
-  private get isOver(): boolean {
+  get isOver(): boolean {
     return this.stage === "over";
   }
 
@@ -142,6 +142,7 @@ export class Upstream implements LinkHandler {
 
   /** Stops reading, or goes on. */
   pause(isOn: boolean): void {
+    if (this.isOver) return;
     if (isOn) this.link.pause();
     else this.link.resume();
   }

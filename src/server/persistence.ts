@@ -10,9 +10,9 @@ import type { DispatchLocks } from "./dispatch/shard-locks.ts";
 export type Persistence = PersistenceHost & {
   /**
    * Loads the dataset that was saved last and calls back with null, or with the reason why the
-   * server must not start. Clients are answered -LOADING meanwhile.
+   * server must not start. Clients are answered -LOADING meanwhile, and during `prepare`.
    */
-  load(done: (problem: string | null) => void): void;
+  load(done: (problem: string | null) => void, prepare?: () => void): void;
   /** Many times a second, on one thread: what is due by the clock. */
   tick(): void;
   /** Changes go to this ring from now on, which a thread reads; null: to none. */

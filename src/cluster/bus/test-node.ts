@@ -81,7 +81,7 @@ export class TestNode implements ClusterHost {
   }
 
   isReplicating(): boolean {
-    return false;
+    return this.follows?.crashedMs === 0;
   }
 
   primarySilenceMs(): number {

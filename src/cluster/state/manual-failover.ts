@@ -77,7 +77,9 @@ export class ManualFailover {
 
   /** On a replica: looks whether it has. */
   progress(): void {
-    const hasAll = this.#view.host.replicationOffset() === this.#primaryOffset;
+    const { host } = this.#view;
+    // Before the first sync the offset is of another history, and 0 like that of a quiet primary.
+    const hasAll = host.isReplicating() && host.replicationOffset() === this.#primaryOffset;
     if (this.isCatchingUp && hasAll) this.#phase = "standing";
   }
 

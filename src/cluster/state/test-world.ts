@@ -314,7 +314,8 @@ export class SimNode implements ClusterHost {
   }
 
   isReplicating(): boolean {
-    return false;
+    const { primary } = this.state.view.myself;
+    return this.world.nodes.some((node) => node.isRunning && node.id === primary?.id);
   }
 
   primarySilenceMs(): number {

@@ -136,7 +136,7 @@ test("no string grows past proto-max-bulk-len, and nothing is allocated to find 
   assert.equal(t.call("SETRANGE", "k", "536870912", "x"), tooLong);
   assert.equal(t.call("SETRANGE", "none", "536870912", "x"), tooLong);
   assert.equal(t.call("SETRANGE", "none", "9223372036854775807", "x"), tooLong);
-  t.store.bulkMax = 15;
+  t.store.clientBulkMax = 15;
   assert.equal(t.call("APPEND", "k", "123456"), tooLong);
   assert.equal(t.heap.allocations, allocations);
   assert.equal(t.call("APPEND", "k", "12345"), integer(15));
@@ -148,7 +148,7 @@ test("no string grows past proto-max-bulk-len, and nothing is allocated to find 
 
 test("a string beyond 32 bits, where proto-max-bulk-len allows one, is out of memory", () => {
   const t = store();
-  t.store.bulkMax = 2 ** 40;
+  t.store.clientBulkMax = 2 ** 40;
   t.call("SET", "k", "value");
   t.takeEvents();
   for (const offset of [2 ** 30, 2 ** 31, 2 ** 32 - 4, 2 ** 32, 2 ** 33 + 5]) {

@@ -93,9 +93,9 @@ test("LCS names what is wrong with its options, and what is too long", () => {
       error("ERR If you want both the length and indexes, please just use IDX."),
     ],
   );
-  t.store.bulkMax = 9 * 10 * 4;
+  t.store.clientBulkMax = 9 * 10 * 4;
   assert.equal(t.call("LCS", "a", "b", "LEN"), integer(6));
-  t.store.bulkMax--;
+  t.store.clientBulkMax--;
   assert.equal(
     t.call("LCS", "a", "b", "LEN"),
     error("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len"),

@@ -246,6 +246,7 @@ export class StoreNode {
     if (
       problem === null &&
       isLast &&
+      context.files.get("emptied") === 0 &&
       config.text("dbfilename") !== "" &&
       config.text("save") !== ""
     ) {

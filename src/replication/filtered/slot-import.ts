@@ -86,6 +86,8 @@ export class SlotImport {
       if (this.answer !== answer) return;
       const isFlushed = Atomics.load(context.store.control, H_FLUSHES) !== this.flushes;
       if (isFlushed) this.end("this node was flushed");
+      // The last snapshot has begun without the keys.
+      else if (context.isFrozen) this.end("this node is shutting down");
       else this.end(replica.position?.id === order.id ? null : "the source's data was replaced");
     };
     replica.whenAt(order.offset, () => {

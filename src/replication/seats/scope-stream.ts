@@ -67,7 +67,7 @@ export class ScopeStream implements SeatStream {
     const { role } = this;
     const { keys, bytes } = role.kind === "following" ? role.replica : { keys: 0, bytes: 0 };
     const origin = role.kind === "leading" ? role.origin : null;
-    return { ...this.position, origin, isTorn: this.isTorn, keys, bytes };
+    return { ...this.position, origin, isTorn: this.isTorn, hasOldFiles: false, keys, bytes };
   }
 
   settle(done: () => void): void {

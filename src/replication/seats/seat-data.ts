@@ -37,6 +37,8 @@ export type Holding = Position & {
   readonly origin: Origin | null;
   /** A copy has replaced some of the keys and is not finished. */
   readonly isTorn: boolean;
+  /** The append-only files still hold what was there before the last copy. */
+  readonly hasOldFiles: boolean;
   /** What has arrived of the last copy. */
   readonly keys: number;
   readonly bytes: number;

@@ -31,8 +31,10 @@ export class WholeStream implements SeatStream {
   }
 
   holding(): Holding {
-    const origin = this.parts.context.replication.primary === null ? this.origin : null;
-    return { ...this.position(), origin, isTorn: false, keys: 0, bytes: 0 };
+    const { config, files, replication } = this.parts.context;
+    const hasOldFiles = config.flag("appendonly") && files.get("log_whole") === 0;
+    const origin = replication.primary === null ? this.origin : null;
+    return { ...this.position(), origin, hasOldFiles, isTorn: false, keys: 0, bytes: 0 };
   }
 
   settle(done: () => void): void {

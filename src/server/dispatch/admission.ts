@@ -35,7 +35,7 @@ import type { DispatchLocks } from "./shard-locks.ts";
 /** The command is to run: no outcome yet. */
 export const PASSED = -1;
 
-/** Commands of the keyspace, which a session that monitors may not use. */
+/** Commands of the keyspace, which a session that monitors or replicates may not use. */
 const FLAGS_KEYSPACE: number = FLAG_WRITE | FLAG_READONLY | FLAG_MAY_REPLICATE;
 
 const RUN_AT_ONCE: ReadonlySet<string> = new Set([
@@ -91,7 +91,7 @@ export class Admission {
       this.refuseUser(session, command, reply, forbidden);
       return DONE;
     }
-    if (session.isMonitoring && (flagBits & FLAGS_KEYSPACE) !== 0) {
+    if ((session.isMonitoring || session.isStream) && (flagBits & FLAGS_KEYSPACE) !== 0) {
       host.refuseNested(command, reply, "ERR Replica can't interact with the keyspace");
       return DONE;
     }

@@ -96,6 +96,8 @@ export class MemoryGate {
   isPaused = false;
   /** Changes to followed scopes pass whatever the limit: only their writers can evict them. */
   admitsApplied = false;
+  /** The commands of this server's log or of its primary have happened, so none is refused. */
+  obeysApplied = false;
   private readonly store: Store;
   private readonly control: Int32Array;
   private readonly clock: Clock;
@@ -211,7 +213,7 @@ export class MemoryGate {
    * nothing to evict the command may still be one that needs no memory.
    */
   admitArgument(bytes: number): number {
-    if (bytes > this.limit) return REFUSED;
+    if (bytes > this.limit && !(this.obeysApplied && this.store.isApplying)) return REFUSED;
     this.release();
     // Chunks for it are made with it, since its spans must be neighbours.
     const { pool } = this.store.heap;
@@ -269,8 +271,7 @@ export class MemoryGate {
     const { heap, shards } = this.store;
     const now = this.clock.monotonicMs();
     const used = this.used();
-    const isRecent = now - this.trimmedMs < TRIM_PAUSE_MS;
-    if (isRecent && used > this.trimmedUsed - RESERVE_BYTES) return;
+    if (now - this.trimmedMs < TRIM_PAUSE_MS && used > this.trimmedUsed - RESERVE_BYTES) return;
     this.trimmedMs = now;
     this.trimmedUsed = used;
     for (let shard = 0; shard < shards; shard++) {
@@ -301,6 +302,7 @@ export class MemoryGate {
     this.allowance = 0;
     const isNear = room + this.band >= 0;
     if (outcome === NOTHING_TO_EVICT) {
+      if (this.obeysApplied && this.store.isApplying) return ADMITTED;
       if (isNear && this.taken() <= this.limit) return ADMITTED;
       this.release();
       return REFUSED;
@@ -414,7 +416,8 @@ export class MemoryGate {
   }
 
   private sweeps(): boolean {
-    if (this.sweep.isDone) return false;
+    // Time stands still while a log is applied, so a sweep would never be done.
+    if (this.sweep.isDone || this.store.isApplying) return false;
     this.sweep.step();
     return true;
   }

@@ -151,6 +151,13 @@ export class ClientSession
   }
 
   requestDone(reply: Reply, mark: number): boolean {
+    if (this.isStream && reply.length > mark) {
+      // The replica would take the reply for a part of the stream.
+      this.server.log("warning", `Closing a replica that asked for a reply: ${this.describe()}`);
+      this.destroy();
+      return false;
+    }
+    this.streamEvents?.heard?.();
     if (this.waitsFor !== "nothing") return false;
     const { replies } = this;
     if (replies.isMuted && !this.hasPushed) reply.truncate(mark);

@@ -149,7 +149,12 @@ export abstract class SessionStatus extends SessionState {
     const mayAll = user.isFree && isAuthenticated;
     const isTracking = this.tracking !== null;
     this.isSpecial =
-      !mayAll || isTracking || this.isAsking || transaction.isOpen || !subscriptions.isEmpty;
+      !mayAll ||
+      isTracking ||
+      this.isAsking ||
+      transaction.isOpen ||
+      !subscriptions.isEmpty ||
+      this.isStream;
     this.shown.publishCounts();
     if (!this.isRunning) return;
     this.host.dispatcher.careFor(this.isSpecial);
@@ -170,7 +175,8 @@ export abstract class SessionStatus extends SessionState {
 
   protected findAfterRequestWork(): void {
     const { isMonitoring, replies, waitsFor } = this;
-    this.hasAfterRequestWork = waitsFor !== "nothing" || isMonitoring || replies.isUnusual;
+    this.hasAfterRequestWork =
+      waitsFor !== "nothing" || isMonitoring || replies.isUnusual || this.isStream;
   }
 
   publish(): void {
@@ -206,7 +212,7 @@ export abstract class SessionStatus extends SessionState {
   }
 
   send(bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.isClosing || this.phase === "linkGone") return true;
+    if (this.isClosing || this.phase === "linkGone" || this.isStream) return true;
     this.server.countFor(this.ownerPort);
     const isFree = this.output.push(bytes, start, end);
     this.lastUseMs = this.server.store.clock.unixMs;
@@ -224,7 +230,14 @@ export abstract class SessionStatus extends SessionState {
   beginStream(events: StreamEvents, kind: number = CLASS_REPLICA): void {
     this.streamEvents = events;
     this.kind = kind;
+    this.isPausable = false;
+    this.careChanged();
+    this.findAfterRequestWork();
     this.publish();
+  }
+
+  get isStream(): boolean {
+    return this.streamEvents !== null;
   }
 
   stream(bytes: Uint8Array, start: number, end: number): void {

@@ -2,7 +2,7 @@
 import type { SessionUser } from "../../commands/server/host.ts";
 import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
 
-/** A connection that has become a stream to a replica. It still takes requests. */
+/** A connection that has become a stream to a replica. It still takes requests without a reply. */
 export type StreamClient = {
   readonly id: number;
   readonly remote: string;
@@ -23,7 +23,7 @@ export type StreamClient = {
   /** Closes it: it takes too little of what it must get. */
   closeForLoss(): void;
   /** Closes once all is sent. */
-  closeAfterReply(): void;
+  end(): void;
   login(user: SessionUser): void;
   destroy(): void;
 };
@@ -31,5 +31,7 @@ export type StreamClient = {
 export type StreamEvents = {
   /** All that was sent is on its way. */
   drained(): void;
+  /** A request has come, if only the empty line of a replica that is loading. */
+  heard?(): void;
   closed(): void;
 };

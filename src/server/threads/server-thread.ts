@@ -316,12 +316,8 @@ export class ServerThread {
     }
     this.settings.apply({ kind: "reason", reason: LOADING, on: true, text: "" });
     if (this.context.thread !== JOURNAL_THREAD) return;
-    this.host.soon(() =>
-      this.persistence.load((problem) => {
-        if (problem === null) this.replication.begin();
-        loaded(problem);
-      }),
-    );
+    // No thread may take a write before the server has its role, and a journal for its replicas.
+    this.host.soon(() => this.persistence.load(loaded, () => this.replication.begin()));
   }
 
   /** Takes a new connection; its handler, or null when it was refused. */

@@ -19,7 +19,7 @@ import { KeyEvents } from "../../pubsub/key-events.ts";
 import { slotsIn } from "../../topology/slot-ranges.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
-import { AGING, BUSY, NO_REPLICAS, READONLY, STALE } from "../dispatch/gate.ts";
+import { AGING, BUSY, LOADING, NO_REPLICAS, READONLY, STALE } from "../dispatch/gate.ts";
 import type { SessionRegistry } from "../session/registry.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { Housekeeping } from "./housekeeping.ts";
@@ -190,7 +190,7 @@ export class ThreadSettings implements SettingsHost {
     // The handle that kept an embedded store's journal has synced it and closed.
     if (hasSynced && !context.syncsReplies && context.store.effects === null)
       context.services.replication.releaseSyncs();
-    store.bulkMax = config.bulkMax;
+    store.clientBulkMax = config.bulkMax;
     readThresholds(config, store.thresholds);
     const { channels } = this.parts;
     const wanted = config.text("notify-keyspace-events");
@@ -232,10 +232,13 @@ export class ThreadSettings implements SettingsHost {
     if (isReplica) context.store.ownKeys ??= new OwnKeys(context.store, dispatcher.locks);
     else context.store.ownKeys = null;
     if (!pause.isOn) context.store.isHiding = context.keepsKeys;
+    const isLoading = (context.gate.reasons & LOADING) !== 0;
+    dispatcher.memory.obeysApplied = isReplica || isLoading || context.seats !== null;
     // Calls of an embedded store go on in a pause, so their limit does too.
     dispatcher.memory.isPaused =
       (pause.isOn && host.isBlocking !== true) ||
       pause.isFailingOver ||
+      isLoading ||
       (isReplica && context.config.flag("replica-ignore-maxmemory"));
     registry.hasTurnHooks = monitors.isOn || clientMemory.isLimited;
   }
