@@ -34,6 +34,7 @@ import {
   type ThreadView,
   viewShared,
 } from "../server/threads/shared-state.ts";
+import type { Standing } from "../server/threads/standing.ts";
 import type { TopologyNode } from "../topology/slot-map.ts";
 
 export type FigureSource = {
@@ -46,6 +47,7 @@ export type FigureSource = {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly startedMs: number;
+  readonly standing: Standing;
   /** Next chunk that a thread made or dropped, or null. */
   nextChunk(): ChunkMessage | null;
   /** Null without shard owners, and before everything is bound. */
@@ -166,6 +168,14 @@ export class Figures {
     if ((commandStats[0]?.trackedCalls(command) ?? 0) === 0) return null;
     const histogram = latencyHistograms.of(command);
     return histogram.total === 0 ? null : histogram;
+  }
+
+  get files(): ThreadView["files"] {
+    return this.view.files;
+  }
+
+  get replicationFacts(): ThreadView["replicationFacts"] {
+    return this.view.replicationFacts;
   }
 
   get slowLog(): SlowLog {

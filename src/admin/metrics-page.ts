@@ -14,6 +14,7 @@ import type { Figures } from "./figures.ts";
 import { KEYSPACE_ROWS } from "./keyspace-metrics.ts";
 import type { Metric } from "./metric.ts";
 import { MEMORY_ROWS, PROCESS_ROWS } from "./process-metrics.ts";
+import { STANDING_ROWS } from "./standing-metrics.ts";
 import { STAT_ROWS } from "./stat-metrics.ts";
 
 export type MetricFamily = { readonly title: string; readonly metrics: readonly Metric[] };
@@ -26,6 +27,7 @@ export function metricFamilies(): readonly MetricFamily[] {
     { title: "Commands", metrics: commandMetrics() },
     { title: "Memory", metrics: MEMORY_ROWS },
     { title: "Keys", metrics: KEYSPACE_ROWS },
+    { title: "Files, replicas, cluster, quorum", metrics: STANDING_ROWS },
   ];
 }
 
@@ -82,6 +84,8 @@ function register(metric: Metric, figures: Figures, registry: AnyRegistry): void
   } else {
     const collect = (): void => {
       gauge.reset();
+      // Without labels it would show 0 even if the metric has no sample.
+      gauge.remove({});
       metric.read(figures, (labels, value) => gauge.set({ ...labels }, value));
     };
     const gauge = new Gauge({ name, help, labelNames, registers, collect });

@@ -4,6 +4,8 @@ import { copyFileSync, writeFileSync } from "node:fs";
 import net from "node:net";
 import path from "node:path";
 import { describe, test } from "node:test";
+import { ask, startNode, untilAll } from "../cluster/nodes.ts";
+import { planTrio } from "../quorum/members.ts";
 import { executable, withExecutable } from "../support/build.ts";
 import { needsLong, needsOurs } from "../support/environment.ts";
 import { type MetricFamily, parseExposition, total } from "../support/exposition.ts";
@@ -164,6 +166,32 @@ describe("metrics", needsOurs(), () => {
       assert.equal(labels["thread"], String(Number(labels["owner"]) % 2));
     }
     await server.stop();
+  });
+
+  test("tell of replicas, the quorum and the cluster, where there are such", async (t) => {
+    const options = { "admin-port": "auto", threads: 1 };
+    const [member] = await planTrio(t, options);
+    member.options = {
+      ...member.options,
+      "quorum-peers": `a@${member.address}@${member.quorumPort}`,
+    };
+    await member.start();
+    const replica = await startZeroHop({ ...options, "replica-name": "spare" });
+    const node = await startNode("ours", options);
+    const page = async (server: Server) => (await get(server, "/metrics")).text();
+    const shows = (server: Server, sample: RegExp) =>
+      untilAll([server], async () => sample.test(await page(server)));
+    await shows(member.server, /quorum_members 1\n.*quorum_alive 1\n.*quorum_is_primary 1\n/s);
+    assert.doesNotMatch(await page(replica), /^zerohop_(quorum|cluster|master_link)/m);
+    await ask(replica, `REPLICAOF 127.0.0.1 ${member.port}`);
+    await shows(replica, /^zerohop_master_link_up 1/m);
+    await shows(member.server, /slave_state="online",name="spare"/);
+    await member.kill();
+    await shows(replica, /^zerohop_master_link_up 0/m);
+    await shows(node, /^zerohop_cluster_state 0/m);
+    await ask(node, "CLUSTER ADDSLOTSRANGE 0 16383");
+    await shows(node, /^zerohop_cluster_state 1/m);
+    await Promise.all([replica.stop(), node.stop()]);
   });
 
   test("counters never fall under load, and no scrape is refused", async () => {

@@ -38,6 +38,7 @@ import { Decider, type MemberPlan } from "./decider.ts";
 import { bindAll } from "./listeners.ts";
 import { processTitle } from "./process-title.ts";
 import { newLockCounters, type SharedState } from "./shared-state.ts";
+import { Standing } from "./standing.ts";
 import { Watchdog } from "./watchdog.ts";
 import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker.ts";
 
@@ -58,6 +59,7 @@ export type AdminView = {
   notReady(): string | null;
   nodes(): readonly TopologyNode[] | null;
   nextChunk(): ChunkMessage | null;
+  readonly standing: Standing;
 };
 
 export type Plan = {
@@ -90,6 +92,7 @@ export class Supervisor {
   private readonly channelName: string;
   private readonly channel: BroadcastChannel;
   private readonly watchdog: Watchdog;
+  private readonly standing: Standing = new Standing();
   private isEnding = false;
   private isCollecting = false;
   private ended = 0;
@@ -179,6 +182,7 @@ export class Supervisor {
   }
 
   private publish(entry: ControlEntry): void {
+    this.standing.note(entry);
     const control = new Int32Array(this.plan.shared.control);
     const counters = newLockCounters();
     while (!acquire(control, H_CONTROL_LOCK, this.threads.length, systemWaiting, 1, counters));
@@ -307,6 +311,7 @@ export class Supervisor {
   private adminView(): AdminView {
     return {
       notReady: () => (this.isEnding ? "ending" : this.isReady ? null : "starting"),
+      standing: this.standing,
       nodes: () => this.nodes,
       nextChunk: () => this.nextChunk(),
     };
@@ -329,6 +334,7 @@ export class Supervisor {
 
   private take(message: BusMessage): void {
     if (message.to === "control") {
+      this.standing.note(message.entry);
       if (message.entry.kind === "config") {
         this.config.apply(message.entry.changes);
         this.showTitle();

@@ -1,0 +1,100 @@
+/** Metrics that say whether the data is safe: files, replicas, the cluster and the quorum. */
+import { rosterOf } from "../config/roster.ts";
+import { H_SERVED_UNTIL } from "../memory/layout.ts";
+import type { Standing } from "../server/threads/standing.ts";
+import { PRIMARY_SEAT } from "../topology/seat-map.ts";
+import type { Figures } from "./figures.ts";
+import { type Emit, type Metric, many } from "./metric.ts";
+
+type Value = (standing: Standing, figures: Figures) => number | boolean | null;
+
+/** Has no sample while `value` is null, so that no alert fires for a feature that is off. */
+function gauge(name: string, help: string, value: Value): Metric {
+  return many("gauge", `zerohop_${name}`, help, [], (figures, emit) => {
+    const found = value(figures.source.standing, figures);
+    if (found !== null) emit({}, Number(found));
+  });
+}
+
+function readReplicas({ replicationFacts, source }: Figures, emit: Emit): void {
+  for (const { address, port, state, name, row } of source.standing.replication.replicas) {
+    const labels = { slave_ip: address, slave_port: port, slave_state: state, name };
+    emit(labels, replicationFacts.appliedBy(row));
+  }
+}
+
+export const STANDING_ROWS: readonly Metric[] = [
+  gauge(
+    "rdb_last_save_timestamp_seconds",
+    "Time of the last snapshot, or else of the start.",
+    (_, { files }) => files.get("saved_at"),
+  ),
+  gauge(
+    "rdb_last_bgsave_status",
+    "0 if the last snapshot could not be written, else 1.",
+    (_, { files }) => files.get("save_failed") === 0,
+  ),
+  gauge(
+    "aof_last_write_status",
+    "0 while the append-only file cannot be written, else 1.",
+    (_, { files }) => files.get("log_failed") === 0,
+  ),
+  gauge(
+    "master_link_up",
+    "On a replica: 1 while its primary's changes arrive.",
+    ({ replication: { primary } }) => primary && primary.state === "connected",
+  ),
+  gauge(
+    "master_repl_offset",
+    "Bytes of changes in the history of the data.",
+    (_, { replicationFacts }) => replicationFacts.get("log_end"),
+  ),
+  gauge(
+    "connected_slaves",
+    "Replicas, including those that still copy the data.",
+    ({ replication }) => replication.replicas.length,
+  ),
+  many(
+    "gauge",
+    "zerohop_connected_slave_offset_bytes",
+    "The offset that a replica has acknowledged.",
+    ["slave_ip", "slave_port", "slave_state", "name"],
+    readReplicas,
+  ),
+  gauge(
+    "cluster_state",
+    "In a cluster: 1 while this node serves keys.",
+    ({ nodes }, { control, source }) =>
+      nodes && source.clock.monotonicMs() < new Float64Array(control.buffer)[H_SERVED_UNTIL / 2]!,
+  ),
+  gauge(
+    "cluster_known_nodes",
+    "Nodes of the cluster, including this one.",
+    ({ nodes }) => nodes?.length ?? null,
+  ),
+  gauge(
+    "cluster_failed_nodes",
+    "Nodes that a majority cannot reach.",
+    ({ nodes }) => nodes?.filter(({ hasFailed }) => hasFailed).length ?? null,
+  ),
+  gauge(
+    "quorum_members",
+    "In a quorum: its members.",
+    (_, { source }) => rosterOf(source.config)?.members.length ?? null,
+  ),
+  gauge(
+    "quorum_alive",
+    "Members that this one hears, including itself.",
+    ({ seats }) => seats?.election.alive ?? null,
+  ),
+  gauge(
+    "quorum_epoch",
+    "Grows with each election of a primary.",
+    ({ seats }) => seats?.rows[PRIMARY_SEAT]?.epoch ?? null,
+  ),
+  gauge(
+    "quorum_is_primary",
+    "1 on the elected primary.",
+    ({ seats }) => seats && seats.election.role === "primary",
+  ),
+];

@@ -1,0 +1,22 @@
+/** This server's place among others, as the main thread reads it off the control log. */
+import {
+  newReplicationView,
+  type ReplicationView,
+} from "../../commands/server/replication-host.ts";
+import type { ClusterRow } from "../../topology/cluster-map.ts";
+import type { SeatsView } from "../../topology/seat-map.ts";
+import type { ControlEntry } from "./control-entry.ts";
+
+export class Standing {
+  replication: ReplicationView = newReplicationView("");
+  /** Null outside a cluster. */
+  nodes: readonly ClusterRow[] | null = null;
+  /** Null outside a quorum. */
+  seats: SeatsView | null = null;
+
+  note(entry: ControlEntry): void {
+    if (entry.kind === "replication") this.replication = { ...this.replication, ...entry.changes };
+    else if (entry.kind === "cluster") this.nodes = entry.nodes;
+    else if (entry.kind === "seats") this.seats = entry.view;
+  }
+}
