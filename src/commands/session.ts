@@ -158,6 +158,8 @@ export type Server = {
   readonly aclLog: SlowLog;
   readonly events: NoteRing;
   readonly keySamples: NoteRing;
+  /** Estimated time of calls, by slot. Threads add without a lock, and may lose a sample. */
+  readonly slotUsec: Float64Array;
   readonly clients: ClientTable;
   readonly files: FileFacts;
   /** Null without shard owners. */

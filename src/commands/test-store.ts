@@ -16,7 +16,7 @@ import type { Clock } from "../env/env.ts";
 import { bigStart, makeBigBlock } from "../keyspace/big-string.ts";
 import type { Database } from "../keyspace/database.ts";
 import { Store } from "../keyspace/store.ts";
-import { BIG_STRING_BYTES } from "../limits.ts";
+import { BIG_STRING_BYTES, SLOTS } from "../limits.ts";
 import { MIB, newControl, poolHosts, RefusingHeap } from "../memory/heap-test-support.ts";
 import { CHUNK_SHIFT, H_BASE_SECONDS, H_SPANS_LIMIT } from "../memory/layout.ts";
 import type { PoolHost } from "../memory/pool.ts";
@@ -37,7 +37,7 @@ import { VALUE_TYPES } from "./value-types.ts";
 const NO_SESSION = {
   mayBlock: false,
   user: { isFree: true },
-  server: { cluster: null },
+  server: { cluster: null, slotUsec: new Float64Array(SLOTS) },
 } as Session;
 
 export type TestClock = Clock & { unixMs: number };

@@ -32,6 +32,8 @@ export type NodeOptions = {
   readonly process: ProcessFacts;
   readonly checked: boolean;
   log(level: string, text: string): void;
+  /** Times calls. Without it they take no time, as the simulator needs. */
+  stopwatchMs?(): number;
   /** DEBUG SLEEP. */
   sleep(ms: number): void;
   /** The dataset is loaded. With a problem it is not, and the node has ended. */
@@ -130,7 +132,7 @@ export class InlineNode {
         log,
         sleep,
         rooms: ROOMS,
-        waiting: noWaiting(),
+        waiting: noWaiting(this.options.stopwatchMs),
         devices: world,
         soon: world.soon,
         after: world.timers.after,
@@ -147,12 +149,12 @@ export class InlineNode {
 }
 
 /** Nobody can release a lock while this thread waits for it, so every wait times out at once. */
-function noWaiting(): Waiting {
+function noWaiting(stopwatchMs = (): number => 0): Waiting {
   let waitedMs = 0;
   return {
     wait(_words, _index, _value, timeoutMs) {
       waitedMs += Math.ceil(timeoutMs);
     },
-    now: () => waitedMs,
+    now: () => stopwatchMs() + waitedMs,
   };
 }

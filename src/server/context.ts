@@ -46,6 +46,7 @@ export type ContextParts = {
   readonly aclLog: SlowLog;
   readonly events: NoteRing;
   readonly keySamples: NoteRing;
+  readonly slotUsec: Float64Array;
   readonly clients: ClientTable;
   readonly files: FileFacts;
   readonly replicationFacts: ReplicationFacts;
@@ -71,6 +72,7 @@ export class ThreadContext implements Server {
   readonly aclLog: SlowLog;
   readonly events: NoteRing;
   readonly keySamples: NoteRing;
+  readonly slotUsec: Float64Array;
   readonly clients: ClientTable;
   readonly files: FileFacts;
   readonly replicationFacts: ReplicationFacts;
@@ -118,6 +120,7 @@ export class ThreadContext implements Server {
     this.aclLog = parts.aclLog;
     this.events = parts.events;
     this.keySamples = parts.keySamples;
+    this.slotUsec = parts.slotUsec;
     this.clients = parts.clients;
     this.files = parts.files;
     this.replicationFacts = parts.replicationFacts;

@@ -153,6 +153,7 @@ export class LocalRunner implements Runner {
       process: processFacts(),
       checked: isChecked(),
       log: (level, text) => writeLog(config, level, `[${this.port}] ${text}`),
+      stopwatchMs: realTime.nowMs,
       sleep: block,
       ended: () => this.ended(),
     });

@@ -62,6 +62,18 @@ describe("reports of users", needsOurs(), () => {
     });
   }
 
+  test("the verbose log names the keys of a CROSSSLOT (bullmq#906)", async () => {
+    const a = nodes.get("a")!;
+    for (const [hide, text] of [
+      ["no", 'mget: "bar" is in slot 5061, "foo" is in slot 12182'],
+      ["yes", "mget: argument 1 is in slot 5061, argument 3 is in slot 12182"],
+    ] as const) {
+      await ask(a, `CONFIG SET loglevel verbose hide-user-data-from-log ${hide}`);
+      await ask(a, "MGET bar {bar}2 foo");
+      await until(text, async () => a.output().includes(text));
+    }
+  });
+
   test("a replica that never had the data does not stand, and says so (redis#4592, #6424)", async () => {
     const [a, b] = [nodes.get("a")!, nodes.get("b")!];
     const empty = await startNode("ours", { ...QUICK, masterauth: "wrong" });

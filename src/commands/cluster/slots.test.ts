@@ -136,16 +136,16 @@ describe("SLOT-STATS", () => {
     const bytes = store.db.slotBytes(FOO);
     assert.ok(bytes > 0);
     const figures = (keys: number, used: number): string =>
-      `$9\r\nkey-count\r\n:${keys}\r\n$12\r\nmemory-bytes\r\n:${used}\r\n`;
+      `$9\r\nkey-count\r\n:${keys}\r\n$12\r\nmemory-bytes\r\n:${used}\r\n$8\r\ncpu-usec\r\n:0\r\n`;
     const range = ["SLOTSRANGE", String(FOO), String(FOO + 1)];
     assert.equal(
       stats(...range),
-      `*2\r\n*2\r\n:${FOO}\r\n*4\r\n${figures(2, bytes)}*2\r\n:${FOO + 1}\r\n*4\r\n${figures(0, 0)}`,
+      `*2\r\n*2\r\n:${FOO}\r\n*6\r\n${figures(2, bytes)}*2\r\n:${FOO + 1}\r\n*6\r\n${figures(0, 0)}`,
     );
     store.reply.proto = 3;
     assert.equal(
       stats(...range),
-      `*2\r\n*2\r\n:${FOO}\r\n%2\r\n${figures(2, bytes)}*2\r\n:${FOO + 1}\r\n%2\r\n${figures(0, 0)}`,
+      `*2\r\n*2\r\n:${FOO}\r\n%3\r\n${figures(2, bytes)}*2\r\n:${FOO + 1}\r\n%3\r\n${figures(0, 0)}`,
     );
   });
 
@@ -215,7 +215,7 @@ describe("SLOT-STATS", () => {
     assert.equal(stats("SLOTSRANGE", "1", "2", "3"), unknown);
     assert.equal(stats("FOO", "1"), unknown);
     const metric = error("Unrecognized sort metric for ORDERBY.");
-    assert.equal(stats("ORDERBY", "cpu-usec"), metric);
+    assert.equal(stats("ORDERBY", "network-bytes-in"), metric);
     assert.equal(stats("ORDERBY", "foo", "LIMIT", "x"), metric);
     const limit = error("Limit has to lie in between 1 and 16384 (maximum number of slots).");
     for (const bad of ["0", "16385", "-1", "x"]) {

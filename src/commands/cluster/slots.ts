@@ -20,7 +20,7 @@ import { block, int, oneOf, opt, str, token } from "../grammar.ts";
 import type { Session } from "../session.ts";
 import type { CursorCommand, EachCommand } from "../spec.ts";
 
-const METRICS = ["key-count", "memory-bytes"] as const;
+const METRICS = ["key-count", "memory-bytes", "cpu-usec"] as const;
 const LIMIT_ERROR = "ERR Limit has to lie in between 1 and 16384 (maximum number of slots).";
 
 function isSlot(n: number | null): n is number {
@@ -93,7 +93,7 @@ function beginStats(db: Database, args: Args, session: Session): SlotStats {
     metric: -1,
     isDescending: true,
     limit: SLOTS,
-    figures: METRICS.map(() => new Float64Array(SLOTS)),
+    figures: [new Float64Array(SLOTS), new Float64Array(SLOTS), session.server.slotUsec.slice()],
     isServed: (slot) => session.server.cluster?.isOfShard(slot) ?? true,
   };
   if (isDisabled(db)) stats.error = CLUSTER_DISABLED;
@@ -184,7 +184,7 @@ function finishStats(db: Database, stats: SlotStats, reply: Reply): void {
     reply.map(METRICS.length);
     for (const [i, name] of METRICS.entries()) {
       reply.text(name);
-      reply.integer(figures[i]?.[slot] as number);
+      reply.integer(Math.round(figures[i]![slot]!));
     }
   }
 }
@@ -239,8 +239,8 @@ export const CLUSTER_SLOT_STATS: EachCommand = {
   ],
   tips: ["nondeterministic_output", "request_policy:all_shards"],
   differs:
-    "Counts key-count and memory-bytes, always and at no cost; cpu-usec and network-bytes are not " +
-    "counted.",
+    "Always on. cpu-usec is estimated from the timed calls, by their first key; network-bytes are " +
+    "not counted.",
   locks: "each",
   begin: beginStats,
   part(db, shard, state) {

@@ -49,8 +49,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     name: "hide-user-data-from-log",
     type: yesNo,
     default: "no",
-    support: "accepted",
-    summary: "Keeps keys and values out of crash reports, which never hold any here.",
+    summary: "Keeps keys out of the verbose log. Crash reports never hold any.",
   },
   {
     name: "syslog-enabled",

@@ -18,6 +18,8 @@ import type { ThreadContext } from "../context.ts";
 
 /** Whoever wants to see calls as short as this wants all of them timed. */
 const SAMPLED_USEC = 1000;
+/** A fast command that took longer was interrupted; the calls that it stands for were not. */
+const FAST_USEC_MAX = 20;
 
 /** Who is shown as the client of a slow call. */
 export type SlowCaller = { readonly remote: string; readonly name: string };
@@ -79,17 +81,19 @@ export class CallTimes {
     return usec >= this.slowUsec && (command.flagBits & FLAG_SKIP_SLOWLOG) === 0;
   }
 
-  /** Notes the first key of one call in SAMPLE_EVERY, for HOTKEYS. */
+  /** Charges the first key's slot, and notes that key of one call in SAMPLE_EVERY for HOTKEYS. */
   sampleKey({ keyFirst, container, name }: Command, args: Args, ms: number, weight: number): void {
     // Tools that watch a key, as with MEMORY USAGE, must not make it hot.
     if (container !== null || name === "type" || name === "pttl") return;
     if (keyFirst <= 0 || keyFirst >= args.count || args.length(keyFirst) >= BIG_ARGUMENT_BYTES)
       return;
+    const { keySamples, slotUsec, store } = this.context;
+    const usec = Math.max(0, ms * 1000);
+    slotUsec[args.slot[keyFirst]!]! += usec + (weight - 1) * Math.min(usec, FAST_USEC_MAX);
     if (weight === 1 && (this.unsampled = (this.unsampled + 1) % SAMPLE_EVERY) !== 0) return;
-    const { keySamples, store } = this.context;
     keySamples.add(
       store.clock.unixMs,
-      Math.max(0, ms * 1000),
+      usec,
       args.source(keyFirst),
       args.start[keyFirst]!,
       args.end[keyFirst]!,

@@ -6,11 +6,14 @@ import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
 import type { KeyList } from "../../commands/key-specs.ts";
 import type { Session } from "../../commands/session.ts";
+import { quote } from "../../config/quoting.ts";
 import { CLUSTERDOWN_UNBOUND, CROSSSLOT } from "../../protocol/errors.ts";
 import { redirectOf } from "../../topology/redirect.ts";
 import { ROUTE_ASKING } from "../../topology/route-bits.ts";
 import { rowState, SLOT_NOBODY } from "../../topology/slot-map.ts";
 import type { ThreadContext } from "../context.ts";
+
+const LOGGED_KEY_BYTES = 256;
 
 export function routingOf(session: Session, { routing }: Command): number {
   return session.isAsking ? routing | ROUTE_ASKING : routing;
@@ -34,9 +37,22 @@ export function redirectOfKeys(
   const hasBegun = session.isNested || session.transaction.isOpen;
   if (config.ownersCrossSlot && hasBegun && router.isUp) return null;
   if (!config.ownersCrossSlot && !keys.areInOneSlot(args)) {
-    return rowState(router.slots[slot]!) === SLOT_NOBODY ? CLUSTERDOWN_UNBOUND : CROSSSLOT;
+    if (rowState(router.slots[slot]!) === SLOT_NOBODY) return CLUSTERDOWN_UNBOUND;
+    if (context.isTalkative) logCrossSlot(context, args, keys);
+    return CROSSSLOT;
   }
   return redirectOf(router, session, slot, routing);
+}
+
+/** Clients compare the reply with Redis's, so only the log can say which keys it is about. */
+function logCrossSlot({ config, log }: ThreadContext, args: Args, keys: KeyList): void {
+  const first = keys.at[0]!;
+  const other = keys.at.find((i) => args.slot[i] !== args.slot[first])!;
+  const where = (i: number): string => {
+    const isShown = args.length(i) <= LOGGED_KEY_BYTES && !config.flag("hide-user-data-from-log");
+    return `${isShown ? quote(args.text(i)) : `argument ${i}`} is in slot ${args.slot[i]}`;
+  };
+  log("verbose", `CROSSSLOT in ${args.lower(0)}: ${where(first)}, ${where(other)}`);
 }
 
 /**

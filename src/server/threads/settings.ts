@@ -116,6 +116,7 @@ export class ThreadSettings implements SettingsHost {
         context.cluster?.setNodes(entry.nodes);
         return;
       case "slots-left":
+        for (const slot of entry.slots) context.slotUsec[slot] = 0;
         this.parts.channels.leaveSlots(new Set(entry.slots));
         return;
       case "slots-move":
@@ -330,6 +331,7 @@ export class ThreadSettings implements SettingsHost {
       if (commandStats.use(id).calls > 0) latencyHistograms.reset(id);
     }
     commandStats.reset();
+    context.slotUsec.fill(0);
     dispatcher.memory.resetExceeded();
     this.publish({ kind: "stats-reset" });
   }

@@ -50,6 +50,7 @@ export type SharedState = {
   aclLog: SharedArrayBuffer;
   events: SharedArrayBuffer;
   keySamples: SharedArrayBuffer;
+  slotUsec: SharedArrayBuffer;
   clients: SharedArrayBuffer;
   clientMemory: SharedArrayBuffer;
   mailboxes: SharedArrayBuffer;
@@ -105,6 +106,7 @@ export function makeSharedState(options: SharedOptions): SharedState {
     aclLog: new SharedArrayBuffer(slowLogBytes(ACL_LOG_BYTES)),
     events: new SharedArrayBuffer(noteRingBytes(EVENT_RING)),
     keySamples: new SharedArrayBuffer(noteRingBytes(KEY_SAMPLE_RING)),
+    slotUsec: new SharedArrayBuffer(SLOTS * 8),
     clients: new SharedArrayBuffer(clientTableBytes(options.clientRows)),
     clientMemory: new SharedArrayBuffer(clientMemoryBytes(threads)),
     mailboxes: new SharedArrayBuffer(mailboxBytes(threads, options.ringBytes)),
@@ -160,6 +162,7 @@ export type ThreadView = {
   aclLog: SlowLog;
   events: NoteRing;
   keySamples: NoteRing;
+  slotUsec: Float64Array;
   clients: ClientTable;
   clientMemory: SharedArrayBuffer;
   mailboxes: SharedArrayBuffer;
@@ -200,6 +203,7 @@ export function viewShared(
     aclLog: new SlowLog(shared.aclLog, by),
     events: new NoteRing(shared.events, EVENT_RING),
     keySamples: new NoteRing(shared.keySamples, KEY_SAMPLE_RING),
+    slotUsec: new Float64Array(shared.slotUsec),
     clients: new ClientTable(shared.clients, thread, shared.threads),
     clientMemory: shared.clientMemory,
     mailboxes: shared.mailboxes,
