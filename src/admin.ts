@@ -6,8 +6,8 @@ import { type FigureSource, Figures } from "./admin/figures.ts";
 import { type Format, MetricsPage } from "./admin/metrics-page.ts";
 import { answer } from "./admin/routes.ts";
 import type { Config } from "./config/config.ts";
-import type { Visit } from "./console/site.ts";
-import { errorText } from "./env/config-host.ts";
+import type { AdminVisit } from "./console/site.ts";
+import { errorText, toPath } from "./env/config-host.ts";
 import { onDemand } from "./env/on-demand.ts";
 import { type HttpAnswer, type HttpRequest, makeHttpServer } from "./env/sockets/http-server.ts";
 import { CONSOLE_IDLE_MS } from "./limits.ts";
@@ -20,14 +20,22 @@ export type AdminWorld = {
   log(level: "warning", text: string): void;
 };
 
-/** Where the console reaches this server, as a client without TLS. */
-function ownAddress(config: Config): string {
+/** How the console reaches this server: by TLS only if there is no other way. */
+function wayIn(config: Config): Pick<AdminVisit, "seed" | "tls"> {
   const shown = (name: string): number => Number(config.get([name])[1]);
   const port = shown("port") || (config.owners > 0 ? shown("shard-owners-port") : 0);
+  const resolve = (name: string): string => config.host.resolvePath(config.dir, name);
   if (port === 0 && config.unixsocket !== "")
-    return config.host.resolvePath(config.dir, config.unixsocket);
-  const host = (config.bind[0] ?? "*").replace(/^-/, "");
-  return `${host.replace(/^(\*|0\.0\.0\.0)$/, "127.0.0.1").replace(/^::\*?$/, "::1")}:${port}`;
+    return { seed: resolve(config.unixsocket), tls: null };
+  const host = (config.bind[0] ?? "*")
+    .replace(/^-/, "")
+    .replace(/^(\*|0\.0\.0\.0)$/, "127.0.0.1")
+    .replace(/^::\*?$/, "::1");
+  if (port !== 0) return { seed: `${host}:${port}`, tls: null };
+  const files = [config.text("tls-ca-cert-file"), config.text("tls-cert-file")];
+  const trusted = files.filter(Boolean).map((name) => toPath(resolve(name)));
+  const wantsCertificate = config.text("tls-auth-clients") === "yes";
+  return { seed: `${host}:${shown("tls-port")}`, tls: { trusted, wantsCertificate } };
 }
 
 export function openAdmin(world: AdminWorld): AdminPort {
@@ -38,7 +46,7 @@ export function openAdmin(world: AdminWorld): AdminPort {
     pages.set(format, page);
     return page;
   };
-  const askConsole = onDemand<Visit, HttpAnswer>(
+  const askConsole = onDemand<AdminVisit, HttpAnswer>(
     new URL("console.js", import.meta.url),
     CONSOLE_IDLE_MS,
   );
@@ -48,7 +56,7 @@ export function openAdmin(world: AdminWorld): AdminPort {
       const mode = config.text("admin-console");
       return mode === "no"
         ? null
-        : askConsole({ request, seed: ownAddress(config), mayWrite: mode === "write" });
+        : askConsole({ request, ...wayIn(config), mayWrite: mode === "write" });
     },
     notReady: () => world.notReady(),
     async metrics(format: Format): Promise<{ contentType: string; text: string }> {

@@ -2,7 +2,7 @@
 import { normalAddress } from "./client/addresses.ts";
 import type { Access } from "./client/peers.ts";
 import { quote, splitWords } from "./config/quoting.ts";
-import { Site } from "./console/site.ts";
+import { type AdminVisit, Site } from "./console/site.ts";
 import { answerOnDemand } from "./env/on-demand.ts";
 import { makeHttpServer } from "./env/sockets/http-server.ts";
 import { systemTerminal, type Terminal } from "./env/terminal.ts";
@@ -19,10 +19,10 @@ Shows a Redis, Valkey or ZeroHop server or cluster in the browser. ADDRESS is an
   --tls, --ca FILE, --cert FILE, --key FILE
 `;
 
-function openSite(terminal: Terminal, access: Access): Site {
+function openSite(terminal: Terminal): Site {
   const asset = (name: string): string =>
     terminal.readFile(new URL(name, import.meta.url)).toString();
-  return new Site(access, { split: splitWords, quote }, asset);
+  return new Site({ split: splitWords, quote }, asset);
 }
 
 async function serve(terminal: Terminal): Promise<void> {
@@ -38,9 +38,10 @@ async function serve(terminal: Terminal): Promise<void> {
   if (flags.words.length > 1) flags.refuse("the console takes one ADDRESS.");
   const seed = normalAddress(flags.words[0] ?? "127.0.0.1");
   const mayWrite = flags.has("allow-writes");
-  const site = openSite(terminal, accessOf(flags, terminal));
+  const site = openSite(terminal);
+  const access = accessOf(flags, terminal);
   const server = makeHttpServer(
-    (request) => site.answer({ request, seed, mayWrite }),
+    (request) => site.answer({ request, seed, mayWrite }, () => access),
     (error) => terminal.complain(`${error}\n`),
   );
   await new Promise<void>((resolve, reject) =>
@@ -63,4 +64,25 @@ export function main(words: readonly string[]): Promise<void> {
   });
 }
 
-answerOnDemand(() => openSite(systemTerminal([]), {}));
+/** The server's key stays out of this: with it, every visitor would pass for a trusted client. */
+function adminAccess({ seed, tls }: AdminVisit, terminal: Terminal): Access {
+  if (tls === null) return {};
+  if (tls.wantsCertificate) {
+    throw new Refusal(
+      "this server wants a certificate of every client, and the admin port has none.",
+      `Run: zerohop console ${seed} --tls --ca FILE --cert FILE --key FILE`,
+    );
+  }
+  const ca = tls.trusted.map((path) => terminal.readFile(path));
+  // As between the servers, the chain counts and the name does not.
+  return { tls: { ca, allowPartialTrustChain: true, checkServerIdentity: () => undefined } };
+}
+
+answerOnDemand(() => {
+  const terminal = systemTerminal([]);
+  const site = openSite(terminal);
+  return {
+    answer: (visit: AdminVisit) => site.answer(visit, () => adminAccess(visit, terminal)),
+    isBusy: () => site.isBusy(),
+  };
+});

@@ -38,6 +38,8 @@ export type View = {
 const NAME_DIRECTIVE = "cluster-announce-human-nodename";
 
 export const isUp = (member: Member): boolean => member.silence === null;
+/** It is alive, but tells nothing of the cluster until it has its data. */
+export const isLoading = ({ silence }: Member): boolean => silence?.startsWith("LOADING") === true;
 export const isPrimary = (node: NodeLine): boolean => node.primaryId === null;
 
 export function livePrimaries(view: View): Member[] {

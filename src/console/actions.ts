@@ -98,6 +98,7 @@ export class Operation {
       seed,
       bytesPerSecond: Infinity,
       isStopping: false,
+      isPaused: false,
       openSlots: [],
       note: (step) => Object.assign(this.running ?? {}, { step }),
       progress: (progress) => Object.assign(this.running ?? {}, { progress }),
@@ -126,7 +127,7 @@ export class Operation {
 
   async run(job: Job, chronicle: Chronicle): Promise<void> {
     const { title } = job;
-    this.running = { title, step: "", progress: null, isStopping: false };
+    this.running = { title, step: "", progress: null, isStopping: false, isPaused: false };
     try {
       await runJob(this.#context, job, ({ text }) => this.#context.note(text));
       chronicle.add(`${title}: done`, `by ${this.#context.peers.access.username || "default"}`);
@@ -134,6 +135,11 @@ export class Operation {
       if (error instanceof Stopped) chronicle.add(`${title}: cancelled`, "nothing is half moved");
       else chronicle.add(`${title}: failed`, (error as Error).message);
     }
+  }
+
+  pause(isPaused: boolean): void {
+    this.#context.isPaused = isPaused;
+    if (this.running !== null) this.running.isPaused = isPaused;
   }
 
   cancel(): void {

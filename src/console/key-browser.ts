@@ -1,10 +1,10 @@
 /** Keys and values, always a page at a time: the console never sends KEYS or HGETALL. */
-import type { Member } from "../client/cluster-view.ts";
+import { livePrimaries, type Member, type View } from "../client/cluster-view.ts";
 import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { counted } from "../tool/wording.ts";
-import type { KeyFacts, KeyPage, ValuePage } from "./picture.ts";
+import type { KeyFacts, KeyPage, Picture, ValuePage } from "./picture.ts";
 
 const PAGE = 100;
 const SCANS_PER_PAGE = 100;
@@ -80,16 +80,34 @@ export async function describeKey(
   return length?.mark === ":" ? `${type}, ${counted(numberOf(length), one!, many)}` : type;
 }
 
+type KeySource = Member & { lists(key: Buffer): boolean };
+
+/** Members with scopes copy each other's keys: the writer lists a key, or else the first member. */
+export function keySources(view: View, scopes: Picture["scopes"]): KeySource[] {
+  const nodes = livePrimaries(view);
+  const longestFirst = scopes.toSorted((a, b) => b["prefix"]!.length - a["prefix"]!.length);
+  const listerOf = (key: string): Member | undefined => {
+    const scope = longestFirst.find(({ prefix }) => key.startsWith(prefix!));
+    const writer = scope?.["owner"] ?? nodes[0]!.info["quorum_primary"];
+    return nodes.find(({ name }) => name === writer) ?? nodes[0];
+  };
+  return nodes.map((node) => ({
+    ...node,
+    lists: (key) => scopes.length === 0 || listerOf(key.toString()) === node,
+  }));
+}
+
 /** The cursor is the number of a node and that node's own cursor. */
 export async function keyPage(
   peers: Peers,
-  nodes: readonly Member[],
+  nodes: readonly KeySource[],
   pattern: string,
   from: string,
 ): Promise<KeyPage> {
   const keys: KeyPage["keys"][number][] = [];
-  const add = async ({ id, address }: Member, names: Buffer[]): Promise<void> => {
-    for (const facts of await keyFacts(peers, address, names)) keys.push({ ...facts, node: id });
+  const add = async ({ id, address, lists }: KeySource, names: Buffer[]): Promise<void> => {
+    for (const facts of await keyFacts(peers, address, names.filter(lists)))
+      keys.push({ ...facts, node: id });
   };
   const exact = pattern.replace(/\\(.)/g, "$1");
   if (literal(exact) === pattern) {

@@ -5,6 +5,7 @@ import type { Finding, Plan, Progress } from "../tool/cluster/plan.ts";
 export const SLOTS_PER_CELL = 4;
 
 export type Picture = {
+  readonly round: number;
   /** The first address. A dangerous command is confirmed by typing it. */
   readonly name: string;
   readonly kind: string;
@@ -88,6 +89,7 @@ export type Running = {
   step: string;
   progress: Progress | null;
   isStopping: boolean;
+  isPaused: boolean;
 };
 
 /** `id` is the key's bytes in base64. */
@@ -111,7 +113,8 @@ export type ValuePage = {
 
 /** Each is a POST to `/console/<name>`: its body, and its answer. */
 export type Api = {
-  view: [object, Picture & { mayWrite: boolean; running: Running | null }];
+  /** With `after`, the answer waits for another round than that one. */
+  view: [{ after?: number }, Picture & { mayWrite: boolean; running: Running | null }];
   keys: [{ pattern: string; cursor: string }, KeyPage];
   value: [{ node: string; id: string; cursor: string }, ValuePage];
   /** `node` is an id, "key" for the node of the first key, or "all" for all primaries. */
@@ -119,6 +122,7 @@ export type Api = {
   /** `words` are those of `zerohop cluster`. */
   plan: [{ words: readonly string[] }, Plan];
   run: [{ words: readonly string[]; confirmed: string }, null];
+  pause: [{ isPaused: boolean }, null];
   cancel: [object, null];
 };
 

@@ -4,7 +4,6 @@
  * sites cannot send, and there are no cookies, so no other site can act in a visitor's name.
  */
 import { ConnectionError, ReplyError } from "../client/client-errors.ts";
-import { livePrimaries } from "../client/cluster-view.ts";
 import { type Access, Peers } from "../client/peers.ts";
 import { stringOf } from "../client/reply-values.ts";
 import { nowMs, repeat } from "../env/client-time.ts";
@@ -20,10 +19,14 @@ import { Refusal } from "../tool/flags.ts";
 import { checkWrite, memberNamed, Operation, type Rights, runCommand } from "./actions.ts";
 import { entrances } from "./feed/survey.ts";
 import { KEYS_HIDDEN, reasonOf, Watcher } from "./feed/watcher.ts";
-import { keyPage, valuePage } from "./key-browser.ts";
+import { keyPage, keySources, valuePage } from "./key-browser.ts";
 import { Denial, STATUS } from "./picture.ts";
 
-export type Visit = Rights & { readonly request: HttpRequest };
+type Visit = Rights & { readonly request: HttpRequest };
+export type AdminVisit = Visit & {
+  /** For a server that speaks only TLS. `trusted` are paths of certificates. */
+  readonly tls: { readonly trusted: readonly string[]; readonly wantsCertificate: boolean } | null;
+};
 
 const PAGE = `<!doctype html>
 <html lang="en">
@@ -69,15 +72,13 @@ async function checkLogin(peers: Peers, addresses: readonly string[]): Promise<v
 }
 
 export class Site {
-  readonly #access: Access;
   readonly #syntax: Words;
   readonly #files: ReadonlyMap<string, HttpAnswer>;
   /** By address and login, the least recently used first. */
   readonly #watchers = new Map<string, { watcher: Watcher; usedMs: number }>();
   #job: { operation: Operation; username: string | undefined } | null = null;
 
-  constructor(access: Access, syntax: Words, asset: (name: string) => string) {
-    this.#access = access;
+  constructor(syntax: Words, asset: (name: string) => string) {
     this.#syntax = syntax;
     this.#files = new Map([
       ...["/", "/console", "/console/"].map(
@@ -93,7 +94,8 @@ export class Site {
     return this.#job !== null;
   }
 
-  async answer(visit: Visit): Promise<HttpAnswer> {
+  /** `access` says how to reach the servers, or throws why they cannot be reached. */
+  async answer(visit: Visit, access: () => Access): Promise<HttpAnswer> {
     const { method, path, host, login } = visit.request;
     const refusal = refuseForeignHost(host);
     if (refusal !== null) return refusal;
@@ -104,7 +106,7 @@ export class Site {
       if (method !== "POST" || login === undefined)
         throw new Denial(STATUS.forbidden, "This needs POST and the header X-ZeroHop-Login.");
       const [username, password] = login.split(":").map(decodeURIComponent);
-      peers = new Peers({ ...this.#access, username, password }, PATIENCE_MS);
+      peers = new Peers({ ...access(), username, password }, PATIENCE_MS);
       const watcher = await this.#watcherFor(peers, visit.seed, login);
       return answerOf(
         200,
@@ -162,7 +164,7 @@ export class Site {
     const body = Object(JSON.parse(visit.request.body || "{}")) as Record<string, unknown>;
     const text = (field: string): string => String(body[field] ?? "");
     const words = [body["words"]].flat().map(String);
-    const picture = await watcher.picture;
+    const picture = await watcher.pictureAfter(Number(body["after"]));
     const view = watcher.view!;
     if (name === "view")
       return {
@@ -173,7 +175,12 @@ export class Site {
     if (watcher.hidesKeys) throw new Denial(STATUS.forbidden, KEYS_HIDDEN);
     switch (name) {
       case "keys":
-        return keyPage(peers, livePrimaries(view), text("pattern") || "*", text("cursor"));
+        return keyPage(
+          peers,
+          keySources(view, picture.scopes),
+          text("pattern") || "*",
+          text("cursor"),
+        );
       case "value":
         return valuePage(
           peers,
@@ -192,13 +199,18 @@ export class Site {
       case "run":
         checkWrite(visit, text("confirmed"));
         return this.#start(peers.access, watcher, words);
+      case "pause":
+        return this.#jobOf(peers.access).pause(body["isPaused"] === true);
       case "cancel":
-        if (this.#job?.username !== peers.access.username)
-          throw new Denial(STATUS.forbidden, "Nothing that you started is running.");
-        return this.#job?.operation.cancel();
+        return this.#jobOf(peers.access).cancel();
       default:
         throw new Denial(STATUS.missing, "not found");
     }
+  }
+
+  #jobOf({ username }: Access): Operation {
+    if (this.#job !== null && this.#job.username === username) return this.#job.operation;
+    throw new Denial(STATUS.forbidden, "Nothing that you started is running.");
   }
 
   /** The job has connections of its own, since it outlives the request. */

@@ -68,6 +68,12 @@ test("other sites get nothing, and the page is small", async (t) => {
   assert.ok(gzipSync(files.join("")).length < 90_000);
 });
 
+test("a page that has seen a round gets the next one", async (t) => {
+  const { post } = visitor((await single(t)).url);
+  const { round } = await post("view", {});
+  assert.ok((await post("view", { after: round })).round > round);
+});
+
 test("read-only is the program's rule, not the page's", async (t) => {
   const { server, store, url } = await single(t);
   const { command, status } = visitor(url);
@@ -224,4 +230,6 @@ test("a quorum with scopes is named so, and a copied key is listed once", async 
   const { kind, keys } = await post("view", {});
   assert.equal(kind, "ZeroHop · a quorum of 3");
   assert.equal(keys.biggest.length, 1);
+  for (const pattern of ["*", "bill:1"])
+    assert.equal((await post("keys", { pattern, cursor: "0" })).keys.length, 1);
 });

@@ -112,6 +112,20 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
     await server.stop();
   });
 
+  test("the admin port's console speaks TLS, but never with the server's own key", async () => {
+    const options = await directives();
+    const server = await startZeroHop({ ...options, port: 0, "admin-port": "auto", threads: 1 });
+    const url = `http://${server.listeners.get("admin")}/console/view`;
+    const view = async (): Promise<string> =>
+      (await fetch(url, { method: "POST", headers: { "X-ZeroHop-Login": ":" } })).text();
+    assert.match(await view(), /wants a certificate.*zerohop console .* --cert FILE/);
+    const redis = new Redis(options["tls-port"], "127.0.0.1", { tls: clientOptions("first") });
+    await redis.config("SET", "tls-auth-clients", "no", "tls-ca-cert-file", "");
+    redis.disconnect();
+    await untilAll([server], async () => (await view()).includes("one server"));
+    await server.stop();
+  });
+
   test("takes a new certificate, protocol and port while a client goes on", async () => {
     const options = await directives("live");
     const port = options["tls-port"];

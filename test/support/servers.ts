@@ -310,16 +310,16 @@ function parseListeners(rest: string): Map<string, string> {
   return listeners;
 }
 
-/** Where the test connects: the first TCP address, else the unix socket, else the first owner. */
+/** Where the test connects: the first TCP address, else the unix socket, the first owner, or TLS. */
 function addressOf(started: Started, options: Options): Address {
   const tcp = started.listeners.get("tcp")?.split(",")[0];
   if (tcp !== undefined) return parseAddress(tcp);
   if (options["unixsocket"] !== undefined) {
     return { path: path.resolve(started.folder, String(options["unixsocket"])) };
   }
-  const owners = started.listeners.get("owners");
-  if (owners === undefined) throw new Error(`nothing to connect to:\n${started.output.join("")}`);
-  return parseAddress(owners.replace(/-\d+$/, ""));
+  const other = started.listeners.get("owners") ?? started.listeners.get("tls")?.split(",")[0];
+  if (other === undefined) throw new Error(`nothing to connect to:\n${started.output.join("")}`);
+  return parseAddress(other.replace(/-\d+$/, ""));
 }
 
 /** `127.0.0.1:6379`, `[::1]:6379`; a wildcard is reached by loopback. */

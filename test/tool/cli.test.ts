@@ -10,6 +10,7 @@ import { runCli } from "../../src/tool/cli/cli.ts";
 import { executable } from "../support/build.ts";
 import { needs, needsOurs, requireTool } from "../support/environment.ts";
 import { type Owners, startOwners } from "../support/owners.ts";
+import { startScripted } from "../support/scripted-server.ts";
 import { type RunResult, runProgram, type Server, startRedis } from "../support/servers.ts";
 
 type Run = Pick<RunResult, "code" | "stdout" | "stderr">;
@@ -224,4 +225,15 @@ describe("zerohop cli with a cluster", needsOurs(), () => {
     const url = `redis://:p%3Aw@127.0.0.1:${owners.ports[1]}`;
     assert.equal((await ours(["-c", "--no-auth-warning", "-u", url, "get", "a"])).stdout, "1\n");
   });
+});
+
+test("-c follows MISDIRECTED, except in a transaction", async (t) => {
+  const writer = await startScripted(t, () => 7);
+  const refusal = `MISDIRECTED writer is ${writer.address}`;
+  const other = await startScripted(t, (line) => (line === "incr n" ? `-${refusal}` : "+OK"));
+  const { stdout } = await ours(
+    ["-c", "-p", String(other.port)],
+    "multi\nincr n\ndiscard\nincr n\n",
+  );
+  assert.deepEqual(stdout.trim().split(/\n+/), ["OK", refusal, "OK", "7"]);
 });

@@ -1,7 +1,11 @@
 /** Every refusal with its text, against nodes that only answer questions. */
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { type TestContext, test } from "node:test";
-import { type Said, startScripted } from "../support/scripted-server.ts";
+import { eventually } from "../client/load.ts";
+import { executable } from "../support/build.ts";
+import { type Said, SILENCE, startScripted } from "../support/scripted-server.ts";
 import { tool } from "./driver.ts";
 
 type Fake = {
@@ -10,15 +14,15 @@ type Fake = {
   flag?: string;
   marks?: string;
   believes?: string[];
-  says?: Record<string, Said>;
+  says?: Record<string, Said | typeof SILENCE>;
 };
 
 const HALVES: [Fake, Fake] = [{ slots: "0-8191" }, { slots: "8192-16383" }];
 const QUESTION =
   /^(INFO|RANDOMKEY|CONFIG GET|CLIENT LIST|COMMAND|FUNCTION LIST|CLUSTER (NODES|INFO|SLOT-STATS|MIGRATION STATUS))/;
 
-/** Runs the tool on nodes cache-1, cache-2, ... In its line and output, @1 is the first address. */
-async function run(t: TestContext, fakes: Fake[], line: string, own = {}): Promise<string> {
+/** Starts nodes cache-1, cache-2, ... `changes` collects the requests that are no questions. */
+async function startFakes(t: TestContext, fakes: Fake[]) {
   const servers = await Promise.all(fakes.map(() => startScripted(t)));
   const changes: string[] = [];
   fakes.forEach(({ believes, marks = "", says }, me) => {
@@ -38,6 +42,12 @@ async function run(t: TestContext, fakes: Fake[], line: string, own = {}): Promi
       return answers.find(([start]) => request.startsWith(start))?.[1];
     };
   });
+  return { servers, changes };
+}
+
+/** Runs the tool on such nodes. In its line and output, @1 is the first address. */
+async function run(t: TestContext, fakes: Fake[], line: string, own = {}): Promise<string> {
+  const { servers, changes } = await startFakes(t, fakes);
   const { code, text } = await tool(
     line.replace(/@(\d)/g, (_, n) => servers[n - 1]!.address),
     own,
@@ -192,4 +202,33 @@ test("add in the order of redis-cli does not advise to remove a serving node", a
     await run(t, [...HALVES, lone], "add @3 @1"),
     /^2 Refused: .*Name the cluster first: zerohop cluster add @1 @3\n$/s,
   );
+});
+
+test("a node that loads is not taken for dead", async (t) => {
+  const says = { "CLUSTER NODES": "-LOADING Redis is loading the dataset in memory" };
+  const [check, fix] = await Promise.all([
+    run(t, [{ slots: "0-16383" }, { of: 1, says }], "check @1"),
+    run(t, [HALVES[0], { ...HALVES[1], says }], "fix @1 --force --yes"),
+  ]);
+  assert.match(check, /^0 .*cache-2 is loading its data/s);
+  assert.doesNotMatch(check, /not answer|no replica|remove/);
+  assert.equal(fix, "2 Refused: cache-2 is loading its data.\n  Wait for it.\n");
+});
+
+test("a second Ctrl-C stops in the middle of a batch, and names the open slot", async (t) => {
+  const stuck: Fake = { ...HALVES[1], says: { "CLUSTER SETSLOT": SILENCE } };
+  const { servers, changes } = await startFakes(t, [HALVES[0], stuck]);
+  const line = `cluster reshard ${servers[0]!.address} --to cache-2 --slots 7 --yes`;
+  const child = spawn(process.execPath, [await executable(), ...line.split(" ")]);
+  t.after(() => child.kill("SIGKILL"));
+  let text = "";
+  for (const output of [child.stdout, child.stderr]) output.on("data", (more) => (text += more));
+  await eventually(async () => changes.some((request) => request.includes("SETSLOT")));
+  child.kill("SIGINT");
+  await eventually(async () => text.includes("Ctrl-C again"));
+  const closed = once(child, "close");
+  // Signals in quick succession count as one.
+  await eventually(async () => text.includes("interrupted twice") || !child.kill("SIGINT"));
+  await closed;
+  assert.match(text, /This leaves slot 7 half moved. Run: zerohop cluster fix/);
 });

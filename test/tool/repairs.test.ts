@@ -1,6 +1,10 @@
 /** `zerohop cluster` with dead nodes, passwords and uneven data, against the test kit. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
+import { Peers } from "../../src/client/peers.ts";
+import { Operation } from "../../src/console/actions.ts";
+import { Chronicle } from "../../src/console/feed/chronicle.ts";
 import { startCluster, startServer } from "../../src/testing.ts";
 import { done, keysIn, tool } from "./driver.ts";
 
@@ -51,4 +55,53 @@ test("with a password: create with replicas, add while a node is dead, rebalance
   const text = await done(`rebalance ${a} --by memory`, { variable: () => "pw" });
   assert.match(text, /Slot 5061 alone is more than a node's share .* the key "bar"/);
   assert.deepEqual([store.keys("*"), nodes[1]!.store!.dbsize()], [["bar"], 50]);
+});
+
+test("failover --away-from replaces every primary of a host", async (t) => {
+  const cluster = await startCluster({ clusterNodeTimeout });
+  t.after(() => cluster.stop());
+  const { nodes } = cluster;
+  for (const { store } of nodes.slice(0, 2))
+    store!.call("CONFIG", "SET", "cluster-announce-hostname", "old");
+  await cluster.advance(200);
+  const line = `failover ${nodes[0]!.port} --away-from old`;
+  await done(line);
+  assert.match(await done(line), /Nothing to do/);
+  assert.deepEqual(
+    [cluster.primaryOf("b").id, cluster.primaryOf("c").id],
+    [nodes[3]!.id, nodes[4]!.id],
+  );
+});
+
+test("rebalance --by calls spreads the slots that were called since RESETSTAT", async (t) => {
+  const cluster = await startCluster({ clusterNodeTimeout, primaries: 2, replicas: 0 });
+  t.after(() => cluster.stop());
+  const { port, store } = cluster.nodes[0]!;
+  const line = `rebalance ${port} --by calls --dry-run`;
+  store!.call("CONFIG", "SET", "slowlog-log-slower-than", 0);
+  for (const key of keysIn(7100, 7199, 200)) store!.get(key);
+  assert.match(await done(line), /Move [\d,]+ slot/);
+  store!.call("CONFIG", "RESETSTAT");
+  assert.match(await done(line), /Nothing to do/);
+});
+
+test("a job of the console moves nothing while paused, and is then cancelled or resumed", async (t) => {
+  const cluster = await startCluster({ clusterNodeTimeout, primaries: 2, replicas: 0 });
+  const peers = new Peers({}, 60_000);
+  t.after(() => Promise.all([peers.close(), cluster.stop()]));
+  const to = cluster.nodes[1]!;
+  for (const end of ["cancelled", "done"]) {
+    const [operation, chronicle] = [new Operation(peers, `127.0.0.1:${to.port}`), new Chronicle()];
+    const job = await operation.plan(["reshard", "", "--to", to.id, "--slots", "0"]);
+    const running = operation.run(job, chronicle);
+    operation.pause(true);
+    await delay(200);
+    assert.notEqual(cluster.primaryOf("").id, to.id);
+    if (end === "done") operation.pause(false);
+    else operation.cancel();
+    await running;
+    await peers.call(`127.0.0.1:${to.port}`, "CLIENT", "SETNAME", "");
+    assert.ok(chronicle.entries()[0]!.title.endsWith(end));
+    assert.equal(cluster.primaryOf("") === to, end === "done");
+  }
 });

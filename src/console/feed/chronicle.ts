@@ -2,7 +2,14 @@
  * "What happened". Most entries come from comparing one view with the next, which works with any
  * server. ZeroHop's EVENTS add the steps of a failover, also of one before the console was opened.
  */
-import { isPrimary, isUp, type Member, memberById, type View } from "../../client/cluster-view.ts";
+import {
+  isLoading,
+  isPrimary,
+  isUp,
+  type Member,
+  memberById,
+  type View,
+} from "../../client/cluster-view.ts";
 import type { Peers } from "../../client/peers.ts";
 import {
   bytesOf,
@@ -68,6 +75,7 @@ export class Chronicle {
         ? "primary"
         : `replica of ${memberById(now, node.primaryId)?.name ?? "nobody"}`;
       if (old === undefined) this.add(`${node.name} joined`, role);
+      else if (isUp(old) && isLoading(node)) this.add(`${node.name} is loading its data`, role);
       else if (isUp(old) && !isUp(node)) this.add(`${node.name} stopped answering`, node.silence!);
       else if (!isUp(old) && isUp(node)) this.add(`${node.name} is back`, role);
       else if (old.info["run_id"] !== node.info["run_id"])

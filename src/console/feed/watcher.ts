@@ -39,6 +39,9 @@ import { isCluster, survey } from "./survey.ts";
 const ROUND_MS = 1000;
 /** The costlier questions come in one of this many rounds. */
 const SLOW_EVERY = 5;
+/** A failover follows a crash within moments, so the rounds after a change of roles come sooner. */
+const QUICK_ROUND_MS = 250;
+const QUICK_ROUNDS = 4;
 const HISTORY_ROUNDS = 600;
 const PATIENCE_MS = 5000;
 
@@ -74,6 +77,12 @@ function kindOf(view: View): string {
   return `${product} · ${view.members.length === 1 ? "one server" : `a primary, ${replicas}`}`;
 }
 
+/** One live node of each process: shard owners share theirs. */
+function serversOf(view: View): Member[] {
+  const live = view.members.filter(isUp).reverse();
+  return [...new Map(live.map((node) => [node.info["run_id"] ?? node.id, node])).values()];
+}
+
 function groupFindings(view: View): Picture["findings"] {
   return view.members.flatMap((node) => {
     if (!isUp(node))
@@ -104,6 +113,8 @@ export class Watcher {
   #hottest: KeyLine[] = [];
   #scopes: Fields[] = [];
   #round = 0;
+  #quickUntil = 0;
+  #next: Promise<Picture>;
   /** The nodes that do not know HOTKEYS are asked only once. */
   readonly #withoutHotKeys = new Set<string>();
   #lastFindings = new Set<string>();
@@ -116,16 +127,24 @@ export class Watcher {
     this.#seed = seed;
     this.hidesKeys = hidesKeys;
     this.picture = this.#look();
+    this.#next = this.picture;
     void this.#keepLooking();
   }
 
   async #keepLooking(): Promise<void> {
-    for (let next = this.picture; !this.#peers.isClosed; ) {
-      await next.catch(() => undefined);
-      this.picture = next;
-      await sleep(ROUND_MS);
-      if (!this.#peers.isClosed) next = this.#look();
+    for (;;) {
+      await this.#next.catch(() => undefined);
+      if (this.#peers.isClosed) return;
+      this.picture = this.#next;
+      const pauseMs = this.#round < this.#quickUntil ? QUICK_ROUND_MS : ROUND_MS;
+      this.#next = sleep(pauseMs).then(() => this.#look());
     }
+  }
+
+  /** The latest picture, or the next one if the caller has seen this round. */
+  async pictureAfter(round: number): Promise<Picture> {
+    const picture = await this.picture;
+    return picture.round === round ? this.#next : picture;
   }
 
   stop(): void {
@@ -158,11 +177,14 @@ export class Watcher {
     const view = await survey(this.#peers, this.#seed, this.view);
     const roles = (of: View | null) =>
       of?.members.map(({ id, primaryId, silence }) => [id, primaryId, silence]).join();
-    const isSlow = this.#round++ % SLOW_EVERY === 0 || roles(view) !== roles(this.view);
+    const isSlow = this.#round++ % SLOW_EVERY === 0;
+    if (this.view !== null && roles(view) !== roles(this.view))
+      this.#quickUntil = this.#round + QUICK_ROUNDS;
     this.#track(view);
     if (this.view !== null) this.chronicle.compare(this.view, view);
     this.view = view;
     if (isSlow) await this.#askSeldom(view);
+    else if (this.#round < this.#quickUntil) await this.#askEvents(view);
     await this.#askOften(view);
     const moving = new Map<number, string>();
     const moves: Picture["moves"][number][] = [];
@@ -184,6 +206,7 @@ export class Watcher {
     if (this.#round > 1) this.#history.push({ unixMs: unixMs(), paces: Object.fromEntries(paces) });
     if (this.#history.length > HISTORY_ROUNDS) this.#history.shift();
     return {
+      round: this.#round,
       name: this.#seed,
       kind: kindOf(view),
       isCluster: view.members.some(({ busPort }) => busPort > 0),
@@ -240,17 +263,16 @@ export class Watcher {
     });
   }
 
+  #askEvents(view: View): Promise<void> {
+    const ours = serversOf(view).filter((node) => productOf(node) === "ZeroHop");
+    return this.#panel("events", this.hidesKeys ? [] : ours, (node) =>
+      this.chronicle.readEvents(this.#peers, view, node),
+    );
+  }
+
   async #askSeldom(view: View): Promise<void> {
     const [peers, { chronicle }] = [this.#peers, this];
-    // Shard owners are one process.
-    const servers = [
-      ...new Map(
-        view.members
-          .filter(isUp)
-          .reverse()
-          .map((node) => [node.info["run_id"] ?? node.id, node]),
-      ).values(),
-    ];
+    const servers = serversOf(view);
     this.#missing = this.hidesKeys ? { keys: KEYS_HIDDEN, hottest: KEYS_HIDDEN } : {};
     await this.#panel(
       "nodes",
@@ -259,11 +281,7 @@ export class Watcher {
     );
     await this.#panel("events", servers, (node) => chronicle.readSettings(peers, node));
     if (this.hidesKeys) return;
-    await this.#panel(
-      "events",
-      servers.filter((node) => productOf(node) === "ZeroHop"),
-      (node) => chronicle.readEvents(peers, view, node),
-    );
+    await this.#askEvents(view);
     await this.#panel("events", servers.filter(isPrimary), (node) =>
       chronicle.readSlowLog(peers, node),
     );

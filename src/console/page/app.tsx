@@ -13,7 +13,7 @@ import { PlanDialog } from "./plan-dialog.tsx";
 import { logIn, post, type Seen } from "./requests.ts";
 
 const TABS = ["Overview", "Keys", "Command"];
-const POLL_MS = 750;
+const RETRY_MS = 750;
 
 function usePicture() {
   const [seen, setSeen] = useState<Seen | null>(null);
@@ -21,17 +21,20 @@ function usePicture() {
   const [attempt, setAttempt] = useState(0);
   useEffect(() => {
     let isOver = false;
-    const poll = async (): Promise<void> => {
+    const poll = async (after: number): Promise<void> => {
+      if (isOver) return;
       try {
-        setSeen(await post("view", {}));
+        const next = await post("view", { after });
+        setSeen(next);
         setFailure(null);
+        void poll(next.round);
       } catch (error) {
         setFailure(error as Denial);
         if ((error as Denial).status === STATUS.login) return setSeen(null);
+        setTimeout(() => void poll(0), RETRY_MS);
       }
-      setTimeout(() => isOver || void poll(), POLL_MS);
     };
-    void poll();
+    void poll(0);
     return () => {
       isOver = true;
     };

@@ -75,7 +75,8 @@ function Totals({ nodes, areCopies }: { nodes: readonly NodeCard[]; areCopies: b
   );
 }
 
-function Job({ title, step, progress, isStopping }: Running) {
+function Job({ title, step, progress, isStopping, isPaused }: Running) {
+  const complain = ({ message }: Error): void => alert(message);
   return (
     <div class="job">
       <p>
@@ -94,7 +95,7 @@ function Job({ title, step, progress, isStopping }: Running) {
             <span>
               {grouped(progress.slots)} of {counted(progress.slotsTotal, "slot")}
             </span>
-            {duration(Math.max(1000, progress.leftMs))} left
+            {isPaused ? "paused" : `${duration(Math.max(1000, progress.leftMs))} left`}
           </p>
           <p class="soft">
             <span>
@@ -105,11 +106,16 @@ function Job({ title, step, progress, isStopping }: Running) {
           </p>
         </>
       )}
-      <p>
-        <Button
-          disabled={isStopping}
-          onClick={() => void post("cancel", {}).catch(({ message }) => alert(message))}
-        >
+      <p class="buttons">
+        {progress && (
+          <Button
+            disabled={isStopping}
+            onClick={() => void post("pause", { isPaused: !isPaused }).catch(complain)}
+          >
+            {isPaused ? "Resume" : "Pause"}
+          </Button>
+        )}
+        <Button disabled={isStopping} onClick={() => void post("cancel", {}).catch(complain)}>
           {isStopping ? "Stopping…" : "Cancel"}
         </Button>
       </p>

@@ -9,13 +9,14 @@ import type { Terminal } from "../../env/terminal.ts";
 import type { CliOptions } from "./options.ts";
 
 const REDIRECTS_MAX = 16;
+const REDIRECT = /^(MOVED|ASK|MISDIRECTED) (?:(\d+)|writer is) \[?(.*?)\]?:(\d+)$/;
 
 export class Caller {
   place: Place;
   db: number;
   isInMulti = false;
   /** Told of every redirect that is followed. */
-  onRedirect: (slot: string, place: Place) => void = () => {};
+  onRedirect: (what: string, place: Place) => void = () => {};
   /** Told of what answers no request. */
   onPush: (message: ServerReply) => void = () => {};
   private readonly options: CliOptions;
@@ -74,12 +75,12 @@ export class Caller {
   async call(words: readonly Word[]): Promise<ServerReply> {
     let reply = await (await this.open()).call(...words);
     for (let n = 0; this.options.isCluster && n < REDIRECTS_MAX; n++) {
-      const [, kind, slot = "", host = "", port] =
-        /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(errorOf(reply) ?? "") ?? [];
-      if (kind === undefined) break;
+      const [, kind, slot, host = "", port] = REDIRECT.exec(errorOf(reply) ?? "") ?? [];
+      // Elsewhere the command would run outside of its transaction.
+      if (kind === undefined || (kind === "MISDIRECTED" && this.isInMulti)) break;
       // A node that does not know its own address leaves the host out.
       this.place = { host: host === "" ? this.place.host : host, port: Number(port) };
-      this.onRedirect(slot, this.place);
+      this.onRedirect(slot === undefined ? "the writer" : `slot [${slot}]`, this.place);
       this.close();
       const connection = await this.open();
       if (kind === "ASK") await connection.call("ASKING");

@@ -156,8 +156,8 @@ class Cli {
 
   private async talk(): Promise<void> {
     const { terminal, caller } = this;
-    caller.onRedirect = (slot, { host, port }) =>
-      terminal.print(`-> Redirected to slot [${slot}] located at ${host}:${port}\n`);
+    caller.onRedirect = (what, { host, port }) =>
+      terminal.print(`-> Redirected to ${what} located at ${host}:${port}\n`);
     await this.attempt(async () => void (await caller.open()));
     await this.attempt(async () => {
       const reply = await caller.call(["COMMAND", "LIST"]);

@@ -7,7 +7,7 @@ from standard input, or talks with you.
   -u redis://USER:PASSWORD@HOST:PORT/DATABASE
   -a PASSWORD  --user NAME          better: the password in REDISCLI_AUTH
   --tls  [--cacert FILE] [--cert FILE --key FILE]
-  -c                                follow redirects of a cluster
+  -c                                follow redirects of a cluster, or of scoped writers
   -2  -3                            protocol; --json takes 3
   --raw  --no-raw  --json  --csv    how replies look; raw where no terminal shows them
   -x                                the last argument is standard input

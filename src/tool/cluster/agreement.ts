@@ -1,5 +1,6 @@
 /** Whether the nodes agree with each other, and whether a job may begin. */
 import {
+  isLoading,
   isUp,
   livePrimaries,
   type Member,
@@ -51,12 +52,18 @@ export function notServing(view: View): string | null {
 export async function calmView({ peers, seed }: Context): Promise<View> {
   for (const endMs = nowMs() + GOSSIP_MS; ; await sleep(100)) {
     const view = await readView(peers, seed);
-    const isLoading = view.members.some(({ silence }) => silence?.startsWith("LOADING"));
-    if ((!isLoading && disagreement(view) === null) || nowMs() > endMs) return view;
+    const isCalm = !view.members.some(isLoading) && disagreement(view) === null;
+    if (isCalm || nowMs() > endMs) return view;
   }
 }
 
+export function refuseLoading(nodes: readonly Member[]): void {
+  const node = nodes.find(isLoading);
+  if (node !== undefined) throw new Refusal(`${node.name} is loading its data.`, "Wait for it.");
+}
+
 export function refuseSilent(view: View, nodes: readonly Member[]): void {
+  refuseLoading(nodes);
   const node = nodes.find((each) => !isUp(each));
   if (node === undefined) return;
   throw new Refusal(

@@ -62,6 +62,8 @@ async function logIn(
   } catch (error) {
     peers.close();
     if (!(error instanceof ReplyError)) throw error;
+    if (error.code === "LOADING")
+      throw new Refusal(`${seed} is loading its data.`, "Wait for it, or name another node.");
     const wantsLogin = error.code === "NOAUTH" || error.code === "WRONGPASS";
     if (wantsLogin && password === undefined && terminal.isTyped) {
       return logIn(terminal, flags, seed, await terminal.question(`Password for ${seed}: `, true));
@@ -113,6 +115,7 @@ class ClusterCommand {
       peers: await logIn(terminal, flags, seed, terminal.variable("ZEROHOP_PASSWORD")),
       seed,
       isStopping: false,
+      isPaused: false,
       openSlots: [],
       note,
       progress: (progress) => {

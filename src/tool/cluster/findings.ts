@@ -2,6 +2,7 @@
 import {
   type Dispute,
   figure,
+  isLoading,
   isPrimary,
   isUp,
   livePrimaries,
@@ -27,6 +28,8 @@ export type OpenSlots = {
 
 const NEARLY_FULL = 0.9;
 const LAG_SECONDS_MAX = 10;
+
+const isAlive = (node: Member): boolean => isUp(node) || isLoading(node);
 
 /** "slot 5 is", "slots 5-9 are" */
 export function named(slots: readonly number[], one = "", many = ""): string {
@@ -96,6 +99,7 @@ export function trailing(replica: Member, primary: Member | undefined): string |
 
 /** One phrase for the state of a node. */
 export function stateOf(view: View, node: Member): string {
+  if (isLoading(node)) return "loading its data";
   if (!isUp(node)) return "does not answer";
   if (isPrimary(node)) return "primary";
   const lag = trailing(node, memberById(view, node.primaryId));
@@ -163,6 +167,12 @@ export function* nodeFindings(view: View, node: Member): Generator<Finding> {
 
 function* shardFindings(view: View, node: Member): Generator<Finding> {
   const { name, slots } = node;
+  if (isLoading(node)) {
+    const what = `${name} is loading its data.`;
+    if (slots.length === 0) yield warning(what, "It cannot take over until it has finished.");
+    else yield problem(what, `Clients get LOADING for its ${counted(slots.length, "slot")}.`);
+    return;
+  }
   if (!isUp(node)) {
     const what = `${name} does not answer (${node.silence}).`;
     if (slots.length > 0)
@@ -178,7 +188,7 @@ function* shardFindings(view: View, node: Member): Generator<Finding> {
     return;
   }
   if (!isPrimary(node)) return;
-  const replicas = replicasOf(view, node).filter(isUp);
+  const replicas = replicasOf(view, node).filter(isAlive);
   const isBeside = (other: Member): boolean => hostOf(other) === hostOf(node);
   if (slots.length === 0) {
     yield warning(`${name} has no slots.`, "It serves nothing.", "rebalance", view.seed);
@@ -200,7 +210,7 @@ export function findingsOf(view: View): Finding[] {
   ]);
   all.push(...slotFindings(view));
   const voters = view.members.filter(({ slots }) => slots.length > 0);
-  const live = voters.filter(isUp).length;
+  const live = voters.filter(isAlive).length;
   if (voters.length > 0 && live * 2 <= voters.length) {
     all.unshift(
       problem(

@@ -21,6 +21,8 @@ export type Context = {
   readonly bytesPerSecond: number;
   /** True once the user has asked to stop at the next safe point. */
   isStopping: boolean;
+  /** While this is true, no further batch of slots begins. */
+  isPaused: boolean;
   /** The slots that are half moved right now. */
   openSlots: readonly number[];
   note(text: string): void;

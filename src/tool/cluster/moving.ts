@@ -31,7 +31,8 @@ class Run {
   readonly #context: Context;
   readonly #loads: Loads;
   readonly #progress: Progress;
-  readonly #beganMs = nowMs();
+  /** Pauses push it forward, so that they count neither for the rate nor for the time left. */
+  #beganMs = nowMs();
   readonly #work: number;
   #bytes = 0;
 
@@ -89,6 +90,9 @@ class Run {
       this.#count(count, (count * memory[slot]!) / Math.max(1, keys[slot]!), pauseMs),
     );
     for (const batch of this.#batches(slots, way === "MIGRATE" ? KEY_BATCH : ATOMIC_BATCH)) {
+      const pausedMs = nowMs();
+      while (context.isPaused && !context.isStopping) await sleep(100);
+      this.#beganMs += nowMs() - pausedMs;
       stopIfAsked(context);
       if (way === "MIGRATE") {
         await mover.move(batch);

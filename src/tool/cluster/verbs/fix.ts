@@ -4,6 +4,7 @@
  * stage, and the caller plans again until nothing is left.
  */
 import {
+  isLoading,
   isUp,
   keyCount,
   livePrimaries,
@@ -13,7 +14,14 @@ import {
 } from "../../../client/cluster-view.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { counted } from "../../wording.ts";
-import { calmView, finishStep, notServing, refuseSilent, untilAgreed } from "../agreement.ts";
+import {
+  calmView,
+  finishStep,
+  notServing,
+  refuseLoading,
+  refuseSilent,
+  untilAgreed,
+} from "../agreement.ts";
 import { cancelTasks, runningTasks } from "../atomic-moves.ts";
 import { named, openSlots, strangers } from "../findings.ts";
 import { type Context, type Job, order, type Step, until } from "../job.ts";
@@ -197,12 +205,14 @@ const STAGES: readonly (readonly [string, Stage])[] = [
 
 export async function fix(context: Context, flags: Flags): Promise<Job> {
   const view = await calmView(context);
+  // The stages would take a loading primary for dead, and give its slots away.
+  refuseLoading(view.members.filter(({ slots }) => slots.length > 0));
   for (const [title, stage] of STAGES) {
     const steps = await stage(context, view, flags);
     if (steps.length > 0) return { title, steps, notes: [] };
   }
   const notes = view.members
-    .filter((node) => !isUp(node))
+    .filter((node) => !isUp(node) && !isLoading(node))
     .map(
       ({ name, id }) =>
         `${name} does not answer. If it is gone for good: zerohop cluster remove ${view.seed} ${id.slice(0, 8)}`,

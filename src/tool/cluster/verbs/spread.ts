@@ -173,6 +173,11 @@ export async function rebalance(context: Context, flags: Flags): Promise<Job> {
     );
   }
   const notes: string[] = [];
+  if (by === "calls") {
+    notes.push(
+      "A moved slot counts from zero. Before another run, send CONFIG RESETSTAT to all primaries and let them count anew.",
+    );
+  }
   if (by === "memory" && loads.estimated.length > 0) {
     await Promise.all(loads.estimated.map((node) => sampleMemory(context.peers, node, loads)));
     notes.push("Sizes are estimated from some keys of each slot.");
