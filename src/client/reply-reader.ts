@@ -22,6 +22,14 @@ const TEXTS = "+-:,(#";
 const BULKS = "$=";
 const AGGREGATES = "*~>%|";
 
+/** The place of the next CR LF, or -1. Lines are too short for `indexOf` to pay off. */
+function lineEnd(data: Buffer, from: number): number {
+  for (let at = from; at < data.length - 1; at++) {
+    if (data[at] === 13 && data[at + 1] === 10) return at;
+  }
+  return -1;
+}
+
 export class ReplyReader {
   private chunks: Buffer[] = [];
   private size = 0;
@@ -46,6 +54,11 @@ export class ReplyReader {
       if (element === null) break;
       if (element !== "opened") reply = this.add(element);
     }
+    if (reply !== null && this.chunks.length === 1 && this.at < data.length) {
+      // More replies of a pipeline follow in the same chunk.
+      this.wanted = this.at + 1;
+      return reply;
+    }
     const rest = data.subarray(this.at);
     this.wanted -= this.at;
     this.chunks = rest.length === 0 ? [] : [rest];
@@ -57,7 +70,7 @@ export class ReplyReader {
 
   /** Reads one element, or the head of an aggregate; null if it is not there entirely. */
   private element(data: Buffer): ServerReply | "opened" | null {
-    const end = data.indexOf("\r\n", this.at, "latin1");
+    const end = lineEnd(data, this.at);
     if (end < 0) {
       this.wanted = data.length + 1;
       return null;
