@@ -16,6 +16,26 @@ const LOOKS = [
   "HPEXPIRETIME timed-small-hash FIELDS 2 a b",
 ];
 
+/** Many blocks; IDs with carries, changing names, and pending entries that are gone. */
+const LONG_STREAM = [
+  ...Array.from(
+    { length: 2000 },
+    (_, n) => `XADD log ${2 ** 32 - 1050 + n}-${7 - (n % 7)} ${n % 3 ? "a" : "b 1 c"} ${n}`,
+  ),
+  "XGROUP CREATE log g 0",
+  "XGROUP CREATECONSUMER log g idle",
+  "XREADGROUP GROUP g reader COUNT 9 STREAMS log >",
+  "XTRIM log MAXLEN 1995",
+  "XADD log 18446744073709551614-18446744073709551615 a b",
+  "XADD log 18446744073709551615-1 a b",
+  "XDEL log 18446744073709551615-1",
+];
+
+/** Deleted entries take no room in the copy, so it may have fewer blocks. */
+function withoutBlocks(info: string): string {
+  return info.replace(/radix-tree-\w+\r\n:\d+/g, "");
+}
+
 for (const cut of [11, 1 << 30]) {
   test(`keys of every type are rebuilt by short commands, from parts of ${cut} bytes`, () => {
     const [from, to] = [0, 1].map(() => new TestStore({ commands: COMMANDS, shards: 4 })) as [
@@ -26,11 +46,14 @@ for (const cut of [11, 1 << 30]) {
     from.call(..."HPEXPIREAT timed-hash 9999999999999 FIELDS 1 field:1".split(" "));
     from.call(..."HPEXPIREAT timed-hash 9999999999000 FIELDS 1 field:2".split(" "));
     from.call(..."HPEXPIREAT timed-small-hash 9999999999999 FIELDS 1 a".split(" "));
+    from.store.rdbWriteVersion = 11;
+    from.calls(...LONG_STREAM);
     const writer = new RdbWriter();
     saveAll(from.store, writer, () => {});
     const rebuilder = new Rebuilder();
     for (let at = 0; at < writer.length; at += cut) {
       rebuilder.push(writer.bytes.subarray(at, Math.min(at + cut, writer.length)));
+      while (rebuilder.hasMore) rebuilder.push(new Uint8Array(0));
     }
     const reader = new FrameReader();
     reader.push(Buffer.from(rebuilder.commands.bytes.subarray(0, rebuilder.commands.length)));
@@ -38,9 +61,12 @@ for (const cut of [11, 1 << 30]) {
     for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
       const words = textsOf(frame.reply);
       assert.ok(words.length < 1200, `${words[0]} has ${words.length} words`);
-      to.call(...words);
+      if (words[1] === "log") assert.ok(frame.raw.length < 1000);
+      assert.doesNotMatch(to.call(...words), /^-/);
     }
-    assert.equal(rebuilder.keys, 28);
+    assert.equal(rebuilder.keys, 29);
+    const log = ["XINFO", "STREAM", "log", "FULL"];
+    assert.equal(withoutBlocks(to.call(...log)), withoutBlocks(from.call(...log)));
     for (const words of LOOKS.map((line) => line.split(" "))) {
       assert.doesNotMatch(String(from.call(...words)), /^-/);
       assert.deepEqual(to.call(...words), from.call(...words));

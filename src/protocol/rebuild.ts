@@ -5,9 +5,11 @@
  *
  *   string                              SET
  *   list; large set, sorted set, hash   RPUSH, SADD, ZADD, HSET and HPEXPIREAT, in pieces
- *   packed value, stream                RESTORE
+ *   packed value, short stream          RESTORE
+ *   long stream                         RESTORE of its groups alone, XADD, XSETID
  *
- * The receiver must not have the keys. The parser is a generator that yields when it needs bytes.
+ * The receiver must not have the keys. The parser is a generator that yields when it needs bytes,
+ * and between the pieces of a long stream.
  */
 import { assert } from "../base/assert.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
@@ -18,6 +20,7 @@ import { DATABASE, EXPIRY_MS, RESIZE, versionOfType } from "../rdb/file.ts";
 import { RdbReader } from "../rdb/reader.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import { EntryText, entryEnd } from "../structures/entry.ts";
+import { putEntries, type SavedBlock } from "./rebuild-entries.ts";
 import { RequestText } from "./request-text.ts";
 
 const STRING = 0;
@@ -36,6 +39,9 @@ const TIME_BYTES = 8;
 /** A piece ends with this many elements, or once it has this many bytes. */
 const PIECE_ELEMENTS = 256;
 const PIECE_BYTES = 1 << 15;
+const WHOLE_BLOCKS_MAX = 16;
+/** The numbers of a saved stream that are 0 without entries: blocks, length and three IDs. */
+const EMPTY_COUNTS = 8;
 
 type Parsing<T = void> = Generator<void, T, void>;
 
@@ -44,6 +50,8 @@ export class Rebuilder {
   readonly commands: RequestText = new RequestText();
   /** Keys that are complete. */
   keys = 0;
+  /** The input so far makes more commands: the caller takes these, and pushes no bytes. */
+  hasMore = false;
   private readonly beforeCommand: () => void;
   private readonly input: RequestText = new RequestText();
   private readonly reader: RdbReader = new RdbReader();
@@ -105,8 +113,7 @@ export class Rebuilder {
       } else if (code === EXPIRY_MS) {
         expiryMs = yield* this.read(time);
       } else {
-        const { source, start, end } = yield* this.read(text);
-        this.key = source.slice(start, end);
+        this.key = copyOf(yield* this.read(text));
         yield* this.value(code);
         if (expiryMs > 0) this.aboutKey("PEXPIREAT", 1).integer(expiryMs);
         expiryMs = 0;
@@ -143,7 +150,8 @@ export class Rebuilder {
     else if (type === SORTED_SET) yield* this.elements("ZADD", 2, readScored);
     else if (type === TIMED_HASH) yield* this.timedFields();
     else if (type === LIST) yield* this.listNodes();
-    else yield* this.whole(type);
+    else if (type === STREAM || type === STREAM_WITH_ACTIVITY) yield* this.stream(type);
+    else yield* this.packed(type);
   }
 
   private *elements(name: string, width: number, read: typeof readMember): Parsing {
@@ -168,8 +176,7 @@ export class Rebuilder {
     const earliestMs = yield* this.read(time);
     for (let left = yield* this.read(count); left > 0; left--) {
       const later = yield* this.read(count);
-      const { source, start, end } = yield* this.read(text);
-      const name = source.slice(start, end);
+      const name = copyOf(yield* this.read(text));
       const value = yield* this.read(text);
       this.aboutKey("HSET", 2).word(name, 0, name.length);
       put(this.commands, value);
@@ -201,13 +208,18 @@ export class Rebuilder {
     }
   }
 
-  private *whole(type: number): Parsing {
+  private *packed(type: number): Parsing {
     this.valueAt = this.at;
     if (type === TIMED_PACKED_HASH) yield* this.read(time);
-    if (type === STREAM || type === STREAM_WITH_ACTIVITY) yield* this.skipStream(type);
-    else yield* this.read(text);
+    yield* this.read(text);
+    this.restore(type);
+  }
+
+  /** Restores the input from `valueAt` on, with these numbers in front of it. */
+  private restore(type: number, front: readonly number[] = []): void {
     const { payload } = this;
     payload.byte(type);
+    for (const number of front) payload.count(number);
     payload.raw(this.input.bytes, this.valueAt, this.at);
     payload.footer(Math.max(RDB_VERSION_DEFAULT, versionOfType(type)));
     this.valueAt = -1;
@@ -217,10 +229,54 @@ export class Rebuilder {
   }
 
   /** The layout is in commands/stream/rdb-save.ts. */
-  private *skipStream(type: number): Parsing {
-    const consumerTimes = type === STREAM ? TIME_BYTES : 2 * TIME_BYTES;
-    for (let left = 2 * (yield* this.read(count)); left > 0; left--) yield* this.read(text);
+  private *stream(type: number): Parsing {
+    this.valueAt = this.at;
+    const blocks = yield* this.read(count);
+    if (blocks > WHOLE_BLOCKS_MAX) return yield* this.longStream(type, blocks);
+    for (let left = 2 * blocks; left > 0; left--) yield* this.read(text);
     yield* this.read(counts(8));
+    yield* this.skipGroups(type);
+    this.restore(type);
+  }
+
+  /**
+   * No command can set a consumer's times, or make a deleted entry pending. So the groups go first,
+   * in a stream without entries; as they are saved last, the blocks wait here until then.
+   */
+  private *longStream(type: number, length: number): Parsing {
+    this.valueAt = -1;
+    const blocks: SavedBlock[] = [];
+    while (blocks.length < length) {
+      const id = copyOf(yield* this.read(text));
+      yield* this.read((from) => from.listpack());
+      blocks.push({ id, elements: copyOf(this.reader) });
+    }
+    yield* this.read(count);
+    const lastId = yield* this.read(streamId);
+    yield* this.read(streamId);
+    const deletedId = yield* this.read(streamId);
+    this.valueAt = this.at;
+    const added = Number(yield* this.read(unsigned));
+    yield* this.skipGroups(type);
+    this.restore(type, new Array(EMPTY_COUNTS).fill(0));
+    const { commands } = this;
+    const add = (words: number): RequestText => {
+      this.aboutKey("XADD", 1 + words).text("NOMKSTREAM");
+      return commands;
+    };
+    this.hasMore = true;
+    for (const block of blocks) {
+      putEntries(block, add);
+      if (commands.length >= PIECE_BYTES) yield;
+    }
+    this.hasMore = false;
+    this.aboutKey("XSETID", 5);
+    for (const word of [lastId, "MAXDELETEDID", deletedId, "ENTRIESADDED"]) commands.text(word);
+    commands.integer(added);
+  }
+
+  private *skipGroups(type: number): Parsing {
+    const consumerTimes = type === STREAM ? TIME_BYTES : 2 * TIME_BYTES;
     for (let groups = yield* this.read(count); groups > 0; groups--) {
       yield* this.read(text);
       yield* this.read(counts(3));
@@ -251,6 +307,19 @@ function counts(numbers: number): (from: RdbReader) => void {
   return (from) => {
     for (let n = 0; n < numbers; n++) from.count();
   };
+}
+
+function unsigned(from: RdbReader): bigint {
+  from.uint64();
+  return (BigInt(int64.hi >>> 0) << 32n) | BigInt(int64.lo >>> 0);
+}
+
+function streamId(from: RdbReader): string {
+  return `${unsigned(from)}-${unsigned(from)}`;
+}
+
+function copyOf({ source, start, end }: ViewedRange): Uint8Array {
+  return source.slice(start, end);
 }
 
 function time(from: RdbReader): number {

@@ -13,6 +13,7 @@ type After = (ms: number, run: () => void) => () => void;
 type Done = (answer: PeerAnswer) => void;
 
 const NO_DATABASE = -1;
+const JOINED_BYTES_MAX = 1 << 16;
 
 export class Peers implements PeersHost {
   readonly soon: PeersHost["soon"];
@@ -110,7 +111,11 @@ class Peer implements LinkHandler {
     this.#done = done;
     this.#timeoutMs = timeoutMs;
     this.#wait();
-    for (const bytes of [...first, ...commands]) this.#link.write(bytes, 0, bytes.length);
+    const parts = [...first, ...commands];
+    // One write for many small keys, which the other side then reads and answers at once.
+    const isShort = parts.reduce((sum, { length }) => sum + length, 0) <= JOINED_BYTES_MAX;
+    for (const bytes of isShort ? [Buffer.concat(parts)] : parts)
+      this.#link.write(bytes, 0, bytes.length);
   }
 
   #wait(): void {
@@ -125,7 +130,8 @@ class Peer implements LinkHandler {
   onData(chunk: Uint8Array, length: number): void {
     const lines = (this.#text + latin1(chunk, 0, length)).split("\r\n");
     this.#text = lines.pop()!;
-    this.#lines.push(...lines);
+    // One line for each reply: the only bulk strings here are the IDs that XADD returns.
+    this.#lines.push(...lines.filter((line) => !/^\$\d/.test(line)));
     if (this.#done === null) {
       this.#link.destroy();
       return;

@@ -114,8 +114,8 @@ test("MIGRATE sends large values in pieces that redis-server puts together", NEE
   const nodes = [await startNode("ours"), await startNode("theirs")] as const;
   await joinCluster(nodes, ["1 16383", "0 0"]);
   const [from, to] = [await nodes[0].connect(), await nodes[1].connect()];
-  await from.pipeline(everyType("{foo}"));
-  const keys = ["hash", "list", "set", "zset"].map((name) => `{foo}${name}`);
+  await from.pipeline(everyType("{foo}", 3000, 2100));
+  const keys = ["hash", "list", "set", "zset", "stream"].map((name) => `{foo}${name}`);
   const before = await say(from, "DEBUG", "DIGEST-VALUE", ...keys);
   await say(to, "CLUSTER", "SETSLOT", 12182, "IMPORTING", await ask(nodes[0], "CLUSTER MYID"));
   await say(from, "CLUSTER", "SETSLOT", 12182, "MIGRATING", await ask(nodes[1], "CLUSTER MYID"));
@@ -130,5 +130,6 @@ test("MIGRATE sends large values in pieces that redis-server puts together", NEE
   assert.deepEqual([moved, gone.slice(0, 4)], ["+OK", "-ASK"]);
   assert.equal(await say(to, "DEBUG", "DIGEST-VALUE", ...keys), before);
   assert.equal(await figure(to, "cmdstat_restore-asking"), "");
+  assert.match(await figure(to, "cmdstat_xadd"), /^calls=2099,/);
   for (const node of nodes) await node.stop();
 });

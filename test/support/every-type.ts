@@ -2,7 +2,7 @@
 
 const FAR = "99999999999999";
 
-export function everyType(prefix: string, elements = 3000): string[][] {
+export function everyType(prefix: string, elements = 3000, entries = 250): string[][] {
   const many = (words: (n: number) => string[]): string[] =>
     Array.from({ length: elements }, (_, n) => words(n)).flat();
   const long = "x".repeat(70_000);
@@ -16,7 +16,7 @@ export function everyType(prefix: string, elements = 3000): string[][] {
     "ZADD small-zset 1 a 2.5 b",
     "PFADD sketch a b c",
     `PEXPIREAT hash ${FAR}`,
-    ...Array.from({ length: 250 }, (_, n) => `XADD stream 1-${n + 1} field ${n}`),
+    ...Array.from({ length: entries }, (_, n) => `XADD stream 1-${n + 1} field ${n}`),
     "XDEL stream 1-7",
   ];
   const commands = [

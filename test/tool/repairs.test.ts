@@ -105,3 +105,19 @@ test("a job of the console moves nothing while paused, and is then cancelled or 
     assert.equal(cluster.primaryOf("") === to, end === "done");
   }
 });
+
+test("a long stream moves entry by entry, and keeps its groups", async (t) => {
+  const cluster = await startCluster({ clusterNodeTimeout, primaries: 2, replicas: 0 });
+  t.after(() => cluster.stop());
+  const [from, to] = [cluster.nodes[0]!.store!, cluster.nodes[1]!];
+  for (let n = 0; n < 2000; n++) from.xadd("bar", { n: String(n) });
+  from.call("XGROUP", "CREATE", "bar", "g", 0);
+  from.call("XREADGROUP", "GROUP", "g", "reader", "COUNT", 3, "STREAMS", "bar", ">");
+  const before = [from.call("XINFO", "STREAM", "bar"), from.call("XPENDING", "bar", "g")];
+  await done(`reshard ${to.port} --to ${to.port} --slots 5061`);
+  const store = to.store!;
+  assert.deepEqual(
+    [store.call("XINFO", "STREAM", "bar"), store.call("XPENDING", "bar", "g")],
+    before,
+  );
+});

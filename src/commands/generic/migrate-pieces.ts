@@ -22,6 +22,7 @@ const COUNTERS: Readonly<Record<string, string>> = {
   hash: "HLEN",
   list: "LLEN",
   set: "SCARD",
+  stream: "XLEN",
   zset: "ZCARD",
 };
 const SENT: PeerAnswer = { lines: ["+OK"], failed: null };
@@ -101,7 +102,7 @@ export class Pieces {
     soonUnderShard(server, db.store.shardOf(args.slot[1]!), () => {
       const p = db.find(args, 1);
       if (p === 0 || heldVersion(db, args, 1) !== version) this.giveUp(SENT);
-      else if (this.cursor === SAVED) this.finish(p);
+      else if (this.cursor === SAVED && !this.rebuilder.hasMore) this.finish(p);
       else this.sendPiece(p);
     });
   }
@@ -112,7 +113,7 @@ export class Pieces {
     const type = db.typeOf(p);
     if (!this.hasCopy) writeKey(writer, 0, type.rdbType!(db, p), args.buffer, 0, args.length(1));
     this.hasCopy = true;
-    this.cursor = type.save!(db, p, writer, this.cursor);
+    if (this.cursor !== SAVED) this.cursor = type.save!(db, p, writer, this.cursor);
     this.rebuilder.push(writer.bytes.subarray(0, writer.length));
     writer.clear();
     this.ask(["PEXPIRE", UNFINISHED_MS], () => this.next());

@@ -5,6 +5,7 @@ import { BIG_STRING_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
+import { DELETED, SAME_NAMES } from "../../rdb/stream-flags.ts";
 import {
   Entry,
   EntryText,
@@ -25,11 +26,9 @@ import {
   B_LONG,
   blockEnd,
   blockStart,
-  DELETED,
   freeBlock,
   HEADER_BYTES,
   newBlock,
-  SAME_NAMES,
   setBlockWord,
   setEnd,
 } from "./block.ts";

@@ -5,6 +5,7 @@ import { linkEntry, takeArgument } from "../../keyspace/big-entry.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
+import { SAME_NAMES } from "../../rdb/stream-flags.ts";
 import {
   ENTRY_EXTRA_BYTES,
   Entry,
@@ -31,7 +32,6 @@ import {
   HEADER_BYTES,
   newBlock,
   resize,
-  SAME_NAMES,
   setBlockWord,
   setEnd,
 } from "./block.ts";

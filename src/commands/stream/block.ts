@@ -36,9 +36,6 @@ export const B_ENTRIES = 3;
 export const B_LONG = 8;
 export const B_SIZE = 9;
 export const HEADER_BYTES = 40;
-/** Flags of an entry. */
-export const DELETED = 1;
-export const SAME_NAMES = 2;
 
 export function blockWord(heap: Heap, block: number, word: number): number {
   return heap.i32[block >>> CHUNK_SHIFT]![((block & UNIT_MASK) << 1) + word]!;

@@ -4,6 +4,7 @@ import type { Database } from "../../keyspace/database.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { DELETED, SAME_NAMES } from "../../rdb/stream-flags.ts";
 import { entryBefore, entryEnd, entryInteger } from "../../structures/entry.ts";
 import { ID_CHARS_MAX, StreamId } from "../../structures/stream-id.ts";
 import { replyEntry } from "../entry-reply.ts";
@@ -14,9 +15,7 @@ import {
   blockEnd,
   blockStart,
   blockWord,
-  DELETED,
   entriesStart,
-  SAME_NAMES,
 } from "./block.ts";
 import {
   addLength,

@@ -124,7 +124,7 @@ export class Feed implements LogReader {
       return;
     }
     const { commands } = rebuilder;
-    const end = Math.min(writer.length, start + 2 * FRAME_BYTES);
+    const end = rebuilder.hasMore ? start : Math.min(writer.length, start + 2 * FRAME_BYTES);
     rebuilder.push(writer.bytes.subarray(start, end));
     this.send(
       `+PART ${commands.length} ${rebuilder.keys}`,
@@ -132,7 +132,7 @@ export class Feed implements LogReader {
     );
     commands.clear();
     const next = (): void => {
-      if (end < writer.length) {
+      if (end < writer.length || rebuilder.hasMore) {
         this.sendKeys(writer, rebuilder, end, done);
         return;
       }
