@@ -8,7 +8,9 @@
  */
 import { execFileSync } from "node:child_process";
 import { loadavg } from "node:os";
+import { startServer } from "../../src/testing.ts";
 
+const RESTORES = 51;
 const RUNS = 7;
 const KIT = '(await import("zerohop/testing"))';
 const MOCK = '(await import("js-redis-server")).createRedisMock';
@@ -46,3 +48,17 @@ for (const { name, times } of rows) {
   times.sort((a, b) => a - b);
   console.log(name.padEnd(32), Math.round(times[RUNS >> 1]!), Math.round(times[0]!));
 }
+
+const data = Object.fromEntries(Array.from({ length: 1000 }, (_, n) => [`key:${n}`, "value"]));
+const server = await startServer({ data });
+const restores: number[] = [];
+while (restores.length < RESTORES) {
+  const beganMs = performance.now();
+  await server.restore();
+  restores.push(performance.now() - beganMs);
+}
+await server.stop();
+const median = restores.toSorted((a, b) => a - b)[RESTORES >> 1]!;
+console.log(
+  `restore() of 1,000 keys: first ${restores[0]!.toFixed(1)}, median ${median.toFixed(1)}`,
+);

@@ -310,7 +310,7 @@ function parseListeners(rest: string): Map<string, string> {
   return listeners;
 }
 
-/** Where the test connects: the first TCP address, else the unix socket, the first owner, or TLS. */
+/** Where the test connects: the first of TCP address, unix socket, owner and TLS port. */
 function addressOf(started: Started, options: Options): Address {
   const tcp = started.listeners.get("tcp")?.split(",")[0];
   if (tcp !== undefined) return parseAddress(tcp);
