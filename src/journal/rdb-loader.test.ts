@@ -79,6 +79,36 @@ test("what is saved loads, whatever pieces it comes in", () => {
     assert.equal(digest(load(file, piece)), digest(t));
 });
 
+test("a piece may end at any byte of any value, and many pieces within one element", () => {
+  const t = new TestStore({ commands: COMMANDS, shards: 4 });
+  for (const [key, count, bytes] of [
+    ["small", 3, 4],
+    ["wide", 3, 300],
+    ["many", 600, 0],
+  ] as const) {
+    for (let n = 0; n < count; n++) {
+      const text = String(n).padEnd(bytes, "x");
+      t.call("HSET", `hash:${key}`, text, text);
+      t.call("HSETEX", `timed:${key}`, "EX", "100000", "FIELDS", "1", text, text);
+      t.call("RPUSH", `list:${key}`, text);
+      t.call("SADD", `set:${key}`, text);
+      t.call("ZADD", `zset:${key}`, String(n), text);
+      t.call("XADD", `stream:${key}`, "*", "field", text);
+    }
+    for (const group of ["a", "b"]) {
+      t.call("XGROUP", "CREATE", `stream:${key}`, group, "0");
+      for (const name of ["c", "d"])
+        t.call("XREADGROUP", "GROUP", group, name, "COUNT", "2", "STREAMS", `stream:${key}`, ">");
+    }
+    t.call("EXPIRE", `list:${key}`, "100000");
+  }
+  const groups = (one: TestStore): string => one.call("XPENDING", "stream:many", "b");
+  for (const piece of [1, 7]) {
+    const loaded = load(fileOf(t), piece);
+    assert.deepEqual([digest(loaded), groups(loaded)], [digest(t), groups(t)]);
+  }
+});
+
 test("damaged files are refused with a reason", () => {
   const file = fileOf(filled());
   const problemOf = (bytes: Uint8Array): string => {

@@ -103,9 +103,11 @@ export class RdbLoader {
       return false;
     }
     store.enterShard(shard);
+    // A piece may hold no whole element, and the place in the last piece means nothing in this one.
+    value.next = file.taken;
     const outcome = type.load!(db, shard, file.rdbType, file.reader, value);
     if (outcome === LOAD_MORE) {
-      if (value.next > file.taken) file.took(value.next);
+      file.took(value.next);
       return false;
     }
     if (outcome !== LOADED) {
