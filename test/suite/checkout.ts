@@ -4,6 +4,7 @@
  *   - it starts src/valkey-cli and src/valkey-benchmark, for which redis-cli and redis-benchmark
  *     stand in;
  *   - tests of replication use a second channel, which Redis does not have, and Valkey's "primary";
+ *   - they wait for log lines about the pipe from a forked child before they compare the data;
  *   - after an error between cases it takes a server off its stack twice, and ends;
  *   - it does not print which case begins, so that nobody sees that an error was within one.
  */
@@ -47,6 +48,7 @@ export function copyCheckout(from: string): string {
     ]);
   }
   replaceInFile(path.join(to, "tests", "integration", "replication.tcl"), [
+    [/^.*wait_for_log_messages.*Diskless rdb transfer.*$/gm, ""],
     [/^.*replicas_waiting_psync.*$/m, ""],
     [/connecting to the PRIMARY/, "connecting to the MASTER"],
   ]);

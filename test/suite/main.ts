@@ -70,6 +70,8 @@ async function run(args: readonly string[]): Promise<number> {
 
 // The cases expect -BUSY for every command.
 process.env["ZEROHOP_SCRIPT_BUSY_SCOPE"] = "process";
+// They cut a sync a hundred times in a row, and expect no back-off.
+process.env["ZEROHOP_REPL_RECONNECT_MAX_MS"] = "200";
 
 try {
   process.exitCode = await run(process.argv.slice(2));
