@@ -211,3 +211,23 @@ test("a restarted primary takes no write before it logs for its replicas again",
   assert.match(String(replies), /^-LOADING/);
   level();
 });
+
+test("writes go on after a failed BGSAVE once the disk has room, though nothing has changed", () => {
+  const { replica: server, stage } = pair({ save: "3600 1" });
+  server.disk.state = "full";
+  server.ask("BGSAVE");
+  stage.time.run(100);
+  assert.match(String(server.ask("SET", "key", 1)), /^-MISCONF/);
+  server.disk.state = "sound";
+  stage.time.run(7000);
+  assert.equal(server.ask("SET", "key", 1), "OK");
+});
+
+test("DEBUG loads neither a log that lacks writes, nor in the middle of a full sync", () => {
+  const { replica: server } = pair({ appendonly: "yes" });
+  server.disk.state = "full";
+  server.ask("SET", "key", 1);
+  assert.match(String(server.ask("DEBUG", "LOADAOF")), /^-ERR/);
+  assert.equal(server.ask("GET", "key"), "1");
+  assert.match(String(loading({}).replica.ask("DEBUG", "RELOAD")), /^-ERR/);
+});

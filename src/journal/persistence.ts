@@ -164,7 +164,7 @@ export class FilePersistence implements Persistence {
     settings.setReason(LOADING, true);
     locked(
       () => {},
-      () => this.syncLog(() => soon(load)),
+      () => this.syncLog((error) => soon(error === null ? load : () => loaded(error))),
     );
   }
 
@@ -281,7 +281,8 @@ export class FilePersistence implements Persistence {
     let problem: string | null = null;
     const failed: Done = (error) => (problem ??= error);
     const run = (): void => {
-      if (saves) this.snapshot.saveLocked(failed);
+      if (context.files.get("loading_since") !== 0) failed("another load is under way");
+      else if (saves) this.snapshot.saveLocked(failed);
       if (problem !== null) return;
       const opened = this.snapshot.open(lockedDisk);
       if (!opened.ok) {

@@ -205,7 +205,9 @@ export class SnapshotFile {
     if (files.get("save_failed") !== 0 && now - files.get("tried_at") <= RETRY_SECONDS) return;
     const changes = stats.sum("dirty") - files.get("saved_changes");
     for (const { most, within } of savePoints(config.text("save"))) {
-      if (changes < most || now - files.get("saved_at") <= within) continue;
+      const isDue = changes >= most && now - files.get("saved_at") > within;
+      // While writes are refused, no save point would ever come due.
+      if (!isDue && !this.isRefusing) continue;
       log("notice", `${most} changes in ${within} seconds. Saving...`);
       this.save(() => {});
       return;
