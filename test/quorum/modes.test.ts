@@ -71,7 +71,10 @@ test("owners of a replica are replicas of the primary's owners, if there are as 
 
   const client = clusterClient(t, [first]);
   await write(client, "before");
+  // The pause holds up the handshake, so the next write meets a replica that knows no owners yet.
+  await line(replica, "CLIENT", "PAUSE", 500, "ALL");
   assert.equal(await line(primary, "FAILOVER", "TO", "127.0.0.1", second.port), "+OK");
+  await until("it follows", async () => (await line(primary, "ROLE")).includes("slave"));
   assert.equal(await line(primary, "SET", "foo", "w"), movedTo(second));
   await write(client, "after");
   assert.equal(await line(await second.connect(), "DBSIZE"), ":41");

@@ -105,6 +105,13 @@ export class Admission {
     const refusal =
       isNew && !session.isApplying ? this.refusalOfServer(session, command, args) : null;
     if (refusal !== null) {
+      // An owner learns only at the end of a FAILOVER where to send a write.
+      const isUndecided =
+        context.replication.failover === "failover-in-progress" &&
+        context.seats === null &&
+        session.node >= 0 &&
+        session.isPausable;
+      if (isUndecided && pause.holds(exec.flagBitsOf(session, command, flagBits))) return POSTPONED;
       // Redis: a replica leads to its primary who wants to write.
       if (!this.refusesBeforePause(session, command, args, reply)) {
         this.refuseUser(session, command, reply, refusal);
