@@ -89,7 +89,9 @@ function show(line: string): void {
   else
     counts.set(
       name,
-      name === "duration_ms" ? Number(count) : (counts.get(name) ?? 0) + Number(count),
+      name === "duration_ms"
+        ? Math.round(performance.now())
+        : (counts.get(name) ?? 0) + Number(count),
     );
 }
 
