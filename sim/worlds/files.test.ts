@@ -231,3 +231,13 @@ test("DEBUG loads neither a log that lacks writes, nor in the middle of a full s
   assert.equal(server.ask("GET", "key"), "1");
   assert.match(String(loading({}).replica.ask("DEBUG", "RELOAD")), /^-ERR/);
 });
+
+test("INFO says loading until commands are served, which client libraries rely on", () => {
+  const { replica, stage } = pair();
+  replica.kill();
+  replica.directives = LOGGED;
+  replica.start();
+  assert.equal(figure(replica, "loading"), "1");
+  while (figure(replica, "loading") === "1") stage.time.run(0.1);
+  assert.equal(replica.ask("PING"), "PONG");
+});

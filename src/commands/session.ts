@@ -143,6 +143,7 @@ export type LeftOver = { readonly shard: number; run(): void };
 export type Server = {
   /** A shutdown is under way. */
   readonly isFrozen: boolean;
+  readonly gate: { readonly isLoading: boolean; readonly isLoadingBeside: boolean };
   /** With `appendfsync always`, the next reply reports a change that no command here has made. */
   syncNextReply(): void;
   readonly commands: CommandCatalog;

@@ -6,9 +6,9 @@
 const NAMES = [
   /** Unix seconds since when a file is loaded, 0 if none is. */
   "loading_since",
-  /** 1 while clients read the old data meanwhile. */
-  "loading_beside",
-  /** 1 while a full sync has removed the old data and not brought the new. The files keep the old. */
+  /**
+   * 1 while a full sync has removed the old data and not brought the new. The files keep the old.
+   */
   "emptied",
   "loading_bytes",
   "loaded_bytes",

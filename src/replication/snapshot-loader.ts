@@ -139,7 +139,6 @@ export class SnapshotLoader {
 
   private showLoading(isOn: boolean): void {
     const { context, settings, unixSeconds } = this.parts;
-    context.files.set("loading_beside", isOn && this.reason === ASYNC_LOADING ? 1 : 0);
     context.files.set("loading_since", isOn ? unixSeconds() : 0);
     settings.setReason(this.reason, isOn);
   }

@@ -43,6 +43,14 @@ export class Gate {
   /** AGING says that there is a bound, and this whether it is passed now. */
   isTooOld: () => boolean = () => false;
 
+  get isLoading(): boolean {
+    return (this.reasons & LOADING) !== 0;
+  }
+
+  get isLoadingBeside(): boolean {
+    return (this.reasons & ASYNC_LOADING) !== 0;
+  }
+
   /** A reason that every thread finds by itself. */
   hold(reason: number, isOn: boolean): void {
     this.reasons = isOn ? this.reasons | reason : this.reasons & ~reason;

@@ -45,11 +45,11 @@ export const PERSISTENCE: Section = {
   inDefault: true,
   about: "Snapshots of the dataset.",
   entries: [
-    field("loading", "1 while a snapshot is loaded.", ({ server }) =>
-      server.files.get("loading_since") === 0 ? 0 : 1 - server.files.get("loading_beside"),
+    field("loading", "1 as long as commands are answered -LOADING.", ({ server }) =>
+      Number(server.gate.isLoading),
     ),
     field("async_loading", "1 while a replica loads one and serves its old data.", ({ server }) =>
-      server.files.get("loading_beside"),
+      Number(server.gate.isLoadingBeside),
     ),
     ...idle("There is no copy of the process.", {
       current_cow_peak: 0,
