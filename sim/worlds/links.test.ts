@@ -115,3 +115,20 @@ test("a snapshot of an unknown version costs the replica none of its data", () =
   stage.until(() => (stage.events.join().includes("version 99") ? null : "nothing was loaded"));
   assert.equal(server.ask("DBSIZE"), "300");
 });
+
+for (const way of ["disabled", "swapdb"]) {
+  test(`${way}: a key that a full sync brings wakes XREAD and breaks WATCH`, () => {
+    const { follow, primary, replica, stage } = pair({ "repl-diskless-load": way });
+    primary.ask("FLUSHALL");
+    follow();
+    stage.time.run(500);
+    const [reader, watcher] = [dial(stage, replica), dial(stage, replica)];
+    reader.say("XREAD BLOCK 0 STREAMS news 0");
+    watcher.say("WATCH news");
+    primary.ask("DEBUG", "CHANGE-REPL-ID");
+    primary.ask("CLIENT", "KILL", "TYPE", "replica");
+    primary.ask("XADD", "news", 1, "field", "value");
+    assert.match(reader.say(""), /value/);
+    assert.equal(watcher.say("MULTI\r\nEXEC"), "+OK\r\n*-1\r\n");
+  });
+}

@@ -175,11 +175,22 @@ export class SnapshotLoader {
       emptyStore(context);
       return problem;
     }
+    this.tellClients();
     // The snapshot file still has the old data, so a save point must come due.
     context.stats.add(DIRTY, Math.max(keys, 1));
     context.files.set("loaded_keys", keys);
     context.log("notice", `Done loading RDB, keys loaded: ${keys}`);
     return null;
+  }
+
+  /** Clients may watch or wait for keys that have arrived. */
+  private tellClients(): void {
+    const { context, dispatcher } = this.parts;
+    const { store } = context;
+    const { changes } = store;
+    for (const db of store.databases) if (db.isMade()) db.changesAll(0, db);
+    store.changes = changes;
+    dispatcher.serving.run(-1);
   }
 
   private discard(): void {

@@ -72,7 +72,7 @@ export class LockedCalls implements ShardsHost {
   readonly memory: MemoryGate;
   private readonly each: EachShard;
   protected readonly nested: NestedCalls;
-  protected readonly serving: Serving;
+  readonly serving: Serving;
   private readonly running: RunningScript;
   protected commandsRun = 0;
   private keyedRun = 0;
