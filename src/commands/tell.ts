@@ -16,6 +16,12 @@ export function tellDeletion(db: Database, args: Args, i: number): void {
   if (effects !== null) put(effects.command("DEL", 2), args, i);
 }
 
+/** PERSIST of the key in argument `i`. */
+export function tellPersistence(db: Database, args: Args, i: number): void {
+  const { effects } = db.store;
+  if (effects !== null) put(effects.command("PERSIST", 2), args, i);
+}
+
 /** PEXPIREAT of the key in argument `i`. */
 export function tellExpiry(db: Database, args: Args, i: number, unixMs: number): void {
   const words = db.store.effects?.command("PEXPIREAT", 3);

@@ -12,7 +12,7 @@ import { NOT_AN_INTEGER, OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int, key, multiple, oneOf, opt, str, token, unixTime } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellDeletion, tellExpiry } from "../tell.ts";
+import { tellDeletion, tellExpiry, tellPersistence } from "../tell.ts";
 import { ABSOLUTE, expiryOrReply, options, PERSIST, parseOptionsOrReply } from "./options.ts";
 import { isString, replyRange, replyString, setString, stringLength } from "./value.ts";
 
@@ -170,7 +170,8 @@ export const GETEX: CommandSpec = {
       reply.error(OOM);
       return;
     }
-    if (timeAt !== 0) tellExpiry(db, args, 1, expiryMs);
+    if (timeAt === 0) tellPersistence(db, args, 1);
+    else tellExpiry(db, args, 1, expiryMs);
     db.changed(timeAt === 0 ? "persist" : "expire", args, 1);
   },
 };
