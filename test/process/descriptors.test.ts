@@ -16,6 +16,8 @@ import { runProgram, type Server, startZeroHop } from "../support/servers.ts";
 /** Always with --norc: a shell whose input is a socket takes itself for one of another machine. */
 const BASH = "/bin/bash";
 const PRLIMIT = "/usr/bin/prlimit";
+/** A connection without an answer for this long has not been accepted. */
+const QUEUED_MS = 2000;
 const missing = [BASH, PRLIMIT].filter((path) => !existsSync(path));
 const needed = missing.length === 0 ? needsOurs() : { skip: `no ${missing.join(", ")}` };
 
@@ -48,10 +50,17 @@ async function useUpDescriptors(server: Server, refusals: number): Promise<RespC
   return clients;
 }
 
+/**
+ * libuv closes a connection that it has no descriptor for by giving up a spare one for a moment.
+ * Once another thread has taken that, connections wait in the listener's queue, as in Redis.
+ */
 async function tryConnect(server: Server): Promise<RespClient | null> {
   const client = await RespClient.connect(server.address);
+  const { timeoutMs } = client;
   try {
+    client.timeoutMs = QUEUED_MS;
     await client.call("PING");
+    client.timeoutMs = timeoutMs;
     return client;
   } catch {
     client.close();
