@@ -7,21 +7,16 @@
  *
  * The list comes from the sources, so the compiled form of a deleted test never runs. node:test
  * runs the files in the order of their names.
- *
- * The simulators have clocks of their own. Beside other tests they run at the lowest priority, on
- * the time that those spend waiting for servers.
  */
 
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
+import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
-import { availableParallelism, constants, setPriority } from "node:os";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { pathToFileURL } from "node:url";
 import { isLong } from "../test/support/environment.ts";
 import { filesBelow } from "./files.ts";
-import { FILE_TIMEOUT_MS, PATIENT_TIMEOUT_MS } from "./test-limits.ts";
+import { FILE_TIMEOUT_MS } from "./test-limits.ts";
 
 /**
  * The last resort, for a file in an endless loop. A line is printed when a file ends, and none may
@@ -68,63 +63,39 @@ const unknown = options.find((option) => option !== "--verbose");
 if (unknown !== undefined) {
   fail(`unknown option ${unknown}; there is --verbose`);
 }
-const tests = findTests(prefixes.map((prefix) => prefix.replace(/^\.\//, "")));
-if (tests.length === 0) {
+const files = findTests(prefixes.map((prefix) => prefix.replace(/^\.\//, ""))).map(compiled);
+if (files.length === 0) {
   fail("there are no test files");
 }
 const reporter = pathToFileURL(join(import.meta.dirname, "test-reporter.js")).href;
 const fileWatchdog = pathToFileURL(join(import.meta.dirname, "test-watchdog.js")).href;
-const runners: ChildProcess[] = [];
-/** The counts that each runner prints last, added up. */
-const counts = new Map<string, number>();
+const runner = spawn(
+  process.execPath,
+  [
+    "--enable-source-maps",
+    "--expose-gc",
+    `--import=${fileWatchdog}`,
+    "--test",
+    `--test-concurrency=${Math.min(availableParallelism(), CONCURRENCY_MAX)}`,
+    `--test-timeout=${FILE_TIMEOUT_MS}`,
+    `--test-reporter=${options.includes("--verbose") ? "spec" : reporter}`,
+    "--test-reporter-destination=stdout",
+    ...files,
+  ],
+  { cwd: root, stdio: ["inherit", "pipe", "inherit"] },
+);
 const watchdog = setTimeout(() => {
   process.stderr.write(`test: no file has ended for ${SILENCE_MAX_MS / 1000} s\n`);
-  for (const runner of runners) runner.kill("SIGTERM");
+  runner.kill("SIGTERM");
 }, SILENCE_MAX_MS);
-
-function show(line: string): void {
+runner.stdout.on("data", (chunk: Buffer) => {
   watchdog.refresh();
-  const [, name, count] = /^# (\w+) ([\d.]+)$/.exec(line) ?? [];
-  if (name === undefined) process.stdout.write(`${line}\n`);
-  else
-    counts.set(
-      name,
-      name === "duration_ms"
-        ? Math.round(performance.now())
-        : (counts.get(name) ?? 0) + Number(count),
-    );
-}
-
-async function run(files: readonly string[], isInBackground: boolean): Promise<void> {
-  const runner = spawn(
-    process.execPath,
-    [
-      "--enable-source-maps",
-      "--expose-gc",
-      `--import=${fileWatchdog}`,
-      "--test",
-      `--test-concurrency=${Math.min(availableParallelism(), CONCURRENCY_MAX)}`,
-      `--test-timeout=${isInBackground ? PATIENT_TIMEOUT_MS : FILE_TIMEOUT_MS}`,
-      `--test-reporter=${options.includes("--verbose") ? "spec" : reporter}`,
-      "--test-reporter-destination=stdout",
-      ...files,
-    ],
-    { cwd: root, stdio: ["inherit", "pipe", "inherit"] },
-  );
-  runners.push(runner);
-  if (isInBackground) setPriority(runner.pid!, constants.priority.PRIORITY_LOW);
-  createInterface(runner.stdout).on("line", show);
-  const [code, signal] = await once(runner, "close");
-  if (signal !== null) process.stderr.write(`test: the runner was ended by ${signal}\n`);
-  if (code !== 0) process.exitCode = code ?? 1;
-}
-
-const simulators = tests.filter((path) => path.startsWith("sim/")).map(compiled);
-const others = tests.filter((path) => !path.startsWith("sim/")).map(compiled);
-if (isLong || options.includes("--verbose") || simulators.length === 0 || others.length === 0) {
-  await run([...simulators, ...others], false);
-} else {
-  await Promise.all([run(others, false), run(simulators, true)]);
-}
-clearTimeout(watchdog);
-for (const [name, count] of counts) process.stdout.write(`# ${name} ${count}\n`);
+  process.stdout.write(chunk);
+});
+runner.on("close", (code, signal) => {
+  clearTimeout(watchdog);
+  if (signal !== null) {
+    process.stderr.write(`test: the runner was ended by ${signal}\n`);
+  }
+  process.exitCode = code ?? 1;
+});
