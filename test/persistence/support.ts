@@ -1,6 +1,4 @@
 /** What the tests of persistence have in common. */
-
-import { isLong } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
 import { show, textOf } from "../support/resp-parser.ts";
@@ -28,7 +26,7 @@ export async function figure(client: RespClient, name: string): Promise<string> 
 
 /** Runs something with a generator, and says how to repeat it if it fails. */
 export async function withSeed(run: (random: Random) => Promise<void>): Promise<void> {
-  const seed = testSeed(isLong ? Date.now() % 1e6 : 1);
+  const seed = testSeed(Date.now() % 1e6);
   try {
     await run(new Random(seed));
   } catch (error) {
