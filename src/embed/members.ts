@@ -98,8 +98,9 @@ export class Members {
     return true;
   }
 
-  setReserved(row: number, units: number): void {
-    Atomics.store(this.words, row * ROW_WORDS + RESERVED, units);
+  reservation(row: number): Int32Array {
+    const at = row * ROW_WORDS + RESERVED;
+    return this.words.subarray(at, at + 1);
   }
 
   /** The units that are reserved; from now on they are the caller's to give back. */

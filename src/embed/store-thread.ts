@@ -454,8 +454,8 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     return this.members.threadOf(thread) !== 0;
   }
 
-  reserves(units: number): void {
-    this.members.setReserved(this.row, units);
+  get reservation(): Int32Array {
+    return this.members.reservation(this.row);
   }
 
   ordered(run: () => void): void {

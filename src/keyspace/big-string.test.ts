@@ -14,6 +14,7 @@ import {
   isPinned,
   makeBigBlock,
   pin,
+  releaseBig,
   unpin,
   unpinAllOf,
 } from "./big-string.ts";
@@ -115,3 +116,21 @@ test("pins are written down, as far as there is room, for whoever buries their t
   heap.freeLarge(c);
   assert.equal(unitsUsed(heap), 0);
 });
+
+for (const call of ["sub", "freeLarge"] as const) {
+  test(`a thread that ends in unpin, as it enters ${call}, leaves nothing after its burial`, (t) => {
+    const heap = oneHeap();
+    const block = makeBigBlock(heap, 100_000);
+    heap.pinned = new Int32Array(1);
+    pin(heap, block);
+    releaseBig(heap, block);
+    const end = (): never => assert.fail("terminated");
+    if (call === "sub") t.mock.method(Atomics, call, end);
+    else t.mock.method(heap, call, end);
+    assert.throws(() => unpin(heap, block), /terminated/);
+    t.mock.restoreAll();
+    freeLooseOf(heap, heap.thread);
+    unpinAllOf(heap, heap.pinned);
+    assert.equal(unitsUsed(heap), 0);
+  });
+}

@@ -94,23 +94,31 @@ export function releaseBig(heap: Heap, block: number): void {
 
 /** Undoes one `pin` of this thread; needs no lock. */
 export function unpin(heap: Heap, block: number): void {
-  const m = heap.i32[block >>> CHUNK_SHIFT]!;
   const { pinned } = heap;
-  const at = pinned === null ? -1 : pinned.indexOf(block);
-  // A thread is terminated where it calls or repeats something, so not between these two.
-  if (pinned !== null && at >= 0) pinned[at] = 0;
-  const before = Atomics.sub(m, (block & UNIT_MASK) << 1, 1);
-  if (before === (BIG_BLOCK_ORPHAN | 1)) heap.freeLarge(block);
+  unpinNoted(heap, block, pinned, pinned === null ? -1 : pinned.indexOf(block));
 }
 
 /** Undoes the pins that a thread which has ended had written down. */
 export function unpinAllOf(heap: Heap, pinned: Int32Array): void {
   heap.pool.sync();
-  for (let at = 0; at < pinned.length; at++) {
-    const block = Atomics.exchange(pinned, at, 0);
-    if (block === 0) continue;
-    const m = heap.i32[block >>> CHUNK_SHIFT]!;
-    const before = Atomics.sub(m, (block & UNIT_MASK) << 1, 1);
-    if (before === (BIG_BLOCK_ORPHAN | 1)) heap.freeLarge(block);
+  for (let note = 0; note < pinned.length; note++) {
+    const block = Atomics.load(pinned, note);
+    if (block !== 0) unpinNoted(heap, block, pinned, note);
   }
+}
+
+/**
+ * V8 terminates a thread where it loops or enters a function, and those of Atomics count. So only
+ * plain stores follow the subtraction, until the note is gone and an orphan is marked as loose.
+ */
+function unpinNoted(heap: Heap, block: number, pinned: Int32Array | null, note: number): void {
+  const m = heap.i32[block >>> CHUNK_SHIFT]!;
+  const at = (block & UNIT_MASK) << 1;
+  const loose = looseBy(heap.thread);
+  const before = Atomics.sub(m, at, 1);
+  if (pinned !== null && note >= 0) pinned[note] = 0;
+  if (before !== (BIG_BLOCK_ORPHAN | 1)) return;
+  m[at + BIG_BLOCK_LOOSE] = loose;
+  m[at] = 0;
+  heap.freeLarge(block);
 }

@@ -169,8 +169,8 @@ export class Heap {
   }
 
   /**
-   * A block over 64 KiB: a run of spans of the pool. Needs no shard's lock. With a `mark`, its
-   * first word is 0 and its second the mark before anybody else can find it.
+   * A block over 64 KiB: a run of spans of the pool. Needs no shard's lock. Its first word is 0
+   * and its second `mark` before anybody else can find it.
    */
   allocLarge(units: number, mark = 0): number {
     if (units > CHUNK_BYTES_MAX / UNIT_BYTES) return 0;

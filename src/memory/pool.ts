@@ -159,11 +159,10 @@ export class ChunkPool {
       const row = pageRow(p >>> PAGE_UNIT_SHIFT);
       m[row + P_KIND] = KIND_LARGE;
       m[row + P_USED] = spans;
-      if (mark !== 0) {
-        const at = (p & UNIT_MASK) << 1;
-        m[at] = 0;
-        m[at + 1] = mark;
-      }
+      // Also without a mark: the block that was here may have left one.
+      const at = (p & UNIT_MASK) << 1;
+      m[at] = 0;
+      m[at + 1] = mark;
       this.countLarge(spans);
     }
     this.unlock();

@@ -87,8 +87,8 @@ export type MemoryHost = {
   resume(): void;
   /** A round of eviction took so long. */
   evicted(ms: number): void;
-  /** So many units are reserved by this thread now: it may end before it gives them back. */
-  reserves(units: number): void;
+  /** One word, for the units that this thread has reserved: it may end before it returns them. */
+  readonly reservation: Int32Array;
 };
 
 export class MemoryGate {
@@ -231,13 +231,13 @@ export class MemoryGate {
     if (this.reserved === 0) return;
     const units = this.reserved;
     this.reserved = 0;
-    this.giveBack(units);
+    this.reserve(-units);
   }
 
-  /** Takes units off what is reserved, once this thread does not count them any more. */
-  private giveBack(units: number): void {
-    this.host.reserves(this.reserved + this.held);
-    Atomics.sub(this.control, H_RESERVED_UNITS, units);
+  /** No call comes between the two steps, so no thread is terminated there. */
+  private reserve(units: number): void {
+    Atomics.add(this.control, H_RESERVED_UNITS, units);
+    this.host.reservation[0] = this.reserved + this.held;
   }
 
   /** True if it was for want of spans that a command was refused, and much is free within them. */
@@ -287,8 +287,7 @@ export class MemoryGate {
     const isSmall = need <= this.smallMax;
     if (!isSmall) {
       this.reserved = units;
-      Atomics.add(this.control, H_RESERVED_UNITS, units);
-      this.host.reserves(units + this.held);
+      this.reserve(units);
     }
     const wanted = isSmall ? need : 0;
     const outcome = this.isSpent ? TIME_IS_UP : this.makeRoom(wanted);
@@ -334,7 +333,7 @@ export class MemoryGate {
     if (this.held === 0) return;
     const units = this.held;
     this.held = 0;
-    this.giveBack(units);
+    this.reserve(-units);
   }
 
   /** Makes room for `wanted` bytes beside what is reserved, within the time of a command. */

@@ -294,7 +294,7 @@ export class ServerThread {
       enter: () => this.enterTick(),
       resume: () => this.registry.resumeParked(),
       evicted: (ms) => times.event("eviction-cycle", ms),
-      reserves: (units) => host.reserves?.(units),
+      reservation: host.reservation ?? new Int32Array(1),
     };
   }
 

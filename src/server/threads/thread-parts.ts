@@ -23,8 +23,8 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     after(ms: number, run: () => void): () => void;
     /** Calls run to their end before the event loop comes again: they wait by trying again. */
     readonly isBlocking?: true;
-    /** This thread has so many units of memory reserved now; see `MemoryHost`. */
-    reserves?(units: number): void;
+    /** See `MemoryHost`. */
+    readonly reservation?: Int32Array;
     /** Takes new connections although the event loop stands still. */
     acceptNow?(): void;
     log(level: string, text: string): void;
