@@ -5,6 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
 import { open, type Store, StoreBroken } from "../../src/index.ts";
 import { isLong } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
@@ -61,37 +62,50 @@ test("threads append to the same strings at once, and no byte is lost", async ()
   await store.close();
 });
 
-/** Returns how often it broke the store. */
-async function terminate(task: string, rounds: number): Promise<number> {
-  const seed = testSeed(22);
-  const random = new Random(seed);
-  let broken = 0;
-  for (let round = 0; round < rounds; round++) {
-    const store = open({ memoryChunk: "64mb", shards: 4, enableDebugCommand: "yes" });
-    store.set("long", Buffer.alloc(LONG_BYTES, "long"));
-    const words = newWords(2);
-    const worker = startWorker({ name: task, handle: store.handle, words });
-    await wordReaches(words, 0, 1 + random.below(4));
-    await worker.terminate();
-    try {
-      assert.equal(store.append("long", "!"), LONG_BYTES + 1);
-      store.call("DEL", "long", "copy");
-      await until(`it is given back; ${seedText(seed)}`, () => used(store) < REST_BYTES);
-      assert.equal(store.call("DEBUG", "HEAP-CHECK"), "OK");
-    } catch (error) {
-      // It was terminated in the moment that it held the lock.
-      if (!(error instanceof StoreBroken)) throw error;
-      broken++;
-    }
+/** Terminates a worker once `moment` has come, and checks that it leaves nothing behind. */
+async function terminate(
+  task: { name: string; count?: number },
+  moment: (words: Int32Array) => Promise<void>,
+): Promise<void> {
+  const store = open({ memoryChunk: "64mb", shards: 4, enableDebugCommand: "yes" });
+  store.set("long", Buffer.alloc(LONG_BYTES, "long"));
+  const words = newWords(2);
+  const worker = startWorker({ ...task, handle: store.handle, words });
+  await moment(words).finally(() => worker.terminate());
+  try {
+    assert.equal(store.append("long", "!"), LONG_BYTES + 1);
+    store.call("DEL", "long", "copy");
+    await until("it is given back", () => used(store) < REST_BYTES);
+    assert.equal(store.call("DEBUG", "HEAP-CHECK"), "OK");
+  } finally {
     await store.close();
   }
-  return broken;
 }
 
-for (const task of ["copy-for-ever", "read-for-ever"]) {
-  test(`${task} is terminated ${ROUNDS} times, and nothing stays pinned`, async (t) => {
-    const broken = await terminate(task, ROUNDS);
-    t.diagnostic(`${broken} of ${ROUNDS} rounds broke the store`);
-    assert.ok(broken < ROUNDS / 2, "most of the time it copies, and holds no lock");
+for (const name of ["copy-for-ever", "read-for-ever"]) {
+  test(`${name} holds no lock while it copies: terminated there, it breaks nothing`, async () => {
+    for (const copies of [0.5, 1.5, 2.5]) {
+      await terminate({ name, count: copies * LONG_BYTES }, (words) => wordReaches(words, 1, 1));
+    }
+  });
+
+  test(`${name} is terminated at any moment, and nothing stays pinned`, async (t) => {
+    const seed = testSeed(22);
+    const random = new Random(seed);
+    t.diagnostic(seedText(seed));
+    // The scheduler decides how often the worker ends with a lock, which leaves nothing to check.
+    for (let round = 0, checked = 0; round < ROUNDS || checked <= ROUNDS / 2; round++) {
+      assert.ok(round < 10 * ROUNDS, `only ${checked} of ${round} rounds left the store whole`);
+      try {
+        await terminate({ name }, async (words) => {
+          await wordReaches(words, 0, 1 + random.below(4));
+          // The worker signals just before it takes a lock; this spreads the moments over its work.
+          await delay(random.below(20));
+        });
+        checked++;
+      } catch (error) {
+        if (!(error instanceof StoreBroken)) throw error;
+      }
+    }
   });
 }

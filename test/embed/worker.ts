@@ -138,9 +138,26 @@ function appendPieces(store: Store): void {
   post("appended");
 }
 
+/** Stops this thread for good within the copy that takes it past `count` bytes; 0: never. */
+function stopWhileCopying(): void {
+  if (count === 0) return;
+  const { set } = Uint8Array.prototype;
+  let copied = 0;
+  Uint8Array.prototype.set = function (this: Uint8Array, source, offset): void {
+    copied += source.length;
+    if (copied > count) {
+      Atomics.store(words, 1, 1);
+      Atomics.notify(words, 1);
+      for (;;) Atomics.wait(words, 1, 1);
+    }
+    set.call(this, source, offset);
+  };
+}
+
 /** Copies a long string for as long as it lives, which is most of what it does. */
 function copyForEver(store: Store): void {
   const length = Number(store.call("STRLEN", "long"));
+  stopWhileCopying();
   for (;;) {
     store.call("COPY", "long", "copy", "REPLACE");
     store.call("SETRANGE", "copy", length + 100_000, "behind a gap");
@@ -151,9 +168,11 @@ function copyForEver(store: Store): void {
 
 /** Reads a long string for as long as it lives: it is pinned for most of the time. */
 function readForEver(store: Store): void {
+  stopWhileCopying();
   for (;;) {
     store.getBuffer("long");
     store.call("MGET", "long", "none", "long");
+    store.callBuffer("MGET", "long", "none", "long");
     Atomics.add(words, 0, 1);
     Atomics.notify(words, 0);
   }
