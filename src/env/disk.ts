@@ -72,29 +72,6 @@ export type Disk = {
   makeFolder(path: string): string | null;
 };
 
-/** Writes a short file beside the one that it replaces. */
-export function replaceText(disk: Disk, path: string, text: string, done: Done): void {
-  const temporary = `${path}.new`;
-  const opened = disk.openOutput(temporary, 0);
-  if (!opened.ok) {
-    done(opened.error);
-    return;
-  }
-  const { file } = opened;
-  file.append(Buffer.from(text, "latin1"), (notWritten) => {
-    if (notWritten !== null) {
-      file.close();
-      done(notWritten);
-      return;
-    }
-    file.sync((notSynced) => {
-      file.close();
-      if (notSynced === null) disk.rename(temporary, path, done);
-      else done(notSynced);
-    });
-  });
-}
-
 const FILE_MODE = 0o644;
 const FOLDER_MODE = 0o755;
 

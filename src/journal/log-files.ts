@@ -5,7 +5,8 @@
  * after it is made and before it is written to, and removed once no manifest names it.
  */
 import type { Config } from "../config/config.ts";
-import { type Disk, type Done, replaceText } from "../env/disk.ts";
+import type { Disk, Done } from "../env/disk.ts";
+import { saveFile } from "../env/save-file.ts";
 import {
   baseName,
   incrementName,
@@ -160,10 +161,13 @@ export class LogFiles {
   }
 
   private write(manifest: Manifest, done: Done): void {
-    replaceText(
+    saveFile(
       this.disk,
-      this.pathOf(manifestName(this.fileName)),
-      writeManifest(manifest),
+      {
+        path: this.pathOf(manifestName(this.fileName)),
+        text: writeManifest(manifest),
+        mustSync: true,
+      },
       (error) => {
         if (error === null) this.manifest = manifest;
         done(error);
