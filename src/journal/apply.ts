@@ -191,7 +191,11 @@ export class LogApplier {
         : behavior !== "ignore" && config.flag("replica-read-only");
     if (isStrict)
       throw new Error(`propagation-error-behavior is ${behavior}, and ${name} got ${error}`);
-    if (/unknown (?:sub)?command|^-OOM/.test(error)) this.problem = `${name}: ${error}`;
+    // The error of a transaction may be anywhere in its reply.
+    const fatal = NOT_APPLIED.exec(latin1(reply, 0, length));
+    if (fatal !== null) this.problem = `${name}: ${fatal[0].slice(0, SHOWN_BYTES).trim()}`;
     else this.parts.failed(name.toLowerCase(), error, this.applied);
   }
 }
+/** Errors that the primary cannot have had: going on would lose its write without a trace. */
+const NOT_APPLIED = /^-(?:OOM|.*unknown (?:sub)?command|ERR syntax error|ERR Invalid stream ID).*/m;

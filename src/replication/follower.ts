@@ -58,6 +58,11 @@ export class Follower implements UpstreamHost {
   private waitMs = 0;
   private saidMs = 0;
   private heardMs = 0;
+  /**
+   * A command of the stream could not run. To go on in front of it would fail again, and repeat the
+   * rest of its transaction each time: only a full sync helps.
+   */
+  private isAstray = false;
 
   constructor(parts: FileParts, host: FollowerHost) {
     this.parts = parts;
@@ -150,6 +155,7 @@ export class Follower implements UpstreamHost {
         offset: this.host.log().end,
         isFailover: this.host.switchover.isPromoting,
       };
+      if (this.isAstray && !has.isFailover) has.id = "?";
       const tlsPort = config.flag("tls-replication") ? config.number("tls-port") : 0;
       const port = config.number("replica-announce-port") || tlsPort || context.tcpPort;
       this.upstream = new Upstream(
@@ -183,6 +189,8 @@ export class Follower implements UpstreamHost {
     const most = config.number("repl-reconnect-max-ms");
     const wasUp = this.state === "connected";
     this.waitMs = wasUp ? least : Math.min(Math.max(2 * this.waitMs, least), most);
+    // A full sync is dear to the primary, and the next such command may be near.
+    if (this.isAstray) this.waitMs = most;
     this.setState("connect");
   }
 
@@ -209,9 +217,10 @@ export class Follower implements UpstreamHost {
   }
 
   private makeApplier(): void {
-    this.applier = new StreamApplier(this.parts, this.host.log(), this.lastDatabase, (reason) =>
-      this.upstream?.fail(`The stream of the master cannot be run: ${reason}`),
-    );
+    this.applier = new StreamApplier(this.parts, this.host.log(), this.lastDatabase, (reason) => {
+      this.isAstray = true;
+      this.upstream?.fail(`The stream of the master cannot be run: ${reason}`);
+    });
   }
 
   private goOn(database: number): void {
@@ -259,6 +268,7 @@ export class Follower implements UpstreamHost {
           return;
         }
         this.lastDatabase = database;
+        this.isAstray = false;
         this.host.replaced(id, offset);
         log("notice", "MASTER <-> REPLICA sync: Finished with success");
         upstream.pause(false);

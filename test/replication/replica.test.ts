@@ -51,6 +51,26 @@ async function assertEqual(primary: RespClient, replica: RespClient): Promise<vo
 }
 
 describe("a replica", { ...needsOurs(), ...needs("redis-server") }, () => {
+  test("copies everything anew after words that only a later Redis knows", async () => {
+    const [primary, replica] = [await startOther(), await start({ "repl-reconnect-max-ms": 100 })];
+    const [client, reader] = [await primary.connect(), await replica.connect()];
+    await follow(reader, primary);
+    const counts = Array.from({ length: 100 }, () => ["INCR", "count"]);
+    for (const words of ["LATER k", "SET k v IFLATER old", "XADD s IDMP who token 1-1 f v"]) {
+      const syncs = await figure(client, "sync_full");
+      await client.call("DEBUG", "REPLICATE", ...words.split(" "));
+      await until(words, async () => (await figure(client, "sync_full")) !== syncs);
+      await until("it is level", async () => (await say(client, "WAIT", 1, 100)) === ":1");
+    }
+    // The primary does not run these, so a replica that keeps any of them has another count.
+    const group = [["MULTI"], ...counts, ["SET", "k", "v", "IFLATER"], ["EXEC"]];
+    await client.pipeline(group.map((words) => ["DEBUG", "REPLICATE", ...words]));
+    await until("it is level", async () => (await say(client, "WAIT", 1, 100)) === ":1");
+    assert.equal(await say(reader, "EXISTS", "count"), ":0");
+    assert.equal(await figure(client, "sync_partial_ok"), "0");
+    for (const server of [replica, primary]) await server.stop();
+  });
+
   for (const [name, startPrimary, way] of [
     ["redis-server", startOther, "disabled"],
     ["redis-server without a file", startOther, "swapdb"],
