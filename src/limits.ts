@@ -190,7 +190,7 @@ export const EXPIRY_MS_MAX: number = 2 ** 63 - 1024;
 
 /** `rdb-write-version` when it is not said: what Redis 7.0 and later load. */
 export const RDB_VERSION_DEFAULT = 10;
-/** The latest version that is read: Redis 7.4's. */
+/** The latest version that is written, and that RESTORE takes: Redis 7.4's. */
 export const RDB_VERSION_MAX = 12;
 
 // What is remembered of slow commands.

@@ -118,7 +118,7 @@ test("damaged files are refused with a reason", () => {
     loader.take(bytes, view, 0, bytes.length);
     return loader.isDone ? "done" : loader.problem;
   };
-  assert.equal(problemOf(Buffer.from("REDIS0099\xff")), "it has version 99, 12 is the last known");
+  assert.equal(problemOf(Buffer.from("REDIS0099\xff")), "it has version 99, 14 is the last known");
   assert.equal(problemOf(Buffer.from("NOTREDIS99")), "it does not begin as an RDB file");
   assert.equal(problemOf(file.subarray(0, file.length - 9)), "");
   const damaged = file.slice();
@@ -142,4 +142,23 @@ test("redis-server loads what we save, and we what it saves", needs("redis-serve
   assert.equal(digest(load(readFileSync(path.join(folder, "dump.rdb")), 50_000)), digest(t));
   await server.stop();
   removeFolder(folder);
+});
+
+/** Saved by Redis 8.8: a string, a plain stream, and one with two groups and an idempotent XADD. */
+const OF_REDIS_8 =
+  "UkVESVMwMDE0+glyZWRpcy12ZXIFOC44LjD6CnJlZGlzLWJpdHPAQPoFY3RpbWXCoTAua/oIdXNlZC1tZW3COHgN" +
+  "APoIYW9mLWJhc2XAAP4A+wMAAAFrAXYbAXMBEAAAAAAAAAABAAAAAAAAAAE2NgAAABEAAgEAAQEBgWECAAECAQAB" +
+  "AAGBYgIEAQAB9Or2bayiAQAACd//AgEBgWMCgWQCBgH/AoEAAAGirG326wABAQAAAgIBZwEBAQEAAAAAAAAAAQAA" +
+  "AAAAAAAB6/ZtrKIBAAABAQFj6/ZtrKIBAADr9m2sogEAAAEAAAAAAAAAAQAAAAAAAAABAAFogQAAAaKsbfbrAIH/" +
+  "/////////wAAAEBkQGQBAXABAWmBAAABoqxt9usAAQAbAXQBEAAAAAAAAAABAAAAAAAAAAEdHQAAAAoAAQEAAQEB" +
+  "gWECAAECAQABAAGBYgIEAf8BAQEBAQAAAQBAZEBkAAAA/4uo3VUpIC8k";
+
+test("a file of Redis 8.8 loads, with its streams", () => {
+  for (const piece of [1, 7, 1000]) {
+    const t = load(Buffer.from(OF_REDIS_8, "base64"), piece);
+    assert.equal(t.call("GET", "k"), "$1\r\nv\r\n");
+    assert.deepEqual([t.call("XLEN", "s"), t.call("XLEN", "t")], [":2\r\n", ":1\r\n"]);
+    assert.equal(t.call("XACK", "s", "g", "1-1"), ":1\r\n");
+    assert.equal(t.call("XGROUP", "DESTROY", "s", "h"), ":1\r\n");
+  }
 });

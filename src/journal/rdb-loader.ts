@@ -11,6 +11,7 @@ import type { Store } from "../keyspace/store.ts";
 import { RdbFileReader } from "../rdb/file.ts";
 
 const KEY = 1;
+const SHOWN_BYTES = 100;
 
 export type LoadedFile = {
   /** A fact about the file: "repl-id", "aof-base" and their like. */
@@ -115,7 +116,7 @@ export class RdbLoader {
       this.problem =
         outcome === LOAD_NO_MEMORY
           ? "there is no memory for it"
-          : "it has a value that makes no sense";
+          : `it has a value that makes no sense, or needs a later Redis than 7.4: ${JSON.stringify(args.head(KEY, SHOWN_BYTES))}`;
       return false;
     }
     file.took(file.reader.at);

@@ -32,7 +32,13 @@ import {
   setDelivery,
 } from "./pending-entries.ts";
 import { countUpTo } from "./progress.ts";
-import { ID_BYTES, RDB_STREAM, RDB_STREAM_ACTIVE } from "./rdb-save.ts";
+import {
+  ID_BYTES,
+  RDB_STREAM,
+  RDB_STREAM_ACTIVE,
+  RDB_STREAM_PRODUCERS,
+  RDB_STREAM_RELEASED,
+} from "./rdb-save.ts";
 import {
   addLength,
   linkLast,
@@ -69,6 +75,18 @@ function readTime(from: RdbReader): number {
   return from.int64() ? int64ToNumber(int64.hi, int64.lo) : Number.NaN;
 }
 
+/** Only XADD's options IDMP and IDMPAUTO of Redis 8.6 would look at these. */
+function skipProducers(from: RdbReader): boolean {
+  if (!from.uint64() || !from.uint64()) return false;
+  for (let producers = from.count(); producers > 0; producers--) {
+    if (!from.string()) return false;
+    for (let tokens = from.count(); tokens > 0; tokens--) {
+      if (!from.string() || !readId(from, id)) return false;
+    }
+  }
+  return from.uint64() && from.uint64();
+}
+
 /**
  * What is still to come of a stream. `step` reads one piece: all of it, or nothing that it would
  * not read again.
@@ -86,6 +104,9 @@ class Loading {
   private owned = 0;
   /** Pending entries of the group that no consumer has yet. */
   private unowned = 0;
+  /** The count of the group's released entries is still to come; so are the producers. */
+  private lacksReleased = false;
+  private lacksProducers: boolean;
   private group = 0;
   private consumer = 0;
   /** The last entry so far. */
@@ -95,10 +116,12 @@ class Loading {
     this.type = type;
     this.head = head;
     this.blocks = blocks;
+    this.lacksProducers = type >= RDB_STREAM_PRODUCERS;
   }
 
   get isOver(): boolean {
     const { consumers, groups, hasCounters, owned, pending } = this;
+    if (this.lacksProducers) return false;
     return hasCounters && groups === 0 && pending === 0 && consumers === 0 && owned === 0;
   }
 
@@ -113,10 +136,23 @@ class Loading {
     if (this.pending > 0) return this.readPending(db, shard, from);
     if (this.owned > 0) return this.readOwned(db, shard, from);
     if (this.consumers > 0) return this.readConsumer(db, shard, from);
-    if (this.consumers === 0) return this.readGroup(db, shard, from);
+    if (this.consumers === 0) return this.readBehindGroup(db, shard, from);
     const consumers = from.count();
     if (consumers < 0) return loadFailure(from);
     this.consumers = consumers;
+    return LOADED;
+  }
+
+  private readBehindGroup(db: Database, shard: number, from: RdbReader): number {
+    if (this.lacksReleased) {
+      const released = from.count();
+      if (released < 0) return loadFailure(from);
+      this.lacksReleased = false;
+      return released === 0 ? LOADED : LOAD_BAD;
+    }
+    if (this.groups > 0) return this.readGroup(db, shard, from);
+    if (!skipProducers(from)) return loadFailure(from);
+    this.lacksProducers = false;
     return LOADED;
   }
 
@@ -198,6 +234,7 @@ class Loading {
     this.group = group;
     this.pending = pending;
     this.consumers = -1;
+    this.lacksReleased = type >= RDB_STREAM_RELEASED;
     return LOADED;
   }
 
@@ -220,7 +257,7 @@ class Loading {
     if (!from.string()) return loadFailure(from);
     const isNew = seekName(db, this.group, from);
     const seenMs = readTime(from);
-    const activeMs = this.type === RDB_STREAM_ACTIVE ? readTime(from) : seenMs;
+    const activeMs = this.type >= RDB_STREAM_ACTIVE ? readTime(from) : seenMs;
     const owned = from.count();
     if (owned < 0) return loadFailure(from);
     if (!isNew) return LOAD_BAD;

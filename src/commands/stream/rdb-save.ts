@@ -1,21 +1,25 @@
 /**
- * Streams as values of RDB files and DUMP payloads, of one of three types:
+ * Streams as values of RDB files and DUMP payloads, of one of five types:
  *
  *   count of blocks; of each the ID of its first entry, 16 bytes with the highest first, and a
  *   listpack: entries that are not deleted, those that are, then what the block has (see block.ts)
  *   length, last ID
- *   first ID, greatest deleted ID, entries ever added                              19 and 21
+ *   first ID, greatest deleted ID, entries ever added                              from 19
  *   count of groups, and of each
  *     name, last ID
- *     entries read, 2^64 - 1: unknown                                              19 and 21
+ *     entries read, 2^64 - 1: unknown                                              from 19
  *     count of pending entries; of each ID (16 bytes), i64 time, deliveries
  *     count of consumers, and of each
  *       name, i64 time when it last asked
- *       i64 time when it last got something, -1: never                             21
+ *       i64 time when it last got something, -1: never                             from 21
  *       count of its pending entries; of each ID (16 bytes)
+ *     count of pending entries without a consumer; of each ID (16 bytes)           from 27
+ *   two limits of idempotent XADD, count of producers, and of each                 from 26
+ *     name, count of its tokens; of each the token and an ID
+ *   two counters of idempotent XADD                                                from 26
  *
- * Type 15 is read only, 21 is written where the version of the file has it. A number is a length,
- * an ID two of them unless it says otherwise.
+ * Only 19 is written, or 21 where the version of the file has it. A number is a length, an ID two
+ * of them unless it says otherwise.
  */
 
 import { copyLong } from "../../base/bytes.ts";
@@ -64,6 +68,8 @@ import {
 export const RDB_STREAM = 15;
 export const RDB_STREAM_COUNTED = 19;
 export const RDB_STREAM_ACTIVE = 21;
+export const RDB_STREAM_PRODUCERS = 26;
+export const RDB_STREAM_RELEASED = 27;
 
 /** The first version of files that have RDB_STREAM_ACTIVE. */
 const ACTIVE_VERSION = 11;

@@ -10,6 +10,8 @@ import {
   RDB_STREAM,
   RDB_STREAM_ACTIVE,
   RDB_STREAM_COUNTED,
+  RDB_STREAM_PRODUCERS,
+  RDB_STREAM_RELEASED,
   saveStream,
   streamRdbType,
 } from "./rdb-save.ts";
@@ -40,7 +42,13 @@ export const STREAM_TYPE: ValueType = {
   name: "stream",
   kinds: [STREAM],
   encoding: () => "stream",
-  rdbTypes: [RDB_STREAM, RDB_STREAM_COUNTED, RDB_STREAM_ACTIVE],
+  rdbTypes: [
+    RDB_STREAM,
+    RDB_STREAM_COUNTED,
+    RDB_STREAM_ACTIVE,
+    RDB_STREAM_PRODUCERS,
+    RDB_STREAM_RELEASED,
+  ],
   rdbType: streamRdbType,
   save: saveStream,
   load: loadStream,
