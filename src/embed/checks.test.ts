@@ -163,7 +163,8 @@ describe("code of the caller's that runs while a call is put together", () => {
     throw new Error("mine");
   };
 
-  test("may call the store", () => {
+  test("may call the store", (t) => {
+    t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
     const { options, getOptions } = {
       options: {
         get EX(): number {

@@ -64,7 +64,8 @@ describe("strings", () => {
     }
   });
 
-  test("SET has all its options", () => {
+  test("SET has all its options", (t) => {
+    t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
     assert.equal(store.set("k", "1", { XX: true }), null);
     assert.equal(store.set("k", "1", { NX: true, EX: 100 }), "OK");
     assert.equal(store.set("k", "2", { NX: true }), null);
@@ -85,7 +86,8 @@ describe("strings", () => {
     throwsError(() => store.set("k", "v", { EX: 0 }), "ERR", /invalid expire time in 'set'/);
   });
 
-  test("have all their methods", () => {
+  test("have all their methods", (t) => {
+    t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
     assert.equal(store.mset({ a: "1", b: "2" }), "OK");
     assert.equal(store.mset(new Map([["c", "3"]])), "OK");
     assert.equal(store.mset([["d", Buffer.from([255])]]), "OK");
@@ -233,7 +235,8 @@ describe("keys", () => {
     assert.equal(store.exists("k"), 0);
   });
 
-  test("tell how their values are kept", () => {
+  test("tell how their values are kept", (t) => {
+    t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
     store.mset({ int: "12345", short: "text", long: "x".repeat(100) });
     assert.equal(store.objectEncoding("int"), "int");
     assert.equal(store.objectEncoding("short"), "embstr");

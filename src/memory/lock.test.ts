@@ -279,10 +279,12 @@ test("four threads on two locks lose no update and no parked thread", async () =
 });
 
 test("canary: threads that do not compare and swap lose updates", async () => {
-  const words = await runThreads({ seed: 1, increments: INCREMENTS, spinMax: 600, broken: true });
-  const got = sum(countersOf(words));
-  assert.ok(got < THREADS * INCREMENTS, `${got} updates were not lost`);
-  assert.ok(words[INTRUSIONS_AT]! > 0);
+  // Threads that share a core collide only if the scheduler stops one inside a section.
+  for (let seed = 1; seed <= 20; seed++) {
+    const words = await runThreads({ seed, increments: INCREMENTS, spinMax: 600, broken: true });
+    if (sum(countersOf(words)) < THREADS * INCREMENTS && words[INTRUSIONS_AT]! > 0) return;
+  }
+  assert.fail("no run showed both a lost update and an intrusion");
 });
 
 test("who starves says so around each change, and a dead thread is taken out of the count", () => {

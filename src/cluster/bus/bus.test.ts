@@ -159,9 +159,10 @@ async function form(primaries: readonly Member[], replicas: readonly [Member, of
   }
   const knowsAll = async (member: Member): Promise<boolean> => {
     const lines = await member.nodes();
+    // A second handshake with a known node counts in CLUSTER INFO until it ends.
     return (
-      lines.filter((line) => !line.includes("handshake") && line.includes(" connected")).length ===
-      all.length
+      lines.length === all.length &&
+      lines.every((line) => !line.includes("handshake") && line.includes(" connected"))
     );
   };
   await until("all know each other", () => every(all, knowsAll));
@@ -203,6 +204,7 @@ describe("a cluster of our nodes and real ones", SIDE_BY_SIDE, () => {
     const channel = Buffer.from("news");
     ours[0].node.state.publish(channel, Buffer.from("from ours"), false);
     assert.match((await subscriber.next()).raw.toString(), /from ours/);
+    await until("the first message", async () => ours[1].node.delivered.length > 0);
     await real[0].ask("PUBLISH", "news", "from a real one");
     const all = ["news from a real one"];
     await until("the message", async () => ours[1].node.delivered.length > 1);

@@ -61,7 +61,8 @@ test("fields are drawn and walked over", () => {
   for (const [field, value] of store.hrandfieldWithValues("h", -5)) assert.equal(all[field], value);
 });
 
-test("fields have times of their own", () => {
+test("fields have times of their own", (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
   store.hset("h", { a: "1", b: "2", c: "3" });
   assert.deepEqual(store.hexpire("h", 1000, ["a", "none"]), [1, -2]);
   assert.deepEqual(store.hexpire("h", 10, ["a", "b"], "NX"), [0, 1]);
