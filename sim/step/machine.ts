@@ -2,10 +2,10 @@
  * A step machine: several "threads" in one, which take turns at every access to shared memory, in an
  * order that a scheduler chooses. What they run is the production code as it is.
  *
- * A thread is a plain function. To let it take one more step the machine calls it again from the
- * start, answers the accesses it has made before with what they gave then, does the next one for
- * real, and stops it at the one after that by an exception. So a thread must depend on nothing but
- * what it reads through the machine: all else that it does is done by `once`.
+ * A thread is a plain function. To resume it the machine calls it again from the start, answers the
+ * accesses it has made before with what they gave then, and does the next ones for real. When the
+ * scheduler chooses another thread, an exception stops this one. So a thread must depend on nothing
+ * but what it reads through the machine: all else that it does is done by `once`.
  *
  * Accesses are seen in two ways: the methods of Atomics are replaced while the machine runs, and
  * plain reads and writes go through the proxies that `shared` makes. All accesses are in one order
@@ -68,7 +68,8 @@ export class StepThread {
   /** What the accesses of this thread gave so far, and how many the running call has made. */
   private readonly log: number[] = [];
   private at = 0;
-  private mayStep = false;
+  /** "chosen": it may pass one point. "stopped": the exception is on its way up. */
+  private phase: "chosen" | "running" | "stopped" = "stopped";
 
   constructor(machine: Machine, id: number, body: Body) {
     this.machine = machine;
@@ -81,10 +82,10 @@ export class StepThread {
     };
   }
 
-  /** Goes on to just before its next access. */
+  /** Goes on until it sleeps, ends, or the scheduler chooses another thread. */
   step(): void {
     this.at = 0;
-    this.mayStep = true;
+    this.phase = "chosen";
     try {
       this.body(this);
       this.isDone = true;
@@ -103,8 +104,9 @@ export class StepThread {
     const { log } = this;
     if (this.at < log.length) return log[this.at++]!;
     if (isPoint) {
-      if (!this.mayStep) throw PAUSE;
-      this.mayStep = false;
+      if (this.phase === "stopped") throw PAUSE;
+      if (this.phase === "running" && !this.machine.choosesAgain(this)) this.stop();
+      this.phase = "running";
     }
     const result = perform();
     log.push(result);
@@ -119,8 +121,13 @@ export class StepThread {
       this.sleep = new SleepingWord(target, index, this.machine.nowMs + timeoutMs);
       this.machine.sleepers.push(this);
       this.machine.sleeps++;
-      throw PAUSE;
+      return this.stop();
     });
+  }
+
+  private stop(): never {
+    this.phase = "stopped";
+    throw PAUSE;
   }
 
   /** Ends the sleep: what `wait` answers is known now. */
@@ -161,6 +168,8 @@ export class Machine {
   private readonly options: MachineOptions;
   private readonly targets: WeakMap<object, Words> = new WeakMap();
   private running: StepThread | null = null;
+  /** The thread for which the running one was stopped. */
+  private next: StepThread | null = null;
 
   constructor(options: MachineOptions) {
     this.options = options;
@@ -198,16 +207,8 @@ export class Machine {
     try {
       let last: StepThread | null = null;
       while (this.threads.some((thread) => !thread.isDone)) {
-        assert(
-          ++this.steps < (this.options.stepsMax ?? STEPS_MAX),
-          "the threads go round and round",
-        );
-        this.pass(this.options.scheduler.pause());
-        const ready = this.ready(last);
-        const isForced: boolean = last === null || ready[0] !== last;
-        const choice: number =
-          ready.length === 1 ? 0 : this.options.scheduler.choose(ready.length, isForced);
-        last = ready[choice]!;
+        last = this.next ?? this.choose(last);
+        this.next = null;
         this.running = last;
         last.step();
         this.running = null;
@@ -216,6 +217,21 @@ export class Machine {
       this.running = null;
       restore();
     }
+  }
+
+  /** Asks the scheduler in the middle of a call, which saves a replay if the thread may go on. */
+  choosesAgain(thread: StepThread): boolean {
+    const chosen = this.choose(thread);
+    if (chosen !== thread) this.next = chosen;
+    return chosen === thread;
+  }
+
+  private choose(last: StepThread | null): StepThread {
+    const { scheduler, stepsMax = STEPS_MAX } = this.options;
+    assert(++this.steps < stepsMax, "the threads go round and round");
+    this.pass(scheduler.pause());
+    const ready = this.ready(last);
+    return ready[ready.length === 1 ? 0 : scheduler.choose(ready.length, ready[0] !== last)]!;
   }
 
   /** Those who can go on, the last one to go first. Lets time pass until there is one. */
