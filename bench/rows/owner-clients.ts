@@ -38,11 +38,12 @@ export type OwnersClient = (typeof CLIENTS)[number];
 /** What a client says it did. */
 interface Run {
   readonly requests: number;
-  readonly perSecond: number;
+  /** Null if the run was over before the counters had shown a rate. */
+  readonly perSecond: number | null;
 }
 
 /** Calls a second by the server's counters, between the first and the last growth seen. */
-async function countedRate(way: Way, job: Job, run: Promise<unknown>): Promise<number> {
+async function countedRate(way: Way, job: Job, run: Promise<unknown>): Promise<number | null> {
   const pollMs = Math.min(POLL_MS, (job.options.seconds * 1000) / POLLS_PER_RUN);
   const looks: { at: number; calls: number }[] = [];
   let running = true;
@@ -63,9 +64,7 @@ async function countedRate(way: Way, job: Job, run: Promise<unknown>): Promise<n
   const first = growing[0];
   // The last growth ends somewhere within its interval, so the look before it counts.
   const last = growing.at(-2);
-  if (first === undefined || last === undefined || last.at <= first.at) {
-    throw new MissingFigure("redis-benchmark ended too soon for a rate: longer --seconds");
-  }
+  if (first === undefined || last === undefined || last.at <= first.at) return null;
   return ((last.calls - first.calls) / (last.at - first.at)) * 1000;
 }
 
@@ -93,7 +92,7 @@ async function ownRun(way: Way, job: Job, round: number): Promise<Run> {
 async function redisBenchmarkRun(way: Way, job: Job): Promise<Run> {
   const { options } = job;
   const first = way.ports[0]!;
-  const run = (port: number): Promise<number> =>
+  const run = (port: number): Promise<number | null> =>
     countedRate(
       way,
       job,
@@ -174,6 +173,7 @@ export async function sample(
   if (calls < requests || calls > requests + inFlight) {
     throw new MissingFigure(`${way.name} port: ${calls} calls counted for ${requests} requests`);
   }
+  if (perSecond === null) return sample(client, way, { ...job, requests: 2 * requests }, round);
   let cpuNs = 0;
   cpuBefore.forEach((before, i) => {
     cpuNs += cpuBetweenNs(before, cpuAfter[i]!);
