@@ -19,12 +19,16 @@ const budgets: Budgets = parseBudgets(
   readFileSync(join(findRoot(), "bench", "budgets.json"), "utf8"),
 );
 
+function thrice(value: number): number[] {
+  return [value, value, value];
+}
+
 function figures(qps: readonly number[], int = 40, embstr = 50, raw = 300): GateFigures {
   return {
     qps_median: qps,
-    bytes_per_key_int: [int, int, int],
-    bytes_per_key_embstr: [embstr, embstr, embstr],
-    bytes_per_key_raw: [raw, raw, raw],
+    bytes_per_key_int: thrice(int),
+    bytes_per_key_embstr: thrice(embstr),
+    bytes_per_key_raw: thrice(raw),
   };
 }
 
@@ -37,24 +41,30 @@ function verdicts(base: GateFigures | undefined, head: GateFigures): string {
 
 test("equal and better figures pass", () => {
   assert.equal(verdicts(steady, steady), "PASS PASS PASS PASS PASS");
-  assert.equal(verdicts(steady, figures([150_000], 20, 30, 200)), "PASS PASS PASS PASS PASS");
+  assert.equal(verdicts(steady, figures(thrice(150_000), 20, 30, 200)), "PASS PASS PASS PASS PASS");
 });
 
 test("throughput: within the band PASS, beyond it WARN, beyond the budget FAIL", () => {
-  assert.equal(verdicts(steady, figures([95_000])).split(" ")[0], "PASS");
-  assert.equal(verdicts(steady, figures([94_000])).split(" ")[0], "WARN");
-  assert.equal(verdicts(steady, figures([85_000])).split(" ")[0], "WARN");
-  assert.equal(verdicts(steady, figures([84_900])), "FAIL PASS PASS PASS FAIL");
+  assert.equal(verdicts(steady, figures(thrice(95_000))).split(" ")[0], "PASS");
+  assert.equal(verdicts(steady, figures(thrice(94_000))).split(" ")[0], "WARN");
+  assert.equal(verdicts(steady, figures(thrice(85_000))).split(" ")[0], "WARN");
+  assert.equal(verdicts(steady, figures(thrice(84_900))), "FAIL PASS PASS PASS FAIL");
 });
 
 test("a noisy base widens the band but not the budget", () => {
   const noisy = figures([85_000, 100_000, 115_000]);
-  assert.equal(verdicts(noisy, figures([86_000])).split(" ")[0], "PASS");
-  assert.equal(verdicts(noisy, figures([84_000])).split(" ")[0], "FAIL");
+  assert.equal(verdicts(noisy, figures(thrice(86_000))).split(" ")[0], "PASS");
+  assert.equal(verdicts(noisy, figures(thrice(84_000))).split(" ")[0], "FAIL");
+});
+
+test("on a drifting machine one disturbed pair neither makes a drop nor hides one", () => {
+  const drifting = figures([70_000, 100_000, 130_000]);
+  assert.equal(verdicts(drifting, figures([70_000, 60_000, 130_000])).split(" ")[0], "PASS");
+  assert.equal(verdicts(drifting, figures([56_000, 100_000, 104_000])).split(" ")[0], "FAIL");
 });
 
 test("bytes: beyond half a percent WARN, beyond the budget FAIL", () => {
-  const head = (int: number): string => verdicts(steady, figures([100_000], int));
+  const head = (int: number): string => verdicts(steady, figures(thrice(100_000), int));
   assert.equal(head(40.2), "PASS PASS PASS PASS PASS");
   assert.equal(head(40.3), "PASS WARN PASS PASS WARN");
   assert.equal(head(42), "PASS WARN PASS PASS WARN");
@@ -86,7 +96,7 @@ test("a missing or non-numeric figure on either side is an error, not a verdict"
 });
 
 test("the printed row has base, head, change, band, budget and verdict", () => {
-  const rows = compareGate(steady, figures([94_000], 40.1), budgets).map(gateCells);
+  const rows = compareGate(steady, figures(thrice(94_000), 40.1), budgets).map(gateCells);
   assert.deepEqual(rows.slice(0, 2), [
     ["qps_median (peak)", "100,000", "94,000", "-6.00%", "+/-5.00%", "drop <= 15.00%", "WARN"],
     ["bytes_per_key int", "40.0", "40.1", "+0.25%", "+/-0.50%", "rise <= 5.00%", "PASS"],

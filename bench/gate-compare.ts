@@ -1,5 +1,6 @@
 /**
- * The verdicts of the performance gate: head against the merge-base, metric by metric.
+ * The verdicts of the performance gate: head against the merge-base, metric by metric. The change
+ * is the median of the changes within each pair of repetitions, so the machine's drift cancels.
  *
  *   qps_median      band = max(spread of base, 5%). A drop beyond the band is WARN, beyond the
  *                   budget FAIL, whatever the band.
@@ -9,7 +10,7 @@
  * missing or not a number throws `MissingFigure`; no such value ever reaches a comparison.
  */
 import { UsageError } from "./options.ts";
-import { figure, MissingFigure, summarize } from "./stats.ts";
+import { figure, MissingFigure, pairedRatio, summarize } from "./stats.ts";
 import { formatNumber, formatPercent } from "./table.ts";
 
 const QPS_METRIC = "qps_median";
@@ -43,7 +44,7 @@ export interface GateRow {
   readonly metric: Metric;
   readonly base: number | undefined;
   readonly head: number;
-  /** (head - base) / base; undefined without a base. */
+  /** Median of (head - base) / base over the pairs; undefined without a base. */
   readonly delta: number | undefined;
   readonly band: number;
   readonly budget: number;
@@ -141,7 +142,7 @@ function compareMetric(
     return { metric, head: headMedian, ...none, band, budget, verdict: "WARN" };
   }
   const baseMedian = medianOf("base", metric, base);
-  const delta = (headMedian - baseMedian) / baseMedian;
+  const delta = pairedRatio(head!, base).median - 1;
   const band = isQps ? Math.max(summarize(base).spread, QPS_BAND_FLOOR) : BYTES_BAND;
   const verdict = judge(isQps ? -delta : delta, band, budget);
   return { metric, base: baseMedian, head: headMedian, delta, band, budget, verdict };

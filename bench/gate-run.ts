@@ -1,7 +1,7 @@
 /**
  * What the performance gate does: builds head and, in a worktree, the merge-base; has them measured
- * in turns, a fresh server each time; makes the table with a verdict per metric. Tails and CPU are
- * printed below, not judged.
+ * in pairs of fresh servers that take short turns (`turns.ts`); makes the table with a verdict per
+ * metric. Tails and CPU are printed below, not judged.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -19,14 +19,14 @@ import {
   parseBudgets,
 } from "./gate-compare.ts";
 import type { GateOptions } from "./gate-options.ts";
-import { type Cell, loadKeys, measureOnce, withTargets } from "./measure.ts";
+import { type Cell, loadKeys, measureOnce, type Sample, withTargets } from "./measure.ts";
 import { DEFAULTS, type PinPlan, pinPlan } from "./options.ts";
 import { allowedCores } from "./process-stats.ts";
 import { progress } from "./row.ts";
 import { measureBytesPerKey } from "./rows/memory.ts";
 import { findRoot, planServer, type ServerPlan, startServer } from "./server.ts";
-import { alternate, figure, summarize } from "./stats.ts";
-import { formatSummary, formatTable } from "./table.ts";
+import { figure, summarize } from "./stats.ts";
+import { formatNumber, formatSummary, formatTable } from "./table.ts";
 import { MODELS } from "./workload.ts";
 
 /** 9 reads to 1 write of 128 bytes, pipelined so that the server is what gives out first. */
@@ -52,35 +52,51 @@ export interface Repetition {
   readonly p999Ms: number;
 }
 
-export type Repeat = (plan: ServerPlan, options: GateOptions, pin: PinPlan) => Promise<Repetition>;
-
-/** Measures a server for real. */
-export async function repeat(
-  plan: ServerPlan,
+/** One repetition of each plan, in their order. */
+export type Repeat = (
+  plans: readonly ServerPlan[],
   options: GateOptions,
   pin: PinPlan,
-): Promise<Repetition> {
+) => Promise<Repetition[]>;
+
+/** Measures the servers for real. */
+export async function repeat(
+  plans: readonly ServerPlan[],
+  options: GateOptions,
+  pin: PinPlan,
+): Promise<Repetition[]> {
   const cell: Cell = { ...GATE_CELL, keys: options.keys };
   const common = { generator: "own" as const, pairs: 1, pin };
-  const warmup = Math.min(WARMUP_SECONDS_MAX, options.seconds / 2);
-  const sample = await withTargets([plan], async ([only]) => {
-    if (only === undefined) throw new Error("no server");
-    await loadKeys(only, cell);
-    await measureOnce(only, cell, { ...common, seconds: warmup }, 0, 1);
-    return measureOnce(only, cell, { ...common, seconds: options.seconds }, 0, 2);
+  const samples = await withTargets(plans, async (targets) => {
+    const inTurns = (seconds: number, seed: number): Promise<Sample[]> =>
+      Promise.all(
+        targets.map((target, index) => {
+          const turn = { index, count: targets.length };
+          return measureOnce(target, cell, { ...common, seconds, turn }, 0, seed);
+        }),
+      );
+    for (const target of targets) await loadKeys(target, cell);
+    await inTurns(Math.min(WARMUP_SECONDS_MAX, options.seconds / 2), 1);
+    return inTurns(options.seconds, 2);
   });
-  const bytes: number[] = [];
-  for (const model of MODELS) {
-    bytes.push((await measureBytesPerKey({ ...plan, cores: undefined }, model, options.keys)).used);
-  }
-  return {
+  // Bytes are counted, not timed, so the servers may run side by side.
+  const bytes = await Promise.all(plans.map((plan) => bytesOfModels(plan, options.keys)));
+  return samples.map((sample, index) => ({
     qps: sample.perSecond,
-    bytes,
+    bytes: bytes[index]!,
     cpuUs: sample.cpuNs / 1000,
     p50Ms: sample.p50Ms,
     p99Ms: sample.p99Ms,
     p999Ms: figure("p99.9", sample.p999Ms),
-  };
+  }));
+}
+
+async function bytesOfModels(plan: ServerPlan, keys: number): Promise<number[]> {
+  const bytes: number[] = [];
+  for (const model of MODELS) {
+    bytes.push((await measureBytesPerKey({ ...plan, cores: undefined }, model, keys)).used);
+  }
+  return bytes;
 }
 
 function figuresOf(repetitions: readonly Repetition[]): GateFigures {
@@ -110,18 +126,18 @@ async function measureBoth(
   const common = { ...DEFAULTS, node: options.node };
   const plan = (path: string): ServerPlan =>
     planServer({ ...common, entry: path }, "zerohop", 1, pin.server);
-  const run = (name: string, path: string) => (round: number) => {
-    progress(`gate: ${name}, repetition ${round + 1} of ${options.repetitions}`);
-    return measure(plan(path), options, pin);
-  };
-  const head = run("head", entry);
-  if (base.kind === "none") {
-    const alone: Repetition[] = [];
-    for (let i = 0; i < options.repetitions; i++) alone.push(await head(i));
-    return { base: undefined, head: alone };
+  const plans = base.kind === "none" ? [plan(entry)] : [plan(entry), plan(base.entry)];
+  const measured: Measured = { base: base.kind === "none" ? undefined : [], head: [] };
+  for (let round = 0; round < options.repetitions; round++) {
+    // Each side starts first in every other round.
+    const ordered = <T>(sides: T[]): T[] => (round % 2 === 0 ? sides : sides.toReversed());
+    const found = ordered(await measure(ordered(plans), options, pin));
+    measured.head.push(found[0]!);
+    measured.base?.push(found[1]!);
+    const rates = found.map(({ qps }) => formatNumber(qps)).join(", base ");
+    progress(`gate: repetition ${round + 1} of ${options.repetitions}: qps of head ${rates}`);
   }
-  const both = await alternate(options.repetitions, run("base", base.entry), head);
-  return { base: both.first, head: both.second };
+  return measured;
 }
 
 /** A base whose server cannot be started is no base; later failures are failures. */
@@ -148,6 +164,7 @@ function report(base: Base, rows: readonly GateRow[], options: GateOptions): str
   if (base.kind === "none") notes.push(`No base: ${base.reason}`);
   notes.push(
     "qps: 9 GET to 1 SET of 128 bytes, pipeline 16, closed loop, medians. The band is base's spread.",
+    "delta: the median of the changes within each pair of runs.",
     "A budget is raised in bench/budgets.json together with its reason.",
   );
   const name = base.kind === "none" ? "none" : base.commit.slice(0, 12);

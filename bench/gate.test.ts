@@ -79,7 +79,7 @@ function spawnGate(repository: string, ...args: readonly string[]): Ran {
 }
 
 /** Takes what the stand-in of a commit was told for what was measured: no machine is in between. */
-async function speedsAsTold(plan: ServerPlan): Promise<Repetition> {
+function speedsAsTold(plan: ServerPlan): Repetition {
   const { wasteUs } = JSON.parse(
     /serveFake\((\{.*?\})/.exec(readFileSync(plan.entry, "utf8"))?.[1] as string,
   ) as FakeFigures;
@@ -90,7 +90,7 @@ async function speedsAsTold(plan: ServerPlan): Promise<Repetition> {
 
 function judge(repository: string): Promise<{ readonly text: string; readonly isFail: boolean }> {
   const options = parseGateOptions(["--repository", repository, "--base", "HEAD~1"]);
-  return runGate(options, speedsAsTold);
+  return runGate(options, async (plans) => plans.map(speedsAsTold));
 }
 
 /** The verdict in the line of a metric. */
@@ -137,10 +137,11 @@ test("a close call among noisy runs is decided by more of them, either way", asy
     [9000, 8000, true],
   ] as const) {
     let runs = 0;
-    const outcome = await runGate(options, async (plan) => {
-      const told = await speedsAsTold(plan);
-      return told.cpuUs === 100 ? told : { ...told, qps: ++runs <= 3 ? first : later };
-    });
+    const outcome = await runGate(options, async (plans) =>
+      plans
+        .map(speedsAsTold)
+        .map((told) => (told.cpuUs === 100 ? told : { ...told, qps: ++runs <= 3 ? first : later })),
+    );
     assert.equal(outcome.isFail, isFail, outcome.text);
   }
 });

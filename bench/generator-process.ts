@@ -10,6 +10,7 @@
 import { connect, type Socket } from "node:net";
 import type { GeneratorPlan, GeneratorResult } from "./generator.ts";
 import { Histogram } from "./histogram.ts";
+import { msUntilTurn } from "./turns.ts";
 import {
   type Batch,
   buildBatch,
@@ -23,6 +24,8 @@ import {
 const READ_BUFFER_BYTES = 1 << 17;
 const STALL_MS = 10_000;
 const LF = 10;
+/** Turns `performance.now()` into the clock that all processes share. */
+const CLOCK_OFFSET_MS = -performance.now() + Number(process.hrtime.bigint()) / 1e6;
 
 /** What all connections share. Times are `performance.now()`. */
 interface Run {
@@ -33,6 +36,11 @@ interface Run {
   answered: number;
   measured: number;
   lastAnswerAt: number;
+  /** Connections that have not had their last reply, and those of them that wait for a turn. */
+  open: number;
+  readonly parked: (() => void)[];
+  /** Time of the measured part in which all open connections were parked. */
+  idleMs: number;
 }
 
 function fail(message: string): never {
@@ -65,6 +73,21 @@ function send(socket: Socket, batch: Batch, picker: KeyPicker, digits: number): 
   return sentAt;
 }
 
+function sendInTurn(run: Run, sendNext: () => void): void {
+  const { turn } = run.plan;
+  const waitMs = turn === undefined ? 0 : msUntilTurn(turn, run.lastAnswerAt + CLOCK_OFFSET_MS);
+  if (waitMs === 0) sendNext();
+  // Node rounds timers down, and the turn must have begun.
+  else if (run.parked.push(sendNext) === 1) setTimeout(beginTurn, Math.ceil(waitMs) + 1, run);
+}
+
+function beginTurn(run: Run): void {
+  if (run.parked.length === run.open) {
+    run.idleMs += Math.max(0, performance.now() - Math.max(run.lastAnswerAt, run.measureFrom));
+  }
+  for (const sendNext of run.parked.splice(0)) sendNext();
+}
+
 /** Runs one connection from its connect to its last reply. */
 function runConnection(run: Run, number: number, own: Uint32Array | undefined): Promise<void> {
   const { plan } = run;
@@ -89,6 +112,9 @@ function runConnection(run: Run, number: number, own: Uint32Array | undefined): 
       if (got > wanted) fail(`${plan.command}: ${got} reply units for ${wanted}`);
       return got === wanted;
     };
+    const sendNext = (): void => {
+      sentAt = send(socket, batch, picker, digits);
+    };
     const onRead = (count: number, chunk: Uint8Array): boolean => {
       if (!complete(count, chunk)) return true;
       if (first !== undefined && text !== undefined && first !== text) {
@@ -98,8 +124,9 @@ function runConnection(run: Run, number: number, own: Uint32Array | undefined): 
       got = 0;
       if (batchDone(run, sentAt)) {
         socket.destroy();
+        run.open--;
         resolve();
-      } else sentAt = send(socket, batch, picker, digits);
+      } else sendInTurn(run, sendNext);
       return true;
     };
     const port = plan.ports[number % plan.ports.length]!;
@@ -111,23 +138,25 @@ function runConnection(run: Run, number: number, own: Uint32Array | undefined): 
     });
     socket.on("error", (error) => fail(`connection to ${port}: ${error.message}`));
     socket.on("end", () => fail(`port ${port} closed a connection`));
-    socket.once("connect", () => {
-      sentAt = send(socket, batch, picker, digits);
-    });
+    socket.once("connect", sendNext);
   });
 }
 
 async function main(): Promise<void> {
   const plan = JSON.parse(process.argv[2] ?? "") as GeneratorPlan;
   const start = performance.now();
+  const msPerSecond = 1000 * (plan.turn?.count ?? 1);
   const run: Run = {
     plan,
     histogram: new Histogram(),
-    measureFrom: start + plan.warmupSeconds * 1000,
-    endAt: start + (plan.warmupSeconds + plan.seconds) * 1000,
+    measureFrom: start + plan.warmupSeconds * msPerSecond,
+    endAt: start + (plan.warmupSeconds + plan.seconds) * msPerSecond,
     answered: 0,
     measured: 0,
     lastAnswerAt: start,
+    open: plan.connections,
+    parked: [],
+    idleMs: 0,
   };
   const watchdog = setInterval(() => {
     if (performance.now() - run.lastAnswerAt > STALL_MS) fail("no reply for 10 s");
@@ -150,7 +179,7 @@ async function main(): Promise<void> {
   const result: GeneratorResult = {
     answered: run.answered,
     measured: run.measured,
-    seconds: (performance.now() - run.measureFrom) / 1000,
+    seconds: (performance.now() - run.measureFrom - run.idleMs) / 1000,
     cpuSeconds: (usage.user + usage.system) / 1e6,
     histogram: run.histogram.toJSON(),
   };

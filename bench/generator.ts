@@ -9,6 +9,7 @@ import { Histogram, type HistogramData } from "./histogram.ts";
 import type { BenchCommand } from "./options.ts";
 import { trackChild } from "./server.ts";
 import { figure } from "./stats.ts";
+import type { Turn } from "./turns.ts";
 
 export interface GeneratorPlan {
   /** Connection i goes to port i modulo their number. */
@@ -25,6 +26,8 @@ export interface GeneratorPlan {
   readonly seconds: number;
   readonly requestsMax: number;
   readonly seed: number;
+  /** With turns, both durations and the rate count only this generator's share of the time. */
+  readonly turn?: Turn | undefined;
 }
 
 export interface GeneratorResult {
