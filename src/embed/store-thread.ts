@@ -182,6 +182,8 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     const { server, reply } = this;
     if ((++this.calls & (COUNT_EVERY - 1)) === 0) server.dispatcher.count();
     server.context.store.touches = !session.noTouch;
+    // The last call was cut off before it read its reply.
+    if (reply.length !== 0) reply.discard();
     reply.proto = 3;
     reply.limit = REPLY_BYTES_MAX;
     reply.errors = 0;

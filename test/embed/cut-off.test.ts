@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
+import { ReplyReader } from "../../src/embed/reader.ts";
 import { open, type Store, StoreBroken } from "../../src/index.ts";
 
 function overflow(store: Store): void {
@@ -33,3 +34,11 @@ for (const cutOff of [overflow, timeOut]) {
     });
   }
 }
+
+test("the next call does not get the reply that a cut-off call left unread", async (t) => {
+  const store = open({ memoryChunk: "16mb", shards: 16 });
+  t.mock.method(ReplyReader.prototype, "integer", () => assert.fail("cut off"));
+  assert.throws(() => store.append("key", "value"), /cut off/);
+  assert.equal(store.get("key"), "value");
+  await store.close();
+});
