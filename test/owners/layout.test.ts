@@ -328,7 +328,7 @@ describe("error texts of CLUSTER on an owner port are a real master's", () => {
 function portsAsNames(text: string, owners: Owners): string {
   let named = text;
   for (const [index, port] of owners.ports.entries()) {
-    named = named.replaceAll(String(port), `<port ${index}>`);
+    named = named.replaceAll(`127.0.0.1:${port}`, `<owner ${index}>`);
   }
   return named;
 }

@@ -47,11 +47,7 @@ export function slotRange(index: number, count: number): [number, number] {
 
 export async function startOwners(count: number, options: Options = {}): Promise<Owners> {
   if (subjectRedis !== undefined) return startRealCluster(count, subjectRedis);
-  const server = await startZeroHop({
-    "shard-owners": count,
-    "shard-owners-port": "auto",
-    ...options,
-  });
+  const server = await startZeroHop({ "shard-owners": count, ...options });
   const ports = server.ownerPorts;
   return {
     ports,

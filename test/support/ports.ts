@@ -21,6 +21,9 @@ const HIGHEST = 30_000;
 /** Below this, a node's bus port is no ephemeral one either. */
 export const HIGHEST_WITH_BUS = 22_000;
 const RANGE = 128;
+/** Blocks too long for a range have no lease. They lie above Linux's ephemeral ports. */
+const LONG_LOWEST = 61_000;
+const LONG_HIGHEST = 65_000;
 
 type Lease = { readonly first: number; next: number };
 
@@ -43,14 +46,14 @@ export function reservePortBlock(count: number, highest: number = HIGHEST): Prom
 async function reserve(count: number, highest: number): Promise<PortBlock> {
   const unfit = new Set<Lease>();
   for (let attempt = 0; attempt < 2 * RANGE; attempt++) {
-    const lease = await leaseFor(count, highest, unfit);
-    const first = take(lease, count);
+    const lease = count < RANGE ? await leaseFor(highest, unfit) : null;
+    const first = lease ? take(lease, count) : choice.between(LONG_LOWEST, LONG_HIGHEST - count);
     const held = await holdAll(first, count);
     if (held !== undefined) {
       return { first, count, release: async () => void (await Promise.all(held.map(closeServer))) };
     }
     // One that knows nothing of leases is among them: a long block may not fit elsewhere.
-    if (count > 1) unfit.add(lease);
+    if (lease && count > 1) unfit.add(lease);
   }
   throw new Error(`no ${count} consecutive free ports found`);
 }
@@ -71,8 +74,7 @@ function take(lease: Lease, count: number): number {
 }
 
 /** A range of this process's own, but none of `unfit`. */
-async function leaseFor(count: number, highest: number, unfit: ReadonlySet<Lease>): Promise<Lease> {
-  if (count >= RANGE) throw new Error(`a block has at most ${RANGE - 1} ports`);
+async function leaseFor(highest: number, unfit: ReadonlySet<Lease>): Promise<Lease> {
   const own = leases.find((lease) => lease.first + RANGE <= highest && !unfit.has(lease));
   if (own !== undefined) return own;
   const ranges = Math.floor((highest - LOWEST) / RANGE);

@@ -11,7 +11,7 @@ import { after } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { executable } from "./build.ts";
 import { requireTool, subjectRedis } from "./environment.ts";
-import { freePort, removeFolder, temporaryFolder } from "./ports.ts";
+import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "./ports.ts";
 import { type Address, deferred, RespClient, within } from "./resp.ts";
 
 /** Directives as on the command line; an array is several values of one directive. */
@@ -155,6 +155,15 @@ type Started = {
   exited: Promise<Exit>;
 };
 
+/** Owners get leased ports: `auto` might pick one that another test file is about to bind. */
+async function defaultPorts(options: Options): Promise<Options> {
+  const owners = Number(options["shard-owners"]) || 0;
+  if (owners === 0 || "shard-owners-port" in options) return { port: "auto" };
+  const block = await reservePortBlock(owners);
+  await block.release();
+  return { port: "auto", "shard-owners-port": block.first };
+}
+
 /** Starts our server, or what ZEROHOP_TEST_SUBJECT puts in its place. */
 export async function startZeroHop(options: Options = {}, launch: Launch = {}): Promise<Server> {
   if (subjectRedis !== undefined) {
@@ -162,7 +171,7 @@ export async function startZeroHop(options: Options = {}, launch: Launch = {}): 
     return startRedis(Object.fromEntries(known), subjectRedis);
   }
   const main = await executable();
-  const withPort = "port" in options ? options : { port: "auto", ...options };
+  const withPort = "port" in options ? options : { ...(await defaultPorts(options)), ...options };
   const [program, ...before] = launch.through ?? [];
   const command = program === undefined ? [] : [...before, process.execPath];
   const started = await startProcess(

@@ -131,7 +131,6 @@ describe("others at work", needs("redis-benchmark", "redis-cli"), () => {
     const server = await startZeroHop({
       threads: THREADS,
       "shard-owners": THREADS,
-      "shard-owners-port": "auto",
       "shard-owners-keyspace": "all",
       "enable-debug-command": "yes",
     });
