@@ -147,7 +147,7 @@ describe("large requests and values", () => {
 
   for (const size of [70 * MB + 13, 100 * MB, ...(isLong ? [300 * MB + 7] : [])]) {
     test(`SET, GET, APPEND, SETRANGE and COPY of ${size} bytes, twice in the same memory`, async (t) => {
-      const witness = await startWitness(server);
+      const witness = await startWitness(server, { flushes: 2 });
       await changeBigValue(size);
       const once = residentBytes(server);
       await changeBigValue(size);

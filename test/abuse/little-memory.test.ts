@@ -138,7 +138,7 @@ async function fillAndGoOn(server: Server, size: number): Promise<Witnessed[]> {
   };
   const value = "v".repeat(size);
   assert.equal(show((await client.call("SET", "kept", value)).reply), "+OK");
-  let witness = await startWitness(server, true);
+  let witness = await startWitness(server, { mayBeFull: true });
   const count = await fillAll("first");
   // A key of its own takes more than a value of 10 bytes.
   const least = 10 * MB;
@@ -154,7 +154,7 @@ async function fillAndGoOn(server: Server, size: number): Promise<Witnessed[]> {
   const seen = [await witness.stop()];
   // It stops all keys.
   assert.equal(show((await client.call("DEBUG", "HEAP-CHECK")).reply), "+OK");
-  witness = await startWitness(server, true);
+  witness = await startWitness(server, { mayBeFull: true, flushes: 2 });
   const deleted = await deleteHalf(server, count);
   const instead = await fillAll("instead");
   assert.ok(instead > deleted * 0.3, `${instead} values instead of ${deleted} that were deleted`);

@@ -217,7 +217,7 @@ describe("memory over time", needsOurs(), () => {
           }),
         );
       };
-      const witness = await startWitness(server);
+      const witness = await startWitness(server, { flushes: how === "FLUSHALL" ? 1 : 0 });
       await each(DELETED, "+OK\r\n", (n) => ["SET", `key:${n}`, `value ${n}`]);
       assert.equal(integerOf((await client.call("DBSIZE")).reply), DELETED + 1);
       const filled = residentBytes(server);

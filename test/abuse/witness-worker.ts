@@ -11,11 +11,14 @@ import { show } from "../support/resp-parser.ts";
 import { Stalls } from "../support/stalls.ts";
 import type { Witnessed, WitnessTask } from "./witness.ts";
 
-/** Between rounds, so that the witness is no load itself. */
-const PAUSE_MS = 1;
-const NIL = Buffer.from("$-1\r\n");
-
-const { address, pid, name, mayBeFull } = workerData as WitnessTask;
+const {
+  address,
+  pid,
+  name,
+  mayBeFull = false,
+  flushes = 0,
+  pauseMs = 1,
+} = workerData as WitnessTask;
 const port = parentPort as NonNullable<typeof parentPort>;
 let running = true;
 port.once("message", () => {
@@ -26,7 +29,7 @@ const client = await RespClient.connect(address);
 const times = new Histogram();
 const stalls = new Stalls(pid);
 let kept = show((await client.call("GET", name)).reply);
-port.postMessage("at work");
+let losses = 0;
 for (let round = 0; running; round++) {
   stalls.begin();
   const startedAt = performance.now();
@@ -42,12 +45,12 @@ for (let round = 0; running; round++) {
     assert.equal(set && show(set.reply), "+OK");
     kept = `$"${round}"`;
   }
-  // Where all memory is fought for, all keys may be flushed between the two.
-  const isFlushed = mayBeFull && get?.raw.equals(NIL) === true;
-  if (!isFlushed) assert.equal(get && show(get.reply), kept);
-  else kept = show(get.reply);
+  const value = show(get!.reply);
+  if (value !== kept && value === "$nil" && ++losses <= flushes) kept = value;
+  assert.equal(value, kept);
   assert.equal(ping && show(ping.reply), `$"${round}"`);
-  await delay(PAUSE_MS);
+  if (round === 0) port.postMessage("at work");
+  await delay(pauseMs);
 }
 await client.call("DEL", name);
 client.close();

@@ -11,7 +11,8 @@ test("a server that sleeps is found out, one that answers is not", needsOurs(), 
   const content = await startWitness(server);
   await client.call("PING");
   await content.stop();
-  const held = await startWitness(server);
+  // Few rounds, even if this thread is held up: among hundreds, one slow round does not count.
+  const held = await startWitness(server, { pauseMs: 50 });
   await client.call("DEBUG", "SLEEP", 4);
   await assert.rejects(held.stop(), /somebody else was disturbed/);
   await server.stop();

@@ -19,13 +19,20 @@ const P99_MAX_MS = 250;
 const P99_ROUNDS_MIN = 300;
 const SLOWEST_MAX_MS = 2000;
 
-export type WitnessTask = {
+type WitnessOptions = {
+  /** Its writes may be refused with -OOM, which then must have changed nothing. */
+  readonly mayBeFull?: boolean;
+  /** How often the test flushes: each time may fall between the witness's SET and its GET. */
+  readonly flushes?: number;
+  /** Between rounds, so that the witness is no load itself. */
+  readonly pauseMs?: number;
+};
+
+export type WitnessTask = WitnessOptions & {
   readonly address: Address;
   /** Of the server. */
   readonly pid: number;
   readonly name: string;
-  /** Its writes may be refused with -OOM, which then must have changed nothing. */
-  readonly mayBeFull: boolean;
 };
 
 export type Witnessed = {
@@ -36,13 +43,13 @@ export type Witnessed = {
 
 export type Witness = { stop(): Promise<Witnessed> };
 
-/** Starts a witness that is at work. Its `stop` rejects if it was disturbed. */
-export async function startWitness(server: Server, mayBeFull = false): Promise<Witness> {
+/** Starts a witness and waits for its first round. Its `stop` rejects if it was disturbed. */
+export async function startWitness(server: Server, options: WitnessOptions = {}): Promise<Witness> {
   const task: WitnessTask = {
     address: server.address,
     pid: server.pid,
     name: "witness",
-    mayBeFull,
+    ...options,
   };
   const worker = new Worker(new URL("./witness-worker.js", import.meta.url), { workerData: task });
   await once(worker, "message");
