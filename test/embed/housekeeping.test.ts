@@ -36,12 +36,15 @@ test("the first handle keeps house, and removes what nobody asks for", async () 
 test("a worker takes over from a thread that never comes to its event loop", async () => {
   const store = open({ memoryChunk: "16mb" });
   await until("this thread keeps house", () => keeper(store) === 0);
+  // The worker must not find the store empty before the keys are set.
+  store.set("guard", "v");
   const words = newWords(2);
   const worker = startWorker({ name: "watch-size", handle: store.handle, words });
   await wordReaches(words, 0, 1);
   for (let i = 0; i < 100; i++) store.set(`key:${i}`, "v", { PX: 1 });
+  store.del("guard");
   // Only the worker's event loop runs now.
-  assert.equal(Atomics.wait(words, 1, 0, LIMIT_MS), "ok");
+  assert.notEqual(Atomics.wait(words, 1, 0, LIMIT_MS), "timed-out");
   assert.equal(keeper(store), 1);
   await once(worker, "exit");
   await store.close();

@@ -29,11 +29,11 @@ test("redis-cli works on it while workers write", needs("redis-cli"), async () =
   const store = newStore();
   const { port, host, url } = await store.listen();
   assert.equal(url, `redis://${host}:${port}`);
-  const words = newWords(2);
-  const workers = [1, 2].map((seed) =>
-    startWorker({ name: "hammer", handle: store.handle, seed, words }),
+  const counts = [newWords(2), newWords(2)];
+  const workers = counts.map((words, i) =>
+    startWorker({ name: "hammer", handle: store.handle, seed: i + 1, words }),
   );
-  await wordReaches(words, 0, 100);
+  for (const words of counts) await wordReaches(words, 0, 100);
   const cli = async (...call: string[]): Promise<string> => {
     const run = await runProgram(requireTool("redis-cli"), ["-p", String(port), ...call]);
     assert.equal(run.code, 0, run.stderr);
@@ -52,8 +52,9 @@ test("redis-cli works on it while workers write", needs("redis-cli"), async () =
   assert.match(lists[1] ?? "", /addr=handle:\d+ .*\n.*addr=handle:\d+ /);
   assert.match(lists[2] ?? "", /connected_clients:[4-9]/);
   assert.equal(lists[3], "OK");
-  const before = Atomics.load(words, 0);
-  await wordReaches(words, 0, before + 100);
+  for (const words of counts) await wordReaches(words, 0, Atomics.load(words, 0) + 100);
+  // Terminating the first worker may break the store while the second still runs.
+  workers[1]!.on("error", (error: Error) => assert.match(error.message, /^BROKEN /));
   await Promise.all(workers.map((worker) => worker.terminate()));
   await store.close();
 });
@@ -92,10 +93,11 @@ describe("listen", () => {
     const client = await RespClient.connect(address);
     const words = newWords(2);
     const worker = startWorker({ name: "hold-for", handle: store.handle, words, count: 300 });
+    const exited = once(worker, "exit");
     await wordReaches(words, 0, 1);
     assert.equal(await said(client, "MSET", "a", "1", "b", "2"), "+OK");
     assert.equal(Atomics.load(words, 1), 1, "the lock was given back before");
-    await once(worker, "exit");
+    await exited;
     await store.close();
   });
 

@@ -41,8 +41,8 @@ export async function resultOf(worker: Worker): Promise<unknown> {
 
 export async function runWorker(task: Task): Promise<unknown> {
   const worker = startWorker(task);
-  const value = await resultOf(worker);
-  await once(worker, "exit");
+  // Node may emit the last message and the exit in one turn.
+  const [value] = await Promise.all([resultOf(worker), once(worker, "exit")]);
   return value;
 }
 

@@ -45,6 +45,11 @@ function hammer(store: Store): void {
   }
 }
 
+function lockShards(lines: Int32Array, shards: number, row: number): void {
+  // The housekeeper may hold one for a moment.
+  for (let shard = 0; shard < shards; shard++) while (!tryAcquire(lines, shardRow(shard), row));
+}
+
 /** Takes the lock of every shard as a command would, and stays. */
 function holdLocks(): void {
   const { shared, members } = task.handle as WholeHandle;
@@ -52,7 +57,7 @@ function holdLocks(): void {
   const row = Number(/addr=handle:(\d+)/.exec(String(store.call("CLIENT", "INFO")))?.[1]);
   new Members(members).words[busyWord(row)] = 1;
   const lines = new Int32Array(shared.control);
-  for (let shard = 0; shard < count; shard++) assert.ok(tryAcquire(lines, shardRow(shard), row));
+  lockShards(lines, count, row);
   Atomics.store(words, 0, 1);
   Atomics.notify(words, 0);
   Atomics.wait(words, 1, 0);
@@ -102,7 +107,7 @@ function holdFor(): void {
   const lines = new Int32Array(shared.control);
   const bells = new Int32Array(shared.bells);
   const shards = lines[H_SHARDS]!;
-  for (let shard = 0; shard < shards; shard++) assert.ok(tryAcquire(lines, shardRow(shard), row));
+  lockShards(lines, shards, row);
   Atomics.store(words, 0, 1);
   Atomics.notify(words, 0);
   Atomics.wait(words, 1, 0, count);
