@@ -29,7 +29,7 @@ function value(random: Random): string {
 }
 
 /**
- * A command that says the same on both servers whatever time it is. RENAME is none: a key under a
+ * A command that counts as the same use of its keys on both servers. RENAME is none: a key under a
  * new name was never used since 7.4, and before it keeps what it had.
  */
 function nextCommand(random: Random): Argument[] {
@@ -98,6 +98,7 @@ describe("what is said of the use of keys", needs("redis-server"), () => {
    */
   let longestMs = 0;
   let beforeMs = 0;
+  const secondsApart = (): number => 1 + Math.floor((2 * longestMs) / 1000);
 
   async function both(...words: Argument[]): Promise<[string, string]> {
     const began = performance.now();
@@ -114,6 +115,14 @@ describe("what is said of the use of keys", needs("redis-server"), () => {
     return ours;
   }
 
+  /** Like `same`, but a time to live may differ by the time that has passed. */
+  async function alike(words: Argument[]): Promise<void> {
+    if (words[0] !== "TTL") return void (await same(...words));
+    const [ours = 0, redis = 0] = (await both(...words)).map((reply) => Number(reply.slice(1)));
+    const most = redis < 0 ? 0 : secondsApart();
+    assert.ok(Math.abs(ours - redis) <= most, `${words.join(" ")}: ${ours}, ${redis}`);
+  }
+
   test("counters of uses", async () => {
     const seed = testSeed(351);
     const random = new Random(seed);
@@ -123,7 +132,7 @@ describe("what is said of the use of keys", needs("redis-server"), () => {
       await same("FLUSHALL");
       for (let step = 0; step < 1500; step++) {
         const command = nextCommand(random);
-        await same(...command);
+        await alike(command);
 
         for (const key of KEYS) {
           const [ours, redis] = await both("OBJECT", "FREQ", key);
@@ -151,13 +160,13 @@ describe("what is said of the use of keys", needs("redis-server"), () => {
         await same("RESTORE", key, 0, payload, "REPLACE", "IDLETIME", idle);
       }
       // 7.0 takes an overwritten key for a new one, later versions keep the time of the write.
-      await same(...nextCommand(random));
+      await alike(nextCommand(random));
       for (const name of KEYS) {
         const [ours, redis] = (await both("OBJECT", "IDLETIME", name)).map(idleOf) as [
           number,
           number,
         ];
-        const most = 1 + Math.floor((2 * longestMs) / 1000);
+        const most = secondsApart();
         assert.ok(
           Math.abs(ours - redis) <= most,
           `${name}: ${ours}, ${redis}, ${most} at most; ${seedText(seed)}`,

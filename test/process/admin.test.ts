@@ -105,7 +105,6 @@ describe("metrics", needsOurs(), () => {
       "admin-port": "auto",
       threads: 2,
       "shard-owners": 4,
-      "shard-owners-port": "auto",
     });
     const client = await server.connect();
     for (let i = 0; i < 500; i++) await client.call("SET", `key:${i}`, "v".repeat(i));
@@ -208,7 +207,7 @@ describe("metrics", needsOurs(), () => {
     });
     const seen = new Map<string, number>();
     let commands = 0;
-    for (let n = 0; n < 40; n++) {
+    for (let n = 0; n < 40 || (commands <= 100 && n < 4000); n++) {
       for (const [name, family] of await scrape(server)) {
         if (family.type !== "counter") continue;
         for (const { labels, value: now } of family.samples) {

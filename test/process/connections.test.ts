@@ -18,14 +18,24 @@ async function acceptedPerThread(client: RespClient): Promise<number[]> {
   return found.map(([, count]) => Number(count));
 }
 
+/**
+ * Where threads share the port, the kernel picks one by a random hash. Of 40 connections, one of
+ * four threads then gets over half once in 1,400 runs; of 120, once in a billion.
+ */
+async function enoughFor(client: RespClient, count: number): Promise<number> {
+  const text = textOf((await client.call("INFO", "threads")).reply);
+  return text.includes("accept_mode:reuseport") ? 3 * count : count;
+}
+
 describe("connections over threads", needsOurs(), () => {
   for (const threads of [2, 4]) {
-    test(`50 at once over ${threads} threads: none has over twice its share`, async () => {
+    test(`many at once over ${threads} threads: none has over twice its share`, async () => {
       const server = await startZeroHop({ threads });
       const watcher = await server.connect();
+      const total = await enoughFor(watcher, 50);
       const earlier = await acceptedPerThread(watcher);
       const clients = await Promise.all(
-        Array.from({ length: 50 }, () => RespClient.connect(server.address)),
+        Array.from({ length: total }, () => RespClient.connect(server.address)),
       );
       for (const client of clients) assert.equal(show((await client.call("PING")).reply), "+PONG");
       const later = await acceptedPerThread(watcher);
@@ -33,9 +43,9 @@ describe("connections over threads", needsOurs(), () => {
       assert.equal(shares.length, threads);
       assert.equal(
         shares.reduce((sum, share) => sum + share, 0),
-        50,
+        total,
       );
-      assert.ok(Math.max(...shares) <= (2 * 50) / threads, `shares ${shares.join(", ")}`);
+      assert.ok(Math.max(...shares) <= (2 * total) / threads, `shares ${shares.join(", ")}`);
       for (const client of clients) client.close();
       await server.stop();
     });
@@ -43,15 +53,16 @@ describe("connections over threads", needsOurs(), () => {
 
   test("connections that come one by one and stay are shared out too", async () => {
     const server = await startZeroHop({ threads: 4 });
-    const clients: RespClient[] = [];
-    for (let i = 0; i < 40; i++) {
+    const clients = [await server.connect()];
+    const total = await enoughFor(clients[0]!, 40);
+    while (clients.length < total) {
       const client = await server.connect();
       // Its answer says that it has arrived at a thread.
       await client.call("PING");
       clients.push(client);
     }
     const shares = await acceptedPerThread(clients[0]!);
-    assert.ok(Math.max(...shares) <= 20, `shares ${shares.join(", ")}`);
+    assert.ok(Math.max(...shares) <= total / 2, `shares ${shares.join(", ")}`);
     assert.ok(Math.min(...shares) > 0, `shares ${shares.join(", ")}`);
     await server.stop();
   });
@@ -109,21 +120,22 @@ describe("the life of a connection", needsOurs(), () => {
 
   test("idle ones go after timeout, busy ones stay", async () => {
     const setter = await server.connect();
-    await setter.call("CONFIG", "SET", "timeout", 1);
     const idle = await server.connect();
     await idle.call("PING");
     let busy = setter;
+    // Read before each request: the server's idle time cannot have begun earlier.
     let busyMs = Date.now();
+    await setter.call("CONFIG", "SET", "timeout", 1);
     while (!idle.isClosed) {
+      const askedMs = Date.now();
       try {
         await busy.call("PING");
-        busyMs = Date.now();
       } catch (error) {
         // One that this machine kept from asking for a second was idle too.
         if (Date.now() - busyMs < 1000) throw error;
         busy = await server.connect();
-        busyMs = Date.now();
       }
+      busyMs = askedMs;
     }
     busy.close();
     await until("it may be idle again", async () => {

@@ -90,7 +90,7 @@ async function tryPing(server: Server, limitMs = 5000): Promise<string | null> {
 
 describe("few open files", needed, () => {
   test("maxclients is lowered to the descriptors there are, and the log says so", async () => {
-    const options = { threads: 2, "shard-owners": 2, "shard-owners-port": "auto" };
+    const options = { threads: 2, "shard-owners": 2 };
     const server = await startZeroHop({ ...options, maxclients: 5000 }, limited(200));
     const client = await server.connect();
     const most = await maxclients(client);
@@ -170,8 +170,12 @@ describe("few open files", needed, () => {
 
   test("a burst of more connections than there are descriptors leaves it serving", async () => {
     const server = await startZeroHop({ threads: 2 }, limited(120));
-    const most = await maxclients(await server.connect());
+    const watcher = await server.connect();
+    const most = await maxclients(watcher);
     for (let round = 0; round < 3; round++) {
+      await until("the last burst is gone", async () =>
+        textOf((await watcher.call("INFO", "clients")).reply).includes("connected_clients:1\r"),
+      );
       const ends = await Promise.all(Array.from({ length: 300 }, () => tryPing(server)));
       const served = ends.filter((end) => end === "+PONG").length;
       assert.ok(served >= 1, "nobody was served");

@@ -188,7 +188,7 @@ describe(`CLIENT PAUSE over ${THREADS} threads`, needsOurs(), () => {
   let control: RespClient;
 
   before(async () => {
-    server = await startZeroHop({ threads: THREADS });
+    server = await startZeroHop({ threads: THREADS, "enable-debug-command": "yes" });
     control = await server.connect();
   });
 
@@ -279,8 +279,11 @@ describe(`CLIENT PAUSE over ${THREADS} threads`, needsOurs(), () => {
   test("lets no key expire", async () => {
     const clients = await connectAll(server, CLIENTS);
     const keys = Array.from({ length: 500 }, (_, i) => `brief:${i}`);
+    // All keys must still be there when the pause begins, however long it takes to set them.
+    await control.call("DEBUG", "SET-ACTIVE-EXPIRE", 0);
     await control.pipeline(keys.map((key) => ["SET", key, "v", "PX", 50]));
     await control.call("CLIENT", "PAUSE", 60_000, "WRITE");
+    await control.call("DEBUG", "SET-ACTIVE-EXPIRE", 1);
     const size = integerOf((await control.call("DBSIZE")).reply);
     const expired = await infoOf(control, "stats", "expired_keys");
     await until("all are past their time", async () => {
@@ -337,7 +340,11 @@ describe(`maxmemory-clients over ${THREADS} threads`, needsOurs(), () => {
       assert.equal(left.filter((name) => name.startsWith("small")).length, 16);
       const gone = 16 - left.filter((name) => name.startsWith("large")).length;
       assert.ok(gone === 7 || gone === 8, `${gone} were closed`);
-      assert.equal((await infoOf(control, "stats", "evicted_clients")) - before, gone);
+      // A client leaves the list at once, but its own thread counts it.
+      const evicted = async (): Promise<number> =>
+        (await infoOf(control, "stats", "evicted_clients")) - before;
+      await until("all are counted", async () => (await evicted()) >= gone);
+      assert.equal(await evicted(), gone);
       await control.call("CONFIG", "SET", "maxmemory-clients", 0);
       for (const client of clients) client.close();
       await until("all are gone", async () => {

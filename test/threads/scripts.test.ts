@@ -34,7 +34,7 @@ async function say(client: RespClient, ...words: (string | number)[]): Promise<s
 describe("scripts on several threads", needsOurs(), () => {
   let server: Server;
   before(async () => {
-    server = await startZeroHop({ threads: THREADS, "busy-reply-threshold": 200 });
+    server = await startZeroHop({ threads: THREADS });
   });
   after(() => server?.stop());
 
@@ -71,6 +71,8 @@ describe("scripts on several threads", needsOurs(), () => {
     const clients: RespClient[] = [];
     for (let n = 0; n < THREADS * 2; n++) clients.push(await server.connect());
     const [victim, ...rest] = clients as [RespClient, ...RespClient[]];
+    // Only from here on: a short script that loses its core would count as late too.
+    await victim.call("CONFIG", "SET", "busy-reply-threshold", 200);
     victim.sendRaw(encodeCommand(["EVAL", script, "1", "held"]));
     const refused: RespClient[] = [];
     let isOver = false;
