@@ -5,6 +5,7 @@
  */
 import { expireSlice, isExpiryDue } from "../../keyspace/expiry.ts";
 import { freeGarbageSlice, hasGarbage } from "../../keyspace/flush.ts";
+import { S_SPANS, shardRow } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
@@ -118,7 +119,8 @@ export class Housekeeping {
     const { clock, heap } = store;
     const began = clock.monotonicMs();
     for (let shard = this.shareFirst; shard < shards; shard += this.shareStep) {
-      let isLeft = true;
+      // A shard without pages has nothing to give back, and its lock would only hold commands up.
+      let isLeft = store.control[shardRow(shard) + S_SPANS] !== 0;
       while (isLeft) {
         isLeft = false;
         dispatcher.locks.tryShard(shard, () => {

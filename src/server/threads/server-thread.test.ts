@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ownerRow } from "../../observe/rows.ts";
+import { DispatchLocks } from "../dispatch/shard-locks.ts";
 import { TestServer } from "../test-server.ts";
 
 test("a tick says that more keys are due, and catching up ends", () => {
@@ -19,6 +20,17 @@ test("a tick says that more keys are due, and catching up ends", () => {
   const stats = client.info("stats");
   assert.equal(stats.get("expired_keys"), "1500");
   assert.equal(stats.get("expired_time_cap_reached_count"), "2");
+});
+
+test("the slow tick locks only the shards that have pages", (t) => {
+  const server = new TestServer();
+  const { mock } = t.mock.method(DispatchLocks.prototype, "tryShard");
+  server.connect().say("SET key value");
+  server.slowTick();
+  assert.deepEqual(
+    mock.calls.map((call) => call.arguments[0]),
+    [server.shardOf("key")],
+  );
 });
 
 test("nothing is expired actively while DEBUG says so", () => {
