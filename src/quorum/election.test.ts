@@ -38,6 +38,18 @@ test("a dead primary is replaced right after the silence that makes it count as 
   });
 });
 
+test("the first name wins the first election although it stalls, but not if it has died", () => {
+  forSeeds(20, (seed) => {
+    const world = new World(seed, 3, SLOW);
+    const [first, isDead] = [world.members[0]!, seed % 2 === 0];
+    world.run(SLOW.downAfterMs - 1000);
+    if (isDead) first.crash();
+    else first.suspend("stopped", 2000);
+    assert.ok(world.runUntil(4 * SLOW.downAfterMs, () => world.writer() !== undefined));
+    assert.equal(world.writer() === first, !isDead);
+  });
+});
+
 test("a member alone leads; without a majority nobody does", () => {
   const alone = elected(1, 1, FAST);
   assert.equal(alone.writer()!.id, "n1");

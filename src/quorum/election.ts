@@ -259,8 +259,11 @@ export class Election {
   private isBest(now: number): boolean {
     const own = this.host.position();
     const rank = (id: string): string => (id === this.host.favourite() ? "" : id);
+    const { downAfterMs, heartbeatMs } = this.settings;
+    // Operators count on who wins the very first election, so a short stall must not decide it.
+    const patienceMs = this.highestEpoch === 0 ? downAfterMs : 3 * heartbeatMs;
     for (const [id, peer] of this.peers) {
-      if (!peer.isEligible || now - peer.heardMs > 3 * this.settings.heartbeatMs) continue;
+      if (!peer.isEligible || now - peer.heardMs > patienceMs) continue;
       const order = comparePositions(peer.position, own);
       if (order > 0 || (order === 0 && rank(id) < rank(this.settings.id))) return false;
     }
