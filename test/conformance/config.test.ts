@@ -13,6 +13,7 @@ import { FakeSource } from "../support/config-source.ts";
 import { needs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
+import { type Reply, textsOf } from "../support/resp-parser.ts";
 import { type Server, startRedis } from "../support/servers.ts";
 import {
   DEFAULTS,
@@ -40,8 +41,7 @@ describe("configuration against redis-server", needs("redis-server"), () => {
   });
 
   async function theirs(...words: string[]): Promise<string> {
-    const { reply } = await client.call(...words);
-    return "value" in reply ? `${reply.value}` : `${reply.mark}${reply.items?.length}`;
+    return shown((await client.call(...words)).reply);
   }
 
   async function theirPairs(...patterns: string[]): Promise<Map<string, string>> {
@@ -80,7 +80,13 @@ describe("configuration against redis-server", needs("redis-server"), () => {
       for (const probe of PROBES) {
         const config = new Config(new FakeSource());
         const result = config.set([name, probe], false);
-        const reply = await theirs("CONFIG", "SET", name, probe);
+        // One write, so that the timers of redis-server never act on a value such as "timeout 1".
+        const [set, got] = await client.pipeline([
+          ["CONFIG", "SET", name, probe],
+          ["CONFIG", "GET", name],
+          ["CONFIG", "SET", name, standard],
+        ]);
+        const reply = shown(set!.reply);
         const where = `CONFIG SET ${name} ${JSON.stringify(probe)}: ${reply}`;
         if (reply !== "OK") {
           const later = LATER_ERRORS[name];
@@ -88,14 +94,11 @@ describe("configuration against redis-server", needs("redis-server"), () => {
           else assert.deepEqual(result, { ok: false, error: reply }, where);
         } else if (result.ok) {
           config.apply(result.changes);
-          const [[, value] = []] = await theirPairs(name);
-          assert.equal(config.get([name])[1], value, where);
-          await theirs("CONFIG", "SET", name, standard);
+          assert.equal(config.get([name])[1], textsOf(got!.reply)[1], where);
         } else {
           const later = LATER_ERRORS[name];
           if (later !== undefined && result.error.endsWith(later)) used.add(name);
           else assert.match(result.error, NOT_SUPPORTED, where);
-          await theirs("CONFIG", "SET", name, standard);
         }
       }
     }
@@ -218,6 +221,10 @@ describe("configuration files against redis-server", needs("redis-server"), () =
     assert.deepEqual(ours, sorted(theirs, ours));
   });
 });
+
+function shown(reply: Reply): string {
+  return "value" in reply ? `${reply.value}` : `${reply.mark}${reply.items?.length}`;
+}
 
 function pairs(flat: readonly string[]): [string, string][] {
   const list: [string, string][] = [];

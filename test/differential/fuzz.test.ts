@@ -19,6 +19,7 @@ const COMMANDS_PER_ROUND = 4000;
 /** So that the two agree about what is measured, and about the bytes of payloads. */
 const SETTINGS = [
   ["CONFIG", "SET", "slowlog-log-slower-than", "-1"],
+  ["SLOWLOG", "RESET"],
   ["CONFIG", "SET", "rdbcompression", "no"],
 ];
 

@@ -50,7 +50,11 @@ class Lane {
   async prepare(count: number, reuse: boolean): Promise<void> {
     const fromMs = Date.now();
     await this.#flush();
-    if (!reuse) this.close();
+    if (!reuse) {
+      this.close();
+      // A case may count clients, and the server may not have noticed yet that the old ones left.
+      await this.#control!.call("CLIENT", "KILL", "TYPE", "normal");
+    }
     this.#clients = this.#clients.filter((client) => !client.isClosed);
     while (this.#clients.length < count) {
       const client = await RespClient.connect(this.#address);

@@ -22,6 +22,12 @@ async function play(server: Server, script: string, protocol: number): Promise<s
   const clients: RespClient[] = [];
   const heard: string[] = [];
   const watcher = await server.connect();
+  const untilInfo = (line: string): Promise<void> =>
+    until(line, async () =>
+      textOf((await watcher.call("INFO", "clients")).reply).includes(`${line}\r`),
+    );
+  // A scene counts subscribers, so those of the last one must be gone on every thread.
+  await untilInfo("connected_clients:1");
   await watcher.call("FLUSHALL");
   for (let n = 0; n < CLIENTS; n++) {
     const client = await server.connect();
@@ -31,10 +37,7 @@ async function play(server: Server, script: string, protocol: number): Promise<s
   }
   for (const line of script.split("\n").map((text) => text.trim())) {
     if (line.startsWith("blocked ")) {
-      const wanted = `blocked_clients:${line.slice(8)}\r`;
-      await until("clients to be blocked", async () =>
-        textOf((await watcher.call("INFO", "clients")).reply).includes(wanted),
-      );
+      await untilInfo(`blocked_clients:${line.slice(8)}`);
       continue;
     }
     const client = clients[Number(line[0]) - 1]!;
@@ -46,7 +49,6 @@ async function play(server: Server, script: string, protocol: number): Promise<s
       heard.push(`${line[0]} ${show((await client.next()).reply)}`);
     }
   }
-  // The next scene counts subscribers, so the server must have seen these go.
   await Promise.all([watcher, ...clients].map((client) => client.finish()));
   return heard;
 }

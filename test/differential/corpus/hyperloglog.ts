@@ -1,4 +1,4 @@
-/** HyperLogLogs, byte for byte. */
+/** HyperLogLogs, byte for byte. The self-test of redis-server draws at random, and may fail. */
 export const HYPERLOGLOG: string = String.raw`
 # PFADD and PFCOUNT
 PFADD h a b c
@@ -63,6 +63,7 @@ PFDEBUG FOO h
 PFDEBUG ENCODING nokey
 PFDEBUG ENCODING
 PFSELFTEST
+7.4> +OK
 PFSELFTEST x
 
 # The cached number is made stale and fresh

@@ -85,11 +85,14 @@ SLOWLOG LEN
 CONFIG SET slowlog-log-slower-than 10000 slowlog-max-len 128
 
 # SLOWLOG of slow calls only
-CONFIG SET slowlog-log-slower-than 40000
+CONFIG SET slowlog-log-slower-than 5000000
 SLOWLOG RESET
-DEBUG SLEEP 0.05
+DEBUG SLEEP 0.01
 PING
 SLOWLOG GET
+CONFIG SET slowlog-log-slower-than 40000
+DEBUG SLEEP 0.05
+SLOWLOG GET 1
 CONFIG SET slowlog-log-slower-than 10000
 
 # SLOWLOG errors
