@@ -65,6 +65,16 @@ export async function freePort(highest: number = HIGHEST): Promise<number> {
   return block.first;
 }
 
+/**
+ * The first of `count` consecutive ports for cluster nodes that a test ends or restarts. The system
+ * may give a port of its own choice to another test as soon as the node is down.
+ */
+export async function freeNodePorts(count: number): Promise<number> {
+  const block = await reservePortBlock(count, HIGHEST_WITH_BUS);
+  await block.release();
+  return block.first;
+}
+
 /** The next ports of a range; after the last one it begins again. */
 function take(lease: Lease, count: number): number {
   if (lease.next + count > lease.first + RANGE) lease.next = lease.first + 1;

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
 import { executable } from "../support/build.ts";
+import { freeNodePorts } from "../support/ports.ts";
 
 const program = await executable();
 
@@ -18,7 +19,8 @@ function zerohop(...words: string[]): { status: number | null; text: string } {
 }
 
 async function withCluster(dir: string, use: (text: string, port: string) => void): Promise<void> {
-  const child = spawn(process.execPath, [program, "cluster", "--port", "0", "--dir", dir], {
+  const port = String(await freeNodePorts(6));
+  const child = spawn(process.execPath, [program, "cluster", "--port", port, "--dir", dir], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   const exit = once(child, "exit");

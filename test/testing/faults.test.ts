@@ -7,6 +7,7 @@ import { startCluster } from "../../src/testing/cluster.ts";
 import { startServer } from "../../src/testing/server.ts";
 import type { Address } from "../../src/testing/types.ts";
 import { executable } from "../support/build.ts";
+import { freeNodePorts, freePort } from "../support/ports.ts";
 
 async function owned<T extends { stop(): Promise<void> }>(
   t: TestContext,
@@ -77,7 +78,7 @@ describe("a server", () => {
   });
 
   test("a restart finds what was saved, and nothing else", async (t) => {
-    const server = await owned(t, startServer({ data: { saved: "1" } }));
+    const server = await owned(t, startServer({ port: await freePort(), data: { saved: "1" } }));
     const store = server.store!;
     assert.equal(store.call("SAVE"), "OK");
     store.set("unsaved", "1");
@@ -116,6 +117,7 @@ describe("a cluster", () => {
     test(`kill, restart and failover ${process ? "of processes" : "in this thread"}`, async (t) => {
       const options = {
         process,
+        port: await freeNodePorts(6),
         data: { k: "v" },
         requirepass: "pw",
         ...(process ? { clusterNodeTimeout: 5000 } : {}),
@@ -152,7 +154,7 @@ describe("a cluster", () => {
   });
 
   test("a primary that is cut off or paused is replaced, and restore brings all back", async (t) => {
-    const cluster = await owned(t, startCluster());
+    const cluster = await owned(t, startCluster({ port: await freeNodePorts(6) }));
     const first = cluster.primaryOf("k");
     first.store!.set("k", "v");
     const snapshot = await cluster.snapshot();

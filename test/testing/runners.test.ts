@@ -163,8 +163,11 @@ test("clusters that were stopped leave no descriptor and no memory", async (t) =
       const { heapUsed, arrayBuffers, rss } = process.memoryUsage();
       return { bytes: heapUsed + arrayBuffers, rss, files: readdirSync("/dev/fd").length };
     }
-    const [first, last] = [await use(3), await use(${clusters})];
-    const alive = stores.filter((store) => store.deref()).length;
+    let [first, last] = [await use(3), await use(${clusters})];
+    const countAlive = () => stores.filter((store) => store.deref()).length;
+    // V8 holds on to a function's objects while another thread optimises it.
+    for (const endMs = Date.now() + 30_000; countAlive() > 0 && Date.now() < endMs; ) last = await use(0);
+    const alive = countAlive();
     console.log(JSON.stringify([alive, ...["files", "bytes", "rss"].map((name) => last[name] - first[name])]));`;
   const [alive, files, bytes, rss] = JSON.parse(await node("leak.mjs", source, ["--expose-gc"]));
   t.diagnostic(`${clusters} clusters left ${bytes} bytes; the resident size grew by ${rss}`);

@@ -6,14 +6,16 @@ import { Peers } from "../../src/client/peers.ts";
 import { Operation } from "../../src/console/actions.ts";
 import { Chronicle } from "../../src/console/feed/chronicle.ts";
 import { startCluster, startServer } from "../../src/testing.ts";
+import { sum } from "../../src/tool/wording.ts";
+import { freeNodePorts } from "../support/ports.ts";
 import { done, keysIn, tool } from "./driver.ts";
 
 const clusterNodeTimeout = 10_000;
 
 test("fix promotes the replica of a dead primary; without one it needs --force", async (t) => {
-  const cluster = await startCluster({ clusterNodeTimeout, clusterReplicaNoFailover: true });
+  const port = await freeNodePorts(6);
+  const cluster = await startCluster({ port, clusterNodeTimeout, clusterReplicaNoFailover: true });
   t.after(() => cluster.stop());
-  const { port } = cluster.nodes[0]!;
   const [primary, replica] = [cluster.primaryOf("foo"), cluster.replicasOf("foo")[0]!];
   // One slot is enough to lose.
   await done(`reshard ${port} --to ${port} --slots 10923-12181,12183-16383`);
@@ -36,7 +38,10 @@ test("fix promotes the replica of a dead primary; without one it needs --force",
 
 test("with a password: create with replicas, add while a node is dead, rebalance by memory", async (t) => {
   const options = { clusterEnabled: true, requirepass: "pw", masterauth: "pw", clusterNodeTimeout };
-  const nodes = await Promise.all(Array.from({ length: 5 }, () => startServer(options)));
+  const first = await freeNodePorts(5);
+  const nodes = await Promise.all(
+    Array.from({ length: 5 }, (_, i) => startServer({ ...options, port: first + i })),
+  );
   t.after(() => Promise.all(nodes.map((node) => node.stop())));
   const [a, b, c, d, e] = nodes.map(({ port }) => port);
   const asked = { isTyped: true, question: async () => "pw" };
@@ -79,7 +84,13 @@ test("rebalance --by calls spreads the slots that were called since RESETSTAT", 
   const { port, store } = cluster.nodes[0]!;
   const line = `rebalance ${port} --by calls --dry-run`;
   store!.call("CONFIG", "SET", "slowlog-log-slower-than", 0);
-  for (const key of keysIn(7100, 7199, 200)) store!.get(key);
+  const keys = keysIn(7100, 7199, 200);
+  // Calls count by their time. If the machine holds one up, its slot outweighs all the others.
+  for (let usec = [1]; Math.max(...usec) > sum(usec, Number) / 2; ) {
+    for (const key of keys) store!.get(key);
+    const stats = store!.call("CLUSTER", "SLOT-STATS", "SLOTSRANGE", 7100, 7199);
+    usec = (stats as [number, Map<string, number>][]).map(([, slot]) => slot.get("cpu-usec")!);
+  }
   assert.match(await done(line), /Move [\d,]+ slot/);
   store!.call("CONFIG", "RESETSTAT");
   assert.match(await done(line), /Nothing to do/);
