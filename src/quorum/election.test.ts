@@ -50,6 +50,18 @@ test("the first name wins the first election although it stalls, but not if it h
   });
 });
 
+test("an heir takes over although its votes take longer than the election timeout", () => {
+  const world = elected(1, 3, SLOW);
+  const [old, heir] = [world.writer()!, world.members[2]!];
+  const lateMs = world.nowMs + SLOW.electionTimeoutMs + 1000;
+  world.loses = (_from, _to, { verb }) => verb === "ACCEPT" && world.nowMs < lateMs;
+  assert.ok(old.election!.resign());
+  heir.position = old.position;
+  heir.receive(old.id, { verb: "RESIGN", epoch: old.election!.epoch, position: heir.position });
+  assert.ok(world.runUntil(lateMs + SLOW.downAfterMs, () => world.writer() !== undefined));
+  assert.equal(world.writer()!.id, heir.id);
+});
+
 test("a member alone leads; without a majority nobody does", () => {
   const alone = elected(1, 1, FAST);
   assert.equal(alone.writer()!.id, "n1");

@@ -103,7 +103,7 @@ export class Election {
     this.broadcast(this.heartbeat(-1));
     if (this.phase === "following") {
       if (this.shouldStand(now)) this.ask("no primary");
-    } else if (now - this.phaseSinceMs > this.settings.electionTimeoutMs) this.giveUp(now);
+    } else if (now - this.phaseSinceMs > this.timeoutMs) this.giveUp(now);
     else if (this.isSettled()) this.canvass();
   }
 
@@ -139,6 +139,12 @@ export class Election {
   /** It stands as the heir of a primary that has resigned. */
   get isSucceeding(): boolean {
     return this.phase === "standing" && this.epoch === this.heirEpoch;
+  }
+
+  /** An heir has one try, and nobody can win an ordinary election before `downAfterMs` anyway. */
+  private get timeoutMs(): number {
+    const { downAfterMs, electionTimeoutMs } = this.settings;
+    return Math.max(electionTimeoutMs, this.isSucceeding ? downAfterMs : 0);
   }
 
   /** Gives up for good what this member leads in this epoch. False if it leads nothing. */

@@ -110,6 +110,9 @@ export async function writerFirst<T extends Member[]>(members: [...T], key = "pr
   await until(`a member writes ${key}`, async () => {
     for (const member of members) if ((await member.say(`DEL ${key}`)) === ":0") writer = member;
     return writer !== undefined;
+  }).catch((error: Error) => {
+    const logs = members.map(({ id, server }) => `${id}:\n${server.output().slice(-3000)}`);
+    throw new Error([error.message, ...logs].join("\n"));
   });
   return [writer, ...members.filter((member) => member !== writer)] as T;
 }
