@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { figure, until } from "../replication/support.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import type { Argument, RespClient } from "../support/resp.ts";
-import { type Options, type Server, startZeroHop } from "../support/servers.ts";
+import { defaultPorts, type Options, type Server, startZeroHop } from "../support/servers.ts";
 
 /** Long enough that a busy machine causes no election of its own. */
 export const TIMINGS: Options = {
@@ -44,6 +44,7 @@ export class Member {
 
   async start(): Promise<void> {
     this.server = await startZeroHop({
+      ...(await defaultPorts(this.options)),
       ...{ threads: 2, save: "", "enable-debug-command": "yes", "repl-diskless-sync-delay": 0 },
       ...{
         port: this.port,

@@ -6,7 +6,7 @@ import { follow, until } from "../replication/support.ts";
 import { type Server, startZeroHop } from "../support/servers.ts";
 import { line, startTrio, untilEqual, writerFirst } from "./members.ts";
 
-const OWNERS = { "shard-owners": 2, "shard-owners-port": "auto" };
+const OWNERS = { "shard-owners": 2 };
 /** Of the key "foo", which the second of two owners has. */
 const SLOT = 12182;
 
@@ -34,7 +34,6 @@ function movedTo(server: Server): string {
 test("owners of a replica are replicas of the primary's owners, if there are as many", async (t) => {
   const start = async (owners: number): Promise<Server> => {
     const server = await startZeroHop({
-      ...OWNERS,
       "shard-owners": owners,
       threads: 2,
       save: "",

@@ -156,7 +156,7 @@ type Started = {
 };
 
 /** Owners get leased ports: `auto` might pick one that another test file is about to bind. */
-async function defaultPorts(options: Options): Promise<Options> {
+export async function defaultPorts(options: Options): Promise<Options> {
   const owners = Number(options["shard-owners"]) || 0;
   if (owners === 0 || "shard-owners-port" in options) return { port: "auto" };
   const block = await reservePortBlock(owners);

@@ -166,7 +166,8 @@ test("clusters that were stopped leave no descriptor and no memory", async (t) =
     let [first, last] = [await use(3), await use(${clusters})];
     const countAlive = () => stores.filter((store) => store.deref()).length;
     // V8 holds on to a function's objects while another thread optimises it.
-    for (const endMs = Date.now() + 30_000; countAlive() > 0 && Date.now() < endMs; ) last = await use(0);
+    for (const endMs = Date.now() + 30_000; countAlive() > 0 && Date.now() < endMs; )
+      last = await use(0);
     const alive = countAlive();
     console.log(JSON.stringify([alive, ...["files", "bytes", "rss"].map((name) => last[name] - first[name])]));`;
   const [alive, files, bytes, rss] = JSON.parse(await node("leak.mjs", source, ["--expose-gc"]));
