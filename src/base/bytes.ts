@@ -109,6 +109,10 @@ const STAGE_BYTES = 65536;
 const STAGED_FROM_BYTES = 256;
 const stage = new Uint8Array(STAGE_BYTES + 16);
 
+function isPrivate(bytes: Uint8Array): boolean {
+  return bytes.buffer instanceof ArrayBuffer;
+}
+
 /**
  * Copies `length` bytes. Where one end is in shared memory, `set` copies byte by byte unless both
  * ends are aligned alike (0.35 ns a byte, against 0.05). So bytes take the way over a private
@@ -124,7 +128,7 @@ export function copyLong(
 ): void {
   const here = (from.byteOffset + start) & 7;
   const there = (to.byteOffset + at) & 7;
-  if (here === there || length < STAGED_FROM_BYTES) {
+  if (here === there || length < STAGED_FROM_BYTES || (isPrivate(from) && isPrivate(to))) {
     to.set(from.subarray(start, start + length), at);
     return;
   }
