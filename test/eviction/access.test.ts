@@ -98,7 +98,6 @@ describe("what is said of the use of keys", needs("redis-server"), () => {
    */
   let longestMs = 0;
   let beforeMs = 0;
-  const secondsApart = (): number => 1 + Math.floor((2 * longestMs) / 1000);
 
   async function both(...words: Argument[]): Promise<[string, string]> {
     const began = performance.now();
@@ -115,12 +114,20 @@ describe("what is said of the use of keys", needs("redis-server"), () => {
     return ours;
   }
 
-  /** Like `same`, but a time to live may differ by the time that has passed. */
+  /** Like `same`, unless TTL was asked just as its rounded seconds changed. */
   async function alike(words: Argument[]): Promise<void> {
-    if (words[0] !== "TTL") return void (await same(...words));
-    const [ours = 0, redis = 0] = (await both(...words)).map((reply) => Number(reply.slice(1)));
-    const most = redis < 0 ? 0 : secondsApart();
-    assert.ok(Math.abs(ours - redis) <= most, `${words.join(" ")}: ${ours}, ${redis}`);
+    const askedMs = Date.now();
+    const [ours, redis] = await both(...words);
+    const answeredMs = Date.now();
+    if (ours === redis) return;
+    const problem = `${words.join(" ").slice(0, 100)}: ${ours}, ${redis}`;
+    assert.equal(words[0], "TTL", problem);
+    const endMs = Number((await both("PEXPIRETIME", words[1]!))[1].slice(1));
+    const secondsAt = (unixMs: number): number => Math.round((endMs - unixMs) / 1000);
+    const seconds = Number(ours.slice(1));
+    const apartMs = Math.ceil(longestMs);
+    assert.ok(seconds >= secondsAt(answeredMs + apartMs), problem);
+    assert.ok(seconds <= secondsAt(askedMs - apartMs), problem);
   }
 
   test("counters of uses", async () => {
@@ -166,7 +173,7 @@ describe("what is said of the use of keys", needs("redis-server"), () => {
           number,
           number,
         ];
-        const most = secondsApart();
+        const most = 1 + Math.floor((2 * longestMs) / 1000);
         assert.ok(
           Math.abs(ours - redis) <= most,
           `${name}: ${ours}, ${redis}, ${most} at most; ${seedText(seed)}`,
