@@ -190,8 +190,10 @@ export const EXPIRY_MS_MAX: number = 2 ** 63 - 1024;
 
 /** `rdb-write-version` when it is not said: what Redis 7.0 and later load. */
 export const RDB_VERSION_DEFAULT = 10;
-/** The latest version that is written, and that RESTORE takes: Redis 7.4's. */
+/** The latest version that is written: Redis 7.4's. */
 export const RDB_VERSION_MAX = 12;
+/** The latest that is read: Redis 8.8's, without the kinds of value that Redis 7.4 lacks. */
+export const RDB_VERSION_READ_MAX = 14;
 
 // What is remembered of slow commands.
 

@@ -10,6 +10,7 @@
  */
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { int64, int64ToNumber } from "../base/int64.ts";
+import { RDB_VERSION_READ_MAX } from "../limits.ts";
 import { type Crc64, crc64 } from "./crc64.ts";
 import { RdbReader } from "./reader.ts";
 import type { RdbWriter } from "./writer.ts";
@@ -29,8 +30,7 @@ const END = 255;
  * Valkey's files of this version hold only types that Redis knows too, but for hashes with times.
  */
 const VALKEY_VERSION_MAX = 80;
-/** Redis 8.8's. Its files load unless they hold a kind of value that Redis 7.4 lacks. */
-const REDIS_VERSION_MAX = 14;
+const VALKEY_TIMED_HASH = 22;
 const CHECK_SUM_SINCE = 5;
 const HEAD_BYTES = 9;
 
@@ -155,7 +155,7 @@ export class RdbFileReader {
     const head = latin1(this.input, this.taken, this.taken + HEAD_BYTES);
     const [, redis, valkey] = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(head) ?? [];
     const version = Number(redis ?? valkey);
-    const most = redis === undefined ? VALKEY_VERSION_MAX : REDIS_VERSION_MAX;
+    const most = redis === undefined ? VALKEY_VERSION_MAX : RDB_VERSION_READ_MAX;
     if (Number.isNaN(version)) this.problem = "it does not begin as an RDB file";
     else if (version > most) this.problem = `it has version ${version}, ${most} is the last known`;
     if (this.problem !== "") return false;
@@ -203,6 +203,9 @@ export class RdbFileReader {
         return this.end();
       default:
         if (code > 200) return this.fail(`it has a part of a kind that is not known (${code})`);
+        if (code === VALKEY_TIMED_HASH && this.version === VALKEY_VERSION_MAX) {
+          return this.fail("it has a hash with expiring fields in the form of Valkey 9");
+        }
         this.rdbType = code;
         if (reader.string()) this.key = this.copy();
         return this.found("key");

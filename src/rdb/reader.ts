@@ -11,7 +11,7 @@ import type { ViewedRange } from "../base/byte-range.ts";
 import { equalBytes, writeDecimal } from "../base/bytes.ts";
 import { parseDouble } from "../base/double.ts";
 import { int64 } from "../base/int64.ts";
-import { RDB_VERSION_MAX } from "../limits.ts";
+import { RDB_VERSION_READ_MAX } from "../limits.ts";
 import { type Crc64, crc64, writeCrc64 } from "./crc64.ts";
 import { lzfDecompress } from "./lzf.ts";
 import {
@@ -238,7 +238,7 @@ const expected = new Uint8Array(SUM_BYTES);
 export function isPayload(source: Uint8Array, start: number, end: number): boolean {
   const footer = end - VERSION_BYTES - SUM_BYTES;
   if (footer < start) return false;
-  if ((source[footer]! | (source[footer + 1]! << 8)) > RDB_VERSION_MAX) return false;
+  if ((source[footer]! | (source[footer + 1]! << 8)) > RDB_VERSION_READ_MAX) return false;
   sum.hi = 0;
   sum.lo = 0;
   crc64(source, start, end - SUM_BYTES, sum);
