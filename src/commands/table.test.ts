@@ -249,6 +249,7 @@ test("renamed commands are found by the names they are called by, and keep their
   assert.equal(find("command"), undefined);
   assert.equal(find("command", "count"), undefined);
   assert.equal(find("ping"), "ping");
+  assert.equal(renamed.logged(argsOf("client", "LIST")), null, "a primary gets only at writes");
   assert.equal(renamed.named("Fetch")?.name, "get");
   assert.equal(renamed.named("l\xC4ufer|no-evict")?.name, "client|no-evict");
   assert.equal(renamed.named("client|list"), null);

@@ -1,8 +1,8 @@
 /**
  * The command table: all commands by name, found from the bytes of a request.
  *
- * `NameIndex` is an open-addressing hash table over names in lower case. Four bytes from each end of
- * a name, each with bit 5 set so that letter case does not count, are two numbers, `head` and
+ * `NameIndex` is an open-addressing hash table over names in lower case. Four bytes from each end
+ * of a name, each with bit 5 set so that letter case does not count, are two numbers, `head` and
  * `tail`. For a name of at most eight letters they and the length are the whole comparison. Other
  * bytes (hyphen, digit) have a partner that differs in bit 5 only, so those names, and longer ones,
  * are compared byte by byte as well.
@@ -13,6 +13,7 @@
 import type { Args } from "../base/args.ts";
 import { latin1Bytes, lowerText } from "../base/bytes.ts";
 import { Command } from "./command.ts";
+import { FLAG_WRITE } from "./flags.ts";
 import type { Renames } from "./renames.ts";
 import type { GroupedCommand } from "./spec.ts";
 
@@ -20,6 +21,8 @@ const NOT_FOUND = -1;
 const SLOT_INTS = 4;
 /** Bytes of a name that `head` and `tail` hold. */
 const PACKED = 8;
+/** What a journal holds beside writes. */
+const ALSO_LOGGED = /^(?:multi|exec|select|ping|s?publish|pfcount)$/;
 
 /** Finds one of a fixed list of names in any letter case, without allocating. */
 export class NameIndex {
@@ -118,11 +121,13 @@ export class CommandTable {
   /** By the container's id; null where there are no subcommands. */
   readonly #subIndexes: readonly (NameIndex | null)[];
   readonly #subLists: readonly (readonly Command[])[];
+  readonly #hasRenames: boolean;
 
   /** Throws if a name occurs twice, or a subcommand's container is missing. */
   constructor(specs: readonly GroupedCommand[], renames: Renames = []) {
     this.list = makeCommands(specs, this.#byName);
     const called = new Map(renames);
+    this.#hasRenames = called.size > 0;
     this.callable = this.list.filter(
       ({ name, container }) => called.get(container?.name ?? name) !== "",
     );
@@ -161,6 +166,18 @@ export class CommandTable {
     }
     const start = args.start[base + 1]!;
     return this.lookupSub(command, args.source(base + 1), start, args.end[base + 1]!);
+  }
+
+  /**
+   * As `resolve`, for a request of a journal, where commands keep their own names. Others stay
+   * hidden: whoever poses as the primary must not get at a CONFIG that was taken away.
+   */
+  logged(args: Args): Command | null {
+    let own = this.#hasRenames ? this.declared(args.lower(0)) : null;
+    if (own === null) return this.resolve(args, 0);
+    if (own.subcommands.size > 0 && args.count > 1) own = own.subcommands.get(args.lower(1)) ?? own;
+    const isLogged = (own.flagBits & FLAG_WRITE) !== 0 || ALSO_LOGGED.test(own.name);
+    return isLogged ? own : this.resolve(args, 0);
   }
 
   /** By the full name that clients use, in any letter case: "GET", "client|list". */

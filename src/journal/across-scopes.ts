@@ -23,7 +23,7 @@ export class AcrossScopes {
   concerns(id: number, args: Args): boolean {
     const { commands, seats } = this.context;
     const { keys } = this;
-    const command = id < 0 ? commands.resolve(args, 0) : commands.list[id]!;
+    const command = id < 0 ? commands.logged(args) : commands.list[id]!;
     if (command === null || command.isDirect || !command.hasKeys) return false;
     keys.clear();
     command.keyPositions(args, keys);

@@ -163,7 +163,8 @@ export class LogApplier {
   /** Runs a request that ends so many bytes behind the start of the call. */
   private run(request: Args, bytes: number): boolean {
     const { dispatcher, session } = this.parts;
-    const { reply } = session.server;
+    const { commands, reply } = session.server;
+    if (request.count > 0) request.named = commands.logged(request);
     const errors = reply.errors;
     let outcome: number = request.count === 0 ? DONE : AGAIN;
     while (outcome === AGAIN) outcome = dispatcher.execute(session, request, reply);
@@ -198,4 +199,5 @@ export class LogApplier {
   }
 }
 /** Errors that the primary cannot have had: going on would lose its write without a trace. */
-const NOT_APPLIED = /^-(?:OOM|.*unknown (?:sub)?command|ERR syntax error|ERR Invalid stream ID).*/m;
+const NOT_APPLIED =
+  /^-(?:OOM|.*(?:unknown (?:sub)?command|syntax error|Invalid stream ID|DUMP payload|Bad data format|numfields|Mandatory argument|invalid expire time)).*/im;

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
+import { startFromFile } from "../process/from-file.ts";
 import { needs, needsOurs } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import type { Random } from "../support/random.ts";
@@ -174,5 +175,37 @@ test("a log has one server, and one that leaves it aside says so", needsOurs(), 
   const without = await start(folder, { save: "" });
   assert.match(without.output(), /appendonlydir is neither loaded.*changes are not saved/s);
   for (const server of [first, beside, without]) await server.stop();
+  removeFolder(folder);
+});
+
+test("a log loads whatever rename-command has made of its commands", needsOurs(), async () => {
+  const folder = temporaryFolder();
+  const renames = [
+    ["SET", "put"],
+    ["XGROUP", "group"],
+    ["MULTI", "begin"],
+    ["DEL", ""],
+  ];
+  const conf = path.join(folder, "test.conf");
+  const renamed = renames.map(([name, to]) => `rename-command ${name} "${to}"\n`).join("");
+  writeFileSync(conf, `port auto\nbind 127.0.0.1\nappendonly yes\ndir ${folder}\n${renamed}`);
+  const first = await startFromFile([conf]);
+  const lines = [
+    "begin",
+    "put a 1",
+    "put b 2",
+    "group CREATE s g 0 MKSTREAM",
+    "EXEC",
+    "EXPIRE b -1",
+  ];
+  await (await first.connect()).pipeline(lines.map((line) => line.split(" ")));
+  await first.stop();
+  const again = await startFromFile([conf]);
+  const client = await again.connect();
+  assert.deepEqual(
+    [await say(client, "EXISTS", "a", "s"), await say(client, "DBSIZE")],
+    [":2", ":2"],
+  );
+  await again.stop();
   removeFolder(folder);
 });

@@ -107,7 +107,7 @@ export class Sieve {
 
   private decide(start: number): void {
     const { args } = this;
-    const command = this.commands.resolve(args, 0) ?? this.commands.declared(args.lower(0));
+    const command = this.commands.logged(args);
     if (command === null || !command.takes(args.count)) return;
     const { name } = command;
     if (command.hasKeys) this.decideByKeys(command, start);
