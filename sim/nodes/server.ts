@@ -37,6 +37,8 @@ const DEFAULTS: Directives = {
   "repl-diskless-sync-delay": 0,
   "repl-ping-replica-period": 1,
   "repl-timeout": 3,
+  // A full sync would heal a failed write, and hide its cause.
+  "propagation-error-behavior": "panic-on-replicas",
 };
 
 /** Adds the replies that these bytes complete. An error is its text behind a minus. */

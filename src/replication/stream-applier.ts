@@ -43,12 +43,18 @@ export class StreamApplier {
     this.applier = new LogApplier({
       dispatcher,
       session: this.session,
-      failed: (command, error, offset) =>
+      failed: (command, error, offset) => {
+        // Only its own clients can give a replica a reason to refuse a write. Valkey also passes
+        // CLUSTER SETSLOT on, which changes no data.
+        if (context.config.flag("replica-read-only") && !NO_WRITE.has(command)) {
+          this.applier.problem = `${command}: ${error}`;
+        }
         context.log(
           "warning",
           `== CRITICAL == This replica is sending an error to its master: '${error}' after ` +
             `processing the command '${command}' at offset ${log.end + offset - this.logged}`,
-        ),
+        );
+      },
     });
   }
 
@@ -153,3 +159,4 @@ export class StreamApplier {
     this.applier.release();
   }
 }
+const NO_WRITE: ReadonlySet<string> = new Set(["cluster", "replconf", "publish", "spublish"]);

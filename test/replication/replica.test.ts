@@ -56,7 +56,12 @@ describe("a replica", { ...needsOurs(), ...needs("redis-server") }, () => {
     const [client, reader] = [await primary.connect(), await replica.connect()];
     await follow(reader, primary);
     const counts = Array.from({ length: 100 }, () => ["INCR", "count"]);
-    for (const words of ["LATER k", "SET k v IFLATER old", "XADD s IDMP who token 1-1 f v"]) {
+    for (const words of [
+      "LATER k",
+      "SET k v IFLATER old",
+      "XADD s IDMP who token 1-1 f v",
+      "RENAME none k",
+    ]) {
       const syncs = await figure(client, "sync_full");
       await client.call("DEBUG", "REPLICATE", ...words.split(" "));
       await until(words, async () => (await figure(client, "sync_full")) !== syncs);
@@ -68,6 +73,27 @@ describe("a replica", { ...needsOurs(), ...needs("redis-server") }, () => {
     await until("it is level", async () => (await say(client, "WAIT", 1, 100)) === ":1");
     assert.equal(await say(reader, "EXISTS", "count"), ":0");
     assert.equal(await figure(client, "sync_partial_ok"), "0");
+    for (const server of [replica, primary]) await server.stop();
+  });
+
+  test("a write waits for a late script, whichever thread runs that", async () => {
+    const [primary, replica] = [
+      await startOther(),
+      await start({ "busy-reply-threshold": 20, "propagation-error-behavior": "panic" }),
+    ];
+    const [client, reader] = [await primary.connect(), await replica.connect()];
+    await follow(reader, primary);
+    const runners = [await replica.connect(), await replica.connect()];
+    for (const [n, runner] of runners.entries()) {
+      const ended = say(runner, "EVAL", "while true do end", 1, "k");
+      await until("it is late", async () => (await say(reader, "GET", "k")).startsWith("-BUSY"));
+      await client.call("INCR", "k");
+      assert.equal(await say(client, "WAIT", 1, 100), ":0");
+      await reader.call("SCRIPT", "KILL");
+      await ended;
+      assert.equal(await say(client, "WAIT", 1, 0), ":1");
+      assert.equal(await say(reader, "GET", "k"), `$"${n + 1}"`);
+    }
     for (const server of [replica, primary]) await server.stop();
   });
 

@@ -222,7 +222,7 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     type: oneOf(["ignore", "panic", "panic-on-replicas"]),
     default: "ignore",
     summary: "What happens when a replicated command fails.",
-    differs: "At a command that it does not know a replica drops its link, even with ignore.",
+    differs: "With ignore, a read-only replica asks for a full sync rather than drift apart.",
   },
   {
     name: "replica-max-staleness-ms",

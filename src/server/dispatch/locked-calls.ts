@@ -202,7 +202,9 @@ export class LockedCalls implements ShardsHost {
 
   /** Another command has the lock, maybe a script that goes on and on. */
   wait(session: Session, command: Command, reply: Reply, shard: number): number {
-    const busy = (command.flagBits & FLAG_ALLOW_BUSY) === 0 ? this.running.refusal() : null;
+    // The primary does not send a refused write again.
+    const mayBeBusy = !session.isApplying && (command.flagBits & FLAG_ALLOW_BUSY) === 0;
+    const busy = mayBeBusy ? this.running.refusal() : null;
     if (busy === null) {
       this.locks.park(shard);
       return PARKED;
