@@ -26,13 +26,11 @@ describe("ioredis Redis", () => {
     test(`commands in RESP${protocol}`, async (t) => {
       const redis = closeAfter(t, new Redis({ port: server.port, host: "127.0.0.1", protocol }));
       assert.equal(await redis.ping(), "PONG");
-      const began = Date.now();
       assert.equal(await redis.set("key", "value", "EX", 100), "OK");
       assert.equal(await redis.get("key"), "value");
       assert.equal(await redis.get("none"), null);
       assert.equal(await redis.set("key", "other", "NX"), null);
-      const ttl = await redis.ttl("key");
-      assert.ok(ttl <= 100 && ttl >= Math.round(100 - (Date.now() - began) / 1000), `TTL ${ttl}`);
+      assert.equal(await redis.ttl("key"), 100);
       const bytes = Buffer.from([0, 255, 13, 10]);
       await redis.set("binary", bytes);
       assert.deepEqual(await redis.getBuffer("binary"), bytes);
@@ -169,8 +167,6 @@ describe("ioredis Redis", () => {
 
 describe("ioredis Cluster", () => {
   const COUNT = 4;
-  /** By default ioredis gives a node one second to tell its slots. */
-  const PATIENT = { slotsRefreshTimeout: 60_000 };
   let owners: Owners;
 
   before(async () => {
@@ -181,7 +177,7 @@ describe("ioredis Cluster", () => {
 
   test("started on any owner it finds all and is redirected no more", async (t) => {
     for (const port of owners.ports) {
-      const cluster = closeAfter(t, new Cluster([{ host: "127.0.0.1", port }], PATIENT));
+      const cluster = closeAfter(t, new Cluster([{ host: "127.0.0.1", port }]));
       await once(cluster, "ready");
       assert.equal(cluster.nodes("master").length, COUNT);
       await assertSettles(cluster, owners, `${port}`);
@@ -190,10 +186,7 @@ describe("ioredis Cluster", () => {
   });
 
   test("commands of one slot, pipelines and sums over the masters", async (t) => {
-    const cluster = closeAfter(
-      t,
-      new Cluster([{ host: "127.0.0.1", port: owners.ports[1]! }], PATIENT),
-    );
+    const cluster = closeAfter(t, new Cluster([{ host: "127.0.0.1", port: owners.ports[1]! }]));
     assert.equal(await cluster.mset("{t}a", "1", "{t}b", "2"), "OK");
     assert.deepEqual(await cluster.mget("{t}a", "{t}b"), ["1", "2"]);
     await assert.rejects(cluster.mget("a", "b"), /CROSSSLOT/);

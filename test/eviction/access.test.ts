@@ -29,7 +29,7 @@ function value(random: Random): string {
 }
 
 /**
- * A command that counts as the same use of its keys on both servers. RENAME is none: a key under a
+ * A command that says the same on both servers whatever time it is. RENAME is none: a key under a
  * new name was never used since 7.4, and before it keeps what it had.
  */
 function nextCommand(random: Random): Argument[] {
@@ -114,22 +114,6 @@ describe("what is said of the use of keys", needs("redis-server"), () => {
     return ours;
   }
 
-  /** Like `same`, unless TTL was asked just as its rounded seconds changed. */
-  async function alike(words: Argument[]): Promise<void> {
-    const askedMs = Date.now();
-    const [ours, redis] = await both(...words);
-    const answeredMs = Date.now();
-    if (ours === redis) return;
-    const problem = `${words.join(" ").slice(0, 100)}: ${ours}, ${redis}`;
-    assert.equal(words[0], "TTL", problem);
-    const endMs = Number((await both("PEXPIRETIME", words[1]!))[1].slice(1));
-    const secondsAt = (unixMs: number): number => Math.round((endMs - unixMs) / 1000);
-    const seconds = Number(ours.slice(1));
-    const apartMs = Math.ceil(longestMs);
-    assert.ok(seconds >= secondsAt(answeredMs + apartMs), problem);
-    assert.ok(seconds <= secondsAt(askedMs - apartMs), problem);
-  }
-
   test("counters of uses", async () => {
     const seed = testSeed(351);
     const random = new Random(seed);
@@ -139,7 +123,7 @@ describe("what is said of the use of keys", needs("redis-server"), () => {
       await same("FLUSHALL");
       for (let step = 0; step < 1500; step++) {
         const command = nextCommand(random);
-        await alike(command);
+        await same(...command);
 
         for (const key of KEYS) {
           const [ours, redis] = await both("OBJECT", "FREQ", key);
@@ -167,7 +151,7 @@ describe("what is said of the use of keys", needs("redis-server"), () => {
         await same("RESTORE", key, 0, payload, "REPLACE", "IDLETIME", idle);
       }
       // 7.0 takes an overwritten key for a new one, later versions keep the time of the write.
-      await alike(nextCommand(random));
+      await same(...nextCommand(random));
       for (const name of KEYS) {
         const [ours, redis] = (await both("OBJECT", "IDLETIME", name)).map(idleOf) as [
           number,

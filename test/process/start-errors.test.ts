@@ -162,18 +162,12 @@ describe("a start that cannot be", needsOurs(), () => {
 
   test("address space for Node alone, and none for a chunk", shell, async () => {
     const look = 'console.log(/VmPeak:\\s*(\\d+)/.exec(fs.readFileSync("/proc/self/status"))[1])';
-    // Else glibc reserves 64 MB for each of Node's threads that happens to have run.
-    const settings = { environment: { MALLOC_ARENA_MAX: "1" } };
-    const { stdout } = await runProgram(process.execPath, ["-e", look], settings);
+    const { stdout } = await runProgram(process.execPath, ["-e", look]);
     const kilobytes = Number(stdout) + 350 * 1024;
     const limited = `ulimit -v ${kilobytes}; exec "$0" "$@"`;
     const main = await executable();
     const args = [process.execPath, main, "--port", "auto", "--threads", "4"];
-    const { code, stderr } = await runProgram(
-      "/bin/bash",
-      ["--norc", "-c", limited, ...args],
-      settings,
-    );
+    const { code, stderr } = await runProgram("/bin/bash", ["--norc", "-c", limited, ...args]);
     assert.equal(
       stderr,
       "zerohop: memory-chunk: the system has no memory for a first chunk, with ulimit -v and " +

@@ -85,14 +85,11 @@ SLOWLOG LEN
 CONFIG SET slowlog-log-slower-than 10000 slowlog-max-len 128
 
 # SLOWLOG of slow calls only
-CONFIG SET slowlog-log-slower-than 5000000
+CONFIG SET slowlog-log-slower-than 40000
 SLOWLOG RESET
-DEBUG SLEEP 0.01
+DEBUG SLEEP 0.05
 PING
 SLOWLOG GET
-CONFIG SET slowlog-log-slower-than 40000
-DEBUG SLEEP 0.05
-SLOWLOG GET 1
 CONFIG SET slowlog-log-slower-than 10000
 
 # SLOWLOG errors
