@@ -38,11 +38,6 @@ test("a line of over 100 columns is reported unless a text or an address fills i
   assert.equal(checkSource(`// "${"x ".repeat(80)}"\n`, nothing).length, 1);
 });
 
-test("a file of over 500 lines is reported once", () => {
-  assert.deepEqual(checkSource("x();\n".repeat(500), nothing), []);
-  assert.match(texts(checkSource("x();\n".repeat(501), nothing))[0] ?? "", /^501: 501 lines/);
-});
-
 test("functions are found in every form, and control flow is not one", () => {
   const forms: readonly (readonly [string, number])[] = [
     ["export function f<T>(a: T): void {\n  x();\n}\n", 2],

@@ -6,7 +6,6 @@
 export type Problem = { readonly line: number; readonly text: string };
 
 const COLUMNS_MAX = 100;
-const FILE_LINES_MAX = 500;
 const FUNCTION_LINES_MAX = 70;
 
 const BANNED_IN_COMMENTS: readonly (readonly [RegExp, string])[] = [
@@ -131,13 +130,6 @@ function checkFunction(
 export function checkSource(source: string, exists: (path: string) => boolean): Problem[] {
   const lines = source.split("\n");
   const problems: Problem[] = [];
-  const count = lines.at(-1) === "" ? lines.length - 1 : lines.length;
-  if (count > FILE_LINES_MAX) {
-    problems.push({
-      line: FILE_LINES_MAX + 1,
-      text: `${count} lines, ${FILE_LINES_MAX} at most: split the file by what its parts own`,
-    });
-  }
   for (const [index, line] of lines.entries()) {
     for (const text of [checkLine(line), checkFunction(lines, index, exists)]) {
       if (text !== undefined) {
