@@ -1,34 +1,18 @@
+import { type Barrier, barrier, type Locked } from "../server/dispatch/barrier.ts";
 import type { PersistenceParts } from "../server/persistence.ts";
 
-/** Runs something while all shards are locked, and then something when they are not. */
-export type Locked = (run: () => void, after: () => void) => void;
-
-export type FileParts = PersistenceParts & {
-  readonly locked: Locked;
-  /** Absolute path of a file in `dir`. */
-  pathOf(name: string): string;
-  unixSeconds(): number;
-};
+export type FileParts = PersistenceParts &
+  Barrier & {
+    /** Absolute path of a file in `dir`. */
+    pathOf(name: string): string;
+    unixSeconds(): number;
+  };
 
 export function fileParts(parts: PersistenceParts): FileParts {
-  const { context, isBlocking, locks, soon } = parts;
-  const { config, store } = context;
-  const locked: Locked = (run, after) => {
-    locks.wantNone();
-    locks.wantAll();
-    while (locks.acquire() >= 0) {
-      if (isBlocking) continue;
-      soon(() => locked(run, after));
-      return;
-    }
-    store.heap.pool.sync();
-    run();
-    locks.release();
-    after();
-  };
+  const { config, store } = parts.context;
   return {
     ...parts,
-    locked,
+    ...barrier({ ...parts, store }),
     pathOf: (name) => config.host.resolvePath(config.dir, name),
     unixSeconds: () => Math.floor(store.clock.unixMs / 1000),
   };

@@ -7,6 +7,7 @@ import type { EndOptions } from "../commands/server/host.ts";
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
 import { JOURNAL_FULL, LOADING } from "../server/dispatch/gate.ts";
+import { isScriptLate } from "../server/dispatch/running-script.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
 import { AcrossScopes } from "./across-scopes.ts";
 import { AppendOnly } from "./append-only.ts";
@@ -144,7 +145,7 @@ export class FilePersistence implements Persistence {
 
   /** DEBUG LOADAOF, on the journal's thread. */
   reloadLog(done: Done): void {
-    const { context, locked, settings, soon } = this.parts;
+    const { afterInFlightWrites, context, locked, settings, soon } = this.parts;
     if (!this.appendOnly.isComplete || context.replication.primary !== null) {
       done("there is no whole log of this server's own");
       return;
@@ -162,9 +163,8 @@ export class FilePersistence implements Persistence {
       );
     };
     settings.setReason(LOADING, true);
-    locked(
-      () => {},
-      () => this.syncLog((error) => soon(error === null ? load : () => loaded(error))),
+    afterInFlightWrites(() =>
+      this.syncLog((error) => soon(error === null ? load : () => loaded(error))),
     );
   }
 
@@ -175,14 +175,10 @@ export class FilePersistence implements Persistence {
   }
 
   private endJournal(journal: Journal): void {
-    const { locked, settings } = this.parts;
+    const { afterInFlightWrites, settings } = this.parts;
     this.journal = null;
     settings.setJournal(null, 0);
-    // Once every lock was had, nobody writes to the ring any more.
-    locked(
-      () => {},
-      () => journal.flush(() => journal.stop()),
-    );
+    afterInFlightWrites(() => journal.flush(() => journal.stop()));
   }
 
   /** On the journal's thread: calls back once the append-only file, if any, has all changes. */
@@ -342,7 +338,7 @@ export class FilePersistence implements Persistence {
 
   /** Nothing changes any more: calls back once what has is on the disk. */
   private finishLog(done: Done): void {
-    const { after, context, locked, ring } = this.parts;
+    const { after, afterInFlightWrites, context, ring } = this.parts;
     const { files } = context;
     if (this.ring === null) {
       done(null);
@@ -358,8 +354,7 @@ export class FilePersistence implements Persistence {
       else this.flushLog();
       wait();
     };
-    // Once every lock was had, what was under way has ended.
-    locked(() => {}, ask);
+    afterInFlightWrites(ask);
   }
 
   private flushLog(): void {
@@ -372,13 +367,35 @@ export class FilePersistence implements Persistence {
     });
   }
 
-  prepareEnd({ saves, forces, isNow }: EndOptions, done: Done): void {
+  prepareEnd(options: EndOptions, done: Done): void {
+    const { after, context, isBlocking } = this.parts;
+    const { config, store } = context;
+    let isOver = false;
+    const end: Done = (error) => {
+      if (isOver) return;
+      isOver = true;
+      done(error);
+    };
+    // A runaway script never passes the barrier. With nothing left to save, it is not waited for.
+    const watchScript = (): void => {
+      if (isOver || !context.isFrozen) return;
+      const hasBase = this.appendOnly.isComplete || !config.flag("appendonly");
+      const mayLeave = options.saves === "nosave" || hasBase;
+      if (mayLeave && isScriptLate(store.control)) this.syncLog(end);
+      else after(POLL_MS, watchScript);
+    };
+    const isWanted =
+      options.saves === "save" || (options.saves === "as-configured" && config.text("save") !== "");
+    this.saveForEnd(options, isWanted, end);
+    if (!isWanted && !isBlocking) watchScript();
+  }
+
+  private saveForEnd({ forces, isNow }: EndOptions, isWanted: boolean, done: Done): void {
     const { after, context, isBlocking, settings } = this.parts;
     const { config, files, gate } = context;
     const failures = files.get("rewrite_failures");
     // Half a dataset must not replace the files.
     const hasData = (): boolean => (gate.reasons & LOADING) === 0 && files.get("emptied") === 0;
-    const isWanted = saves === "save" || (saves === "as-configured" && config.text("save") !== "");
     settings.freeze(true);
     const end: Done = (error) => {
       if (!context.isFrozen) {

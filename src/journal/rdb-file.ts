@@ -15,8 +15,9 @@ import {
 } from "../rdb/file.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import type { ThreadContext } from "../server/context.ts";
+import type { Locked } from "../server/dispatch/barrier.ts";
 import type { FileTaker } from "./file-feed.ts";
-import { atOnce, type FileParts, type Locked } from "./file-parts.ts";
+import { atOnce, type FileParts } from "./file-parts.ts";
 import { KeyDelay } from "./key-delay.ts";
 import type { RdbLoader } from "./rdb-loader.ts";
 

@@ -1,9 +1,10 @@
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Disk, Done, InputFile, Opened } from "../env/disk.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
+import type { Locked } from "../server/dispatch/barrier.ts";
 import { SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
 import { FileFeed } from "./file-feed.ts";
-import type { FileParts, Locked } from "./file-parts.ts";
+import type { FileParts } from "./file-parts.ts";
 import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, RdbTaker } from "./rdb-file.ts";
 import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";

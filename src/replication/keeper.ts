@@ -211,10 +211,7 @@ export class Keeper {
     };
     // The request for acknowledgements goes into the log in a turn of its own.
     const secured = (): void => this.parts.soon(() => this.findOffset(end));
-    this.files.locked(
-      () => {},
-      () => this.secure(primary === null ? waitMs : 0, secured),
-    );
+    this.files.afterInFlightWrites(() => this.secure(primary === null ? waitMs : 0, secured));
   }
 
   /** Makes a client a replica. Returns the error, or null. */

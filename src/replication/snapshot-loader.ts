@@ -10,12 +10,13 @@
  */
 import type { InputFile, OutputFile } from "../env/disk.ts";
 import { FileFeed } from "../journal/file-feed.ts";
-import type { FileParts, Locked } from "../journal/file-parts.ts";
+import type { FileParts } from "../journal/file-parts.ts";
 import { emptyStore, loadLibrary, RdbTaker } from "../journal/rdb-file.ts";
 import { RdbLoader } from "../journal/rdb-loader.ts";
 import { DIRTY } from "../keyspace/changes.ts";
 import type { Database } from "../keyspace/database.ts";
 import { emptyDatabase } from "../keyspace/flush.ts";
+import type { Locked } from "../server/dispatch/barrier.ts";
 import { ASYNC_LOADING, LOADING } from "../server/dispatch/gate.ts";
 import { MemoryPipe } from "./memory-pipe.ts";
 

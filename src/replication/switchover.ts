@@ -79,7 +79,7 @@ export class Switchover {
   }
 
   private begin(order: FailoverOrder): void {
-    const { context, locked } = this.parts;
+    const { afterInFlightWrites, context } = this.parts;
     const never = Number.POSITIVE_INFINITY;
     const endMs = context.store.clock.monotonicMs() + (order.timeoutMs || never);
     const attempt = { order, endMs, offset: never };
@@ -90,10 +90,7 @@ export class Switchover {
       attempt.offset = offset;
       this.host.askAll();
     };
-    locked(
-      () => {},
-      () => this.host.offset(found),
-    );
+    afterInFlightWrites(() => this.host.offset(found));
   }
 
   private get target(): string {

@@ -36,17 +36,14 @@ export class Copies {
 
   /** Finds the position in this server's log behind every write that has begun. */
   here(done: (position: Position) => void): void {
-    const { context, locked, soon } = this.parts;
+    const { afterInFlightWrites, context, soon } = this.parts;
     const journal = this.useJournal();
     const found = (): void => {
       journal.merge.forgetDatabase();
       const position = { id: context.replication.id, offset: journal.log.end, database: 0 };
       soon(() => done(position));
     };
-    locked(
-      () => {},
-      () => journal.mark(found),
-    );
+    afterInFlightWrites(() => journal.mark(found));
   }
 
   /** Deletes the keys of a filter that nobody follows or writes here any more. */

@@ -80,7 +80,7 @@ export class SlotImport {
   }
 
   private reach(replica: FilteredReplica, order: ImportOrder & { kind: "reach" }): void {
-    const { context, locked } = this.parts;
+    const { afterInFlightWrites, context } = this.parts;
     const { answer } = this;
     const check = (): void => {
       if (this.answer !== answer) return;
@@ -91,8 +91,8 @@ export class SlotImport {
       else this.end(replica.position?.id === order.id ? null : "the source's data was replaced");
     };
     replica.whenAt(order.offset, () => {
-      // The round of the locks waits for a FLUSHALL that began before the hand-over.
-      if (order.isLast) replica.stop(() => this.secure(() => locked(() => {}, check)));
+      // The barrier waits for a FLUSHALL that began before the hand-over.
+      if (order.isLast) replica.stop(() => this.secure(() => afterInFlightWrites(check)));
       else this.secure(check);
     });
   }

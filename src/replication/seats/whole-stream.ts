@@ -38,11 +38,8 @@ export class WholeStream implements SeatStream {
   }
 
   settle(done: () => void): void {
-    const { locked, soon } = this.parts;
-    locked(
-      () => {},
-      () => this.host.findOffset(() => soon(done)),
-    );
+    const { afterInFlightWrites, soon } = this.parts;
+    afterInFlightWrites(() => this.host.findOffset(() => soon(done)));
   }
 
   obey(order: DataOrder, done: () => void): void {

@@ -16,6 +16,7 @@ import { statIndex } from "../../observe/counters.ts";
 import { threadRows } from "../../observe/rows.ts";
 import type { Channels } from "../../pubsub/channels.ts";
 import { ThreadContext } from "../context.ts";
+import { barrier } from "../dispatch/barrier.ts";
 import { CallTimes } from "../dispatch/call-times.ts";
 import { Dispatcher, type DispatcherParts } from "../dispatch/dispatcher.ts";
 import { LOADING } from "../dispatch/gate.ts";
@@ -201,9 +202,11 @@ export class ServerThread {
 
   /** What other threads, and other nodes by way of main, ask of this one. */
   private openJobs(channels: Channels, locks: DispatchLocks): void {
+    const soon = (run: () => void): void => this.host.soon(run);
     const jobs = new ShardJobs(this.context, {
+      ...barrier({ store: this.context.store, locks, isBlocking: false, soon }),
       locks,
-      soon: (run) => this.host.soon(run),
+      soon,
       after: (ms, run) => this.host.after(ms, run),
     });
     this.answerer.on(JOB, (job, done) => jobs.run(job, done));

@@ -6,9 +6,9 @@
 
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 import { keysOfSlot } from "../../keyspace/walk.ts";
-import { SLOTS } from "../../limits.ts";
 import { rowNode, rowState, SLOT_IMPORTING } from "../../topology/slot-map.ts";
 import type { ThreadContext } from "../context.ts";
+import type { Barrier } from "../dispatch/barrier.ts";
 import { LOADING } from "../dispatch/gate.ts";
 import { type DropHost, dropKeys } from "../drop-keys.ts";
 
@@ -22,26 +22,28 @@ export type ShardJob =
   | { readonly kind: "empty"; readonly slots: readonly number[] }
   /** Counts the keys of a run of slots. */
   | { readonly kind: "count"; readonly first: number; readonly end: number }
-  /** Every command that began before has ended when this has. */
+  /** Waits for the commands and scripts that have started. */
   | { readonly kind: "visit" };
 
 type Run = Pick<RowRun, "first" | "end">;
 type Step = { readonly shard: number; readonly run: () => void };
 type Task = { readonly job: ShardJob; readonly done: (keys: number) => void };
 
+type JobHost = DropHost & Pick<Barrier, "afterInFlightWrites">;
+
 const RETRY_MS = 1;
 const LOADING_MS = 10;
 
 export class ShardJobs {
   private readonly context: ThreadContext;
-  private readonly host: DropHost;
+  private readonly host: JobHost;
   private readonly emptying: Set<KeyChoice> = new Set();
   private readonly tasks: Task[] = [];
   /** Steps of the first task that are left. */
   private steps: Step[] = [];
   private keys = 0;
 
-  constructor(context: ThreadContext, host: DropHost) {
+  constructor(context: ThreadContext, host: JobHost) {
     this.context = context;
     this.host = host;
   }
@@ -57,8 +59,9 @@ export class ShardJobs {
     const { job, done } = task;
     if (this.mustWait(job)) {
       this.host.after(RETRY_MS, () => this.begin());
-    } else if (job.kind === "empty") {
-      this.empty(keysOfSlots(job.slots), done);
+    } else if (job.kind === "empty" || job.kind === "visit") {
+      if (job.kind === "empty") this.empty(keysOfSlots(job.slots), done);
+      else this.host.afterInFlightWrites(() => done(0));
       this.tasks.shift();
       this.begin();
     } else {
@@ -108,7 +111,7 @@ export class ShardJobs {
     this.begin();
   }
 
-  private stepsOf(job: Exclude<ShardJob, { kind: "empty" }>): Step[] {
+  private stepsOf(job: Exclude<ShardJob, { kind: "empty" | "visit" }>): Step[] {
     const { cluster, store } = this.context;
     switch (job.kind) {
       case "rows":
@@ -120,8 +123,6 @@ export class ShardJobs {
           const db = store.databases[0]!;
           for (let slot = first; slot < end; slot++) this.keys += keysOfSlot(db, slot);
         });
-      case "visit":
-        return this.byShard({ first: 0, end: SLOTS }, () => {});
     }
   }
 
