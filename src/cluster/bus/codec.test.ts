@@ -182,3 +182,15 @@ test("damaged messages are refused or read, never more", () => {
   }
   assert.ok(refused > 1000 && refused < 19_000, `${refused} refused; ${seedText(seed)}`);
 });
+
+test("a message of any kind with a body that is too short does not throw", () => {
+  const whole = encode({ header: HEADER, body: { kind: "fail", id: OTHER } });
+  for (const [number, kind] of PACKET_KINDS.entries()) {
+    for (let length = HEADER_BYTES; length < whole.length; length++) {
+      const cut = whole.slice(0, length);
+      cut[13] = number;
+      const packet = decode(cut);
+      if (kind === "fail") assert.equal(packet, null);
+    }
+  }
+});

@@ -314,8 +314,9 @@ function extension(type: number, data: Uint8Array, more: Uint8Array = NOTHING): 
 
 /** The text that begins at `at`, without the zeros behind it. */
 function text(bytes: Uint8Array, at: number, room: number): string {
+  const limit = Math.min(at + room, bytes.length);
   let end = at;
-  while (end < at + room && bytes[end] !== 0) end++;
+  while (end < limit && bytes[end] !== 0) end++;
   return latin1(bytes, at, end);
 }
 
