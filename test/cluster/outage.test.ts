@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
+import { Cluster } from "ioredis";
 import { keySlot } from "../support/owners.ts";
 import { freePort } from "../support/ports.ts";
 import { itemsOf, show, textsOf } from "../support/resp-parser.ts";
@@ -51,8 +52,18 @@ describe("three primaries", () => {
     const client = await nodes[0]!.connect();
     const shards = itemsOf((await client.call("CLUSTER", "SHARDS")).reply);
     const slots = shards.map((shard) => textsOf(itemsOf(shard)[1]!).join(" "));
-    assert.deepEqual(slots.sort(), [...RANGES].sort());
+    assert.deepEqual(slots.toSorted(), RANGES.toSorted());
+    const id = await ask(nodes[0]!, "CLUSTER MYID");
+    assert.equal(slots[shards.findIndex((shard) => show(shard).includes(id))], RANGES[0]);
     client.close();
+  });
+
+  test("a cluster client routes commands on several keys of one slot", async (t) => {
+    assert.equal(await ask(nodes[0]!, "CLUSTER KEYSLOT cart:{7}"), String(keySlot("7")));
+    const cluster = new Cluster([{ host: "127.0.0.1", port: nodes[0]!.port }]);
+    t.after(() => cluster.disconnect());
+    assert.equal(await cluster.mset("cart:{7}", "tea", "total:{7}", "3"), "OK");
+    assert.deepEqual(await cluster.mget("cart:{7}", "total:{7}"), ["tea", "3"]);
   });
 
   test("keys of one slot are served together, of several never", async () => {
