@@ -137,7 +137,6 @@ const FOR_BROWSERS = {
   banner: {},
   minify: true,
   platform: "browser",
-  sourcemap: false,
   target: "es2023",
 } as const;
 
@@ -163,7 +162,6 @@ async function bundle(entry: Entry): Promise<void> {
       nodeModules,
       ...(entry.commonJs === "door" ? [throughEngine] : []),
     ],
-    sourcemap: "linked",
     target: "node20.19",
     ...(entry.browser === true && FOR_BROWSERS),
     write: false,

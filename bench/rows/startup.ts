@@ -21,7 +21,7 @@ export function installTarball(root: string, folder: string): string {
   if (!existsSync(join(root, "dist", "main.js"))) {
     throw new UsageError(`${join(root, "dist", "main.js")} is missing: npm run build`);
   }
-  const packArgs = ["pack", "--json", "--ignore-scripts", "--pack-destination", folder];
+  const packArgs = ["pack", "--json", "--ignore-scripts", "--silent", "--pack-destination", folder];
   const listing = execFileSync("npm", packArgs, { cwd: root, stdio: "pipe" }).toString("utf8");
   const packed = JSON.parse(listing) as { filename: string }[];
   const target = join(folder, "consumer");

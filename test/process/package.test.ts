@@ -1,6 +1,6 @@
 /** The package as it is published: installed into an empty folder it needs nothing else. */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { wholePackage, withExecutable } from "../support/build.ts";
@@ -48,7 +48,7 @@ async function checkFace(folder: string, tarball: string): Promise<void> {
   const strict = "--strict --noEmit --module node16 --types node use.mts use.cts".split(" ");
   for (const [tool = "", ...words] of [
     ["publint", "run", tarball, "--strict"],
-    ["attw", tarball, "--profile", "node16", "--no-definitely-typed"],
+    ["attw", tarball, "--no-definitely-typed"],
     ["tsc", ...strict, "--typeRoots", path.join(tools, "@types")],
   ]) {
     const run = await runProgram(path.join(tools, ".bin", tool), words, { folder });
@@ -72,6 +72,11 @@ test("packed, installed without a registry, and run", needsOurs(), async () => {
   );
   const own = path.join(modules, "zerohop");
   assert.deepEqual(deadLinks(own), []);
+  const sizes = readdirSync(own, { recursive: true, encoding: "utf8" })
+    .map((name) => statSync(path.join(own, name)))
+    .map((stats) => (stats.isFile() ? stats.size : 0));
+  const unpacked = sizes.reduce((sum, size) => sum + size);
+  assert.ok(unpacked <= 6_000_000, `${unpacked} bytes unpacked`);
   const licenses = readFileSync(path.join(own, "dist", "admin.licenses.txt"), "utf8");
   assert.match(licenses, /^prom-client \d+\.\d+\.\d+$/m);
 
