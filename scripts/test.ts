@@ -1,7 +1,8 @@
 /**
  * Runs the compiled tests with node:test, by the Node that runs this script.
  *
- *   npm test                            everything
+ *   npm test                            the quick set: see `isQuick`
+ *   npm run test:all                    everything
  *   npm test -- src/memory test/clients only files whose path starts so
  *   npm test -- --verbose src/memory    every test by name
  *
@@ -10,7 +11,7 @@
  */
 
 import { spawn } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -34,7 +35,16 @@ function fail(message: string): never {
   process.exit(1);
 }
 
-function findTests(prefixes: readonly string[]): string[] {
+/** Smoke tests, and the unit tests that neither start a server nor run on random input. */
+function isQuick(path: string): boolean {
+  if (path.endsWith("/smoke.test.ts")) return true;
+  if (!path.startsWith("src/")) return false;
+  return !/support\/(?:servers|random)\.ts"|"fast-check"/.test(
+    readFileSync(join(root, path), "utf8"),
+  );
+}
+
+function findTests(prefixes: readonly string[], all: boolean): string[] {
   const tests: string[] = [];
   for (const folder of FOLDERS) {
     if (existsSync(join(root, folder))) {
@@ -47,7 +57,7 @@ function findTests(prefixes: readonly string[]): string[] {
     }
   }
   if (prefixes.length === 0) {
-    return tests;
+    return all ? tests : tests.filter(isQuick);
   }
   return tests.filter((path) => prefixes.some((prefix) => path.startsWith(prefix)));
 }
@@ -59,11 +69,14 @@ function compiled(path: string): string {
 
 const options = process.argv.slice(2).filter((argument) => argument.startsWith("--"));
 const prefixes = process.argv.slice(2).filter((argument) => !argument.startsWith("--"));
-const unknown = options.find((option) => option !== "--verbose");
+const unknown = options.find((option) => option !== "--verbose" && option !== "--all");
 if (unknown !== undefined) {
-  fail(`unknown option ${unknown}; there is --verbose`);
+  fail(`unknown option ${unknown}; there are --all and --verbose`);
 }
-const files = findTests(prefixes.map((prefix) => prefix.replace(/^\.\//, ""))).map(compiled);
+const files = findTests(
+  prefixes.map((prefix) => prefix.replace(/^\.\//, "")),
+  options.includes("--all"),
+).map(compiled);
 if (files.length === 0) {
   fail("there are no test files");
 }

@@ -95,7 +95,7 @@ function isStale(made: string, stamp: string): boolean {
 function newestSource(folder: string): number {
   let newest = 0;
   for (const entry of readdirSync(folder, { withFileTypes: true, recursive: true })) {
-    if (!entry.isFile() || !entry.name.endsWith(".ts") || entry.name.endsWith(".test.ts")) continue;
+    if (!entry.isFile() || entry.name.endsWith(".test.ts")) continue;
     newest = Math.max(newest, modifiedMs(path.join(entry.parentPath, entry.name)) ?? 0);
   }
   return newest;
