@@ -1,37 +1,42 @@
 /**
  * Keys that MIGRATE is sending to another server: until it has answered they can be read and not
- * changed. Word I_HELD of a key's row of interest says so:
- *
- *   0 free    1 held    2 held, and somebody waits to change it
+ * changed. Word I_HELD of a key's row of interest is 1 meanwhile.
  *
  * H_HELD counts them all, so that a write looks for the row only while there are some. Whoever
  * changes a key without looking (FLUSHALL, expiry) raises its version, which MIGRATE compares.
  */
 import type { Args } from "../base/args.ts";
 import { H_HELD } from "../memory/layout.ts";
+import type { StoreContext } from "./context.ts";
 import type { Database } from "./database.ts";
 import { I_HELD, I_VERSION } from "./interest.ts";
-
-const HELD = 1;
-const AWAITED = 2;
 
 /** Holds the key in argument `i`, whose shard is locked. Returns its version, -1 without memory. */
 export function holdKey(db: Database, args: Args, i: number): number {
   const { control, interest } = db.store;
   const row = interest.need(db.store.shardOf(args.slot[i]!), db.index, args.range(i));
   if (row === 0) return -1;
-  interest.setWord(row, I_HELD, HELD);
+  interest.setWord(row, I_HELD, 1);
   Atomics.add(control, H_HELD, 1);
   return interest.word(row, I_VERSION) & 0x7fffffff;
 }
 
-/** Whether the key in argument `i` is held. Whoever asks waits then. */
-export function isKeyHeld(db: Database, args: Args, i: number): boolean {
+/** Whether MIGRATE is sending any key. */
+export function isAnyMigrating({ control }: StoreContext): boolean {
+  return control[H_HELD] !== 0;
+}
+
+/** Whether MIGRATE is sending the key in argument `i`. */
+export function isKeyMigrating(db: Database, args: Args, i: number): boolean {
+  if (!isAnyMigrating(db.store)) return false;
   const { interest } = db.store;
   const row = interest.find(db.store.shardOf(args.slot[i]!), db.index, args.range(i));
-  if (row === 0 || interest.word(row, I_HELD) === 0) return false;
-  interest.setWord(row, I_HELD, AWAITED);
-  return true;
+  return row !== 0 && interest.word(row, I_HELD) !== 0;
+}
+
+/** Whether a write to the key in argument `i` must wait. It is resumed when it may try again. */
+export function isKeyHeld(db: Database, args: Args, i: number): boolean {
+  return isKeyMigrating(db, args, i);
 }
 
 /** The version of a key that the caller holds. */
@@ -41,19 +46,14 @@ export function heldVersion(db: Database, args: Args, i: number): number {
   return interest.word(row, I_VERSION) & 0x7fffffff;
 }
 
-/** Lets go of a key. Returns its version, and whether somebody waits for it. */
-export function freeKey(
-  db: Database,
-  args: Args,
-  i: number,
-): { version: number; isAwaited: boolean } {
+/** Releases a key and returns its version. The caller resumes the sessions that wait. */
+export function freeKey(db: Database, args: Args, i: number): number {
   const { control, interest } = db.store;
   const shard = db.store.shardOf(args.slot[i]!);
   const row = interest.find(shard, db.index, args.range(i));
   const version = interest.word(row, I_VERSION) & 0x7fffffff;
-  const isAwaited = interest.word(row, I_HELD) === AWAITED;
   interest.setWord(row, I_HELD, 0);
   Atomics.sub(control, H_HELD, 1);
   interest.dropIfUnused(shard, row);
-  return { version, isAwaited };
+  return version;
 }

@@ -136,7 +136,7 @@ class Migration {
   /** The shard is locked. */
   private letGo(one: Sent, isThere: boolean, again: Sent[]): void {
     const { db, options, session } = this;
-    const { version, isAwaited } = freeKey(db, one.args, 1);
+    const version = freeKey(db, one.args, 1);
     if (isThere && !options.isCopy) {
       const p = db.find(one.args, 1);
       if (p !== 0 && version === one.version) {
@@ -147,10 +147,10 @@ class Migration {
         if (next !== null) again.push(next);
       }
     }
-    if (isAwaited) session.server.services.shards.resumeAll();
   }
 
   private end(again: readonly Sent[]): void {
+    this.session.server.services.shards.resumeAll();
     if (again.length > 0) {
       this.send(again);
       return;
@@ -284,6 +284,6 @@ export const MIGRATE: CommandSpec = {
   },
   locks: "keys",
   differs:
-    "Others are served meanwhile; who wants to change one of the keys waits. Not in transactions.",
+    "Others are served meanwhile; writes to its keys and scripts that may write wait. Not in transactions.",
   run: migrate,
 };

@@ -32,6 +32,7 @@ import { OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { redirectOf } from "../../topology/redirect.ts";
+import { ROUTE_MIGRATE } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
 import { ABORTED } from "./admission.ts";
 import { EachShard, setScope } from "./each.ts";
@@ -245,6 +246,8 @@ export class LockedCalls implements ShardsHost {
     }
     if (lockSet === LOCKS_KEYS) {
       locks.wantKeys(this.nested.keys, args);
+      // A running script could not wait for the keys that MIGRATE is about to hold.
+      if ((command.routing & ROUTE_MIGRATE) !== 0) locks.wantScripts();
     } else if (lockSet === LOCKS_CURSOR) {
       const slot = Math.max(command.slotOf(args), db.scopeFirst);
       locks.want(context.store.shardOf(Math.min(slot, db.scopeLast)));

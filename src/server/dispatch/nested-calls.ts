@@ -17,7 +17,7 @@ import { FLAG_FAST, FLAG_READONLY, FLAG_WRITE } from "../../commands/flags.ts";
 import { KeyList } from "../../commands/key-specs.ts";
 import type { Session } from "../../commands/session.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { isKeyHeld } from "../../keyspace/held.ts";
+import { isAnyMigrating, isKeyHeld } from "../../keyspace/held.ts";
 import { H_SNAPSHOT } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
@@ -77,8 +77,19 @@ export class NestedCalls {
     const { keys } = this;
     const isWrite = (command.flagBits & FLAG_WRITE) !== 0 && isForKeys(command, lockSet);
     if (!isWrite && lockSet !== LOCKS_SCRIPT) return false;
+    if (lockSet === LOCKS_SCRIPT) {
+      if ((command.flagBits & FLAG_READONLY) !== 0) return false;
+      if (isAnyMigrating(db.store) && this.mayReachMigratingKeys(args)) return true;
+    }
     for (let k = 0; k < keys.count; k++) if (isKeyHeld(db, args, keys.at[k]!)) return true;
     return false;
+  }
+
+  /** A script may change undeclared keys. In a cluster it is expected to stay in its slot. */
+  private mayReachMigratingKeys(args: Args): boolean {
+    const { cluster } = this.context;
+    const { keys } = this;
+    return cluster === null || keys.count === 0 || cluster.isOpen(args.slot[keys.at[0]!]!);
   }
 
   /** A client that keeps values is about to run this command. */

@@ -22,7 +22,7 @@ import {
 } from "../../commands/flags.ts";
 import type { Session } from "../../commands/session.ts";
 import { H_HELD } from "../../memory/layout.ts";
-import { CROSSSLOT, OOM } from "../../protocol/errors.ts";
+import { OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
@@ -33,6 +33,7 @@ import { lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
 import { refusalInScript } from "./permissions.ts";
 import type { RunningScript } from "./running-script.ts";
+import { SCRIPT_CROSSSLOT, ScriptKeys } from "./script-keys.ts";
 import { seatRefusal } from "./seat-check.ts";
 import type { Serving } from "./serving.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
@@ -65,6 +66,7 @@ export type ScriptCallsParts = {
 
 export class ScriptCalls implements ScriptCaller {
   private readonly parts: ScriptCallsParts;
+  private readonly keys: ScriptKeys;
   // Of the script that runs.
   private session: Session | null = null;
   private isReadOnly = false;
@@ -77,6 +79,7 @@ export class ScriptCalls implements ScriptCaller {
 
   constructor(parts: ScriptCallsParts) {
     this.parts = parts;
+    this.keys = new ScriptKeys(parts.context);
   }
 
   run(session: Session, command: Command, args: Args, reply: Reply): number {
@@ -157,6 +160,7 @@ export class ScriptCalls implements ScriptCaller {
     this.isOutOfMemory = isOutOfMemory && flags?.has("allow-oom") !== true;
     this.mayCrossSlots = flags === null || flags.has("allow-cross-slot-keys");
     this.slot = nested.keys.count > 0 ? args.slot[nested.keys.at[0]!]! : -1;
+    this.keys.begin(args, nested.keys.count);
     const { blockCopy } = context.store;
     const { db, isNested } = session;
     const wasOff = blockCopy.isOff;
@@ -258,43 +262,29 @@ export class ScriptCalls implements ScriptCaller {
   /** Takes the shards that a call needs; what is wrong with its keys, or null. */
   private takeLocks(command: Command, args: Args): string | null {
     const { context, locks, nested } = this.parts;
+    const { keys } = nested;
     const set = lockSetOf(command, args);
-    if (set === LOCKS_KEYS || command.hasKeys) {
-      nested.findKeys(command, args);
-      const problem = this.problemOfKeys(command, args);
-      if (problem !== null) return problem;
-    }
-    if (set === LOCKS_KEYS) {
-      const { keys } = nested;
+    if (set === LOCKS_KEYS || command.hasKeys) nested.findKeys(command, args);
+    else keys.clear();
+    if (set !== LOCKS_KEYS && (set !== LOCKS_NONE || mayVisitShards(command))) {
+      for (let shard = 0; shard < context.shards; shard++) locks.takeMore(shard);
+    } else if (set === LOCKS_KEYS) {
       for (let k = 0; k < keys.count; k++) {
         locks.takeMore(context.store.shardOf(args.slot[keys.at[k]!]!));
       }
-    } else if (set !== LOCKS_NONE || mayVisitShards(command)) {
-      for (let shard = 0; shard < context.shards; shard++) locks.takeMore(shard);
     }
-    return null;
+    return this.keys.refusal(this.session!, command, args, keys) ?? this.crossesSlots(args);
   }
 
-  private problemOfKeys(command: Command, args: Args): string | null {
-    const { nested } = this.parts;
-    const redirect = nested.redirect(this.session!, command, args);
-    if (redirect === CROSSSLOT) {
-      return "ERR Script attempted to access keys that do not hash to the same slot";
-    }
-    const { context } = this.parts;
-    const isHeld =
-      nested.keys.count > 0 && context.cluster?.isHeld?.(args.slot[nested.keys.at[0]!]!);
-    if (redirect !== null || isHeld === true) {
-      return "ERR Script attempted to access a non local key in a cluster node";
-    }
+  /** The error for a script that must stay in one slot and leaves it, or null. */
+  private crossesSlots(args: Args): string | null {
+    const { context, nested } = this.parts;
     const isBound =
       !this.mayCrossSlots && this.session!.node >= 0 && !context.config.ownersCrossSlot;
     if (!isBound || nested.keys.count === 0) return null;
     const slot = args.slot[nested.keys.at[0]!]!;
     if (this.slot === -1) this.slot = slot;
-    return slot === this.slot
-      ? null
-      : "ERR Script attempted to access keys that do not hash to the same slot";
+    return slot === this.slot ? null : SCRIPT_CROSSSLOT;
   }
 
   mustEnd(): boolean {

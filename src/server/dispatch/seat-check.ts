@@ -46,7 +46,7 @@ function refusalOfOne(
     if (!mayWrite && session.server.replication.tornSeats.length === 0) return null;
     keys.clear();
     command.keyPositions(args, keys);
-    return refusalOfKeys(seats, session, args, mayWrite);
+    return refusalOfKeys(seats, session, command, args, mayWrite);
   }
   if (!isWrite) return null;
   if (!ON_ALL_KEYS.has(command.name)) return seats.admit(PRIMARY_SEAT);
@@ -57,6 +57,7 @@ function refusalOfOne(
 function refusalOfKeys(
   seats: SeatMap,
   session: Session,
+  command: Command,
   args: Args,
   mayWrite: boolean,
 ): string | null {
@@ -68,7 +69,7 @@ function refusalOfKeys(
     const i = keys.at[k]!;
     const seat = seats.seatOf(args.source(i), args.start[i]!, args.end[i]!);
     isTorn ||= session.server.replication.tornSeats.includes(seat);
-    if (!mayWrite || (keys.flags[k]! & KEY_RO) !== 0 || seat === written) continue;
+    if (!mayWrite || !changesKey(command, keys.flags[k]!) || seat === written) continue;
     if (written >= 0 && !isSameOwner(rows[seat]!, rows[written]!)) return CROSSSCOPE;
     written = seat;
     refusal ??= seats.admit(seat);
@@ -77,6 +78,11 @@ function refusalOfKeys(
   if (isTorn) return COPYING;
   if (written >= 0) seats.noteWrite(session, written);
   return null;
+}
+
+/** Redis marks the keys of XREADGROUP as read-only, although it changes their consumer groups. */
+function changesKey(command: Command, keyFlags: number): boolean {
+  return (keyFlags & KEY_RO) === 0 || command.name === "xreadgroup";
 }
 
 /** A seat without an owner gets its own error, which tells the client to try again. */
