@@ -119,6 +119,10 @@ export const REPLY_BYTES_MAX: number = 2 ** 31 - 1;
 export const QUERY_BYTES_MAX: number = 1024 * 1024 * 1024;
 /** An argument longer than this is received straight into a heap block. */
 export const BIG_ARGUMENT_BYTES: number = 64 * 1024;
+/** Longest argument that is not stored as a value. V8 has no string of 512 MB. */
+export const TEXT_BYTES_MAX: number = 500 * 1024 * 1024;
+/** Most bytes of an administrative request, which is quoted for logs, files and other threads. */
+export const ADMIN_REQUEST_BYTES_MAX: number = 16 * 1024 * 1024;
 /** Most bytes of an argument that an error, a line of the log or a comparison with a name reads. */
 export const ARGUMENT_SHOWN_BYTES_MAX: number = 64 * 1024;
 
@@ -137,9 +141,9 @@ export const FOLDER_LOCK_ANSWER_MS = 5000;
 export const DESCRIPTORS_OWN = 32;
 export const DESCRIPTORS_PER_THREAD = 12;
 /** Address space that a thread's JavaScript heap, code and stack need at its start. */
-export const THREAD_ADDRESS_BYTES: number = 192 * 1024 * 1024;
+export const THREAD_ADDRESS_BYTES: number = 200 * 1024 * 1024;
 /** The same since Node 22. */
-export const THREAD_ADDRESS_BYTES_22: number = 416 * 1024 * 1024;
+export const THREAD_ADDRESS_BYTES_22: number = 424 * 1024 * 1024;
 /** Most machine code of a thread; V8 reserves half a gigabyte of address space if not told. */
 export const THREAD_CODE_MB = 64;
 /**
@@ -147,6 +151,8 @@ export const THREAD_CODE_MB = 64;
  * thread if not told, which a small control group has not; commands leave next to nothing in it.
  */
 export const THREAD_YOUNG_MB = 12;
+/** Stack of a thread: room for the 20,000 nested calls that Lua allows. */
+export const THREAD_STACK_MB = 12;
 /** Rows of the client table; `maxclients` may be set up to this without a restart. */
 export const CLIENT_ROWS = 65536;
 

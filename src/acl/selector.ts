@@ -5,6 +5,7 @@
 import type { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import { globMatch } from "../base/glob.ts";
+import { hasWhitespaceOrNul, stripEnd } from "../base/text.ts";
 import type { CommandCatalog, CommandFacts } from "../commands/catalog.ts";
 import { categoryBit, FLAG_NO_AUTH } from "../commands/flags.ts";
 import { KEY_ACCESS, KEY_CHANGES, type KeyList } from "../commands/key-specs.ts";
@@ -61,7 +62,7 @@ export class Selector {
   /** Applies one rule. Returns what is wrong with it, or null. */
   apply(rule: string): string | null {
     const lower = rule.toLowerCase();
-    if (/[\s\0]/.test(rule)) return SYNTAX;
+    if (hasWhitespaceOrNul(rule)) return SYNTAX;
     if (lower === "allkeys" || rule === "~*") {
       this.hasAllKeys = true;
       this.keys = [];
@@ -226,7 +227,7 @@ export class Selector {
 
   /** All rules on one line, from which the same permissions come. */
   describe(): string {
-    const channels = this.hasAllChannels ? "&*" : `resetchannels ${this.channelRules}`.trimEnd();
+    const channels = this.hasAllChannels ? "&*" : stripEnd(`resetchannels ${this.channelRules}`);
     const keys = this.keyRules;
     return `${keys === "" ? "" : `${keys} `}${channels} ${this.commandRules}`;
   }

@@ -4,6 +4,7 @@
  */
 
 import type { Args } from "../base/args.ts";
+import { splitOnWhitespace } from "../base/text.ts";
 import type { CommandCatalog, CommandFacts } from "../commands/catalog.ts";
 import { DEFAULT_USER } from "../commands/connection/client-names.ts";
 import { KeyList } from "../commands/key-specs.ts";
@@ -172,7 +173,7 @@ export class Users implements UsersHost {
     const users = new Map<string, readonly string[]>();
     const wrong: string[] = [];
     for (const [index, line] of read.text.split("\n").entries()) {
-      const words = line.split(/\s+/).filter((word) => word !== "");
+      const words = splitOnWhitespace(line);
       if (words.length === 0 || words[0]!.startsWith("#")) continue;
       const error = this.readLine(words, users);
       if (error !== null) wrong.push(`${file}:${index + 1}: ${error}.`);

@@ -46,13 +46,25 @@ export function compareBytes(
   return difference;
 }
 
+const UPPER = Uint8Array.from({ length: 256 }, (_, byte) =>
+  byte >= 97 && byte <= 122 ? byte - 32 : byte,
+);
+const NOT_ASCII = /[^\0-\x7f]/;
+
 /** ASCII letters to lower case; unlike `toLowerCase`, no other character changes. */
 export function lowerText(text: string): string {
-  return text.replace(/[A-Z]+/g, (capitals) => capitals.toLowerCase());
+  return NOT_ASCII.test(text) ? translate(text, LOWER) : text.toLowerCase();
 }
 
 export function upperText(text: string): string {
-  return text.replace(/[a-z]+/g, (smalls) => smalls.toUpperCase());
+  return NOT_ASCII.test(text) ? translate(text, UPPER) : text.toUpperCase();
+}
+
+/** Replaces each byte with its entry in `table`. */
+export function translate(text: string, table: Uint8Array): string {
+  const bytes = latin1Bytes(text);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = table[bytes[i]!]!;
+  return latin1(bytes, 0, bytes.length);
 }
 
 /** What C prints of a text: up to the first zero byte. */

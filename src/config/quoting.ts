@@ -6,6 +6,8 @@
  * Text is a binary string: one character per byte.
  */
 
+import { strip } from "../base/text.ts";
+
 const ESCAPES: Readonly<Record<string, string>> = {
   n: "\n",
   r: "\r",
@@ -102,5 +104,5 @@ export function quote(text: string): string {
 
 /** Cuts spaces, tabs, carriage returns and newlines off both ends, and nothing else. */
 export function trimLine(line: string): string {
-  return line.replace(/^[ \t\r\n]+/, "").replace(/[ \t\r\n]+$/, "");
+  return strip(line, " \t\r\n");
 }

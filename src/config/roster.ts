@@ -1,6 +1,8 @@
 /**
  * Reads `quorum-peers`, `scopes` and `scope-follow`: the members of a quorum and who writes what.
  */
+
+import { strip } from "../base/text.ts";
 import { PORT_MAX, QUORUM_MEMBERS_MAX, QUORUM_PORT_OFFSET, SCOPES_MAX } from "../limits.ts";
 import type { Config } from "./config.ts";
 
@@ -33,7 +35,8 @@ export type Roster = {
 };
 
 const MEMBER = /^([\w.-]{1,32})@(?:\[([\w:.%]+)\]|([\w.-]+)):(\d+)(?:@(\d+))?$/;
-const SCOPE = /^([^\s|=]*)\s*=\s*([^\s|]*)(?:\s*\|\s*([^\s|]+))?$/;
+const SCOPE =
+  /^([^ \t-\r|=]*)[ \t-\r]*=[ \t-\r]*([^ \t-\r|]*)(?:[ \t-\r]*\|[ \t-\r]*([^ \t-\r|]+))?$/;
 
 export function hostAndPort(host: string, port: number): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
@@ -42,7 +45,7 @@ export function hostAndPort(host: string, port: number): string {
 function entriesOf(text: string): string[] {
   return text
     .split(",")
-    .map((entry) => entry.trim())
+    .map((entry) => strip(entry))
     .filter((entry) => entry !== "");
 }
 

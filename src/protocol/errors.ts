@@ -4,6 +4,7 @@
  * beside its handler.
  */
 import { cString, upperText } from "../base/bytes.ts";
+import { singleLine, stripEnd } from "../base/text.ts";
 
 export const WRONGTYPE = "WRONGTYPE Operation against a key holding the wrong kind of value";
 export const SYNTAX_ERROR = "ERR syntax error";
@@ -93,7 +94,7 @@ const TEXT_SHOWN_MAX = 128;
 
 /** An error is one line: trailing line ends go, others become blanks. */
 export function oneLine(text: string): string {
-  return text.replace(/[\r\n]+$/, "").replace(/[\r\n]/g, " ");
+  return singleLine(stripEnd(text, "\r\n"));
 }
 
 export const DEMOTED =

@@ -10,6 +10,7 @@
 import { copyLong, copyWords, latin1Bytes } from "../base/bytes.ts";
 import { DOUBLE_CHARS_MAX, writeDouble } from "../base/double.ts";
 import { formatInt64, INT64_CHARS_MAX } from "../base/int64.ts";
+import { singleLine } from "../base/text.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
 
 const CR = 13;
@@ -177,7 +178,7 @@ export class Reply {
     this.errors++;
     const space = text.indexOf(" ");
     this.lastErrorCode = space < 0 ? text : text.slice(0, space);
-    this.line(MINUS, /[\r\n]/.test(text) ? text.replace(/[\r\n]/g, " ") : text);
+    this.line(MINUS, singleLine(text));
   }
 
   private line(type: number, text: string): void {

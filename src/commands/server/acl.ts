@@ -2,6 +2,7 @@
 import { Args } from "../../base/args.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
+import { hasWhitespaceOrNul } from "../../base/text.ts";
 import { randomBytes } from "../../env/entropy.ts";
 import { ARGUMENT_SHOWN_BYTES_MAX } from "../../limits.ts";
 import { unknownSubcommandOrArity, wrongArity } from "../../protocol/errors.ts";
@@ -309,7 +310,7 @@ const SETUSER: CommandSpec = {
   locks: "none",
   run({ server }, args, reply) {
     const name = args.text(2);
-    if (/[\s\0]/.test(name)) {
+    if (hasWhitespaceOrNul(name)) {
       reply.error("ERR Usernames can't contain spaces or null characters");
       return;
     }

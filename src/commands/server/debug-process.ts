@@ -40,7 +40,7 @@ function withoutEffect(name: string, help: readonly string[]): DebugSubcommand {
 
 /** Redis reads the seconds as strtod does: what is no number is none. */
 function sleep(session: Session, args: Args, reply: Reply): void {
-  const seconds = Number.parseFloat(args.head(2, 64).trimStart());
+  const seconds = Number.parseFloat(args.head(2, 64));
   if (seconds > 0 && seconds < SLEEP_SECONDS_MAX)
     session.server.services.process.sleep(seconds * 1000);
   reply.ok();

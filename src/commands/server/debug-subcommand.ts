@@ -19,6 +19,6 @@ export type DebugSubcommand = {
 
 /** A number as C's atoi reads it, of argument `i`: what is no number is 0. */
 export function looseInteger(args: Args, i: number): number {
-  const [text = "0"] = /^\s*[-+]?\d+/.exec(args.head(i, 32)) ?? [];
+  const [text = "0"] = /^[ \t-\r]*[-+]?\d+/.exec(args.head(i, 32)) ?? [];
   return Number(text) | 0;
 }

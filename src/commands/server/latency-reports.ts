@@ -39,7 +39,7 @@ function drawn(columns: readonly Column[]): string {
     lines.push(columns.map(({ height }) => barAt(height, row)).join(""));
   }
   lines.push(" ".repeat(columns.length));
-  const longest = Math.max(...columns.map(({ label }) => label.length));
+  const longest = columns.reduce((max, { label }) => Math.max(max, label.length), 0);
   for (let at = 0; at < longest; at++) {
     lines.push(columns.map(({ label }) => label[at] ?? " ").join(""));
   }
@@ -48,8 +48,8 @@ function drawn(columns: readonly Column[]): string {
 
 export function latencyGraph({ event, maxMs, samples }: LatencySeries, nowSeconds: number): string {
   const lengths = samples.map(({ ms }) => ms);
-  const high = Math.max(...lengths);
-  const low = Math.min(...lengths);
+  const high = lengths.reduce((a, b) => Math.max(a, b));
+  const low = lengths.reduce((a, b) => Math.min(a, b));
   const range = Math.max(high - low, 1);
   const steps = ROWS * TOPS.length;
   const columns = samples.map(({ unixSeconds, ms }) => ({
@@ -74,7 +74,10 @@ function summary(series: LatencySeries, nowSeconds: number): string {
   const { event, maxMs, samples } = series;
   const average = mean(samples.map(({ ms }) => ms));
   const deviation = mean(samples.map(({ ms }) => Math.abs(average - ms)));
-  const oldest = Math.min(...samples.map(({ unixSeconds }: LatencySample) => unixSeconds));
+  const oldest = samples.reduce(
+    (min, { unixSeconds }: LatencySample) => Math.min(min, unixSeconds),
+    Infinity,
+  );
   const period = Math.max(nowSeconds - oldest, 1) / samples.length;
   return (
     `${event}: ${samples.length} latency spikes (average ${average}ms, mean deviation ` +

@@ -117,7 +117,9 @@ function commandsNamed(server: Server, args: Args): readonly CommandFacts[] {
   const named: CommandFacts[] = [];
   for (let i = FIRST; i < args.count; i++) {
     const command = server.commands.named(args.text(i));
-    if (command !== null) named.push(command, ...command.subcommands.values());
+    if (command === null) continue;
+    named.push(command);
+    for (const subcommand of command.subcommands.values()) named.push(subcommand);
   }
   return named;
 }
