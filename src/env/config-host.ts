@@ -10,7 +10,7 @@ import {
   renameSync,
   statSync,
   unlinkSync,
-  writeSync,
+  writeFileSync,
 } from "node:fs";
 import { availableParallelism } from "node:os";
 import { dirname, resolve } from "node:path";
@@ -80,17 +80,20 @@ function readText(
 function replaceFile(path: string, text: string): void {
   const target = toPath(path);
   const temporary = `${target}.${randomHex(6)}`;
-  const file = openSync(temporary, "wx", 0o644);
+  // The file may hold passwords, so it keeps its permissions.
+  const mode = (statSync(target, { throwIfNoEntry: false })?.mode ?? 0o644) & 0o777;
+  const file = openSync(temporary, "wx", mode);
   try {
-    writeSync(file, text, null, "latin1");
+    // Unlike writeSync, this continues after a partial write.
+    writeFileSync(file, text, "latin1");
     fsyncSync(file);
+    renameSync(temporary, target);
   } catch (error) {
-    closeSync(file);
     unlinkSync(temporary);
     throw error;
+  } finally {
+    closeSync(file);
   }
-  closeSync(file);
-  renameSync(temporary, target);
   const folder = openSync(dirname(target), "r");
   fsyncSync(folder);
   closeSync(folder);

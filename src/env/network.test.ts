@@ -1,5 +1,6 @@
 /** The real network: bytes both ways, refusals, and connections that are given up. */
 import assert from "node:assert/strict";
+import dns from "node:dns";
 import { describe, test } from "node:test";
 import type { Link, LinkHandler } from "./env.ts";
 import { type Listening, systemNetwork } from "./network.ts";
@@ -103,4 +104,28 @@ describe("the system's network", () => {
     assert.throws(() => network.listen({ host: "localhost", port: 0 }, () => handler({})));
     server.close();
   });
+});
+
+test("every address of a name is tried, and only all of them together refuse", async (t) => {
+  let addresses = ["127.0.0.2", "127.0.0.1"];
+  const server = echo("127.0.0.1");
+  const place = { host: "two.test", port: server.port };
+  t.mock.method(
+    dns,
+    "lookup",
+    (_host: string, _options: object, done: (...all: unknown[]) => void) =>
+      setImmediate(
+        done,
+        null,
+        addresses.map((address) => ({ address })),
+      ),
+  );
+  const { link } = await dial(place);
+  assert.equal(link?.remote, `127.0.0.1:${server.port}`);
+  link?.destroy();
+  server.close();
+  addresses = ["127.0.0.1", "127.0.0.1"];
+  assert.deepEqual(await dial(place), { link: null, isRefused: true });
+  addresses = ["127.0.0.1", "not an address"];
+  assert.deepEqual(await dial(place), { link: null, isRefused: false });
 });

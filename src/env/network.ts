@@ -50,6 +50,8 @@ type TcpBinding = {
 };
 
 const BACKLOG = 511;
+/** How long an address may be silent before the next is tried as well. */
+const NEXT_ADDRESS_MS = 250;
 
 /**
  * Keep-alive probes find dead peers that are never written to. Without `holds`, the process may
@@ -77,35 +79,67 @@ export function systemNetwork(keepAliveSeconds: number, holds = true): Network {
       return listener;
     },
     connect(place, opened) {
-      let dialled: TcpHandle | null = null;
       let isWanted = true;
-      const failed = (code: string | undefined): void => {
-        if (isWanted) opened(null, code === "ECONNREFUSED");
-      };
+      let stop = (): void => {};
       // Addresses in numbers come back at once.
-      process.getBuiltinModule("node:dns").lookup(place.host, (error, address) => {
-        if (error !== null) failed(error.code);
-        else if (place.port !== (place.port & PORT_MAX)) failed("EINVAL");
-        else if (isWanted) {
-          const handle = dial(address, place.port, (status) => {
-            dialled = null;
-            if (status === 0) start(handle, (link) => opened(link, false));
-            else {
-              handle.close();
-              failed(getSystemErrorName(status));
-            }
-          });
-          dialled = handle;
+      process.getBuiltinModule("node:dns").lookup(place.host, { all: true }, (error, found) => {
+        if (!isWanted) return;
+        if (error !== null || found.length === 0 || place.port !== (place.port & PORT_MAX)) {
+          opened(null, false);
+          return;
         }
+        const addresses = found.map(({ address }) => address);
+        stop = dialAny(addresses, place.port, (handle, isRefused) => {
+          if (handle === null) opened(null, isRefused);
+          else start(handle, (link) => opened(link, false));
+        });
       });
       return () => {
         isWanted = false;
-        // This calls back too, with an error.
-        dialled?.close();
-        dialled = null;
+        stop();
       };
     },
   };
+}
+
+/**
+ * Dials the addresses in order, each one as soon as the one before has failed or is slow, and keeps
+ * the first connection. A failure is a refusal only if all refused. Returns what gives up.
+ */
+function dialAny(
+  addresses: readonly string[],
+  port: number,
+  done: (handle: TcpHandle | null, isRefused: boolean) => void,
+): () => void {
+  const pending = new Set<TcpHandle>();
+  let next = 0;
+  let refusals = 0;
+  let timer: NodeJS.Timeout | undefined;
+  const stop = (): void => {
+    clearTimeout(timer);
+    for (const handle of pending) handle.close();
+    pending.clear();
+  };
+  const dialNext = (): void => {
+    clearTimeout(timer);
+    const handle = dial(addresses[next++]!, port, (status) => {
+      // Closing a handle calls back too.
+      if (!pending.delete(handle)) return;
+      if (status === 0) {
+        stop();
+        done(handle, false);
+        return;
+      }
+      handle.close();
+      if (getSystemErrorName(status) === "ECONNREFUSED") refusals++;
+      if (next < addresses.length) dialNext();
+      else if (pending.size === 0) done(null, refusals === addresses.length);
+    });
+    pending.add(handle);
+    if (next < addresses.length) timer = setTimeout(dialNext, NEXT_ADDRESS_MS).unref();
+  };
+  dialNext();
+  return stop;
 }
 
 /** `done` is called later, once. */

@@ -1,4 +1,6 @@
 /** Timers and a clock that go on while a test runner fakes the global ones. */
+import { longDelay } from "./long-delay.ts";
+
 const { clearImmediate, clearTimeout, setImmediate, setTimeout } =
   process.getBuiltinModule("node:timers");
 
@@ -11,14 +13,18 @@ export const realTime = {
       const immediate = setImmediate(run);
       return () => clearImmediate(immediate);
     }
-    const timer = setTimeout(run, Math.ceil(ms)).unref();
-    return () => clearTimeout(timer);
+    return longDelay(Math.ceil(ms), run, (part, next) => {
+      const timer = setTimeout(next, part).unref();
+      return () => clearTimeout(timer);
+    });
   },
 
   /** Like `wake`, but the process stays alive until then. */
   hold(ms: number, run: () => void): () => void {
-    const timer = setTimeout(run, ms);
-    return () => clearTimeout(timer);
+    return longDelay(ms, run, (part, next) => {
+      const timer = setTimeout(next, part);
+      return () => clearTimeout(timer);
+    });
   },
 
   sleep: (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms)),

@@ -4,9 +4,11 @@
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { resourceLimits } from "node:worker_threads";
 import { Random } from "../base/random.ts";
 import { entropy } from "./entropy.ts";
 import type { Clock, LoopUse, RandomSource, Timers } from "./env.ts";
+import { DELAY_MS_MAX, longDelay } from "./long-delay.ts";
 import { addressSpaceLeft } from "./process-limits.ts";
 
 /** The last microsecond of a millisecond. */
@@ -67,20 +69,21 @@ export function systemRandom(): RandomSource {
 
 export const systemTimers: Timers = {
   every(ms, run) {
-    const timer = setInterval(run, ms);
+    const timer = setInterval(run, Math.min(ms, DELAY_MS_MAX));
     timer.unref();
     return () => clearInterval(timer);
   },
-  after(ms, run) {
-    const timer = setTimeout(run, ms);
-    timer.unref();
-    return () => clearTimeout(timer);
-  },
+  after: (ms, run) =>
+    longDelay(ms, run, (part, next) => {
+      const timer = setTimeout(next, part);
+      timer.unref();
+      return () => clearTimeout(timer);
+    }),
 };
 
 /** Keeps the thread's event loop alive until the returned function is called. */
 export function holdProcess(): () => void {
-  const timer = setInterval(() => {}, 0x7fffffff);
+  const timer = setInterval(() => {}, DELAY_MS_MAX);
   return () => clearInterval(timer);
 }
 
@@ -113,6 +116,9 @@ export function loopUse(): LoopUse {
   const { uvMetricsInfo } = performance.nodeTiming as unknown as LoopMetrics;
   return { cycles: uvMetricsInfo.loopCount, activeMs: performance.eventLoopUtilization().active };
 }
+
+/** This thread's stack. The main thread has about 1 MB. */
+export const stackMb: number = resourceLimits.stackSizeMb ?? 1;
 
 /** Bytes that JavaScript objects of this thread take. */
 export function heapUsed(): number {

@@ -131,7 +131,7 @@ class Peer implements LinkHandler {
     const lines = (this.#text + latin1(chunk, 0, length)).split("\r\n");
     this.#text = lines.pop()!;
     // One line for each reply: the only bulk strings here are the IDs that XADD returns.
-    this.#lines.push(...lines.filter((line) => !/^\$\d/.test(line)));
+    for (const line of lines) if (!/^\$\d/.test(line)) this.#lines.push(line);
     if (this.#done === null) {
       this.#link.destroy();
       return;
