@@ -18,13 +18,16 @@ import type { StoreContext } from "./context.ts";
 export const SIDE_CHANNELS = 0;
 export const SIDE_PATTERNS = 1;
 export const SIDE_SHARD_CHANNELS = 2;
+/** Scripts of SCRIPT LOAD. */
 export const SIDE_SCRIPTS = 3;
 export const SIDE_LIBRARIES = 4;
 /** One row while a function is past its time: its name and its call. */
 export const SIDE_RUNNING = 5;
+/** Scripts that only EVAL has brought, which may be evicted. */
+export const SIDE_EVAL_SCRIPTS = 6;
 
 /** How many tables there are. */
-export const SIDE_TABLES = 6;
+export const SIDE_TABLES = 7;
 
 const PATIENCE_MS = 1000;
 /** In front of a text. */

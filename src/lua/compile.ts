@@ -25,20 +25,22 @@ export function compile(
   surroundings: Surroundings,
   features: Features,
 ): LuaFunction {
-  const code = new ChunkCode(surroundings, features);
-  const main = mainCode(code, parse(text, source));
-  const chunk: Chunk = { source, name: chunkName(source), sites: code.sites };
-  const constants = code.constants.map((_, i) => `k${i}`);
-  const helpers = [...new Set(main.match(HELPER_NAMES))];
-  const program = `"use strict";const {${helpers.join()}}=helpers;return ${main}`;
+  const name = chunkName(source);
   try {
+    const code = new ChunkCode(surroundings, features);
+    const main = mainCode(code, parse(text, source));
+    const chunk: Chunk = { source, name, sites: code.sites };
+    const constants = code.constants.map((_, i) => `k${i}`);
+    const helpers = new Set<string>();
+    for (const [helper] of main.matchAll(HELPER_NAMES)) helpers.add(helper);
+    const program = `"use strict";const {${[...helpers].join()}}=helpers;return ${main}`;
     const make = new Function("helpers", "chunk", ...constants, program) as (
       ...values: unknown[]
     ) => LuaFunction;
     return make(HELPERS, chunk, ...code.constants);
   } catch (thrown) {
-    // JavaScript's parser needs more stack than Lua's for the same text.
-    if (!(thrown instanceof RangeError)) throw thrown;
-    throw new LuaError(`${chunk.name}: function or expression too complex`, 0);
+    if (thrown instanceof LuaError) throw thrown;
+    // JavaScript limits arguments, nesting and length. Compiling changes no shared state.
+    throw new LuaError(`${name}: function or expression too complex`, 0);
   }
 }

@@ -114,9 +114,11 @@ export function leaving(thrown: unknown, chunk: Chunk, call: number): unknown {
 /** Undefined for what no script may catch: a fault of ours, or the host's order to end. */
 export function asLuaError(thrown: unknown): LuaError | undefined {
   if (thrown instanceof LuaError) return thrown;
+  const isTooLong = (thrown as { code?: string } | null)?.code === "ERR_STRING_TOO_LONG";
+  if (isTooLong) return new LuaError("not enough memory", 0);
   if (!(thrown instanceof RangeError)) return undefined;
   if (thrown.message.includes("call stack")) return new LuaError("stack overflow", 1);
-  return /^(Invalid (string|array) length|Array buffer)/.test(thrown.message)
+  return /^(Invalid (string|array) length|Array buffer|Map maximum size)/.test(thrown.message)
     ? new LuaError("not enough memory", 0)
     : undefined;
 }

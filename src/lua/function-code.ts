@@ -239,7 +239,7 @@ class FunctionCode extends ExpressionCode {
     const { variables, values, block } = loop;
     const [only] = values;
     const call = values.length === 1 && only!.kind === "call" ? only : undefined;
-    const callee = call && this.one(call.callee).value;
+    const callee = call?.callee.kind === "global" ? this.chunk.global(call.callee.name) : undefined;
     const way = typeof callee === "function" ? callee.loop : undefined;
     if (call?.parameters.length === 1 && way !== undefined) return this.#tableFor(loop, call, way);
     const state = ["next", "table", "last"].map((name) => this.chunk.unique(name));

@@ -174,7 +174,7 @@ export const S_SAVED_HASH = 42;
 /** How many keys of the shard clients watch, and wait for. */
 export const S_WATCHED_KEYS = 45;
 export const S_AWAITED_KEYS = 46;
-/** Roots of the side shard's tables: three words. */
+/** Roots of the side shard's tables: one word each. */
 export const S_SIDE_TABLES = 22;
 /** Lists of spans by the longest run of free pages, 1..8. */
 export const S_SPAN_LISTS = 48;

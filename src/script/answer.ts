@@ -4,8 +4,10 @@
  * first nil.
  */
 
+import { singleLine } from "../base/text.ts";
+import { TEXT_BYTES_MAX } from "../limits.ts";
 import type { LuaError } from "../lua/errors.ts";
-import { numberText } from "../lua/number-text.ts";
+import { plainText } from "../lua/library/base.ts";
 import { toText } from "../lua/operate.ts";
 import { LuaTable, type LuaValue } from "../lua/table.ts";
 import type { Reply } from "../protocol/reply.ts";
@@ -69,7 +71,7 @@ function writeHead(reply: Reply, table: LuaTable): LuaValue[] {
   const verbatim = table.get("verbatim_string");
   if (typeof status === "string") reply.simple(oneLine(status));
   else if (typeof double === "number") reply.double(double);
-  else if (typeof bigNumber === "string") reply.bigNumber(bigNumber.replace(/[\r\n]/g, " "));
+  else if (typeof bigNumber === "string") reply.bigNumber(singleLine(bigNumber));
   else if (verbatim instanceof LuaTable && writeVerbatim(reply, verbatim)) return [];
   else return writeAggregate(reply, table);
   return [];
@@ -111,12 +113,16 @@ export function writeScriptError(reply: Reply, error: LuaError, name: string): v
   const { value, source, line } = error;
   const at = ` script: ${name}, on ${source}:${line}.`;
   if (!(value instanceof LuaTable)) {
-    writeError(reply, `ERR ${textOf(value)}${at}`, false);
+    writeError(reply, `ERR ${plainText(value).slice(0, TEXT_BYTES_MAX)}${at}`, false);
     return;
   }
   // Redis 7.0 and 7.4 crash for a table without a text.
   const text = toText(value.get("err")) ?? "ERR execution failure";
-  writeError(reply, text + at, value.get("ignore_error_stats_update") === true);
+  writeError(
+    reply,
+    text.slice(0, TEXT_BYTES_MAX) + at,
+    value.get("ignore_error_stats_update") === true,
+  );
 }
 
 /** The errors of a failed command were counted when it failed. */
@@ -130,10 +136,5 @@ function writeError(reply: Reply, text: string, isCounted: boolean): void {
 
 function oneLine(text: string): string {
   if (text === "OK") return text;
-  return text.split("\0", 1)[0]!.replace(/[\r\n]/g, " ");
-}
-
-function textOf(value: LuaValue): string {
-  if (value === undefined) return "nil";
-  return typeof value === "number" ? numberText(value) : String(value);
+  return singleLine(text.split("\0", 1)[0]!);
 }

@@ -59,19 +59,28 @@ export class Libraries implements FunctionsHost {
       texts.set(latin1(source, start, end), latin1(bytes, 0, bytes.length));
     });
     tables.unlock();
+    for (const name of known.keys()) if (!texts.has(name)) this.forget(name);
     for (const [name, text] of texts) {
       if (known.get(name)?.text === text) continue;
-      known.set(name, this.registration().compile(name, text.slice(text.indexOf("\n")), text));
+      this.remember(this.registration().compile(name, text.slice(text.indexOf("\n")), text));
     }
-    for (const name of known.keys()) if (!texts.has(name)) known.delete(name);
-    this.index();
   }
 
-  private index(): void {
-    this.functions.clear();
-    for (const { functions, name: library } of this.known.values()) {
-      for (const one of functions) this.functions.set(one.name.toLowerCase(), { library, one });
+  private remember(library: Library): void {
+    this.forget(library.name);
+    this.known.set(library.name, library);
+    for (const one of library.functions) {
+      this.functions.set(one.name.toLowerCase(), { library: library.name, one });
     }
+  }
+
+  private forget(library: string): void {
+    for (const { name } of this.known.get(library)?.functions ?? []) {
+      // The function may have moved to a library that was remembered first.
+      const key = name.toLowerCase();
+      if (this.functions.get(key)?.library === library) this.functions.delete(key);
+    }
+    this.known.delete(library);
   }
 
   /** Adds a library. Its name, or the error. */
@@ -118,12 +127,15 @@ export class Libraries implements FunctionsHost {
       for (const name of names) {
         if (known.has(name) && !replaces) return `ERR Library ${name} already exists`;
       }
-      for (const [key, { library }] of this.functions) if (!names.has(library)) taken.add(key);
     }
     for (const { functions } of libraries) {
       for (const { name } of functions) {
-        if (taken.has(name.toLowerCase())) return `ERR Function ${name} already exists`;
-        taken.add(name.toLowerCase());
+        const key = name.toLowerCase();
+        const owner = isOnly ? undefined : this.functions.get(key)?.library;
+        if (taken.has(key) || (owner !== undefined && !names.has(owner))) {
+          return `ERR Function ${name} already exists`;
+        }
+        taken.add(key);
       }
     }
     return null;
@@ -141,15 +153,16 @@ export class Libraries implements FunctionsHost {
       isDone &&=
         p === 0 ? tables.addText(SIDE_LIBRARIES, key, 0, bytes) : tables.changeText(p, bytes);
     }
-    this.changed();
+    this.changed(isDone);
     tables.unlock();
-    if (isDone) for (const library of libraries) this.known.set(library.name, library);
+    if (isDone) for (const library of libraries) this.remember(library);
     return isDone ? null : OOM;
   }
 
-  /** The side shard is locked. */
-  private changed(): void {
-    Atomics.add(this.control, H_LIBRARIES, 1);
+  /** Holding the side lock. With `isApplied`, the caller updates `known`, which spares a refresh. */
+  private changed(isApplied: boolean): void {
+    const before = Atomics.add(this.control, H_LIBRARIES, 1);
+    if (isApplied && before === this.seen) this.seen = (before + 1) | 0;
   }
 
   /** False if there is none. */
@@ -159,7 +172,8 @@ export class Libraries implements FunctionsHost {
     const p = tables.find(SIDE_LIBRARIES, rangeOf(latin1Bytes(name)));
     if (p !== 0) {
       tables.remove(SIDE_LIBRARIES, p);
-      this.changed();
+      this.changed(true);
+      this.forget(name);
     }
     tables.unlock();
     return p !== 0;
@@ -169,7 +183,7 @@ export class Libraries implements FunctionsHost {
     const { tables } = this;
     tables.lock();
     tables.clear(SIDE_LIBRARIES);
-    this.changed();
+    this.changed(false);
     tables.unlock();
   }
 }

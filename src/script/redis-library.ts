@@ -5,6 +5,7 @@
 
 import { latin1Bytes } from "../base/bytes.ts";
 import { sha1Hex } from "../base/sha1.ts";
+import { stripEnd } from "../base/text.ts";
 import { STEPS, spend } from "../lua/budget.ts";
 import { LuaError, Stop } from "../lua/errors.ts";
 import { type Library, libraryTable } from "../lua/library/library.ts";
@@ -120,6 +121,9 @@ export class RedisCalls {
     }
     const problem = words.fill(values);
     if (problem !== undefined) raise(problem);
+    if (this.context.commands.resolve(words.args, 0)?.takes(values.length) === false) {
+      raise("Wrong number of args for redis.acl_check_cmd()");
+    }
     const may = this.caller?.mayCall(words.args) ?? null;
     if (may === null) throw new LuaError(textTable(ACL_UNKNOWN), 0);
     return may;
@@ -174,7 +178,7 @@ function wrongArguments(): LuaTable {
 
 /** The first word is the error's code, if there are more. */
 function errorReply(text: string): LuaTable {
-  const line = text.replace(/^-/, "").replace(/[\r\n]+$/, "");
+  const line = stripEnd(text.replace(/^-/, ""), "\r\n");
   return LuaTable.record(["err", line.includes(" ") ? line : `ERR ${line}`]);
 }
 

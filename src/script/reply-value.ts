@@ -13,9 +13,11 @@ const ZERO = 48;
 
 /** Reads the one reply that was written, and forgets it. */
 export function takeValue(reply: Reply): LuaValue {
-  const value = new ReplyReader(reply).value();
-  reply.discard();
-  return value;
+  try {
+    return new ReplyReader(reply).value();
+  } finally {
+    reply.discard();
+  }
 }
 
 /** The table that a failed command gives; its error has been counted already. */

@@ -6,6 +6,7 @@
 import type { Args } from "../base/args.ts";
 import type { Command } from "../commands/command.ts";
 import type { FunctionsHost, ScriptCounts } from "../commands/scripting/host.ts";
+import { stackMb } from "../env/system.ts";
 import { LuaError, Stop } from "../lua/errors.ts";
 import { LuaState } from "../lua/lua-state.ts";
 import { type LuaFunction, LuaTable, type LuaValue } from "../lua/table.ts";
@@ -30,8 +31,8 @@ const NOSCRIPT = "NOSCRIPT No matching script. Please use EVAL.";
 const SHA_LENGTH = 40;
 /** Command, script and number of keys. */
 const KEYS_AT = 3;
-/** Calls of a script leave half of the stack for the commands that it calls. */
-const DEPTH_MAX = 2000;
+/** 2,000 nested calls take half of a megabyte of stack. The other half is for commands. */
+const DEPTH_MAX = 2000 * stackMb;
 
 /** What `find` finds. */
 type Runnable = Script & { readonly main: LuaFunction };

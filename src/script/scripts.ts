@@ -2,15 +2,20 @@
  * Scripts of EVAL and SCRIPT LOAD. Their texts are shared by all threads, in the side shard, by
  * their SHA-1; each thread compiles what it runs.
  *
- * The number in front of a text is KEPT for one of SCRIPT LOAD. Others have what `H_SCRIPTS` was
- * when they were used last, and the oldest goes when there are too many. That word is raised with
+ * Those of SCRIPT LOAD stay. Those of EVAL have a table of their own, where the number in front of
+ * a text is what `H_SCRIPTS` was at its last use; the oldest is evicted. That word is raised with
  * every change, so while it stands still a thread knows that what it has compiled is still there.
  */
 import type { ViewedRange } from "../base/byte-range.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { sha1Hex } from "../base/sha1.ts";
 import type { ScriptCounts } from "../commands/scripting/host.ts";
-import { rangeOf, SIDE_SCRIPTS, type SideTables } from "../keyspace/side-table.ts";
+import {
+  rangeOf,
+  SIDE_EVAL_SCRIPTS,
+  SIDE_SCRIPTS,
+  type SideTables,
+} from "../keyspace/side-table.ts";
 import { LuaError } from "../lua/errors.ts";
 import type { LuaFunction } from "../lua/table.ts";
 import { H_SCRIPTS } from "../memory/layout.ts";
@@ -24,7 +29,6 @@ import { parseShebang } from "./shebang.ts";
 const SCRIPTS_MAX = 500;
 /** What a thread has compiled is forgotten when it is so many times more. */
 const COMPILED_MAX: number = 4 * SCRIPTS_MAX;
-const KEPT = -1;
 const USED_MASK = 0x7fffffff;
 
 const EVICTED = statIndex("evicted_scripts");
@@ -106,10 +110,10 @@ export class SharedScripts {
   private use(sha: string, known: string | undefined): string | null {
     const { tables } = this;
     tables.lock();
-    const p = tables.find(SIDE_SCRIPTS, nameOf(sha));
+    const p = this.rowOf(nameOf(sha));
     let text: string | null = null;
     if (p !== 0) {
-      if (tables.numberOf(p) !== KEPT) tables.setNumber(p, this.serial() & USED_MASK);
+      tables.setNumber(p, this.serial() & USED_MASK);
       const bytes = known === undefined ? tables.textOf(p) : null;
       text = bytes === null ? (known ?? null) : latin1(bytes, 0, bytes.length);
     }
@@ -120,21 +124,26 @@ export class SharedScripts {
     return text;
   }
 
+  /** The row of a script in either table, or 0. The side shard is locked. */
+  private rowOf(name: ViewedRange): number {
+    return this.tables.find(SIDE_SCRIPTS, name) || this.tables.find(SIDE_EVAL_SCRIPTS, name);
+  }
+
   /** False when memory is out. */
   private share(script: CompiledScript, isKept: boolean): boolean {
     const { control, tables } = this;
     const name = nameOf(script.name);
     tables.lock();
-    const p = tables.find(SIDE_SCRIPTS, name);
+    const p = isKept ? tables.find(SIDE_SCRIPTS, name) : this.rowOf(name);
     let isThere = true;
     if (p === 0) {
       const serial = (Atomics.add(control, H_SCRIPTS, 1) + 1) & USED_MASK;
-      const number = isKept ? KEPT : serial;
-      isThere = tables.addText(SIDE_SCRIPTS, name, number, latin1Bytes(script.text));
-      if (tables.count(SIDE_SCRIPTS) > SCRIPTS_MAX) this.evict();
-    } else if (isKept) {
-      tables.setNumber(p, KEPT);
-    } else if (tables.numberOf(p) !== KEPT) {
+      const table = isKept ? SIDE_SCRIPTS : SIDE_EVAL_SCRIPTS;
+      isThere = tables.addText(table, name, serial, latin1Bytes(script.text));
+      const duplicate = isKept && isThere ? tables.find(SIDE_EVAL_SCRIPTS, name) : 0;
+      if (duplicate !== 0) tables.remove(SIDE_EVAL_SCRIPTS, duplicate);
+      if (tables.count(SIDE_EVAL_SCRIPTS) > SCRIPTS_MAX) this.evict();
+    } else {
       tables.setNumber(p, this.serial() & USED_MASK);
     }
     script.seen = this.serial();
@@ -142,24 +151,19 @@ export class SharedScripts {
     return isThere;
   }
 
-  /** Removes the script that was used longest ago, if there are too many of EVAL. */
+  /** Removes the least recently used script of EVAL. */
   private evict(): void {
     const { context, tables } = this;
     const now = this.serial();
-    let count = 0;
     let oldest = "";
     let age = -1;
-    tables.each(SIDE_SCRIPTS, (p, { source, start, end }) => {
-      const number = tables.numberOf(p);
-      if (number === KEPT) return;
-      count++;
-      const own = (now - number) & USED_MASK;
+    tables.each(SIDE_EVAL_SCRIPTS, (p, { source, start, end }) => {
+      const own = (now - tables.numberOf(p)) & USED_MASK;
       if (own <= age) return;
       age = own;
       oldest = latin1(source, start, end);
     });
-    if (count <= SCRIPTS_MAX) return;
-    tables.remove(SIDE_SCRIPTS, tables.find(SIDE_SCRIPTS, nameOf(oldest)));
+    tables.remove(SIDE_EVAL_SCRIPTS, tables.find(SIDE_EVAL_SCRIPTS, nameOf(oldest)));
     Atomics.add(this.control, H_SCRIPTS, 1);
     context.stats.add(EVICTED, 1);
   }
@@ -167,7 +171,7 @@ export class SharedScripts {
   has(sha: string): boolean {
     const { tables } = this;
     tables.lock();
-    const p = tables.find(SIDE_SCRIPTS, nameOf(sha));
+    const p = this.rowOf(nameOf(sha));
     tables.unlock();
     return p !== 0;
   }
@@ -176,6 +180,7 @@ export class SharedScripts {
     const { tables } = this;
     tables.lock();
     tables.clear(SIDE_SCRIPTS);
+    tables.clear(SIDE_EVAL_SCRIPTS);
     Atomics.add(this.control, H_SCRIPTS, 1);
     tables.unlock();
     this.forget();
@@ -185,10 +190,12 @@ export class SharedScripts {
     const { tables } = this;
     let scriptBytes = 0;
     tables.lock();
-    tables.each(SIDE_SCRIPTS, (p) => {
-      scriptBytes += tables.textLength(p);
-    });
-    const scripts = tables.count(SIDE_SCRIPTS);
+    for (const table of [SIDE_SCRIPTS, SIDE_EVAL_SCRIPTS]) {
+      tables.each(table, (p) => {
+        scriptBytes += tables.textLength(p);
+      });
+    }
+    const scripts = tables.count(SIDE_SCRIPTS) + tables.count(SIDE_EVAL_SCRIPTS);
     tables.unlock();
     return { scripts, scriptBytes };
   }

@@ -24,6 +24,12 @@ function tostring(...values: LuaValue[]): LuaValue {
   if (text !== undefined && typeof value === "number") return text;
   const handler = handlerOf(value, "__tostring");
   if (handler !== undefined) return all(callBack(NATIVE, handler, value))[0];
+  return plainText(value);
+}
+
+/** `tostring` without `__tostring`. */
+export function plainText(value: LuaValue): string {
+  const text = toText(value);
   if (text !== undefined) return text;
   if (value === undefined) return "nil";
   if (typeof value === "boolean") return String(value);

@@ -1,5 +1,7 @@
 /** Numbers as bytes, for the libraries that pack values into strings. */
 
+import { reverseText } from "../../base/text.ts";
+
 const view = new DataView(new ArrayBuffer(8));
 
 export type Float = "float32" | "float64";
@@ -20,7 +22,7 @@ export function integerBytes(value: number, count: number, isLittle: boolean): s
     view.setBigUint64(0, BigInt.asUintN(64, BigInt(value)), true);
     bytes = bytesOfView(8).padEnd(count, "\0").slice(0, count);
   }
-  return isLittle ? bytes : reversed(bytes);
+  return isLittle ? bytes : reverseText(bytes);
 }
 
 /** The whole number that `count` bytes spell; of more than eight only the lowest count. */
@@ -41,7 +43,7 @@ export function bytesToInteger(
 }
 
 function wideInteger(text: string, isLittle: boolean, isSigned: boolean): number {
-  const bytes = isLittle ? text : reversed(text);
+  const bytes = isLittle ? text : reverseText(text);
   setBytes(bytes.slice(0, 8).padEnd(8, "\0"));
   const integer = view.getBigUint64(0, true);
   return Number(isSigned ? BigInt.asIntN(Math.min(text.length, 8) * 8, integer) : integer);
@@ -69,8 +71,4 @@ function bytesOfView(count: number): string {
 
 function setBytes(text: string): void {
   for (let i = 0; i < text.length; i++) view.setUint8(i, text.charCodeAt(i));
-}
-
-function reversed(text: string): string {
-  return text.split("").reverse().join("");
 }

@@ -1,5 +1,6 @@
 /** The table library, except `sort`. */
 
+import { TextBuilder } from "../../base/text.ts";
 import { setRaw } from "../access.ts";
 import { spend } from "../budget.ts";
 import { callBack, first, NONE } from "../call.ts";
@@ -48,7 +49,7 @@ export function concat(value: LuaValue, separator: LuaValue, from: LuaValue, to:
   const between = textArgument(separator, 2, "");
   const table = tableArgument(value, 1);
   const last = intArgument(to, 4, table.length);
-  let result = "";
+  const result = new TextBuilder();
   for (let i = intArgument(from, 3, 1); i <= last; i++) {
     spend(1);
     const element = table.get(i);
@@ -56,9 +57,9 @@ export function concat(value: LuaValue, separator: LuaValue, from: LuaValue, to:
     if (text === undefined) {
       fail(`invalid value (${typeOf(element)}) at index ${i} in table for 'concat'`);
     }
-    result += i < last ? text + between : text;
+    result.add(i < last ? text + between : text);
   }
-  return result;
+  return result.text();
 }
 
 /** Calls a function with each key and value until it returns something. */

@@ -1,5 +1,6 @@
 /** `string.format`: the conversions of C's printf that Lua 5.1 lets through. */
 
+import { escapeText, TextBuilder } from "../../base/text.ts";
 import { fail, failArgument } from "../errors.ts";
 import { exponentText, fixedText, generalText } from "../number-text.ts";
 import type { LuaValue } from "../table.ts";
@@ -11,6 +12,16 @@ const FLAGS_MAX = 5;
 /** Longer texts are taken as they are. */
 const FORMATTED_MAX = 99;
 
+/** Of `%q`. */
+const QUOTED: Readonly<Record<string, string | undefined>> = {
+  '"': '\\"',
+  "\\": "\\\\",
+  "\n": "\\\n",
+  "\r": "\\r",
+  "\0": "\\000",
+};
+const ESCAPES = Array.from({ length: 256 }, (_, byte) => QUOTED[String.fromCharCode(byte)]);
+
 interface Item {
   readonly flags: string;
   readonly width: number;
@@ -20,23 +31,22 @@ interface Item {
 
 export function format(...values: LuaValue[]): string {
   const template = textArgument(values[0], 1);
-  let result = "";
+  const result = new TextBuilder();
   let n = 1;
-  for (let at = 0; at < template.length; ) {
-    const mark = template.indexOf("%", at);
-    if (mark < 0) return result + template.slice(at);
-    result += template.slice(at, mark);
+  let at = 0;
+  for (let mark = template.indexOf("%"); mark >= 0; mark = template.indexOf("%", at)) {
+    result.add(template.slice(at, mark));
     at = mark + 2;
     if (template[mark + 1] === "%") {
-      result += "%";
+      result.add("%");
       continue;
     }
     if (++n > values.length) failArgument(n, "no value");
     const item = itemAt(template, mark + 1);
     at = ITEM.lastIndex;
-    result += formatted(item, values[n - 1], n);
+    result.add(formatted(item, values[n - 1], n));
   }
-  return result;
+  return result.text() + template.slice(at);
 }
 
 function itemAt(template: string, at: number): Item {
@@ -142,9 +152,5 @@ function padded({ flags, width }: Item, text: string, canHaveZeros: boolean, sig
 }
 
 function quoted(text: string): string {
-  const escaped = text.replace(/["\\\n\r\0]/g, (character) => {
-    if (character === "\r") return "\\r";
-    return character === "\0" ? "\\000" : `\\${character}`;
-  });
-  return `"${escaped}"`;
+  return `"${escapeText(text, ESCAPES)}"`;
 }

@@ -1,5 +1,6 @@
 /** `cjson.decode`: JSON, and what C's strtod takes for a number besides. */
 
+import { TextBuilder } from "../../base/text.ts";
 import { spend } from "../budget.ts";
 import { fail } from "../errors.ts";
 import { parseNumber } from "../number-text.ts";
@@ -192,10 +193,10 @@ export class JsonReader {
   #string(): void {
     const text = this.#text;
     this.#at++;
-    let value = "";
+    let unescaped: TextBuilder | undefined;
+    let plain: string;
     for (;;) {
-      const plain = this.#match(PLAIN)!;
-      value += plain;
+      plain = this.#match(PLAIN)!;
       this.#at += plain.length;
       spend(plain.length >> 5);
       const end = text[this.#at];
@@ -211,11 +212,12 @@ export class JsonReader {
         return;
       }
       if (letter !== "u") this.#at += 2;
-      value += escaped;
+      unescaped ??= new TextBuilder();
+      unescaped.add(plain + escaped);
     }
     this.#at++;
     this.#kind = "T_STRING";
-    this.#value = value;
+    this.#value = unescaped === undefined ? plain : unescaped.text() + plain;
   }
 
   /** `\uXXXX`, or two of them for a character beyond 16 bits, as UTF-8. */

@@ -1,5 +1,6 @@
 /** `cjson.encode`: tables in Lua's own order, so that two servers write the same text. */
 
+import { escapeText } from "../../base/text.ts";
 import { spend } from "../budget.ts";
 import { fail } from "../errors.ts";
 import { typeOf } from "../metatable.ts";
@@ -9,17 +10,13 @@ import { JSON_NULL, type JsonSettings } from "./json-settings.ts";
 
 /** That of `tostring`. */
 const LUA_PRECISION = 14;
-const ESCAPED = /["\\/\x00-\x1f\x7f]/g;
-const ESCAPES: Readonly<Record<string, string | undefined>> = {
-  "\b": "\\b",
-  "\t": "\\t",
-  "\n": "\\n",
-  "\f": "\\f",
-  "\r": "\\r",
-  '"': '\\"',
-  "/": "\\/",
-  "\\": "\\\\",
-};
+const NEEDS_ESCAPE = /["\\/\x00-\x1f\x7f]/;
+const ESCAPES = Array.from({ length: 256 }, (_, byte) => {
+  const character = String.fromCharCode(byte);
+  if (character === "/") return "\\/";
+  if (byte === 0x7f) return "\\u007f";
+  return NEEDS_ESCAPE.test(character) ? JSON.stringify(character).slice(1, -1) : undefined;
+});
 
 export class JsonWriter {
   readonly #settings: JsonSettings;
@@ -47,12 +44,7 @@ export class JsonWriter {
 
   #text(text: string): string {
     spend(text.length >> 5);
-    const escaped = text.replace(
-      ESCAPED,
-      (character) =>
-        ESCAPES[character] ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-    );
-    return `"${escaped}"`;
+    return `"${NEEDS_ESCAPE.test(text) ? escapeText(text, ESCAPES) : text}"`;
   }
 
   #number(x: number): string {

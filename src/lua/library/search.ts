@@ -1,5 +1,6 @@
 /** `find`, `match`, `gmatch` and `gsub` of the string library. */
 
+import { TextBuilder } from "../../base/text.ts";
 import { index } from "../access.ts";
 import { spend } from "../budget.ts";
 import { callBack, first, NONE } from "../call.ts";
@@ -82,24 +83,25 @@ export function gsub(
   if (template === undefined && !["function", "table"].includes(typeOf(replacement))) {
     failArgument(3, "string/function/table expected");
   }
-  let result = "";
+  const result = new TextBuilder();
+  let copied = 0;
   let at = 0;
   let count = 0;
   while (count < limit) {
     const end = matcher.match(at);
     if (end >= 0) {
       count++;
-      result +=
-        template === undefined
-          ? replaced(matcher, replacement, at, end)
-          : filled(template, matcher, at, end);
+      if (at > copied) result.add(within.slice(copied, at));
+      if (template === undefined) result.add(replaced(matcher, replacement, at, end));
+      else addTemplate(result, template, matcher, at, end);
+      copied = end;
     }
     if (end > at) at = end;
-    else if (at < within.length) result += within[at++];
+    else if (at < within.length) at++;
     else break;
     if (matcher.isAnchored) break;
   }
-  return [result + within.slice(at), count];
+  return [result.text() + within.slice(copied), count];
 }
 
 /** What a function or table gives for a match; the match itself for nil and false. */
@@ -113,13 +115,23 @@ function replaced(matcher: Matcher, replacement: LuaValue, start: number, end: n
 }
 
 /** A text with `%1` for a capture and `%0` for the whole match. */
-function filled(template: string, matcher: Matcher, start: number, end: number): string {
-  if (!template.includes("%")) return template;
-  spend(template.length);
-  return template.replace(/%([\s\S]?)/g, (_, following: string) => {
-    // Behind the end of the text there is a zero byte for C.
-    if (!/\d/.test(following)) return following || "\0";
-    if (following === "0") return matcher.text.slice(start, end);
-    return toText(matcher.capture(Number(following) - 1, start, end))!;
-  });
+function addTemplate(
+  result: TextBuilder,
+  template: string,
+  matcher: Matcher,
+  start: number,
+  end: number,
+): void {
+  let at = 0;
+  for (let mark = template.indexOf("%"); mark >= 0; mark = template.indexOf("%", at)) {
+    spend(1);
+    if (mark > at) result.add(template.slice(at, mark));
+    // A trailing "%" escapes the terminating zero byte of C.
+    const next = template[mark + 1] ?? "\0";
+    if (next < "0" || next > "9") result.add(next);
+    else if (next === "0") result.add(matcher.text.slice(start, end));
+    else result.add(toText(matcher.capture(Number(next) - 1, start, end))!);
+    at = mark + 2;
+  }
+  result.add(template.slice(at));
 }

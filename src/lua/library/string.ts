@@ -1,6 +1,7 @@
 /** The string library. It is also what strings are indexed by: `("x"):upper()`. */
 
 import { lowerText, upperText } from "../../base/bytes.ts";
+import { reverseText } from "../../base/text.ts";
 import { spend } from "../budget.ts";
 import { NONE } from "../call.ts";
 import { fail, failArgument } from "../errors.ts";
@@ -57,7 +58,7 @@ function rep(text: LuaValue, count: LuaValue): string {
 function reverse(text: LuaValue): string {
   const whole = textArgument(text, 1);
   spend(whole.length / STEP_CHARACTERS);
-  return whole.split("").reverse().join("");
+  return reverseText(whole);
 }
 
 /** Texts of scripts are compiled, never loaded: what this gives is refused by `loadstring`. */

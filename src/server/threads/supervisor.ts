@@ -24,7 +24,7 @@ import {
   systemTimers,
   systemWaiting,
 } from "../../env/system.ts";
-import { THREAD_CODE_MB, THREAD_YOUNG_MB } from "../../limits.ts";
+import { THREAD_CODE_MB, THREAD_STACK_MB, THREAD_YOUNG_MB } from "../../limits.ts";
 import { H_CONTROL_LOCK, H_CONTROL_SERIAL } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
@@ -209,6 +209,7 @@ export class Supervisor {
       const resourceLimits = {
         codeRangeSizeMb: THREAD_CODE_MB,
         maxYoungGenerationSizeMb: THREAD_YOUNG_MB,
+        stackSizeMb: THREAD_STACK_MB,
       };
       const worker = new Worker(threadUrl, { workerData: start, resourceLimits });
       this.threads.push(worker);
