@@ -88,19 +88,25 @@ function join(
     proto: session.proto,
     ticket: server.clients.nextTicket(session.row),
   };
+  const firstShard = store.shardOf(args.slot[wait.firstKey]!);
+  const request = waiters.storeRequest(firstShard, args);
   const names: Args[] = [];
-  for (let k = 0; k < wait.keys; k++) {
-    const i = wait.firstKey + k;
+  let hasRoom = request !== 0;
+  for (let i = wait.firstKey; i < wait.firstKey + wait.keys && hasRoom; i++) {
     const key = args.keep(i);
     const shard = store.shardOf(args.slot[i]!);
     const row = interest.need(shard, db.index, key.range(1));
-    if (row === 0 || !waiters.add(shard, row, client, place, args, i)) {
-      if (row !== 0) interest.dropIfUnused(shard, row);
-      leave(server, db.index, names, client);
-      reply.error(OOM);
-      return;
-    }
-    names.push(key);
+    // A key that is named twice needs one waiter, unless each mention has a stream ID.
+    if (row !== 0 && wait.args === undefined && waiters.endsWith(row, request)) continue;
+    hasRoom = row !== 0 && waiters.add(shard, row, client, place, request, i);
+    if (hasRoom) names.push(key);
+    else if (row !== 0) interest.dropIfUnused(shard, row);
+  }
+  if (request !== 0) waiters.releaseRequest(firstShard, request);
+  if (!hasRoom) {
+    leave(server, db.index, names, client);
+    reply.error(OOM);
+    return;
   }
   const { isWrite } = WAITING[place]!;
   const routing = ROUTE_ASKING | (isWrite ? ROUTE_WRITES : 0);

@@ -1,11 +1,14 @@
 /**
  * Clients that wait for a key: a queue on the key's row of interest, first come first served over
- * all threads. A waiter is a block of the heap with its request, so that the thread that changes
- * the key can run it:
+ * all threads. A waiter is a block of the heap that points to its request, so that the thread that
+ * changes the key can run it:
  *
  *   i32 next | i32 row of the client | i32 thread | i32 protocol | f64 id of the client
- *   i32 command | i32 which argument is the key | i32 arguments | i32 ticket of the wait
- *   i32 end of each argument | the arguments
+ *   i32 command | i32 which argument is the key | i32 request | i32 ticket of the wait
+ *
+ * A client's waiters share one request. They are in different shards, so its count is atomic:
+ *
+ *   i32 references | i32 arguments | i32 end of each argument | the arguments
  *
  * Whether it still waits is told by the client's row alone (see ClientTable.claim): a waiter whose
  * client is gone is dropped by whoever meets it. Everything runs under the shard's lock.
@@ -22,9 +25,13 @@ const PROTO = 3;
 const ID = 4;
 const COMMAND = 6;
 const KEY = 7;
-const COUNT = 8;
+const REQUEST = 8;
 const TICKET = 9;
-const ENDS = 10;
+const WAITER_UNITS = 5;
+
+const REFERENCES = 0;
+const COUNT = 1;
+const ENDS = 2;
 
 /** A client that waits, and with which command. */
 export type WaitingClient = {
@@ -55,20 +62,55 @@ export class Waiters {
     this.heap.i32[p >>> CHUNK_SHIFT]![((p & UNIT_MASK) << 1) + word] = value;
   }
 
+  /** Copies a request for `add`; the caller holds one reference. 0 when memory is out. */
+  storeRequest(shard: number, args: Args): number {
+    const { heap } = this;
+    let bytes = 0;
+    for (let i = 0; i < args.count; i++) bytes += args.length(i);
+    const header = (ENDS + args.count) * 4;
+    const request = heap.alloc(shard, Math.ceil((header + bytes) / 8));
+    if (request === 0) return 0;
+    this.setWord(request, REFERENCES, 1);
+    this.setWord(request, COUNT, args.count);
+    const start = (request & UNIT_MASK) << 3;
+    const to = heap.u8[request >>> CHUNK_SHIFT]!;
+    let at = start + header;
+    for (let i = 0; i < args.count; i++) {
+      to.set(args.source(i).subarray(args.start[i]!, args.end[i]!), at);
+      at += args.length(i);
+      this.setWord(request, ENDS + i, at - start);
+    }
+    return request;
+  }
+
+  /** Drops a reference, holding the lock of any shard. The last one frees the request. */
+  releaseRequest(shard: number, request: number): void {
+    if (this.addReferences(request, -1) === 0) this.heap.free(shard, request);
+  }
+
+  /** Returns the new count. */
+  private addReferences(request: number, change: number): number {
+    const words = this.heap.i32[request >>> CHUNK_SHIFT]!;
+    return Atomics.add(words, ((request & UNIT_MASK) << 1) + REFERENCES, change) + change;
+  }
+
+  /** True if the last waiter in a row's queue belongs to this request. */
+  endsWith(row: number, request: number): boolean {
+    const last = this.interest.word(row, I_LAST);
+    return last !== 0 && this.requestOf(last) === request;
+  }
+
   /** Puts a client behind those that wait for a row's key already. False when memory is out. */
   add(
     shard: number,
     row: number,
     client: WaitingClient,
     command: number,
-    args: Args,
+    request: number,
     key: number,
   ): boolean {
     const { heap, interest } = this;
-    let bytes = 0;
-    for (let i = 0; i < args.count; i++) bytes += args.length(i);
-    const header = (ENDS + args.count) * 4;
-    const p = heap.alloc(shard, (header + bytes + 7) >>> 3);
+    const p = heap.alloc(shard, WAITER_UNITS);
     if (p === 0) return false;
     const start = (p & UNIT_MASK) << 3;
     this.setWord(p, NEXT, 0);
@@ -79,14 +121,8 @@ export class Waiters {
     this.setWord(p, COMMAND, command);
     this.setWord(p, KEY, key);
     this.setWord(p, TICKET, client.ticket);
-    this.setWord(p, COUNT, args.count);
-    const to = heap.u8[p >>> CHUNK_SHIFT]!;
-    let at = start + header;
-    for (let i = 0; i < args.count; i++) {
-      to.set(args.source(i).subarray(args.start[i]!, args.end[i]!), at);
-      at += args.length(i);
-      this.setWord(p, ENDS + i, at - start);
-    }
+    this.setWord(p, REQUEST, request);
+    this.addReferences(request, 1);
     const last = interest.word(row, I_LAST);
     if (last === 0) interest.count(shard, S_AWAITED_KEYS, 1);
     if (last === 0) interest.setWord(row, I_FIRST, p);
@@ -128,9 +164,14 @@ export class Waiters {
     return this.word(p, KEY);
   }
 
+  requestOf(p: number): number {
+    return this.word(p, REQUEST);
+  }
+
   /** Points arguments at the request of a waiter; good until it is removed. */
-  load(p: number, args: Args): void {
+  load(waiter: number, args: Args): void {
     const { heap } = this;
+    const p = this.requestOf(waiter);
     const start = (p & UNIT_MASK) << 3;
     const count = this.word(p, COUNT);
     args.reserve(count);
@@ -153,6 +194,7 @@ export class Waiters {
     else this.setWord(before, NEXT, next);
     if (next === 0) interest.setWord(row, I_LAST, before);
     if (before === 0 && next === 0) interest.count(shard, S_AWAITED_KEYS, -1);
+    this.releaseRequest(shard, this.requestOf(p));
     heap.free(shard, p);
   }
 

@@ -202,6 +202,7 @@ export function checkRemoved(check: HeapCheck, db: Database): void {
 /** Reaches the tables that hold no keys: rows of interest, and those of the side shard. */
 export function checkHidden(check: HeapCheck, db: Database): void {
   const { heap, interest, shards, table, waiters } = db.store;
+  const requests = new Set<number>();
   const reachAll = (root: number, what: string): void => {
     if (root === 0) return;
     if (depthOf(table, root) > 0) reach(check, root, what);
@@ -217,7 +218,11 @@ export function checkHidden(check: HeapCheck, db: Database): void {
       reachAll(root, what);
       eachRecord(table, root, (row) => {
         let p = interest.word(row, I_FIRST);
-        while (p !== 0 && reach(check, p, what) !== 0) p = waiters.next(p);
+        for (; p !== 0 && reach(check, p, what) !== 0; p = waiters.next(p)) {
+          const request = waiters.requestOf(p);
+          if (!requests.has(request)) reach(check, request, what);
+          requests.add(request);
+        }
       });
     });
     const kept = `shard ${shard}: keys kept for a snapshot`;
