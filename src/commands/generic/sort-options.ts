@@ -3,21 +3,32 @@ import type { Args } from "../../base/args.ts";
 import { Glob } from "../../base/glob.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { TEXT_BYTES_MAX } from "../../limits.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int64OrReply } from "./integer-arguments.ts";
 import { SortPattern } from "./sort-pattern.ts";
 
+/** Calls `visit` with the position of each value of BY, GET and STORE. The key is at `base + 1`. */
+export function eachSortOperand(
+  args: Args,
+  base: number,
+  visit: (i: number, isDestination: boolean) => void,
+): void {
+  for (let i = base + 2; i + 1 < args.count; i++) {
+    if (args.is(i, "LIMIT")) i += 2;
+    else if (args.is(i, "STORE")) visit(++i, true);
+    else if (args.is(i, "GET") || args.is(i, "BY")) visit(++i, false);
+  }
+}
+
 /** "all" if keys are named by patterns. */
 export function locksOfSort(args: Args): "keys" | "all" {
-  for (let i = 2; i + 1 < args.count; i++) {
-    if (args.is(i, "LIMIT")) i += 2;
-    else if (args.is(i, "STORE")) i++;
-    else if (args.is(i, "GET") || args.is(i, "BY")) {
-      if (args.text(++i).includes("*")) return "all";
-    }
-  }
-  return "keys";
+  let hasPattern = false;
+  eachSortOperand(args, 0, (i, isDestination) => {
+    hasPattern ||= !isDestination && args.head(i, TEXT_BYTES_MAX).includes("*");
+  });
+  return hasPattern ? "all" : "keys";
 }
 
 export type SortOptions = {
@@ -92,7 +103,7 @@ function patternOrReply(
   option: string,
   reply: Reply,
 ): SortPattern | null {
-  const pattern = new SortPattern(args.text(i));
+  const pattern = new SortPattern(args.head(i, TEXT_BYTES_MAX));
   const isNear = pattern.isConstant || new Glob(args.take(i)).slot === args.slot[1];
   if (isNear || !db.store.isInCluster) return pattern;
   reply.error(

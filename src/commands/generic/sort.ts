@@ -18,7 +18,7 @@ import { KEY_ACCESS, KEY_OW, KEY_RO, KEY_UPDATE } from "../key-specs.ts";
 import { appendText, beginList, finishList } from "../list/rdb-value.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
-import { locksOfSort, optionsOrReply, type SortOptions } from "./sort-options.ts";
+import { eachSortOperand, locksOfSort, optionsOrReply, type SortOptions } from "./sort-options.ts";
 import { sortElements } from "./sort-order.ts";
 import type { SortPattern } from "./sort-pattern.ts";
 import { replyText, Texts } from "./texts.ts";
@@ -59,11 +59,9 @@ const KEYS: readonly KeySpec[] = [
 function findKeysOfSort(args: Args, base: number, out: KeyList): void {
   out.push(base + 1, KEY_RO | KEY_ACCESS);
   let destination = 0;
-  for (let i = base + 2; i < args.count; i++) {
-    if (args.is(i, "LIMIT")) i += 2;
-    else if (args.is(i, "GET") || args.is(i, "BY")) i++;
-    else if (args.is(i, "STORE") && i + 1 < args.count) destination = i + 1;
-  }
+  eachSortOperand(args, base, (i, isDestination) => {
+    if (isDestination) destination = i;
+  });
   if (destination > 0) out.push(destination, KEY_OW | KEY_UPDATE);
 }
 
