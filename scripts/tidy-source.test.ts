@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkSource, commentOf, functionEnd, type Problem } from "./tidy-source.ts";
+import {
+  checkClientInput,
+  checkSource,
+  commentOf,
+  functionEnd,
+  type Problem,
+} from "./tidy-source.ts";
 
 const nothing = (): boolean => false;
 
@@ -72,4 +78,14 @@ test("a longer one names a benchmark that exists in a comment directly above", (
     [],
   );
   assert.match(texts(checkSource(source, nothing))[0] ?? "", /must name a benchmark/);
+});
+
+test("Unicode whitespace and spread lists are reported where client input is handled", () => {
+  const source = "a.trim();\nb.split(/\\s/);\nMath.max(0, ...c);\nd.push({ ...e });\n";
+  assert.deepEqual(
+    checkClientInput("src/acl/user.ts", source).map(({ line }) => line),
+    [1, 2, 3],
+  );
+  assert.deepEqual(checkClientInput("src/acl/user.test.ts", source), []);
+  assert.deepEqual(checkClientInput("src/tool/cli.ts", source), []);
 });

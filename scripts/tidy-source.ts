@@ -126,6 +126,26 @@ function checkFunction(
     : "the comment `// hot:` must name a benchmark that exists, as bench/<file>.ts";
 }
 
+/** Folders that handle what clients send, as binary strings and lists of any length. */
+const CLIENT_INPUT = /^src\/(?:acl|commands|config|protocol|pubsub|script)\/(?!.*test)/;
+const BANNED_ON_CLIENT_INPUT: readonly (readonly [RegExp, string])[] = [
+  [/\\[sS]|\.trim(?:Start|End)?\(\)/, "this takes the byte 0xA0 for a space: use src/base/text.ts"],
+  [
+    /\b(?:push|max|min)\((?:[\w.]+, )*\.\.\./,
+    "spreading a long list overflows the stack: use a loop",
+  ],
+];
+
+export function checkClientInput(path: string, source: string): Problem[] {
+  if (!CLIENT_INPUT.test(path)) return [];
+  return source.split("\n").flatMap((line, index) =>
+    BANNED_ON_CLIENT_INPUT.filter(([pattern]) => pattern.test(line)).map(([, text]) => ({
+      line: index + 1,
+      text,
+    })),
+  );
+}
+
 /** Everything wrong with one source; `exists` tells whether a path of the repository exists. */
 export function checkSource(source: string, exists: (path: string) => boolean): Problem[] {
   const lines = source.split("\n");

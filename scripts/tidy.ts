@@ -10,7 +10,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, posix } from "node:path";
 import { type Manifest, manifestProblems, presentEntries } from "./entries.ts";
 import { checkRooms } from "./tidy-rooms.ts";
-import { checkSource } from "./tidy-source.ts";
+import { checkClientInput, checkSource } from "./tidy-source.ts";
 import { checkMarkdown, checkText } from "./tidy-text.ts";
 
 const FILE_BYTES_MAX = 256 * 1024;
@@ -52,6 +52,7 @@ function check(path: string, files: ReadonlySet<string>): string[] {
   const problems = checkText(content);
   if (/\.tsx?$/.test(path)) {
     problems.push(...checkSource(content, exists), ...checkRooms(path, content));
+    problems.push(...checkClientInput(path, content));
   } else if (path.endsWith(".md")) {
     problems.push(...checkMarkdown(path, content, { exists, read }));
   }

@@ -179,8 +179,8 @@ function extentOfOne(of: Argument): Extent {
   if (of.type === "oneof") {
     const extents = (of.parts ?? []).map((part) => extentOf([part]));
     return {
-      least: Math.min(...extents.map(({ least }) => least)) + tokens,
-      most: Math.max(...extents.map(({ most }) => most)) + tokens,
+      least: extents.reduce((min, { least }) => Math.min(min, least), Infinity) + tokens,
+      most: extents.reduce((max, { most }) => Math.max(max, most), 0) + tokens,
     };
   }
   return { least: 1 + tokens, most: 1 + tokens };

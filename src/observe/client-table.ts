@@ -375,6 +375,7 @@ export class ClientTable {
           this.i32[at + 12]! +
           this.i32[at + 13]! +
           this.i32[at + 15]! +
+          this.counts(row)[5] +
           this.i32[at + (QUERY_FREE_AT >> 2)]!,
         isEvictable:
           (flags & FLAG_NO_EVICT) === 0 && (kind === CLASS_NORMAL || kind === CLASS_PUBSUB),

@@ -3,6 +3,7 @@ import type { Args } from "../../base/args.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
 import { int64 } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { ARGUMENT_SHOWN_BYTES_MAX } from "../../limits.ts";
 import { SYNTAX_ERROR, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int64OrReply } from "../generic/integer-arguments.ts";
@@ -73,7 +74,8 @@ function kindAt(args: Args, i: number, more: number): FieldOperation["kind"] | n
 }
 
 function typeAt(args: Args, i: number): { isSigned: boolean; bits: number } | null {
-  const [, sign = "", digits = ""] = /^([iu])(\d+)$/.exec(args.text(i)) ?? [];
+  const [, sign = "", digits = ""] =
+    /^([iu])(\d+)$/.exec(args.head(i, ARGUMENT_SHOWN_BYTES_MAX)) ?? [];
   const bits = Number(digits);
   const isSigned = sign === "i";
   return bits >= 1 && bits <= (isSigned ? 64 : 63) ? { isSigned, bits } : null;
@@ -81,7 +83,7 @@ function typeAt(args: Args, i: number): { isSigned: boolean; bits: number } | nu
 
 /** "#n" counts in integers of the type. -1 if it is no place in a string. */
 function offsetAt(db: Database, args: Args, i: number, bits: number): number {
-  const text = args.text(i);
+  const text = args.head(i, ARGUMENT_SHOWN_BYTES_MAX);
   const isCounted = text.startsWith("#");
   if (!/^(?:0|[1-9]\d*)$/.test(isCounted ? text.slice(1) : text)) return -1;
   const offset = Number(isCounted ? text.slice(1) : text) * (isCounted ? bits : 1);
@@ -144,7 +146,7 @@ export function runBitfield(db: Database, args: Args, isReadOnly: boolean, reply
     found.end = 0;
     if (p !== 0) readString(db, p);
   } else {
-    const last = Math.max(...writes.map(({ bits, offset }) => offset + bits - 1));
+    const last = writes.reduce((max, { bits, offset }) => Math.max(max, offset + bits - 1), 0);
     const made = openBitsOrReply(db, args, last, reply);
     if (made === null) return;
     hasGrown = made.hasGrown;

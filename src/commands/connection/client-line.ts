@@ -80,7 +80,7 @@ export function clientLine(server: Server, client: ClientRow): string {
     `multi-mem=${queuedBytes} rbs=0 rbp=0 obl=0`,
     `oll=${outputBytes > 0 ? 1 : 0}`,
     `omem=${outputBytes}`,
-    `tot-mem=${rowMemory(client)}`,
+    `tot-mem=${rowMemory(client) + queuedBytes}`,
     `events=${events(client)}`,
     `cmd=${command === undefined ? "NULL" : command.name}`,
     `user=${client.user} redir=${redirect - 1}`,

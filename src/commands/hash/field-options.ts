@@ -3,6 +3,7 @@ import type { Args } from "../../base/args.ts";
 import { cString } from "../../base/bytes.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { ARGUMENT_SHOWN_BYTES_MAX } from "../../limits.ts";
 import { invalidExpire, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int64OrReply } from "../generic/integer-arguments.ts";
@@ -115,7 +116,10 @@ export function setOptionsOrReply(db: Database, args: Args, reply: Reply): boole
       }
       options.condition = condition;
     } else if (unit === undefined && !args.is(i, "KEEPTTL")) {
-      return failed(reply, `ERR unknown argument: ${cString(args.text(i))}`);
+      return failed(
+        reply,
+        `ERR unknown argument: ${cString(args.head(i, ARGUMENT_SHOWN_BYTES_MAX))}`,
+      );
     } else if (options.ms >= 0 || options.keeps) {
       const words = "EX, PX, EXAT, PXAT or KEEPTTL";
       return failed(reply, `ERR Only one of ${words} arguments can be specified`);

@@ -155,7 +155,7 @@ export function runsOf(value: number, count: number): number[] {
   for (let left = count; left > 0; ) {
     if (value === 0) {
       const some = Math.min(left, LONG_ZEROS_MAX);
-      if (some > ZEROS_MAX) bytes.push(...longZeros(some));
+      if (some > ZEROS_MAX) for (const byte of longZeros(some)) bytes.push(byte);
       else bytes.push(some - 1);
       left -= some;
     } else {

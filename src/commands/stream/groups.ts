@@ -21,6 +21,7 @@ import { cString } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { addElement } from "../../keyspace/elements.ts";
 import { makeValue, V_OWN, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
+import { ARGUMENT_SHOWN_BYTES_MAX } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { CONSUMER, GROUP, POINTER_BYTES } from "../../structures/record.ts";
@@ -39,13 +40,19 @@ export const UNKNOWN = -1;
 
 /** The beginning of an error: the key in argument `key` or its group is not there. */
 export function noGroupOrKey(args: Args, key: number, group: number): string {
-  const [name, groupName] = [cString(args.text(key)), cString(args.text(group))];
+  const [name, groupName] = [
+    cString(args.head(key, ARGUMENT_SHOWN_BYTES_MAX)),
+    cString(args.head(group, ARGUMENT_SHOWN_BYTES_MAX)),
+  ];
   return `NOGROUP No such key '${name}' or consumer group '${groupName}'`;
 }
 
 /** The error of a stream that has no group of this name. */
 export function noGroupOfKey(args: Args, key: number, group: number): string {
-  const [name, groupName] = [cString(args.text(key)), cString(args.text(group))];
+  const [name, groupName] = [
+    cString(args.head(key, ARGUMENT_SHOWN_BYTES_MAX)),
+    cString(args.head(group, ARGUMENT_SHOWN_BYTES_MAX)),
+  ];
   return `NOGROUP No such consumer group '${groupName}' for key name '${name}'`;
 }
 

@@ -64,9 +64,8 @@ const WATCH: CommandSpec = {
       reply.error("ERR WATCH inside MULTI is not allowed");
       return;
     }
-    const { watches } = session.transaction;
     for (let i = 1; i < args.count; i++) {
-      if (addWatch(db, args, i, watches)) continue;
+      if (addWatch(db, args, i, session.transaction)) continue;
       reply.error(OOM);
       return;
     }

@@ -1,10 +1,10 @@
 /**
  * What a connection has of a transaction: the requests that it has queued since MULTI, and the keys
- * that it watches. Queued requests lie one behind another in one buffer, which is kept for the next
- * transaction while it is small.
+ * that it watches. Queued requests share one buffer and one list of arguments, kept for the
+ * next transaction while they are small.
  */
 
-import { Args } from "../../base/args.ts";
+import { Args, type BigArgument } from "../../base/args.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
 import type { Heap } from "../../memory/heap.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -14,7 +14,10 @@ const NO_BYTES = new Uint8Array(0);
 const NO_VIEW = new DataView(new ArrayBuffer(0));
 const INITIAL_BYTES = 1024;
 const KEPT_BYTES = 65536;
-const KEPT_REQUESTS = 64;
+/** Start, end, slot and hash. */
+const ARGUMENT_BYTES = 16;
+/** Command and first argument. */
+const REQUEST_BYTES = 16;
 
 export type Watch = {
   readonly db: number;
@@ -35,7 +38,17 @@ export class Transaction {
   /** Their ids. */
   readonly commands: number[] = [];
   watches: Watch[] = [];
-  private readonly requests: Args[] = [];
+  /** The rows of interest of `watches`. */
+  watchedRows: Set<number> | null = null;
+  /** The arguments of all requests, and the position of each request's first one in them. */
+  private all: Args | null = null;
+  private readonly firsts: number[] = [];
+  /** Of the requests that have long arguments, by index. */
+  private bigs: Map<number, (BigArgument | null)[]> | null = null;
+  private bigBytes = 0;
+  /** What `request` returned last, and its index. */
+  private current: Args | null = null;
+  private currentIndex = -1;
   private bytes: Uint8Array = NO_BYTES;
   private view: DataView = NO_VIEW;
   private length = 0;
@@ -44,9 +57,14 @@ export class Transaction {
     return this.commands.length;
   }
 
-  /** Bytes that the queue takes. */
+  /** Bytes that the queue takes outside the heap. */
   get size(): number {
-    return this.isOpen ? this.bytes.length : 0;
+    return this.length + (this.all?.count ?? 0) * ARGUMENT_BYTES + this.count * REQUEST_BYTES;
+  }
+
+  /** Bytes of the queued arguments, long ones included, and of their bookkeeping. */
+  get queuedBytes(): number {
+    return this.size + this.bigBytes;
   }
 
   begin(): void {
@@ -57,27 +75,35 @@ export class Transaction {
   /** Copies a request; long arguments, which have blocks of their own, are taken over. */
   queue(command: number, args: Args): void {
     const index = this.commands.push(command) - 1;
-    const to = (this.requests[index] ??= new Args());
+    const all = (this.all ??= new Args());
     const { count, bigs } = args;
-    to.reserve(count);
-    to.count = count;
-    to.bigs = bigs === null ? null : [...bigs];
+    const first = all.count;
+    this.firsts.push(first);
+    all.reserve(first + count);
+    all.count += count;
+    if (bigs !== null) {
+      this.bigs ??= new Map();
+      this.bigs.set(
+        index,
+        bigs.map((big) => big && { ...big }),
+      );
+    }
     this.reserve(args.plainBytes());
     for (let i = 0; i < count; i++) {
       const start = args.start[i]!;
       const end = args.end[i]!;
       const big = bigs?.[i] ?? null;
       if (big !== null) {
-        to.bigs![i] = { ...big };
         big.block = 0;
-        to.start[i] = start;
-        to.end[i] = end;
+        this.bigBytes += end - start;
+        all.start[first + i] = start;
+        all.end[first + i] = end;
         continue;
       }
       this.bytes.set(args.source(i).subarray(start, end), this.length);
-      to.start[i] = this.length;
+      all.start[first + i] = this.length;
       this.length += end - start;
-      to.end[i] = this.length;
+      all.end[first + i] = this.length;
     }
   }
 
@@ -90,28 +116,50 @@ export class Transaction {
     this.view = new DataView(more.buffer);
   }
 
-  /** The queued request with this number. */
+  /** The queued request with this index. It is valid until the next call. */
   request(index: number): Args {
-    const args = this.requests[index]!;
+    const all = this.all!;
+    const args = (this.current ??= new Args());
     args.buffer = this.bytes;
     args.view = this.view;
+    if (index === this.currentIndex) return args;
+    // The dispatcher may have placed the keys of the previous one.
+    for (let i = 0; i < args.count; i++) {
+      const at = this.firsts[this.currentIndex]! + i;
+      all.slot[at] = args.slot[i]!;
+      all.hash[at] = args.hash[i]!;
+    }
+    this.currentIndex = index;
+    const first = this.firsts[index]!;
+    args.count = (index + 1 < this.count ? this.firsts[index + 1]! : all.count) - first;
+    args.reserve(args.count);
+    args.bigs = this.bigs?.get(index) ?? null;
+    for (let i = 0; i < args.count; i++) {
+      args.start[i] = all.start[first + i]!;
+      args.end[i] = all.end[first + i]!;
+      args.slot[i] = all.slot[first + i]!;
+      args.hash[i] = all.hash[first + i]!;
+    }
     return args;
   }
 
   /** Forgets what was queued, and frees the blocks that no handler has taken. */
   end(heap: Heap): void {
-    for (let index = 0; index < this.count; index++) {
-      const args = this.requests[index]!;
-      for (const big of args.bigs ?? [])
-        if (big !== null && big.block !== 0) heap.freeLarge(big.block);
-      args.bigs = null;
-      args.shrink();
+    if (this.bigs !== null) {
+      for (const bigs of this.bigs.values()) {
+        for (const big of bigs) if (big && big.block !== 0) heap.freeLarge(big.block);
+      }
     }
+    clear(this.all);
+    clear(this.current);
+    this.bigs = null;
+    this.bigBytes = 0;
+    this.currentIndex = -1;
     this.isOpen = false;
     this.isBroken = false;
     this.commands.length = 0;
+    this.firsts.length = 0;
     this.length = 0;
-    if (this.requests.length > KEPT_REQUESTS) this.requests.length = KEPT_REQUESTS;
     if (this.bytes.length > KEPT_BYTES) {
       this.bytes = NO_BYTES;
       this.view = NO_VIEW;
@@ -123,4 +171,13 @@ export class Transaction {
     this.late ??= new LateReplies();
     return this.late.add(reply);
   }
+}
+
+function clear(args: Args | null): void {
+  if (args === null) return;
+  args.count = 0;
+  args.bigs = null;
+  args.buffer = NO_BYTES;
+  args.view = NO_VIEW;
+  args.shrink();
 }

@@ -4,33 +4,33 @@
  */
 
 import type { Args } from "../../base/args.ts";
-import { equalBytes } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { I_VERSION, I_WATCHERS } from "../../keyspace/interest.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { S_WATCHED_KEYS } from "../../memory/layout.ts";
 import type { Session } from "../session.ts";
 import { soonUnderShard } from "../under-shard.ts";
-import type { Watch } from "./transaction.ts";
+import type { Transaction, Watch } from "./transaction.ts";
 
 const KEY = 1;
 
 /** Begins to watch the key in argument `i`, whose shard is locked. False when memory is out. */
-export function addWatch(db: Database, args: Args, i: number, watches: Watch[]): boolean {
+export function addWatch(db: Database, args: Args, i: number, transaction: Transaction): boolean {
+  const { watches } = transaction;
+  const rows = (transaction.watchedRows ??= new Set());
+  if (watches.length === 0) rows.clear();
   const { interest } = db.store;
   const own = args.keep(i);
   const key = own.range(KEY);
-  const { source } = key;
-  const isSame = ({ db: index, key: { source: other } }: Watch): boolean =>
-    index === db.index && equalBytes(other, 0, other.length, source, 0, source.length);
-  if (watches.some(isSame)) return true;
+  const shard = db.store.shardOf(args.slot[i]!);
+  if (rows.has(interest.find(shard, db.index, key))) return true;
   // A key that has expired already breaks nothing when it goes.
   const wasThere = db.find(args, i) !== 0;
-  const shard = db.store.shardOf(args.slot[i]!);
   const row = interest.need(shard, db.index, key);
   if (row === 0) return false;
   if (interest.word(row, I_WATCHERS) === 0) interest.count(shard, S_WATCHED_KEYS, 1);
   interest.setWord(row, I_WATCHERS, interest.word(row, I_WATCHERS) + 1);
+  rows.add(row);
   watches.push({ db: db.index, args: own, key, wasThere, version: interest.word(row, I_VERSION) });
   return true;
 }

@@ -93,6 +93,7 @@ export class Admission {
     }
     if ((session.isMonitoring || session.isStream) && (flagBits & FLAGS_KEYSPACE) !== 0) {
       host.refuseNested(command, reply, "ERR Replica can't interact with the keyspace");
+      breakTransaction(session);
       return DONE;
     }
     if (session.proto === 2 && !session.subscriptions.isEmpty && !FOR_LISTENERS.has(command.name)) {
@@ -257,6 +258,7 @@ export class Admission {
     );
     if (redirect === null) return false;
     host.refuseNested(command, reply, redirect);
+    breakTransaction(session);
     return true;
   }
 }

@@ -454,8 +454,13 @@ export class MemoryGate {
     if (this.held !== 0 && !this.isHeldAgain) this.unhold();
     this.isHeldAgain = false;
     this.isSpent = false;
-    if (this.limit === Number.POSITIVE_INFINITY || this.room() >= 0) this.noteExceeded(false);
-    else this.goOnSoon();
+    if (this.limit === Number.POSITIVE_INFINITY || this.room() >= 0) {
+      this.noteExceeded(false);
+      return;
+    }
+    // Queued transactions take memory without allocating from the heap.
+    this.allowance = 0;
+    this.goOnSoon();
   }
 
   /** Milliseconds for which more than maxmemory has been in use, 0 if it is not. */

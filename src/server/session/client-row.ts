@@ -151,7 +151,8 @@ export class SessionRow {
     const { parser } = input;
     const { server, row, lastUseMs, lastCommand } = session;
     const outputBytes = link.pending();
-    const isBare = input.capacity === 0 && outputBytes === 0;
+    const queued = session.transaction.size;
+    const isBare = input.capacity === 0 && outputBytes === 0 && queued === 0;
     if (isBare && this.isBare) {
       server.clients.setLast(row, lastUseMs, lastCommand);
       return;
@@ -170,6 +171,7 @@ export class SessionRow {
       outputBytes,
       argumentBytes,
     );
-    this.memory.update(session, queryBytes + free + argumentBytes + outputBytes, parser.buffered);
+    const bytes = queryBytes + free + argumentBytes + outputBytes + queued;
+    this.memory.update(session, bytes, parser.buffered + queued);
   }
 }

@@ -10,10 +10,12 @@ import { OOM } from "../../protocol/errors.ts";
 import { COMPLETE, FAILED, NO_ROOM, OVER_LIMIT, type ParserLimits } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ODD, scan } from "../../protocol/scan.ts";
+import { breakTransaction, endAsking } from "../dispatch/admission.ts";
 import type { Ahead } from "../dispatch/ahead.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { AGAIN, DONE, PARKED } from "../dispatch/outcome.ts";
 import type { SessionInput } from "./input.ts";
+import { sizeRefusal } from "./request-size.ts";
 
 /** In a read of more bytes, requests are read ahead. */
 const AHEAD_BYTES = 128;
@@ -115,6 +117,10 @@ export class RequestRunner {
         return end;
       }
     }
+    const { transaction } = session;
+    if (transaction.isOpen && transaction.queuedBytes > limits.queryMax) {
+      session.overQueryLimit(chunk, start, end);
+    }
     return at;
   }
 
@@ -126,8 +132,11 @@ export class RequestRunner {
     const mark = reply.length;
     input.hasRequest = false;
     if (args.count > 0) {
-      if (parser.outOfMemory) {
-        reply.error(OOM);
+      const refusal = parser.outOfMemory ? OOM : sizeRefusal(session.server.commands, args);
+      if (refusal !== null) {
+        this.dispatcher.refuseNested(null, reply, refusal);
+        breakTransaction(session);
+        if (session.isAsking) endAsking(session, null);
       } else {
         const outcome = this.dispatcher.execute(session, args, reply, isLongRequest(args));
         if (outcome === AGAIN) return this.runParsed(session, reply);
