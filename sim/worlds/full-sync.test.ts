@@ -75,14 +75,18 @@ test("a snapshot for replicas ends with the last of them, and leaves no file", (
   }
 });
 
-test("a sync that keeps too many changed keys is tried again through a file", () => {
+test("a sync that stalls while too many changed keys are kept is tried again through a file", () => {
   const { follow, level, primary, reach, replica, slow, stage } = pair({
     "snapshot-copy-limit": 50_000,
   });
-  slow(5);
+  slow(1);
   follow();
   reach(replica, "master_sync_in_progress", "1");
-  primary.ask("DEL", ...Array.from({ length: 100 }, (_, n) => `key:${n}`));
+  const mend = stage.cut(() => true);
+  stage.time.run(300);
+  primary.ask("DEL", ...Array.from({ length: 300 }, (_, n) => `key:${n}`));
+  reach(primary, "rdb_bgsave_in_progress", "0");
+  mend();
   level();
   assert.ok(stage.events.some((event) => event.includes("target: disk")));
 });
@@ -94,13 +98,13 @@ test("a replica saves what a full sync has brought", () => {
   reach(replica, "rdb_saves", "1");
 });
 
-test("a snapshot that SWAPDB has ended refuses no write", () => {
+test("a snapshot goes on through SWAPDB", () => {
   const { primary, reach, slow, stage } = pair({ save: "900 1" });
-  slow(1000);
+  slow(5);
   primary.ask("BGSAVE");
   stage.time.run(10);
   primary.ask("SWAPDB", 0, 1);
-  reach(primary, "rdb_bgsave_in_progress", "0");
+  reach(primary, "rdb_saves", "1");
   assert.equal(primary.ask("SET", "key", 1), "OK");
 });
 

@@ -133,6 +133,8 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     }
     const { clients, reply, store } = this.server.context;
     store.heap.pinned = this.members.pinned(this.row);
+    // A synchronous call would block the thread that writes the snapshot.
+    store.kept.canWait = false;
     this.reply = reply;
     // There are rows for all handles beyond those of the most connections.
     this.clientRow = clients.claim(this.row);

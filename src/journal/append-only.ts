@@ -19,7 +19,7 @@ import { LogTaker } from "./log-taker.ts";
 import type { LogPart } from "./manifest.ts";
 import { saveSnapshot } from "./save-job.ts";
 import { positionOfNote } from "./saved-position.ts";
-import { FLUSHED } from "./snapshot.ts";
+import { REPLACED } from "./snapshot.ts";
 import type { SnapshotFile } from "./snapshot-file.ts";
 import { CANCELLED } from "./snapshot-job.ts";
 
@@ -266,8 +266,8 @@ export class AppendOnly {
     const { files, log } = context;
     files.set("rewrite_seconds", unixSeconds() - files.get("rewriting_since"));
     files.set("rewriting_since", 0);
-    const isGivenUp = error === STOPPED || error === CANCELLED || error === FLUSHED;
-    if (error === FLUSHED) files.set("rewrite_asked", 1);
+    const isGivenUp = error === STOPPED || error === CANCELLED;
+    if (error === REPLACED) files.set("rewrite_asked", 1);
     if (!isGivenUp)
       files.set("rewrite_failures", error === null ? 0 : files.get("rewrite_failures") + 1);
     if (error === null) {

@@ -4,6 +4,7 @@ import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { Disk, Done, OutputFile } from "../env/disk.ts";
 import type { Database } from "../keyspace/database.ts";
 import { emptyDatabase } from "../keyspace/flush.ts";
+import { SNAPSHOT_REPLACED } from "../keyspace/kept-values.ts";
 import type { Store } from "../keyspace/store.ts";
 import { SLOTS } from "../limits.ts";
 import {
@@ -176,6 +177,7 @@ export function emptyStore(
   staged: readonly Database[] = [],
 ): void {
   const { changes } = store;
+  store.kept.abandon(SNAPSHOT_REPLACED);
   services.functions.flush();
   for (const db of store.databases) {
     db.scopeFirst = 0;
@@ -189,7 +191,6 @@ export function emptyStore(
     db.changesAll(0, twin);
     db.swapWith(twin);
   }
-  store.kept.databasesChange();
   // No command has made this change, so the journal must not take the next one for it.
   store.changes = changes;
 }

@@ -10,13 +10,17 @@ import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
 import { saveSnapshot } from "./save-job.ts";
 import { positionOfFacts, writePosition } from "./saved-position.ts";
-import { FLUSHED } from "./snapshot.ts";
+import { REPLACED } from "./snapshot.ts";
 import { CANCELLED } from "./snapshot-job.ts";
 
 /** Bytes that are written at once. */
 const PIECE_BYTES = 1 << 20;
 /** Pause after a snapshot that has failed, as in Redis. */
 const RETRY_SECONDS = 5;
+
+/** Values of `save_failed`. */
+const ABANDONED = 1;
+const NOT_WRITTEN = 2;
 
 const MISCONF =
   "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk. " +
@@ -135,14 +139,10 @@ export class SnapshotFile {
     files.set("saving_since", unixSeconds());
     return (error) => {
       files.set("saving_since", 0);
-      // The disk is not at fault then, so writes go on, and a save point tries again.
-      if (error === CANCELLED || error === FLUSHED) {
-        log("notice", `Background saving was given up: ${error}`);
-        done(error);
-        return;
-      }
       files.set("tried_at", unixSeconds());
-      files.set("save_failed", error === null ? 0 : 1);
+      // An abandoned snapshot says nothing about the disk, so it does not stop writes.
+      const failure = error === CANCELLED || error === REPLACED ? ABANDONED : NOT_WRITTEN;
+      files.set("save_failed", error === null ? 0 : Math.max(failure, files.get("save_failed")));
       files.set("save_seconds", Math.floor((store.clock.monotonicMs() - began) / 1000));
       if (error === null) {
         files.set("saved_at", unixSeconds());
@@ -187,7 +187,7 @@ export class SnapshotFile {
     const { context, settings } = this.parts;
     const { config, files } = context;
     const isBad =
-      files.get("save_failed") !== 0 &&
+      files.get("save_failed") === NOT_WRITTEN &&
       config.text("save") !== "" &&
       config.flag("stop-writes-on-bgsave-error");
     if (isBad === this.isRefusing) return;

@@ -4,13 +4,14 @@
  */
 
 import type { Done } from "../env/disk.ts";
+import { holdForSnapshot } from "../keyspace/held.ts";
 import { SNAPSHOT_NONE } from "../keyspace/kept-values.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
-import { H_SNAPSHOT } from "../memory/layout.ts";
+import { H_KEPT_WAITING, H_SNAPSHOT } from "../memory/layout.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import type { FileParts } from "./file-parts.ts";
 import { KeyDelay } from "./key-delay.ts";
-import { Snapshot } from "./snapshot.ts";
+import { KEEPS_TOO_MUCH, Snapshot } from "./snapshot.ts";
 
 /**
  * A turn is as long as the clients had the thread since the last one, within these bounds: a lone
@@ -22,6 +23,8 @@ const TURN_MAX_MS = 1;
 const BUSY_MS = 10;
 /** Pause when every shard that is left is locked. */
 const LOCKED_MS = 1;
+/** Writers wait about this long for a receiver that takes nothing. */
+const STALLED_MS = 500;
 
 export const CANCELLED = "it is not needed any more";
 
@@ -30,6 +33,11 @@ export type SnapshotPlan = {
   readonly writer: RdbWriter;
   /** `flush` is called when the writer holds this many bytes. */
   readonly pieceBytes: number;
+  /**
+   * The caller can start over with a faster receiver. Then a receiver that stalls at the limit of
+   * kept bytes ends the snapshot with `KEEPS_TOO_MUCH`; otherwise the limit is lifted meanwhile.
+   */
+  readonly hasFallback?: boolean;
   /**
    * Called at the moment that the snapshot shows, with all shards locked: a `journal.mark` made
    * then runs where the log goes on behind the snapshot.
@@ -48,6 +56,10 @@ export class SnapshotJob {
   private readonly plan: SnapshotPlan;
   private readonly snapshot: Snapshot;
   private readonly delay: KeyDelay;
+  /** Bytes that may be kept beside the data while clients go on writing. */
+  private keptMax = 0;
+  /** When the flush that is under way began, or null. */
+  private flushingSinceMs: number | null = null;
 
   constructor(parts: FileParts, plan: SnapshotPlan) {
     this.parts = parts;
@@ -64,7 +76,9 @@ export class SnapshotJob {
     const isFree = (): boolean => store.control[H_SNAPSHOT] === SNAPSHOT_NONE && !isHalfLoaded();
     const start = (): void => {
       if (!isFree()) return;
-      this.snapshot.begin(this.keptMax());
+      this.keptMax = this.configuredLimit();
+      this.snapshot.begin(this.keptMax);
+      if (Number.isFinite(this.keptMax)) this.watchReceiver();
       this.plan.begun();
     };
     const goOn = (): void => {
@@ -76,8 +90,7 @@ export class SnapshotJob {
     else goOn();
   }
 
-  /** Bytes that may be kept beside the data while clients go on writing. */
-  private keptMax(): number {
+  private configuredLimit(): number {
     const { config } = this.parts.context;
     const limit = config.number("snapshot-copy-limit");
     if (limit > 0) return limit;
@@ -85,6 +98,11 @@ export class SnapshotJob {
   }
 
   private turn(pausedMs = 0): void {
+    this.write(pausedMs);
+    this.resumeWriters();
+  }
+
+  private write(pausedMs: number): void {
     const { after, context, soon } = this.parts;
     const { clock } = context.store;
     const { plan, snapshot } = this;
@@ -110,11 +128,46 @@ export class SnapshotJob {
     }
     if (snapshot.problem !== "") this.giveUp(snapshot.problem);
     else if (snapshot.isDone) plan.done(null);
-    else plan.flush((error) => (error === null ? this.turn() : this.giveUp(error)));
+    else this.flush();
+  }
+
+  private flush(): void {
+    const { store } = this.parts.context;
+    this.flushingSinceMs = store.clock.monotonicMs();
+    this.plan.flush((error) => {
+      // It was given up meanwhile.
+      if (this.flushingSinceMs === null) return;
+      this.flushingSinceMs = null;
+      holdForSnapshot(store, Number.isFinite(this.keptMax));
+      if (error === null) this.turn();
+      else this.giveUp(error);
+    });
+  }
+
+  /** A receiver that takes nothing must not stop the writers with it. */
+  private watchReceiver(): void {
+    if (this.snapshot.isDone) return;
+    const { store } = this.parts.context;
+    const nowMs = store.clock.monotonicMs();
+    if (nowMs - (this.flushingSinceMs ?? nowMs) >= STALLED_MS) {
+      const isAtLimit = store.control[H_KEPT_WAITING] !== 0 || store.kept.units * 8 > this.keptMax;
+      if (!this.plan.hasFallback) holdForSnapshot(store, false);
+      else if (isAtLimit) this.giveUp(KEEPS_TOO_MUCH);
+      this.resumeWriters();
+    }
+    this.parts.after(STALLED_MS / 2, () => this.watchReceiver());
+  }
+
+  private resumeWriters(): void {
+    const { context, locks } = this.parts;
+    if (Atomics.exchange(context.store.control, H_KEPT_WAITING, 0) !== 0) locks.resumeAll();
   }
 
   private giveUp(problem: string): void {
-    if (this.snapshot.giveUp()) this.plan.done(problem);
+    this.flushingSinceMs = null;
+    const isOver = this.snapshot.giveUp();
+    this.resumeWriters();
+    if (isOver) this.plan.done(problem);
     else this.parts.soon(() => this.giveUp(problem));
   }
 }

@@ -5,10 +5,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Random, seedText, testSeed } from "../../test/support/random.ts";
+import { Args } from "../base/args.ts";
+import { latin1Bytes } from "../base/bytes.ts";
+import { keySlot } from "../base/crc16.ts";
 import { COMMANDS } from "../commands/all.ts";
 import { TestStore } from "../commands/test-store.ts";
 import { expireSlice } from "../keyspace/expiry.ts";
-import { freeGarbageSlice, type ShardLocks } from "../keyspace/flush.ts";
+import {
+  emptyDatabase,
+  freeGarbageSlice,
+  keysInScope,
+  type ShardLocks,
+} from "../keyspace/flush.ts";
+import { SLOTS } from "../limits.ts";
 import { writeFileEnd, writeFileHead } from "../rdb/file.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import { RdbLoader } from "./rdb-loader.ts";
@@ -16,7 +25,7 @@ import { Snapshot } from "./snapshot.ts";
 import { WriteCalls } from "./test-write-calls.ts";
 
 const SNAPSHOTS = 12;
-const KEPT_MAX = 1e9;
+const LARGE = ["large:h", "large:s", "large:z", "large:l", "large:text"];
 
 const ALWAYS: ShardLocks = {
   tryShard(_shard, run) {
@@ -58,6 +67,28 @@ function grow(t: TestStore, random: Random): void {
   if (random.chance(0.2)) t.call("DEL", random.pick(["large:h", "large:s", "large:z", "large:l"]));
 }
 
+/** FLUSHDB as the owner of a range of slots runs it. */
+function flushSomeSlots(t: TestStore, random: Random): void {
+  const db = t.store.databases[random.below(2)]!;
+  db.scopeFirst = random.below(SLOTS);
+  db.scopeLast = random.between(db.scopeFirst, SLOTS - 1);
+  db.changesAll(keysInScope(db));
+  emptyDatabase(db);
+  [db.scopeFirst, db.scopeLast] = [0, SLOTS - 1];
+}
+
+/** Does what a write does before it waits, so that the snapshot takes the value out of order. */
+function askFor(t: TestStore, key: string, database: number): void {
+  const args = new Args();
+  args.reserve(2);
+  args.buffer = latin1Bytes(key);
+  args.view = new DataView(args.buffer.buffer);
+  args.end[1] = key.length;
+  args.slot[1] = keySlot(args.buffer, 0, key.length);
+  args.hash[1] = t.store.table.hash(args.view, 0, key.length);
+  t.store.kept.mustWait(database, args, 1);
+}
+
 const seed = testSeed(3);
 
 test(`snapshots among random writes are of one moment (${seedText(seed)})`, () => {
@@ -76,33 +107,30 @@ test(`snapshots among random writes are of one moment (${seedText(seed)})`, () =
     if (random.chance(0.02)) t.select(random.below(2));
     if (random.chance(0.01)) t.advance(random.between(1, 3_000_000));
     if (random.chance(0.01)) expireSlice(t.store, random.below(4), 512, true);
+    if (random.chance(0.005)) t.call("SWAPDB", String(random.below(3)), String(random.below(3)));
+    if (random.chance(0.003)) flushSomeSlots(t, random);
+    if (random.chance(0.05)) askFor(t, random.pick(LARGE), random.below(2));
     if (random.chance(0.002)) grow(t, random);
     else t.call(...calls.next(t.clock.unixMs));
   };
-  let failed = 0;
   for (let n = 0; n < SNAPSHOTS; n++) {
     for (let k = 0; k < 200; k++) write();
+    if (n % 2 === 0) grow(t, random);
     const before = t.call("DEBUG", "DIGEST");
     const { unixMs } = t.clock;
     const writer = new RdbWriter();
     writeFileHead(writer, 12);
     const snapshot = new Snapshot(t.store, locks);
-    snapshot.begin(KEPT_MAX);
+    snapshot.begin(random.pick([1000, 1e9]));
     const writes = random.pick([0, 1, 5, 50]);
     while (!snapshot.isDone && snapshot.problem === "") {
       for (let k = random.below(writes + 1); k > 0; k--) write();
       snapshot.step(writer);
     }
-    if (snapshot.problem === "") {
-      writeFileEnd(writer);
-      assert.equal(digestOf(writer, unixMs), before, `snapshot ${n}`);
-    } else {
-      assert.equal(snapshot.problem, "the data was flushed");
-      while (!snapshot.giveUp());
-      failed++;
-    }
+    assert.equal(snapshot.problem, "");
+    writeFileEnd(writer);
+    assert.equal(digestOf(writer, unixMs), before, `snapshot ${n}`);
     while (freeGarbageSlice(t.store, ALWAYS, 512) > 0);
     t.check();
   }
-  assert.ok(failed < SNAPSHOTS / 2, `${failed} snapshots have failed`);
 });

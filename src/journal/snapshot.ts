@@ -4,18 +4,21 @@
  *
  * Keys that others change meanwhile are kept for it as they were (see keyspace/kept-values.ts). It
  * walks over one shard after another and holds that shard's lock alone, for a few keys at a time; a
- * shard that is locked is left for later. Large values are written step by step.
+ * shard that is locked is left for later. Large values are written step by step. What writers wait
+ * for, and what they have kept, goes first.
  */
 
 import type { ViewedRange } from "../base/byte-range.ts";
+import { keySlot } from "../base/crc16.ts";
 import { bigStart, pin, unpin } from "../keyspace/big-string.ts";
 import { type Database, SAVED } from "../keyspace/database.ts";
-import type { ShardLocks } from "../keyspace/flush.ts";
+import { addGarbage, type ShardLocks } from "../keyspace/flush.ts";
+import { holdForSnapshot } from "../keyspace/held.ts";
 import {
   KEEPING,
   NOT_BEGUN,
-  SNAPSHOT_FLUSHED,
   SNAPSHOT_NONE,
+  SNAPSHOT_REPLACED,
   SNAPSHOT_RUNS,
 } from "../keyspace/kept-values.ts";
 import { ALL_KEYS, type KeyChoice } from "../keyspace/key-choice.ts";
@@ -24,9 +27,12 @@ import type { Store } from "../keyspace/store.ts";
 import {
   CHUNK_SHIFT,
   H_KEPT_MAX,
+  H_KEPT_WAITING,
   H_SNAPSHOT,
   S_INTEREST,
   S_KEPT,
+  S_KEPT_UNWRITTEN,
+  S_KEPT_WANTED,
   S_SAVED_DATABASE,
   S_SAVED_HASH,
   S_SAVED_SLOT,
@@ -38,16 +44,19 @@ import type { RdbWriter } from "../rdb/writer.ts";
 import { isLarge, STRING_BIG } from "../structures/record.ts";
 import { dismantle, HASH_END, scanTable } from "../structures/table-walks.ts";
 
-export const FLUSHED = "the data was flushed";
+export const REPLACED = "the dataset was replaced by a load";
 export const KEEPS_TOO_MUCH = "there is no memory for changed keys";
 
 const RDB_STRING = 0;
 /** Keys that are written under one lock, and slots that are looked at. */
 const KEYS_PER_LOCK = 64;
 const SLOTS_PER_LOCK = 1024;
+const ROWS_PER_LOCK = 512;
+/** With more units kept than this, or than half the limit, the walk pauses to write them. */
+const KEPT_UNITS_HIGH: number = 1 << 20;
 
-/** A large value that is written step by step. */
-type Part = { readonly db: Database; readonly slot: number; readonly key: ViewedRange };
+/** A large value that is written step by step. Databases are numbered as at the beginning. */
+type Part = { readonly database: number; readonly slot: number; readonly key: ViewedRange };
 
 /** A big string, which is pinned so that it is written while no lock is held. */
 type Big = {
@@ -97,7 +106,10 @@ export class Snapshot {
       control[row + S_INTEREST] = control[row + S_INTEREST]! | KEEPING;
       this.left.push(shard);
     }
-    if (!this.isDone) Atomics.store(control, H_SNAPSHOT, SNAPSHOT_RUNS);
+    if (this.isDone) return;
+    this.store.kept.tables.begin();
+    holdForSnapshot(this.store, Number.isFinite(keptMax));
+    Atomics.store(control, H_SNAPSHOT, SNAPSHOT_RUNS);
   }
 
   /** The first chosen slot in `first..end`, else `end`. */
@@ -119,56 +131,88 @@ export class Snapshot {
   get problem(): string {
     const state = Atomics.load(this.store.control, H_SNAPSHOT);
     if (state === SNAPSHOT_RUNS || this.left.length === 0) return "";
-    return state === SNAPSHOT_FLUSHED ? FLUSHED : KEEPS_TOO_MUCH;
+    return state === SNAPSHOT_REPLACED ? REPLACED : KEEPS_TOO_MUCH;
   }
 
   /** Writes some keys of one shard. False if that is locked: another one comes next. */
   step(to: RdbWriter): boolean {
-    const { control } = this.store;
+    if (this.parts.length === 0) this.putUrgentFirst();
     const shard = this.left[0]!;
-    let isOver = false;
     const got = this.locks.tryShard(shard, () => {
       // Writers make it fail under a lock, and keep nothing for it from then on.
-      isOver = this.problem === "" && this.stepLocked(shard, to);
+      if (this.problem === "" && this.stepLocked(shard, to)) this.leaveShard();
     });
     this.writeBigs(to);
     if (!got && this.parts.length === 0) this.left.push(this.left.shift()!);
-    if (isOver) this.left.shift();
-    if (this.isDone) Atomics.store(control, H_SNAPSHOT, SNAPSHOT_NONE);
     return got;
+  }
+
+  /** Turns to a shard with a value that a writer waits for or, if much is kept, with kept keys. */
+  private putUrgentFirst(): void {
+    const { control, kept } = this.store;
+    const high = Math.min(KEPT_UNITS_HIGH, (control[H_KEPT_MAX]! >>> 0) / 2);
+    let at = control[H_KEPT_WAITING] === 0 ? -1 : this.findShard(S_KEPT_WANTED);
+    if (at < 0 && kept.units > high) at = this.findShard(S_KEPT_UNWRITTEN);
+    if (at > 0) this.left.unshift(...this.left.splice(at, 1));
+  }
+
+  private findShard(word: number): number {
+    return this.left.findIndex((shard) => this.store.control[shardRow(shard) + word] !== 0);
+  }
+
+  /** The first shard is finished, and still locked. */
+  private leaveShard(): void {
+    this.left.shift();
+    if (!this.isDone) return;
+    this.store.kept.tables.end((block, keys) => addGarbage(this.store, block, keys));
+    holdForSnapshot(this.store, false);
+    Atomics.store(this.store.control, H_SNAPSHOT, SNAPSHOT_NONE);
   }
 
   /** True if nothing of the shard is left. */
   private stepLocked(shard: number, to: RdbWriter): boolean {
     const { control } = this.store;
+    const row = shardRow(shard);
     const part = this.parts[0];
     if (part !== undefined) {
       if (this.stepPart(shard, part, to)) this.parts.shift();
-      return false;
+    } else if (control[row + S_KEPT_WANTED] !== 0) {
+      this.takeWanted(row);
+    } else if ((control[row + S_INTEREST]! & KEEPING) === 0) {
+      return this.writeKept(shard, to) && this.freeRows(shard);
+    } else if (this.writeKept(shard, to) && this.walk(shard, row, to)) {
+      control[row + S_INTEREST] = control[row + S_INTEREST]! & ~KEEPING;
     }
-    const row = shardRow(shard);
-    const at = row + S_INTEREST;
-    if ((control[at]! & KEEPING) !== 0) {
-      if (this.walk(shard, row, to)) control[at] = control[at]! & ~KEEPING;
-      return false;
-    }
-    return this.writeKept(shard, row, to) < KEYS_PER_LOCK;
+    return false;
+  }
+
+  private takeWanted(at: number): void {
+    const { control, kept } = this.store;
+    const row = control[at + S_KEPT_WANTED]!;
+    control[at + S_KEPT_WANTED] = 0;
+    if (kept.isChosen(row, this.choice)) this.addPart(kept.databaseOf(row), kept.keyOf(row));
+    else kept.setCursor(row, SAVED);
+  }
+
+  private addPart(database: number, name: Uint8Array): void {
+    const source = name.slice();
+    const key = { source, view: new DataView(source.buffer), start: 0, end: source.length };
+    this.parts.push({ database, slot: keySlot(source, 0, source.length), key });
   }
 
   /** Goes on in the order of slots, databases and hashes. True at the end of the shard. */
   private walk(shard: number, row: number, to: RdbWriter): boolean {
-    const { control, databases, table } = this.store;
+    const { control, kept, table } = this.store;
     const end = this.store.firstSlot(shard + 1);
     let slot = control[row + S_SAVED_SLOT]!;
     let index = control[row + S_SAVED_DATABASE]!;
     let hash = control[row + S_SAVED_HASH]! >>> 0;
     let left = KEYS_PER_LOCK;
     for (let looks = 0; slot < end && looks < SLOTS_PER_LOCK; looks++) {
-      const db = databases[index]!;
       if (left <= 0 || this.parts.length > 0 || this.bigs.length > 0) break;
-      hash = scanTable(table, db.rootOf(slot), hash, left, (pointer) => {
+      hash = scanTable(table, kept.tables.rootOf(index, slot), hash, left, (pointer) => {
         left--;
-        this.meet(shard, db, slot, pointer, to);
+        this.meet(shard, index, pointer, to);
       });
       if (hash < HASH_END) continue;
       hash = 0;
@@ -184,45 +228,43 @@ export class Snapshot {
 
   /** The next database that has keys at all, or 0 behind the last one. */
   private nextDatabase(index: number): number {
-    const { databases } = this.store;
+    const { databases, kept } = this.store;
     let next = index + 1;
-    while (next < databases.length && !databases[next]!.isMade()) next++;
+    while (next < databases.length && !kept.tables.hasTables(next)) next++;
     return next === databases.length ? 0 : next;
   }
 
   /** Writes a key that the walk meets, unless it was changed since the beginning. */
-  private meet(shard: number, db: Database, slot: number, p: number, to: RdbWriter): void {
+  private meet(shard: number, database: number, p: number, to: RdbWriter): void {
     const { control, kept } = this.store;
+    const db = kept.tables.databaseOf(database);
     const source = db.bytesOf(p);
     const start = db.keyAt(p);
     const end = start + db.keyLength(p);
     if (!this.choice.hasName(source, start, end)) return;
     const key = { source, view: db.viewOf(p), start, end };
-    if (control[shardRow(shard) + S_KEPT] !== 0 && kept.find(shard, db.index, key) !== 0) return;
+    if (control[shardRow(shard) + S_KEPT] !== 0 && kept.find(shard, database, key) !== 0) return;
     const kind = db.kindOf(p);
-    if (kind === STRING_BIG) {
-      this.keys++;
-      this.pinBig(db, p, source.slice(start, end));
-      return;
-    }
     if (isLarge(kind)) {
-      const own = source.slice(start, end);
-      const view = new DataView(own.buffer);
-      kept.find(shard, db.index, key);
+      kept.find(shard, database, key);
       kept.add(shard, NOT_BEGUN);
-      this.parts.push({ db, slot, key: { source: own, view, start: 0, end: own.length } });
+      this.addPart(database, source.subarray(start, end));
       return;
     }
-    this.select(db.index, to);
-    saveKey(db, p, to);
     this.keys++;
+    if (kind === STRING_BIG) {
+      this.pinBig(db, database, p, source.slice(start, end));
+      return;
+    }
+    this.select(database, to);
+    saveKey(db, p, to);
   }
 
-  private pinBig(db: Database, p: number, key: Uint8Array): void {
+  private pinBig(db: Database, database: number, p: number, key: Uint8Array): void {
     const block = db.blockOf(p);
     pin(this.store.heap, block);
     const bytes = db.valueLength(p);
-    this.bigs.push({ database: db.index, expiryMs: db.expiryOf(p), key, block, bytes });
+    this.bigs.push({ database, expiryMs: db.expiryOf(p), key, block, bytes });
   }
 
   /** No lock is held. */
@@ -238,47 +280,64 @@ export class Snapshot {
   }
 
   /** Writes a step of a large value. True at its end. */
-  private stepPart(shard: number, { db, key, slot }: Part, to: RdbWriter): boolean {
+  private stepPart(shard: number, { database, key, slot }: Part, to: RdbWriter): boolean {
     const { heap, kept, table } = this.store;
-    const row = kept.find(shard, db.index, key);
+    const row = kept.find(shard, database, key);
     // Memory was out, and the snapshot has failed.
     if (row === 0) return true;
     const cursor = kept.cursorOf(row);
-    const isBegun = cursor !== NOT_BEGUN;
-    if (!isBegun || (cursor === SAVED && !this.isPartBegun)) {
-      this.select(db.index, to);
+    if (!this.isPartBegun) {
+      this.select(database, to);
       this.keys++;
     }
     if (cursor === SAVED) {
       // Somebody was about to change it, and has kept what was missing.
       this.isPartBegun = false;
       this.writeBlock(row, to);
-      kept.remove(shard, row);
+      kept.dropBlock(shard, row);
       return true;
     }
+    const db = kept.tables.databaseOf(database);
     const hash = table.hash(key.view, key.start, key.end);
-    const p = table.find(db.rootOf(slot), hash, key.view, key.start, key.end);
-    if (!isBegun) saveKeyHead(db, p, to);
-    const next = db.typeOf(p).save!(db, p, to, isBegun ? cursor : 0);
+    const p = table.find(kept.tables.rootOf(database, slot), hash, key.view, key.start, key.end);
+    let next = SAVED;
+    if (db.kindOf(p) === STRING_BIG) {
+      this.pinBig(db, database, p, key.source);
+    } else {
+      if (!this.isPartBegun) saveKeyHead(db, p, to);
+      next = db.typeOf(p).save!(db, p, to, this.isPartBegun ? cursor : 0);
+    }
     this.isPartBegun = next !== SAVED;
     heap.work.visited(KEYS_PER_LOCK);
     kept.setCursor(row, next);
-    if (next === SAVED) kept.remove(shard, row);
     return next === SAVED;
   }
 
-  /** Writes and frees some keys that were kept. Returns how many. */
-  private writeKept(shard: number, row: number, to: RdbWriter): number {
-    const { control, heap, kept } = this.store;
-    return dismantle(kept.rows.table, shard, control, row + S_KEPT, KEYS_PER_LOCK, (p) => {
-      if (kept.blockOf(p) !== 0 && kept.isChosen(p, this.choice)) {
-        this.select(kept.databaseOf(p), to);
-        this.writeBlock(p, to);
+  /** Writes and frees some keys that were kept. True if none are left. */
+  private writeKept(shard: number, to: RdbWriter): boolean {
+    const { kept } = this.store;
+    for (let n = 0; n < KEYS_PER_LOCK; n++) {
+      const row = kept.takeUnwritten(shard);
+      if (row === 0) return true;
+      if (kept.blockOf(row) !== 0 && kept.isChosen(row, this.choice)) {
+        this.select(kept.databaseOf(row), to);
+        this.writeBlock(row, to);
         this.keys++;
       }
-      kept.dropBlock(shard, p);
-      heap.free(shard, p);
+      kept.dropBlock(shard, row);
+    }
+    return false;
+  }
+
+  /** Frees some rows of a shard that is not needed any more. True if none are left. */
+  private freeRows(shard: number): boolean {
+    const { control, heap, kept } = this.store;
+    const root = shardRow(shard) + S_KEPT;
+    const freed = dismantle(kept.rows.table, shard, control, root, ROWS_PER_LOCK, (row) => {
+      kept.dropBlock(shard, row);
+      heap.free(shard, row);
     });
+    return freed < ROWS_PER_LOCK;
   }
 
   private writeBlock(row: number, to: RdbWriter): void {
@@ -297,7 +356,7 @@ export class Snapshot {
       return;
     }
     this.sized.add(index);
-    const db = this.store.databases[index]!;
+    const db = this.store.kept.tables.databaseOf(index);
     let keys = 0;
     let expires = 0;
     for (let shard = 0; shard < this.store.shards; shard++) {
@@ -309,22 +368,17 @@ export class Snapshot {
 
   /** Frees what was kept for it, a little at a time. False until all is gone. */
   giveUp(): boolean {
-    const { control, heap, kept } = this.store;
+    const { control } = this.store;
     const shard = this.left[0];
     if (shard === undefined) return true;
     const row = shardRow(shard);
-    let isOver = false;
     const got = this.locks.tryShard(shard, () => {
       control[row + S_INTEREST] = control[row + S_INTEREST]! & ~KEEPING;
-      const gone = dismantle(kept.rows.table, shard, control, row + S_KEPT, 512, (p) => {
-        kept.dropBlock(shard, p);
-        heap.free(shard, p);
-      });
-      isOver = gone < 512;
+      control[row + S_KEPT_WANTED] = 0;
+      control[row + S_KEPT_UNWRITTEN] = 0;
+      if (this.freeRows(shard)) this.leaveShard();
     });
     if (!got) this.left.push(this.left.shift()!);
-    if (isOver) this.left.shift();
-    if (this.isDone) Atomics.store(control, H_SNAPSHOT, SNAPSHOT_NONE);
     return this.isDone;
   }
 }

@@ -99,8 +99,6 @@ export abstract class Changes extends RecordWriter {
    */
   changesAll(keys: number, other: Changes | null = null): void {
     const { store } = this;
-    if (other === null) store.kept.keepAll(this.index, this.scopeFirst, this.scopeLast, keys);
-    else store.kept.databasesChange();
     Atomics.add(store.control, H_FLUSHES, 1);
     store.stats.add(DIRTY, keys);
     store.changes++;
@@ -117,6 +115,8 @@ export abstract class Changes extends RecordWriter {
         if (store.interest.raise(row)) this.ready(key);
       });
     }
+    // Last, because it takes the keys out of the database.
+    if (other === null && keys > 0) store.kept.keepAll(this.index, this.scopeFirst, this.scopeLast);
   }
 
   private ready({ source, start, end }: ViewedRange): void {

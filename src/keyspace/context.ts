@@ -56,10 +56,16 @@ export type Keeping = {
   keep(database: number, args: Args, i: number): void;
   /** A record is about to be changed or removed that no request names. */
   keepRecord(database: number, slot: number, p: number): void;
-  /** All keys in a range of slots are about to go: so many. */
-  keepAll(database: number, first: number, last: number, keys: number): void;
-  /** Two databases are about to be exchanged. */
-  databasesChange(): void;
+  /** All keys in a range of slots are about to go. */
+  keepAll(database: number, first: number, last: number): void;
+  /** Whether a write to the key in argument `i` must wait until the snapshot has made room. */
+  mustWait(database: number, args: Args, i: number): boolean;
+  readonly tables: {
+    /** Two databases are about to be exchanged. */
+    swap(a: number, b: number): void;
+    /** Blocks of roots with flushed tables that the snapshot still needs. */
+    retainedBlocks(): number[];
+  };
   /** Block of a row, 0 if it has none. */
   blockOf(row: number): number;
   /** In checked mode: throws if a key that has changed was not kept though it had to be. */

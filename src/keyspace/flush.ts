@@ -65,7 +65,7 @@ export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MA
   else if (!isSmall) pointer = detachSlots(db);
   if (pointer !== 0 && !isSmall) {
     if (store.control[H_GARBAGE] === 0) ageSlabs(db);
-    put(store, rootsAt(store, pointer), keys);
+    addGarbage(store, pointer, keys);
     return keys;
   }
   if (pointer !== 0) freeNow(db, pointer);
@@ -145,10 +145,10 @@ function rootsAt(store: StoreContext, pointer: number): Roots {
   };
 }
 
-/** Puts a block in front of the list. */
-function put(store: StoreContext, roots: Roots, keys: number): void {
+/** Puts a block of roots in front of the list. */
+export function addGarbage(store: StoreContext, pointer: number, keys: number): void {
   const { control } = store;
-  const { pointer, cells, base } = roots;
+  const { cells, base } = rootsAt(store, pointer);
   Atomics.store(cells, base + SLOT_AT, 0);
   Atomics.add(control, H_GARBAGE_COUNT, keys);
   for (;;) {

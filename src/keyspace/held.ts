@@ -4,12 +4,22 @@
  *
  * H_HELD counts them all, so that a write looks for the row only while there are some. Whoever
  * changes a key without looking (FLUSHALL, expiry) raises its version, which MIGRATE compares.
+ *
+ * One bit of H_HELD says that a snapshot may make writes wait too: see kept-values.ts.
  */
 import type { Args } from "../base/args.ts";
 import { H_HELD } from "../memory/layout.ts";
 import type { StoreContext } from "./context.ts";
 import type { Database } from "./database.ts";
 import { I_HELD, I_VERSION } from "./interest.ts";
+
+const BY_SNAPSHOT: number = 1 << 30;
+
+/** Begins or ends to make writes ask the snapshot under way whether they must wait. */
+export function holdForSnapshot({ control }: StoreContext, isOn: boolean): void {
+  if (isOn) Atomics.or(control, H_HELD, BY_SNAPSHOT);
+  else Atomics.and(control, H_HELD, ~BY_SNAPSHOT);
+}
 
 /** Holds the key in argument `i`, whose shard is locked. Returns its version, -1 without memory. */
 export function holdKey(db: Database, args: Args, i: number): number {
@@ -23,7 +33,7 @@ export function holdKey(db: Database, args: Args, i: number): number {
 
 /** Whether MIGRATE is sending any key. */
 export function isAnyMigrating({ control }: StoreContext): boolean {
-  return control[H_HELD] !== 0;
+  return (control[H_HELD]! & ~BY_SNAPSHOT) !== 0;
 }
 
 /** Whether MIGRATE is sending the key in argument `i`. */
@@ -36,7 +46,9 @@ export function isKeyMigrating(db: Database, args: Args, i: number): boolean {
 
 /** Whether a write to the key in argument `i` must wait. It is resumed when it may try again. */
 export function isKeyHeld(db: Database, args: Args, i: number): boolean {
-  return isKeyMigrating(db, args, i);
+  const { control, kept } = db.store;
+  if (isKeyMigrating(db, args, i)) return true;
+  return (control[H_HELD]! & BY_SNAPSHOT) !== 0 && kept.mustWait(db.index, args, i);
 }
 
 /** The version of a key that the caller holds. */

@@ -6,13 +6,16 @@
  * what the snapshot will write of it, or says that there was no key. So a key is kept once,
  * whatever happens to it later, and the walk passes over keys that have a row.
  *
- * A row is an element named by its database (u16) and key. Its value:
+ * A row is an element named by its database (u16, as numbered when the snapshot began) and key:
  *
- *   i32 block with RDB bytes, 0 if there are none | u32 their number | f64 what is in the block
+ *   i32 block with RDB bytes, 0 if there are none | u32 their number | f64 cursor | i32 next row
  *
- * The last is SAVED if it is all of the key. Of a large value that the walk writes step by step it
- * is what `ValueType.save` returned last, or NOT_BEGUN: whoever changes the value keeps the rest of
- * it.
+ * The cursor is SAVED once the snapshot does not need the live value. For a large value that it
+ * writes step by step, it is what `ValueType.save` returned last, or NOT_BEGUN: whoever changes the
+ * value keeps the rest of it. Rows with a block form a list, which the snapshot writes first.
+ *
+ * A write that would take the blocks beyond H_KEPT_MAX waits instead (`mustWait`), and has its
+ * large value written next. One that cannot wait, such as an expiry, exceeds the limit.
  *
  * Everything runs under the lock of the key's shard.
  */
@@ -26,9 +29,12 @@ import {
   CHUNK_SHIFT,
   H_KEPT_MAX,
   H_KEPT_UNITS,
+  H_KEPT_WAITING,
   H_SNAPSHOT,
   S_INTEREST,
   S_KEPT,
+  S_KEPT_UNWRITTEN,
+  S_KEPT_WANTED,
   S_SAVED_DATABASE,
   S_SAVED_HASH,
   S_SAVED_SLOT,
@@ -38,32 +44,36 @@ import {
 import { RdbWriter } from "../rdb/writer.ts";
 import { Elements } from "../structures/element.ts";
 import { KEPT } from "../structures/record.ts";
-import { eachRecord } from "../structures/table-walks.ts";
 import type { Keeping, StoreContext } from "./context.ts";
 import { type Database, SAVED } from "./database.ts";
 import type { KeyChoice } from "./key-choice.ts";
 import { saveKey, saveRest } from "./save-key.ts";
+import { SnapshotTables } from "./snapshot-tables.ts";
 
 /** Bit of S_INTEREST: the snapshot under way has not seen all of the shard. */
 export const KEEPING = 128;
 
-/** H_SNAPSHOT: none; one is under way; it has failed because of what others did. */
+/** H_SNAPSHOT: none; one is under way; memory ran out; a load has replaced the dataset. */
 export const SNAPSHOT_NONE = 0;
 export const SNAPSHOT_RUNS = 1;
 export const SNAPSHOT_NO_MEMORY = 2;
-export const SNAPSHOT_FLUSHED = 3;
-
-/** Keys that are kept at once when a database is emptied. */
-const KEPT_AT_ONCE_MAX = 512;
+export const SNAPSHOT_REPLACED = 3;
 
 /** Nothing of a large value is written yet. */
 export const NOT_BEGUN = -2;
 
-const ROW_BYTES = 16;
+/** No row has this pointer. */
+const NOT_NEEDED = -1;
+
+const ROW_BYTES = 20;
+const NEXT_AT = 16;
 const DATABASE_BYTES = 2;
 
 export class KeptValues implements Keeping {
   readonly rows: Elements;
+  readonly tables: SnapshotTables;
+  /** False on a thread whose writes must not wait for a snapshot. */
+  canWait = true;
   private readonly store: StoreContext;
   private readonly control: Int32Array;
   private writer: RdbWriter | null = null;
@@ -78,6 +88,7 @@ export class KeptValues implements Keeping {
     this.databases = databases;
     this.control = store.control;
     this.rows = new Elements(store.heap, store.table.segments);
+    this.tables = new SnapshotTables(store, databases);
     this.key = { source: this.name, view: this.nameView, start: 0, end: 0 };
   }
 
@@ -98,11 +109,38 @@ export class KeptValues implements Keeping {
     if (!this.isNeeded(this.store.shardOf(slot))) return;
     const db = this.databases[database]!;
     this.takeKey(args, i);
+    this.keepKey(db, slot, args.hash[i]!, this.recordOf(db, slot, args.hash[i]!));
+  }
+
+  private recordOf(db: Database, slot: number, hash: number): number {
     const { key } = this;
-    const hash = args.hash[i]!;
     const root = db.rootOf(slot);
-    const p = root === 0 ? 0 : this.store.table.find(root, hash, key.view, key.start, key.end);
-    this.keepKey(db, slot, hash, p);
+    return root === 0 ? 0 : this.store.table.find(root, hash, key.view, key.start, key.end);
+  }
+
+  mustWait(database: number, args: Args, i: number): boolean {
+    const { control } = this;
+    const slot = args.slot[i]!;
+    const shard = this.store.shardOf(slot);
+    if (!this.canWait || !this.isNeeded(shard)) return false;
+    this.takeKey(args, i);
+    const row = this.unsavedRow(database, slot, args.hash[i]!);
+    if (row === NOT_NEEDED) return false;
+    const db = this.databases[database]!;
+    const p = this.recordOf(db, slot, args.hash[i]!);
+    if (p === 0) return false;
+    const units = db.unitsBehind(p);
+    if (this.units + units <= control[H_KEPT_MAX]! >>> 0) return false;
+    const wanted = shardRow(shard) + S_KEPT_WANTED;
+    if (units > 0 && row === 0 && control[wanted] === 0)
+      control[wanted] = this.add(shard, NOT_BEGUN);
+    Atomics.store(control, H_KEPT_WAITING, 1);
+    return true;
+  }
+
+  /** Units of all blocks. */
+  get units(): number {
+    return Atomics.load(this.control, H_KEPT_UNITS) >>> 0;
   }
 
   /** As `keep`, for a record that no request names: its time has passed, or it is evicted. */
@@ -117,31 +155,22 @@ export class KeptValues implements Keeping {
     this.keepKey(db, slot, this.store.table.hashOf(p), p);
   }
 
-  /** Few keys are kept one by one; with many the snapshot has failed. */
-  keepAll(database: number, first: number, last: number, keys: number): void {
-    if (this.control[H_SNAPSHOT] !== SNAPSHOT_RUNS || keys === 0) return;
-    if (keys > KEPT_AT_ONCE_MAX) {
-      this.fail(SNAPSHOT_FLUSHED);
-      return;
-    }
+  keepAll(database: number, first: number, last: number): void {
+    if (this.control[H_SNAPSHOT] !== SNAPSHOT_RUNS) return;
     const db = this.databases[database]!;
     for (let slot = first; slot <= last; slot++) {
-      eachRecord(this.store.table, db.rootOf(slot), (p) => this.keepRecord(database, slot, p));
+      if (!this.isNeeded(this.store.shardOf(slot)) || this.tables.retain(db, slot)) continue;
+      this.abandon(SNAPSHOT_NO_MEMORY);
+      return;
     }
-  }
-
-  databasesChange(): void {
-    this.fail(SNAPSHOT_FLUSHED);
   }
 
   check(database: number, args: Args, i: number): void {
     const slot = args.slot[i]!;
-    const shard = this.store.shardOf(slot);
-    if (!this.isNeeded(shard) || this.control[H_SNAPSHOT] !== SNAPSHOT_RUNS) return;
-    if (this.isPassed(shard, slot, database, args.hash[i]!)) return;
+    if (!this.isNeeded(this.store.shardOf(slot))) return;
     this.takeKey(args, i);
-    const row = this.find(shard, database, this.key);
-    assert(row !== 0 && this.cursorOf(row) === SAVED, "a key was changed and not kept before");
+    const row = this.unsavedRow(database, slot, args.hash[i]!);
+    assert(row === NOT_NEEDED, "a key was changed and not kept before");
   }
 
   private takeKey(args: Args, i: number): void {
@@ -152,19 +181,27 @@ export class KeptValues implements Keeping {
     key.end = args.end[i]!;
   }
 
-  private keepKey(db: Database, slot: number, hash: number, p: number): void {
-    if (this.control[H_SNAPSHOT] !== SNAPSHOT_RUNS) return;
+  /** NOT_NEEDED unless the snapshot needs the live value of `key`; else its row, or 0. */
+  private unsavedRow(database: number, slot: number, hash: number): number {
+    if (this.control[H_SNAPSHOT] !== SNAPSHOT_RUNS) return NOT_NEEDED;
+    const origin = this.tables.originOf(database);
+    if (this.tables.retainedRoot(origin, slot) !== 0) return NOT_NEEDED;
     const shard = this.store.shardOf(slot);
-    const row = this.find(shard, db.index, this.key);
-    if (row !== 0) {
-      const cursor = this.cursorOf(row);
-      if (cursor === NOT_BEGUN) this.keepBytes(shard, row, (to) => saveKey(db, p, to));
-      else if (cursor !== SAVED) this.keepBytes(shard, row, (to) => saveRest(db, p, to, cursor));
-      return;
-    }
-    if (this.isPassed(shard, slot, db.index, hash)) return;
-    const made = this.add(shard, SAVED);
-    if (made !== 0 && p !== 0) this.keepBytes(shard, made, (to) => saveKey(db, p, to));
+    const row = this.find(shard, origin, this.key);
+    const isSaved =
+      row === 0 ? this.isPassed(shard, slot, origin, hash) : this.cursorOf(row) === SAVED;
+    return isSaved ? NOT_NEEDED : row;
+  }
+
+  private keepKey(db: Database, slot: number, hash: number, p: number): void {
+    const found = this.unsavedRow(db.index, slot, hash);
+    if (found === NOT_NEEDED) return;
+    const shard = this.store.shardOf(slot);
+    const cursor = found === 0 ? NOT_BEGUN : this.cursorOf(found);
+    const row = found === 0 ? this.add(shard, SAVED) : found;
+    if (row === 0 || p === 0) return;
+    if (cursor === NOT_BEGUN) this.keepBytes(shard, row, (to) => saveKey(db, p, to));
+    else this.keepBytes(shard, row, (to) => saveRest(db, p, to, cursor));
   }
 
   /** True if the walk has been where this key belongs. */
@@ -189,18 +226,30 @@ export class KeptValues implements Keeping {
     const { length } = writer;
     const block = writer.isFull ? 0 : heap.alloc(shard, (length + 7) >>> 3);
     if (block === 0) {
-      this.fail(SNAPSHOT_NO_MEMORY);
+      this.abandon(SNAPSHOT_NO_MEMORY);
       return;
     }
     copyLong(heap.u8[block >>> CHUNK_SHIFT]!, (block & UNIT_MASK) << 3, writer.bytes, 0, length);
     this.setRow(row, block, length, SAVED);
-    const units = heap.blockUnits(block);
-    const kept = Atomics.add(this.control, H_KEPT_UNITS, units) + units;
-    if (kept >>> 0 > this.control[H_KEPT_MAX]! >>> 0) this.fail(SNAPSHOT_NO_MEMORY);
+    writer.clear();
+    Atomics.add(this.control, H_KEPT_UNITS, heap.blockUnits(block));
+    const first = shardRow(shard) + S_KEPT_UNWRITTEN;
+    this.rows.viewOf(row).setInt32(this.rows.valueAt(row) + NEXT_AT, this.control[first]!, true);
+    this.control[first] = row;
+  }
+
+  /** Takes a row off the list of those that got a block; 0 if the list is empty. */
+  takeUnwritten(shard: number): number {
+    const first = shardRow(shard) + S_KEPT_UNWRITTEN;
+    const row = this.control[first]!;
+    if (row !== 0) {
+      this.control[first] = this.rows.viewOf(row).getInt32(this.rows.valueAt(row) + NEXT_AT, true);
+    }
+    return row;
   }
 
   /** The snapshot under way can never be whole: who takes it finds out. */
-  private fail(why: number): void {
+  abandon(why: number): void {
     Atomics.compareExchange(this.control, H_SNAPSHOT, SNAPSHOT_RUNS, why);
   }
 
@@ -227,7 +276,7 @@ export class KeptValues implements Keeping {
     const { control, rows } = this;
     rows.seek(this.name, this.nameView, 0, this.nameEnd);
     const row = rows.add(shard, control, shardRow(shard) + S_KEPT, KEPT, ROW_BYTES);
-    if (row === 0) this.fail(SNAPSHOT_NO_MEMORY);
+    if (row === 0) this.abandon(SNAPSHOT_NO_MEMORY);
     else this.setRow(row, 0, 0, cursor);
     return row;
   }
@@ -262,17 +311,17 @@ export class KeptValues implements Keeping {
     return this.rows.viewOf(row).getUint16(this.rows.nameAt(row), true);
   }
 
+  /** The key of a row, valid while the shard is locked. */
+  keyOf(row: number): Uint8Array {
+    const at = this.rows.nameAt(row);
+    return this.rows.bytesOf(row).subarray(at + DATABASE_BYTES, at + this.rows.nameLength(row));
+  }
+
   isChosen(row: number, choice: KeyChoice): boolean {
     const source = this.rows.bytesOf(row);
     const start = this.rows.nameAt(row) + DATABASE_BYTES;
     const end = this.rows.nameAt(row) + this.rows.nameLength(row);
     return choice.hasName(source, start, end) && choice.hasSlot(keySlot(source, start, end));
-  }
-
-  /** Removes the row that `find` has found, with its block. */
-  remove(shard: number, row: number): void {
-    this.dropBlock(shard, row);
-    this.rows.remove(shard, this.control, shardRow(shard) + S_KEPT, row);
   }
 
   /** Frees the block of a row. */
@@ -282,5 +331,6 @@ export class KeptValues implements Keeping {
     if (block === 0) return;
     Atomics.sub(this.control, H_KEPT_UNITS, heap.blockUnits(block));
     heap.free(shard, block);
+    this.setRow(row, 0, 0, SAVED);
   }
 }

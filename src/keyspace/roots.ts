@@ -16,7 +16,13 @@
  */
 import { SLOTS, UNIT_BYTES } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
-import { CHUNK_SHIFT, H_KEPT_UNITS, H_ROOT_UNITS, UNIT_MASK } from "../memory/layout.ts";
+import {
+  CHUNK_SHIFT,
+  H_KEPT_UNITS,
+  H_RETAINED_UNITS,
+  H_ROOT_UNITS,
+  UNIT_MASK,
+} from "../memory/layout.ts";
 
 export const ROOT_UNITS_AT: number = SLOTS;
 export const ROOT_COUNTERS_AT: number = 2 * SLOTS;
@@ -51,7 +57,8 @@ export function makeRoots(heap: Heap, shards: number): number {
 export function usedBytes(heap: Heap): number {
   const { control } = heap;
   const roots = Atomics.load(control, H_ROOT_UNITS) >>> 0;
-  const kept = Atomics.load(control, H_KEPT_UNITS) >>> 0;
+  const kept =
+    (Atomics.load(control, H_KEPT_UNITS) + Atomics.load(control, H_RETAINED_UNITS)) >>> 0;
   return Math.max(0, heap.usedUnits() - roots - kept) * UNIT_BYTES;
 }
 

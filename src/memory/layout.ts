@@ -92,7 +92,7 @@ export const H_SERVED_UNTIL = 140;
 export const H_SLOT_ROWS = 142;
 /** Clients that subscribe to something, in all threads. */
 export const H_LISTENERS = 146;
-/** Keys that MIGRATE is sending away: see `keyspace/held.ts`. */
+/** Not 0 while writes to some keys must wait: see `keyspace/held.ts`. */
 export const H_HELD = 150;
 /** Raised whenever a database is emptied or swapped. */
 export const H_FLUSHES = 158;
@@ -111,12 +111,20 @@ export const H_SNAPSHOT = 151;
 /** Units of blocks that are kept for it beside the data, and how many there may be. */
 export const H_KEPT_UNITS = 152;
 export const H_KEPT_MAX = 153;
+/** 1 if a writer waits for the snapshot. */
+export const H_KEPT_WAITING = 154;
+/** Units of flushed keys that the snapshot still needs: see `keyspace/snapshot-tables.ts`. */
+export const H_RETAINED_UNITS = 155;
 
-export const DATABASE_ROW_WORDS = 2;
+export const DATABASE_ROW_WORDS = 5;
 /** Pointer to the block of slot roots, 0 while the database never had a key. */
 export const DB_ROOTS = 0;
 /** Likewise for the keys that a replica loads beside those that it serves. */
 export const DB_STAGED = 1;
+/** For the snapshot under way: its flushed tables, and the mapping that SWAPDB changes. */
+export const DB_RETAINED = 2;
+export const DB_ORIGIN = 3;
+export const DB_CURRENT = 4;
 
 export const CHUNK_ROWS_AT: number = HEADER_WORDS;
 export const BITMAPS_AT: number = CHUNK_ROWS_AT + CHUNKS_MAX * CHUNK_ROW_WORDS;
@@ -171,6 +179,9 @@ export const S_TRACKED = 20;
 export const S_SAVED_SLOT = 40;
 export const S_SAVED_DATABASE = 41;
 export const S_SAVED_HASH = 42;
+/** Rows of S_KEPT: the one that a writer waits for, and the first with unwritten bytes. */
+export const S_KEPT_WANTED = 43;
+export const S_KEPT_UNWRITTEN = 44;
 /** How many keys of the shard clients watch, and wait for. */
 export const S_WATCHED_KEYS = 45;
 export const S_AWAITED_KEYS = 46;

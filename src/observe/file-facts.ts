@@ -17,7 +17,7 @@ const NAMES = [
   "expired_keys",
   /** Unix seconds of the last snapshot; before the first one, of the start. */
   "saved_at",
-  /** 1 if the last snapshot could not be written. */
+  /** Not 0 if the last snapshot was abandoned or could not be written. */
   "save_failed",
   /** Unix seconds of the last try. */
   "tried_at",

@@ -44,6 +44,7 @@ export class LiveTransfer implements Transfer {
       ...plan,
       writer,
       pieceBytes: PIECE_BYTES,
+      hasFallback: true,
       begun() {
         beginRdb(parts.context, writer, false);
         plan.begun(writer);

@@ -124,6 +124,7 @@ export const SWAPDB: CommandSpec = {
     }
     first.changesAll(1, second);
     second.changesAll(0, first);
+    db.store.kept.tables.swap(a, b);
     first.swapWith(second);
     reply.ok();
   },

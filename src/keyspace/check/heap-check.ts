@@ -18,7 +18,7 @@ export function checkHeap(databases: readonly Database[]): string[] {
   const { store } = databases[0]!;
   const check = newHeapCheck(store.heap);
   // The list has a lock that comes before the pool's.
-  const garbage: number[] = [];
+  const garbage: number[] = store.kept.tables.retainedBlocks();
   eachGarbage(store, (pointer) => garbage.push(pointer));
   store.heap.pool.frozen(() => {
     for (const db of databases) {

@@ -72,7 +72,7 @@ export class NestedCalls {
     for (let k = 0; k < keys.count; k++) kept.keep(db.index, args, keys.at[k]!);
   }
 
-  /** Whether a call with this lock set, whose keys `findKeys` found, must wait for MIGRATE. */
+  /** Whether a call with this lock set, whose keys `findKeys` found, must wait: see held.ts. */
   areHeld(db: Database, command: Command, args: Args, lockSet: number): boolean {
     const { keys } = this;
     const isWrite = (command.flagBits & FLAG_WRITE) !== 0 && isForKeys(command, lockSet);
