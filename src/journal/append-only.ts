@@ -92,6 +92,7 @@ export class AppendOnly {
     const applier = new LogApplier({
       dispatcher,
       session: new ApplySession(context, dispatcher),
+      mayDiffer: () => true,
       failed: (command, error, offset) =>
         log("warning", `${name}: ${command} at offset ${offset} has failed: ${error}`),
     });

@@ -19,6 +19,7 @@ import { ODD, scan } from "../protocol/scan.ts";
 import type { Dispatcher } from "../server/dispatch/dispatcher.ts";
 import { AGAIN, DONE } from "../server/dispatch/outcome.ts";
 import type { ApplySession } from "./apply-session.ts";
+import { replayErrorOf } from "./replay-errors.ts";
 
 const UNEXPECTED = statIndex("unexpected_errors");
 const HASH = 35;
@@ -28,6 +29,8 @@ const SHOWN_BYTES = 128;
 export type ApplyParts = {
   readonly session: ApplySession;
   readonly dispatcher: Dispatcher;
+  /** Whether the data may differ from what the log was written for, so that such errors pass. */
+  mayDiffer(): boolean;
   /** A command was answered with an error, which it was not when it was logged. */
   failed(command: string, error: string, offset: number): void;
 };
@@ -50,6 +53,8 @@ export class LogApplier {
   /** The parser holds a request that could not be run yet. */
   private hasRequest = false;
   private isInNote = false;
+  /** Of the request under way. */
+  private readonly errors: string[] = [];
 
   constructor(parts: ApplyParts) {
     const { dispatcher, session } = parts;
@@ -165,11 +170,13 @@ export class LogApplier {
     const { dispatcher, session } = this.parts;
     const { commands, reply } = session.server;
     if (request.count > 0) request.named = commands.logged(request);
-    const errors = reply.errors;
     let outcome: number = request.count === 0 ? DONE : AGAIN;
+    reply.errorLog = this.errors;
     while (outcome === AGAIN) outcome = dispatcher.execute(session, request, reply);
+    reply.errorLog = null;
     if (outcome !== DONE) return false;
-    if (reply.errors !== errors) this.tellError(request, reply.buffer, reply.length);
+    if (this.errors.length > 0)
+      for (const error of this.errors.splice(0)) this.fail(request, error);
     this.lastNote = "";
     reply.discard();
     reply.errors = 0;
@@ -179,8 +186,8 @@ export class LogApplier {
     return this.problem === "";
   }
 
-  private tellError(request: Args, reply: Uint8Array, length: number): void {
-    const error = latin1(reply, 0, Math.min(length, SHOWN_BYTES)).trim();
+  private fail(request: Args, text: string): void {
+    const error = `-${text.slice(0, SHOWN_BYTES)}`;
     const name = request.head(0, SHOWN_BYTES);
     const { config, replication, stats } = this.parts.session.server;
     stats.add(UNEXPECTED, 1);
@@ -192,12 +199,9 @@ export class LogApplier {
         : behavior !== "ignore" && config.flag("replica-read-only");
     if (isStrict)
       throw new Error(`propagation-error-behavior is ${behavior}, and ${name} got ${error}`);
-    // The error of a transaction may be anywhere in its reply.
-    const fatal = NOT_APPLIED.exec(latin1(reply, 0, length));
-    if (fatal !== null) this.problem = `${name}: ${fatal[0].slice(0, SHOWN_BYTES).trim()}`;
-    else this.parts.failed(name.toLowerCase(), error, this.applied);
+    const kind = replayErrorOf(name.toLowerCase(), text);
+    if (kind === "fatal" || (kind === "data" && !this.parts.mayDiffer()))
+      this.problem ||= `${name}: ${error}`;
+    this.parts.failed(name.toLowerCase(), error, this.applied);
   }
 }
-/** Errors that the primary cannot have had: going on would lose its write without a trace. */
-const NOT_APPLIED =
-  /^-(?:OOM|.*(?:unknown (?:sub)?command|syntax error|Invalid stream ID|DUMP payload|Bad data format|numfields|Mandatory argument|invalid expire time)).*/im;

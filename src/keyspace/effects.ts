@@ -5,6 +5,9 @@
  */
 import type { Args } from "../base/args.ts";
 
+/** For `commit`: the change is told in words of its own, never as a request. */
+export const NO_COMMAND = -1;
+
 export type CommandWriter = {
   word(source: Uint8Array, start: number, end: number): void;
   /** One character per byte. */

@@ -81,6 +81,8 @@ export class Reply {
   isOverflown = false;
   /** Error replies written since the reader last set it to 0. */
   errors = 0;
+  /** If set, gets the text of every error, also of those within the reply of a transaction. */
+  errorLog: string[] | null = null;
   /** First word of the last error, for statistics. */
   lastErrorCode = "";
   private view: DataView;
@@ -176,6 +178,7 @@ export class Reply {
   /** Line breaks in `text` become blanks, as Redis does. */
   error(text: string): void {
     this.errors++;
+    this.errorLog?.push(text);
     const space = text.indexOf(" ");
     this.lastErrorCode = space < 0 ? text : text.slice(0, space);
     this.line(MINUS, singleLine(text));

@@ -43,12 +43,9 @@ export class StreamApplier {
     this.applier = new LogApplier({
       dispatcher,
       session: this.session,
+      // Only its own clients can give a replica a reason to refuse a write.
+      mayDiffer: () => !context.config.flag("replica-read-only"),
       failed: (command, error, offset) => {
-        // Only its own clients can give a replica a reason to refuse a write. Valkey also passes
-        // CLUSTER SETSLOT on, which changes no data.
-        if (context.config.flag("replica-read-only") && !NO_WRITE.has(command)) {
-          this.applier.problem = `${command}: ${error}`;
-        }
         context.log(
           "warning",
           `== CRITICAL == This replica is sending an error to its master: '${error}' after ` +
@@ -159,4 +156,3 @@ export class StreamApplier {
     this.applier.release();
   }
 }
-const NO_WRITE: ReadonlySet<string> = new Set(["cluster", "replconf", "publish", "spublish"]);

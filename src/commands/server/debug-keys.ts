@@ -7,6 +7,7 @@ import { int64, int64ToNumber, isInt32 } from "../../base/int64.ts";
 import { checkHeap } from "../../keyspace/check/heap-check.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { Digest } from "../../keyspace/digest.ts";
+import { NO_COMMAND } from "../../keyspace/effects.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { CHUNK_BYTES_MAX, SLOTS, UNIT_BYTES } from "../../limits.ts";
 import { NO_SUCH_KEY, OOM, unknownSubcommandOrArity } from "../../protocol/errors.ts";
@@ -189,6 +190,12 @@ function addSample(db: Database, request: Args, prefix: string, n: number, size:
   if (db.find(request, 1) !== 0) return true;
   if (!setString(db, request, 1, 2, 0, NO_EXPIRY_MS)) return false;
   db.changed("set", request, 1);
+  const { effects } = db.store;
+  if (effects === null) return true;
+  const words = effects.command("SET", 3);
+  words.word(bytes, 0, key.length);
+  words.word(bytes, key.length, bytes.length);
+  effects.commit(NO_COMMAND, db.index, request.slot[1]!, request);
   return true;
 }
 

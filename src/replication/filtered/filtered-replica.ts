@@ -64,10 +64,9 @@ export class FilteredReplica {
 
   private newApplier(): LogApplier {
     const { context, dispatcher } = this.parts;
-    const failed = (command: string, error: string): void => {
-      this.applier.problem = `${command}: ${error}`;
-    };
-    return new LogApplier({ dispatcher, session: new ApplySession(context, dispatcher), failed });
+    const session = new ApplySession(context, dispatcher);
+    // The applier's `problem` ends the link, and is logged then.
+    return new LogApplier({ dispatcher, session, mayDiffer: () => false, failed: () => {} });
   }
 
   /** Calls `done` once the keys are as of this offset of the source's log, or newer. */

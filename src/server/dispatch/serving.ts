@@ -8,6 +8,7 @@ import { Args } from "../../base/args.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { WAITING } from "../../commands/waiting.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { NO_COMMAND } from "../../keyspace/effects.ts";
 import { I_FIRST } from "../../keyspace/interest.ts";
 import type { ReadyKey } from "../../keyspace/waiters.ts";
 import { DEMOTED } from "../../protocol/errors.ts";
@@ -22,8 +23,6 @@ const PASSED_OVER = 1;
 /** Another shard is needed, and is locked, or another thread has claimed the client. */
 const LATER = 2;
 
-/** What is taken is told in words of its own, never as the request that waited. */
-const NO_COMMAND = -1;
 /** Several slots may be changed. */
 const NO_SLOT = -1;
 
@@ -83,6 +82,15 @@ export class Serving {
   }
 
   private serveLocked(key: ReadyKey, shard: number, held: number): void {
+    const { store } = this.context;
+    const { isHiding } = store;
+    // A waiter may write to a key that has expired, which must then be removed first.
+    store.isHiding = false;
+    this.serveQueue(key, shard, held);
+    store.isHiding = isHiding;
+  }
+
+  private serveQueue(key: ReadyKey, shard: number, held: number): void {
     const { interest, waiters } = this.context.store;
     const row = interest.find(shard, key.database, key.args.range(1));
     if (row === 0) return;
