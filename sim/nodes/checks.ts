@@ -9,7 +9,7 @@ const PROBE_MS = 25;
 
 /** The servers that would take a write of a key with this prefix in this instant. */
 export function writersOf(servers: readonly SimServer[], prefix: string): SimServer[] {
-  return servers.filter((server) => server.askWithin(0, ["DEL", `${prefix}probe`]) === "0");
+  return servers.filter((server) => server.takesWrite(`${prefix}probe`));
 }
 
 /** From now on, two servers must never take writes of one prefix in the same instant. */

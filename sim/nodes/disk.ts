@@ -32,9 +32,9 @@ export class FaultyDisk extends MemoryDisk {
   }
 
   /** As on ext4 and XFS, the sync of a new file keeps its name too. */
-  protected override sync(file: MemoryFile): string | null {
+  protected override sync(file: MemoryFile, size: number): string | null {
     for (const [path, named] of this.files) if (named === file) this.durable.set(path, file);
-    return super.sync(file);
+    return super.sync(file, size);
   }
 
   protected override syncName(path: string): null {

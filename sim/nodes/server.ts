@@ -21,6 +21,7 @@ import type { Stage } from "./stage.ts";
 export const PORT = 6379;
 const START_UNIX_MS = 1_800_000_000_000;
 const COMMANDS = serverCommands();
+const DEL = COMMANDS.list.find(({ name }) => name === "del")!.id;
 const PROCESS = { processId: 1, nodeVersion: "20.0.0", os: "simulated", executable: "/zerohop" };
 
 export type Directives = Readonly<Record<string, string | number>>;
@@ -50,14 +51,27 @@ export function readReplies(reader: ReplyReader, bytes: Uint8Array, values: Valu
 }
 
 /** A connection that no fault of the network reaches. */
-class Console extends TakingLink {
+export class Console extends TakingLink {
   readonly values: Value[] = [];
   session: LinkHandler | null = null;
+  isDestroyed = false;
+  /** Called in the instant in which the server writes a reply. */
+  onReply: () => void = () => {};
   private readonly reader = new ReplyReader();
+
+  send(requests: readonly Request[]): void {
+    const bytes = new Uint8Array(encodeRequests(requests));
+    this.session?.onData(bytes, bytes.length);
+  }
 
   override write(source: Uint8Array, start: number, end: number): boolean {
     readReplies(this.reader, source.subarray(start, end), this.values);
+    this.onReply();
     return true;
+  }
+
+  override destroy(): void {
+    this.isDestroyed = true;
   }
 }
 
@@ -70,17 +84,19 @@ export class SimServer {
   /** How far its wall clock is ahead. */
   skewMs = 0;
   directives: Directives;
+  /** What other threads do while one is within DEBUG SLEEP. */
+  duringSleep: () => void = () => {};
   private readonly stage: Stage;
   private node: InlineNode | null = null;
   private console: Console | null = null;
   private powerOn: () => void = () => {};
 
-  constructor(stage: Stage, number: number, directives: Directives) {
+  constructor(stage: Stage, number: number, directives: Directives, threads?: number) {
     this.stage = stage;
     this.name = `n${number}`;
     this.host = `10.0.0.${number}`;
     this.disk = new FaultyDisk(stage.random);
-    this.threads = stage.random.pick([1, 1, 2]);
+    this.threads = threads ?? stage.random.pick([1, 1, 2]);
     this.directives = directives;
     this.start();
   }
@@ -127,7 +143,7 @@ export class SimServer {
       process: PROCESS,
       checked: true,
       log: (_level, text) => stage.note(`${name}: ${text}`),
-      sleep: () => {},
+      sleep: () => this.duringSleep(),
       ready: (problem) => this.loaded(problem),
       ended: () => this.kill(),
     });
@@ -186,20 +202,35 @@ export class SimServer {
     this.node!.life.resume();
   }
 
+  open(thread: number): Console {
+    const line = new Console();
+    line.session = this.node!.servers[thread]!.connect(line, -1, false);
+    return line;
+  }
+
   /** Sends a request and waits for up to `ms`. Returns undefined if no reply has come by then. */
   askWithin(ms: number, request: Request): Value | undefined {
     const { node, stage } = this;
     if (node === null || this.phase === "paused") return undefined;
-    const line = this.console ?? new Console();
+    const line = this.console ?? this.open(0);
     this.console = null;
-    line.session ??= node.servers[0]!.connect(line, -1, false);
-    const bytes = new Uint8Array(encodeRequests([request]));
-    line.session?.onData(bytes, bytes.length);
+    line.send([request]);
     for (let waited = 0; waited < ms && line.values.length === 0; waited++) stage.time.run(1);
     if (this.node !== node) return undefined;
     if (line.values.length > 0 && this.console === null) this.console = line;
     else line.session?.onClose();
     return line.values.shift();
+  }
+
+  /** Whether a write of a missing key runs in this instant. Its reply may wait for the journal. */
+  takesWrite(key: string): boolean {
+    const calls = (): number => {
+      const context = this.node?.servers[0]?.context;
+      return context?.commandStats.use(DEL).calls ?? 0;
+    };
+    const before = calls();
+    const reply = this.askWithin(0, ["DEL", key]);
+    return reply === undefined ? calls() > before : reply === "0";
   }
 
   ask(...request: Request): Value | undefined {

@@ -1,7 +1,7 @@
 /**
  * One server with an append-only file, which is rewritten again and again while the disk fills up
- * and the power goes. With `always` no acknowledged write is lost, with `everysec` only the last
- * second's; every start succeeds, or names the hole.
+ * and the power goes. No acknowledged write is lost, except that a power cut may take the last
+ * second's with `everysec`; every start succeeds, or names the hole.
  */
 import assert from "node:assert/strict";
 import { checkHeaps } from "../nodes/checks.ts";
@@ -14,7 +14,7 @@ const EVERYSEC_LOSS_MS = 1120;
 
 export function journalWorld(stage: Stage): void {
   const { random, time } = stage;
-  const isAlways = random.chance(0.8);
+  const isAlways = random.chance(0.6);
   const server = new SimServer(stage, 1, {
     appendonly: "yes",
     appendfsync: isAlways ? "always" : "everysec",
@@ -45,13 +45,13 @@ export function journalWorld(stage: Stage): void {
       server.disk.state = "sound";
       if (random.chance(0.5)) stage.until(serves);
     }
-    const fault = random.pick(["kill", "power cut", "power cut"]);
+    const fault = random.pick(["kill", "power cut"]);
     stage.note(`=== ${fault}`);
     stage.count(fault);
     if (fault === "kill") server.kill();
     else server.cutPower();
     time.run(100);
-    if (!isAlways)
+    if (!isAlways && fault === "power cut")
       for (const client of clients) client.forgiveSince(soundUntilMs - EVERYSEC_LOSS_MS);
     server.start();
     stage.until(serves);

@@ -144,8 +144,6 @@ export type Server = {
   /** A shutdown is under way. */
   readonly isFrozen: boolean;
   readonly gate: { readonly isLoading: boolean; readonly isLoadingBeside: boolean };
-  /** With `appendfsync always`, the next reply reports a change that no command here has made. */
-  syncNextReply(): void;
   readonly commands: CommandCatalog;
   readonly config: Config;
   readonly store: Store;

@@ -184,6 +184,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     const { server, reply } = this;
     if ((++this.calls & (COUNT_EVERY - 1)) === 0) server.dispatcher.count();
     server.context.store.touches = !session.noTouch;
+    server.context.store.needsCommit = false;
     // The last call was cut off before it read its reply.
     if (reply.length !== 0) reply.discard();
     reply.proto = 3;

@@ -8,6 +8,8 @@
 import {
   close,
   closeSync,
+  fdatasync,
+  fdatasyncSync,
   fstatSync,
   fsync,
   fsyncSync,
@@ -40,6 +42,14 @@ export type OutputFile = {
   close(): void;
 };
 
+/** An `OutputFile` on a disk. Its blocking calls may overlap a `sync`. */
+export type DiskFile = OutputFile & {
+  /** Like `append`, but blocks until the kernel has the bytes. Returns the error, or null. */
+  appendNow(bytes: Uint8Array): string | null;
+  /** Like `sync`, but blocks. Returns the error, or null. */
+  syncNow(): string | null;
+};
+
 /** A file that is read from its start on. */
 export type InputFile = {
   readonly size: number;
@@ -57,7 +67,7 @@ export type Disk = {
   readText(path: string): Opened<string>;
   openInput(path: string): Opened<InputFile>;
   /** Makes the file if there is none, and keeps the first `kept` bytes of one that there is. */
-  openOutput(path: string, kept: number): Opened<OutputFile>;
+  openOutput(path: string, kept: number): Opened<DiskFile>;
   /** Takes the place of `to` at once or not at all, whatever happens to the machine. */
   rename(from: string, to: string, done: Done): void;
   /** Bytes in a file, 0 if there is none. */
@@ -80,20 +90,23 @@ type Calls = {
   write(file: number, bytes: Uint8Array, done: (error: unknown, written: number) => void): void;
   read(file: number, into: Uint8Array, done: (error: unknown, bytes: number) => void): void;
   sync(file: number, done: (error: unknown) => void): void;
+  syncFolder(folder: number, done: (error: unknown) => void): void;
   close(file: number): void;
 };
 
 const IN_BACKGROUND: Calls = {
   write: (file, bytes, done) => write(file, bytes, done),
   read: (file, into, done) => read(file, into, 0, into.length, null, done),
-  sync: (file, done) => fsync(file, done),
+  sync: (file, done) => fdatasync(file, done),
+  syncFolder: (folder, done) => fsync(folder, done),
   close: (file) => close(file, () => {}),
 };
 
 const AT_ONCE: Calls = {
   write: (file, bytes, done) => attempt(() => writeSync(file, bytes), done),
   read: (file, into, done) => attempt(() => readSync(file, into), done),
-  sync: (file, done) => attempt(() => fsyncSync(file), done),
+  sync: (file, done) => attempt(() => fdatasyncSync(file), done),
+  syncFolder: (folder, done) => attempt(() => fsyncSync(folder), done),
   close: (file) => closeSync(file),
 };
 
@@ -118,7 +131,7 @@ function errorOf(run: () => void): string | null {
   }
 }
 
-class SystemOutput implements OutputFile {
+class SystemOutput implements DiskFile {
   readonly size: number;
   private readonly file: number;
   private readonly calls: Calls;
@@ -139,6 +152,19 @@ class SystemOutput implements OutputFile {
 
   sync(done: Done): void {
     this.calls.sync(this.file, (error) => done(error === null ? null : errorText(error)));
+  }
+
+  appendNow(bytes: Uint8Array): string | null {
+    try {
+      for (let at = 0; at < bytes.length; ) at += writeSync(this.file, bytes, at);
+      return null;
+    } catch (error) {
+      return errorText(error);
+    }
+  }
+
+  syncNow(): string | null {
+    return errorOf(() => fdatasyncSync(this.file));
   }
 
   close(): void {
@@ -209,7 +235,7 @@ function systemDisk(calls: Calls): Disk {
         done(error);
         return;
       }
-      calls.sync(folder, (failure) => {
+      calls.syncFolder(folder, (failure) => {
         calls.close(folder);
         done(failure === null ? null : errorText(failure));
       });
@@ -262,6 +288,8 @@ export function deferredDisk(disk: Disk, later: (run: () => void) => void): Disk
         size: file.size,
         append: (bytes, done) => file.append(bytes, deferred(done)),
         sync: (done) => file.sync(deferred(done)),
+        appendNow: (bytes) => file.appendNow(bytes),
+        syncNow: () => file.syncNow(),
         close: () => file.close(),
       })),
   };

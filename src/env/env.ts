@@ -48,6 +48,11 @@ export type Link = {
   pending(): number;
   /** Bytes of them that the system has not taken yet: it falls while a long write goes on. */
   unsent(): number;
+  /**
+   * Pending bytes that are on their way to a socket with room, through TLS or another thread; 0 if
+   * the socket is full. A link without this gives the kernel at once all that it takes.
+   */
+  inTransit?(): number;
   /** Stops and resumes reading. */
   pause(): void;
   resume(): void;

@@ -1,7 +1,9 @@
 /** Files in memory. They outlive a node that is killed, as those of a real disk do. */
-import type { Disk, InputFile, Opened, OutputFile } from "./disk.ts";
+import type { Disk, DiskFile, InputFile, Opened } from "./disk.ts";
 
 const MISSING = { ok: false, error: "No such file or directory", isMissing: true } as const;
+
+const CLOSED = "Bad file descriptor";
 
 export class MemoryFile {
   size = 0;
@@ -60,8 +62,8 @@ export class MemoryDisk {
     return null;
   }
 
-  protected sync(file: MemoryFile): string | null {
-    file.synced = file.size;
+  protected sync(file: MemoryFile, size: number): string | null {
+    file.synced = Math.min(Math.max(file.synced, size), file.size);
     return null;
   }
 
@@ -75,18 +77,24 @@ export class MemoryDisk {
     return file === undefined ? MISSING : { ok: true, file: make(file) };
   }
 
-  private output(path: string, kept: number, later: Later): OutputFile {
+  private output(path: string, kept: number, later: Later): DiskFile {
     const file = this.files.get(path) ?? new MemoryFile();
     this.files.set(path, file);
     file.truncate(kept);
     let isOpen = true;
     // A call of a killed node must not reach the file after the next node has opened it.
     const slow = (work: () => string | null, done: (error: string | null) => void): void =>
-      later(() => done(isOpen ? work() : "Bad file descriptor"));
+      later(() => done(isOpen ? work() : CLOSED));
     return {
       size: file.size,
       append: (bytes, done) => slow(() => this.append(file, bytes), done),
-      sync: (done) => slow(() => this.sync(file), done),
+      sync: (done) => {
+        // Only what was appended before the call is promised.
+        const { size } = file;
+        slow(() => this.sync(file, size), done);
+      },
+      appendNow: (bytes) => (isOpen ? this.append(file, bytes) : CLOSED),
+      syncNow: () => (isOpen ? this.sync(file, file.size) : CLOSED),
       close() {
         isOpen = false;
       },

@@ -19,7 +19,8 @@ for (const end of ["tick", "close"] as const) {
       {
         policy: "everysec",
         nowMs: () => nowMs,
-        synced: () => {},
+        wake: () => {},
+        advanced: () => {},
         failed: (error) => told.push(error),
       },
     );

@@ -2,14 +2,17 @@
  * The append-only file as a reader of the log: writes what is new, syncs it as `appendfsync` says,
  * and goes on in another file when the log is rewritten.
  *
- * One write or sync is under way at a time; what comes meanwhile goes with the next one, so that
- * with `always` one sync serves all who wait. Where writing fails, the log keeps what is missing,
- * and a second later the file is cut back to what is known to be good and written on.
+ * Writes block until the kernel has the bytes, as in Redis. A sync runs in the background, one at a
+ * time, and writes go on beside it. Where writing fails, the log keeps what is missing, and a second
+ * later the file is cut back to what is known to be good and written on.
+ *
+ * `take` and `syncNow` do I/O and nothing else, so they may run within a script. Everything that
+ * calls back happens in `advance`.
  */
 
 import { assert } from "../base/assert.ts";
 import { latin1Bytes } from "../base/bytes.ts";
-import type { Disk, Done, OutputFile } from "../env/disk.ts";
+import type { Disk, DiskFile, Done } from "../env/disk.ts";
 import type { LogReader, StreamLog } from "./stream-log.ts";
 
 const RETRY_MS = 1000;
@@ -20,8 +23,10 @@ export type SyncPolicy = "always" | "everysec" | "no";
 export type AppendHost = {
   readonly policy: SyncPolicy;
   nowMs(): number;
-  /** Everything in front of this offset outlives the machine. */
-  synced(offset: number): void;
+  /** `advance` must be called soon. */
+  wake(): void;
+  /** `offset` or `syncedOffset` may have moved. */
+  advanced(): void;
   /** The file cannot be written, for this reason; null: it can again. */
   failed(error: string | null): void;
 };
@@ -36,6 +41,9 @@ export type Turnover = {
   done(): void;
 };
 
+/** Called once the log up to an offset, and so many notes, are on the disk. */
+type SyncWaiter = { readonly offset: number; readonly notes: number; readonly done: Done };
+
 export class AppendFile implements LogReader {
   /** Up to here the log is in the file. */
   offset: number;
@@ -49,17 +57,22 @@ export class AppendFile implements LogReader {
   private readonly host: AppendHost;
   private path: string;
   /** Null while it cannot be written. */
-  private file: OutputFile | null = null;
-  private state: "idle" | "busy" | "closed" = "idle";
+  private file: DiskFile | null = null;
+  private state: "idle" | "syncing" | "turningOver" | "closed" = "idle";
   private error: string | null = null;
+  /** The last error that the host was told of. */
+  private reported: string | null = null;
   private triedMs = 0;
   private syncedMs: number;
   private readonly notes: { readonly offset: number; readonly bytes: Uint8Array }[] = [];
-  /** The file has bytes that are not synced. */
-  private isDirty = false;
+  /** Writes so far, and how many of them are synced. */
+  private writes = 0;
+  private syncedWrites = 0;
+  private writtenNotes = 0;
+  private syncedNotes = 0;
   private turnover: Turnover | null = null;
-  /** Each is called once the log is on the disk up to its offset; in ascending order. */
-  private readonly waiters: { readonly offset: number; readonly done: Done }[] = [];
+  /** In ascending order. */
+  private readonly waiters: SyncWaiter[] = [];
 
   /** Goes on behind the first `size` bytes of a file, with what the log gets from now on. */
   constructor(disk: Disk, log: StreamLog, path: string, size: number, host: AppendHost) {
@@ -72,6 +85,7 @@ export class AppendFile implements LogReader {
     this.syncedOffset = log.end;
     this.syncedMs = host.nowMs();
     this.open();
+    this.report();
   }
 
   private open(): void {
@@ -82,53 +96,86 @@ export class AppendFile implements LogReader {
 
   private fail(error: string): void {
     this.triedMs = this.host.nowMs();
-    this.file?.close();
-    this.file = null;
-    if (this.error !== error) this.host.failed(error);
+    this.letGoOfFile();
     this.error = error;
-    for (const { done } of this.waiters.splice(0)) done(error);
   }
 
-  /** Begins what is to be done next. */
-  private advance(): void {
-    if (this.state !== "idle" || this.file === null) return;
-    const isAtEnd = this.turnover?.offset === this.offset;
-    const note = this.notes[0];
-    if (!isAtEnd && note?.offset === this.offset) this.write(note.bytes, () => this.notes.shift());
-    else if (this.isSyncDue()) this.sync(this.file);
-    else if (isAtEnd) this.turnOver(this.file, this.turnover!);
-    else if (this.offset < this.log.end) this.log.feed(this);
-    // Writes are refused meanwhile, so after a failed sync or turnover no append would end that.
-    else this.recover();
+  /** A call that runs in the background closes the file itself, when it comes back. */
+  private letGoOfFile(): void {
+    if (this.state === "idle") this.file?.close();
+    this.file = null;
   }
 
-  private recover(): void {
-    if (this.error !== null) this.host.failed(null);
-    this.error = null;
+  private get isDirty(): boolean {
+    return this.writes !== this.syncedWrites;
+  }
+
+  private get isAtTurnover(): boolean {
+    return this.turnover?.offset === this.offset;
+  }
+
+  /** Writes what is new, begins a sync or a turnover that is due, and tells of the results. */
+  advance(): void {
+    if (this.state === "closed") return;
+    this.writeAll();
+    if (!this.isDirty) this.syncedOffset = this.offset;
+    const { file } = this;
+    if (this.state === "idle" && file !== null) {
+      if (this.isSyncDue()) this.sync(file);
+      else if (this.isAtTurnover) this.turnOver(file, this.turnover!);
+      // Writes are refused meanwhile, so after a failed sync or turnover no append would end that.
+      else this.error = null;
+    }
+    this.report();
+  }
+
+  private report(): void {
+    const { error, waiters } = this;
+    if (error !== this.reported) {
+      this.reported = error;
+      this.host.failed(error);
+    }
+    this.host.advanced();
+    while (waiters.length > 0 && this.hasSynced(waiters[0]!)) waiters.shift()!.done(null);
+    if (this.file === null) for (const { done } of waiters.splice(0)) done(error);
+  }
+
+  private hasSynced({ notes, offset }: SyncWaiter): boolean {
+    return this.syncedOffset >= offset && this.syncedNotes >= notes;
   }
 
   private isSyncDue(): boolean {
-    if (!this.isDirty) return this.offset > this.syncedOffset;
+    if (!this.isDirty) return false;
     // What is in the next file would be worth nothing without the end of this one.
-    if (this.turnover?.offset === this.offset) return true;
-    if (this.waiters.length > 0 && this.offset >= this.waiters[0]!.offset) return true;
+    if (this.isAtTurnover || this.waiters.length > 0 || this.error !== null) return true;
     const { policy } = this.host;
     if (policy !== "everysec") return policy === "always";
     return this.host.nowMs() - this.syncedMs >= SYNC_EVERY_MS;
   }
 
-  take(source: Uint8Array, start: number, end: number): number {
-    if (this.state !== "idle" || this.file === null) return 0;
-    let most = end - start;
-    if (this.turnover !== null) most = Math.min(most, this.turnover.offset - this.offset);
-    if (this.notes.length > 0) most = Math.min(most, this.notes[0]!.offset - this.offset);
-    if (most > 0)
-      this.write(
-        this.withoutAsides(source.subarray(start, start + most)),
-        () => (this.offset += most),
-      );
-    // It counts once it is written: until then the log must keep it.
+  take(): number {
+    this.writeAll();
+    this.host.wake();
+    // `writeAll` has moved the offset.
     return 0;
+  }
+
+  /** Gives the kernel what the log has for this file, with the notes in their places. */
+  private writeAll(): void {
+    const { log, notes } = this;
+    while (this.file !== null && !this.isAtTurnover) {
+      const note = notes[0];
+      if (note?.offset === this.offset) {
+        if (!this.write(this.file, note.bytes)) return;
+        notes.shift();
+        this.writtenNotes++;
+        continue;
+      }
+      const end = Math.min(log.end, note?.offset ?? log.end, this.turnover?.offset ?? log.end);
+      if (end === this.offset) return;
+      const bytes = log.slice(this.offset, end);
+      if (this.write(this.file, this.withoutAsides(bytes))) this.offset += bytes.length;
+    }
   }
 
   /** The next bytes of the log, less the parts that are for replicas alone. */
@@ -163,46 +210,63 @@ export class AppendFile implements LogReader {
     return this.error === null ? this.log.end - this.offset : 0;
   }
 
-  private write(bytes: Uint8Array, written: () => void): void {
+  private write(file: DiskFile, bytes: Uint8Array): boolean {
+    if (bytes.length === 0) return true;
+    const error = file.appendNow(bytes);
+    if (error !== null) {
+      this.fail(error);
+      return false;
+    }
+    this.writes++;
+    this.size += bytes.length;
+    return true;
+  }
+
+  private sync(file: DiskFile): void {
+    const { offset, writes, writtenNotes } = this;
+    this.syncedMs = this.host.nowMs();
     this.begin(
-      (done) => (bytes.length === 0 ? done(null) : this.file?.append(bytes, done)),
-      () => {
-        written();
-        this.isDirty ||= bytes.length > 0;
-        this.size += bytes.length;
-        this.recover();
-      },
+      "syncing",
+      (done) => file.sync(done),
+      () => this.synced(offset, writes, writtenNotes),
     );
   }
 
-  private sync(file: OutputFile): void {
-    const { offset } = this;
-    this.syncedMs = this.host.nowMs();
-    this.begin(
-      (done) => (this.isDirty ? file.sync(done) : done(null)),
-      () => {
-        this.isDirty = false;
-        this.syncedOffset = offset;
-        this.host.synced(offset);
-        const { waiters } = this;
-        while (waiters.length > 0 && waiters[0]!.offset <= offset) waiters.shift()!.done(null);
-      },
-    );
+  /** Syncs what is written, and blocks meanwhile: for a thread whose event loop stands still. */
+  syncNow(): void {
+    if (this.file === null) return;
+    const error = this.isDirty ? this.file.syncNow() : null;
+    if (error === null) this.synced(this.offset, this.writes, this.writtenNotes);
+    else this.fail(error);
+  }
+
+  private synced(offset: number, writes: number, notes: number): void {
+    // `syncNow` may have overtaken a sync in the background.
+    if (writes < this.syncedWrites) return;
+    this.syncedOffset = Math.max(this.syncedOffset, offset);
+    this.syncedWrites = writes;
+    this.syncedNotes = notes;
+    this.error = null;
   }
 
   /** Something that takes long; `after` is for when it went well. */
-  private begin(run: (done: Done) => void, after: () => void): void {
-    const { file } = this;
-    this.state = "busy";
+  private begin(
+    state: "syncing" | "turningOver",
+    run: (done: Done) => void,
+    after: () => void,
+  ): void {
+    assert(this.state === "idle", "two calls on the append-only file overlap");
+    const file = this.file!;
+    this.state = state;
     run((error) => {
+      if (this.file !== file) file.close();
       if (this.state === "closed") {
-        file?.close();
         this.turnover?.done();
         return;
       }
       this.state = "idle";
-      if (error === null) after();
-      else this.fail(error);
+      if (error !== null) this.fail(error);
+      else if (this.file === file) after();
       this.advance();
     });
   }
@@ -215,8 +279,8 @@ export class AppendFile implements LogReader {
     this.advance();
   }
 
-  private turnOver(file: OutputFile, { done, path, prepare }: Turnover): void {
-    this.begin(prepare, () => {
+  private turnOver(file: DiskFile, { done, path, prepare }: Turnover): void {
+    this.begin("turningOver", prepare, () => {
       file.close();
       this.file = null;
       this.turnover = null;
@@ -242,26 +306,18 @@ export class AppendFile implements LogReader {
 
   /** Calls back once everything that the log has is on the disk, or cannot be written. */
   whenSynced(done: Done): void {
-    const hasFailed = this.file === null && this.state === "idle";
-    if (
-      hasFailed ||
-      (this.syncedOffset === this.log.end && !this.isDirty && this.notes.length === 0)
-    ) {
-      done(this.error);
-      return;
-    }
-    this.waiters.push({ offset: this.log.end, done });
+    const notes = this.writtenNotes + this.notes.length;
+    this.waiters.push({ offset: this.log.end, notes, done });
     this.advance();
   }
 
   close(): void {
     // What is under way closes the file and ends the turnover itself: it may be writing a manifest.
     const isIdle = this.state === "idle";
-    if (isIdle) this.file?.close();
+    this.letGoOfFile();
     this.state = "closed";
-    this.recover();
-    this.file = null;
-    for (const { done } of this.waiters.splice(0)) done(null);
+    this.error = null;
+    this.report();
     if (isIdle) this.turnover?.done();
   }
 }

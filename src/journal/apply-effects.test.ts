@@ -11,7 +11,6 @@ import { TestStore } from "../commands/test-store.ts";
 import { expireSlice } from "../keyspace/expiry.ts";
 import { JournalWriter } from "./journal-writer.ts";
 import { Merge } from "./merge.ts";
-import { requestNames } from "./request-names.ts";
 import { makeRing, RingReader, RingWriter } from "./ring.ts";
 import { StreamLog } from "./stream-log.ts";
 import { WriteCalls } from "./test-write-calls.ts";
@@ -34,14 +33,14 @@ class LoggedStore extends TestStore {
     this.writer = writer;
     this.reader = new RingReader(ring);
     this.merge = new Merge(this.reader, this.log);
-    const host = { wake: () => {}, isFull: () => this.drain() };
-    this.store.effects = new JournalWriter(this.store, writer, requestNames(this.commands), host);
+    const host = { wake: () => {}, isFull: () => this.drain(), holds: () => true };
+    this.store.effects = new JournalWriter(this.store, writer, this.commands, host);
     this.log.backlogBytes = Number.POSITIVE_INFINITY;
   }
 
   private drain(): void {
     do {
-      this.merge.take(Number.POSITIVE_INFINITY);
+      this.merge.take(Number.POSITIVE_INFINITY, true);
       this.reader.release();
     } while (!this.writer.flush());
   }

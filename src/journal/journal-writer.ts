@@ -4,16 +4,20 @@
  *
  *   a command      its request, or the commands that its handler has written instead
  *   several        MULTI, the commands, EXEC; a SELECT before one of another database
- *   expired,       entries of their own, at once: in front of that of the command that met them
- *   evicted
+ *   expired,       in front of the command that met them: in their place within a transaction that
+ *   evicted        has changed something, else as entries of their own, at once
  */
 
 import type { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
-import type { CommandWriter, Effects } from "../keyspace/effects.ts";
+import type { Command } from "../commands/command.ts";
+import { FLAG_WRITE } from "../commands/flags.ts";
+import type { CommandTable } from "../commands/table.ts";
+import { type CommandWriter, type Effects, NO_COMMAND } from "../keyspace/effects.ts";
 import type { Store } from "../keyspace/store.ts";
 import { RequestText } from "../protocol/request-text.ts";
 import type { AcrossScopes } from "./across-scopes.ts";
+import { requestNames } from "./request-names.ts";
 import { ASIDE, GROUP, type RingWriter, SELECTS } from "./ring.ts";
 
 export const MULTI: Uint8Array = latin1Bytes("*1\r\n$5\r\nMULTI\r\n");
@@ -41,6 +45,8 @@ export type WriterHost = {
   wake(): void;
   /** There was no room for an entry: the ring must be flushed until there is. */
   isFull(): void;
+  /** The command under way keeps the lock of this slot's shard until it ends. */
+  holds(slot: number): boolean;
 };
 
 export class JournalWriter implements Effects {
@@ -52,6 +58,7 @@ export class JournalWriter implements Effects {
   private readonly host: WriterHost;
   /** What a request is called in the journal, by the id of its command. */
   private readonly names: readonly Uint8Array[];
+  private readonly commandList: readonly Command[];
   private readonly entry: RequestText = new RequestText();
   private readonly aside: AsideText = new AsideText(() => this.sendAside());
   /** Of the entry `aside`. */
@@ -71,10 +78,11 @@ export class JournalWriter implements Effects {
   private slot = NOT_KNOWN;
   private isOpen = false;
 
-  constructor(store: Store, ring: RingWriter, names: readonly Uint8Array[], host: WriterHost) {
+  constructor(store: Store, ring: RingWriter, commands: CommandTable, host: WriterHost) {
     this.store = store;
     this.ring = ring;
-    this.names = names;
+    this.names = requestNames(commands);
+    this.commandList = commands.list;
     this.host = host;
     this.seen = store.changes;
     this.clear();
@@ -116,8 +124,24 @@ export class JournalWriter implements Effects {
 
   private sendAside(): void {
     const { aside } = this;
-    this.send(aside, 0, this.asideDatabase, this.asideSlot, 0);
+    if (this.before > 0 && this.host.holds(this.asideSlot)) this.insertAside();
+    else this.send(aside, 0, this.asideDatabase, this.asideSlot, 0);
     aside.clear();
+  }
+
+  /** Puts `aside` after the transaction's earlier commands, and before the running one's words. */
+  private insertAside(): void {
+    const { aside, entry, mark } = this;
+    const words = entry.length > mark ? entry.bytes.slice(mark, entry.length) : null;
+    const { missing } = entry;
+    const begun = this.commands - this.before;
+    entry.length = mark;
+    entry.raw(aside.bytes.subarray(0, aside.length));
+    this.commands = this.before + 1;
+    this.added(this.asideDatabase, this.asideSlot);
+    if (words !== null) entry.raw(words);
+    entry.missing = missing;
+    this.commands += begun;
   }
 
   private send(text: RequestText, start: number, db: number, slot: number, flags: number): void {
@@ -130,8 +154,12 @@ export class JournalWriter implements Effects {
     const { store } = this;
     if (store.changes === this.seen) {
       if (this.commands !== this.before) this.forget();
+      // A write that finds its work done confirms the change of another client.
+      if (command !== NO_COMMAND && (this.commandList[command]!.flagBits & FLAG_WRITE) !== 0)
+        store.needsCommit = true;
       return;
     }
+    store.needsCommit = true;
     this.seen = store.changes;
     if (this.isMuted) {
       this.forget();

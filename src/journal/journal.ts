@@ -2,8 +2,11 @@
  * The journal, on the thread that keeps it: brings what all threads have changed into one log, and
  * the log into the append-only file.
  *
- * It works in turns. While there was something to read a moment ago it looks once a millisecond;
- * after that it sleeps until a writer wakes it.
+ * It works in turns, and each ends with a commit: the place in the ring up to which writes may be
+ * acknowledged, because the file and the replicas' sockets have them (with `appendfsync always`, the
+ * disk). A thread that holds replies asks for a turn. For changes that nobody waits for, the journal
+ * polls once a millisecond while there was something to read a moment ago; after that it sleeps
+ * until a writer wakes it.
  */
 import type { Disk, Done } from "../env/disk.ts";
 import type { ThreadContext } from "../server/context.ts";
@@ -27,8 +30,10 @@ export type JournalHost = {
   ringAll(mask: number): void;
   /** The append-only file cannot be written, for this reason; null: it can again. */
   failed(error: string | null): void;
-  /** More of the append-only file is on the disk. */
+  /** More of the append-only file may be on the disk. */
   synced(): void;
+  /** The file is worth nothing until its base is written. */
+  lacksBase(): boolean;
 };
 
 export class Journal {
@@ -42,9 +47,15 @@ export class Journal {
   private stampedAt = 0;
   private readonly reader: RingReader;
   private readonly host: JournalHost;
-  private isScheduled = false;
-  private isStopped = false;
+  /** `due`: a turn follows this turn of the event loop. */
+  private state: "idle" | "due" | "running" | "stopped" = "idle";
+  private isPolling = false;
   private lastMs = 0;
+  /** Places of the ring that were read and are not committed, and the log's end at each. */
+  private readonly places: number[] = [];
+  private readonly offsets: number[] = [];
+  /** For replicas, after what the next turn reads. */
+  private trailer: Uint8Array | null = null;
 
   constructor(ring: SharedArrayBuffer, offset: number, host: JournalHost) {
     this.ring = ring;
@@ -52,7 +63,7 @@ export class Journal {
     this.reader = new RingReader(ring);
     this.log = new StreamLog(offset);
     this.merge = new Merge(this.reader, this.log);
-    this.schedule(0);
+    this.wake();
   }
 
   private get nowMs(): number {
@@ -61,39 +72,108 @@ export class Journal {
 
   /** There may be something to read. */
   wake(): void {
-    this.schedule(0);
+    if (this.state !== "idle") return;
+    this.state = "due";
+    this.host.soon(this.turnIfDue);
   }
 
-  private schedule(ms: number): void {
-    if (this.isScheduled || this.isStopped) return;
-    this.isScheduled = true;
-    const turn = (): void => {
-      this.isScheduled = false;
-      this.turn();
-    };
-    if (ms === 0) this.host.soon(turn);
-    else this.host.after(ms, turn);
-  }
+  private readonly turnIfDue = (): void => {
+    if (this.state === "due") this.turn();
+  };
 
-  private turn(): void {
-    if (this.isStopped) return;
+  private readonly poll = (): void => {
+    this.isPolling = false;
+    this.turn();
+  };
+
+  /** Reads what is there, writes it and commits it. Not within a command. */
+  turn(): void {
+    if (this.state === "stopped" || this.state === "running") return;
+    this.state = "running";
     const taken = this.read();
+    // A mark may have stopped the journal.
+    if (this.state !== "running") return;
+    this.state = "idle";
     const now = this.nowMs;
     if (taken > 0) this.lastMs = now;
-    if (taken === ENTRIES_PER_TURN) this.schedule(0);
-    else if (now - this.lastMs < AWAKE_MS) this.schedule(1);
-    else if (!this.reader.sleep()) this.schedule(1);
+    if (taken === ENTRIES_PER_TURN || this.trailer !== null) this.wake();
+    else if (!this.isPolling && (now - this.lastMs < AWAKE_MS || !this.reader.sleep())) {
+      this.isPolling = true;
+      this.host.after(1, this.poll);
+    }
   }
 
-  /** Reads what is there, up to the end of a turn. Returns how many entries. */
+  /** Returns how many entries. */
   private read(): number {
-    if (this.file !== null && this.file.lag > FILE_LAG_MAX) return 0;
-    if (!this.reader.isEmpty) this.stamp();
-    const taken = this.merge.take(ENTRIES_PER_TURN);
-    const waiting = this.reader.release();
-    if (waiting !== 0) this.host.ringAll(waiting);
-    this.log.feedAll();
+    const { controlLog } = this.host.context;
+    const taken = this.take(true);
+    // The entries may have been made under a stricter `appendfsync` than this thread knows of.
+    if (controlLog.isBehind()) controlLog.take();
+    this.file?.advance();
+    this.commit();
     return taken;
+  }
+
+  /**
+   * Like `turn`, from within a script of this thread that keeps the event loop from running. It does
+   * I/O only, and stops at a mark.
+   */
+  turnWithinScript(): void {
+    if (this.state === "stopped" || this.state === "running") return;
+    this.take(false);
+    if (this.needsSync) this.file?.syncNow();
+    this.commit();
+    this.wake();
+  }
+
+  private take(runsMarks: boolean): number {
+    const { file, log, merge, reader } = this;
+    const isFileBehind = file !== null && file.lag > FILE_LAG_MAX;
+    if (!reader.isEmpty && runsMarks) this.stamp();
+    const taken = isFileBehind ? 0 : merge.take(ENTRIES_PER_TURN, runsMarks);
+    if (taken > 0) {
+      this.places.push(reader.next);
+      this.offsets.push(log.end);
+    }
+    if (this.trailer !== null) merge.say(this.trailer);
+    this.trailer = null;
+    const waiting = reader.release();
+    if (waiting !== 0) this.host.ringAll(waiting);
+    log.feedAll();
+    return taken;
+  }
+
+  private get needsSync(): boolean {
+    const { config, controlLog } = this.host.context;
+    return config.text("appendfsync") === "always" || controlLog.isBehind();
+  }
+
+  /** Writes before this offset may be acknowledged. */
+  private get safeOffset(): number {
+    const { file, log, needsSync } = this;
+    if (needsSync && this.host.lacksBase()) return -1;
+    if (file === null) return log.unsentFrom;
+    return Math.min(log.unsentFrom, needsSync ? file.syncedOffset : file.offset);
+  }
+
+  /** Moves the commit point as far as the file and the replicas allow. */
+  commit(): void {
+    const { offsets, places } = this;
+    if (places.length === 0) return;
+    const { safeOffset } = this;
+    let place: number | undefined;
+    while (offsets.length > 0 && offsets[0]! <= safeOffset) {
+      offsets.shift();
+      place = places.shift();
+    }
+    const waiting = place === undefined ? 0 : this.reader.commit(place);
+    if (waiting !== 0) this.host.ringAll(waiting);
+  }
+
+  /** Sends replicas a request after what has been changed so far, in the same write if it can. */
+  sayNext(text: Uint8Array): void {
+    this.trailer = text;
+    this.wake();
   }
 
   /** Begins to write what comes from now on behind the first `size` bytes of a file. */
@@ -104,7 +184,11 @@ export class Journal {
         return context.config.text("appendfsync") as SyncPolicy;
       },
       nowMs: () => this.nowMs,
-      synced: this.host.synced,
+      wake: () => this.wake(),
+      advanced: () => {
+        this.host.synced();
+        this.commit();
+      },
       failed,
     });
     this.log.add(this.file);
@@ -132,9 +216,10 @@ export class Journal {
 
   closeFile(): void {
     if (this.file === null) return;
-    this.log.remove(this.file);
-    this.file.close();
+    const { file } = this;
+    this.log.remove(file);
     this.file = null;
+    file.close();
   }
 
   /** Calls `run` once all that was written before is in the log, and nothing that comes later. */
@@ -142,11 +227,12 @@ export class Journal {
     this.merge.whenAt(this.reader.tail, run);
     // The log of a replica has changes that never were in the ring.
     if (this.reader.isEmpty) this.merge.runMarks();
-    else this.schedule(0);
+    else this.wake();
   }
 
   tick(): void {
     this.file?.tick();
+    this.commit();
   }
 
   /** Calls back once all that was changed until now is on the disk, or cannot be. */
@@ -156,7 +242,8 @@ export class Journal {
   }
 
   stop(): void {
-    this.isStopped = true;
+    this.state = "stopped";
     this.closeFile();
+    this.host.ringAll(this.reader.finish());
   }
 }

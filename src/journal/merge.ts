@@ -51,17 +51,21 @@ export class Merge {
 
   /** Does what is to be done here. */
   runMarks(): void {
-    const { marks, ring } = this;
-    while (marks.length > 0 && ((ring.next - marks[0]!.place) | 0) >= 0) marks.shift()!.run();
+    while (this.isAtMark) this.marks.shift()!.run();
   }
 
-  /** Takes up to so many entries. Returns how many. */
-  take(most: number): number {
+  private get isAtMark(): boolean {
+    const { marks, ring } = this;
+    return marks.length > 0 && ((ring.next - marks[0]!.place) | 0) >= 0;
+  }
+
+  /** Takes up to so many entries, and runs the marks between them or stops at one. Returns how many. */
+  take(most: number, runsMarks: boolean): number {
     const { log, ring } = this;
     let taken = 0;
     while (taken < most) {
-      this.runMarks();
-      if (!ring.read()) break;
+      if (runsMarks) this.runMarks();
+      if (this.isAtMark || !ring.read()) break;
       const start =
         this.isWithin || ring.database === this.database ? ring.start : this.selectFirst();
       log.append(ring.source, ring.view, start, ring.end);

@@ -15,12 +15,13 @@ import { atOnce, type FileParts, fileParts } from "./file-parts.ts";
 import { Journal } from "./journal.ts";
 import { JournalWriter } from "./journal-writer.ts";
 import { emptyStore } from "./rdb-file.ts";
-import { requestNames } from "./request-names.ts";
 import { makeRing, RingWriter } from "./ring.ts";
+import { RingCommitPoint } from "./ring-commit-point.ts";
 import { SnapshotFile } from "./snapshot-file.ts";
 
 /** How often a thread looks whether another one has written the log to its end. */
 const POLL_MS = 2;
+const LOG_FAILED = "the append-only file cannot be written";
 const NO_BASE = "the append-only file has no base";
 
 export class FilePersistence implements Persistence {
@@ -110,6 +111,7 @@ export class FilePersistence implements Persistence {
     const buffer = makeRing();
     const journal = new Journal(buffer, this.position?.offset ?? 0, {
       synced: () => this.showSynced(),
+      lacksBase: () => this.appendOnly.owesBase && context.replication.primary === null,
       context,
       soon,
       after,
@@ -205,16 +207,8 @@ export class FilePersistence implements Persistence {
     this.tickLog();
   }
 
-  /** `syncLog` for a client, to whom a synced part is worth nothing without its base. */
-  syncWrites(done: Done): void {
-    if (this.appendOnly.owesBase && this.parts.context.replication.primary === null) {
-      this.tickLog();
-      done(NO_BASE);
-    } else this.syncLog(done);
-  }
-
   attach(ring: SharedArrayBuffer | null, thread: number): void {
-    const { context } = this.parts;
+    const { context, locks, waiting } = this.parts;
     const { commands, store } = context;
     this.ring = ring;
     this.keeper = thread;
@@ -222,9 +216,16 @@ export class FilePersistence implements Persistence {
     if (ring !== null && this.writer?.ring.buffer === ring) {
       this.writer.resume();
     } else if (ring !== null) {
-      const names = requestNames(commands);
-      const host = { wake: () => this.wakeKeeper(), isFull: () => this.flushLater() };
-      this.writer = new JournalWriter(store, new RingWriter(ring, context.thread), names, host);
+      const end = new RingWriter(ring, context.thread);
+      this.writer = new JournalWriter(store, end, commands, {
+        wake: () => this.wakeKeeper(),
+        isFull: () => this.flushLater(),
+        holds: (slot) => locks.holds(store.shardOf(slot)),
+      });
+      context.commitPoint = new RingCommitPoint(end, waiting, {
+        journal: () => (this.journal?.ring === ring ? this.journal : null),
+        ringReader: () => this.parts.ring(thread),
+      });
       if (context.seats?.isDivided) this.writer.across = new AcrossScopes(context);
     }
     store.effects = ring === null ? null : this.writer;
@@ -337,15 +338,15 @@ export class FilePersistence implements Persistence {
   }
 
   /** Nothing changes any more: calls back once what has is on the disk. */
-  private finishLog(done: Done): void {
+  private finishLog(done: () => void): void {
     const { after, afterInFlightWrites, context, ring } = this.parts;
     const { files } = context;
     if (this.ring === null) {
-      done(null);
+      done();
       return;
     }
     const wait = (): void => {
-      if (files.get("flush_asked") === 0) done(null);
+      if (files.get("flush_asked") === 0) done();
       else after(POLL_MS, wait);
     };
     const ask = (): void => {
@@ -396,6 +397,12 @@ export class FilePersistence implements Persistence {
     const failures = files.get("rewrite_failures");
     // Half a dataset must not replace the files.
     const hasData = (): boolean => (gate.reasons & LOADING) === 0 && files.get("emptied") === 0;
+    const refuse = (error: string, warning: string): void => {
+      context.log("warning", warning);
+      settings.freeze(false);
+      if (context.replication.hasBacklog) context.services.replication.unsettle();
+      done(error);
+    };
     settings.freeze(true);
     const end: Done = (error) => {
       if (!context.isFrozen) {
@@ -407,14 +414,14 @@ export class FilePersistence implements Persistence {
         after(POLL_MS, () => end(files.get("rewrite_failures") > failures ? NO_BASE : null));
         return;
       }
-      if (error === null || forces) {
-        this.finishLog(done);
+      if (error !== null && !forces) {
+        refuse(error, "Error trying to save the DB, can't exit.");
         return;
       }
-      context.log("warning", "Error trying to save the DB, can't exit.");
-      settings.freeze(false);
-      if (context.replication.hasBacklog) context.services.replication.unsettle();
-      done(error);
+      this.finishLog(() => {
+        if (files.get("log_failed") === 0 || forces) done(null);
+        else refuse(LOG_FAILED, "Error writing the AOF file, can't exit without SHUTDOWN FORCE.");
+      });
     };
     const save = (position: Position | null): void => {
       if (!isWanted || !context.isFrozen || !hasData()) {

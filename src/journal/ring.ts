@@ -5,8 +5,11 @@
  *
  *   word 0    TAIL: where the next entry begins
  *   word 32   HEAD: up to here everything was read, and is zero again
+ *   word 33   COMMITTED: writes before this place may be acknowledged
+ *   word 34   1 once the journal has ended, after which nothing waits for it
  *   word 64   1 while the reader sleeps, and must be rung
  *   word 65   bit per thread (modulo 32) that waits for room
+ *   word 66   bit per thread (modulo 32) that waits for a commit
  *   word 96   the ring, and behind it room for an entry that begins at its end
  *
  * An entry is one or more pieces: i32 length (17 bits), flags, database (10 bits), never 0; i32
@@ -16,12 +19,17 @@
  * that entries about a key have the order of its changes. That never fails and never waits: what
  * there is no room for yet is kept by the thread, and put into its place later.
  */
+import { assert } from "../base/assert.ts";
 import { copyBytes } from "../base/bytes.ts";
+import type { Waiting as Sleeper } from "../memory/lock.ts";
 
 const TAIL = 0;
 const HEAD = 32;
+const COMMITTED = 33;
+const ENDED = 34;
 const ASLEEP = 64;
 const WANTED = 65;
+const COMMIT_WANTED = 66;
 const RING_AT = 96;
 /** Bytes of a piece. */
 export const PIECE_BYTES: number = 1 << 16;
@@ -43,8 +51,14 @@ export const GROUP: number = 1 << 30;
 const DATABASE_SHIFT = 19;
 const DATABASE_MASK = 0x3ff;
 
+/** Places begin shortly before they wrap, so that every run of some length crosses that point. */
+const FIRST_PLACE: number = 2 ** 31 - 1024;
+
 export function makeRing(units: number = RING_UNITS): SharedArrayBuffer {
-  return new SharedArrayBuffer(RING_AT * 4 + (units + PIECE_UNITS) * 8);
+  const buffer = new SharedArrayBuffer(RING_AT * 4 + (units + PIECE_UNITS) * 8);
+  const words = new Int32Array(buffer);
+  for (const word of [TAIL, HEAD, COMMITTED]) words[word] = FIRST_PLACE;
+  return buffer;
 }
 
 /** What both ends see. */
@@ -79,14 +93,11 @@ type Waiting = { place: number; about: number; slot: number; bytes: Uint8Array }
 
 export class RingWriter extends RingEnd {
   private readonly thread: number;
-  /** What HEAD was when it was last looked at. */
-  private head = 0;
   private readonly waiting: Waiting[] = [];
 
   constructor(buffer: SharedArrayBuffer, thread: number) {
     super(buffer);
     this.thread = thread;
-    this.head = Atomics.load(this.words, HEAD);
   }
 
   get isWaiting(): boolean {
@@ -116,7 +127,7 @@ export class RingWriter extends RingEnd {
     } else {
       this.appendLong(bytes.slice(start, end), about, slot);
     }
-    return this.words[ASLEEP] !== 0 && Atomics.exchange(this.words, ASLEEP, 0) !== 0;
+    return Atomics.load(this.words, ASLEEP) !== 0 && Atomics.exchange(this.words, ASLEEP, 0) !== 0;
   }
 
   private appendLong(bytes: Uint8Array, about: number, slot: number): void {
@@ -134,10 +145,9 @@ export class RingWriter extends RingEnd {
     this.flush();
   }
 
+  /** HEAD is read each time: a copy would be wrong once other threads have made the places wrap. */
   private hasRoom(place: number, units: number): boolean {
-    if (((place + units - this.head) | 0) <= this.units) return true;
-    this.head = Atomics.load(this.words, HEAD);
-    return ((place + units - this.head) | 0) <= this.units;
+    return ((place + units - Atomics.load(this.words, HEAD)) | 0) <= this.units;
   }
 
   private put(
@@ -172,6 +182,35 @@ export class RingWriter extends RingEnd {
   /** Has this thread rung once there is room; it must `flush` once more afterwards. */
   want(): void {
     Atomics.or(this.words, WANTED, 1 << (this.thread & 31));
+  }
+
+  /** Whether the writes before a place that `tail` has given may be acknowledged. */
+  isCommitted(place: number): boolean {
+    return this.hasReached(COMMITTED, place) || Atomics.load(this.words, ENDED) !== 0;
+  }
+
+  /** Whether the reader has taken the entries before a place that `tail` has given. */
+  isRead(place: number): boolean {
+    return this.hasReached(HEAD, place);
+  }
+
+  /** Measured back from TAIL, so that a place stays reached however far the others move on. */
+  private hasReached(word: number, place: number): boolean {
+    const reached = Atomics.load(this.words, word);
+    const tail = Atomics.load(this.words, TAIL);
+    return (tail - place) >>> 0 >= (tail - reached) >>> 0;
+  }
+
+  /** Has this thread rung at the next commit; it must ask `isCommitted` once more afterwards. */
+  wantCommit(): void {
+    Atomics.or(this.words, COMMIT_WANTED, 1 << (this.thread & 31));
+  }
+
+  /** Blocks this thread until the next commit or for `ms`, unless the place is committed. */
+  awaitCommit(place: number, sleeper: Sleeper, ms: number): void {
+    this.wantCommit();
+    const seen = Atomics.load(this.words, COMMITTED);
+    if (!this.isCommitted(place)) sleeper.wait(this.words, COMMITTED, seen, ms);
   }
 }
 
@@ -238,6 +277,29 @@ export class RingReader extends RingEnd {
     this.told = this.place;
     Atomics.store(this.words, HEAD, this.place);
     return Atomics.load(this.words, WANTED) === 0 ? 0 : Atomics.exchange(this.words, WANTED, 0);
+  }
+
+  /** Lets the writes before a place be acknowledged. Returns the threads that wait for a commit. */
+  commit(place: number): number {
+    const committed = Atomics.load(this.words, COMMITTED);
+    if (place === committed) return 0;
+    const isAhead = (place - committed) >>> 0 <= (this.place - committed) >>> 0;
+    assert(isAhead, "the commit point moves back, or past what was read");
+    Atomics.store(this.words, COMMITTED, place);
+    return this.takeWaiting();
+  }
+
+  /** Nothing is read any more. Returns the threads that wait for a commit. */
+  finish(): number {
+    Atomics.store(this.words, ENDED, 1);
+    return this.takeWaiting();
+  }
+
+  private takeWaiting(): number {
+    if (Atomics.load(this.words, COMMIT_WANTED) === 0) return 0;
+    const threads = Atomics.exchange(this.words, COMMIT_WANTED, 0);
+    Atomics.notify(this.words, COMMITTED);
+    return threads;
   }
 
   /** From now on a writer rings. False, and it does not, if there is something to read. */

@@ -20,6 +20,11 @@ export type LogReader = {
   readonly mustHaveAll: boolean;
   /** Takes bytes `start..end`, or the first of them. Returns how many; 0 while it is busy. */
   take(source: Uint8Array, start: number, end: number): number;
+  /**
+   * The first offset that it will give to the kernel without waiting for its peer, but has not yet.
+   * Replies to the writes from there on are held.
+   */
+  unsentFrom?(): number;
   /** What it wanted next was dropped. It is no reader any more. */
   lost(): void;
 };
@@ -65,6 +70,19 @@ export class StreamLog {
     let from = this.end - this.backlogBytes;
     for (const reader of this.readers) if (reader.mustHaveAll) from = Math.min(from, reader.offset);
     return Math.max(from, this.start);
+  }
+
+  /** The least `unsentFrom` of all readers. */
+  get unsentFrom(): number {
+    let from = Number.POSITIVE_INFINITY;
+    for (const reader of this.readers) from = Math.min(from, reader.unsentFrom?.() ?? from);
+    return from;
+  }
+
+  /** The bytes from an offset up to `end` or the end of their piece, whichever comes first. */
+  slice(offset: number, end: number): Uint8Array {
+    const piece = this.pieceAt(offset);
+    return piece.bytes.subarray(offset - piece.offset, Math.min(piece.length, end - piece.offset));
   }
 
   /** Forgets everything and goes on at another offset, of another history. */

@@ -151,8 +151,11 @@ export class StoreContext {
   /** True for a key that another server writes: it is hidden past its time, never removed here. */
   isForeign: ((slot: number, source: Uint8Array, start: number, end: number) => boolean) | null =
     null;
-  /** There are settings that this thread has not taken yet. */
-  isBehind: () => boolean = () => false;
+  /**
+   * Background work has locked a shard while there were settings that this thread had not taken.
+   * Never so for a command, which starts again instead.
+   */
+  hasStaleSettings = false;
   /** Changes of a log are applied, which tell themselves of what expires. */
   isApplying = false;
   /** True for a slot whose keys are still coming from another node: clients do not see them. */
@@ -178,6 +181,8 @@ export class StoreContext {
   readonly ready: ReadyKey[] = [];
   /** Changes that the command under way has made. */
   changes = 0;
+  /** The reply under way confirms a write, and must wait for the journal. */
+  needsCommit = false;
   /** Null while nobody is told of changes. */
   effects: Effects | null = null;
   /** For what is done to a key that no request names. */
@@ -228,7 +233,7 @@ export class StoreContext {
    * may not know of whom it must tell.
    */
   get hidesExpired(): boolean {
-    return this.isHiding || this.isBehind();
+    return this.isHiding || this.hasStaleSettings;
   }
 
   /** While commands of a log are applied nothing is past its time: the log says what goes. */

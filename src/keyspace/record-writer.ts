@@ -111,6 +111,7 @@ export abstract class RecordWriter extends SlotTables {
     const slot = args.slot[i]!;
     const shard = this.store.shardOf(slot);
     if (old === 0 && !this.attach() && !this.addRoots()) return 0;
+    if (old === 0 && heap.isChecked) this.assertAbsent(args, i);
     const p = heap.alloc(shard, units);
     if (p === 0) return 0;
     if (old !== 0) {
@@ -135,6 +136,14 @@ export abstract class RecordWriter extends SlotTables {
     if (expiry > 0) this.store.expiresAt(shard, expiry, this.shardExpires(shard));
     this.addUnits(slot, blockSize(units));
     return p;
+  }
+
+  /** A key that is only hidden must not get a second record. */
+  private assertAbsent(args: Args, i: number): void {
+    const root = this.rootOf(args.slot[i]!);
+    const { table } = this.store;
+    const found = table.find(root, args.hash[i]!, args.viewOf(i), args.start[i]!, args.end[i]!);
+    assert(found === 0, "a key is inserted twice");
   }
 
   /** Header, expiry and key of a record that replaces one of `oldKind`, and the expiry's counts. */

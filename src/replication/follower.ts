@@ -28,6 +28,8 @@ export type FollowerHost = {
   stamp(): void;
   readonly log: () => StreamLog;
   readonly switchover: { readonly isPromoting: boolean; answered(isAccepted: boolean): void };
+  /** The stream goes on where it broke off, in `database` and without a SELECT. */
+  resumed(): void;
   /** The history has another name from here on: that of the primary. */
   renamed(id: string): void;
   /**
@@ -212,6 +214,7 @@ export class Follower implements UpstreamHost {
     } else if (how.kind === "partial") {
       context.log("notice", "Successful partial resynchronization with master.");
       if (how.id !== context.replication.id) this.host.renamed(how.id);
+      this.host.resumed();
       this.goOn(this.lastDatabase);
     }
   }

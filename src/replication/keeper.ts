@@ -28,11 +28,9 @@ import { openScopeStreams } from "./seats/scope-streams.ts";
 import { serveSeats } from "./seats/seat-data.ts";
 import { WholeStream } from "./seats/whole-stream.ts";
 import { FAIL_OVER, Switchover } from "./switchover.ts";
-import { SYNC } from "./syncs.ts";
 import { Waiters } from "./waits.ts";
 
 const SLOW_REPLICA_MS = 500;
-const RETRY_MS = 100;
 
 /** Tells all threads how far the log is. */
 class LogWatcher implements LogReader {
@@ -123,6 +121,7 @@ export class Keeper {
       passesHeartbeats: () => this.primary.givesHeartbeats,
       stamp: () => this.journal?.stamp(),
       log: () => this.openJournal().log,
+      resumed: () => this.openJournal().beginPart(),
       renamed: (id) => this.renameHistory(id),
       emptied: () => {
         this.primary.closeAll();
@@ -147,13 +146,8 @@ export class Keeper {
   }
 
   private answerOthers(): void {
-    const { after, answerer, context, soon } = this.parts;
+    const { answerer, context, soon } = this.parts;
     const { persistence } = this;
-    const sync = (done: () => void): void =>
-      persistence.syncWrites((error) =>
-        error === null ? done() : after(RETRY_MS, () => sync(done)),
-      );
-    answerer.on(SYNC, (_, answer) => sync(() => answer(null)));
     answerer.on(RELOAD_LOG, (_, answer) => persistence.reloadLog(answer));
     answerer.on(SETTLE, (waitMs, answer) => this.settle(waitMs, answer));
     answerer.on(TOKEN, (_, answer) => {

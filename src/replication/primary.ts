@@ -53,7 +53,6 @@ export class Primary {
   /** When the last replica went, 0 while there is one. */
   private aloneSinceMs = 0;
   private heartbeatsUntilMs = 0;
-  private isAsking = false;
 
   constructor(parts: FileParts, host: PrimaryHost) {
     this.parts = parts;
@@ -209,7 +208,9 @@ export class Primary {
   private drained(replica: Replica): void {
     replica.tookMs = this.nowMs;
     replica.transfer?.advance();
-    if (replica.isStreaming) this.journal!.log.feed(replica);
+    if (!replica.isStreaming) return;
+    this.journal!.log.feed(replica);
+    this.journal!.commit();
   }
 
   private synced(replica: Replica): void {
@@ -298,12 +299,7 @@ export class Primary {
 
   /** Every replica is asked how far it is, once for all who want to know. */
   askAll(): void {
-    if (this.isAsking || this.replicas.size === 0) return;
-    this.isAsking = true;
-    this.parts.soon(() => {
-      this.isAsking = false;
-      this.say(GETACK);
-    });
+    if (this.replicas.size > 0 && this.host.streamDatabase() < 0) this.journal?.sayNext(GETACK);
   }
 
   /** A primary's own words; those of our own primary are passed on as they are. */

@@ -85,6 +85,11 @@ export class Replica implements LogReader {
     return last - start;
   }
 
+  unsentFrom(): number {
+    const bytes = this.isStreaming ? this.client.transitBytes : 0;
+    return bytes === 0 ? Number.POSITIVE_INFINITY : this.offset - bytes;
+  }
+
   lost(): void {
     assert(false, "the log has dropped what a replica lacks");
   }

@@ -19,7 +19,6 @@ import type { Topic } from "../server/threads/asks.ts";
 import { HandoverSender, type NewReplica } from "./handover.ts";
 import { FOLLOW, Keeper, RELOAD_LOG, SETTLE, TOKEN } from "./keeper.ts";
 import { FAIL_OVER } from "./switchover.ts";
-import { Syncs } from "./syncs.ts";
 import { countFiles, countReplicas, Waits } from "./waits.ts";
 
 /** The thread that keeps the journal of a server. */
@@ -34,7 +33,6 @@ const WATCH_MS = 1;
 class ThreadReplication implements Replication {
   private readonly parts: ReplicationParts;
   private readonly waits: Waits;
-  private readonly syncs: Syncs;
   private readonly handover: HandoverSender;
   /** Null on all threads but one. */
   private readonly keeper: Keeper | null;
@@ -42,7 +40,6 @@ class ThreadReplication implements Replication {
   constructor(parts: ReplicationParts) {
     const { context, journal } = parts;
     this.parts = parts;
-    this.syncs = new Syncs(journal, parts.soon);
     this.waits = new Waits(context, journal);
     this.handover = new HandoverSender(journal);
     this.keeper = context.thread === KEEPER ? makeKeeper(parts) : null;
@@ -85,14 +82,6 @@ class ThreadReplication implements Replication {
     this.parts.journal.ask(FAIL_OVER, order, done);
   }
 
-  afterSync(run: () => void): void {
-    this.syncs.after(run);
-  }
-
-  releaseSyncs(): void {
-    this.syncs.release();
-  }
-
   token(done: (token: string) => void): void {
     this.parts.journal.ask(TOKEN, null, done);
   }
@@ -127,6 +116,10 @@ class ThreadReplication implements Replication {
 
   levelNow(ofFiles: boolean): { files: number; replicas: number } {
     const { context } = this.parts;
+    const { commitPoint } = context;
+    // A write that is not committed may not be in the log yet, and nobody has confirmed it.
+    if (commitPoint !== null && !commitPoint.isCommitted(commitPoint.tail))
+      return { files: 0, replicas: 0 };
     const end = context.replicationFacts.get("log_end");
     const files = countFiles(context, end);
     return { files, replicas: countReplicas(context, end, ofFiles) };

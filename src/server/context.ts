@@ -27,6 +27,7 @@ import { ClusterMap } from "../topology/cluster-map.ts";
 import type { Router } from "../topology/redirect.ts";
 import { SeatMap } from "../topology/seat-map.ts";
 import type { Topology } from "../topology/slot-map.ts";
+import type { CommitPoint } from "./commit-point.ts";
 import { Gate } from "./dispatch/gate.ts";
 import type { ControlEntry } from "./threads/control-entry.ts";
 import type { ControlLog } from "./threads/control-log.ts";
@@ -92,10 +93,8 @@ export class ThreadContext implements Server {
   stats: Stats;
   commandStats: CommandStats;
   replication: ReplicationView;
-  /** `appendfsync always`: a reply waits until the changes before it are on the disk. */
-  syncsReplies = false;
-  /** `store.changes` when a reply last began such a wait. */
-  answeredChanges = 0;
+  /** Of the journal that this thread has last written to; null if there never was one. */
+  commitPoint: CommitPoint | null = null;
   /** The process is about to end, and its data must stay as it is. */
   isFrozen = false;
   readonly leftOvers: LeftOver[] = [];
@@ -149,7 +148,6 @@ export class ThreadContext implements Server {
     this.gate.isTooOld = () =>
       this.store.clock.unixMs - this.replicationFacts.get("level_at") >
       this.config.number("replica-max-staleness-ms");
-    this.store.isBehind = () => this.controlLog.isBehind();
     this.replication = newReplicationView(parts.facts.runId);
     this.portAtStart = parts.config.port;
     this.allStats = parts.stats;
@@ -175,10 +173,6 @@ export class ThreadContext implements Server {
     run();
     this.reply.proto = proto;
     this.countFor(ownerPort);
-  }
-
-  syncNextReply(): void {
-    this.answeredChanges = -1;
   }
 
   /** The rows that this thread writes. */

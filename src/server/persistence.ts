@@ -3,6 +3,7 @@ import type { PersistenceHost } from "../commands/server/host.ts";
 import type { ReplicationView } from "../commands/server/replication-host.ts";
 import type { Change } from "../config/config.ts";
 import type { Devices } from "../env/world.ts";
+import type { Waiting } from "../memory/lock.ts";
 import type { ThreadContext } from "./context.ts";
 import type { Dispatcher } from "./dispatch/dispatcher.ts";
 import type { DispatchLocks } from "./dispatch/shard-locks.ts";
@@ -21,6 +22,8 @@ export type Persistence = PersistenceHost & {
   attached(): { ring: SharedArrayBuffer | null; thread: number };
   /** This thread has changes for which the ring had no room. */
   readonly isFlushing: boolean;
+  /** On the journal's thread: calls back once the append-only file, if any, is on the disk. */
+  syncLog(done: (error: string | null) => void): void;
   /** The doorbell of this thread rang. */
   rung(): void;
 };
@@ -43,6 +46,7 @@ export type PersistenceParts = Devices & {
   readonly locks: DispatchLocks;
   readonly dispatcher: Dispatcher;
   readonly settings: SharedReasons;
+  readonly waiting: Waiting;
   /** Calls run to their end before the event loop comes again. */
   readonly isBlocking: boolean;
   /** Runs something on this thread once the current turn is over. */

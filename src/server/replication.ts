@@ -39,8 +39,6 @@ const NO_REPLICATION = "ERR there is no replication here";
 /** For a store that neither has replicas nor is one. */
 export const withoutReplication: MakeReplication = () => ({
   attach: () => NO_REPLICATION,
-  afterSync: (run) => run(),
-  releaseSyncs: () => {},
   token: (done) => done(`${NO_ID}:0`),
   watch: () => () => {},
   settle: (_waitMs, done) => done(null),

@@ -155,7 +155,7 @@ class Migration {
       this.send(again);
       return;
     }
-    this.session.server.syncNextReply();
+    this.db.store.needsCommit = true;
     this.answer((reply) => {
       if (this.error === null) reply.ok();
       else reply.error(oneLine(this.error));

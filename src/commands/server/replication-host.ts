@@ -129,10 +129,6 @@ export type ReplicaWait = {
 export type Position = { readonly id: string; readonly offset: number; readonly database: number };
 
 export type ReplicationHost = {
-  /** Runs something once all changes so far are on the disk. */
-  afterSync(run: () => void): void;
-  /** Runs those that wait in `afterSync`, since the journal has ended. */
-  releaseSyncs(): void;
   /** What REPL TOKEN answers. */
   token(done: (token: string) => void): void;
   /** Calls `reached` once the log has come so far that `isReached`; the result ends the watch. */

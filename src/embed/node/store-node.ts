@@ -57,7 +57,6 @@ export class StoreNode {
   private readonly releases: (() => void)[] = [];
   /** Holds the reply of a call while other work uses the thread's. */
   private spare: Reply | null = null;
-  private changes = 0;
   private turnMs = 0;
 
   constructor(handle: NodeHandle, shared: SharedState) {
@@ -149,14 +148,14 @@ export class StoreNode {
   }
 
   /** Runs the tasks of this thread's handles until `isDone`, or until none has come for long. */
-  hurry(isDone: () => boolean): void {
+  hurry(isDone: () => boolean, pause = (): void => block(POLL_MS)): void {
     const { handle } = this;
     this.aside(() => {
       for (let busyMs = systemWaiting.now(); !isDone(); ) {
         handle.attend();
         if (this.turn()) busyMs = systemWaiting.now();
         else if (systemWaiting.now() - busyMs > PATIENCE_MS) return;
-        else if (!isDone()) block(POLL_MS);
+        else if (!isDone()) pause();
       }
     });
   }
@@ -183,20 +182,33 @@ export class StoreNode {
   }
 
   /** Begins something and waits in place for its end. Returns its error, or null. */
-  private finish(begin: (done: Done) => void, isHopeless = (): boolean => false): string | null {
+  private finish(begin: (done: Done) => void): string | null {
     let result: string | null | undefined;
     this.handle.work(() => begin((error) => (result = error)));
-    this.hurry(() => result !== undefined || isHopeless());
+    this.hurry(() => result !== undefined);
     return result === undefined ? "it does not come to an end" : result;
   }
 
-  /** Waits until the append-only file has all changes. Returns the error for a call, or null. */
+  /** Of the first handle: waits until all changes are on the disk. Returns the error, or null. */
   private sync(): string | null {
-    const { context, replication } = this.handle.server;
-    const hasFailed = (): boolean => (context.gate.reasons & LOG_FAILS) !== 0;
-    if (this.finish((done) => replication.afterSync(() => done(null)), hasFailed) === null)
-      return null;
-    return hasFailed() ? NOT_LOGGED : NOT_TAKEN;
+    const { persistence } = this.handle.server;
+    return this.finish((done) => persistence.syncLog(done)) === null ? this.commit() : NOT_LOGGED;
+  }
+
+  /** Waits until all changes so far may be acknowledged. Returns the error for a call, or null. */
+  private commit(): string | null {
+    const { handle } = this;
+    const { commitPoint, gate } = handle.server.context;
+    if (commitPoint === null) return null;
+    const place = commitPoint.tail;
+    let isCommitted = false;
+    const isOver = (): boolean => {
+      handle.work(() => (isCommitted = commitPoint.request(place, false)));
+      return isCommitted || (gate.reasons & LOG_FAILS) !== 0;
+    };
+    this.hurry(isOver, () => commitPoint.block(place, POLL_MS));
+    if (isCommitted) return null;
+    return (gate.reasons & LOG_FAILS) !== 0 ? NOT_LOGGED : NOT_TAKEN;
   }
 
   /**
@@ -205,15 +217,15 @@ export class StoreNode {
   afterCall(): string | null {
     const { context, persistence } = this.handle.server;
     const hasLapsed = context.seats?.takeLapse();
-    if (context.store.changes === this.changes) return null;
-    this.changes = context.store.changes;
+    if (!context.store.needsCommit) return null;
+    context.store.needsCommit = false;
     if (hasLapsed) return LAPSED;
     if (persistence.isFlushing) {
       this.hurry(() => !persistence.isFlushing);
       if (persistence.isFlushing) return NOT_TAKEN;
     }
-    if (context.syncsReplies) return this.sync();
-    if (this.world.clock.monotonicMs() - this.turnMs < TURN_MS) return null;
+    const error = context.config.flag("appendonly") ? this.commit() : null;
+    if (error !== null || this.world.clock.monotonicMs() - this.turnMs < TURN_MS) return error;
     this.aside(() => {
       for (let round = 0; round < TURN_ROUNDS && this.turn(); round++);
     });

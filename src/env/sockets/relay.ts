@@ -7,8 +7,8 @@ import { randomHex } from "../entropy.ts";
 import type { Link, LinkHandler } from "../env.ts";
 
 type ToLink = Uint8Array | "pause" | "resume" | "end" | "destroy";
-/** A number says that so many more bytes have been sent. */
-type FromLink = Uint8Array | number | "end" | "close";
+/** A number says that so many more bytes have been sent; "full", that the rest waits for the peer. */
+type FromLink = Uint8Array | number | "full" | "end" | "close";
 
 /** The link's own end. It reads again once `RelayedLink` has been opened with the name. */
 export function relayFrom(link: Link, destroy: () => void): { name: string; handler: LinkHandler } {
@@ -18,6 +18,12 @@ export function relayFrom(link: Link, destroy: () => void): { name: string; hand
   let isClosed = false;
   let isOpen = true;
   const post = (message: FromLink): void => void (isOpen && channel.postMessage(message));
+  let isWatching = false;
+  const watchSocket = (): void => {
+    isWatching = (link.inTransit?.() ?? 0) > 0;
+    if (isWatching) setImmediate(watchSocket);
+    else if (link.pending() > 0) post("full");
+  };
   link.pause();
   channel.onmessage = (event) => {
     const order = (event as { data: ToLink }).data;
@@ -30,6 +36,7 @@ export function relayFrom(link: Link, destroy: () => void): { name: string; hand
     else {
       written += order.length;
       link.write(order, 0, order.length);
+      if (!isWatching) watchSocket();
     }
   };
   const handler: LinkHandler = {
@@ -54,6 +61,7 @@ export class RelayedLink implements Link {
   handler: LinkHandler | null = null;
   private channel: BroadcastChannel | null;
   private pendingBytes = 0;
+  private isFull = false;
 
   constructor(name: string, remote: string, local: string) {
     this.remote = remote;
@@ -69,9 +77,11 @@ export class RelayedLink implements Link {
   private received(message: FromLink): void {
     if (message === "close") this.destroy();
     else if (message === "end") this.handler?.onEnd();
+    else if (message === "full") this.isFull = true;
     else if (typeof message !== "number") this.handler?.onData(message, message.length);
     else {
       this.pendingBytes -= message;
+      this.isFull = false;
       if (this.pendingBytes === 0) this.handler?.onDrain();
     }
   }
@@ -97,6 +107,10 @@ export class RelayedLink implements Link {
 
   unsent(): number {
     return this.pendingBytes;
+  }
+
+  inTransit(): number {
+    return this.isFull || this.channel === null ? 0 : this.pendingBytes;
   }
 
   pause(): void {

@@ -21,10 +21,12 @@ import {
 const READ_BYTES = 65536;
 const readBuffer = new Uint8Array(new ArrayBuffer(READ_BYTES));
 
-/** Short writes from the start of the buffer that was written from last use these views. */
+/** Short writes from the start of a buffer use views of it that are made once. */
 const CACHED_VIEWS = 256;
-let cachedFrom: ArrayBufferLike | null = null;
-let cachedViews: (Buffer | undefined)[] = [];
+type Views = { from: ArrayBufferLike | null; byLength: (Buffer | undefined)[] };
+/** Of the two buffers that were written from last: a thread's replies, and those that it held. */
+let cached: Views = { from: null, byLength: [] };
+let cachedBefore: Views = { from: null, byLength: [] };
 
 /** A request that completes at once is not kept by the handle and serves for the next one. */
 let spare: WriteRequest = newWriteRequest();
@@ -48,13 +50,18 @@ function view(source: Uint8Array, start: number, end: number): Buffer {
   if (start !== 0 || source.byteOffset !== 0 || length >= CACHED_VIEWS) {
     return Buffer.from(source.buffer, source.byteOffset + start, length);
   }
-  if (source.buffer !== cachedFrom) {
-    cachedFrom = source.buffer;
-    cachedViews = new Array(CACHED_VIEWS);
+  if (source.buffer !== cached.from) {
+    const other = cachedBefore;
+    cachedBefore = cached;
+    cached = other;
+    if (source.buffer !== other.from) {
+      other.from = source.buffer;
+      other.byLength = new Array(CACHED_VIEWS);
+    }
   }
-  const cached = cachedViews[length] ?? Buffer.from(source.buffer, 0, length);
-  cachedViews[length] = cached;
-  return cached;
+  const bytes = cached.byLength[length] ?? Buffer.from(source.buffer, 0, length);
+  cached.byLength[length] = bytes;
+  return bytes;
 }
 
 export class SocketLink implements Link {

@@ -86,12 +86,14 @@ class TlsLink implements Link {
   readonly descriptor: number;
   readonly isSecure: true = true;
   handler: LinkHandler | null = null;
+  private readonly below: Link;
   private readonly socket: TLSSocket;
   private isTrusted = false;
   private isEnding = false;
   private isRelayed = false;
 
   constructor(below: Link, wire: Duplex, role: TlsRole) {
+    this.below = below;
     this.remote = below.remote;
     this.local = below.local;
     this.descriptor = below.descriptor;
@@ -147,6 +149,10 @@ class TlsLink implements Link {
 
   unsent(): number {
     return this.pending();
+  }
+
+  inTransit(): number {
+    return this.below.pending() > 0 || this.socket.destroyed ? 0 : this.pending();
   }
 
   pause(): void {

@@ -127,10 +127,9 @@ export class Eviction {
     return this.removed > 0 ? REMOVED : NOT_NOW;
   }
 
-  /** Only a key's writer evicts it. A thread that is behind may not know who that is. */
+  /** Only a key's writer evicts it. With stale settings a thread knows neither that nor whom to tell. */
   private passesOver(db: Database, p: number, slot: number): boolean {
-    if (this.store.isForeign === null) return false;
-    if (!db.isForeign(p, slot)) return this.store.isBehind();
+    if (!db.isForeign(p, slot)) return this.store.hasStaleSettings;
     this.foreignKeys++;
     return true;
   }

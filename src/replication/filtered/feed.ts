@@ -38,6 +38,8 @@ export class Feed implements LogReader {
   private sieve: Sieve | null = null;
   private whenDrained: (() => void) | null = null;
   private siftedBytes = 0;
+  /** `offset` when nothing was last seen in transit. */
+  private sentOffset = 0;
   heardMs: number;
   private saidMs = 0;
 
@@ -177,7 +179,21 @@ export class Feed implements LogReader {
 
   private nextTurn(): void {
     this.siftedBytes = 0;
-    if (this.state === "streaming") this.journal.log.feed(this);
+    this.sendMore();
+  }
+
+  private sendMore(): void {
+    if (this.state !== "streaming") return;
+    this.journal.log.feed(this);
+    this.journal.commit();
+  }
+
+  /** Frames do not map to offsets of the log, so all that is not confirmed sent counts. */
+  unsentFrom(): number {
+    if (this.state !== "streaming") return Number.POSITIVE_INFINITY;
+    if (this.client.transitBytes > 0) return this.sentOffset;
+    this.sentOffset = this.offset;
+    return this.siftedBytes >= TURN_BYTES ? this.offset : Number.POSITIVE_INFINITY;
   }
 
   lost(): void {
@@ -192,7 +208,7 @@ export class Feed implements LogReader {
   drained(): void {
     if (this.whenDrained !== null) this.parts.soon(this.whenDrained);
     this.whenDrained = null;
-    if (this.state === "streaming") this.journal.log.feed(this);
+    this.sendMore();
   }
 
   tick(): void {

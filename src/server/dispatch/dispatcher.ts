@@ -220,11 +220,9 @@ export class Dispatcher extends LockedCalls {
   ): number {
     const decided = this.admission.decide(session, command, args, reply);
     if (decided !== PASSED) return decided;
-    const { context, monitors, pause } = this;
+    const { context, monitors } = this;
     const { flagBits } = command;
-    // What reads hides keys past their time, during a pause and on a replica, and keeps them.
-    const isKeeping = pause.isOn || context.keepsKeys;
-    context.store.isHiding = isKeeping && (flagBits & FLAG_WRITE) === 0;
+    this.chooseHiding(command);
     const isShown = monitors.isOn && (flagBits & FLAGS_NOT_SHOWN) === 0;
     if (isShown) monitors.prepare(command, args);
     const before = this.commandsRun;
@@ -247,6 +245,13 @@ export class Dispatcher extends LockedCalls {
     return outcome;
   }
 
+  /** During a pause and on a replica, a read hides expired keys and leaves them in place. */
+  private chooseHiding(command: Command): void {
+    const { context } = this;
+    const isKeeping = this.pause.isOn || context.keepsKeys;
+    context.store.isHiding = isKeeping && (command.flagBits & FLAG_WRITE) === 0;
+  }
+
   /** A command of a transaction, below the locks of all. */
   runNested(session: Session, command: Command, args: Args, reply: Reply): void {
     const forbidden = refusalInExec(session, command, args);
@@ -267,6 +272,7 @@ export class Dispatcher extends LockedCalls {
     caller: Caller | null,
   ): void {
     const { monitors, nested } = this;
+    if (this.isWatching) this.chooseHiding(command);
     if (session.tracking !== null) nested.remember(session, command, args);
     const isShown = monitors.isOn && (command.flagBits & FLAGS_NOT_SHOWN) === 0;
     if (isShown) monitors.prepare(command, args);

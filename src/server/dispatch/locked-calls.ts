@@ -125,7 +125,7 @@ export class LockedCalls implements ShardsHost {
     } else if (!tryAcquire(control, line, context.thread)) {
       if (!locks.acquireSlowly(shard)) return this.wait(session, command, reply, shard);
     }
-    if (!alone && (command.flagBits & FLAG_WRITE) !== 0 && context.controlLog.isBehind()) {
+    if (!alone && context.controlLog.isBehind()) {
       locks.releaseOne(shard);
       return AGAIN;
     }
@@ -278,7 +278,7 @@ export class LockedCalls implements ShardsHost {
     const { context, locks } = this;
     const failed = locks.acquire();
     if (failed >= 0) return this.wait(session, command, reply, failed);
-    if ((command.flagBits & FLAG_WRITE) !== 0 && context.controlLog.isBehind()) {
+    if (context.controlLog.isBehind()) {
       locks.release();
       return AGAIN;
     }

@@ -19,6 +19,7 @@ const MUST_END = 16;
 const THREAD_SHIFT = 8;
 const RUN_SHIFT = 16;
 const DESK_EVERY_MS = 20;
+const COMMIT_EVERY_MS = 1;
 
 export function isScriptLate(control: Int32Array): boolean {
   return (Atomics.load(control, H_RUNNING) & IS_LATE) !== 0;
@@ -56,6 +57,8 @@ export type RunningParts = {
   ringAll(): void;
   /** Answers the clients of this thread, most of them with this error. */
   serveOwn(busy: string): void;
+  /** Gives the journal a turn, and sends the replies that have waited for it. */
+  commit(): void;
 };
 
 export class RunningScript implements RunningHost {
@@ -63,6 +66,7 @@ export class RunningScript implements RunningHost {
   private readonly control: Int32Array;
   private beganMs = 0;
   private servedMs = 0;
+  private committedMs = 0;
   private runs = 0;
   private name = "";
   private args: Args | null = null;
@@ -127,9 +131,14 @@ export class RunningScript implements RunningHost {
   mustEnd(): boolean {
     const { context, isBlocking, ringAll } = this.parts;
     const state = Atomics.load(this.control, H_RUNNING);
+    const nowMs = context.store.clock.monotonicMs();
+    if (nowMs - Math.max(this.beganMs, this.committedMs) >= COMMIT_EVERY_MS) {
+      this.parts.commit();
+      this.committedMs = context.store.clock.monotonicMs();
+    }
     if ((state & IS_LATE) !== 0) return this.isKilled();
     const threshold = context.config.number("busy-reply-threshold");
-    const ms = context.store.clock.monotonicMs() - this.beganMs;
+    const ms = nowMs - this.beganMs;
     if (threshold <= 0 || ms < threshold) return false;
     const word = (state & IS_FUNCTION) === 0 ? "SCRIPT" : "FUNCTION";
     context.log(

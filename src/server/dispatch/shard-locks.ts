@@ -248,7 +248,7 @@ export class DispatchLocks implements ShardLocks {
     }
     context.store.enterShard(shard);
     context.store.heap.pool.sync();
-    run();
+    this.runInBackground(run);
     const { work } = context.store.heap;
     if (work.isUsed) work.settle(true);
     if (alone) releaseAlone(control, line);
@@ -261,10 +261,19 @@ export class DispatchLocks implements ShardLocks {
     context.store.enterShard(shard);
     context.store.heap.pool.sync();
     const began = waiting.now();
-    run();
+    this.runInBackground(run);
     context.store.heap.work.settle(true);
     context.stats.max(HOLD_MAX, (waiting.now() - began) * 1000);
     this.releaseOne(shard);
+  }
+
+  /** The version of the settings is judged once, now that the lock is held. */
+  private runInBackground(run: () => void): void {
+    const { controlLog, store } = this.context;
+    const { hasStaleSettings } = store;
+    store.hasStaleSettings = controlLog.isBehind();
+    run();
+    store.hasStaleSettings = hasStaleSettings;
   }
 
   /** Marks all shards of the command under way; see `record`. */

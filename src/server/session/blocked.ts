@@ -44,6 +44,7 @@ type Entry = {
   cancelTimer: () => void;
   failure?: string | null;
   isDismissed?: true;
+  isServed?: true;
 };
 
 function argsOf(words: readonly string[]): Args {
@@ -96,7 +97,7 @@ export class BlockedSessions {
     if (entry.block.forMs > 0) context.stats.add(TIMED, -1);
     context.stats.add(BLOCKED, -1);
     // Another thread may have made the change that its answer reports.
-    context.syncNextReply();
+    if (entry.isServed && entry.block.words !== undefined) context.store.needsCommit = true;
     entry.block.ended?.();
   }
 
@@ -154,6 +155,7 @@ export class BlockedSessions {
     const entry = this.entries.get(session);
     if (entry === undefined) return false;
     entry.cancelTimer();
+    entry.isServed = true;
     this.context.clients.setServed(session.row);
     return true;
   }

@@ -29,7 +29,7 @@ export class BusyDesk {
     const { args, buffer, reply } = this;
     const { input, link } = session;
     const { backlog } = input;
-    if (!session.isBetweenRequests || link.pending() > 0) return;
+    if (!session.isBetweenRequests || session.outputBytes > 0) return;
     if (backlog.length < READ_BYTES) backlog.keep(buffer, 0, link.readNow?.(buffer) ?? 0);
     const { length } = backlog;
     if (length === 0) return;

@@ -4,8 +4,8 @@
  *
  * Its life is one field, `phase`, and why it runs nothing is another, `waitsFor`. Beside that it
  * stops while it has more output than it may hold. It goes on reading meanwhile, so that it sees
- * its client vanish: up to client-query-buffer-limit while it waits for a pause to end or for an
- * event, as in Redis; else it soon stops reading, which slows the client down.
+ * its client vanish, and because a client may send a whole pipeline before it reads: up to
+ * client-query-buffer-limit. Only while it waits for the server does it soon stop reading.
  */
 
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
@@ -63,7 +63,7 @@ export class ClientSession
     super(host.context, link, start);
     const { clientMemory } = host;
     this.host = host;
-    this.output = new SessionOutput(this, link);
+    this.output = new SessionOutput(this, link, host.held);
     this.shown = new SessionRow(this, clientMemory, link);
     this.shown.publishAll();
     this.careChanged();
@@ -116,6 +116,7 @@ export class ClientSession
     this.output.limitReply();
     reply.proto = this.proto;
     server.store.touches = !this.noTouch;
+    server.store.needsCommit = false;
     dispatcher.lastCommand = this.lastCommand;
     const at = host.requests.run(this, chunk, start, end, reply);
     if (this.isSpecial) {
@@ -305,13 +306,13 @@ export class ClientSession
   }
 
   /**
-   * Keeps bytes for later, and stops reading before they are too many: a client that sends faster
-   * than it reads is slowed down, as if its commands took long.
+   * Keeps bytes for later. While the session waits for a lock or a reply, it stops reading before
+   * they are too many, which slows the client down.
    */
   private keep(chunk: Uint8Array, start: number, end: number): void {
     const { backlog } = this.input;
     backlog.keep(chunk, start, end);
-    if (this.isHeldUp) {
+    if (this.isHeldUp || this.output.isPaused) {
       const most = this.host.parserLimits.queryMax;
       if (backlog.length > most) this.overQueryLimit(backlog.bytes, 0, backlog.length);
       return;
@@ -349,7 +350,7 @@ export class ClientSession
     this.server.countFor(this.ownerPort);
     this.host.dispatcher.readClock();
     this.turn(backlog.take(), 0, length);
-    const isWaiting = backlog.length > 0 && !this.isHeldUp;
+    const isWaiting = backlog.length > 0 && !this.isHeldUp && !this.output.isPaused;
     if (!isWaiting && !this.isClosing && this.phase !== "linkGone") this.resumeReading();
   }
 
@@ -384,7 +385,7 @@ export class ClientSession
     this.lastUseMs = this.server.store.clock.unixMs;
     this.shown.publishUse();
     this.streamEvents?.drained();
-    if (!this.output.isPaused) return;
+    if (!this.output.isPaused || this.output.pending > 0) return;
     this.output.isPaused = false;
     this.resume();
   }

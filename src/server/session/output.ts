@@ -2,6 +2,8 @@
  * What a session sends: the replies of a turn in one write, long ones in pieces as they come, and
  * lines that answer nothing. The limits of the client's class hold for all of it: Redis counts what
  * does not fit the client's first buffer, so a reply that is over the limit is not sent at all.
+ *
+ * The reply to a write goes by way of `HeldReplies`, and so does everything that follows it.
  */
 
 import type { OutputLimit } from "../../config/config.ts";
@@ -11,6 +13,7 @@ import { CLASS_PUBSUB, CLASS_REPLICA } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
+import type { HeldReplies, HeldTarget } from "./held-replies.ts";
 import { OutputWatch } from "./output-limit.ts";
 import type { Phase } from "./phase.ts";
 
@@ -36,19 +39,33 @@ export type OutputOwner = {
   destroy(): void;
 };
 
-export class SessionOutput {
+export class SessionOutput implements HeldTarget {
   /** There is more to send than the session may go on with. */
   isPaused = false;
   private readonly owner: OutputOwner;
   private readonly link: Link;
   private readonly watch: OutputWatch = new OutputWatch();
   private lastUnsent = 0;
-  /** Writes that wait for the disk, or behind one that does. */
-  private unsynced = 0;
+  private readonly held: HeldReplies;
+  /** Its entries in `held`, and their bytes. */
+  private heldCount = 0;
+  private heldBytes = 0;
+  /** The session has written since its last reply, so the next one must wait for the journal. */
+  private needsCommit = false;
 
-  constructor(owner: OutputOwner, link: Link) {
+  constructor(owner: OutputOwner, link: Link, held: HeldReplies) {
     this.owner = owner;
     this.link = link;
+    this.held = held;
+  }
+
+  /** Bytes that the kernel does not have yet. */
+  get pending(): number {
+    return this.link.pending() + this.heldBytes;
+  }
+
+  private get isGone(): boolean {
+    return this.isClosed || this.owner.phase === "linkGone";
   }
 
   private get isClosed(): boolean {
@@ -67,7 +84,7 @@ export class SessionOutput {
   limitReply(): void {
     const { hardBytes } = this.limit;
     const isFree = hardBytes === 0 || this.owner.isMuted;
-    const rest = isFree ? REPLY_BYTES_MAX : hardBytes - this.link.pending();
+    const rest = isFree ? REPLY_BYTES_MAX : hardBytes - this.pending;
     this.owner.server.reply.limit = Math.min(Math.max(rest, UNCOUNTED_BYTES), REPLY_BYTES_MAX);
   }
 
@@ -75,9 +92,14 @@ export class SessionOutput {
   flush(): boolean {
     const { link, owner } = this;
     const { server } = owner;
-    const { reply } = server;
+    const { reply, store } = server;
+    if (store.needsCommit) {
+      store.needsCommit = false;
+      const point = server.commitPoint;
+      this.needsCommit = point !== null && !point.isCommitted(point.tail);
+    }
     if (server.seats?.takeLapse()) owner.destroy();
-    if (this.isClosed || owner.phase === "linkGone") {
+    if (this.isGone) {
       reply.discard();
       return this.isClosed;
     }
@@ -90,12 +112,8 @@ export class SessionOutput {
     if (reply.length === 0) return this.isPaused;
     server.stats.add(NET_OUTPUT, reply.length + reply.sharedBytes);
     server.stats.add(WRITES, 1);
-    if (
-      this.unsynced > 0 ||
-      (server.syncsReplies && server.answeredChanges !== server.store.changes)
-    ) {
-      server.answeredChanges = server.store.changes;
-      this.afterSync(this.takePieces(reply));
+    if (this.needsCommit || this.heldCount > 0) {
+      this.holdReply(reply);
     } else if (reply.shared.length > 0) {
       this.takePieces(reply)();
     } else if (link.write(reply.buffer, 0, reply.length)) {
@@ -103,7 +121,7 @@ export class SessionOutput {
     } else {
       reply.renew();
     }
-    const pending = link.pending();
+    const { pending } = this;
     if (pending > 0) this.check(pending);
     if (!this.isClosed) this.limitReply();
     return this.isPaused || this.isClosed;
@@ -117,7 +135,7 @@ export class SessionOutput {
     reply.length = 0;
     reply.sharedBytes = 0;
     return () => {
-      if (this.isClosed || this.owner.phase === "linkGone") {
+      if (this.isGone) {
         for (const piece of shared) piece.done();
         return;
       }
@@ -131,20 +149,49 @@ export class SessionOutput {
     };
   }
 
-  /** The session runs nothing meanwhile, which bounds what waits. */
-  private afterSync(send: () => void): void {
-    this.unsynced++;
-    this.isPaused = true;
-    this.owner.server.services.replication.afterSync(() => {
-      send();
-      if (--this.unsynced === 0 && this.link.pending() === 0) this.owner.onDrain();
-    });
+  private holdReply(reply: Reply): void {
+    const { held, needsCommit } = this;
+    const bytes = reply.length + reply.sharedBytes;
+    this.needsCommit = false;
+    this.countHeld(bytes);
+    if (reply.shared.length > 0) {
+      held.holdCall(this, needsCommit, bytes, this.takePieces(reply));
+      return;
+    }
+    held.hold(this, needsCommit, reply.buffer, 0, bytes);
+    reply.length = 0;
+  }
+
+  private countHeld(bytes: number): void {
+    this.heldCount++;
+    this.heldBytes += bytes;
+  }
+
+  sendHeld(bytes: Uint8Array, length: number): boolean {
+    return this.isGone || this.link.write(bytes, 0, length);
+  }
+
+  released(bytes: number): boolean {
+    this.heldBytes -= bytes;
+    return --this.heldCount === 0 && this.isPaused;
+  }
+
+  goOn(): void {
+    if (this.pending === 0) this.owner.onDrain();
+  }
+
+  abandon(): void {
+    this.owner.destroy();
   }
 
   /** Closes the link behind all output. */
   end(): void {
-    if (this.unsynced === 0) this.link.end();
-    else this.afterSync(() => this.isClosed || this.link.end());
+    if (this.heldCount === 0) {
+      this.link.end();
+      return;
+    }
+    this.countHeld(0);
+    this.held.holdCall(this, false, 0, () => this.isClosed || this.link.end());
   }
 
   /**
@@ -156,12 +203,13 @@ export class SessionOutput {
     const { stats } = owner.server;
     stats.add(NET_OUTPUT, end - start);
     stats.add(WRITES, 1);
-    if (this.unsynced > 0) {
-      this.afterSync(() => this.isClosed || link.write(bytes, start, end));
-      return false;
+    const isHeld = this.heldCount > 0;
+    if (isHeld) {
+      this.countHeld(end - start);
+      this.held.hold(this, false, bytes, start, end);
     }
-    const isFree = link.write(bytes, start, end);
-    const pending = link.pending();
+    const isFree = isHeld || link.write(bytes, start, end);
+    const { pending } = this;
     if (pending > REPLY_BYTES_MAX) this.closeOverLimit();
     else if (pending > 0) this.check(pending);
     return isFree;

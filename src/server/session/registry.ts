@@ -22,6 +22,7 @@ import { BlockedSessions } from "./blocked.ts";
 import { BusyDesk } from "./busy-desk.ts";
 import { ClientMemory } from "./client-memory.ts";
 import { ClientSession } from "./client-session.ts";
+import { HeldReplies } from "./held-replies.ts";
 import type { Monitors } from "./monitors.ts";
 import type { Pause } from "./pause.ts";
 import { acceptsPeer, PROTECTED_MODE_ERROR } from "./protected-mode.ts";
@@ -71,6 +72,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   readonly clientMemory: ClientMemory;
   readonly monitors: Monitors;
   readonly blocked: BlockedSessions;
+  readonly held: HeldReplies;
   readonly pause: Pause;
   private readonly host: RegistryHost;
   /** By id. */
@@ -110,6 +112,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
         else this.closeKilled(client);
       },
     });
+    this.held = new HeldReplies(context, (run) => host.soon(run));
     this.monitors = parts.monitors;
     this.mailboxes = parts.mailboxes;
     this.blocked = new BlockedSessions(context, {
@@ -400,6 +403,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   end(): void {
     if (!this.isInTurn) this.sendPushed();
     for (const session of this.sessions.values()) session.end();
+    if (!this.isInTurn) this.held.commit();
   }
 
   /** Once a minute, so that it fills no log. */

@@ -4,6 +4,7 @@ import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import type { BlockedSessions } from "./blocked.ts";
 import type { ClientMemory } from "./client-memory.ts";
+import type { HeldReplies } from "./held-replies.ts";
 import type { Monitors } from "./monitors.ts";
 import type { RequestRunner } from "./requests.ts";
 
@@ -11,6 +12,7 @@ import type { RequestRunner } from "./requests.ts";
 export type SessionHost<S> = {
   readonly context: ThreadContext;
   readonly dispatcher: Dispatcher;
+  readonly held: HeldReplies;
   readonly requests: RequestRunner;
   readonly parserLimits: ParserLimits;
   readonly clientMemory: ClientMemory;

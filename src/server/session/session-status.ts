@@ -135,7 +135,11 @@ export abstract class SessionStatus extends SessionState {
   }
 
   get outputBytes(): number {
-    return this.link.pending();
+    return this.output.pending;
+  }
+
+  get transitBytes(): number {
+    return this.link.inTransit?.() ?? 0;
   }
 
   subscriptionsChanged(): void {

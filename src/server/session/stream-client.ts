@@ -8,6 +8,8 @@ export type StreamClient = {
   readonly remote: string;
   /** Bytes that the link has not sent yet. */
   readonly outputBytes: number;
+  /** See `Link.inTransit`. */
+  readonly transitBytes: number;
   /** `bytes` stay as they are for ever. */
   stream(bytes: Uint8Array, start: number, end: number): void;
   /** `kind` is its class in CLIENT LIST: a replica, unless said. */

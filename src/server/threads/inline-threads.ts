@@ -39,6 +39,7 @@ export const withoutDisk: MakePersistence = ({ soon }) => ({
   attach: () => {},
   attached: () => ({ ring: null, thread: 0 }),
   isFlushing: false,
+  syncLog: (done) => done(null),
   rung: () => {},
   prepareEnd: ({ forces, saves }, done) =>
     soon(() => done(saves === "save" && !forces ? NO_DISK : null)),

@@ -95,6 +95,7 @@ export class ServerThread {
       isBlocking: host.isBlocking === true,
       ringAll: () => this.ringOthers(),
       serveOwn: (busy) => this.serveWhileBusy(busy),
+      commit: () => this.commitWithinScript(),
     });
     this.dispatcher = this.openDispatcher(parts, { monitors, pause, running, scripts });
     const { dispatcher } = this;
@@ -123,7 +124,7 @@ export class ServerThread {
       channels,
       host,
     });
-    const persistenceParts = this.persistenceParts();
+    const persistenceParts = this.persistenceParts(waiting);
     this.persistence = parts.makePersistence(persistenceParts);
     this.settings.persistence = this.persistence;
     this.replication = parts.makeReplication({
@@ -181,7 +182,7 @@ export class ServerThread {
     });
   }
 
-  private persistenceParts(): PersistenceParts {
+  private persistenceParts(waiting: ThreadParts["waiting"]): PersistenceParts {
     const { context, dispatcher, host, registry, settings } = this;
     const { disk, lockedDisk, network } = host.devices;
     return {
@@ -192,6 +193,7 @@ export class ServerThread {
       locks: dispatcher.locks,
       dispatcher,
       settings,
+      waiting,
       isBlocking: host.isBlocking === true,
       soon: (run) => host.soon(run),
       after: (ms, run) => void host.after(ms, run),
@@ -277,6 +279,17 @@ export class ServerThread {
     });
   }
 
+  /** Neither the journal nor the replies that wait for it stand still for a script. */
+  private commitWithinScript(): void {
+    const { context, registry } = this;
+    const { commitPoint } = context;
+    if (commitPoint === null) return;
+    context.keepingRows(() => {
+      commitPoint.request(commitPoint.tail, true);
+      registry.held.release();
+    });
+  }
+
   private ringOthers(): void {
     const { thread, threads } = this.context;
     for (let other = 0; other < threads; other++) if (other !== thread) this.host.ring(other);
@@ -349,6 +362,7 @@ export class ServerThread {
     if (controlLog.isBehind()) controlLog.take();
     this.settings.lookAtScript();
     this.persistence.rung();
+    this.registry.held.rung();
     this.registry.resumeParked();
     this.takeMail();
     this.registry.clientMemory.evict();
@@ -379,6 +393,7 @@ export class ServerThread {
     registry.pause.endIfOver();
     this.takeMail();
     registry.lookAtAll();
+    registry.held.tick();
     this.context.services.tracking.trim();
     registry.clientMemory.evict();
     store.blockCopy.tick();

@@ -186,11 +186,6 @@ export class ThreadSettings implements SettingsHost {
     const { clientMemory, parserLimits } = registry;
     parserLimits.bulkMax = config.bulkMax;
     parserLimits.queryMax = Math.min(config.queryBufferMax, QUERY_BYTES_MAX);
-    const hasSynced = context.syncsReplies;
-    context.syncsReplies = config.flag("appendonly") && config.text("appendfsync") === "always";
-    // The handle that kept an embedded store's journal has synced it and closed.
-    if (hasSynced && !context.syncsReplies && context.store.effects === null)
-      context.services.replication.releaseSyncs();
     store.clientBulkMax = config.bulkMax;
     readThresholds(config, store.thresholds);
     const { channels } = this.parts;

@@ -1,0 +1,50 @@
+/** One thread's view of how far the journal has committed, and its way to ask for more. */
+import type { Waiting } from "../memory/lock.ts";
+import type { CommitPoint } from "../server/commit-point.ts";
+import type { Journal } from "./journal.ts";
+import type { RingWriter } from "./ring.ts";
+
+export type CommitHost = {
+  /** The journal of the ring, if this thread keeps it. */
+  journal(): Journal | null;
+  /** Wakes the thread that does. */
+  ringReader(): void;
+};
+
+export class RingCommitPoint implements CommitPoint {
+  private readonly ring: RingWriter;
+  private readonly waiting: Waiting;
+  private readonly host: CommitHost;
+
+  constructor(ring: RingWriter, waiting: Waiting, host: CommitHost) {
+    this.ring = ring;
+    this.waiting = waiting;
+    this.host = host;
+  }
+
+  get tail(): number {
+    return this.ring.tail;
+  }
+
+  isCommitted(place: number): boolean {
+    return this.ring.isCommitted(place);
+  }
+
+  request(place: number, isWithinScript: boolean): boolean {
+    const { host, ring } = this;
+    if (ring.isCommitted(place)) return true;
+    // Entries that found no room hold up all later ones.
+    if (ring.isWaiting) ring.flush();
+    const journal = host.journal();
+    if (isWithinScript) journal?.turnWithinScript();
+    else journal?.turn();
+    if (ring.isCommitted(place)) return true;
+    ring.wantCommit();
+    if (journal === null && !ring.isRead(place)) host.ringReader();
+    return ring.isCommitted(place);
+  }
+
+  block(place: number, ms: number): void {
+    this.ring.awaitCommit(place, this.waiting, ms);
+  }
+}
