@@ -94,6 +94,6 @@ test("an embedded call returns once the file has its write", needsOurs(), async 
   assert.equal(signal, "SIGKILL");
   const store = open(options);
   assert.equal(store.get("n"), "100");
-  store.close();
+  await store.close();
   removeFolder(dir);
 });
