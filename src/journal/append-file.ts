@@ -3,8 +3,8 @@
  * and goes on in another file when the log is rewritten.
  *
  * Writes block until the kernel has the bytes, as in Redis. A sync runs in the background, one at a
- * time, and writes go on beside it. Where writing fails, the log keeps what is missing, and a second
- * later the file is cut back to what is known to be good and written on.
+ * time, and writes go on beside it. Where writing fails, the log keeps what is missing, and a
+ * second later the file is cut back to what is known to be good and written on.
  *
  * `take` and `syncNow` do I/O and nothing else, so they may run within a script. Everything that
  * calls back happens in `advance`.

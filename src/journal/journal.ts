@@ -3,10 +3,10 @@
  * the log into the append-only file.
  *
  * It works in turns, and each ends with a commit: the place in the ring up to which writes may be
- * acknowledged, because the file and the replicas' sockets have them (with `appendfsync always`, the
- * disk). A thread that holds replies asks for a turn. For changes that nobody waits for, the journal
- * polls once a millisecond while there was something to read a moment ago; after that it sleeps
- * until a writer wakes it.
+ * acknowledged, because the file and the replicas' sockets have them (with `appendfsync always`,
+ * the disk). A thread that holds replies asks for a turn. For changes that nobody waits for, the
+ * journal polls once a millisecond while there was something to read a moment ago; after that it
+ * sleeps until a writer wakes it.
  */
 import type { Disk, Done } from "../env/disk.ts";
 import type { ThreadContext } from "../server/context.ts";

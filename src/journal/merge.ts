@@ -59,7 +59,7 @@ export class Merge {
     return marks.length > 0 && ((ring.next - marks[0]!.place) | 0) >= 0;
   }
 
-  /** Takes up to so many entries, and runs the marks between them or stops at one. Returns how many. */
+  /** Takes up to so many entries, and returns how many. It runs marks, or stops at the first. */
   take(most: number, runsMarks: boolean): number {
     const { log, ring } = this;
     let taken = 0;

@@ -7,7 +7,7 @@ import { randomHex } from "../entropy.ts";
 import type { Link, LinkHandler } from "../env.ts";
 
 type ToLink = Uint8Array | "pause" | "resume" | "end" | "destroy";
-/** A number says that so many more bytes have been sent; "full", that the rest waits for the peer. */
+/** A number: so many more bytes have been sent. "full": the rest waits for the peer. */
 type FromLink = Uint8Array | number | "full" | "end" | "close";
 
 /** The link's own end. It reads again once `RelayedLink` has been opened with the name. */

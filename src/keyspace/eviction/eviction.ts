@@ -127,7 +127,7 @@ export class Eviction {
     return this.removed > 0 ? REMOVED : NOT_NOW;
   }
 
-  /** Only a key's writer evicts it. With stale settings a thread knows neither that nor whom to tell. */
+  /** Only a key's writer evicts it. A thread with stale settings may not know who that is. */
   private passesOver(db: Database, p: number, slot: number): boolean {
     if (!db.isForeign(p, slot)) return this.store.hasStaleSettings;
     this.foreignKeys++;

@@ -89,14 +89,7 @@ export class ServerThread {
     const pause = new Pause({ nowMs: () => clock.monotonicMs(), ended: () => this.pauseEnded() });
     const tables = new SideTables(context.store, context.threads, waiting, counters);
     const scripts = parts.makeScripts({ context, tables });
-    const running = new RunningScript({
-      context,
-      tables,
-      isBlocking: host.isBlocking === true,
-      ringAll: () => this.ringOthers(),
-      serveOwn: (busy) => this.serveWhileBusy(busy),
-      commit: () => this.commitWithinScript(),
-    });
+    const running = this.openRunningScript(tables);
     this.dispatcher = this.openDispatcher(parts, { monitors, pause, running, scripts });
     const { dispatcher } = this;
     const { locks, memory } = dispatcher;
@@ -152,6 +145,17 @@ export class ServerThread {
       waiting,
       counters,
       ring: (other) => this.ring(other),
+    });
+  }
+
+  private openRunningScript(tables: SideTables): RunningScript {
+    return new RunningScript({
+      context: this.context,
+      tables,
+      isBlocking: this.host.isBlocking === true,
+      ringAll: () => this.ringOthers(),
+      serveOwn: (busy) => this.serveWhileBusy(busy),
+      commit: () => this.commitWithinScript(),
     });
   }
 
