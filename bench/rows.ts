@@ -3,6 +3,7 @@
 import type { Row } from "./row.ts";
 import { cluster } from "./rows/cluster.ts";
 import { commands, sizes } from "./rows/commands.ts";
+import { commit } from "./rows/commit.ts";
 import { cpu } from "./rows/cpu.ts";
 import { embedded } from "./rows/embedded.ts";
 import { eviction } from "./rows/eviction.ts";
@@ -33,6 +34,7 @@ export const ROWS: readonly Row[] = [
   eviction,
   embedded,
   journal,
+  commit,
   snapshot,
   cluster,
 ];

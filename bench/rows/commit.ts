@@ -1,0 +1,119 @@
+/** Row `commit`: what it costs that a reply waits for the file and the replicas. */
+import { Control, info } from "../control.ts";
+import type { Options, Subject } from "../options.ts";
+import { runRedisBenchmark } from "../redis-benchmark.ts";
+import { progress, type Row } from "../row.ts";
+import { planServer, type RunningServer, withServers } from "../server.ts";
+import { alternate, pairedRatio, summarize } from "../stats.ts";
+import { formatRatio, formatSummary } from "../table.ts";
+import { until } from "./bystander.ts";
+
+const CLIENTS = 50;
+/** About what a server does in a second, without a pipeline. */
+const SETS_PER_SECOND = 60_000;
+const WAITS_PER_SECOND = 4000;
+
+type Measure = (server: RunningServer, options: Options) => Promise<number>;
+type Case = {
+  readonly name: string;
+  readonly directives: string;
+  readonly hasReplica: boolean;
+  readonly measure: Measure;
+};
+
+function setsPerSecond(pipeline: number): Measure {
+  return async ({ port }, { keys, seconds }) => {
+    const result = await runRedisBenchmark({
+      port,
+      pipeline,
+      command: "SET",
+      requests: Math.round(seconds * SETS_PER_SECOND * Math.sqrt(pipeline)),
+      connections: CLIENTS,
+      keys: keys[0]!,
+      valueBytes: 16,
+      cluster: false,
+      threads: 0,
+      cores: undefined,
+    });
+    return result.perSecond;
+  };
+}
+
+const medianWaitUsec: Measure = async ({ port }, { seconds }) => {
+  const client = await Control.connect(port);
+  const times: number[] = [];
+  while (times.length < seconds * WAITS_PER_SECOND) {
+    const began = performance.now();
+    await Promise.all([client.call("INCR", "n"), client.call("WAIT", "1", "0")]);
+    times.push(1000 * (performance.now() - began));
+  }
+  client.close();
+  return summarize(times).median;
+};
+
+const COMMON = "--auto-aof-rewrite-percentage 0 --repl-diskless-sync-delay 0";
+const NO_FILE = "--appendonly no";
+const EVERYSEC = "--appendonly yes --appendfsync everysec";
+const ALWAYS = "--appendonly yes --appendfsync always";
+
+const CASES: readonly Case[] = [
+  ...[1, 16].flatMap((pipeline) => {
+    const measure = setsPerSecond(pipeline);
+    const name = (setup: string): string => `SET/s, ${setup}, pipeline ${pipeline}`;
+    return [
+      { name: name("one replica"), directives: NO_FILE, hasReplica: true, measure },
+      { name: name("everysec"), directives: EVERYSEC, hasReplica: false, measure },
+      { name: name("always"), directives: ALWAYS, hasReplica: false, measure },
+    ];
+  }),
+  { name: "INCR + WAIT 1, us", directives: NO_FILE, hasReplica: true, measure: medianWaitUsec },
+];
+
+async function link(replica: RunningServer, primary: RunningServer): Promise<void> {
+  const control = await Control.connect(replica.port);
+  await control.call("REPLICAOF", "127.0.0.1", String(primary.port));
+  await until(
+    "the replica is linked",
+    async () => (await info(control, "replication")).get("master_link_status") === "up",
+  );
+  control.close();
+}
+
+async function compare(one: Case, options: Options, threads: number): Promise<string[]> {
+  const directives = `${one.directives} ${COMMON}`;
+  const primaries: Subject[] = [options.subject, "redis-server"];
+  const plans = [...primaries, ...(one.hasReplica ? primaries : [])].map((kind) => ({
+    ...planServer(options, kind, threads, undefined),
+    extra: () => directives.split(" "),
+  }));
+  progress(`${one.name}, threads ${threads}`);
+  const figures = await withServers(plans, async (servers) => {
+    for (const [i, replica] of servers.slice(2).entries()) await link(replica, servers[i]!);
+    const ours = (): Promise<number> => one.measure(servers[0]!, options);
+    const theirs = (): Promise<number> => one.measure(servers[1]!, options);
+    // One pair to warm up.
+    await alternate(1, ours, theirs);
+    const { first, second } = await alternate(options.pairs, ours, theirs);
+    return [first, second] as const;
+  });
+  const summaries = figures.map((all) => formatSummary(summarize(all)));
+  return [one.name, String(threads), ...summaries, formatRatio(pairedRatio(...figures))];
+}
+
+export const commit: Row = {
+  name: "commit",
+  summary: "SET throughput and WAIT with a replica or an append-only file",
+  defaults: { threads: [1, 2], seconds: 1 },
+  async run(options) {
+    const rows: string[][] = [];
+    for (const threads of options.threads) {
+      for (const one of CASES) rows.push(await compare(one, options, threads));
+    }
+    return {
+      title: `commit: ${CLIENTS} clients, one for WAIT`,
+      columns: ["figure", "threads", options.subject, "redis-server", "ratio"],
+      rows,
+      notes: ["A replica is of its primary's kind, and shares the cores with it."],
+    };
+  },
+};
