@@ -100,6 +100,17 @@ for (const thread of [0, 1]) {
     assert.equal(primary.ask("GET", "k"), "v");
   });
 
+  test(`thread ${thread}: with always, a reply follows its sync without waiting for a tick`, () => {
+    const { primary, stage } = linked({ ...LOGGED, appendfsync: "always" });
+    const client = primary.open(thread);
+    for (let n = 1; n <= 100; n++) {
+      client.send(requests("INCR n"));
+      // A sync of the simulated disk takes up to 3 ms.
+      stage.time.run(4);
+      assert.equal(client.values.length, n);
+    }
+  });
+
   test(`thread ${thread}: WAIT does not count a replica that lacks the write before it`, () => {
     const { primary, replica, stage } = linked();
     replica.pause();

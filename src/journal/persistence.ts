@@ -117,9 +117,7 @@ export class FilePersistence implements Persistence {
       after,
       ringAll: (mask) => {
         for (let thread = 0; thread < context.threads; thread++) {
-          if ((mask & (1 << (thread & 31))) === 0) continue;
-          if (thread === context.thread) soon(() => this.rung());
-          else ring(thread);
+          if ((mask & (1 << (thread & 31))) !== 0) ring(thread);
         }
       },
       failed: (error) => this.appendOnly.failed(error),

@@ -53,7 +53,7 @@ export type PersistenceParts = Devices & {
   soon(run: () => void): void;
   /** Like `soon`, after so many milliseconds. */
   after(ms: number, run: () => void): void;
-  /** Makes another thread call `rung`. */
+  /** Makes a thread call `rung`; this one, once the current turn is over. */
   ring(thread: number): void;
   /** Lets sessions that wait for room in the journal try again. */
   resume(): void;

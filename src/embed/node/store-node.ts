@@ -217,7 +217,7 @@ export class StoreNode {
   afterCall(): string | null {
     const { context, persistence } = this.handle.server;
     const hasLapsed = context.seats?.takeLapse();
-    if (!context.store.needsCommit) return null;
+    if (!context.store.needsCommit) return this.afterRead();
     context.store.needsCommit = false;
     if (hasLapsed) return LAPSED;
     if (persistence.isFlushing) {
@@ -230,6 +230,15 @@ export class StoreNode {
       for (let round = 0; round < TURN_ROUNDS && this.turn(); round++);
     });
     this.turnMs = this.world.clock.monotonicMs();
+    return null;
+  }
+
+  /** The writes of other threads wait for the first handle's, which may do nothing but read. */
+  private afterRead(): null {
+    const { handle } = this;
+    const point = handle.server.context.commitPoint;
+    if (handle.row === 0 && point !== null && !point.isCommitted(point.tail))
+      this.aside(() => void this.turn());
     return null;
   }
 

@@ -201,7 +201,7 @@ export class ServerThread {
       isBlocking: host.isBlocking === true,
       soon: (run) => host.soon(run),
       after: (ms, run) => void host.after(ms, run),
-      ring: (thread) => host.ring(thread),
+      ring: (thread) => this.ring(thread),
       resume: () => registry.resumeParked(),
     };
   }
