@@ -236,9 +236,9 @@ export class StoreNode {
   /** The writes of other threads wait for the first handle's, which may do nothing but read. */
   private afterRead(): null {
     const { handle } = this;
-    const point = handle.server.context.commitPoint;
-    if (handle.row === 0 && point !== null && !point.isCommitted(point.tail))
-      this.aside(() => void this.turn());
+    const { commitPoint: point, config } = handle.server.context;
+    if (handle.row !== 0 || point === null || point.isCommitted(point.tail)) return null;
+    if (config.flag("appendonly")) this.aside(() => void this.turn());
     return null;
   }
 
