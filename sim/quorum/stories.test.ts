@@ -10,6 +10,7 @@
  *   tick 500            milliseconds pass
  *   cut a bc            nothing passes from a to b and c, until "mend"
  *   damage a file       flips a bit in it
+ *   find a text         the names of the files that contain it
  *   equal abc           these have the same data
  *   start, kill, stop, sleep, wake, fill (the disk), clear: each with members
  */
@@ -42,6 +43,10 @@ class Story {
     const [verb = "", whom = "", ...words] = line.split(" ");
     if (/[<>?]$/.test(verb)) return this.call(verb, line.slice(verb.length + 1));
     const boxes = group.boxes.filter(({ host }) => whom.includes(host));
+    if (verb === "find") {
+      const files = [...boxes[0]!.disk.files];
+      return files.flatMap(([name, { bytes }]) => (bytes.includes(words[0]!) ? [name] : [])).join();
+    }
     if (verb === "tick") group.scheduler.run(Number(whom));
     else if (verb === "mend") group.mendNetwork();
     else if (verb === "equal") {

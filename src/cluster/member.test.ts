@@ -11,7 +11,8 @@ function stage() {
   const queue: (() => void)[] = [];
   const idle = new Proxy({}, { get: () => () => 0 });
   const threads: Partial<MemberParts["threads"]> = {
-    publish: ({ kind }) => kind.endsWith("pause") && happened.push(kind),
+    publish: (entry) =>
+      entry.kind === "failover-pause" && happened.push(entry.endMs > 0 ? "pause" : "unpause"),
     run: (job, done) =>
       queue.push(() => {
         if (job.kind === "rows" && job.rows.length > 0) happened.push("rows");

@@ -8,7 +8,7 @@ import type { Clock, Link, LinkHandler, RandomSource } from "../env/env.ts";
 import { saveFile } from "../env/save-file.ts";
 import { SLOTS } from "../limits.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
-import { FOLLOW } from "../replication/keeper.ts";
+import { FOLLOW, RESTORED } from "../replication/keeper.ts";
 import { OFFSET } from "../replication/waits.ts";
 import type { ClusterPlace, ClusterPort, Spread } from "../server/threads/cluster-port.ts";
 import { clientPort } from "../topology/cluster-map.ts";
@@ -55,6 +55,9 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   /** By the monotonic clock: until then nobody can have taken the place of this primary. */
   private leaseMs = 0;
   private pauses = 0;
+  private restored: "loading" | "unranked" | "ready" = "loading";
+  /** Changes of role that the journal's thread has not made yet. */
+  private roleChanges = 0;
 
   constructor(parts: MemberParts) {
     this.parts = parts;
@@ -65,6 +68,9 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.rows = new SlotRows(this.view, parts.threads);
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
+    parts.threads.ask(RESTORED, null, (isRanked) => {
+      this.restored = isRanked ? "ready" : "unranked";
+    });
     const { primary } = this.view.myself;
     this.migrations = new Migrations(this.state, parts);
     if (primary !== null) this.follow(primary);
@@ -126,8 +132,19 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.parts.log(level, text);
   }
 
+  dataState(): "loading" | "unranked" | "ready" {
+    const isChanging = this.roleChanges > 0 || this.parts.facts.get("is_replacing") !== 0;
+    return isChanging ? "loading" : this.restored;
+  }
+
+  recovered(): void {
+    this.parts.facts.set("may_serve_syncs", 1);
+  }
+
   replicationOffset(): number {
-    return this.parts.facts.get("log_end");
+    const { facts } = this.parts;
+    const isOfPrimary = this.roleChanges === 0 && facts.get("has_primary_data") !== 0;
+    return this.view.myself.isPrimary || isOfPrimary ? facts.get("log_end") : 0;
   }
 
   primarySilenceMs(): number {
@@ -155,7 +172,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
             host: primary.ip,
             port: clientPort(primary, this.parts.config.flag("tls-replication")),
           };
-    this.parts.threads.ask(FOLLOW, place, () => {});
+    this.roleChanges++;
+    this.parts.threads.ask(FOLLOW, place, () => this.roleChanges--);
     if (primary === null) this.migrations?.promoted();
   }
 
@@ -191,7 +209,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const { threads } = this.parts;
     const nowMs = this.clock.monotonicMs();
     this.pauses++;
-    threads.publish({ kind: "pause", nowMs, endMs: nowMs + forMs, isAll: false });
+    threads.publish({ kind: "failover-pause", endMs: nowMs + forMs });
     // What was changed before is in the log then.
     threads.run({ kind: "visit" }, () => threads.ask(OFFSET, null, paused));
   }
@@ -204,7 +222,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const { threads, timers } = this.parts;
     const { pauses } = this;
     const resume = (): void => {
-      if (this.pauses === pauses) threads.publish({ kind: "unpause" });
+      if (this.pauses === pauses) threads.publish({ kind: "failover-pause", endMs: 0 });
     };
     timers.after(0, () => this.rows.whenInForce(resume));
   }

@@ -14,6 +14,7 @@ import {
   fsync,
   fsyncSync,
   ftruncateSync,
+  linkSync,
   mkdirSync,
   openSync,
   read,
@@ -74,6 +75,8 @@ export type Disk = {
   sizeOf(path: string): number;
   /** As `rename`, at once, and only as durable as the system makes it. */
   move(from: string, to: string): string | null;
+  /** Gives a file a second name, which must be free. */
+  link(from: string, to: string): string | null;
   /** It may be missing. */
   remove(path: string): string | null;
   /** Names in a folder; none if there is no such folder. */
@@ -242,6 +245,7 @@ function systemDisk(calls: Calls): Disk {
     },
     sizeOf: (path) => statSync(toPath(path), { throwIfNoEntry: false })?.size ?? 0,
     move: (from, to) => errorOf(() => renameSync(toPath(from), toPath(to))),
+    link: (from, to) => errorOf(() => linkSync(toPath(from), toPath(to))),
     remove(path) {
       try {
         unlinkSync(toPath(path));

@@ -45,6 +45,11 @@ export class MemoryDisk {
       },
       sizeOf: (path) => this.files.get(path)?.size ?? 0,
       move: (from, to) => this.move(from, to),
+      link: (from, to) => {
+        const file = this.files.get(from);
+        if (file !== undefined) this.files.set(to, file);
+        return file === undefined ? MISSING.error : null;
+      },
       remove: (path) => {
         this.files.delete(path);
         return null;

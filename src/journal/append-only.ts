@@ -8,6 +8,8 @@
 
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
+import { writeFact } from "../rdb/file.ts";
+import type { RdbWriter } from "../rdb/writer.ts";
 import { LOG_FAILS } from "../server/dispatch/gate.ts";
 import { LogApplier } from "./apply.ts";
 import { ApplySession } from "./apply-session.ts";
@@ -17,6 +19,7 @@ import type { Journal } from "./journal.ts";
 import { LogFiles } from "./log-files.ts";
 import { LogTaker } from "./log-taker.ts";
 import type { LogPart } from "./manifest.ts";
+import { NOTES_FACT, NoteReader } from "./position-notes.ts";
 import { saveSnapshot } from "./save-job.ts";
 import { positionOfNote } from "./saved-position.ts";
 import { REPLACED } from "./snapshot.ts";
@@ -39,6 +42,7 @@ export class AppendOnly {
   owesBase = false;
   /** Where the server ended that wrote the loaded log, if it said so. */
   position: Position | null = null;
+  readonly notes: NoteReader = new NoteReader();
   /** How often the log was stopped, which ends a rewrite that is under way. */
   private stops = 0;
   private triedAt = 0;
@@ -89,22 +93,30 @@ export class AppendOnly {
       done(`${name} cannot be opened: ${opened.error}`);
       return;
     }
+    const { notes } = this;
     const applier = new LogApplier({
+      noted: (line, end) => notes.readLine(line, end),
       dispatcher,
       session: new ApplySession(context, dispatcher),
       mayDiffer: () => true,
       failed: (command, error, offset) =>
         log("warning", `${name}: ${command} at offset ${offset} has failed: ${error}`),
     });
-    const taker = new LogTaker({ rdb: this.snapshot.makeTaker(locked), applier, soon });
+    const taker = new LogTaker({
+      rdb: this.snapshot.makeTaker(locked, notes),
+      applier,
+      notes,
+      soon,
+    });
     new FileFeed(opened.file, taker, (problem) => {
       this.lastBytes = taker.good;
       this.position = positionOfNote(applier.lastNote);
-      const { isTorn } = taker;
+      const { good, isTorn } = taker;
+      notes.endFile(applier.applied);
       applier.release();
       if (problem !== null) {
         const kind = applier.isGarbled ? " (Bad file format reading the append only file)" : "";
-        done(`${name}: ${problem}, at offset ${taker.good}${kind}`);
+        done(`${name}: ${problem}, at offset ${good}${kind}`);
       } else if (!isTorn) {
         done(null);
       } else if (isLast && config.flag("aof-load-truncated")) {
@@ -113,7 +125,7 @@ export class AppendOnly {
         done(null);
       } else {
         done(
-          `${name}: it ends within a command, at offset ${taker.good} ` +
+          `${name}: it ends within a command, at offset ${good} ` +
             "(Unexpected end of file reading the append only file)",
         );
       }
@@ -232,13 +244,21 @@ export class AppendOnly {
       else end(problem);
     };
     let hasBegun = false;
+    let notes: string | undefined;
     const begun = (): void => {
       hasBegun = true;
-      journal.mark(() => (stopped() ? half(null) : this.turnOver(journal, part, () => half(null))));
+      journal.mark(() => {
+        notes = journal.notes?.text;
+        if (stopped()) half(null);
+        else this.turnOver(journal, part, () => half(null));
+      });
+    };
+    const ended = (to: RdbWriter): void => {
+      if (notes !== undefined) writeFact(to, NOTES_FACT, notes);
     };
     const saved: Done = (error) => (hasBegun ? half(error) : end(error));
     const isWanted = (): boolean => !stopped() && !(context.isFrozen && this.isComplete);
-    saveSnapshot(this.parts, { path, isBase: true, isWanted, begun, done: saved });
+    saveSnapshot(this.parts, { path, isBase: true, isWanted, begun, ended, done: saved });
   }
 
   /** Everything behind this place of the log goes to a new part. */

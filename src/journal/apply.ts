@@ -33,6 +33,8 @@ export type ApplyParts = {
   mayDiffer(): boolean;
   /** A command was answered with an error, which it was not when it was logged. */
   failed(command: string, error: string, offset: number): void;
+  /** An annotation has ended at this offset. */
+  noted?(line: string, end: number): void;
 };
 
 export class LogApplier {
@@ -122,6 +124,7 @@ export class LogApplier {
     while (at < end) {
       if (parser.idle && (this.isInNote || chunk[at] === HASH)) {
         at = this.skipNote(chunk, at, end);
+        if (!this.isInNote) this.parts.noted?.(this.lastNote, this.before + at - start);
         continue;
       }
       const after = parser.idle ? scan(chunk, at, end, args) : ODD;

@@ -12,6 +12,7 @@ import type { Disk, Done } from "../env/disk.ts";
 import type { ThreadContext } from "../server/context.ts";
 import { AppendFile, type SyncPolicy } from "./append-file.ts";
 import { Merge } from "./merge.ts";
+import type { PositionNotes } from "./position-notes.ts";
 import { RingReader } from "./ring.ts";
 import { StreamLog } from "./stream-log.ts";
 
@@ -44,6 +45,8 @@ export class Journal {
   file: AppendFile | null = null;
   /** On a replica, the database that the primary's stream is in; else -1. */
   streamDatabase: () => number = () => -1;
+  /** Of a member of a cluster or quorum. */
+  notes: PositionNotes | null = null;
   private stampedAt = 0;
   private readonly reader: RingReader;
   private readonly host: JournalHost;
@@ -202,6 +205,7 @@ export class Journal {
     this.stampedAt = 0;
     if (database !== "-1")
       this.file?.note(`*2\r\n$6\r\nSELECT\r\n$${database.length}\r\n${database}\r\n`);
+    if (this.notes !== null) this.file?.note(this.notes.text);
   }
 
   /** `aof-timestamp-enabled`: commands are about to be logged. */

@@ -5,6 +5,7 @@
 import { latin1 } from "../base/bytes.ts";
 import type { LogApplier } from "./apply.ts";
 import type { FileTaker } from "./file-feed.ts";
+import type { NoteReader } from "./position-notes.ts";
 import type { RdbTaker } from "./rdb-file.ts";
 
 const SNAPSHOT = /^(?:REDIS|VALK)/;
@@ -13,6 +14,7 @@ const MAGIC_BYTES = 5;
 export type LogTakerParts = {
   readonly rdb: RdbTaker;
   readonly applier: LogApplier;
+  readonly notes: NoteReader;
   soon(run: () => void): void;
 };
 
@@ -28,7 +30,8 @@ export class LogTaker implements FileTaker {
 
   /** Bytes of the file up to which everything is in the store. */
   get good(): number {
-    return this.parts.rdb.taken + this.parts.applier.applied;
+    const { applier, notes, rdb } = this.parts;
+    return rdb.taken + Math.max(applier.applied, notes.notedBytes);
   }
 
   /** The file ends in the middle of a command or transaction. */

@@ -14,9 +14,11 @@ import { AppendOnly } from "./append-only.ts";
 import { atOnce, type FileParts, fileParts } from "./file-parts.ts";
 import { Journal } from "./journal.ts";
 import { JournalWriter } from "./journal-writer.ts";
+import { NoteReader, PositionNotes } from "./position-notes.ts";
 import { emptyStore } from "./rdb-file.ts";
 import { makeRing, RingWriter } from "./ring.ts";
 import { RingCommitPoint } from "./ring-commit-point.ts";
+import type { Locate } from "./saved-position.ts";
 import { SnapshotFile } from "./snapshot-file.ts";
 
 /** How often a thread looks whether another one has written the log to its end. */
@@ -29,6 +31,10 @@ export class FilePersistence implements Persistence {
   onSynced: () => void = () => {};
   /** The place in the replication stream that the data had at the start, if the files say so. */
   position: Position | null = null;
+  /** What the files of a member said about their data at the start. */
+  restored: NoteReader = new NoteReader();
+  /** Set on the thread that keeps the journal. */
+  locate: Locate | null = null;
   private readonly parts: FileParts;
   private readonly snapshot: SnapshotFile;
   private readonly appendOnly: AppendOnly;
@@ -65,9 +71,9 @@ export class FilePersistence implements Persistence {
       done(problem);
     };
     const loaded: Done = (problem) => {
-      // Members of a quorum compare their data by elections, not by files.
-      if (context.seats === null)
-        this.position = this.appendOnly.position ?? this.snapshot.position;
+      const source = isLogged && !files.isEmpty ? this.appendOnly : this.snapshot;
+      this.position = source.position;
+      if (this.isMember) this.restored = source.notes;
       if (problem === null && isLogged) this.beginLog(end);
       else end(problem);
     };
@@ -80,6 +86,11 @@ export class FilePersistence implements Persistence {
     const problem = isLogged ? files.read() : null;
     if (isLogged && problem === null) files.adoptOld(choose);
     else choose(problem);
+  }
+
+  private get isMember(): boolean {
+    const { cluster, seats } = this.parts.context;
+    return cluster !== null || seats !== null;
   }
 
   private loadSnapshot(done: Done): void {
@@ -109,7 +120,7 @@ export class FilePersistence implements Persistence {
     if (this.journal !== null) return this.journal;
     const { after, context, ring, settings, soon } = this.parts;
     const buffer = makeRing();
-    const journal = new Journal(buffer, this.position?.offset ?? 0, {
+    const journal = new Journal(buffer, this.position?.offset ?? this.restored.offset ?? 0, {
       synced: () => this.showSynced(),
       lacksBase: () => this.appendOnly.owesBase && context.replication.primary === null,
       context,
@@ -122,6 +133,10 @@ export class FilePersistence implements Persistence {
       },
       failed: (error) => this.appendOnly.failed(error),
     });
+    if (this.isMember) {
+      journal.notes = new PositionNotes(journal, this.restored);
+      journal.log.isFiledWhole = true;
+    }
     this.journal = journal;
     settings.setJournal(buffer, context.thread);
     return journal;
@@ -298,12 +313,19 @@ export class FilePersistence implements Persistence {
   }
 
   save(done: Done): void {
-    this.snapshot.save(done);
+    const { context, isBlocking, unixSeconds } = this.parts;
+    if (isBlocking || !context.replication.hasBacklog) this.snapshot.save(done);
+    else if (this.locate !== null) this.snapshot.save(done, this.locate);
+    else {
+      // Only the journal's thread knows the position of a snapshot.
+      context.files.set("saving_since", unixSeconds());
+      context.services.replication.save(done);
+    }
   }
 
   tick(): void {
     if (this.parts.context.files.get("emptied") !== 0) return;
-    this.snapshot.tick();
+    this.snapshot.tick(() => this.save(() => {}));
     this.tickLog();
   }
 
@@ -427,7 +449,7 @@ export class FilePersistence implements Persistence {
         return;
       }
       context.log("notice", "Saving the final RDB snapshot before exiting.");
-      this.snapshot.save(end, position);
+      this.snapshot.save(end, position && ((found) => found(position)));
     };
     if (isBlocking || !context.replication.hasBacklog) save(null);
     else

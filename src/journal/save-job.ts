@@ -16,6 +16,8 @@ export type SavePlan = {
   readonly choice?: KeyChoice;
   /** See `SnapshotPlan`. It may write more facts. */
   begun(to: RdbWriter): void;
+  /** All keys are written. It may write facts that were not known at the beginning. */
+  ended?(to: RdbWriter): void;
   isWanted(): boolean;
   readonly done: Done;
 };
@@ -47,6 +49,13 @@ export function saveSnapshot(parts: FileParts, plan: SavePlan): void {
       plan.begun(writer);
     },
     flush: (flushed) => file.flush(flushed),
-    done: (error) => (error === null ? file.finish(end, objection) : end(error)),
+    done(error) {
+      if (error !== null) {
+        end(error);
+        return;
+      }
+      plan.ended?.(writer);
+      file.finish(end, objection);
+    },
   }).begin();
 }

@@ -1,15 +1,23 @@
 /**
- * The place in the replication stream at which a server ended, so that it needs no full sync after
- * the restart. A snapshot has it in Redis's facts, the append-only file in a last line that
- * redis-server skips.
+ * The place in the replication stream that the files end at, so that a server needs no full sync
+ * after a restart. Every snapshot has it in Redis's facts; the append-only file has it after a
+ * shutdown, in a last line that redis-server skips.
  */
 import type { Position } from "../commands/server/replication-host.ts";
 import { writeFact } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
+import { NOTES_FACT } from "./position-notes.ts";
+
+/** With the position notes of a member of a cluster or quorum. */
+export type FiledPosition = Position & { readonly notes?: string | undefined };
+
+/** Call it with all shards locked. It calls back with the position of that moment. */
+export type Locate = (found: (position: FiledPosition) => void) => void;
 
 const FACTS = ["repl-id", "repl-offset", "repl-stream-db"];
 
-export function writePosition(to: RdbWriter, { database, id, offset }: Position): void {
+export function writePosition(to: RdbWriter, { database, id, notes, offset }: FiledPosition): void {
+  if (notes !== undefined) writeFact(to, NOTES_FACT, notes);
   for (const [i, value] of [id, offset, database].entries())
     writeFact(to, FACTS[i]!, String(value));
 }

@@ -1,15 +1,22 @@
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Disk, Done, InputFile, Opened } from "../env/disk.ts";
+import { writeFact } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import type { Locked } from "../server/dispatch/barrier.ts";
 import { SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
 import { FileFeed } from "./file-feed.ts";
 import type { FileParts } from "./file-parts.ts";
+import { NOTES_FACT, NoteReader } from "./position-notes.ts";
 import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, RdbTaker } from "./rdb-file.ts";
 import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
 import { saveSnapshot } from "./save-job.ts";
-import { positionOfFacts, writePosition } from "./saved-position.ts";
+import {
+  type FiledPosition,
+  type Locate,
+  positionOfFacts,
+  writePosition,
+} from "./saved-position.ts";
 import { REPLACED } from "./snapshot.ts";
 import { CANCELLED } from "./snapshot-job.ts";
 
@@ -31,6 +38,7 @@ const MISCONF =
 export class SnapshotFile {
   /** Where the server was that wrote the loaded snapshot, if it said so. */
   position: Position | null = null;
+  readonly notes: NoteReader = new NoteReader();
   private readonly parts: FileParts;
   /** The last snapshot has failed, and writes are refused for that. */
   private isRefusing = false;
@@ -45,12 +53,13 @@ export class SnapshotFile {
   }
 
   /** A loader that tells the log what it finds. */
-  makeTaker(locked: Locked, facts: Map<string, string> = new Map()): RdbTaker {
+  makeTaker(locked: Locked, notes: NoteReader, facts: Map<string, string> = new Map()): RdbTaker {
     const { context, unixSeconds } = this.parts;
     const { log, store } = context;
     const loader = new RdbLoader(store, {
       fact(name, value) {
         facts.set(name, value);
+        if (name === NOTES_FACT) notes.readFact(value);
         // Replicas will go on from this file, so they must be told when a key expires.
         if (name === "repl-id") store.setApplying(true);
         if (name === "redis-ver") log("notice", `Loading RDB produced by version ${value}`);
@@ -69,7 +78,7 @@ export class SnapshotFile {
     files.set("loading_since", unixSeconds());
     files.set("loading_bytes", file.size);
     const facts = new Map<string, string>();
-    const taker = this.makeTaker(locked, facts);
+    const taker = this.makeTaker(locked, this.notes, facts);
     new FileFeed(file, taker, (problem) => {
       store.setApplying(false);
       this.position = positionOfFacts(facts);
@@ -86,8 +95,7 @@ export class SnapshotFile {
     });
   }
 
-  /** `position` must stay true until the snapshot has begun. */
-  save(done: Done, position: Position | null = null): void {
+  save(done: Done, locate: Locate | null = null): void {
     const { context, isBlocking, locked, soon } = this.parts;
     if (isBlocking) {
       locked(
@@ -97,6 +105,7 @@ export class SnapshotFile {
       return;
     }
     let changes = 0;
+    let position: FiledPosition | null = null;
     const ended = this.begin(() => changes, done);
     const isFinal = context.isFrozen;
     const plan = {
@@ -105,6 +114,12 @@ export class SnapshotFile {
       isBase: false,
       begun(to: RdbWriter) {
         changes = context.stats.sum("dirty");
+        if (locate === null) return;
+        // In front of the keys it tells the loader to keep those that have expired.
+        writeFact(to, "repl-id", context.replication.id);
+        locate((found) => (position = found));
+      },
+      ended(to: RdbWriter) {
         if (position !== null) writePosition(to, position);
       },
       done: ended,
@@ -196,7 +211,7 @@ export class SnapshotFile {
   }
 
   /** Many times a second: saves when that is due. */
-  tick(): void {
+  tick(save: () => void): void {
     const { context, unixSeconds } = this.parts;
     const { config, files, log, stats } = context;
     if (config.text("dbfilename") === "" || files.get("saving_since") !== 0) return;
@@ -210,7 +225,7 @@ export class SnapshotFile {
       // While writes are refused, no save point would ever come due.
       if (!isDue && !this.isRefusing) continue;
       log("notice", `${most} changes in ${within} seconds. Saving...`);
-      this.save(() => {});
+      save();
       return;
     }
   }

@@ -44,6 +44,8 @@ function newPiece(offset: number): Piece {
 export class StreamLog {
   /** Bytes that are kept behind every reader. */
   backlogBytes = 0;
+  /** Files get every byte, so that their length tells the offset. */
+  isFiledWhole = false;
   private readonly pieces: Piece[] = [];
   private readonly readers: Set<LogReader> = new Set();
   /** Parts that are for replicas alone, in ascending order; see `asideAt`. */
@@ -118,6 +120,7 @@ export class StreamLog {
 
   /** Marks the last bytes of the log as for replicas alone. */
   setAside(bytes: number): void {
+    if (this.isFiledWhole) return;
     const { asides, end } = this;
     const start = asides.at(-1)?.end === end - bytes ? asides.pop()!.start : end - bytes;
     asides.push({ start, end });

@@ -15,6 +15,12 @@ const NAMES = [
   "primary_down_since",
   /** 1 while the stream of the primary comes. */
   "primary_is_up",
+  /** 1 if the data was replicated from the current primary, perhaps before a restart. */
+  "has_primary_data",
+  /** 1 while a full sync replaces the data. */
+  "is_replacing",
+  /** 1 once a node of a cluster knows that no replica has data which its restart has lost. */
+  "may_serve_syncs",
   /** Unix milliseconds at which this replica last had applied all that its primary had sent. */
   "level_at",
   /** Of the snapshot that a primary sends: its bytes (-1: not known yet) and those received. */

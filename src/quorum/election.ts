@@ -8,6 +8,10 @@
  *   may have forgotten whom it heard, so it votes for nobody for as long.
  * - The primary's lease (`lease.ts`) ends before the promises that it rests on.
  *
+ * What keeps the best copy: nobody stands or votes for less data than they have, or than a member
+ * has that they heard within `downAfterMs`. If that member must not be the primary, it is elected
+ * as a stand-in, which takes no writes and hands its data over.
+ *
  * A primary that meets a higher epoch while its lease holds stands again, in a higher one still. So
  * a member that stood in vain comes back under the primary that there is.
  *
@@ -17,7 +21,13 @@
 import { assert } from "../base/assert.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
 import { Lease, type LeaseEnd, type LeaseTimes } from "./lease.ts";
-import { comparePositions, type ElectionMessage, type Position } from "./message.ts";
+import {
+  comparePositions,
+  type ElectionMessage,
+  NO_ANSWER,
+  type Position,
+  WOULD_STAND_IN,
+} from "./message.ts";
 
 /** What must outlive the process: the last epoch this member voted in, and for whom. */
 export type Vote = { readonly epoch: number; readonly votedFor: string };
@@ -36,8 +46,14 @@ export type ElectionHost = {
   /** Calls back once the vote is durable, or with the system's error. */
   save(vote: Vote, done: (error: string | null) => void): void;
   position(): Position;
-  /** False: this member votes, but never becomes the primary. */
+  /** False: this member votes, but never takes writes. */
   isEligible(): boolean;
+  /** Its data is whole, so it can hand it over. */
+  mayStandIn(): boolean;
+  /** True for a member that is eligible as soon as it has a whole copy. */
+  isNamed(id: string): boolean;
+  /** False if such data must not be elected while a member is missing. */
+  suffices(position: Position): boolean;
   /** The member that wins ties, a scope's writer; empty for none. */
   favourite(): string;
   /** Won: take writes while the lease holds, under a history of this generation. */
@@ -50,7 +66,14 @@ export type ElectionHost = {
 
 export type Phase = "following" | "asking" | "standing" | "leading";
 
-type Peer = { heardMs: number; epoch: number; position: Position; isEligible: boolean };
+type Peer = {
+  readonly heardMs: number;
+  readonly epoch: number;
+  readonly position: Position;
+  readonly isEligible: boolean;
+  /** It is eligible, or would stand in. */
+  readonly mayStand: boolean;
+};
 
 export class Election {
   epoch: number;
@@ -100,7 +123,7 @@ export class Election {
       this.announce();
       return;
     }
-    this.broadcast(this.heartbeat(-1));
+    this.broadcast(this.heartbeat(this.host.mayStandIn() ? WOULD_STAND_IN : NO_ANSWER));
     if (this.phase === "following") {
       if (this.shouldStand(now)) this.ask("no primary");
     } else if (now - this.phaseSinceMs > this.timeoutMs) this.giveUp(now);
@@ -141,6 +164,14 @@ export class Election {
     return this.phase === "standing" && this.epoch === this.heirEpoch;
   }
 
+  /** This member is the primary, or has heard it within `downAfterMs`. */
+  get hasPrimary(): boolean {
+    const silenceMs = this.host.clock.monotonicMs() - this.primaryHeardMs;
+    return (
+      this.phase === "leading" || (this.primary !== "" && silenceMs < this.settings.downAfterMs)
+    );
+  }
+
   /** An heir has one try, and nobody can win an ordinary election before `downAfterMs` anyway. */
   private get timeoutMs(): number {
     const { downAfterMs, electionTimeoutMs } = this.settings;
@@ -171,6 +202,7 @@ export class Election {
       epoch,
       position,
       isEligible,
+      mayStand: isEligible || answers === WOULD_STAND_IN,
     });
     if (this.phase !== "leading") return;
     if (epoch > this.epoch) {
@@ -189,6 +221,7 @@ export class Election {
       epoch: message.epoch,
       position: message.position,
       isEligible: true,
+      mayStand: true,
     });
     if (message.epoch < this.epoch) return;
     assert(
@@ -243,35 +276,53 @@ export class Election {
     if (this.diskError !== null || now - this.startedMs < downAfterMs) return false;
     if (this.lease.holds()) return false;
     if (candidate !== this.primary && now - this.primaryHeardMs < downAfterMs) return false;
-    const own = this.host.position();
-    if (comparePositions(position, own) >= 0) return true;
-    if (this.host.isEligible()) return false;
-    // A member that never leads cannot insist on its data, or there might never be a primary again.
-    // It only turns down a fallback that has not been following the last owner.
-    const favourite = this.host.favourite();
-    if (favourite === "" || candidate === favourite) return true;
-    return position.generation === own.generation && position.offset >= 0;
+    if (comparePositions(position, this.host.position()) < 0) return false;
+    return this.isBestKnown(candidate, position, now);
+  }
+
+  private livePeers(now: number): [string, Peer][] {
+    return [...this.peers].filter(([, { heardMs }]) => now - heardMs < this.settings.downAfterMs);
+  }
+
+  private isBestKnown(candidate: string, position: Position, now: number): boolean {
+    const live = this.livePeers(now);
+    if (live.length < this.settings.others.length && !this.host.suffices(position)) return false;
+    return live.every(
+      ([id, peer]) =>
+        id === candidate || !peer.mayStand || comparePositions(peer.position, position) <= 0,
+    );
   }
 
   private shouldStand(now: number): boolean {
-    const { downAfterMs, electionTimeoutMs } = this.settings;
+    const { downAfterMs, electionTimeoutMs, id } = this.settings;
     const silence = now - this.primaryHeardMs;
-    if (silence < downAfterMs || now < this.nextTryMs) return false;
-    if (!this.isSettled() || !this.host.isEligible()) return false;
-    return silence > downAfterMs + electionTimeoutMs || this.isBest(now);
+    if (silence < downAfterMs || now < this.nextTryMs || !this.isSettled()) return false;
+    if (!this.host.isEligible() && !this.isNeededAsStandIn(now)) return false;
+    if (!this.isBestKnown(id, this.host.position(), now)) return false;
+    return silence > downAfterMs + electionTimeoutMs || this.winsTies(now);
   }
 
-  /** Nobody who seems to live has more data, or as much and wins the tie. */
-  private isBest(now: number): boolean {
-    const own = this.host.position();
-    const rank = (id: string): string => (id === this.host.favourite() ? "" : id);
+  /** A live member could take writes, but lacks data that is here. */
+  private isNeededAsStandIn(now: number): boolean {
+    const { host } = this;
+    const lacksData = ([id, { isEligible, position }]: [string, Peer]): boolean =>
+      (isEligible || host.isNamed(id)) && comparePositions(position, host.position()) < 0;
+    return host.mayStandIn() && this.livePeers(now).some(lacksData);
+  }
+
+  /** Among those with as much data: eligible members, then the favourite, then the first name. */
+  private winsTies(now: number): boolean {
+    const { host } = this;
+    const rank = (id: string, isEligible: boolean): string =>
+      `${isEligible ? 0 : 1}${id === host.favourite() ? "" : id}`;
     const { downAfterMs, heartbeatMs } = this.settings;
+    const own = rank(this.settings.id, host.isEligible());
     // Operators count on who wins the very first election, so a short stall must not decide it.
     const patienceMs = this.highestEpoch === 0 ? downAfterMs : 3 * heartbeatMs;
-    for (const [id, peer] of this.peers) {
-      if (!peer.isEligible || now - peer.heardMs > patienceMs) continue;
-      const order = comparePositions(peer.position, own);
-      if (order > 0 || (order === 0 && rank(id) < rank(this.settings.id))) return false;
+    for (const [id, { heardMs, isEligible, mayStand, position }] of this.peers) {
+      if (!mayStand || now - heardMs > patienceMs) continue;
+      if (comparePositions(position, host.position()) === 0 && rank(id, isEligible) < own)
+        return false;
     }
     return true;
   }
@@ -285,6 +336,7 @@ export class Election {
   }
 
   private stand(reason: string): void {
+    assert(this.highestEpoch >= this.epoch, "an epoch would be used twice");
     this.epoch = this.highestEpoch + 1;
     this.highestEpoch = this.epoch;
     this.votedFor = this.settings.id;

@@ -4,12 +4,16 @@ import type { Origin, Position } from "../replication/seats/seat-data.ts";
 
 export type { Position };
 
+export const NO_ANSWER = -1;
+/** No answer, and the sender stands in if it has the most data. Older members take it for none. */
+export const WOULD_STAND_IN = -2;
+
 export type ElectionMessage =
   /** Each heartbeat interval, from who is not the primary; and at once in answer to an ANNOUNCE. */
   | {
       readonly verb: "HB";
       readonly epoch: number;
-      /** `sentMs` of the ANNOUNCE that this answers; -1: none. */
+      /** `sentMs` of the ANNOUNCE that this answers; else NO_ANSWER or WOULD_STAND_IN. */
       readonly answers: number;
       readonly position: Position;
       /** May become the primary. */

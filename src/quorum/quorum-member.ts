@@ -23,7 +23,6 @@ import { Transfers } from "./transfers.ts";
 export type QuorumFiles = {
   readonly votes: SeatFile<SavedSeat>;
   readonly moves: SeatFile<SavedMove>;
-  readonly hasDataset: boolean;
 };
 
 export type QuorumParts = {
@@ -52,10 +51,7 @@ export function readQuorumFiles(config: Config, disk: Disk): QuorumFiles | strin
   const moves = new SeatFile<SavedMove>(disk, pathOf("scopes.meta"));
   let problem = votes.load() ?? moves.load();
   for (const seat of rosterOf(config)!.seats) problem ??= contradiction(seat, moves);
-  const hasLog =
-    config.flag("appendonly") && disk.list(pathOf(config.text("appenddirname"))).length > 0;
-  const hasDataset = hasLog || disk.sizeOf(pathOf(config.text("dbfilename"))) > 0;
-  return problem ?? { votes, moves, hasDataset };
+  return problem ?? { votes, moves };
 }
 
 function termsOf({ members, seats }: Roster, settings: ElectionSettings): string {
@@ -168,7 +164,6 @@ export class QuorumMember {
       settings: this.settings,
       assignment: new Assignment(listed, files.moves),
       votes: files.votes,
-      hasDataset: files.hasDataset,
       lease: this.leases.subarray(seat * LEASE_DOUBLES, (seat + 1) * LEASE_DOUBLES),
       clock,
       random,

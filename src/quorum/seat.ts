@@ -6,7 +6,7 @@
 import type { ListedSeat, Roster } from "../config/roster.ts";
 import type { Done } from "../env/disk.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
-import type { DataOrder, Holding, Origin } from "../replication/seats/seat-data.ts";
+import type { DataOrder, Holding, Origin, Report } from "../replication/seats/seat-data.ts";
 import type { SeatRow } from "../topology/seat-map.ts";
 import type { Assignment } from "./assignment.ts";
 import { Election, type ElectionHost, type ElectionSettings, type Vote } from "./election.ts";
@@ -15,8 +15,13 @@ import type { Position, SeatMessage } from "./message.ts";
 import type { SeatFile } from "./seat-file.ts";
 import type { Transfer } from "./transfer.ts";
 
-/** A record of `elect.meta`: the vote, and which history the member's data files belong to. */
-export type SavedSeat = Vote & { readonly generation: number; readonly hasLed: boolean };
+/** A record of `elect.meta`. The generation ranks data files that have no position notes. */
+export type SavedSeat = Vote & {
+  readonly generation: number;
+  readonly hasLed: boolean;
+  /** The seat has had an owner, so there may be data even if this member has none. */
+  readonly wasOwned?: boolean;
+};
 
 export type SeatParts = {
   readonly listed: ListedSeat;
@@ -24,8 +29,6 @@ export type SeatParts = {
   readonly settings: ElectionSettings;
   readonly assignment: Assignment;
   readonly votes: SeatFile<SavedSeat>;
-  /** The member starts with data from its files. */
-  readonly hasDataset: boolean;
   /** This seat's part of `SeatsView.leases`. */
   readonly lease: Float64Array;
   readonly clock: Clock;
@@ -33,7 +36,7 @@ export type SeatParts = {
   /** False with `replica-priority 0`. */
   mayBePrimary(): boolean;
   send(to: string, message: SeatMessage): void;
-  order(order: DataOrder, done: (holding: Holding) => void): void;
+  order(order: DataOrder, done: (report: Report) => void): void;
   /** Tells every thread of the seat's row at once, if it has changed. */
   show(): void;
   log(text: string): void;
@@ -53,8 +56,12 @@ export class Seat implements ElectionHost {
   private promotions = 0;
   private saved: SavedSeat;
   private known: Position = NOTHING;
-  /** `known` is that of the files that this member started with. */
-  private isRestored: boolean;
+  /** Until its data is loaded, a member neither stands nor votes. */
+  private isLoading = true;
+  /** It was elected only to hand its data over. */
+  private wasElectedToStandIn = false;
+  /** An operator has accepted the loss of what the missing members have. */
+  private acceptsLoss = false;
   private isTorn = false;
   /** Where the history of the last owner begins, which may be this member. */
   private reign: { readonly owner: string; readonly origin: Origin } | null = null;
@@ -73,18 +80,16 @@ export class Seat implements ElectionHost {
     this.clock = parts.clock;
     this.random = parts.random;
     this.saved = parts.votes.get(parts.listed.prefix) ?? NEW_SEAT;
-    const { generation, hasLed } = this.saved;
-    // Files may lag, so they rank behind every running member of that history, the owner's first.
-    if (parts.hasDataset && generation > 0) this.known = { generation, offset: hasLed ? -1 : -2 };
-    // A server that brings its files into a new quorum ranks before the empty members.
-    else if (parts.hasDataset) this.known = { generation, offset: 1 };
-    this.isRestored = parts.hasDataset;
     this.election = new Election(parts.settings, this, this.saved);
   }
 
   /** This member owns the seat, and no other can. */
   get isHeld(): boolean {
     return this.stage === "open" && this.election.lease.holds();
+  }
+
+  get isStandIn(): boolean {
+    return this.wasElectedToStandIn && !this.isCandidate();
   }
 
   get isMoving(): boolean {
@@ -106,12 +111,13 @@ export class Seat implements ElectionHost {
     }
     const { epoch } = election;
     const { fallback } = assignment;
-    return { owner, writer, fallback, epoch, state, isOpen: stage === "open" && heir === "", heir };
+    const isOpen = stage === "open" && heir === "" && !this.isStandIn;
+    return { owner, writer, fallback, epoch, state, isOpen, heir };
   }
 
   tick(): void {
     this.spreadMove();
-    this.election.tick();
+    if (!this.isLoading || this.election.phase !== "following") this.election.tick();
     this.spreadOrigin();
     if (this.isLooking) return;
     this.isLooking = true;
@@ -148,7 +154,9 @@ export class Seat implements ElectionHost {
       case "PREVOTE":
       case "OFFER":
         // A vote must weigh every write that this member has acknowledged.
-        this.order({ kind: "look" }, () => this.election.heard(from, message));
+        this.order({ kind: "look" }, () => {
+          if (!this.isLoading) this.election.heard(from, message);
+        });
         return;
       default:
         this.election.heard(from, message);
@@ -158,17 +166,29 @@ export class Seat implements ElectionHost {
   /** Gives the data an order and notes how far it is then. */
   order(order: DataOrder, done: (holding: Holding) => void = () => {}): void {
     this.parts.order(order, (holding) => {
-      const { generation, hasOldFiles, isTorn, offset } = holding;
+      const { generation, hasOldFiles, isLoading, isTorn } = holding;
       const isGone = isTorn || order.kind === "drop";
       this.isTorn = isTorn;
-      if (generation > 0 || isGone) this.isRestored = false;
-      if (!this.isRestored) this.known = generation > 0 ? { generation, offset } : NOTHING;
+      this.isLoading = isLoading;
+      this.known = this.rank(holding);
       if ((generation > 0 || isGone) && !hasOldFiles && generation !== this.saved.generation) {
         this.keep({ generation, hasLed: holding.origin !== null }, () => {});
       }
       done(holding);
       this.parts.show();
     });
+  }
+
+  private rank({ generation, offset, unranked }: Holding): Position {
+    if (generation > 0) return { generation, offset };
+    if (unranked === "none") return NOTHING;
+    const { roster } = this.parts;
+    const { saved } = this;
+    // A server that brings its files into a new quorum ranks before the empty members.
+    if (unranked === "foreign" || saved.generation === 0) return { generation: 0, offset: 1 };
+    // Files of an earlier release tell their offset only after a shutdown, and not for scopes.
+    const isKnown = roster.seats.length === 1 && offset > 0;
+    return { generation: saved.generation, offset: isKnown ? offset : saved.hasLed ? -1 : -2 };
   }
 
   send(to: string, message: SeatMessage): void {
@@ -183,6 +203,29 @@ export class Seat implements ElectionHost {
     return this.known;
   }
 
+  /** A member that never had a copy does not replace an owner that may return with the data. */
+  suffices({ generation }: Position): boolean {
+    const { saved } = this;
+    return generation > 0 || this.acceptsLoss || !(saved.wasOwned || saved.generation > 0);
+  }
+
+  /** Lets an empty member be elected. False if this one is not waiting for a copy. */
+  acceptLoss(): boolean {
+    if (this.suffices(this.known) || this.election.hasPrimary) return false;
+    this.acceptsLoss = true;
+    this.parts.log("an operator has given up the data of the members that are down");
+    return true;
+  }
+
+  mayStandIn(): boolean {
+    return !this.isTorn;
+  }
+
+  isNamed(id: string): boolean {
+    const { fallback, writer } = this.parts.assignment;
+    return id === writer || id === fallback;
+  }
+
   favourite(): string {
     return this.parts.assignment.writer;
   }
@@ -194,11 +237,11 @@ export class Seat implements ElectionHost {
 
   private isCandidate(): boolean {
     const { assignment, mayBePrimary, settings } = this.parts;
-    const { fallback, move, writer } = assignment;
+    const { move, writer } = assignment;
     if (writer === "") return mayBePrimary();
     // The source of a move stands in until the target has begun a history of its own.
     const isUnfinished = move.from === settings.id && this.saved.hasLed;
-    return settings.id === writer || settings.id === fallback || isUnfinished;
+    return this.isNamed(settings.id) || isUnfinished;
   }
 
   lead(epoch: number): void {
@@ -207,6 +250,8 @@ export class Seat implements ElectionHost {
     const promotion = ++this.promotions;
     this.stage = "promoting";
     this.hasOwned = true;
+    this.wasElectedToStandIn = !this.isCandidate();
+    this.noteOwner();
     this.reign = null;
     this.followed = 0;
     this.parts.log(`elected in epoch ${epoch} (${this.election.lastReason})`);
@@ -219,7 +264,8 @@ export class Seat implements ElectionHost {
     });
   }
 
-  follow(): void {
+  follow(primary: string | null): void {
+    if (primary !== null) this.noteOwner();
     this.stage = "closed";
     this.reign = null;
     this.parts.show();
@@ -229,6 +275,11 @@ export class Seat implements ElectionHost {
     this.parts.lease[0] = monotonicMs;
     this.parts.lease[1] = unixMs;
     if (this.stage === "promoted" && monotonicMs > 0) this.stage = "open";
+  }
+
+  private noteOwner(): void {
+    this.acceptsLoss = false;
+    if (!this.saved.wasOwned) this.keep({ wasOwned: true }, () => {});
   }
 
   private spreadOrigin(): void {

@@ -123,6 +123,9 @@ export class Member {
       favourite: () => "",
       position: () => this.position,
       isEligible: () => this.isEligible,
+      mayStandIn: () => false,
+      isNamed: () => false,
+      suffices: () => true,
       lead: (epoch: number) => this.world.won(this, epoch),
       follow: (primary: string | null) => {
         this.leadsFrom = 0;

@@ -1,6 +1,6 @@
 /**
- * The planned hand-over of a seat, on its owner: FAILOVER, MOVE-SCOPE, and a fallback returning a
- * scope to its writer.
+ * The planned hand-over of a seat, on its owner: FAILOVER, MOVE-SCOPE, a fallback returning a scope
+ * to its writer, and the relief of a stand-in.
  *
  *   copying     the target catches up
  *   quiescing   writes have stopped; the target gets the last ones
@@ -24,7 +24,7 @@ const COPYING_POLL_MS = 10;
 const QUIESCED_POLL_MS = 1;
 
 export type TransferPlan = {
-  readonly kind: "failover" | "move" | "return";
+  readonly kind: "failover" | "move" | "return" | "relief";
   readonly to: string;
   /** Infinity for no limit. */
   readonly timeoutMs: number;

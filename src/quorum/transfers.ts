@@ -46,21 +46,25 @@ export class Transfers {
     this.parts = parts;
   }
 
-  /** Returns each scope whose writer is back and in this member's history. */
+  /** Returns each scope whose writer is back and in this member's history; relieves stand-ins. */
   tick(): void {
     const { absence, clock, seats } = this.parts;
     for (const seat of seats) {
+      if (!seat.isHeld || seat.isMoving) continue;
       const { assignment, settings } = seat.parts;
-      const to = assignment.writer;
-      const peer = seat.election.peers.get(to);
-      if (peer === undefined || !seat.isHeld || seat.isMoving || absence(to) !== null) continue;
-      if (peer.position.generation !== seat.position().generation) continue;
+      const { peers } = seat.election;
+      const isReady = (id: string): boolean =>
+        absence(id) === null && peers.get(id)?.position.generation === seat.position().generation;
+      const eligible = [...peers.keys()].filter((id) => peers.get(id)!.isEligible).sort();
+      const to = [assignment.writer, ...(seat.isStandIn ? eligible : [])].find(isReady);
+      if (to === undefined) continue;
       if (clock.monotonicMs() < (this.nextReturnMs.get(seat) ?? 0)) continue;
       const changed = ({ state }: Transfer): void => {
         if (state === "aborted")
           this.nextReturnMs.set(seat, clock.monotonicMs() + 2 * settings.downAfterMs);
       };
-      this.begin(seat, { kind: "return", to, timeoutMs: NEVER, changed });
+      const kind = seat.isStandIn ? "relief" : "return";
+      this.begin(seat, { kind, to, timeoutMs: NEVER, changed });
     }
   }
 
@@ -132,6 +136,9 @@ export class Transfers {
   failOver(order: FailoverOrder | null): string | null {
     const { seats, showFailover, timers } = this.parts;
     const seat = seats[PRIMARY_SEAT]!;
+    if (order?.isForced && this.isSelf(order.to)) {
+      if (seats.filter((one) => one.acceptLoss()).length > 0) return null;
+    }
     if (seat.parts.listed.writer !== "")
       return "ERR FAILOVER not allowed with a default scope. Use MOVE-SCOPE.";
     if (order === null) {
@@ -157,6 +164,11 @@ export class Transfers {
       },
     });
     return null;
+  }
+
+  private isSelf(to: FailoverOrder["to"]): boolean {
+    const { host, port } = this.parts.roster.self;
+    return to?.host === host && to.port === port;
   }
 
   private chooseTarget(seat: Seat, { to }: FailoverOrder): { id: string } | string {

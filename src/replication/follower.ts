@@ -6,6 +6,8 @@
 
 import type { Position, ShownPrimary, UpstreamState } from "../commands/server/replication-host.ts";
 import type { FileParts } from "../journal/file-parts.ts";
+import { keyOf, type Source } from "../journal/position-notes.ts";
+import { hasKeys, setFilesAside } from "../journal/set-aside.ts";
 import type { StreamLog } from "../journal/stream-log.ts";
 import { statIndex } from "../observe/counters.ts";
 import type { StreamClients } from "../server/replication.ts";
@@ -38,6 +40,8 @@ export type FollowerHost = {
   emptied(): void;
   /** The data is that at an offset of the primary's history, where the log begins anew. */
   replaced(id: string, offset: number): void;
+  /** The stream of a primary begins; null: the data is no primary's any more. */
+  sourceChanged(source: Source | null): void;
 };
 
 type Place = { readonly host: string; readonly port: number };
@@ -52,6 +56,10 @@ export class Follower implements UpstreamHost {
   private hideRow: () => void = () => {};
   /** Where the data was at the start of the process. */
   restored: Position | null = null;
+  /** The primary that the data was last replicated from. */
+  source: Source | null = null;
+  /** A history that is known to have all the data that is here. */
+  containedIn = "";
   private applier: StreamApplier | null = null;
   /** The database that the stream was in when it broke off. */
   lastDatabase = 0;
@@ -98,7 +106,24 @@ export class Follower implements UpstreamHost {
     this.triedMs = Number.NEGATIVE_INFINITY;
     this.setState("connect");
     this.parts.context.replicationFacts.set("primary_down_since", 0);
+    this.showSource();
     if (!this.isLoading) this.connect();
+  }
+
+  setSource(source: Source | null): void {
+    this.source = source;
+    this.containedIn = "";
+    this.showSource();
+    this.host.sourceChanged(source);
+  }
+
+  private get placeKey(): string {
+    return keyOf(`${this.place?.host}:${this.place?.port}`);
+  }
+
+  private showSource(): void {
+    const hasData = this.source?.place === this.placeKey;
+    this.parts.context.replicationFacts.set("has_primary_data", hasData ? 1 : 0);
   }
 
   /** Follows nobody any more. What has run is in the log. */
@@ -126,6 +151,7 @@ export class Follower implements UpstreamHost {
     upstream?.stop();
     this.loader?.stop();
     this.loader = null;
+    this.parts.context.replicationFacts.set("is_replacing", 0);
     this.hideRow();
     if (applier === null) return;
     applier.stop();
@@ -230,6 +256,8 @@ export class Follower implements UpstreamHost {
     const upstream = this.upstream!;
     this.hideRow = showPrimary(this.host.clients, upstream.link, () => upstream.onClose());
     this.heard();
+    this.setSource({ id: this.parts.context.replication.id, place: this.placeKey });
+    this.parts.context.replicationFacts.set("is_replacing", 0);
     this.setState("connected");
     this.waitMs = 0;
     this.applier!.begin(database);
@@ -257,12 +285,20 @@ export class Follower implements UpstreamHost {
   }
 
   private makeLoader(id: string, offset: number): SnapshotLoader {
-    const { log, replicationFacts: facts } = this.parts.context;
+    const { cluster, log, replicationFacts: facts, seats } = this.parts.context;
     const upstream = this.upstream!;
+    const isContained =
+      (id === this.source?.id || id === this.containedIn) && offset >= this.host.log().end;
+    // An operator has chosen the primary of any other replica.
+    const isElected = cluster !== null || seats !== null;
+    const mayLose = isElected && !isContained && hasKeys(this.parts);
     return new SnapshotLoader(this.parts, id, {
       emptied: () => {
         facts.set("primary_down_since", 0);
+        facts.set("is_replacing", 1);
+        if (mayLose) setFilesAside(this.parts);
         this.host.emptied();
+        this.setSource(null);
       },
       done: (error, database) => {
         this.loader = null;

@@ -72,9 +72,10 @@ export class FullSync {
 
   /** Redis: only a snapshot that is not kept waits for others who may want it. */
   private get isDue(): boolean {
-    const { config, isFrozen } = this.parts.context;
+    const { config, isFrozen, seats } = this.parts.context;
     if (this.waiting.size === 0 || this.saving.length > 0 || isFrozen) return false;
-    if (!this.isDiskless([...this.waiting])) return true;
+    // Until the members of a quorum have synced, their primary has the only copy.
+    if (seats !== null || !this.isDiskless([...this.waiting])) return true;
     const most = config.number("repl-diskless-sync-max-replicas");
     if (most > 0 && this.waiting.size >= most) return true;
     return this.nowMs - this.firstMs >= config.number("repl-diskless-sync-delay") * 1000;

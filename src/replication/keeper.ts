@@ -11,7 +11,9 @@ import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import type { FileParts } from "../journal/file-parts.ts";
 import type { Journal } from "../journal/journal.ts";
 import type { FilePersistence } from "../journal/persistence.ts";
-import { noteOf } from "../journal/saved-position.ts";
+import type { SeatNote } from "../journal/position-notes.ts";
+import { type FiledPosition, noteOf } from "../journal/saved-position.ts";
+import { hasKeys } from "../journal/set-aside.ts";
 import type { LogReader } from "../journal/stream-log.ts";
 import type { ThreadContext } from "../server/context.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
@@ -25,12 +27,13 @@ import { type NewReplica, receiveReplicas } from "./handover.ts";
 import { newHistoryId } from "./history.ts";
 import { Primary } from "./primary.ts";
 import { openScopeStreams } from "./seats/scope-streams.ts";
-import { serveSeats } from "./seats/seat-data.ts";
+import { type SeatStream, serveSeats } from "./seats/seat-data.ts";
 import { WholeStream } from "./seats/whole-stream.ts";
 import { FAIL_OVER, Switchover } from "./switchover.ts";
 import { Waiters } from "./waits.ts";
 
 const SLOW_REPLICA_MS = 500;
+const RECOVERING = "NOMASTERLINK Can't SYNC until the replicas have reported their offsets";
 
 /** Tells all threads how far the log is. */
 class LogWatcher implements LogReader {
@@ -67,6 +70,9 @@ export const FOLLOW: Topic<{ readonly host: string; readonly port: number } | nu
 
 export const TOKEN: Topic<null, string> = { name: "token" };
 export const RELOAD_LOG: Topic<null, string | null> = { name: "reload-log" };
+export const SAVE: Topic<null, string | null> = { name: "save" };
+/** Answered once the files are loaded: false if they have keys and do not tell their offset. */
+export const RESTORED: Topic<null, boolean> = { name: "restored" };
 /** See `ReplicationHost.settle`; null undoes it. */
 export const SETTLE: Topic<number | null, Position | null> = { name: "settle" };
 
@@ -83,6 +89,8 @@ export class Keeper {
   readonly follower: Follower;
   /** Changes of role that wait until the dataset is loaded. */
   private readonly orders: (() => void)[] = [];
+  private seatStreams: readonly SeatStream[] = [];
+  private wholeStream: WholeStream | null = null;
   private journal: Journal | null = null;
   private watcher: LogWatcher | null = null;
 
@@ -126,6 +134,7 @@ export class Keeper {
       emptied: () => {
         this.primary.closeAll();
         persistence.emptied();
+        this.wholeStream?.emptied();
         this.changeHistory({
           id: newHistoryId(context.random),
           previousId: NO_ID,
@@ -138,6 +147,10 @@ export class Keeper {
         this.changeHistory({ id });
         persistence.refilled();
       },
+      sourceChanged: (source) => {
+        this.journal?.notes?.noteSource(source);
+        this.wholeStream?.linked();
+      },
     });
     this.answerOthers();
     receiveReplicas(answerer, connect, (reason) =>
@@ -149,6 +162,15 @@ export class Keeper {
     const { answerer, context, soon } = this.parts;
     const { persistence } = this;
     answerer.on(RELOAD_LOG, (_, answer) => persistence.reloadLog(answer));
+    answerer.on(SAVE, (_, answer) => persistence.save(answer));
+    answerer.on(RESTORED, (_, answer) => {
+      this.orders.push(() => {
+        const { position, restored } = persistence;
+        answer(position !== null || restored.offset !== null || !hasKeys(this.files));
+      });
+      this.obey();
+    });
+    persistence.locate = (found) => this.findOffset(() => found(this.filePosition()));
     answerer.on(SETTLE, (waitMs, answer) => this.settle(waitMs, answer));
     answerer.on(TOKEN, (_, answer) => {
       this.primary.keepBacklog();
@@ -176,13 +198,30 @@ export class Keeper {
 
   /** The dataset is loaded: goes on with the history that its files name. */
   resume(): void {
-    const { position } = this.persistence;
-    if (position !== null) {
+    const { position, restored } = this.persistence;
+    const { seats } = this.parts.context;
+    if (position !== null || seats !== null || (restored.offset ?? 0) > 0)
       this.primary.keepBacklog();
+    this.follower.source = restored.source;
+    for (const stream of this.seatStreams) stream.restore(restored.seats);
+    // Members of a quorum compare their data by elections, not by replication ids.
+    if (position !== null && seats === null) {
       this.changeHistory({ previousId: position.id, previousEnd: position.offset + 1 });
       this.follower.restored = position;
     }
     for (const order of this.orders.splice(0)) order();
+  }
+
+  /** The end of the log, as a file that ends there must record it. */
+  private filePosition(): FiledPosition {
+    const { follower, journal } = this;
+    journal?.merge.forgetDatabase();
+    return {
+      id: this.parts.context.replication.id,
+      offset: this.logEnd(),
+      database: follower.database < 0 ? follower.lastDatabase : follower.database,
+      notes: journal?.notes?.text,
+    };
   }
 
   private settle(waitMs: number | null, done: (position: Position | null) => void): void {
@@ -196,9 +235,8 @@ export class Keeper {
       return;
     }
     follower.stop();
-    const end = (offset: number): void => {
-      const position = { id: context.replication.id, offset, database: follower.lastDatabase };
-      journal.merge.forgetDatabase();
+    const end = (): void => {
+      const position = this.filePosition();
       context.controlLog.take();
       if (context.isFrozen) journal.file?.note(noteOf(position));
       this.persistence.syncLog(() => done(position));
@@ -214,6 +252,8 @@ export class Keeper {
     const user = this.parts.context.services.users.find(options.user);
     if (!user) return "NOAUTH Authentication required.";
     client.login(user);
+    const { cluster, replicationFacts: facts } = this.parts.context;
+    if (cluster !== null && facts.get("may_serve_syncs") === 0) return RECOVERING;
     if (options.subscription !== "") return this.copies.attach(client, options.subscription);
     return this.primary.attach(client, wanted, options);
   }
@@ -230,9 +270,19 @@ export class Keeper {
     });
     answerer.on(FAIL_OVER, (order, answer) => answer(switchover.take(order)));
     const { seats } = context;
-    if (seats?.isDivided) serveSeats(files, answerer, openScopeStreams(files, seats, this));
-    else if (seats !== null) serveSeats(files, answerer, [new WholeStream(files, this)]);
+    if (seats === null) return switchover;
+    this.wholeStream = seats.isDivided ? null : new WholeStream(files, this);
+    this.seatStreams = this.wholeStream ? [this.wholeStream] : openScopeStreams(files, seats, this);
+    serveSeats(files, answerer, this.seatStreams);
     return switchover;
+  }
+
+  noteSeat(key: string, note: SeatNote): void {
+    this.openJournal().notes!.noteSeat(key, note);
+  }
+
+  containedIn(id: string): void {
+    this.follower.containedIn = id;
   }
 
   heard(): void {
@@ -248,8 +298,12 @@ export class Keeper {
   beginHistory(): void {
     const { context } = this.parts;
     this.primary.keepBacklog();
-    if (context.replication.primary === null) this.renameHistory(newHistoryId(context.random));
-    else this.lead();
+    if (context.replication.primary !== null) {
+      this.lead();
+      return;
+    }
+    this.renameHistory(newHistoryId(context.random));
+    this.follower.setSource(null);
   }
 
   private openJournal(): Journal {
@@ -341,6 +395,7 @@ export class Keeper {
     const journal = this.openJournal();
     journal.merge.forgetDatabase();
     this.renameHistory(newHistoryId(context.random));
+    this.follower.setSource(null);
     settings.setJournal(journal.ring, context.thread);
     settings.publishConfig([{ name: "replicaof", text: "" }]);
     this.changeHistory({ primary: null });

@@ -17,7 +17,7 @@ import { FilePersistence } from "../journal/persistence.ts";
 import type { Replication, ReplicationParts } from "../server/replication.ts";
 import type { Topic } from "../server/threads/asks.ts";
 import { HandoverSender, type NewReplica } from "./handover.ts";
-import { FOLLOW, Keeper, RELOAD_LOG, SETTLE, TOKEN } from "./keeper.ts";
+import { FOLLOW, Keeper, RELOAD_LOG, SAVE, SETTLE, TOKEN } from "./keeper.ts";
 import { FAIL_OVER } from "./switchover.ts";
 import { countFiles, countReplicas, Waits } from "./waits.ts";
 
@@ -104,6 +104,10 @@ class ThreadReplication implements Replication {
   unsettle(): void {
     this.parts.settings.freeze(false);
     this.parts.journal.ask(SETTLE, null, () => {});
+  }
+
+  save(done: (error: string | null) => void): void {
+    this.parts.journal.ask(SAVE, null, done);
   }
 
   reloadLog(done: (error: string | null) => void): void {

@@ -43,6 +43,7 @@ export const withoutReplication: MakeReplication = () => ({
   watch: () => () => {},
   settle: (_waitMs, done) => done(null),
   unsettle: () => {},
+  save: (done) => done(NO_REPLICATION),
   reloadLog: (done) => done(NO_REPLICATION),
   wantHeartbeats: () => {},
   acknowledged: () => {},

@@ -1,7 +1,7 @@
 /** A primary that is killed is replaced at once; one that is silent, after the node timeout. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isLong, needs, needsOurs } from "../support/environment.ts";
+import { needs, needsOurs } from "../support/environment.ts";
 import type { Server } from "../support/servers.ts";
 import { Ledger } from "./ledger.ts";
 import {
@@ -40,16 +40,18 @@ async function successorOf(replicas: readonly Server[]): Promise<Server> {
   return found!;
 }
 
+/** Redis cannot prove a crash, so where it has a say the node timeout applies. */
 const CASES: Record<string, readonly Kind[]> = {
+  "two replicas of ours": ["ours", "ours", "ours", "ours", "ours"],
   "a replica of ours, voters of redis-server": ["ours", "theirs", "theirs", "ours"],
-  // Siblings on a busy machine can split the votes, and the next try waits for the timeout.
-  ...(isLong ? { "two replicas of ours": ["ours", "theirs", "theirs", "ours", "ours"] } : {}),
   "a replica of redis-server, voters of ours": ["theirs", "ours", "ours", "theirs"],
 };
 
 for (const [name, kinds] of Object.entries(CASES)) {
   test(`kill -9 loses no write that WAIT 1 has confirmed: ${name}`, NEEDS, async (t) => {
     const nodes = await start(kinds);
+    if (kinds.includes("theirs"))
+      for (const node of nodes) await ask(node, "CONFIG SET cluster-node-timeout 2000");
     const ledger = new Ledger([nodes[0]!.port], "ledger", 1);
     t.after(() => ledger.stop());
     await ledger.more();

@@ -9,6 +9,7 @@ import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";
 import { BusConnection, type ConnectionListener } from "./connection.ts";
 import { lookForCrash } from "./crash-evidence.ts";
+import { NODE_HANDSHAKE } from "./packet.ts";
 
 const TICK_MS = 100;
 const HURRY_MS = 5;
@@ -89,11 +90,13 @@ export class ClusterBus implements ConnectionListener {
     const { node } = connection;
     const isLost = node?.outbound === connection;
     this.#state.closed(connection);
-    if (isLost && node.isVoter && this.#state.view.settings.failsOverOnCrash) this.#suspect(node);
+    if (isLost) this.#suspect(node);
   }
 
   #suspect(node: ClusterNode): void {
-    if (this.#suspects.has(node)) return;
+    const { failsOverOnCrash } = this.#state.view.settings;
+    const isKnown = node.crashedMs !== 0 || this.#suspects.has(node);
+    if (isKnown || !failsOverOnCrash || node.is(NODE_HANDSHAKE)) return;
     this.#suspects.add(node);
     lookForCrash(node, { network: this.#network, timers: this.#timers }, (hasCrashed) => {
       this.#suspects.delete(node);
@@ -145,9 +148,10 @@ export class ClusterBus implements ConnectionListener {
     const { ip, busPort: port } = node;
     const attempt: Attempt = { ip, port, sinceMs: view.nowMs, giveUp: null, waitMs };
     this.#attempts.set(node, attempt);
-    attempt.giveUp = this.#network.connect({ host: ip, port }, (link) => {
+    attempt.giveUp = this.#network.connect({ host: ip, port }, (link, isRefused) => {
       attempt.giveUp = null;
       const isWanted = !this.#isClosed && view.nodes.all.includes(node) && node.outbound === null;
+      if (isRefused && isWanted) this.#suspect(node);
       if (link === null || !isWanted) return null;
       this.#attempts.delete(node);
       const connection = this.#add(link, false);

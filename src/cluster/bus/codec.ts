@@ -101,7 +101,7 @@ export function decode(bytes: Uint8Array): Packet | null {
     replicaOf,
     offset: readU64(view, 32),
     isDown: bytes[2252] !== 0,
-    messageFlags: bytes[2253]!,
+    messageFlags: bytes[2253]! | (bytes[2255]! << 16),
   };
   const isExact = [header.currentEpoch, header.configEpoch, header.offset].every(
     Number.isSafeInteger,
@@ -241,6 +241,7 @@ export function encode({ header, body }: Packet): Uint8Array {
   view.setUint16(2250, header.flags);
   bytes[2252] = header.isDown ? 1 : 0;
   bytes[2253] = header.messageFlags;
+  bytes[2255] = header.messageFlags >> 16;
   let at = HEADER_BYTES;
   for (const part of parts) {
     bytes.set(part, at);

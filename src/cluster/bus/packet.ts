@@ -24,6 +24,18 @@ export const MESSAGE_PAUSED = 1;
 export const MESSAGE_FORCEACK = 2;
 /** The sender understands extensions of pings. */
 export const MESSAGE_EXTENSIONS = 4;
+/** The third byte of the flags, which Redis ignores. The sender keeps to the flags that follow. */
+export const MESSAGE_ZEROHOP: number = 1 << 16;
+/** A vote is wanted from those who have found the primary's ports closed. */
+export const MESSAGE_CRASH: number = 2 << 16;
+/** The sender is loading a dataset, so its offset may rise. */
+export const MESSAGE_LOADING: number = 4 << 16;
+/** The sender is a replica whose link is down, and has applied all that came by it. */
+export const MESSAGE_FINAL: number = 8 << 16;
+/** The sender is a replica whose data is recent enough to stand for election. */
+export const MESSAGE_RECENT: number = 16 << 16;
+/** The sender is a primary that has lost data in a restart, and wants to be replaced. */
+export const MESSAGE_YIELDING: number = 32 << 16;
 
 /** Kinds by their number on the wire, in the words of CLUSTER INFO. */
 export const PACKET_KINDS = [

@@ -76,6 +76,12 @@ export class TestNode implements ClusterHost {
     this.logged.push(`${level}: ${text}`);
   }
 
+  dataState(): "ready" {
+    return "ready";
+  }
+
+  recovered(): void {}
+
   replicationOffset(): number {
     return this.offset;
   }

@@ -17,6 +17,7 @@ import {
   PACKET_KINDS,
   type PingBody,
 } from "../bus/packet.ts";
+import { Ballot } from "./ballot.ts";
 import { Claims } from "./claims.ts";
 import { ConfigFile } from "./config-file.ts";
 import { Election } from "./election.ts";
@@ -28,6 +29,7 @@ import { ManualFailover } from "./manual-failover.ts";
 import type { BusLink, ClusterNode } from "./node.ts";
 import { Operations, type Refusal } from "./operations.ts";
 import { Pings } from "./pings.ts";
+import { Recovery } from "./recovery.ts";
 import { ReplicaMigration } from "./replica-migration.ts";
 import { Role } from "./role.ts";
 import type { View } from "./view.ts";
@@ -47,6 +49,8 @@ export class ClusterState {
   /** Messages received, by kind. */
   readonly received: number[] = PACKET_KINDS.map(() => 0);
   readonly #host: ClusterHost;
+  readonly #ballot: Ballot;
+  readonly #recovery: Recovery;
   readonly #health: Health;
   readonly #claims: Claims;
   readonly #gossip: Gossip;
@@ -70,6 +74,8 @@ export class ClusterState {
     this.role = new Role(view, this.voice, this.file, this.manual);
     this.election = new Election(view, this.voice, this.file, this.manual, this.role);
     this.operations = new Operations(view, this.role, this.manual, this.failures);
+    this.#ballot = new Ballot(view, this.voice, this.file);
+    this.#recovery = new Recovery(view, this.voice);
     this.#health = new Health(view);
     this.#claims = new Claims(view, this.voice, this.role);
     this.#gossip = new Gossip(view, this.failures);
@@ -87,6 +93,7 @@ export class ClusterState {
     this.#lastTickMs = nowMs;
     this.#introduceMyself();
     this.#pings.tick(silenceMs > settings.nodeTimeoutMs / 2);
+    this.#recovery.step();
     this.manual.step();
     this.election.step();
     this.#migration.step();
@@ -134,17 +141,14 @@ export class ClusterState {
 
   /** There is proof that a node's process has ended. */
   crashed(node: ClusterNode): void {
-    const { myself, nowMs } = this.view;
-    node.crashedMs = nowMs;
+    node.crashedMs = this.view.nowMs;
     this.#host.log(
       "notice",
       `The process of node ${node.id} has ended: its ports refuse connections`,
     );
-    if (node !== myself.primary) return;
-    // The answers say who has the most data.
-    for (const { outbound } of node.replicas)
-      if (outbound !== null) this.voice.ping(outbound, "ping");
+    this.#ballot.proven(node);
     this.hurry();
+    this.#settle();
   }
 
   /** What the directives say about this node. */
@@ -178,7 +182,10 @@ export class ClusterState {
   /** The other end has closed a link, or the network has. */
   closed(link: BusLink): void {
     const { node } = link;
-    if (node?.outbound === link) node.outbound = null;
+    if (node?.outbound === link) {
+      node.outbound = null;
+      node.lostMs = this.view.nowMs;
+    }
     if (node?.inbound === link) node.inbound = null;
   }
 
@@ -266,6 +273,7 @@ export class ClusterState {
     const { view } = this;
     this.failures.heard(sender);
     sender.offset = header.offset;
+    sender.messageFlags = header.messageFlags;
     view.currentEpoch = Math.max(view.currentEpoch, header.currentEpoch);
     if (header.replicaOf === "" && header.configEpoch > sender.configEpoch) {
       sender.configEpoch = header.configEpoch;
@@ -326,7 +334,7 @@ export class ClusterState {
       case "auth-req":
         // It may have been another's replica at its last ping.
         this.#claims.heard(sender, header);
-        this.election.asked(sender, header);
+        this.#ballot.asked(sender, header);
         break;
       case "auth-ack":
         this.election.gotVote(sender, header);

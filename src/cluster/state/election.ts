@@ -3,15 +3,26 @@
  * the data than its siblings, takes a new epoch and asks everybody. Each voter votes once in an
  * epoch, so only one candidate can get a majority. The epoch is the winner's claim to the slots.
  *
- * With proof that the primary's process has ended it does not wait for FAIL: it asks as for a
- * manual failover, which voters of Redis grant too. If that fails, the ordinary way follows.
+ * It does not wait for the node timeout if the primary's process has provably ended, its own link
+ * was up until then, and every sibling is dead or has told a final offset that is no greater. Each
+ * voter wants proof of its own (`ballot.ts`), which Redis cannot give.
  */
 
-import { SLOTS } from "../../limits.ts";
-import { type Header, MESSAGE_FORCEACK, NODE_FAIL, NODE_NOFAILOVER } from "../bus/packet.ts";
+import {
+  type Header,
+  MESSAGE_CRASH,
+  MESSAGE_FINAL,
+  MESSAGE_FORCEACK,
+  MESSAGE_LOADING,
+  MESSAGE_RECENT,
+  MESSAGE_YIELDING,
+  NODE_FAIL,
+  NODE_NOFAILOVER,
+} from "../bus/packet.ts";
+import { VOTE_TIMEOUTS } from "./ballot.ts";
 import type { ConfigFile } from "./config-file.ts";
 import type { ManualFailover } from "./manual-failover.ts";
-import { type ClusterNode, hasBit } from "./node.ts";
+import type { ClusterNode } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
 import type { Voice } from "./voice.ts";
@@ -22,11 +33,13 @@ const DELAY_MS = 500;
 const DELAY_RANDOM_MS = 500;
 /** For each sibling that has more of the data. */
 const DELAY_RANK_MS = 1000;
-/** After a crash: the wait for each better sibling, and for the siblings to say their offsets. */
+/** After a crash: the wait for each sibling that has as much and wins the tie. */
 const CRASH_DELAY_MS = 500;
+/** One crash ends both links, but two threads may notice that so far apart. */
+const LINKS_APART_MS = 250;
+/** Between two questions to the siblings. */
+const ASK_AGAIN_MS = 20;
 const TIMEOUT_MS_MIN = 2000;
-/** In node timeouts: how long votes are waited for, and between two votes about one primary. */
-const VOTE_TIMEOUTS = 2;
 
 /** Why a replica has not taken over yet. */
 export type Obstacle = "none" | "old-data" | "no-majority" | "delay" | "expired" | "votes";
@@ -51,6 +64,7 @@ export class Election {
   /** When this node stands, or stood last. */
   #startMs = Number.NEGATIVE_INFINITY;
   #rank = 0;
+  #askedMs = Number.NEGATIVE_INFINITY;
   /** Of the votes asked for; 0: none are. */
   #epoch = 0;
   readonly #votes = new Set<ClusterNode>();
@@ -62,53 +76,6 @@ export class Election {
     this.#file = file;
     this.#manual = manual;
     this.#role = role;
-  }
-
-  /**
-   * A replica asks for a vote. It gets one once the file says so: nobody votes twice in an epoch.
-   */
-  asked(candidate: ClusterNode, header: Header): void {
-    const view = this.#view;
-    if (!view.myself.isVoter) return;
-    const refusal = this.#refusal(candidate, header);
-    if (refusal !== null) {
-      view.host.log(
-        "notice",
-        `No vote for ${candidate.id} in epoch ${header.currentEpoch}: ${refusal}`,
-      );
-      return;
-    }
-    const epoch = view.currentEpoch;
-    view.lastVoteEpoch = epoch;
-    candidate.primary!.votedMs = view.nowMs;
-    this.#file.persist((error) => {
-      if (error !== null) return;
-      view.host.log("notice", `This node votes for ${candidate.id} in epoch ${epoch}`);
-      // The epoch may be another by now, and this vote is not for that.
-      this.#voice.tell(candidate, { kind: "auth-ack" }, { currentEpoch: epoch });
-    });
-  }
-
-  #refusal(candidate: ClusterNode, header: Header): string | null {
-    const { currentEpoch, lastVoteEpoch, nowMs, settings, slots } = this.#view;
-    const { primary } = candidate;
-    if (header.currentEpoch < currentEpoch) return `the epoch is ${currentEpoch}`;
-    if (lastVoteEpoch >= currentEpoch) return "this node has voted in it";
-    if (!candidate.isReplica || primary === null) return "it is no replica of a known primary";
-    const isForced = (header.messageFlags & MESSAGE_FORCEACK) !== 0;
-    if (!primary.is(NODE_FAIL) && !isForced) return "its primary works";
-    const sinceMs = nowMs - primary.votedMs;
-    if (primary.votedMs !== 0 && sinceMs < settings.nodeTimeoutMs * VOTE_TIMEOUTS) {
-      return `this node has voted for a replica of that primary ${Math.round(sinceMs)} ms ago`;
-    }
-    for (let slot = 0; slot < SLOTS; slot++) {
-      if (!hasBit(header.slots, slot) || slots.isFree(slot)) continue;
-      const owner = slots.ownerOf(slot)!;
-      if (owner.configEpoch > header.configEpoch) {
-        return `slot ${slot} has an owner of epoch ${owner.configEpoch}`;
-      }
-    }
-    return null;
   }
 
   /** A vote for this node. */
@@ -125,10 +92,18 @@ export class Election {
 
   get #causeNow(): Cause {
     if (this.#manual.isStanding) return "operator";
-    const { myself, nowMs, settings } = this.#view;
-    const crashedMs = myself.primary?.crashedMs ?? 0;
-    const isFresh = nowMs - crashedMs < Math.max(settings.nodeTimeoutMs, TIMEOUT_MS_MIN);
-    return crashedMs !== 0 && isFresh ? "crash" : "silence";
+    const { primary } = this.#view.myself;
+    return primary !== null && this.#hasSeenCrash(primary) ? "crash" : "silence";
+  }
+
+  #hasSeenCrash(primary: ClusterNode): boolean {
+    const { host, nodes, nowMs, quorum, settings } = this.#view;
+    const { crashedMs, lostMs } = primary;
+    if (crashedMs === 0 || primary.is(NODE_FAIL)) return false;
+    if (nowMs - crashedMs > Math.max(settings.nodeTimeoutMs, TIMEOUT_MS_MIN)) return false;
+    const voters = nodes.all.filter((node) => node.isVoter && node.isZeroHop && node !== primary);
+    const wasLinked = host.primarySilenceMs() <= nowMs - lostMs + LINKS_APART_MS;
+    return voters.length >= quorum && lostMs !== 0 && (wasLinked || host.isReplicating());
   }
 
   /** Goes on with the election as far as it can. */
@@ -153,7 +128,10 @@ export class Election {
     const ageMs = nowMs - this.#startMs;
     if (ageMs > timeoutMs * 2) this.#schedule(primary);
     else if (this.#epoch === 0 && this.#cause === "silence") this.#reconsider(primary);
-    if (nowMs < this.#startMs) this.obstacle = "delay";
+    const isWaiting =
+      this.#epoch === 0 && this.#cause === "silence" && this.#awaitsSibling(primary);
+    if (isWaiting && nowMs > this.#startMs) this.#startMs = nowMs;
+    if (isWaiting || nowMs < this.#startMs) this.obstacle = "delay";
     else if (nowMs - this.#startMs > timeoutMs) this.obstacle = "expired";
     else if (this.#epoch === 0) this.#ask();
     else if (this.#votes.size < quorum) this.obstacle = "votes";
@@ -170,20 +148,43 @@ export class Election {
    * The primary that this node should replace; null if there is no reason to, or its data is old.
    */
   #electable(): ClusterNode | null {
-    const { myself, settings, host } = this.#view;
+    const { myself, settings } = this.#view;
     const { primary } = myself;
     const isManual = this.#manual.isStanding;
-    const isGone = this.#cause === "crash" ? this.#knowsOffsets(primary!) : primary?.is(NODE_FAIL);
+    const isGone = this.#cause === "crash" ? this.#hasAllLeft(primary!) : primary?.is(NODE_FAIL);
     const isWanted = isManual || (isGone && !settings.replicaNoFailover);
     this.obstacle = primary?.isWorking === false && !isWanted ? this.#whyNotFailed() : "none";
     if (primary === null || primary.slotCount === 0 || !isWanted) return null;
-    const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = settings;
-    // For as long as it took to find the failure every replica has heard nothing.
-    const silenceMs = Math.max(host.primarySilenceMs() - nodeTimeoutMs, 0);
-    const mostMs = replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
-    if (isManual || replicaValidityFactor === 0 || silenceMs <= mostMs) return primary;
+    if (isManual || this.#view.hasRecentData || this.#isBestOfRecent(primary)) return primary;
     this.obstacle = "old-data";
     return null;
+  }
+
+  /**
+   * A replica that has restarted does not know the age of its data. It is recent enough if it is
+   * no less than that of a sibling that may stand, or more than that of a primary that yields.
+   */
+  #isBestOfRecent(primary: ClusterNode): boolean {
+    const offset = this.#view.host.replicationOffset();
+    if (primary.says(MESSAGE_YIELDING) && primary.offset < offset) return true;
+    const mayStand = (one: ClusterNode): boolean =>
+      one.isContender && (one.isZeroHop ? one.says(MESSAGE_RECENT) : one.offset > 0);
+    return (
+      offset > 0 && this.#siblings(primary).some((one) => mayStand(one) && one.offset <= offset)
+    );
+  }
+
+  #siblings(primary: ClusterNode): ClusterNode[] {
+    return primary.replicas.filter((replica) => replica !== this.#view.myself);
+  }
+
+  /** The answers tell their offsets. */
+  #askSiblings(siblings: readonly ClusterNode[]): void {
+    const { nowMs } = this.#view;
+    if (nowMs - this.#askedMs < ASK_AGAIN_MS) return;
+    this.#askedMs = nowMs;
+    for (const { outbound, pingSentMs } of siblings)
+      if (outbound !== null && pingSentMs === 0) this.#voice.ping(outbound, "ping");
   }
 
   /** Without a majority a silent primary is never even called failed. */
@@ -193,16 +194,33 @@ export class Election {
     return voters.length < quorum ? "no-majority" : "none";
   }
 
-  /** After a crash: this node's offset is final, and its siblings have had time to say theirs. */
-  #knowsOffsets({ crashedMs, replicas }: ClusterNode): boolean {
-    const { host, myself, nowMs } = this.#view;
-    const isKnown = (one: ClusterNode): boolean =>
-      one === myself || !one.isWorking || one.heardMs >= crashedMs;
-    return !host.isReplicating() && (nowMs - crashedMs > CRASH_DELAY_MS || replicas.every(isKnown));
+  /** After a crash: no node that is left has more data than this one, or can get more. */
+  #hasAllLeft(primary: ClusterNode): boolean {
+    const { host } = this.#view;
+    const offset = host.replicationOffset();
+    const living = this.#siblings(primary).filter(({ crashedMs }) => crashedMs === 0);
+    const unknown = living.filter(
+      (one) => one.heardMs < primary.crashedMs || !one.says(MESSAGE_FINAL),
+    );
+    this.#askSiblings(unknown.filter(({ isZeroHop }) => isZeroHop));
+    if (unknown.length > 0 || host.isReplicating() || offset < primary.offset) return false;
+    return living.every((one) => one.offset <= offset);
+  }
+
+  /** After the timeout: a sibling that can be reached has more data, or has not said how much. */
+  #awaitsSibling(primary: ClusterNode): boolean {
+    const { host, nowMs, settings } = this.#view;
+    if (nowMs - primary.failedMs > settings.nodeTimeoutMs * VOTE_TIMEOUTS) return false;
+    const contenders = this.#siblings(primary).filter(({ isContender }) => isContender);
+    const unknown = contenders.filter(
+      (one) => one.heardMs < primary.failedMs || one.says(MESSAGE_LOADING),
+    );
+    this.#askSiblings(unknown);
+    return unknown.length > 0 || contenders.some((one) => one.outranks(host.replicationOffset()));
   }
 
   #schedule(primary: ClusterNode): void {
-    const { nowMs, host, myself } = this.#view;
+    const { nowMs, host } = this.#view;
     this.#epoch = 0;
     this.#votes.clear();
     this.#rank = this.#rankAmongSiblings(primary);
@@ -210,7 +228,7 @@ export class Election {
     this.#startMs =
       nowMs + { operator: 0, crash: this.#rank * CRASH_DELAY_MS, silence: delay }[this.#cause];
     // Siblings get to know this node's offset.
-    this.#voice.announce(primary.replicas.filter((replica) => replica !== myself));
+    this.#voice.announce(this.#siblings(primary));
   }
 
   /** Waits for siblings that have turned out to have more of the data. */
@@ -226,10 +244,14 @@ export class Election {
     const { myself } = this.#view;
     // Without a random delay, equal siblings would stand at once and split the votes.
     const winsTie = (one: ClusterNode): boolean =>
-      this.#cause === "crash" && one.isWorking && one.offset === offset && one.id < myself.id;
+      this.#cause === "crash" &&
+      one.says(MESSAGE_RECENT) &&
+      one.offset === offset &&
+      one.id < myself.id;
     return primary.replicas.filter(
       (replica) =>
         replica !== myself &&
+        replica.crashedMs === 0 &&
         !replica.is(NODE_NOFAILOVER) &&
         (replica.offset > offset || winsTie(replica)),
     ).length;
@@ -239,7 +261,9 @@ export class Election {
     const view = this.#view;
     const epoch = ++view.currentEpoch;
     this.#epoch = epoch;
-    const messageFlags = this.#cause === "silence" ? 0 : MESSAGE_FORCEACK;
+    const messageFlags = { operator: MESSAGE_FORCEACK, crash: MESSAGE_CRASH, silence: 0 }[
+      this.#cause
+    ];
     view.changed();
     this.#file.persist((error) => {
       if (error !== null || this.#epoch !== epoch) return;

@@ -3,7 +3,7 @@
  * timeout. A majority of the voters, counted from what they say in their pings, makes it FAIL, and
  * everybody is told.
  */
-import { NODE_FAIL, NODE_PFAIL } from "../bus/packet.ts";
+import { MESSAGE_LOADING, MESSAGE_YIELDING, NODE_FAIL, NODE_PFAIL } from "../bus/packet.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 import type { Voice } from "./voice.ts";
@@ -11,10 +11,6 @@ import type { Voice } from "./voice.ts";
 /** In node timeouts: how long a voter's word counts, and how long a failed primary stays failed. */
 const REPORT_TIMEOUTS = 2;
 const UNDO_TIMEOUTS = 2;
-/**
- * FAIL takes the whole cluster down, so a crashed primary's replica gets this long to act first.
- */
-const CRASH_GRACE_MS = 500;
 
 export class FailureDetector {
   readonly #view: View;
@@ -55,15 +51,10 @@ export class FailureDetector {
     if (node.pingSentMs === 0 || !node.isWorking) return;
     const silentSince = Math.max(node.pingSentMs, node.heardMs);
     const { nowMs, settings } = this.#view;
-    // A primary that nobody can replace may come back within the timeout.
-    const isReplaceable = !node.isVoter || node.replicas.some((one) => one.isWorking);
-    const hasCrashed =
-      node.crashedMs !== 0 && nowMs - node.crashedMs > CRASH_GRACE_MS && isReplaceable;
-    if (!hasCrashed && nowMs - silentSince <= settings.nodeTimeoutMs) return;
+    if (nowMs - silentSince <= settings.nodeTimeoutMs) return;
     node.flags |= NODE_PFAIL;
     this.#view.host.log("notice", `Node ${node.id} does not answer`);
     this.#view.changed();
-    if (hasCrashed && this.#view.myself.isVoter) this.#voice.announce();
     this.#failByMajority(node);
   }
 
@@ -92,7 +83,17 @@ export class FailureDetector {
     node.pingSentMs = 0;
     // Not before its slots would have been taken, and it would have heard of that.
     const isTooEarly = nowMs - node.failedMs <= settings.nodeTimeoutMs * UNDO_TIMEOUTS;
-    if (node.is(NODE_FAIL) && !(node.isVoter && isTooEarly)) this.#recovered(node);
+    if (!node.is(NODE_FAIL)) return;
+    if (!(node.isVoter && isTooEarly) || this.#hasBestCopy(node)) this.#recovered(node);
+  }
+
+  /** A voter does not replace a primary that is back with more data than any of its replicas. */
+  #hasBestCopy(node: ClusterNode): boolean {
+    const { offset, replicas } = node;
+    if (!this.#view.myself.isVoter || !node.isZeroHop || replicas.length === 0) return false;
+    return (
+      !node.says(MESSAGE_LOADING | MESSAGE_YIELDING) && replicas.every((one) => one.offset < offset)
+    );
   }
 
   #recovered(node: ClusterNode): void {

@@ -45,12 +45,17 @@ export class Health {
     if (nodes.all.length === 1) this.#aloneMs = nowMs;
     const isJoining = nowMs - this.#aloneMs < settings.nodeTimeoutMs;
     // Where nobody has had a slot yet, nobody can have taken one over.
-    if (!hasMajority && voters.length > 0 && !isJoining) this.#cutOffMs = nowMs;
+    // A node that has just started has had no time to hear from anybody, and waits anyway.
+    const isStarting = nowMs - this.#restartedMs < CLUSTER_START_MS / 2;
+    if (!hasMajority && voters.length > 0 && !isJoining && !isStarting) this.#cutOffMs = nowMs;
     const served = nodes.all.reduce(
       (sum, node) => sum + (node.is(NODE_FAIL) ? 0 : node.slotCount),
       0,
     );
-    const isOk = hasMajority && (served === SLOTS || !settings.requireFullCoverage);
+    // The election that it has called for may still be won after it has stopped yielding.
+    if (view.recovery === "yielding") this.#cutOffMs = nowMs;
+    const isCovered = served === SLOTS || !settings.requireFullCoverage;
+    const isOk = hasMajority && isCovered && view.recovery === "done";
     if (isOk && !view.isOk && myself.isPrimary) {
       const { nodeTimeoutMs } = settings;
       const rejoinMs = Math.min(

@@ -37,7 +37,11 @@ export type ClusterHost = {
   newId(): string;
   log(level: "debug" | "verbose" | "notice" | "warning", text: string): void;
 
-  /** Bytes of the replication stream that this node has. */
+  /** "unranked": the files have keys and do not tell their offset. */
+  dataState(): "loading" | "unranked" | "ready";
+  /** No replica has data that this node lost in its restart: they may sync with it. */
+  recovered(): void;
+  /** Bytes of the replication stream that this node has; 0 for those of another primary. */
   replicationOffset(): number;
   /** How long nothing has come from the primary; 0 on a primary. */
   primarySilenceMs(): number;

@@ -1,6 +1,13 @@
 /** One node of the cluster, as this one knows it. */
 import { SLOTS } from "../../limits.ts";
-import { NODE_FAIL, NODE_PFAIL, NODE_PRIMARY, NODE_REPLICA } from "../bus/packet.ts";
+import {
+  MESSAGE_ZEROHOP,
+  NODE_FAIL,
+  NODE_NOFAILOVER,
+  NODE_PFAIL,
+  NODE_PRIMARY,
+  NODE_REPLICA,
+} from "../bus/packet.ts";
 
 /**
  * A connection of the bus. Each node opens one to every other and sends its pings there; the
@@ -57,8 +64,12 @@ export class ClusterNode {
   failedMs = 0;
   /** When this node got proof that its process had ended; 0 once it speaks again. */
   crashedMs = 0;
-  /** When this node voted for one of its replicas. */
-  votedMs = 0;
+  /** When the connection to it was last lost. */
+  lostMs = 0;
+  /** MESSAGE_* of its last message. */
+  messageFlags = 0;
+  /** This node's last vote for one of its replicas. */
+  vote: { readonly candidate: ClusterNode; readonly atMs: number } | null = null;
   /** Since when it has slots and no replica that works. */
   orphanedMs = 0;
   /** Primaries that cannot reach it, with the time of their last word. */
@@ -76,6 +87,24 @@ export class ClusterNode {
 
   is(flag: number): boolean {
     return (this.flags & flag) !== 0;
+  }
+
+  says(messageFlag: number): boolean {
+    return (this.messageFlags & messageFlag) !== 0;
+  }
+
+  get isZeroHop(): boolean {
+    return this.says(MESSAGE_ZEROHOP);
+  }
+
+  /** A replica that can be reached and may be elected. */
+  get isContender(): boolean {
+    return this.isWorking && this.crashedMs === 0 && !this.is(NODE_NOFAILOVER);
+  }
+
+  /** True for a contender with more data, which will stand. One of Redis might never do so. */
+  outranks(offset: number): boolean {
+    return this.isContender && this.isZeroHop && this.offset > offset;
   }
 
   get isPrimary(): boolean {

@@ -15,6 +15,7 @@ export class Pings {
   readonly #voice: Voice;
   readonly #failures: FailureDetector;
   #ticks = 0;
+  #toldOffset = 0;
 
   constructor(view: View, voice: Voice, failures: FailureDetector) {
     this.#view = view;
@@ -27,6 +28,7 @@ export class Pings {
     const { nodes, nowMs, settings, myself } = this.#view;
     this.#ticks++;
     if (this.#ticks % RANDOM_PING_TICKS === 0) this.#pingAtRandom();
+    this.#tellOffset();
     const handshakeMs = Math.max(settings.nodeTimeoutMs, CLUSTER_HANDSHAKE_MS_MIN);
     for (const node of [...nodes.all]) {
       if (node === myself) continue;
@@ -37,6 +39,15 @@ export class Pings {
         if (!isLate) this.#failures.judge(node);
       }
     }
+  }
+
+  /** After a crash, a replica that lacks what the primary has told of knows that it lags. */
+  #tellOffset(): void {
+    const { host, myself } = this.#view;
+    const offset = host.replicationOffset();
+    if (offset !== this.#toldOffset)
+      this.#voice.announce(myself.replicas.filter(({ isZeroHop }) => isZeroHop));
+    this.#toldOffset = offset;
   }
 
   #pingAtRandom(): void {

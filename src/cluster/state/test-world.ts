@@ -309,6 +309,12 @@ export class SimNode implements ClusterHost {
     this.logged.push(`${this.world.nowMs.toFixed(0)} ${this.name}: ${text}`);
   }
 
+  dataState(): "ready" {
+    return "ready";
+  }
+
+  recovered(): void {}
+
   replicationOffset(): number {
     return this.offset;
   }

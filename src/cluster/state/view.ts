@@ -24,6 +24,8 @@ export class View {
   isOk = false;
   /** This primary holds clients' writes back, so that a replica can take over. */
   isPaused = false;
+  /** Of a primary after a restart: see `Recovery`. */
+  recovery: "waiting" | "yielding" | "done" = "waiting";
   /** Something is not in the file yet, nor in the judgement of the cluster's health. */
   isChanged = true;
 
@@ -47,6 +49,15 @@ export class View {
   /** How many primaries are a majority. */
   get quorum(): number {
     return Math.floor(this.voters / 2) + 1;
+  }
+
+  /** Of a replica: its link was up as recently as `cluster-replica-validity-factor` demands. */
+  get hasRecentData(): boolean {
+    const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = this.settings;
+    // For as long as it took to find the failure every replica has heard nothing.
+    const silenceMs = this.host.primarySilenceMs() - nodeTimeoutMs;
+    const mostMs = replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
+    return replicaValidityFactor === 0 || silenceMs <= mostMs;
   }
 
   changed(): void {
@@ -89,6 +100,8 @@ export class View {
   becameReplica(node: ClusterNode, primary: ClusterNode | null): void {
     assert(node.slotCount === 0, `replica ${node.id} has slots`);
     node.flags = (node.flags & ~(NODE_PRIMARY | NODE_MIGRATE_TO)) | NODE_REPLICA;
+    // The election that replaced it is over.
+    node.vote = null;
     if (primary === null) return;
     this.nodes.attach(node, primary);
     this.setShard(node, primary.shardId);

@@ -10,7 +10,12 @@ import {
   type GossipEntry,
   type Header,
   MESSAGE_EXTENSIONS,
+  MESSAGE_FINAL,
+  MESSAGE_LOADING,
   MESSAGE_PAUSED,
+  MESSAGE_RECENT,
+  MESSAGE_YIELDING,
+  MESSAGE_ZEROHOP,
   NO_EXTENSIONS,
   NODE_HANDSHAKE,
   NODE_NOADDR,
@@ -96,7 +101,6 @@ export class Voice {
     const { settings, myself } = view;
     const { tlsCluster, tcpPort, tlsPort } = settings;
     const { flags, configEpoch, slots, replicaOf } = this.#claim;
-    const paused = view.isPaused ? MESSAGE_PAUSED : 0;
     const header: Header = {
       flags,
       configEpoch,
@@ -110,7 +114,7 @@ export class Voice {
       currentEpoch: special.currentEpoch ?? view.currentEpoch,
       offset: view.host.replicationOffset(),
       isDown: !view.isOk,
-      messageFlags: MESSAGE_EXTENSIONS | paused | (special.messageFlags ?? 0),
+      messageFlags: messageFlagsOf(view) | (special.messageFlags ?? 0),
     };
     return encode({ header, body });
   }
@@ -122,6 +126,13 @@ export class Voice {
     const { nodes, nowMs, myself } = this.#view;
     return { hostname, nodename, forgotten: nodes.forgotten(nowMs), shardId: myself.shardId };
   }
+}
+
+function messageFlagsOf({ hasRecentData, host, isPaused, myself, recovery }: View): number {
+  const flags = MESSAGE_EXTENSIONS | MESSAGE_ZEROHOP | (isPaused ? MESSAGE_PAUSED : 0);
+  if (host.dataState() === "loading") return flags | MESSAGE_LOADING;
+  if (myself.isPrimary) return flags | (recovery === "yielding" ? MESSAGE_YIELDING : 0);
+  return flags | (host.isReplicating() ? 0 : MESSAGE_FINAL) | (hasRecentData ? MESSAGE_RECENT : 0);
 }
 
 /** A replica speaks for its primary. */

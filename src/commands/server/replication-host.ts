@@ -139,6 +139,8 @@ export type ReplicationHost = {
    */
   settle(waitMs: number, done: (position: Position | null) => void): void;
   unsettle(): void;
+  /** Saves a snapshot with its place in the stream, on the thread that keeps the journal. */
+  save(done: (error: string | null) => void): void;
   /** DEBUG LOADAOF. */
   reloadLog(done: (error: string | null) => void): void;
   /** A replica with a bound on staleness needs to hear from this server often. */

@@ -107,7 +107,7 @@ export const CLUSTER: readonly DirectiveSpec[] = [
     name: "failover-on-crash",
     type: yesNo,
     default: "yes",
-    summary: "A replica with proof that its primary's process has ended asks for votes at once.",
+    summary: "With proof that a primary's process has ended, elect its successor at once.",
     differs: "Ours.",
   },
   {

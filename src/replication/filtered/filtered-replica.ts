@@ -1,7 +1,8 @@
 /**
  * Follows some keys of another server. It runs the source's commands as a client would, so this
  * server's own file and replicas get them too. After a lost link it first applies the frames that
- * have arrived, then asks for the rest.
+ * have arrived, then asks for the rest. A copy that replaces an older one is held in memory until
+ * it is whole, so that the loss of the source cannot leave this server with neither.
  */
 
 import type { Place } from "../../env/network.ts";
@@ -24,6 +25,12 @@ export type FollowPlan = Subscription & {
   readonly place: Place;
   /** `state` or `problem` has changed. */
   changed?(): void;
+  /** True if a new copy would replace keys that are worth keeping. */
+  hasOldCopy?(): boolean;
+  /** The keys are about to make room for a copy. */
+  beforeDrop?(goOn: () => void): void;
+  /** `position` has changed, and with `hasChanged` the keys too. It is not acknowledged yet. */
+  advanced?(hasChanged: boolean): void;
 };
 
 export class FilteredReplica {
@@ -41,6 +48,8 @@ export class FilteredReplica {
   private link: SourceLink | null = null;
   private stopConnecting: (() => void) | null = null;
   private readonly frames: Frame[] = [];
+  /** The frames of a copy that is not whole yet; null unless one is being held back. */
+  private staged: Frame[] | null = null;
   private waitingBytes = 0;
   /** Bytes of the first frame that have run. */
   private ranBytes = 0;
@@ -129,6 +138,7 @@ export class FilteredReplica {
     this.stopConnecting = null;
     this.link?.close();
     this.link = null;
+    this.staged = null;
   }
 
   private lost(reason: string): void {
@@ -152,22 +162,39 @@ export class FilteredReplica {
     this.link?.acknowledge(this.position?.offset ?? -1);
   }
 
-  /** A turn is due for as long as there are frames. */
   private received(frame: Frame): void {
+    if (frame.kind === "copy" && this.plan.hasOldCopy?.()) {
+      [this.staged, this.keys, this.bytes] = [[], 0, 0];
+    }
+    const { staged } = this;
+    if (staged === null) {
+      this.enqueue(frame);
+      return;
+    }
+    staged.push(frame);
+    if (frame.kind === "part") this.count(frame);
+    if (frame.kind !== "at") return;
+    this.staged = null;
+    for (const one of staged) this.enqueue(one);
+  }
+
+  private count({ commands, keys }: Frame & { kind: "part" }): void {
+    this.keys = keys;
+    this.bytes += commands.length;
+  }
+
+  /** A turn is due for as long as there are frames. */
+  private enqueue(frame: Frame): void {
     this.waitingBytes += frame.commands.length;
     this.link?.pause(this.waitingBytes > WAITING_BYTES_MAX);
     if (this.frames.push(frame) === 1) this.parts.soon(() => this.turn());
   }
 
   private turn(): void {
-    const { frames, parts } = this;
+    const { frames, plan, position, waitingBytes } = this;
     if (frames[0]!.kind === "copy") {
-      [this.position, this.keys, this.bytes] = [null, 0, 0];
-      this.showState();
-      dropKeys(parts.context.store, choiceOf(this.plan.filter), parts, () => {
-        frames.shift();
-        this.endTurn();
-      });
+      if (plan.beforeDrop === undefined) this.drop();
+      else plan.beforeDrop(() => this.drop());
       return;
     }
     const isStuck = !this.runFrames();
@@ -179,7 +206,24 @@ export class FilteredReplica {
       [this.position, this.ranBytes, this.waitingBytes, frames.length] = [null, 0, 0, 0];
       this.lost(problem);
     }
+    if (this.position !== position) {
+      plan.advanced?.(this.waitingBytes !== waitingBytes || position === null);
+      // Without a link `showState` does not tell that the copy is whole.
+      if (position === null && this.link === null) plan.changed?.();
+    }
     this.endTurn(isStuck);
+  }
+
+  private drop(): void {
+    const { frames, parts, plan } = this;
+    [this.position, this.keys, this.bytes] = [null, 0, 0];
+    plan.advanced?.(true);
+    if (this.link === null) plan.changed?.();
+    this.showState();
+    dropKeys(parts.context.store, choiceOf(plan.filter), parts, () => {
+      frames.shift();
+      this.endTurn();
+    });
   }
 
   /** False if a command could not run. */
@@ -194,7 +238,7 @@ export class FilteredReplica {
       this.ranBytes = 0;
       this.waitingBytes -= commands.length;
       if (frame.kind === "at") this.position = frame.position;
-      else [this.keys, this.bytes] = [frame.keys, this.bytes + commands.length];
+      else this.count(frame);
       if (this.nowMs >= endMs) break;
     }
     return true;

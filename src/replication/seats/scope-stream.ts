@@ -5,9 +5,11 @@
  */
 import type { Place } from "../../env/network.ts";
 import type { FileParts } from "../../journal/file-parts.ts";
+import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
+import { hasKeys, setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";
 import type { Feed } from "../filtered/feed.ts";
-import type { Filter, Position as LogPosition } from "../filtered/filter.ts";
+import { choiceOf, type Filter, type Position as LogPosition } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
 import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-data.ts";
 
@@ -21,13 +23,18 @@ export type ScopeParts = {
   readonly copies: Copies;
   readonly self: string;
   readonly seat: number;
+  readonly prefix: string;
   readonly filter: Filter;
+  noteSeat(key: string, note: SeatNote): void;
   logEnd(): number;
   /** `isTorn` or `isLeading` may have changed. */
   changed(): void;
 };
 
-/** `at` is null while a copy has replaced only some of the keys. */
+/**
+ * `at` is null while a copy has replaced only some of the keys. After a restart it has no id, and
+ * the keys may be a little further.
+ */
 type Kept = { readonly generation: number; readonly at: LogPosition | null };
 
 type Role =
@@ -40,9 +47,37 @@ export class ScopeStream implements SeatStream {
   private role: Role = { kind: "idle" };
   /** The data as it was when the role began. */
   private before: Kept = { generation: 0, at: NOWHERE };
+  private unranked: Holding["unranked"] = "none";
+  private readonly key: string;
+  private notedGeneration = 0;
 
   constructor(parts: ScopeParts) {
     this.parts = parts;
+    // The note of an undivided dataset has the key of the empty prefix.
+    this.key = keyOf(`${parts.prefix}*`);
+  }
+
+  restore(notes: ReadonlyMap<string, SeatNote>): void {
+    const { changed, files, logEnd } = this.parts;
+    const note = notes.get(this.key);
+    if (note === undefined) {
+      if (hasKeys(files)) this.unranked = "unnoted";
+      return;
+    }
+    const { extent, generation } = note;
+    const offset = extent === "log" ? logEnd() : extent;
+    this.before = { generation, at: offset === "torn" ? null : { ...NOWHERE, offset } };
+    this.note();
+    changed();
+  }
+
+  /** Records the position behind the changes so far. */
+  private note(): void {
+    const { generation, offset } = this.position;
+    const extent = this.isLeading ? "log" : offset;
+    this.unranked = "none";
+    this.notedGeneration = generation;
+    this.parts.noteSeat(this.key, { generation, extent: this.isTorn ? "torn" : extent });
   }
 
   get isLeading(): boolean {
@@ -67,7 +102,8 @@ export class ScopeStream implements SeatStream {
     const { role } = this;
     const { keys, bytes } = role.kind === "following" ? role.replica : { keys: 0, bytes: 0 };
     const origin = role.kind === "leading" ? role.origin : null;
-    return { ...this.position, origin, isTorn: this.isTorn, hasOldFiles: false, keys, bytes };
+    const { isTorn, unranked } = this;
+    return { ...this.position, origin, isTorn, unranked, hasOldFiles: false, keys, bytes };
   }
 
   settle(done: () => void): void {
@@ -88,6 +124,7 @@ export class ScopeStream implements SeatStream {
     } else if (order.kind === "drop") {
       this.rest(() => {
         this.before = { generation: 0, at: NOWHERE };
+        this.note();
         copies.drop(filter, end);
       });
     } else done();
@@ -129,8 +166,10 @@ export class ScopeStream implements SeatStream {
   /** Ends the role; `before` is final when `done` runs. */
   private rest(done: () => void): void {
     const rested = (): void => {
+      const wasLeading = this.isLeading;
       this.before = this.kept;
       this.role = { kind: "idle" };
+      if (wasLeading) this.note();
       done();
     };
     for (const feed of this.feeds) feed.close();
@@ -140,11 +179,14 @@ export class ScopeStream implements SeatStream {
 
   private lead(epoch: number, final: Position | null, done: () => void): void {
     const own = this.position;
+    // No command is one byte long, so no follower is taken to be level with inexact data.
+    const base = this.before.at?.id === "" ? { ...own, offset: own.offset + 1 } : own;
     const isFinal =
       final !== null && final.generation === own.generation && own.offset >= final.offset;
     this.parts.copies.here(({ id, offset }) => {
       const start = { generation: epoch, offset };
-      this.role = { kind: "leading", origin: { id, start, base: isFinal ? final : own, isFinal } };
+      this.role = { kind: "leading", origin: { id, start, base: isFinal ? final : base, isFinal } };
+      this.note();
       done();
     });
   }
@@ -152,16 +194,37 @@ export class ScopeStream implements SeatStream {
   private follow(place: Place, origin: Origin, done: () => void): void {
     const { changed, copies, filter, self } = this.parts;
     const name = this.nameOf(self, origin);
-    const replica = copies.follow({ place, filter, name, from: this.resumption(origin), changed });
+    const from = this.resumption(origin);
+    const replica = copies.follow({
+      ...{ place, filter, name, from, changed },
+      hasOldCopy: () => this.position.generation > 0 || this.unranked !== "none",
+      beforeDrop: (goOn) => this.setAside(origin, goOn),
+      advanced: (hasChanged) => {
+        if (hasChanged || this.position.generation !== this.notedGeneration) this.note();
+      },
+    });
     this.role = { kind: "following", origin, replica };
     done();
+  }
+
+  /** Keeps the old copy, unless the owner is known to have all of it. */
+  private setAside({ base, start }: Origin, done: () => void): void {
+    const { files, filter, prefix } = this.parts;
+    const { generation, offset } = this.position;
+    const isContained =
+      generation === 0
+        ? this.unranked === "none"
+        : generation === start.generation ||
+          (generation === base.generation && offset <= base.offset);
+    if (isContained) done();
+    else setKeysAside(files, prefix, choiceOf(filter), done);
   }
 
   /** Where the data is in the new owner's log. */
   private resumption({ base, id, isFinal, start }: Origin): LogPosition | null {
     const { at, generation } = this.before;
     if (at === null) return null;
-    if (generation === 0 || generation !== base.generation) return NOWHERE;
+    if (generation === 0 || generation !== base.generation || at.id === "") return NOWHERE;
     // The same owner, elected again.
     if (at.id === id) return at;
     const isLevel = isFinal ? at.offset >= base.offset : at.offset === base.offset;

@@ -1,5 +1,6 @@
 /** The streams of all seats of a member with scopes, and what every thread must know of them. */
 import type { FileParts } from "../../journal/file-parts.ts";
+import type { SeatNote } from "../../journal/position-notes.ts";
 import { REPLICAS_MAX } from "../../observe/replication-facts.ts";
 import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
 import type { Copies } from "../filtered/copies.ts";
@@ -8,6 +9,7 @@ import { ScopeStream } from "./scope-stream.ts";
 export type ScopesHost = {
   readonly copies: Copies;
   logEnd(): number;
+  noteSeat(key: string, note: SeatNote): void;
   /** A follower has come further. */
   heard(): void;
 };
@@ -39,7 +41,9 @@ export function openScopeStreams(
       copies,
       self: roster.self.id,
       seat,
+      prefix,
       filter,
+      noteSeat: (key, note) => host.noteSeat(key, note),
       logEnd: () => host.logEnd(),
       changed,
     });

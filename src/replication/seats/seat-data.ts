@@ -4,6 +4,7 @@
  */
 import type { Place } from "../../env/network.ts";
 import type { FileParts } from "../../journal/file-parts.ts";
+import type { SeatNote } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { Answerer, Topic } from "../../server/threads/asks.ts";
 
@@ -39,17 +40,27 @@ export type Holding = Position & {
   readonly isTorn: boolean;
   /** The append-only files still hold what was there before the last copy. */
   readonly hasOldFiles: boolean;
+  /**
+   * Keys from the files that belong to no generation: those of an earlier release or of a single
+   * server are "unnoted", and "foreign" ones are known to be of none.
+   */
+  readonly unranked: "none" | "unnoted" | "foreign";
   /** What has arrived of the last copy. */
   readonly keys: number;
   readonly bytes: number;
 };
 
-export const SEAT_DATA: Topic<{ readonly seat: number; readonly order: DataOrder }, Holding> = {
+/** While a dataset is being loaded, the position says nothing about it. */
+export type Report = Holding & { readonly isLoading: boolean };
+
+export const SEAT_DATA: Topic<{ readonly seat: number; readonly order: DataOrder }, Report> = {
   name: "seat-data",
 };
 
 /** The replicated history of one seat's keys. */
 export type SeatStream = {
+  /** The files are loaded, and had these notes. */
+  restore(notes: ReadonlyMap<string, SeatNote>): void;
   holding(): Holding;
   /** Calls back when every write that has begun is in the log. */
   settle(done: () => void): void;
@@ -83,7 +94,9 @@ export function serveSeats(
   streams: readonly SeatStream[],
 ): void {
   const queues = streams.map((): Task[] => []);
-  answerer.on(SEAT_DATA, ({ seat, order }, done) => {
+  answerer.on(SEAT_DATA, ({ seat, order }, answer) => {
+    const done = (holding: Holding): void =>
+      answer({ ...holding, isLoading: (parts.context.gate.reasons & LOADING) !== 0 });
     if (order.kind === "look") done(streams[seat]!.holding());
     else if (queues[seat]!.push({ order, done }) === 1) work(parts, streams[seat]!, queues[seat]!);
   });

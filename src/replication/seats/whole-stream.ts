@@ -6,7 +6,11 @@
  */
 import type { Place } from "../../env/network.ts";
 import type { FileParts } from "../../journal/file-parts.ts";
+import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
+import { hasKeys } from "../../journal/set-aside.ts";
 import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-data.ts";
+
+const KEY = keyOf("");
 
 export type WholeHost = {
   logEnd(): number;
@@ -14,6 +18,9 @@ export type WholeHost = {
   follow(place: Place): void;
   /** Follows nobody, under a new id. */
   beginHistory(): void;
+  /** The history of this id has all the data that is here. */
+  containedIn(id: string): void;
+  noteSeat(key: string, note: SeatNote): void;
 };
 
 export class WholeStream implements SeatStream {
@@ -21,20 +28,26 @@ export class WholeStream implements SeatStream {
   private readonly host: WholeHost;
   /** Of the last primary, which may be this member. */
   private origin: Origin | null = null;
-  private generation = 0;
-  /** The history that `generation` was found in. */
-  private id = "";
+  private note: SeatNote = { generation: 0, extent: "log" };
+  private unranked: Holding["unranked"] = "none";
 
   constructor(parts: FileParts, host: WholeHost) {
     this.parts = parts;
     this.host = host;
   }
 
+  restore(notes: ReadonlyMap<string, SeatNote>): void {
+    const note = notes.get(KEY);
+    this.note = note ?? this.note;
+    if (hasKeys(this.parts)) this.unranked = note === undefined ? "unnoted" : "foreign";
+  }
+
   holding(): Holding {
     const { config, files, replication } = this.parts.context;
     const hasOldFiles = config.flag("appendonly") && files.get("log_whole") === 0;
     const origin = replication.primary === null ? this.origin : null;
-    return { ...this.position(), origin, hasOldFiles, isTorn: false, keys: 0, bytes: 0 };
+    const { unranked } = this;
+    return { ...this.position(), origin, hasOldFiles, unranked, isTorn: false, keys: 0, bytes: 0 };
   }
 
   settle(done: () => void): void {
@@ -43,26 +56,45 @@ export class WholeStream implements SeatStream {
   }
 
   obey(order: DataOrder, done: () => void): void {
-    const base = this.position();
+    const own = this.position();
     if (order.kind === "follow") {
+      const { base, id } = order.origin;
       this.origin = order.origin;
+      if (own.generation > 0 && own.generation === base.generation && own.offset <= base.offset)
+        this.host.containedIn(id);
       this.host.follow(order.place);
     } else if (order.kind === "lead") {
       this.host.beginHistory();
       const start = { generation: order.epoch, offset: this.host.logEnd() };
-      this.origin = { id: this.parts.context.replication.id, start, base, isFinal: false };
+      this.origin = { id: this.parts.context.replication.id, start, base: own, isFinal: false };
     }
+    this.linked();
     done();
   }
 
-  private position(): Position {
-    const { id, previousId } = this.parts.context.replication;
+  /** The history may have become that of the origin. */
+  linked(): void {
     const { origin } = this;
+    if (origin?.id !== this.parts.context.replication.id) return;
+    if (this.note.next?.generation === origin.start.generation) return;
+    this.keep({ generation: this.position().generation, extent: "log", next: origin.start });
+  }
+
+  /** A full sync has removed the data. */
+  emptied(): void {
+    this.unranked = "none";
+    this.keep({ generation: 0, extent: "log" });
+  }
+
+  private keep(note: SeatNote): void {
+    this.note = note;
+    this.host.noteSeat(KEY, note);
+  }
+
+  private position(): Position {
+    const { generation, next } = this.note;
     const offset = this.host.logEnd();
-    if (id === origin?.id && offset >= origin.start.offset)
-      this.generation = origin.start.generation;
-    else if (id !== this.id && previousId !== this.id) this.generation = 0;
-    this.id = id;
-    return { generation: this.generation, offset };
+    const hasNext = next !== undefined && offset >= next.offset;
+    return { generation: hasNext ? next.generation : generation, offset };
   }
 }

@@ -23,6 +23,8 @@ export class Pause {
   isFrozen = false;
   /** Writes wait for the end of a FAILOVER; CLIENT UNPAUSE does not end that. */
   isFailingOver = false;
+  /** Writes wait for a CLUSTER FAILOVER until then, whatever clients say; 0: they do not. */
+  heldUntilMs = 0;
   private isAll = false;
   private endMs = 0;
   private readonly waiting: Set<Postponed> = new Set();
@@ -37,16 +39,24 @@ export class Pause {
    * one without a time (0) has no end of its own.
    */
   begin(nowMs: number, endMs: number, isAll: boolean): void {
-    const before = this.isOn && this.endMs > nowMs ? this.endMs : 0;
+    const before = this.endMs > nowMs ? this.endMs : 0;
     this.isAll = isAll || (before > 0 && this.isAll);
-    this.endMs = Math.max(before, endMs);
-    this.isOn = this.endMs > nowMs;
+    this.endMs = Math.max(before, endMs > nowMs ? endMs : 0);
+    this.isOn = this.endMs > 0 || this.heldUntilMs > 0;
   }
 
+  /** Ends the pause that clients have asked for. */
   end(): void {
-    this.isOn = false;
     this.endMs = 0;
+    this.isOn = this.heldUntilMs > 0;
     this.host.ended();
+  }
+
+  holdWrites(untilMs: number): void {
+    const wasHeld = this.heldUntilMs > 0;
+    this.heldUntilMs = untilMs;
+    this.isOn = this.endMs > 0 || untilMs > 0;
+    if (wasHeld && untilMs === 0) this.host.ended();
   }
 
   freeze(isFrozen: boolean): void {
@@ -60,18 +70,21 @@ export class Pause {
   }
 
   endIfOver(): void {
-    if (this.isOn && this.host.nowMs() >= this.endMs) this.end();
+    if (!this.isOn) return;
+    const nowMs = this.host.nowMs();
+    if (this.endMs > 0 && nowMs >= this.endMs) this.end();
+    if (this.heldUntilMs > 0 && nowMs >= this.heldUntilMs) this.holdWrites(0);
   }
 
   /** What `begin` brings about elsewhere; an end in the past is none. */
   get state(): { endMs: number; isAll: boolean } {
-    return { endMs: this.isOn ? this.endMs : 0, isAll: this.isAll };
+    return { endMs: this.endMs, isAll: this.isAll };
   }
 
   /** True if a command with these flags must wait for the end. */
   holds(flagBits: number): boolean {
     this.endIfOver();
-    if (this.isOn && this.isAll) return true;
+    if (this.endMs > 0 && this.isAll) return true;
     return (
       (this.isOn || this.isFrozen || this.isFailingOver) &&
       (flagBits & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0

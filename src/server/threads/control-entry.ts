@@ -30,6 +30,8 @@ export type ControlEntry =
   /** Times of the monotonic clock, which is the same in all threads. */
   | { kind: "pause"; nowMs: number; endMs: number; isAll: boolean }
   | { kind: "unpause" }
+  /** CLUSTER FAILOVER holds writes until then; 0 ends that. */
+  | { kind: "failover-pause"; endMs: number }
   /** All nodes of the Redis Cluster, this one first. */
   | { kind: "cluster"; nodes: readonly ClusterRow[] }
   /** Who writes what among the members of a quorum. */

@@ -109,8 +109,9 @@ export class ThreadSettings implements SettingsHost {
         dispatcher.restartSamples();
         return;
       case "pause":
-        registry.pause.begin(entry.nowMs, entry.endMs, entry.isAll);
-        this.careChanged();
+      case "unpause":
+      case "failover-pause":
+        this.pauseChanged(entry);
         return;
       case "cluster":
         context.cluster?.setNodes(entry.nodes);
@@ -121,9 +122,6 @@ export class ThreadSettings implements SettingsHost {
         return;
       case "slots-move":
         this.slotsMove(entry);
-        return;
-      case "unpause":
-        registry.pause.end();
         return;
       case "monitors":
         registry.monitors.count(entry.thread, entry.sessions);
@@ -147,11 +145,20 @@ export class ThreadSettings implements SettingsHost {
       { kind: "replication", changes: context.replication },
       ...(context.seats === null ? [] : [{ kind: "seats" as const, view: context.seats.view }]),
       { kind: "pause", nowMs, ...pause.state },
+      { kind: "failover-pause", endMs: pause.heldUntilMs },
       { kind: "journal", ...this.persistence.attached() },
       { kind: "freeze", on: pause.isFrozen },
       ...context.gate.state().map((reason) => ({ kind: "reason" as const, on: true, ...reason })),
       ...monitors.all().map((state) => ({ kind: "monitors" as const, ...state })),
     ];
+  }
+
+  private pauseChanged(entry: ControlEntry & { kind: `${string}pause` }): void {
+    const { pause } = this.parts.registry;
+    if (entry.kind === "pause") pause.begin(entry.nowMs, entry.endMs, entry.isAll);
+    else if (entry.kind === "unpause") pause.end();
+    else pause.holdWrites(entry.endMs);
+    this.careChanged();
   }
 
   private replicationChanged(changes: Partial<ReplicationView>): void {

@@ -1,0 +1,109 @@
+/**
+ * This node as a voter. It votes once in an epoch, for a replica whose primary has failed, and not
+ * for one that has less of the data than a sibling that it can reach.
+ *
+ * After a crash a replica asks before the primary counts as failed. That vote needs this node's own
+ * proof of the crash, so the request waits for it.
+ */
+import { SLOTS } from "../../limits.ts";
+import { type Header, MESSAGE_CRASH, MESSAGE_FORCEACK, NODE_FAIL } from "../bus/packet.ts";
+import type { ConfigFile } from "./config-file.ts";
+import { type ClusterNode, hasBit } from "./node.ts";
+import type { View } from "./view.ts";
+import type { Voice } from "./voice.ts";
+
+/** In node timeouts: how long votes are waited for, and between votes for two siblings. */
+export const VOTE_TIMEOUTS = 2;
+/** How long a request waits for proof of the crash. */
+const PROOF_MS = 2000;
+
+type Request = { readonly header: Header; readonly atMs: number };
+
+export class Ballot {
+  readonly #view: View;
+  readonly #voice: Voice;
+  readonly #file: ConfigFile;
+  readonly #unproven = new WeakMap<ClusterNode, Request>();
+
+  constructor(view: View, voice: Voice, file: ConfigFile) {
+    this.#view = view;
+    this.#voice = voice;
+    this.#file = file;
+  }
+
+  /** A replica asks for a vote. It gets one once the file says so. */
+  asked(candidate: ClusterNode, header: Header): void {
+    const view = this.#view;
+    if (!view.myself.isVoter) return;
+    const refusal = this.#refusal(candidate, header);
+    if (refusal !== null) {
+      view.host.log(
+        "notice",
+        `No vote for ${candidate.id} in epoch ${header.currentEpoch}: ${refusal}`,
+      );
+      return;
+    }
+    const epoch = view.currentEpoch;
+    view.lastVoteEpoch = epoch;
+    candidate.primary!.vote = { candidate, atMs: view.nowMs };
+    this.#file.persist((error) => {
+      if (error !== null) return;
+      view.host.log("notice", `This node votes for ${candidate.id} in epoch ${epoch}`);
+      // The epoch may be another by now, and this vote is not for that.
+      this.#voice.tell(candidate, { kind: "auth-ack" }, { currentEpoch: epoch });
+    });
+  }
+
+  /** This node has found proof that a primary has crashed. */
+  proven(primary: ClusterNode): void {
+    for (const candidate of primary.replicas) {
+      const request = this.#unproven.get(candidate);
+      this.#unproven.delete(candidate);
+      if (request !== undefined && this.#view.nowMs - request.atMs < PROOF_MS)
+        this.asked(candidate, request.header);
+    }
+  }
+
+  #refusal(candidate: ClusterNode, header: Header): string | null {
+    const { currentEpoch, lastVoteEpoch, nowMs, settings } = this.#view;
+    const { primary } = candidate;
+    if (header.currentEpoch < currentEpoch) return `the epoch is ${currentEpoch}`;
+    if (lastVoteEpoch >= currentEpoch) return "this node has voted in it";
+    if (!candidate.isReplica || primary === null) return "it is no replica of a known primary";
+    const isForced = (header.messageFlags & MESSAGE_FORCEACK) !== 0;
+    const objection = isForced ? null : this.#objection(candidate, primary, header);
+    if (objection !== null) return objection;
+    const { vote } = primary;
+    const sinceMs = nowMs - (vote?.atMs ?? Number.NEGATIVE_INFINITY);
+    if (vote?.candidate !== candidate && sinceMs < settings.nodeTimeoutMs * VOTE_TIMEOUTS) {
+      return `this node has voted for a replica of that primary ${Math.round(sinceMs)} ms ago`;
+    }
+    return this.#newerOwner(header);
+  }
+
+  /** Why a replica that no operator has chosen must not replace its primary. */
+  #objection(candidate: ClusterNode, primary: ClusterNode, header: Header): string | null {
+    const { myself, nowMs, recovery } = this.#view;
+    const hasFailed = primary === myself ? recovery === "yielding" : primary.is(NODE_FAIL);
+    if (!hasFailed && (header.messageFlags & MESSAGE_CRASH) === 0) return "its primary works";
+    if (!hasFailed && primary.crashedMs === 0) {
+      const kept = { ...header, slots: header.slots.slice() };
+      this.#unproven.set(candidate, { header: kept, atMs: nowMs });
+      return "this node has no proof yet that its primary has crashed";
+    }
+    const better = primary.replicas.find((one) => one !== candidate && one.outranks(header.offset));
+    return better === undefined ? null : `replica ${better.id} has more of the data`;
+  }
+
+  #newerOwner(header: Header): string | null {
+    const { slots } = this.#view;
+    for (let slot = 0; slot < SLOTS; slot++) {
+      if (!hasBit(header.slots, slot) || slots.isFree(slot)) continue;
+      const owner = slots.ownerOf(slot)!;
+      if (owner.configEpoch > header.configEpoch) {
+        return `slot ${slot} has an owner of epoch ${owner.configEpoch}`;
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,68 @@
+/**
+ * A primary that has restarted may have less than its replicas: it has no files, or they lag. Until
+ * the replicas have reported their offsets it serves neither clients nor syncs. If one has more, it
+ * declares itself failed, which makes replicas of any kind hold an election.
+ */
+import { MESSAGE_LOADING, NODE_NOFAILOVER } from "../bus/packet.ts";
+import type { ClusterNode } from "./node.ts";
+import type { View } from "./view.ts";
+import type { Voice } from "./voice.ts";
+
+/** In node timeouts: how long a replica of Redis, which may refuse to stand, is waited for. */
+const FOREIGN_TIMEOUTS = 4;
+
+export class Recovery {
+  readonly #view: View;
+  readonly #voice: Voice;
+  readonly #startedMs: number;
+
+  constructor(view: View, voice: Voice) {
+    this.#view = view;
+    this.#voice = voice;
+    this.#startedMs = view.nowMs;
+    if (!view.myself.isVoter || view.myself.replicas.length === 0) this.#end();
+  }
+
+  step(): void {
+    const view = this.#view;
+    const { host, myself } = view;
+    if (view.recovery === "done") return;
+    const data = host.dataState();
+    if (!myself.isVoter || data === "unranked") this.#end();
+    if (!myself.isVoter || data !== "ready") return;
+    const replicas = myself.replicas.filter((replica) => !replica.is(NODE_NOFAILOVER));
+    const better = replicas.find((replica) => this.#hasMore(replica));
+    if (better !== undefined) this.#yieldTo(better);
+    else if (!replicas.some((replica) => this.#isAwaited(replica))) this.#end();
+  }
+
+  #hasMore(replica: ClusterNode): boolean {
+    const { host, nowMs, settings } = this.#view;
+    const isLate = nowMs - this.#startedMs > settings.nodeTimeoutMs * FOREIGN_TIMEOUTS;
+    const isAlive = nowMs - replica.heardMs < settings.nodeTimeoutMs || replica.isWorking;
+    return isAlive && replica.offset > host.replicationOffset() && (replica.isZeroHop || !isLate);
+  }
+
+  #isAwaited(replica: ClusterNode): boolean {
+    const { host, nowMs, settings } = this.#view;
+    if (replica.says(MESSAGE_LOADING)) return replica.isWorking;
+    if (replica.heardMs !== 0 || nowMs - this.#startedMs > settings.nodeTimeoutMs) return false;
+    // An empty primary gives even a dead replica the time to come back.
+    return host.replicationOffset() === 0 || (replica.isWorking && replica.crashedMs === 0);
+  }
+
+  #yieldTo(replica: ClusterNode): void {
+    const view = this.#view;
+    if (view.recovery !== "yielding") {
+      view.host.log("warning", `Replica ${replica.id} has data that this node lost: it takes over`);
+      view.recovery = "yielding";
+      this.#voice.announce();
+    }
+    this.#voice.broadcast({ kind: "fail", id: view.myself.id });
+  }
+
+  #end(): void {
+    this.#view.recovery = "done";
+    this.#view.host.recovered();
+  }
+}

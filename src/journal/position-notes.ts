@@ -1,0 +1,136 @@
+/**
+ * How far the data in the files of a cluster or quorum member goes, so that elections can rank it
+ * after any kind of restart. The append-only file has it in annotations, which Redis skips:
+ *
+ *   #ZH-LOG <offset> [<id> <place>]       the next command is at this offset of the log
+ *   #ZH-SEAT <key> <generation> <extent>  the seat's keys are of this generation; the extent is
+ *       <offset>                            as of this offset of another member's log, or later
+ *       log [<generation> <offset>]         as of this log; from that offset on, of that generation
+ *       torn                                part of a copy
+ *
+ * A member's file has every byte of its log, so counting gives the offset of its end. A snapshot
+ * has the same lines in an auxiliary field. The offset ranks data and never resumes a stream, since
+ * another program may have appended to the file.
+ */
+import { latin1Bytes } from "../base/bytes.ts";
+import { sha256Hex } from "../base/sha256.ts";
+
+export const NOTES_FACT = "zerohop-position";
+
+/** The primary that the data was last replicated from: its history, and the key of its address. */
+export type Source = { readonly id: string; readonly place: string };
+
+export type SeatNote = {
+  readonly generation: number;
+  readonly extent: number | "log" | "torn";
+  readonly next?: { readonly generation: number; readonly offset: number };
+};
+
+type Journal = {
+  readonly log: { readonly end: number };
+  readonly file: { note(text: string): void } | null;
+  mark(run: () => void): void;
+};
+
+const LOG_LINE = /^#ZH-LOG (\d+)(?: (\w+) (\w+))?\r\n$/;
+const SEAT_LINE = /^#ZH-SEAT (\w+) (\d+) (\d+|log|torn)(?: (\d+) (\d+))?\r\n$/;
+
+/** Stands for a prefix or an address, which may be longer than Redis allows an annotation to be. */
+export function keyOf(text: string): string {
+  return sha256Hex(latin1Bytes(text)).slice(0, 16);
+}
+
+function logLine(offset: number, source: Source | null): string {
+  return `#ZH-LOG ${offset}${source === null ? "" : ` ${source.id} ${source.place}`}\r\n`;
+}
+
+function seatLine(key: string, { extent, generation, next }: SeatNote): string {
+  const more = next === undefined ? "" : ` ${next.generation} ${next.offset}`;
+  return `#ZH-SEAT ${key} ${generation} ${extent}${more}\r\n`;
+}
+
+/** Finds the position of the files that are being loaded. */
+export class NoteReader {
+  /** Null if the files do not say. */
+  offset: number | null = null;
+  source: Source | null = null;
+  readonly seats: Map<string, SeatNote> = new Map();
+  /** Bytes of the current file up to the end of its last position note. */
+  notedBytes = 0;
+  private countedBytes = 0;
+
+  /** Takes the auxiliary field of a snapshot. */
+  readFact(text: string): void {
+    for (const line of text.split(/(?<=\n)/)) this.parse(line);
+  }
+
+  /** Takes an annotation that ends so many bytes into the commands of the current file. */
+  readLine(line: string, end: number): void {
+    this.countTo(end - line.length);
+    this.countedBytes = end;
+    if (this.parse(line)) this.notedBytes = end;
+  }
+
+  /** The current file ends with so many bytes of whole commands and annotations. */
+  endFile(bytes: number): void {
+    this.countTo(bytes);
+    this.countedBytes = 0;
+    this.notedBytes = 0;
+  }
+
+  private countTo(bytes: number): void {
+    if (this.offset !== null) this.offset += Math.max(0, bytes - this.countedBytes);
+  }
+
+  private parse(line: string): boolean {
+    const [, offset, id, place = ""] = LOG_LINE.exec(line) ?? [];
+    if (offset !== undefined) {
+      this.offset = Number(offset);
+      this.source = id === undefined ? null : { id, place };
+      return true;
+    }
+    const [, key, generation, extent, next, nextOffset] = SEAT_LINE.exec(line) ?? [];
+    if (key === undefined) return false;
+    this.seats.set(key, {
+      generation: Number(generation),
+      extent: extent === "log" || extent === "torn" ? extent : Number(extent),
+      ...(next !== undefined && { next: { generation: Number(next), offset: Number(nextOffset) } }),
+    });
+    return true;
+  }
+}
+
+/** Writes the notes. Each takes effect behind the changes that were made before it. */
+export class PositionNotes {
+  private readonly journal: Journal;
+  private readonly seats: Map<string, SeatNote>;
+  private source: Source | null;
+
+  constructor(journal: Journal, restored: NoteReader) {
+    this.journal = journal;
+    this.seats = new Map(restored.seats);
+    this.source = restored.source;
+  }
+
+  /** All notes, as of the end of the log. */
+  get text(): string {
+    const seats = [...this.seats].map(([key, note]) => seatLine(key, note));
+    return logLine(this.journal.log.end, this.source) + seats.join("");
+  }
+
+  noteSource(source: Source | null): void {
+    const { journal } = this;
+    journal.mark(() => {
+      this.source = source;
+      journal.file?.note(logLine(journal.log.end, source));
+    });
+  }
+
+  noteSeat(key: string, note: SeatNote): void {
+    const { journal } = this;
+    journal.mark(() => {
+      this.seats.set(key, note);
+      journal.file?.note(seatLine(key, note));
+    });
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * A member that must drop data which its new primary may lack keeps the last such data in the
+ * folder `discarded`, for an operator to recover. A failure to do so is logged and stops nothing.
+ */
+import type { KeyChoice } from "../keyspace/key-choice.ts";
+import type { FileParts } from "./file-parts.ts";
+import { saveSnapshot } from "./save-job.ts";
+
+const FOLDER = "discarded";
+
+export function hasKeys({ context }: FileParts): boolean {
+  return context.store.databases.some((db) => db.hasKeys());
+}
+
+function report({ context }: FileParts, what: string, path: string, error: string | null): void {
+  const outcome = error === null ? "set aside in" : `not set aside (${error}) in`;
+  context.log("warning", `${what} may hold writes that the new primary lacks: ${outcome} ${path}`);
+}
+
+/** Gives the snapshot and the append-only files second names, which takes no time and no space. */
+export function setFilesAside(parts: FileParts): void {
+  const { context, disk, pathOf } = parts;
+  const { config } = context;
+  const snapshot = config.text("dbfilename");
+  const logFolder = config.text("appenddirname");
+  const filesIn = (path: (name: string) => string): string[] => [
+    ...(disk.sizeOf(path(snapshot)) > 0 ? [snapshot] : []),
+    ...disk
+      .list(path(logFolder))
+      .filter((name) => name.startsWith(config.text("appendfilename")))
+      .map((name) => `${logFolder}/${name}`),
+  ];
+  const aside = pathOf(FOLDER);
+  const asideOf = (name: string): string => `${aside}/${name}`;
+  const names = filesIn(pathOf);
+  if (names.length === 0) return;
+  let error = disk.makeFolder(asideOf(logFolder));
+  for (const name of filesIn(asideOf)) error ??= disk.remove(asideOf(name));
+  for (const name of names) error ??= disk.link(pathOf(name), asideOf(name));
+  report(parts, "The old files", aside, error);
+}
+
+/** Saves the keys of one scope, which shares the files with the others. */
+export function setKeysAside(
+  parts: FileParts,
+  name: string,
+  choice: KeyChoice,
+  done: () => void,
+): void {
+  const { context, disk, pathOf } = parts;
+  const { config } = context;
+  if (!config.flag("appendonly") && config.text("save") === "") {
+    done();
+    return;
+  }
+  const path = `${pathOf(FOLDER)}/scope-${encodeURIComponent(name).slice(0, 200)}.rdb`;
+  const end = (error: string | null): void => {
+    report(parts, `The old copy of scope '${name}'`, path, error);
+    done();
+  };
+  const problem = disk.makeFolder(pathOf(FOLDER));
+  const isWanted = (): boolean => !context.isFrozen;
+  if (problem !== null) end(problem);
+  else saveSnapshot(parts, { path, choice, isWanted, isBase: false, begun: () => {}, done: end });
+}
