@@ -3,34 +3,10 @@
  */
 import assert from "node:assert/strict";
 import type { SimServer } from "./server.ts";
-import type { Stage } from "./stage.ts";
-
-const PROBE_MS = 25;
 
 /** The servers that would take a write of a key with this prefix in this instant. */
 export function writersOf(servers: readonly SimServer[], prefix: string): SimServer[] {
   return servers.filter((server) => server.takesWrite(`${prefix}probe`));
-}
-
-/** From now on, two servers must never take writes of one prefix in the same instant. */
-export function watchWriters(
-  stage: Stage,
-  servers: readonly SimServer[],
-  prefixes: readonly string[],
-): () => void {
-  const last = new Map<string, SimServer>();
-  return stage.time.timers.every(PROBE_MS, () => {
-    for (const prefix of prefixes) {
-      const writers = writersOf(servers, prefix);
-      const [writer] = writers;
-
-      assert(writers.length < 2, `two writers of ${prefix}: ${writers.map(({ name }) => name)}`);
-      if (writer === undefined || last.get(prefix) === writer) continue;
-      if (last.has(prefix)) stage.count("new writers");
-      stage.note(`--- ${writer.name} writes ${prefix}`);
-      last.set(prefix, writer);
-    }
-  });
 }
 
 /** Why a server is not up, or a replica not linked; null if all are. */

@@ -44,15 +44,24 @@ export type ClientPlan = {
   readonly pauseMs: number;
 };
 
+export type Acknowledged = {
+  readonly server: SimServer;
+  readonly sentMs: number;
+  readonly atMs: number;
+};
+
 export class SimClient {
   readonly host: string = "10.0.1.1";
   /** Writes that must never be lost, with the time of their acknowledgement. */
   readonly kept: Map<number, number> = new Map();
+  /** Every write that EXEC has answered, whatever WAIT said. */
+  readonly acknowledged: Map<number, Acknowledged> = new Map();
   private readonly refused: Set<number> = new Set();
   private readonly stage: Stage;
   readonly plan: ClientPlan;
   private link: Link | null = null;
   private last = 0;
+  private sentMs = 0;
   private expected = 0;
   private cancelTimer: () => void = () => {};
   private giveUp: () => void = () => {};
@@ -84,7 +93,8 @@ export class SimClient {
     this.after(pauseMs, () => this.connect(server));
   }
 
-  private connect({ host, threads }: SimServer): void {
+  private connect(server: SimServer): void {
+    const { host, threads } = server;
     const { network, random } = this.stage;
     this.after(TIMEOUT_MS, () => this.reconnect(""));
     this.giveUp = network.of(this).connect({ host, port: PORT + random.below(threads) }, (link) => {
@@ -98,6 +108,9 @@ export class SimClient {
       else this.write();
       const onData = (chunk: Uint8Array): void => {
         readReplies(reader, chunk, values);
+        const { acknowledged, last, sentMs } = this;
+        if (Array.isArray(values[this.expected - 2]) && !acknowledged.has(last))
+          acknowledged.set(last, { server, sentMs, atMs: this.stage.time.nowMs });
         if (values.length === this.expected) this.answered(values.splice(0));
       };
       return { onData, onDrain: () => {}, onEnd: lost, onClose: lost };
@@ -130,6 +143,7 @@ export class SimClient {
     ];
     const bytes = encodeRequests(requests);
     this.expected = requests.length;
+    this.sentMs = this.stage.time.nowMs;
     this.link!.write(bytes, 0, bytes.length);
     this.after(TIMEOUT_MS, () => this.reconnect(""));
   }

@@ -51,6 +51,11 @@ export class FaultyDisk extends MemoryDisk {
     }
   }
 
+  erase(isErased: (path: string) => boolean): void {
+    for (const files of [this.files, this.durable])
+      for (const path of files.keys()) if (isErased(path)) files.delete(path);
+  }
+
   cutPower(): void {
     const { random } = this;
     this.settleNames(() => random.chance(0.5));

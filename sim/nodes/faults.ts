@@ -74,17 +74,61 @@ export const OF_NETWORKS: Faults = {
   },
 };
 
+/** Resets the connections between two machines, and refuses new ones. */
+export function firewall({ network }: Stage, one: Machine, other: Machine): () => void {
+  const isBetween = (a: Machine, b: Machine): boolean =>
+    (a === one && b === other) || (a === other && b === one);
+  network.isRefused = isBetween;
+  for (const link of network.links) if (isBetween(link.machine, link.peer.machine)) link.reset();
+  return () => {
+    if (network.isRefused === isBetween) network.isRefused = () => false;
+  };
+}
+
+/** For servers that elect each other. */
+export const OF_MEMBERS: Faults = {
+  restart(server, stage) {
+    server.askWithin(0, ["SHUTDOWN"]);
+    // A shutdown may wait for replicas, or refuse.
+    for (let ms = 0; ms < 1500 && server.phase !== "down"; ms += 10) stage.time.run(10);
+    server.kill();
+    return () => server.start();
+  },
+  "kill and start"(server, { random, time }) {
+    server.kill();
+    time.run(random.below(100));
+    server.start();
+    return nothing;
+  },
+  "loss of the data files"(server, { random, time }) {
+    server.kill();
+    server.disk.erase((path) => /\.(rdb|aof|manifest)$/.test(path));
+    time.run(random.below(100));
+    server.start();
+    return nothing;
+  },
+  firewall(server, stage, servers) {
+    const other = stage.random.pick(servers.filter((one) => one !== server));
+    stage.note(`    with ${other.host}`);
+    return firewall(stage, server, other);
+  },
+};
+
 export type Weather = {
   readonly faults: Faults;
+  /** The servers that faults strike; all by default. */
+  readonly victims?: readonly SimServer[];
   readonly rounds: number;
   readonly longestMs: number;
   /** Waits for the servers to recover after each fault. Null lets faults overlap. */
   readonly recover: (() => void) | null;
+  beforeFault?(): void;
 };
 
 /** Draws faults, from a few kinds only so that rare combinations run pure, and ends them all. */
 export function inflict(stage: Stage, servers: readonly SimServer[], weather: Weather): void {
   const { random, time } = stage;
+  const { victims = servers } = weather;
   const names = Array.from({ length: 2 + random.below(5) }, () =>
     random.pick(Object.keys(weather.faults)),
   );
@@ -96,16 +140,17 @@ export function inflict(stage: Stage, servers: readonly SimServer[], weather: We
     ends.delete(server);
   };
   for (let round = 0; round < weather.rounds; round++) {
-    const server = random.pick(servers);
+    const server = random.pick(victims);
     const name = random.pick(names);
     end(server);
     stage.until(() => (server.phase === "running" ? null : `${server.name} is ${server.phase}`));
     time.run(random.below(200));
+    weather.beforeFault?.();
     stage.note(`=== ${server.name}: ${name}`);
     stage.count(name);
     ends.set(server, weather.faults[name]!(server, stage, servers));
     time.run(random.float() * random.pick([30, weather.longestMs, weather.longestMs]));
-    end(weather.recover === null ? random.pick(servers) : server);
+    end(weather.recover === null ? random.pick(victims) : server);
     weather.recover?.();
   }
   for (const server of servers) end(server);

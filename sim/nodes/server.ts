@@ -86,6 +86,7 @@ export class SimServer {
   directives: Directives;
   /** What other threads do while one is within DEBUG SLEEP. */
   duringSleep: () => void = () => {};
+  starts = 0;
   private readonly stage: Stage;
   private node: InlineNode | null = null;
   private console: Console | null = null;
@@ -135,6 +136,7 @@ export class SimServer {
     );
     this.powerOn();
     this.phase = "loading";
+    this.starts++;
     const node = new InlineNode({
       config,
       host,

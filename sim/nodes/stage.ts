@@ -27,7 +27,18 @@ export class Stage {
   }
 
   note(text: string): void {
-    this.events.push(`${(this.time.nowMs - this.beganMs).toFixed(1).padStart(8)} ${text}`);
+    this.events.push(`${this.elapsed(this.time.nowMs).padStart(8)} ${text}`);
+  }
+
+  /** A time as the record shows it. */
+  elapsed(atMs: number): string {
+    return (atMs - this.beganMs).toFixed(1);
+  }
+
+  /** True if a cut or a firewall is between the two, in either direction. */
+  areApart(a: Machine, b: Machine): boolean {
+    const rules = [...this.cuts, this.network.isRefused];
+    return a !== b && rules.some((rule) => rule(a, b) || rule(b, a));
   }
 
   count(what: string): void {

@@ -1,24 +1,33 @@
 /**
- * Three primaries with a replica each. No slot ever has two writers, and in the end all nodes
- * agree. Where faults come one at a time, no write is lost that WAIT has confirmed.
+ * Three primaries with one or two replicas each. No slot ever has two writers, no election loses a
+ * write that it could have kept, and in the end all nodes agree.
  */
 import assert from "node:assert/strict";
 import { SLOTS } from "../../src/limits.ts";
 import { slotOf } from "../../src/testing/dataset.ts";
 import { fieldOf } from "../../src/testing/exchange.ts";
-import { checkHeaps, unequalReplica, unlinked, watchWriters, writersOf } from "../nodes/checks.ts";
+import { checkHeaps, unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
 import { SimClient } from "../nodes/client.ts";
-import { type Faults, inflict, nothing, OF_MACHINES, OF_NETWORKS } from "../nodes/faults.ts";
+import {
+  type Faults,
+  inflict,
+  nothing,
+  OF_MACHINES,
+  OF_MEMBERS,
+  OF_NETWORKS,
+} from "../nodes/faults.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
+import { Survival } from "../nodes/survival.ts";
 
 /** One in the slots of each primary. */
 const PREFIXES = ["{b}", "{c}", "{a}"];
+const TIMEOUT_MS = 1000;
 const DIRECTIVES = {
   "cluster-enabled": "yes",
-  "cluster-node-timeout": 1000,
+  "cluster-node-timeout": TIMEOUT_MS,
+  "cluster-allow-reads-when-down": "yes",
   appendonly: "yes",
-  appendfsync: "always",
 };
 
 const OF_OPERATORS: Faults = {
@@ -34,30 +43,35 @@ const OF_OPERATORS: Faults = {
 };
 
 export function clusterWorld(stage: Stage): void {
-  const servers = [1, 2, 3, 4, 5, 6].map((number) => new SimServer(stage, number, DIRECTIVES));
+  const { random } = stage;
+  const directives = { ...DIRECTIVES, appendfsync: random.pick(["always", "everysec"]) };
+  const servers = Array.from(
+    { length: random.pick([6, 7, 7]) },
+    (_, index) => new SimServer(stage, index + 1, directives),
+  );
   const recover = (): void => stage.until(() => unlinked(servers) ?? discord(servers));
   found(stage, servers);
   recover();
   const clients = PREFIXES.map(
     (prefix) => new SimClient(stage, { servers, prefix, db: 0, replicas: 1, pauseMs: 150 }),
   );
-  const stopWatching = watchWriters(stage, servers, PREFIXES);
-  const isCalm = stage.random.chance(0.5);
-  const faults = { ...OF_MACHINES, ...OF_NETWORKS, ...OF_OPERATORS };
+  const survival = new Survival(stage, clients, { timeoutMs: TIMEOUT_MS, skipsDead: true });
+  const isCalm = random.chance(0.25);
+  // Faults that meet in one shard are the ones that leave stale copies at an election.
+  const shard = servers.filter((_, index) => index % 3 === 0);
   inflict(stage, servers, {
-    faults,
+    faults: { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, ...OF_OPERATORS },
+    victims: random.pick([servers, shard]),
     rounds: isCalm ? 4 : 7,
-    longestMs: 3500,
+    longestMs: random.pick([600, 3500]),
     recover: isCalm ? recover : null,
+    beforeFault: () => survival.readCopies(),
   });
   recover();
   for (const client of clients) client.stop();
-  stopWatching();
   stage.until(() => unequalReplica(servers) ?? discord(servers));
-  for (const client of clients) {
-    if (!isCalm) client.forgiveSince(0);
-    client.check(writersOf(servers, client.plan.prefix)[0]!);
-  }
+  survival.stop();
+  survival.check();
   checkHeaps(servers);
 }
 
@@ -70,7 +84,7 @@ export function found(stage: Stage, servers: readonly SimServer[]): void {
     if (index > 0) server.ask("CLUSTER", "MEET", servers[0]!.host, PORT);
   }
   for (const [index, server] of servers.slice(3).entries()) {
-    const id = String(servers[index]!.ask("CLUSTER", "MYID"));
+    const id = String(servers[index < 3 ? index : 0]!.ask("CLUSTER", "MYID"));
     stage.until(() =>
       server.ask("CLUSTER", "REPLICATE", id) === "OK" ? null : "they do not meet",
     );

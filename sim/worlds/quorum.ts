@@ -1,18 +1,28 @@
 /**
- * Three static members, with or without scopes. No key ever has two writers, and in the end all
- * have the same data. Where faults come one at a time, no write is lost that WAIT has confirmed.
+ * Three static members, with or without scopes. No key ever has two writers, no election loses a
+ * write that it could have kept, and in the end all have the same data.
  */
-import { checkHeaps, difference, unlinked, watchWriters, writersOf } from "../nodes/checks.ts";
+import assert from "node:assert/strict";
+import { checkHeaps, difference, unlinked, writersOf } from "../nodes/checks.ts";
 import { SimClient } from "../nodes/client.ts";
-import { type Fault, inflict, nothing, OF_MACHINES, OF_NETWORKS } from "../nodes/faults.ts";
+import {
+  type Fault,
+  inflict,
+  nothing,
+  OF_MACHINES,
+  OF_MEMBERS,
+  OF_NETWORKS,
+} from "../nodes/faults.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
+import { Survival } from "../nodes/survival.ts";
 
 const NUMBERS = [1, 2, 3];
+const TIMEOUT_MS = 1000;
 export const DIRECTIVES: Directives = {
   "quorum-peers": NUMBERS.map((number) => `n${number}@10.0.0.${number}:${PORT}`).join(","),
   "quorum-heartbeat-ms": 100,
-  "quorum-down-after-ms": 1000,
+  "quorum-down-after-ms": TIMEOUT_MS,
   "quorum-election-timeout-ms": 500,
   "quorum-secret": "secret",
   appendonly: "yes",
@@ -27,11 +37,30 @@ export function scopesWorld(stage: Stage): void {
   run(stage, "p:=n1|n2,q:=n3|n1", ["x:", "p:", "q:"]);
 }
 
+/** Each server runs by itself first, and one of them may get data. Returns that one. */
+function runAlone(
+  stage: Stage,
+  servers: readonly SimServer[],
+  prefixes: readonly string[],
+): SimServer | null {
+  const founder = stage.random.chance(0.3) ? stage.random.pick(servers) : null;
+  stage.until(() => unlinked(servers));
+  for (const prefix of prefixes) founder?.ask("SET", `${prefix}old`, 1);
+  for (const server of servers) server.kill();
+  return founder;
+}
+
 function run(stage: Stage, scopes: string, prefixes: readonly string[]): void {
+  const { random } = stage;
   const servers = NUMBERS.map(
-    (number) =>
-      new SimServer(stage, number, { ...DIRECTIVES, scopes, "quorum-node-id": `n${number}` }),
+    (number) => new SimServer(stage, number, { appendonly: "yes", appendfsync: "always" }),
   );
+  const founder = runAlone(stage, servers, prefixes);
+  const appendfsync = random.pick(["always", "everysec"]);
+  for (const server of servers) {
+    server.directives = { ...DIRECTIVES, appendfsync, scopes, "quorum-node-id": server.name };
+    server.start();
+  }
   const vacancy = (): string | null => {
     const prefix = prefixes.find((each) => writersOf(servers, each).length === 0);
     return unlinked(servers) ?? (prefix === undefined ? null : `nobody writes ${prefix}`);
@@ -49,26 +78,27 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[]): void {
     stage.note(`    ${request.join(" ")}: ${writer?.ask(...request)}`);
     return nothing;
   };
-  const stopWatching = watchWriters(stage, servers, prefixes);
   recover();
+  for (const prefix of founder === null ? [] : prefixes) {
+    for (const server of servers)
+      assert.equal(server.ask("GET", `${prefix}old`), "1", `the data of ${founder!.name} is lost`);
+  }
   const clients = prefixes.map(
     (prefix, index) =>
       new SimClient(stage, { servers, prefix, db: index % 2, replicas: 1, pauseMs: 150 }),
   );
-  const isCalm = stage.random.chance(0.5);
-  const faults = { ...OF_MACHINES, ...OF_NETWORKS, "hand-over": handOver };
+  const survival = new Survival(stage, clients, { timeoutMs: TIMEOUT_MS, skipsDead: false });
+  const isCalm = random.chance(0.25);
   inflict(stage, servers, {
-    faults,
+    faults: { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, "hand-over": handOver },
     rounds: isCalm ? 4 : 7,
-    longestMs: 3000,
+    longestMs: random.pick([600, 3000]),
     recover: isCalm ? recover : null,
+    beforeFault: () => survival.readCopies(),
   });
   for (const client of clients) client.stop();
   recover();
-  stopWatching();
-  for (const client of clients) {
-    if (!isCalm) client.forgiveSince(0);
-    client.check(servers[0]!);
-  }
+  survival.stop();
+  survival.check();
   checkHeaps(servers);
 }

@@ -24,6 +24,8 @@ export class MemoryNetwork {
   delayMs: () => number = () => 0;
   /** How many of the bytes that wait the next read gets. */
   readBytes: (waiting: number) => number = (waiting) => waiting;
+  /** A firewall that rejects new connections, as a port does on which nobody listens. */
+  isRefused: (from: Machine, to: Machine) => boolean = () => false;
   private isCut: (from: Machine, to: Machine) => boolean = () => false;
   /** Every place that was ever listened on. */
   private readonly ports: Map<string, Port> = new Map();
@@ -86,7 +88,7 @@ export class MemoryNetwork {
     const answered = (): void => {
       if (!isWanted) return;
       const accepted = this.ports.get(address)?.accepted;
-      if (!accepted) {
+      if (!accepted || this.isRefused(from, to)) {
         opened(null, true);
         return;
       }

@@ -1,0 +1,195 @@
+/**
+ * The rule for elections: an acknowledged write may vanish only if faults destroyed every copy of
+ * it, or kept every copy out of the election for a whole timeout.
+ *
+ * It records which servers hold which writes by reading them as a client would, which servers the
+ * faults keep apart, and what each new writer began with.
+ */
+import assert from "node:assert/strict";
+import { writersOf } from "./checks.ts";
+import type { Acknowledged, SimClient } from "./client.ts";
+import type { SimServer } from "./server.ts";
+import type { Stage } from "./stage.ts";
+
+const LOOK_MS = 25;
+/** Timeouts count from the last heartbeat, which precedes the fault by up to this share of one. */
+const HEARTBEAT_SHARE = 0.3;
+/** A server that returns while the votes are cast, or its links are rebuilt, comes too late. */
+const ELECTION_MS = 2500;
+/** What a killed server has sent may still be under way for this long. */
+const IN_FLIGHT_MS = 50;
+
+export type SurvivalRules = {
+  readonly timeoutMs: number;
+  /** A cluster does not wait for a process that has provably ended. */
+  readonly skipsDead: boolean;
+};
+
+type Copy = {
+  readonly atMs: number;
+  readonly starts: number;
+  readonly numbers: ReadonlySet<number>;
+};
+
+/** The faults in force at one moment. */
+type Moment = {
+  readonly atMs: number;
+  readonly dead: readonly SimServer[];
+  /** Not running, or unable to write a vote. */
+  readonly absent: readonly SimServer[];
+  readonly cut: readonly (readonly [SimServer, SimServer])[];
+};
+
+type Takeover = {
+  readonly writer: SimServer;
+  readonly previous: SimServer | null;
+  readonly own: Copy;
+  /** What each server held when it was last read before. */
+  readonly copies: ReadonlyMap<SimServer, Copy>;
+};
+
+type Watched = {
+  readonly client: SimClient;
+  readonly copies: Map<SimServer, Copy>;
+  readonly takeovers: Takeover[];
+  /** The writer and the number of its start; empty while there is none. */
+  term: string;
+};
+
+export class Survival {
+  readonly stop: () => void;
+  private readonly stage: Stage;
+  private readonly servers: readonly SimServer[];
+  private readonly rules: SurvivalRules;
+  private readonly watched: readonly Watched[];
+  private readonly moments: Moment[] = [];
+
+  constructor(stage: Stage, clients: readonly SimClient[], rules: SurvivalRules) {
+    this.stage = stage;
+    this.servers = clients[0]!.plan.servers;
+    this.rules = rules;
+    this.watched = clients.map((client) => ({
+      client,
+      copies: new Map(),
+      takeovers: [],
+      term: "",
+    }));
+    this.stop = stage.time.timers.every(LOOK_MS, () => this.look());
+  }
+
+  /** Call before each fault: a server that it stops cannot be read afterwards. */
+  readCopies(): void {
+    for (const watched of this.watched) this.readAll(watched);
+  }
+
+  /** Every write that the final writers lack must have had an excuse at the takeover that lost it. */
+  check(): void {
+    this.look();
+    for (const { client, takeovers } of this.watched) {
+      const { writer } = takeovers.at(-1)!;
+      const { numbers } = this.read(client, writer)!;
+      for (const [number, write] of client.acknowledged) {
+        if (numbers.has(number)) continue;
+        const what = `write ${number} of ${client.plan.prefix} on ${write.server.name} is lost`;
+        const takeover = takeovers.find((one) => loses(one, number, write));
+        assert(takeover !== undefined, `${what} without a change of the writer`);
+        const holder = this.servers.find((one) => this.isIgnored(one, takeover, number, write));
+        const atMs = this.stage.elapsed(takeover.own.atMs);
+        assert(!holder, `${what}: ${takeover.writer.name} won at ${atMs}, ${holder?.name} had it`);
+        client.kept.delete(number);
+        this.stage.count("excused losses");
+      }
+      client.check(writer);
+    }
+  }
+
+  private look(): void {
+    const { servers, stage } = this;
+    this.moments.push({
+      atMs: stage.time.nowMs,
+      dead: servers.filter(({ phase }) => phase === "down"),
+      absent: servers.filter(({ disk, phase }) => phase !== "running" || disk.state !== "sound"),
+      cut: servers.flatMap((a) =>
+        servers.filter((b) => stage.areApart(a, b)).map((b) => [a, b] as const),
+      ),
+    });
+    for (const watched of this.watched) this.lookAtWriter(watched);
+  }
+
+  private lookAtWriter(watched: Watched): void {
+    const { client, copies, takeovers } = watched;
+    const { prefix } = client.plan;
+    const writers = writersOf(this.servers, prefix);
+    assert(writers.length < 2, `two writers of ${prefix}: ${writers.map(({ name }) => name)}`);
+    const [writer] = writers;
+    if (writer === undefined) {
+      watched.term = "";
+      this.readAll(watched);
+      return;
+    }
+    const term = `${writer.name} ${writer.starts}`;
+    const own = term === watched.term ? null : this.read(client, writer);
+    if (own === null) return;
+    const previous = takeovers.at(-1)?.writer ?? null;
+    watched.term = term;
+    takeovers.push({ writer, previous, own, copies: new Map(copies) });
+    if (previous === writer) return;
+    if (previous !== null) this.stage.count("new writers");
+    this.stage.note(`--- ${writer.name} writes ${prefix}`);
+  }
+
+  private readAll({ client, copies }: Watched): void {
+    for (const server of this.servers) {
+      const copy = this.read(client, server);
+      if (copy === null) continue;
+      // Only a fault destroys a copy. What a running server drops, it was told to drop.
+      const before = copies.get(server);
+      const dropped = before?.starts === copy.starts ? before.numbers : [];
+      copies.set(server, { ...copy, numbers: new Set([...dropped, ...copy.numbers]) });
+    }
+  }
+
+  /** Null if the server cannot tell. */
+  private read({ plan }: SimClient, server: SimServer): Copy | null {
+    server.askWithin(0, ["READONLY"]);
+    server.askWithin(0, ["SELECT", plan.db]);
+    const reply = server.askWithin(0, ["LRANGE", `${plan.prefix}a`, 0, -1]);
+    server.askWithin(0, ["READWRITE"]);
+    const list = String(reply).startsWith("-MOVED") ? [] : reply;
+    if (!Array.isArray(list)) return null;
+    const { starts } = server;
+    return { atMs: this.stage.time.nowMs, starts, numbers: new Set(list.map(Number)) };
+  }
+
+  /** True if this server had the write and the election could have known. */
+  private isIgnored(
+    holder: SimServer,
+    { copies, own, previous, writer }: Takeover,
+    number: number,
+    write: Acknowledged,
+  ): boolean {
+    const copy = copies.get(holder);
+    const isRead = copy !== undefined && copy.atMs >= write.atMs;
+    const hasIt = copy?.numbers.has(number) || (!isRead && holder === write.server);
+    if (holder === writer || !hasIt) return false;
+    const { skipsDead, timeoutMs } = this.rules;
+    const moments = this.moments.filter(
+      ({ atMs }) => atMs <= own.atMs && atMs > own.atMs - timeoutMs - ELECTION_MS,
+    );
+    const isKeptOut = ({ absent, cut, dead }: Moment): boolean =>
+      absent.includes(holder) ||
+      cut.some(([a, b]) => a === holder && (b === writer || (b !== previous && !dead.includes(b))));
+    if (moments.filter(isKeptOut).length * LOOK_MS >= timeoutMs * (1 - HEARTBEAT_SHARE))
+      return false;
+    if (!skipsDead || !moments.some(({ dead }) => dead.includes(holder))) return true;
+    // A dead primary must have passed on all but its last moment.
+    const hasDied = ({ atMs, dead }: Moment): boolean =>
+      dead.includes(holder) && atMs >= write.sentMs && atMs < write.atMs + IN_FLIGHT_MS + LOOK_MS;
+    return holder === write.server && !moments.some(hasDied);
+  }
+}
+
+function loses({ own, writer }: Takeover, number: number, write: Acknowledged): boolean {
+  const sinceMs = writer === write.server ? write.atMs : write.sentMs;
+  return own.atMs > sinceMs && !own.numbers.has(number);
+}

@@ -1,0 +1,164 @@
+/** Stories of cluster elections in which one copy is better than the others. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
+import { firewall } from "../nodes/faults.ts";
+import { type Directives, PORT, SimServer } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
+import { discord, found } from "./cluster.ts";
+
+const TIMEOUT_MS = 5000;
+
+/** Three primaries with a replica each; with 7 nodes the first has two. Its key is {b}. */
+function cluster(nodes: 6 | 7, directives: Directives = {}) {
+  const stage = new Stage("elections");
+  stage.network.delayMs = () => 0.2;
+  const all = {
+    "cluster-enabled": "yes",
+    "cluster-node-timeout": TIMEOUT_MS,
+    "repl-timeout": 60,
+    appendonly: "yes",
+    appendfsync: "always",
+    ...directives,
+  };
+  const servers = Array.from({ length: nodes }, (_, n) => new SimServer(stage, n + 1, all));
+  const [primary, replica, sibling] = [servers[0]!, servers[3]!, servers.at(-1)!];
+  const rest = (): void => stage.until(() => unlinked(servers) ?? discord(servers));
+  found(stage, servers);
+  rest();
+  primary.ask("SET", "{b}", "old");
+  stage.time.run(200);
+  return {
+    ...{ stage, servers, primary, replica, sibling, rest },
+    writer(): SimServer {
+      const endMs = stage.time.nowMs + 10 * TIMEOUT_MS;
+      while (writersOf(servers, "{b}").length === 0 && stage.time.nowMs < endMs) stage.time.run(20);
+      return writersOf(servers, "{b}")[0] ?? assert.fail("nobody writes");
+    },
+    /** Writes what a replica does not get: its link is closed, and it cannot log in again. */
+    writeWithout(lagging: SimServer): void {
+      lagging.ask("CONFIG", "SET", "masterauth", "wrong");
+      for (const link of stage.network.links)
+        if (link.machine === lagging && link.remote === `${primary.host}:${PORT}`) link.reset();
+      stage.time.run(10);
+      assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+      stage.time.run(150);
+    },
+  };
+}
+
+test("twenty crashes in a row are each over within half a second", () => {
+  const { rest, stage, writer } = cluster(6, { "cluster-node-timeout": 15_000 });
+  for (let round = 0; round < 20; round++) {
+    const old = writer();
+    old.ask("SET", "{b}", round);
+    old.ask("WAIT", 1, 0);
+    old.kill();
+    const killedMs = stage.time.nowMs;
+    assert.equal(writer().ask("GET", "{b}"), String(round));
+    assert.ok(stage.time.nowMs - killedMs < 500, `round ${round}`);
+    old.start();
+    rest();
+  }
+});
+
+test("a replica whose link was down does not replace a primary that restarts", () => {
+  const { primary, stage, writeWithout, replica, writer } = cluster(6);
+  writeWithout(replica);
+  primary.kill();
+  stage.time.run(TIMEOUT_MS / 2);
+  primary.start();
+  assert.equal(writer(), primary);
+  assert.equal(primary.ask("GET", "{b}"), "new");
+});
+
+test("a primary that is back with more data before the votes are cast stays", () => {
+  const { primary, replica, stage, writeWithout, writer } = cluster(6);
+  writeWithout(replica);
+  primary.kill();
+  while (!stage.events.some((event) => event.includes("has failed"))) stage.time.run(10);
+  primary.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+test("a replica that was stopped, and finds both links closed, does not stand at once", () => {
+  const { primary, stage, replica, writer } = cluster(6);
+  replica.pause();
+  primary.ask("CLIENT", "KILL", "TYPE", "replica");
+  primary.ask("SET", "{b}", "new");
+  stage.time.run(150);
+  primary.kill();
+  replica.resume();
+  stage.time.run(TIMEOUT_MS / 2);
+  primary.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+for (const [what, begin, end] of [
+  ["is busy", "pause", "resume"],
+  ["has lost its power", "cutPower", "start"],
+] as const) {
+  test(`the election waits for the better replica, which ${what}`, () => {
+    const { primary, replica, sibling, stage, writeWithout, writer } = cluster(7);
+    writeWithout(replica);
+    sibling[begin]();
+    primary.kill();
+    stage.time.run(2000);
+    sibling[end]();
+    assert.equal(writer(), sibling);
+    assert.equal(sibling.ask("GET", "{b}"), "new");
+  });
+}
+
+test("a dead sibling does not delay the election", () => {
+  const { primary, replica, sibling, stage, writer } = cluster(7);
+  sibling.kill();
+  primary.kill();
+  const killedMs = stage.time.nowMs;
+  assert.equal(writer(), replica);
+  assert.ok(stage.time.nowMs - killedMs < 500);
+});
+
+test("a replica that alone finds the primary's ports closed gets no votes", () => {
+  const { primary, replica, servers, stage } = cluster(6);
+  firewall(stage, primary, replica);
+  stage.time.run(2 * TIMEOUT_MS);
+  assert.match(stage.events.join("\n"), /no proof yet/);
+  assert.deepEqual(writersOf(servers, "{b}"), [primary]);
+});
+
+test("a primary without files that restarts at once leaves the shard to its replica", () => {
+  const { primary, rest, servers, stage, writer } = cluster(6, { appendonly: "no" });
+  for (let round = 0; round < 3; round++) {
+    const old = writer();
+    old.kill();
+    old.start();
+    assert.equal(writer().ask("GET", "{b}"), "old");
+    rest();
+  }
+  stage.until(() => unequalReplica(servers));
+  assert.equal(primary.ask("DBSIZE"), "1");
+});
+
+test("a primary that was replaced sets its files aside, and says where", () => {
+  const { primary, replica, rest, stage, writeWithout, writer } = cluster(6);
+  writeWithout(replica);
+  primary.kill();
+  assert.equal(writer().ask("GET", "{b}"), "old");
+  primary.start();
+  rest();
+  assert.match(stage.events.join("\n"), /n1: .* set aside in \/data\/discarded/);
+  primary.kill();
+  primary.directives = { appendonly: "yes", dir: "/data/discarded" };
+  primary.start();
+  stage.until(() => (primary.ask("GET", "{b}") === "new" ? null : "the write is gone"));
+});
+
+test("CLIENT UNPAUSE does not end the pause of a manual failover", () => {
+  const { primary, replica, servers, stage } = cluster(6);
+  for (const voter of servers.slice(1, 3)) voter.pause();
+  replica.ask("CLUSTER", "FAILOVER");
+  stage.time.run(500);
+  assert.equal(primary.ask("CLIENT", "UNPAUSE"), "OK");
+  assert.equal(primary.askWithin(200, ["SET", "{b}", "new"]), undefined);
+});
