@@ -313,8 +313,12 @@ export class Seat implements ElectionHost {
     this.guestUntilMs = this.clock.monotonicMs() + settings.downAfterMs;
     this.steer();
     this.order({ kind: "look" }, ({ keys, bytes }) => {
-      const about = { isWriter: assignment.writer === settings.id, isOpen: this.isHeld };
-      this.send(to, { verb: "HAS", position: this.known, keys, bytes, ...about });
+      const { known } = this;
+      // The owner resigns on this report, so it names only what is durable here.
+      this.parts.order({ kind: "secure" }, ({ isUnsafe }) => {
+        const about = { isWriter: assignment.writer === settings.id, isOpen: this.isHeld };
+        this.send(to, { verb: "HAS", position: isUnsafe ? NOTHING : known, keys, bytes, ...about });
+      });
     });
   }
 

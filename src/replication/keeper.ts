@@ -20,6 +20,7 @@ import { LOADING } from "../server/dispatch/gate.ts";
 import type { ReplicationParts } from "../server/replication.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
 import type { Topic } from "../server/threads/asks.ts";
+import { Durability } from "./durability.ts";
 import { Copies } from "./filtered/copies.ts";
 import { SlotImport } from "./filtered/slot-import.ts";
 import { Follower } from "./follower.ts";
@@ -32,7 +33,6 @@ import { WholeStream } from "./seats/whole-stream.ts";
 import { FAIL_OVER, Switchover } from "./switchover.ts";
 import { Waiters } from "./waits.ts";
 
-const SLOW_REPLICA_MS = 500;
 const RECOVERING = "NOMASTERLINK Can't SYNC until the replicas have reported their offsets";
 
 /** Tells all threads how far the log is. */
@@ -85,6 +85,7 @@ export class Keeper {
   private changes = 0;
   private readonly persistence: FilePersistence;
   private readonly waiters: Waiters;
+  private readonly durability: Durability;
   private readonly switchover: Switchover;
   readonly follower: Follower;
   /** Changes of role that wait until the dataset is loaded. */
@@ -115,9 +116,12 @@ export class Keeper {
       this.primary.keepBacklog();
       return this.openJournal();
     });
-    new SlotImport(files, this.copies, (done) => this.secure(SLOW_REPLICA_MS, done)).serve(
-      answerer,
-    );
+    this.durability = new Durability(context, {
+      findOffset: (found) => this.findOffset(found),
+      syncLog: (done) => persistence.syncLog(done),
+      askAll: () => this.primary.askAll(),
+    });
+    new SlotImport(files, this.copies, this.durability).serve(answerer);
     this.waiters = new Waiters(context, answerer, {
       offset: (found) => this.findOffset(found),
       askAll: () => this.primary.askAll(),
@@ -243,7 +247,7 @@ export class Keeper {
     };
     // The request for acknowledgements goes into the log in a turn of its own.
     const secured = (): void => this.parts.soon(() => this.findOffset(end));
-    this.files.afterInFlightWrites(() => this.secure(primary === null ? waitMs : 0, secured));
+    this.files.afterInFlightWrites(() => this.drain(primary === null ? waitMs : 0, secured));
   }
 
   /** Makes a client a replica. Returns the error, or null. */
@@ -273,7 +277,7 @@ export class Keeper {
     if (seats === null) return switchover;
     this.wholeStream = seats.isDivided ? null : new WholeStream(files, this);
     this.seatStreams = this.wholeStream ? [this.wholeStream] : openScopeStreams(files, seats, this);
-    serveSeats(files, answerer, this.seatStreams);
+    serveSeats(files, answerer, this.seatStreams, this.durability);
     return switchover;
   }
 
@@ -286,6 +290,7 @@ export class Keeper {
   }
 
   heard(): void {
+    this.files.soon(() => this.durability.look());
     this.waiters.look();
     this.files.soon(() => this.switchover.look());
   }
@@ -330,10 +335,8 @@ export class Keeper {
     this.persistence.findOffset(found);
   }
 
-  /**
-   * Calls back when the file has all that was changed, and the replicas too unless they are slow.
-   */
-  private secure(waitMs: number, done: () => void): void {
+  /** For a shutdown: syncs the file, and gives the replicas this long to catch up. */
+  private drain(waitMs: number, done: () => void): void {
     const { after, context } = this.parts;
     const replicas = context.replication.replicas.filter(({ state }) => state === "online").length;
     this.persistence.syncLog(() => {
@@ -409,6 +412,7 @@ export class Keeper {
     if (this.journal !== null) this.watcher!.show();
     this.follower.tick();
     this.copies.tick();
+    this.durability.look();
     this.switchover.look();
   }
 }

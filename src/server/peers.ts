@@ -100,7 +100,7 @@ class Peer implements LinkHandler {
   }
 
   ask(request: PeerRequest, done: (answer: PeerAnswer, hasEnded: boolean) => void): void {
-    const { auth, commands, database, timeoutMs } = request;
+    const { auth, commands, database = this.#database, timeoutMs } = request;
     const first: Uint8Array[] = [];
     if (auth.length > 0) first.push(requestBytes(["AUTH", ...auth]));
     if (database !== this.#database) first.push(requestBytes(["SELECT", String(database)]));

@@ -20,7 +20,13 @@ const isCi = process.env["CI"] === "true";
 
 export const subjectRedis: string | undefined = process.env["ZEROHOP_TEST_SUBJECT"];
 
-export type Tool = "openssl" | "redis-server" | "redis-cli" | "redis-benchmark" | "chromium";
+export type Tool =
+  | "prlimit"
+  | "openssl"
+  | "redis-server"
+  | "redis-cli"
+  | "redis-benchmark"
+  | "chromium";
 
 export function toolPath(tool: Tool): string | undefined {
   const oracle = process.env["ZEROHOP_TEST_ORACLE"];

@@ -1,10 +1,14 @@
 /** The destination's side of a move (see task.ts). It tries again until it is cancelled. */
 
 import type { SyncStep } from "../../commands/cluster/host.ts";
-import { IMPORT, type ImportOrder } from "../../replication/filtered/slot-import.ts";
+import {
+  IMPORT,
+  type ImportError,
+  type ImportOrder,
+} from "../../replication/filtered/slot-import.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
 import type { ClusterNode } from "../state/node.ts";
-import { Task } from "./task.ts";
+import { NOT_RUNNING, Task } from "./task.ts";
 
 /** A round of catching up that is this short is short enough for clients to wait for. */
 const LEVEL_MS = 5;
@@ -14,8 +18,11 @@ const GAIN = 0.8;
 const HEARTBEAT_MS = 500;
 const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 5000;
-/** Another attempt cannot help: no memory here, or the source is another kind of server. */
-const HOPELESS = /-OOM|no memory|unknown subcommand|syntax error|internal/i;
+const NEEDED_RULES = "Its masteruser needs +psync +replconf +cluster|syncslots";
+
+function codeOf(error: string): string {
+  return error.split(" ", 1)[0]!;
+}
 
 export class ImportTask extends Task {
   readonly operation = "import";
@@ -101,13 +108,37 @@ export class ImportTask extends Task {
   private ask(step: SyncStep, then: (words: string[]) => void): void {
     const heard = (line: string): void => {
       if (line.startsWith("+")) then(line.slice(1).split(" "));
-      else this.fail(`the source: ${line.slice(1)}`);
+      else this.refused(step, line.slice(1));
     };
     this.host.say(this.source!, step, this.move, this.inAttempt(heard));
   }
 
+  private refused(step: SyncStep, error: string): void {
+    const why = `the source: ${error}`;
+    if (codeOf(error) === "NOPERM") this.fail(`${why}. ${NEEDED_RULES}`);
+    else if (codeOf(error) === "ERR" && step === "BEGIN") this.failUnlessForeign(why);
+    else this.fail(why);
+  }
+
+  /**
+   * A ZeroHop node that is busy and another kind of server both answer ERR. Only the first knows
+   * the next step, and only with it can another attempt succeed.
+   */
+  private failUnlessForeign(why: string): void {
+    const heard = (line: string): void => {
+      const error = line.slice(1);
+      if (codeOf(error) === "ERR" && error !== NOT_RUNNING) this.cancel(why);
+      else this.fail(why);
+    };
+    this.host.say(this.source!, "ALIVE", this.move, this.inAttempt(heard));
+  }
+
   private order(order: ImportOrder, then: () => void): void {
-    const done = (problem: string | null): void => (problem === null ? then() : this.fail(problem));
+    const done = (error: ImportError | null): void => {
+      if (error === null) then();
+      else if (error.code === "OOM") this.cancel(error.text);
+      else this.fail(error.text);
+    };
     this.host.threads.ask(IMPORT, order, this.inAttempt(done));
   }
 
@@ -167,10 +198,6 @@ export class ImportTask extends Task {
   }
 
   private fail(why: string): void {
-    if (HOPELESS.test(why)) {
-      this.cancel(why);
-      return;
-    }
     if (why !== this.lastError) this.log(`trying again: ${why}`);
     this.lastError = why;
     this.state = "failed";

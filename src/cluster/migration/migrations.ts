@@ -25,7 +25,7 @@ import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";
 import { ImportTask } from "./import-task.ts";
 import { MigrateTask } from "./migrate-task.ts";
-import type { Task, TaskHost } from "./task.ts";
+import { NOT_RUNNING, type Task, type TaskHost } from "./task.ts";
 import { TaskFile } from "./task-file.ts";
 
 const TICK_MS = 50;
@@ -109,7 +109,6 @@ export class Migrations implements TaskHost {
       host: node.ip,
       port: clientPort(node, this.config.flag("tls-cluster")),
       auth: loginWords(this.config).map((word) => latin1Bytes(word)),
-      database: 0,
       timeoutMs: this.state.view.settings.nodeTimeoutMs,
       commands: [requestBytes(words)],
     };
@@ -210,7 +209,7 @@ export class Migrations implements TaskHost {
       if (step === "HOLD") task.hold();
       if (step === "HOLD" || step === "OFFSET") task.position((text) => done(status(text)));
       else done(status("OK"));
-    } else done(error("ERR the task is not running"));
+    } else done(error(NOT_RUNNING));
   }
 
   private migrate(move: Move, done: Answer): void {

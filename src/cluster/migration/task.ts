@@ -19,6 +19,9 @@ import { formatRanges, slotsIn } from "../../topology/slot-ranges.ts";
 import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";
 
+/** The answer to a step of an attempt that the source does not know. Peers compare it. */
+export const NOT_RUNNING = "ERR the task is not running";
+
 /** Redis's words. */
 export type TaskState =
   | "none"

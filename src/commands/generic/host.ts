@@ -6,7 +6,8 @@ export type PeerRequest = {
   readonly port: number;
   /** Words of AUTH; none: it is not said. */
   readonly auth: readonly Uint8Array[];
-  readonly database: number;
+  /** Without one, SELECT is not sent. */
+  readonly database?: number;
   readonly commands: readonly Uint8Array[];
   /** Lines that answer them, if an element holds several commands. */
   readonly replies?: number;

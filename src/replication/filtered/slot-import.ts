@@ -4,6 +4,7 @@ import type { FileParts } from "../../journal/file-parts.ts";
 import { H_FLUSHES } from "../../memory/layout.ts";
 import type { Answerer, Topic } from "../../server/threads/asks.ts";
 import type { SlotRange } from "../../topology/slot-ranges.ts";
+import type { Durability } from "../durability.ts";
 import type { Copies } from "./copies.ts";
 import type { Position } from "./filter.ts";
 import type { FilteredReplica } from "./filtered-replica.ts";
@@ -25,31 +26,40 @@ export type ImportOrder =
     }
   | { readonly kind: "stop" };
 
+/** "OOM": the keys do not fit into this node. "ERR": another attempt may succeed. */
+export type ImportError = { readonly code: "OOM" | "ERR"; readonly text: string };
+
 /** One order at a time, except "stop". The answer is what went wrong, or null. */
-export const IMPORT: Topic<ImportOrder, string | null> = { name: "import" };
+export const IMPORT: Topic<ImportOrder, ImportError | null> = { name: "import" };
 /** To the source: see `Copies.here`. */
 export const HERE: Topic<null, Position> = { name: "here" };
+
+const NO_ROOM: ImportError = {
+  code: "OOM",
+  text: "OOM the keys do not fit into this node's memory",
+};
 
 export class SlotImport {
   private readonly parts: FileParts;
   private readonly copies: Copies;
-  private readonly secure: (done: () => void) => void;
+  private readonly durability: Durability;
   private replica: FilteredReplica | null = null;
-  private answer: ((problem: string | null) => void) | null = null;
+  private answer: ((error: ImportError | null) => void) | null = null;
+  /** What has ended the attempt, if that happened between two orders. */
+  private error: ImportError | null = null;
   private flushes = 0;
 
-  /** `secure` calls back when the file and the replicas have all that was changed here. */
-  constructor(parts: FileParts, copies: Copies, secure: (done: () => void) => void) {
+  constructor(parts: FileParts, copies: Copies, durability: Durability) {
     this.parts = parts;
     this.copies = copies;
-    this.secure = secure;
+    this.durability = durability;
   }
 
   serve(answerer: Answerer): void {
     answerer.on(HERE, (_, answer) => this.copies.here(answer));
     answerer.on(IMPORT, (order, answer) => {
       this.parts.context.controlLog.take();
-      this.end("the import was stopped");
+      this.end({ code: "ERR", text: "the import was stopped" });
       if (order.kind === "stop") {
         if (this.replica === null) answer(null);
         else this.replica.stop(() => answer(null));
@@ -57,21 +67,33 @@ export class SlotImport {
       }
       this.answer = answer;
       if (order.kind === "copy") this.copy(order);
+      else if (this.error !== null) this.end(this.error);
       else this.reach(this.replica!, order);
     });
   }
 
-  private end(problem: string | null): void {
+  private end(error: ImportError | null): void {
     const { answer } = this;
     this.answer = null;
-    answer?.(problem);
+    answer?.(error);
   }
 
   private copy({ name, place, ranges }: ImportOrder & { kind: "copy" }): void {
-    this.flushes = Atomics.load(this.parts.context.store.control, H_FLUSHES);
+    const { context, dispatcher } = this.parts;
+    const obstacle = this.durability.obstacle();
+    this.error = null;
+    if (obstacle !== null) {
+      this.end({ code: "ERR", text: obstacle });
+      return;
+    }
+    this.flushes = Atomics.load(context.store.control, H_FLUSHES);
+    const { importsRefused } = dispatcher.memory;
     // With a whole copy, a lost link goes on by itself.
     const changed = (): void => {
-      if (replica.position === null && replica.problem !== "") this.end(replica.problem);
+      if (replica.position !== null || replica.problem === "") return;
+      const isFull = dispatcher.memory.importsRefused !== importsRefused;
+      this.error ??= isFull ? NO_ROOM : { code: "ERR", text: replica.problem };
+      this.end(this.error);
     };
     const filter = { kind: "slots", ranges } as const;
     const replica = this.copies.follow({ place, filter, name, from: null, changed });
@@ -80,20 +102,26 @@ export class SlotImport {
   }
 
   private reach(replica: FilteredReplica, order: ImportOrder & { kind: "reach" }): void {
-    const { afterInFlightWrites, context } = this.parts;
-    const { answer } = this;
-    const check = (): void => {
+    const { durability, answer } = this;
+    const check = (problem: string | null): void => {
       if (this.answer !== answer) return;
-      const isFlushed = Atomics.load(context.store.control, H_FLUSHES) !== this.flushes;
-      if (isFlushed) this.end("this node was flushed");
-      // The last snapshot has begun without the keys.
-      else if (context.isFrozen) this.end("this node is shutting down");
-      else this.end(replica.position?.id === order.id ? null : "the source's data was replaced");
+      const text = problem ?? this.problemOfCopy(replica, order.id);
+      this.end(text === null ? null : { code: "ERR", text });
     };
+    // The barrier waits for a FLUSHALL that began before the hand-over.
+    const checkLast = (problem: string | null): void =>
+      this.parts.afterInFlightWrites(() => check(problem));
     replica.whenAt(order.offset, () => {
-      // The barrier waits for a FLUSHALL that began before the hand-over.
-      if (order.isLast) replica.stop(() => this.secure(() => afterInFlightWrites(check)));
-      else this.secure(check);
+      if (order.isLast) replica.stop(() => durability.secure(checkLast));
+      else durability.secure(check);
     });
+  }
+
+  private problemOfCopy(replica: FilteredReplica, id: string): string | null {
+    const { isFrozen, store } = this.parts.context;
+    if (Atomics.load(store.control, H_FLUSHES) !== this.flushes) return "this node was flushed";
+    // The last snapshot has begun without the keys.
+    if (isFrozen) return "this node is shutting down";
+    return replica.position?.id === id ? null : "the source's data was replaced";
   }
 }

@@ -7,6 +7,7 @@ import type { FileParts } from "../../journal/file-parts.ts";
 import type { SeatNote } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { Answerer, Topic } from "../../server/threads/asks.ts";
+import type { Durability } from "../durability.ts";
 
 /**
  * How far a member's data goes. `generation` is the epoch of the owner whose history the data
@@ -31,7 +32,9 @@ export type DataOrder =
   /** Stops following and deletes the seat's keys. */
   | { readonly kind: "drop" }
   /** Both change nothing; "settle" answers once every write that has begun is in the log. */
-  | { readonly kind: "look" | "settle" };
+  | { readonly kind: "look" | "settle" }
+  /** Like "look", but answers once the data is durable here, or with `isUnsafe`. */
+  | { readonly kind: "secure" };
 
 export type Holding = Position & {
   /** Null unless the data leads. */
@@ -48,6 +51,8 @@ export type Holding = Position & {
   /** What has arrived of the last copy. */
   readonly keys: number;
   readonly bytes: number;
+  /** Only for "secure": the data could not be made durable. */
+  readonly isUnsafe?: boolean;
 };
 
 /** While a dataset is being loaded, the position says nothing about it. */
@@ -92,12 +97,17 @@ export function serveSeats(
   parts: FileParts,
   answerer: Answerer,
   streams: readonly SeatStream[],
+  durability: Durability,
 ): void {
   const queues = streams.map((): Task[] => []);
   answerer.on(SEAT_DATA, ({ seat, order }, answer) => {
     const done = (holding: Holding): void =>
       answer({ ...holding, isLoading: (parts.context.gate.reasons & LOADING) !== 0 });
     if (order.kind === "look") done(streams[seat]!.holding());
+    else if (order.kind === "secure")
+      durability.secure((problem) =>
+        done({ ...streams[seat]!.holding(), isUnsafe: problem !== null }),
+      );
     else if (queues[seat]!.push({ order, done }) === 1) work(parts, streams[seat]!, queues[seat]!);
   });
 }

@@ -98,6 +98,8 @@ export class MemoryGate {
   admitsApplied = false;
   /** The commands of this server's log or of its primary have happened, so none is refused. */
   obeysApplied = false;
+  /** How often keys of arriving slots were refused. */
+  importsRefused = 0;
   private readonly store: Store;
   private readonly control: Int32Array;
   private readonly clock: Clock;
@@ -196,6 +198,10 @@ export class MemoryGate {
 
   /** Admits a command whose arguments have so many bytes that have no block of the heap yet. */
   admit(bytes: number): number {
+    return this.isImporting ? this.admitImport(bytes, false) : this.admitCommand(bytes);
+  }
+
+  private admitCommand(bytes: number): number {
     this.release();
     const most = mostOf(bytes);
     const { pool } = this.store.heap;
@@ -213,6 +219,10 @@ export class MemoryGate {
    * nothing to evict the command may still be one that needs no memory.
    */
   admitArgument(bytes: number): number {
+    return this.isImporting ? this.admitImport(bytes, true) : this.admitBlock(bytes);
+  }
+
+  private admitBlock(bytes: number): number {
     if (bytes > this.limit && !(this.obeysApplied && this.store.isApplying)) return REFUSED;
     this.release();
     // Chunks for it are made with it, since its spans must be neighbours.
@@ -224,6 +234,22 @@ export class MemoryGate {
     if (this.limit === Number.POSITIVE_INFINITY) return ADMITTED;
     const verdict = this.admitSlowly(Math.ceil(bytes / SPAN_BYTES + 1) * SPAN_BYTES);
     return verdict === REFUSED ? ADMITTED : verdict;
+  }
+
+  private get isImporting(): boolean {
+    return this.store.isArriving !== null && this.store.isApplying;
+  }
+
+  /** Arriving slots get only the room that is free: they must not evict the node's own keys. */
+  private admitImport(bytes: number, isArgument: boolean): number {
+    this.release();
+    const need = isArgument ? bytes + 2 * SPAN_BYTES : bytes * 2 + GROWTH_BYTES;
+    const fits = (): boolean => this.room() >= need;
+    let verdict = fits() ? ADMITTED : this.reserveOfGarbage(need, fits);
+    if (verdict === ADMITTED)
+      verdict = isArgument ? this.admitBlock(bytes) : this.admitCommand(bytes);
+    if (verdict === REFUSED) this.importsRefused++;
+    return verdict;
   }
 
   /** What was reserved has been allocated, or never will be. */

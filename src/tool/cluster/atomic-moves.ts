@@ -29,6 +29,9 @@ const ENDS: Readonly<Record<string, Task["state"]>> = {
   cancelled: "failed",
 };
 
+/** The nodes' replication user may not run an atomic move. Nothing has moved. */
+export class NotPermitted extends Error {}
+
 const isValkey = (node: Member): boolean => productOf(node) === "Valkey";
 
 export async function bestWay(peers: Peers, from: Member, to: Member): Promise<Way> {
@@ -91,9 +94,9 @@ export async function moveAtomically(
     if (context.isStopping || task?.state !== "running") await cancelTasks(peers, driver);
     if (task?.state === "running") continue;
     if (context.isStopping) throw new Stopped();
-    throw new Error(
-      `the move from ${from.name} to ${to.name} failed: ${task?.error ?? "it is gone"}`,
-    );
+    const error = task?.error ?? "it is gone";
+    if (error.split(" ").includes("NOPERM")) throw new NotPermitted(error);
+    throw new Error(`the move from ${from.name} to ${to.name} failed: ${error}`);
   }
   // The source measures the pause, and takes no other task until it has ended this one.
   let pauseMs: number | null = null;

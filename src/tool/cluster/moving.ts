@@ -5,7 +5,7 @@ import { nowMs, sleep } from "../../env/client-time.ts";
 import { Refusal } from "../flags.ts";
 import { counted, size, sum } from "../wording.ts";
 import { MOVER_NAME, untilAgreed } from "./agreement.ts";
-import { bestWay, moveAtomically, type Way } from "./atomic-moves.ts";
+import { bestWay, moveAtomically, NotPermitted, type Way } from "./atomic-moves.ts";
 import { type Context, type Step, stopIfAsked } from "./job.ts";
 import { KeyMover } from "./key-moves.ts";
 import type { PlannedMove, Progress } from "./plan.ts";
@@ -99,7 +99,16 @@ class Run {
         this.#progress.slots += batch.length;
         await this.#count(0, 0, null);
       } else {
-        const pauseMs = await moveAtomically(context, from, to, batch);
+        let pauseMs: number | null;
+        try {
+          pauseMs = await moveAtomically(context, from, to, batch);
+        } catch (error) {
+          if (!(error instanceof NotPermitted)) throw error;
+          context.note(
+            `Moving key by key, since an atomic move is not permitted (${error.message}).`,
+          );
+          return this.move({ from, to, slots: slots.slice(slots.indexOf(batch[0]!)) }, "MIGRATE");
+        }
         this.#progress.slots += batch.length;
         await this.#count(total(batch, keys), total(batch, memory), pauseMs);
       }
