@@ -20,7 +20,14 @@ import {
   V_DELIVERED,
 } from "./groups.ts";
 import { anyIdOrReply, idOrReply, isCharacter } from "./id-argument.ts";
-import { createStream, isStreamOrReply, readId, V_LAST_ID, writeId } from "./value.ts";
+import {
+  createStream,
+  entriesAdded,
+  isStreamOrReply,
+  readId,
+  V_LAST_ID,
+  writeId,
+} from "./value.ts";
 import { removeConsumer, removeGroup } from "./whole-groups.ts";
 
 const NO_KEY =
@@ -125,7 +132,7 @@ function create(db: Database, args: Args, reply: Reply): void {
     return;
   }
   writeId(heap, group, V_DELIVERED, id);
-  setEntriesRead(heap, group, options.entriesRead);
+  setEntriesRead(heap, group, Math.min(options.entriesRead, entriesAdded(heap, head)));
   reply.ok();
   if (found === 0) db.changed("xgroup-create", args, KEY);
   else db.changedBeside("xgroup-create", args, KEY);
@@ -145,7 +152,7 @@ function setId(db: Database, args: Args, reply: Reply): void {
   if (isCharacter(args, ID, DOLLAR)) readId(heap, head, V_LAST_ID, id);
   else if (!anyIdOrReply(args, ID, reply, "first", id)) return;
   writeId(heap, group, V_DELIVERED, id);
-  setEntriesRead(heap, group, options.entriesRead);
+  setEntriesRead(heap, group, Math.min(options.entriesRead, entriesAdded(heap, head)));
   reply.ok();
   db.changedBeside("xgroup-setid", args, KEY);
 }

@@ -15,13 +15,12 @@ const first = new StreamId();
 const known = new StreamId();
 const delivered = new StreamId();
 
-/** True if an entry with this ID or a greater one was deleted from among those that are left. */
+/** True if an entry with this ID or a greater one was deleted. */
 function isTorn(db: Database, head: number, id: StreamId): boolean {
   const { heap } = db.store;
   if (streamLength(heap, head) === 0) return false;
   readId(heap, head, V_MAX_DELETED, known);
-  readId(heap, head, V_FIRST_ID, first);
-  return !known.isZero() && first.compare(known) <= 0 && id.compare(known) <= 0;
+  return !known.isZero() && id.compare(known) <= 0;
 }
 
 /** How many entries were ever added up to an ID, that included; UNKNOWN if nothing tells. */
@@ -36,6 +35,7 @@ export function countUpTo(db: Database, head: number, id: StreamId): number {
   if (order > 0) return UNKNOWN;
   readId(heap, head, V_FIRST_ID, first);
   readId(heap, head, V_MAX_DELETED, known);
+  if (!id.isZero() && id.compare(known) < 0) return UNKNOWN;
   if (known.isZero() || known.compare(first) < 0) {
     const toFirst = id.compare(first);
     if (toFirst <= 0) return added - length + (toFirst === 0 ? 1 : 0);
@@ -47,20 +47,25 @@ export function countUpTo(db: Database, head: number, id: StreamId): number {
 export function readWith(db: Database, head: number, group: number, id: StreamId): number {
   const { heap } = db.store;
   const read = entriesRead(heap, group);
-  if (read !== UNKNOWN && !isTorn(db, head, id)) return read + 1;
+  readId(heap, group, V_DELIVERED, delivered);
+  readId(heap, head, V_FIRST_ID, first);
+  // Entries that were trimmed or deleted before the group got them count as read.
+  const hasMissedNone = delivered.compare(first) >= 0 && !isTorn(db, head, delivered);
+  if (read !== UNKNOWN && hasMissedNone) return read + 1;
   return entriesAdded(heap, head) === 0 ? read : countUpTo(db, head, id);
 }
 
-/**
- * How many entries a group has not read yet, NaN if nothing tells. Below 0 where XGROUP SETID said
- * that it has read more than there are.
- */
+/** How many entries a group has not read yet, NaN if nothing tells. */
 export function lagOf(db: Database, head: number, group: number): number {
   const { heap } = db.store;
   const added = entriesAdded(heap, head);
-  if (added === 0) return 0;
+  const length = streamLength(heap, head);
+  if (length === 0) return 0;
   readId(heap, group, V_DELIVERED, delivered);
+  readId(heap, head, V_FIRST_ID, first);
+  readId(heap, head, V_MAX_DELETED, known);
+  if (delivered.compare(first) < 0 && known.compare(first) < 0) return length;
   let read = entriesRead(heap, group);
   if (read === UNKNOWN || isTorn(db, head, delivered)) read = countUpTo(db, head, delivered);
-  return read === UNKNOWN ? Number.NaN : added - read;
+  return read === UNKNOWN ? Number.NaN : Math.max(added - read, 0);
 }

@@ -241,9 +241,13 @@ XINFO FOO s
 XINFO
 XINFO HELP
 
-# The largest count of read entries
+# No more entries are read than were added, as in Redis 8
 XGROUP CREATE s g 0 MKSTREAM ENTRIESREAD 9223372036854775807
 XINFO GROUPS s
+7.4> *[*[$"name" $"g" $"consumers" :0 $"pending" :0
+...> $"last-delivered-id" $"0-0" $"entries-read" :0 $"lag" :0]]
+7.4 RESP3> *[%[$"name" $"g" $"consumers" :0 $"pending" :0
+...> $"last-delivered-id" $"0-0" $"entries-read" :0 $"lag" :0]]
 
 # How far behind a group is
 XADD s 1-1 a 1
@@ -260,5 +264,13 @@ XDEL s 2-1
 XINFO GROUPS s
 XTRIM s MAXLEN 0
 XINFO GROUPS s
+7.4> *[*[$"name" $"g" $"consumers" :1 $"pending" :1
+...> $"last-delivered-id" $"1-1" $"entries-read" :1 $"lag" :0] *[$"name" $"h" $"consumers" :1 $"pending" :1
+...> $"last-delivered-id" $"3-1" $"entries-read" :3 $"lag" :0] *[$"name" $"i" $"consumers" :0 $"pending" :0
+...> $"last-delivered-id" $"2-1" $"entries-read" :2 $"lag" :0]]
+7.4 RESP3> *[%[$"name" $"g" $"consumers" :1 $"pending" :1
+...> $"last-delivered-id" $"1-1" $"entries-read" :1 $"lag" :0] %[$"name" $"h" $"consumers" :1 $"pending" :1
+...> $"last-delivered-id" $"3-1" $"entries-read" :3 $"lag" :0] %[$"name" $"i" $"consumers" :0 $"pending" :0
+...> $"last-delivered-id" $"2-1" $"entries-read" :2 $"lag" :0]]
 XINFO STREAM s
 `;
