@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { needs } from "../../test/support/environment.ts";
+import { sealPayload } from "../../test/support/payload.ts";
 import { removeFolder, temporaryFolder } from "../../test/support/ports.ts";
 import { startRedis } from "../../test/support/servers.ts";
 import { COMMANDS } from "../commands/all.ts";
@@ -119,7 +120,6 @@ test("damaged files are refused with a reason", () => {
     return loader.isDone ? "done" : loader.problem;
   };
   assert.equal(problemOf(Buffer.from("REDIS0099\xff")), "it has version 99, 14 is the last known");
-  assert.match(problemOf(Buffer.from("VALKEY080\x16\x01h")), /in the form of Valkey 9/);
   assert.equal(problemOf(Buffer.from("NOTREDIS99")), "it does not begin as an RDB file");
   assert.equal(problemOf(file.subarray(0, file.length - 9)), "");
   const damaged = file.slice();
@@ -162,4 +162,32 @@ test("a file of Redis 8.8 loads, with its streams", () => {
     assert.equal(t.call("XACK", "s", "g", "1-1"), ":1\r\n");
     assert.equal(t.call("XGROUP", "DESTROY", "s", "h"), ":1\r\n");
   }
+});
+
+test("Valkey 9's hash with expiring fields loads from a file and from a payload", () => {
+  const ms = Buffer.alloc(8);
+  ms.writeBigInt64LE(4_000_000_000_000n);
+  const fields = `\x02\x01a\x011${ms.toString("latin1")}\x01b\x012${"\xff".repeat(8)}`;
+  const file = Buffer.from(`VALKEY080\x16\x01h${fields}\xff${"\0".repeat(8)}`, "latin1");
+  for (const piece of [1, 100]) {
+    const t = load(file, piece);
+    const payload = sealPayload(Buffer.from(`\x16${fields}`, "latin1"), 80);
+    assert.equal(t.call("RESTORE", "copy", "0", payload.toString("latin1")), "+OK\r\n");
+    for (const key of ["h", "copy"]) {
+      const times = t.call("HPEXPIRETIME", key, "FIELDS", "2", "a", "b");
+      assert.equal(times, "*2\r\n:4000000000000\r\n:-1\r\n");
+    }
+  }
+});
+
+test("a module's own record is skipped, and its value is refused by name", () => {
+  // The id of ReJSON-RL, version 3.
+  const id = "\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03";
+  const record = `\xf7${id}\x02\x01\x05\x02ab\x04${"\0".repeat(8)}\x00`;
+  const file = Buffer.from(`REDIS0009${record}\x00\x01a\x01b\xff${"\0".repeat(8)}`, "latin1");
+  assert.equal(load(file, 1).call("GET", "a"), "$1\r\nb\r\n");
+  const value = Buffer.from(`REDIS0009\x07\x01k${id}`, "latin1");
+  const loader = loaderOf(new TestStore({ commands: COMMANDS, shards: 4 }));
+  loader.take(value, new DataView(value.buffer, value.byteOffset), 0, value.length);
+  assert.match(loader.problem, /value of the module type ReJSON-RL/);
 });

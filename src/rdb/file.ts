@@ -4,6 +4,7 @@
  *   "REDIS" and 4 digits of the version; Valkey from version 80 on: "VALKEY" and 3
  *   250 name, text         facts about the file
  *   245 text               a library of functions
+ *   247 id, fields         data of a module that belongs to no key; it is skipped
  *   254 n, 251 n, m        from here on keys of database n; it has n keys, m of which expire
  *   [252 i64 unix ms] [248 idle seconds] [249 u8 frequency] type, key, value
  *   255, u64 check sum     0: none
@@ -12,11 +13,12 @@ import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { int64, int64ToNumber } from "../base/int64.ts";
 import { RDB_VERSION_READ_MAX } from "../limits.ts";
 import { type Crc64, crc64 } from "./crc64.ts";
-import { RdbReader } from "./reader.ts";
+import { RdbReader, typeInVersion, VALKEY_VERSION } from "./reader.ts";
 import type { RdbWriter } from "./writer.ts";
 
 const SLOT_INFO = 244;
 const FUNCTION = 245;
+const MODULE_RECORD = 247;
 const IDLE = 248;
 const FREQUENCY = 249;
 const FACT = 250;
@@ -26,11 +28,9 @@ const EXPIRY_SECONDS = 253;
 export const DATABASE = 254;
 const END = 255;
 
-/**
- * Valkey's files of this version hold only types that Redis knows too, but for hashes with times.
- */
-const VALKEY_VERSION_MAX = 80;
-const VALKEY_TIMED_HASH = 22;
+/** The characters of a module's name, which its 64-bit id has in groups of 6 bits. */
+const MODULE_LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+const MODULE_VALUE_TYPES: readonly number[] = [6, 7];
 const CHECK_SUM_SINCE = 5;
 const HEAD_BYTES = 9;
 
@@ -94,6 +94,9 @@ export function writeFileEnd(to: RdbWriter): void {
   to.checkSum();
 }
 
+/** The name of a fact that the reader adds; its value names a module whose record was skipped. */
+export const SKIPPED_MODULE = "skipped-module";
+
 /** What was found last; "more": the bytes end before the next thing does. */
 export type RdbItem = "fact" | "library" | "database" | "key" | "end" | "more" | "bad";
 
@@ -155,7 +158,7 @@ export class RdbFileReader {
     const head = latin1(this.input, this.taken, this.taken + HEAD_BYTES);
     const [, redis, valkey] = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(head) ?? [];
     const version = Number(redis ?? valkey);
-    const most = redis === undefined ? VALKEY_VERSION_MAX : RDB_VERSION_READ_MAX;
+    const most = redis === undefined ? VALKEY_VERSION : RDB_VERSION_READ_MAX;
     if (Number.isNaN(version)) this.problem = "it does not begin as an RDB file";
     else if (version > most) this.problem = `it has version ${version}, ${most} is the last known`;
     if (this.problem !== "") return false;
@@ -199,17 +202,42 @@ export class RdbFileReader {
       case FREQUENCY:
         this.frequency = reader.byte();
         return this.found(null);
+      case MODULE_RECORD:
+        return this.skipModuleRecord();
       case END:
         return this.end();
       default:
         if (code > 200) return this.fail(`it has a part of a kind that is not known (${code})`);
-        if (code === VALKEY_TIMED_HASH && this.version === VALKEY_VERSION_MAX) {
-          return this.fail("it has a hash with expiring fields in the form of Valkey 9");
-        }
-        this.rdbType = code;
+        this.rdbType = typeInVersion(code, this.version);
         if (reader.string()) this.key = this.copy();
-        return this.found("key");
+        if (!MODULE_VALUE_TYPES.includes(code)) return this.found("key");
+        this.name = this.moduleName();
+        if (reader.problem !== "none") return this.found(null);
+        return this.fail(
+          `it has a value of the module type ${this.name}, and modules are not supported`,
+        );
     }
+  }
+
+  private moduleName(): string {
+    if (!this.reader.uint64()) return "";
+    const id = (BigInt(int64.hi >>> 0) << 32n) | BigInt(int64.lo >>> 0);
+    const letter = (i: number): string => MODULE_LETTERS[Number((id >> BigInt(58 - 6 * i)) & 63n)]!;
+    return Array.from({ length: 9 }, (_, i) => letter(i)).join("");
+  }
+
+  /** Each field has its kind in front: 1 and 2 integers, 3 float, 4 double, 5 string, 0 the end. */
+  private skipModuleRecord(): RdbItem | null {
+    const { reader } = this;
+    this.name = SKIPPED_MODULE;
+    this.value = this.moduleName();
+    for (let kind = reader.count(); kind > 0; kind = reader.count()) {
+      if (kind <= 2) reader.count();
+      else if (kind <= 4) reader.raw(kind === 3 ? 4 : 8);
+      else if (kind === 5) reader.string();
+      else return this.fail(`it has a damaged record of the module type ${this.value}`);
+    }
+    return this.found("fact");
   }
 
   private found(item: RdbItem | null): RdbItem | null {

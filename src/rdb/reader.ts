@@ -229,6 +229,24 @@ export class RdbReader implements ViewedRange {
 const VERSION_BYTES = 2;
 const SUM_BYTES = 8;
 
+/** The version of Valkey 9. Earlier ones used the versions of Redis. */
+export const VALKEY_VERSION = 80;
+/** From this type on, Redis and Valkey use the same numbers for different things. */
+const FIRST_DIVERGED_TYPE = 22;
+/** Added to those of Valkey. */
+export const VALKEY_TYPES = 256;
+
+/** The type that the first byte of a value stands for in a file or payload of this version. */
+export function typeInVersion(code: number, version: number): number {
+  return version === VALKEY_VERSION && code >= FIRST_DIVERGED_TYPE ? VALKEY_TYPES + code : code;
+}
+
+/** Of the payload that ends at `end`. */
+export function payloadVersion(source: Uint8Array, end: number): number {
+  const footer = end - VERSION_BYTES - SUM_BYTES;
+  return source[footer]! | (source[footer + 1]! << 8);
+}
+
 const sum: Crc64 = { hi: 0, lo: 0 };
 const expected = new Uint8Array(SUM_BYTES);
 
@@ -238,7 +256,8 @@ const expected = new Uint8Array(SUM_BYTES);
 export function isPayload(source: Uint8Array, start: number, end: number): boolean {
   const footer = end - VERSION_BYTES - SUM_BYTES;
   if (footer < start) return false;
-  if ((source[footer]! | (source[footer + 1]! << 8)) > RDB_VERSION_READ_MAX) return false;
+  const version = payloadVersion(source, end);
+  if (version > RDB_VERSION_READ_MAX && version !== VALKEY_VERSION) return false;
   sum.hi = 0;
   sum.lo = 0;
   crc64(source, start, end - SUM_BYTES, sum);

@@ -16,7 +16,7 @@ import { EXPIRY_MS_MAX } from "../../limits.ts";
 import { BUSYKEY, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { versionOfType } from "../../rdb/file.ts";
-import { isPayload, RdbReader } from "../../rdb/reader.ts";
+import { isPayload, payloadVersion, RdbReader, typeInVersion } from "../../rdb/reader.ts";
 import { KEPT_BYTES, RdbWriter } from "../../rdb/writer.ts";
 import { int, key, opt, since, str, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
@@ -158,7 +158,7 @@ function loadOrReply(db: Database, args: Args, reply: Reply): boolean {
   }
   // Redis: a value that runs into the footer is taken.
   reader.open(source, args.viewOf(PAYLOAD), start, end);
-  const rdbType = reader.byte();
+  const rdbType = typeInVersion(reader.byte(), payloadVersion(source, end));
   const type = db.typeOfRdb(rdbType);
   const shard = db.store.shardOf(args.slot[1]!);
   loaded.begin();

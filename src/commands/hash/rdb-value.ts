@@ -8,6 +8,7 @@
  *   25  i64 earliest time, a listpack of name, value and time by turns
  *   22, 23  the same as 24 and 25 in previews of Redis 7.4: without the earliest time, times as
  *       unix milliseconds
+ *   22 of Valkey  count, then name, value and i64 unix milliseconds by turns; -1 is no time
  *
  * The types 4 and 16 are written, and with times 24 and 25.
  */
@@ -25,7 +26,7 @@ import {
 } from "../../keyspace/loaded-value.ts";
 import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
 import { OldElements } from "../../rdb/old-encodings.ts";
-import type { RdbReader } from "../../rdb/reader.ts";
+import { type RdbReader, VALKEY_TYPES } from "../../rdb/reader.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import {
   Entry,
@@ -51,7 +52,9 @@ const TYPE_TIMED_PREVIEW = 22;
 const TYPE_TIMED_LISTPACK_PREVIEW = 23;
 const TYPE_TIMED = 24;
 const TYPE_TIMED_LISTPACK = 25;
+const TYPE_TIMED_VALKEY = VALKEY_TYPES + 22;
 export const HASH_RDB_TYPES: readonly number[] = [
+  TYPE_TIMED_VALKEY,
   TYPE_PAIRS,
   TYPE_ZIPMAP,
   TYPE_ZIPLIST,
@@ -130,7 +133,12 @@ export function loadHash(
     into.view.setUint16(0, 0, true);
   }
   if (type === TYPE_ZIPMAP || type === TYPE_ZIPLIST) return loadOld(db, shard, type, from, into);
-  if (type === TYPE_PAIRS || type === TYPE_TIMED_PREVIEW || type === TYPE_TIMED) {
+  if (
+    type === TYPE_PAIRS ||
+    type === TYPE_TIMED_PREVIEW ||
+    type === TYPE_TIMED ||
+    type === TYPE_TIMED_VALKEY
+  ) {
     return loadPairs(db, shard, type, from, into);
   }
   // Redis does not use the earliest time either.
@@ -157,7 +165,7 @@ function loadPairs(
   }
   const { heap } = db.store;
   for (; into.left > 0; into.left--) {
-    const time = type === TYPE_PAIRS ? 0 : from.count();
+    const time = type === TYPE_PAIRS || type === TYPE_TIMED_VALKEY ? 0 : from.count();
     if (time < 0 || !from.string()) return loadFailure(from);
     if (!takeText(heap, from, name)) return LOAD_NO_MEMORY;
     if (!from.string()) {
@@ -165,7 +173,17 @@ function loadPairs(
       return loadFailure(from);
     }
     const hasRoom = takeText(heap, from, value);
-    const ms = time === 0 ? 0 : time + into.base;
+    let ms = time === 0 ? 0 : time + into.base;
+    if (hasRoom && type === TYPE_TIMED_VALKEY) {
+      if (!from.int64()) {
+        dropEntry(heap, name);
+        dropEntry(heap, value);
+        return loadFailure(from);
+      }
+      // Valkey allows later times than Redis does; ours end in the year 10889.
+      const given = int64ToNumber(int64.hi, int64.lo);
+      ms = given === -1 ? 0 : Math.min(given || 1, TIME_MS_MAX);
+    }
     const outcome = hasRoom ? add(db, shard, into, ms) : LOAD_NO_MEMORY;
     dropEntry(heap, name);
     if (outcome !== LOADED) return outcome;
