@@ -20,16 +20,17 @@ const INTRODUCTION = `# Configuration
 
 Generated from \`src/config/\` by \`npm run docs\`.
 
-Every directive of Redis 7.4 is known, and those of our own. There are four places for them; a later
-one counts before an earlier:
+ZeroHop knows the directives of Redis up to 8.8 and of Valkey up to 9.1, and has some of its own.
+There are four sources, and later ones override earlier ones:
 
 1. the default;
 2. files in redis.conf's syntax: \`zerohop /path/to/redis.conf\`, and \`-\` for standard input;
 3. the environment: \`ZEROHOP_MAXMEMORY=1gb\`, in upper case with \`_\` for \`-\`;
 4. the command line: \`--maxmemory 1gb\`.
 
-An unknown name stops the start, wherever it is, and so does a value that is not supported; the
-message has one line and says where it stands. While the server runs, \`CONFIG SET\` changes what is
+An unknown name or an unsupported value stops the start, with one line that lists them all. An unknown
+\`ZEROHOP_\` variable is only a warning, unless it resembles a directive that protects data or access.
+Directives that are set but have no effect are named in one warning. While the server runs, \`CONFIG SET\` changes what is
 live, on all threads before the next command; \`CONFIG REWRITE\` writes the values into the file.
 
 Lines that are not directives with a value:
@@ -52,12 +53,14 @@ In the tables:
 `;
 
 export function render(): string {
-  const sections = FAMILIES.map(({ title, rows }) => {
-    const shown = rows.filter((row) => row.hidden !== true);
-    const head =
-      "| directive | value | default | live | supported | meaning |\n|---|---|---|---|---|---|";
-    return `## ${title}\n\n${head}\n${shown.map(line).join("\n")}\n`;
-  });
+  const sections = FAMILIES.filter(({ rows }) => rows.some((row) => row.hidden !== true)).map(
+    ({ title, rows }) => {
+      const shown = rows.filter((row) => row.hidden !== true);
+      const head =
+        "| directive | value | default | live | supported | meaning |\n|---|---|---|---|---|---|";
+      return `## ${title}\n\n${head}\n${shown.map(line).join("\n")}\n`;
+    },
+  );
   return [INTRODUCTION, ...sections].join("\n");
 }
 

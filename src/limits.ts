@@ -50,8 +50,8 @@ export const SHARDS_AUTO_MIN = 64;
 export const HANDLES_MAX = 64;
 /** Owner ports of one process. */
 export const OWNERS_MAX = 256;
-/** Every database has a root in shared memory, so their count is bounded. */
-export const DATABASES_MAX = 1024;
+/** Every database has a root in shared memory, and its number has 11 bits in packed words. */
+export const DATABASES_MAX = 2048;
 
 // Ports.
 

@@ -10,6 +10,7 @@ import type { CommandCatalog, CommandFacts } from "../commands/catalog.ts";
 import { categoryBit, FLAG_NO_AUTH } from "../commands/flags.ts";
 import { KEY_ACCESS, KEY_CHANGES, type KeyList } from "../commands/key-specs.ts";
 import { channelsOf } from "./channels.ts";
+import { FOREIGN_NAMES } from "./foreign-names.ts";
 
 export const SYNTAX = "Syntax error";
 const UNKNOWN = "Unknown command or category name in ACL";
@@ -75,6 +76,8 @@ export class Selector {
     } else if (lower === "resetchannels") {
       this.hasAllChannels = false;
       this.channels = [];
+    } else if (lower === "alldbs") {
+      // Valkey's word for what every user here may do. Rules that restrict databases are refused.
     } else if (lower === "allcommands" || lower === "+@all") {
       this.setAll(true);
     } else if (lower === "nocommands" || lower === "-@all") {
@@ -119,7 +122,9 @@ export class Selector {
   }
 
   private setCommand(name: string, isAllowed: boolean): string | null {
-    if (name.startsWith("@")) {
+    if (FOREIGN_NAMES.has(name)) {
+      // The rule is kept, and applies if a later version has the command.
+    } else if (name.startsWith("@")) {
       const bit = categoryBit(name.slice(1));
       if (bit === 0) return UNKNOWN;
       for (const command of this.catalog.list) {

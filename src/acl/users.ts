@@ -4,7 +4,7 @@
  */
 
 import type { Args } from "../base/args.ts";
-import { splitOnWhitespace } from "../base/text.ts";
+import { splitOnWhitespace, withoutByteOrderMark } from "../base/text.ts";
 import type { CommandCatalog, CommandFacts } from "../commands/catalog.ts";
 import { DEFAULT_USER } from "../commands/connection/client-names.ts";
 import { KeyList } from "../commands/key-specs.ts";
@@ -172,7 +172,7 @@ export class Users implements UsersHost {
     if (!read.ok) return `Error loading ACLs, opening file '${file}': ${read.error}`;
     const users = new Map<string, readonly string[]>();
     const wrong: string[] = [];
-    for (const [index, line] of read.text.split("\n").entries()) {
+    for (const [index, line] of withoutByteOrderMark(read.text).split("\n").entries()) {
       const words = splitOnWhitespace(line);
       if (words.length === 0 || words[0]!.startsWith("#")) continue;
       const error = this.readLine(words, users);

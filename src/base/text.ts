@@ -76,3 +76,8 @@ export function splitOnWhitespace(text: string): string[] {
 export function hasWhitespaceOrNul(text: string): boolean {
   return /[ \t-\r\0]/.test(text);
 }
+
+/** Some editors put this mark of UTF-8 at the start of a file. */
+export function withoutByteOrderMark(text: string): string {
+  return text.startsWith("\xef\xbb\xbf") ? text.slice(3) : text;
+}

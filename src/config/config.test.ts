@@ -183,8 +183,8 @@ describe("CONFIG SET", () => {
 
   test("what is not supported is refused by name", () => {
     assert.equal(
-      error(["locale-collate", "C"]),
-      failure("locale-collate", "'C' is not supported yet"),
+      error(["import-mode", "yes"]),
+      failure("import-mode", "'yes' is not supported yet"),
     );
     set(fresh(), "save", "60 1", "locale-collate", "", "oom-score-adj", "no");
   });

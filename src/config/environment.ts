@@ -12,14 +12,13 @@ export type EnvironmentSetting = {
 export const PREFIX = "ZEROHOP_";
 
 /** Variables with our prefix that are no directives: switches of the code and of its tests. */
-const OTHER_VARIABLES = /^ZEROHOP_(?:CHECK|LONG|TEST_.*)$/;
+const OTHER_VARIABLES = /^ZEROHOP_(?:CHECK|DAEMON|LONG|PASSWORD|TEST_.*)$/;
 
 /**
- * What Kubernetes gives every container beside a service named "zerohop". ZEROHOP_PORT is one of
- * them, with an address as its value.
+ * What Kubernetes gives every container for a service whose name starts with "zerohop". Another of
+ * them ends in _PORT and has an address as its value.
  */
-const SERVICE_LINKS =
-  /^ZEROHOP_(?:SERVICE_HOST|SERVICE_PORT(?:_.*)?|PORT_[0-9]+_(?:TC|UD|SCT)P.*)$/;
+const SERVICE_LINKS = /_(?:SERVICE_HOST|SERVICE_PORT(?:_.*)?|PORT_[0-9]+_(?:TC|UD|SCT)P.*)$/;
 const SERVICE_ADDRESS = /^(?:tcp|udp|sctp):\/\//;
 
 export function variableName(directive: string): string {
@@ -44,7 +43,7 @@ export function environmentSettings(
     const value = env[variable];
     if (!variable.startsWith(PREFIX) || value === undefined) continue;
     if (OTHER_VARIABLES.test(variable) || SERVICE_LINKS.test(variable)) continue;
-    if (variable === "ZEROHOP_PORT" && SERVICE_ADDRESS.test(value)) continue;
+    if (variable.endsWith("_PORT") && SERVICE_ADDRESS.test(value)) continue;
     const name = names.get(variable);
     settings.push({
       place: `environment ${variable}`,

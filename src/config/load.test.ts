@@ -164,10 +164,9 @@ describe("what is refused, with its place", () => {
     );
     refused({ argv: ["-"], stdin: "a.b 1" }, 'standard input line 1: unknown directive "a.b"');
     refused(
-      { env: { ZEROHOP_PORTT: "1" } },
-      "environment ZEROHOP_PORTT: unknown directive; did you mean ZEROHOP_PORT?",
+      { env: { ZEROHOP_REQUIREPAS: "1" } },
+      "environment ZEROHOP_REQUIREPAS: unknown directive; did you mean ZEROHOP_REQUIREPASS?",
     );
-    refused({ env: { ZEROHOP_XYZZY: "1" } }, "environment ZEROHOP_XYZZY: unknown directive");
     refused(
       { argv: ["--prot", "1"] },
       'command line: unknown directive "prot"; did you mean port?',
@@ -217,24 +216,23 @@ describe("what is refused, with its place", () => {
   });
 
   test("what is not supported yet, unless a later layer takes it back", () => {
-    const two = withFile("port 1\nsocket-mark-id 1\nlocale-collate C");
+    const two = withFile("port 1\nsocket-mark-id 1\nimport-mode yes");
     refused(
       two,
       "r.conf line 2: socket-mark-id: '1' is not supported yet; " +
-        "r.conf line 3: locale-collate: 'C' is not supported yet",
+        "r.conf line 3: import-mode: 'yes' is not supported yet",
     );
     const first = { ZEROHOP_SOCKET_MARK_ID: "0" };
-    refused({ ...two, env: first }, "r.conf line 3: locale-collate: 'C' is not supported yet");
-    started({ ...two, env: { ...first, ZEROHOP_LOCALE_COLLATE: "" } });
+    refused({ ...two, env: first }, "r.conf line 3: import-mode: 'yes' is not supported yet");
+    started({ ...two, env: { ...first, ZEROHOP_IMPORT_MODE: "no" } });
     started({ argv: ["--slaveof", "a", "1"] });
     started({ argv: ["--slaveof", "no", "one"] });
     refused(withFile("loadmodule x.so"), "r.conf line 1: loadmodule: not supported yet");
     refused(
-      withFile("daemonize yes\nsupervised auto"),
-      "r.conf line 1: daemonize: 'yes' is not supported yet " +
-        "(--daemonize no runs in the foreground); " +
-        "r.conf line 2: supervised: 'auto' is not supported yet " +
-        "(--supervised no does for systemd with Type=simple)",
+      withFile("prot 1\nunixsocketgroup staff\nhz x"),
+      'r.conf line 1: unknown directive "prot"; did you mean port?; ' +
+        "r.conf line 3: hz: argument couldn't be parsed into an integer; " +
+        "r.conf line 2: unixsocketgroup: 'staff' is not supported yet",
     );
   });
 
@@ -297,8 +295,8 @@ test("values of our own", () => {
     ["threads", "0", "argument must be between 1 and 127 inclusive"],
     ["threads", "128", "argument must be between 1 and 127 inclusive"],
     ["shards", "2048", "argument must be between 4 and 1024 inclusive"],
-    ["databases", "0", "argument must be between 1 and 1024 inclusive"],
-    ["databases", "1025", "argument must be between 1 and 1024 inclusive"],
+    ["databases", "0", "argument must be between 1 and 2048 inclusive"],
+    ["databases", "2049", "argument must be between 1 and 2048 inclusive"],
     ["memory-chunk", "1kb", "argument must be between 4194304 and 1073741824 inclusive"],
     ["memory-chunk", "2gb", "argument must be between 4194304 and 1073741824 inclusive"],
     ["memory-chunk", "4194305", "argument must be a multiple of 65536"],
@@ -309,4 +307,34 @@ test("values of our own", () => {
   ] as const) {
     refused({ argv: [`--${name}`, value] }, `command line: ${name}: ${error}`);
   }
+});
+
+function warningsOf(source: FakeSource): readonly string[] {
+  const loaded = load(source);
+  return loaded.kind === "start" ? loaded.warnings : assert.fail(loaded.message);
+}
+
+test("directives without effect and foreign variables are warnings", () => {
+  const file =
+    "\xef\xbb\xbfactivedefrag yes\narray-slice-size 4096\nlog-format json\nprimaryauth pw";
+  const env = {
+    ZEROHOP_PORTT: "1",
+    ZEROHOP_PASSWORD: "pw",
+    ZEROHOP_CLUSTER_PORT: "tcp://10.0.0.1:6379",
+    ZEROHOP_MASTER_SERVICE_HOST: "10.0.0.1",
+  };
+  assert.deepEqual(warningsOf(new FakeSource(withFile(file, { env }))), [
+    "environment ZEROHOP_PORTT: unknown directive; did you mean ZEROHOP_PORT?",
+    "these directives have no effect in ZeroHop: activedefrag, log-format",
+  ]);
+  assert.equal(started(withFile(file)).text("masterauth"), "pw");
+});
+
+test("a file without save lines has Redis's save points, if dir is writable", () => {
+  assert.equal(started({}).text("save"), "");
+  assert.equal(started(withFile("hz 7")).text("save"), "3600 1 300 100 60 10000");
+  assert.equal(started(withFile("hz 7", { argv: ["--save", "9 1"] })).text("save"), "9 1");
+  const readOnly = new FakeSource(withFile("hz 7"));
+  readOnly.writeError = "Read-only file system";
+  assert.deepEqual(warningsOf(readOnly), ["dir /srv is not writable, so no snapshots are saved"]);
 });

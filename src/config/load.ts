@@ -1,6 +1,6 @@
 /**
- * From the command line, the environment and files to a `Config`, or to one line that says what is
- * wrong and where.
+ * From the command line, the environment and files to a `Config`, or to one line that says all that
+ * is wrong, and where.
  *
  * Later wins: files (standard input is one), then `ZEROHOP_*`, then the command line. Values that
  * are valid but not supported are refused only after the last layer and after the rules between
@@ -8,6 +8,7 @@
  */
 import { lowerText } from "../base/bytes.ts";
 import { nearest } from "../base/nearest.ts";
+import { withoutByteOrderMark } from "../base/text.ts";
 import { INCLUDE_DEPTH_MAX } from "../limits.ts";
 import { checkConfig } from "./checks.ts";
 import { type CommandLine, parseCommandLine } from "./command-line.ts";
@@ -19,7 +20,9 @@ import { hasWildcard, matchingPaths } from "./path-glob.ts";
 import { splitWords, trimLine } from "./quoting.ts";
 import { directiveNames, findDirective, IGNORED_DIRECTIVES, type Named } from "./table.ts";
 
-export type Loaded = { kind: "start"; config: Config } | { kind: "error"; message: string };
+export type Loaded =
+  | { kind: "start"; config: Config; warnings: readonly string[] }
+  | { kind: "error"; message: string };
 
 /** Null, or why the start is refused: one line without its place. */
 export type RenameCommand = (from: string, to: string) => string | null;
@@ -36,10 +39,20 @@ type State = {
   texts: Map<string, string>;
   /** Of the last setting; also of what is no directive of ours, which is refused at the end. */
   places: Map<string, Place>;
+  errors: string[];
+  warnings: string[];
 };
 
-/** An error, or null. The first one ends the start. */
+/** An error, or null. */
 type Outcome = string | null;
+
+/** With so many errors, the rest of a file is not read: it is probably no configuration. */
+const ERRORS_MAX = 50;
+/** What Redis does when a file has no `save` line. */
+const SAVE_POINTS = "3600 1 300 100 60 10000";
+/** Directives that protect data or access. A misspelled variable for one is an error. */
+const GUARDS =
+  /^(?:requirepass|aclfile|user|bind|protected-mode|tls-.*|quorum-secret|dir|save|append.*)$/;
 
 /** Who only asks whether a configuration is sound need not know the commands. */
 export function load(source: ConfigSource, renameCommand: RenameCommand = () => null): Loaded {
@@ -51,65 +64,80 @@ export function load(source: ConfigSource, renameCommand: RenameCommand = () => 
     renameCommand,
     texts: new Map(),
     places: new Map(),
+    errors: [],
+    warnings: [],
   };
-  const error = readLayers(state, line) ?? finish(state);
-  return error === null
-    ? { kind: "start", config }
-    : { kind: "error", message: `zerohop: ${error}` };
+  readLayers(state, line);
+  if (line.file !== null || line.stdin) addSavePoints(state);
+  finish(state);
+  const { errors, warnings } = state;
+  return errors.length === 0
+    ? { kind: "start", config, warnings }
+    : { kind: "error", message: `zerohop: ${errors.join("; ")}` };
 }
 
-function readLayers(state: State, line: CommandLine): Outcome {
+function note({ errors }: State, error: Outcome): void {
+  if (error !== null) errors.push(error);
+}
+
+function readLayers(state: State, line: CommandLine): void {
   const { source, config } = state;
   if (line.file !== null) {
     config.file = source.resolvePath(source.cwd, line.file);
-    const error = readFile(state, line.file, 0, "");
-    if (error !== null) return error;
+    note(state, readFile(state, line.file, 0, ""));
   }
   if (line.stdin) {
     const input = source.readStdin();
-    if (!input.ok) return `can't read standard input: ${input.error}`;
-    const error = readText(state, "standard input", input.text, 0);
-    if (error !== null) return error;
+    if (input.ok) readText(state, "standard input", input.text, 0);
+    else note(state, `can't read standard input: ${input.error}`);
   }
-  const settings = environmentSettings(source.env);
-  for (const { place, words, unknown } of settings) {
-    const error = unknown
-      ? `${place}: unknown directive${variableHint(words[0])}`
-      : setByWords(state, place, words, 0);
-    if (error !== null) return error;
+  for (const { place, words, unknown } of environmentSettings(source.env)) {
+    if (unknown) unknownVariable(state, place, words[0]);
+    else note(state, setByWords(state, place, words, 0));
   }
-  for (const text of line.settings) {
-    const error = readLine(state, COMMAND_LINE, text, 0);
-    if (error !== null) return error;
-  }
-  return null;
+  for (const text of line.settings) note(state, readLine(state, COMMAND_LINE, text, 0));
 }
 
-/**
- * The rules between directives, then all that is not supported, in the order it was set: whoever
- * brings a file of Redis is told once.
- */
-function finish(state: State): Outcome {
+/** Others set variables with our prefix too, so an unknown one is usually only a warning. */
+function unknownVariable(state: State, place: Place, variable: string): void {
+  const meant = nearest(variable.slice(PREFIX.length).replaceAll("_", "-"), directiveList());
+  const hint = meant === undefined ? "" : `; did you mean ${variableName(meant)}?`;
+  const list = GUARDS.test(meant ?? "") ? state.errors : state.warnings;
+  list.push(`${place}: unknown directive${hint}`);
+}
+
+function addSavePoints(state: State): void {
+  if (state.texts.has("save")) return;
+  const dir = currentDir(state);
+  if (state.source.isWritable(dir)) state.texts.set("save", SAVE_POINTS);
+  else state.warnings.push(`dir ${dir} is not writable, so no snapshots are saved`);
+}
+
+/** The rules between directives, then all that is not supported, in the order it was set. */
+function finish(state: State): void {
   const { config, texts, places } = state;
   config.apply([...texts].map(([name, text]) => ({ name, text })));
-  const broken = checkConfig(config);
-  if (broken !== null) return broken;
-  const refused: string[] = [];
+  // After an error, values are missing that the rules may need.
+  if (state.errors.length === 0) note(state, checkConfig(config));
+  const ignored: string[] = [];
   for (const [name, place] of places) {
-    const named = findDirective(name);
-    const reason = named === undefined ? NOT_YET : refusal(named.row, config.text(name));
-    if (reason === null) continue;
-    const instead = named?.row.instead;
-    const hint = instead === undefined ? "" : ` (${instead})`;
-    refused.push(`${place}: ${name}: ${reason}${hint}`);
+    const row = findDirective(name)?.row;
+    const reason = row === undefined ? NOT_YET : refusal(row, config.text(name));
+    if (reason !== null) note(state, `${place}: ${name}: ${reason}`);
+    if (row?.support === "accepted" && config.text(name) !== row.default) ignored.push(name);
   }
-  return refused.length === 0 ? null : refused.join("; ");
+  if (ignored.length > 0) {
+    state.warnings.push(`these directives have no effect in ZeroHop: ${ignored.join(", ")}`);
+  }
 }
 
 /** `from` is the place of the include, or empty. */
 function readFile(state: State, path: string, depth: number, from: Place): Outcome {
   const file = state.source.readFile(state.source.resolvePath(currentDir(state), path));
-  if (file.ok) return readText(state, path, file.text, depth);
+  if (file.ok) {
+    readText(state, path, file.text, depth);
+    return null;
+  }
   const error = `can't open config file '${path}': ${file.error}`;
   return from === "" ? error + swallowedHint(path) : `${from}: ${error}`;
 }
@@ -119,14 +147,11 @@ function swallowedHint(path: string): string {
   return /^[0-9]+$/.test(path) ? "; npm needs -- before options: npm start -- --port 7000" : "";
 }
 
-function readText(state: State, name: string, text: string, depth: number): Outcome {
-  let number = 0;
-  for (const line of text.split("\n")) {
-    number += 1;
-    const error = readLine(state, `${name} line ${number}`, line, depth);
-    if (error !== null) return error;
+function readText(state: State, name: string, text: string, depth: number): void {
+  for (const [index, line] of withoutByteOrderMark(text).split("\n").entries()) {
+    if (state.errors.length >= ERRORS_MAX) return;
+    note(state, readLine(state, `${name} line ${index + 1}`, line, depth));
   }
-  return null;
 }
 
 function readLine(state: State, place: Place, line: string, depth: number): Outcome {
@@ -171,12 +196,6 @@ function unknownHint(place: Place, given: string): string {
 
 function directiveList(): string[] {
   return Array.from(directiveNames(), ({ name }) => name);
-}
-
-function variableHint(variable: string): string {
-  const name = variable.slice(PREFIX.length).replaceAll("_", "-");
-  const meant = nearest(name, directiveList());
-  return meant === undefined ? "" : `; did you mean ${variableName(meant)}?`;
 }
 
 function setValue(

@@ -5,6 +5,7 @@
  * signature. Runs of empty lines become one.
  */
 import { lowerText } from "../base/bytes.ts";
+import { withoutByteOrderMark } from "../base/text.ts";
 import type { Config } from "./config.ts";
 import { splitWords, trimLine } from "./quoting.ts";
 import { DIRECTIVES, findDirective } from "./table.ts";
@@ -28,7 +29,7 @@ export function rewriteFile(config: Config, all = false): string | null {
   const old = config.host.readFile(config.file);
   // A file that was deleted meanwhile is written anew.
   if (!old.ok && old.error !== NO_SUCH_FILE) return old.error;
-  const text = rewritten(config, old.ok ? old.text : "", all);
+  const text = rewritten(config, old.ok ? withoutByteOrderMark(old.text) : "", all);
   return config.host.replaceFile(config.file, text);
 }
 

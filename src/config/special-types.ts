@@ -261,14 +261,6 @@ export function titleTemplateError(text: string): string | null {
   return sawText || expanded.replace(/ +/g, "") !== "" ? null : error;
 }
 
-export function defragError(text: string): string | null {
-  if (text !== "yes") return null;
-  return (
-    "Active defragmentation cannot be enabled: it requires a Redis server compiled with a " +
-    "modified Jemalloc like the one shipped by default with the Redis source distribution"
-  );
-}
-
 export function userLine(words: readonly string[]): string {
   return ["user", ...words.map((word) => (/^[!#-&(-~]+$/.test(word) ? word : quote(word)))].join(
     " ",

@@ -1,5 +1,5 @@
 /**
- * Every directive there is, by family: those of Redis 7.4 and our own. CONFIG GET and SET, the
+ * Every directive there is, by family: those of Redis, Valkey and our own. CONFIG GET and SET, the
  * command line, files, the environment and `docs/reference/config.md` all read this one list.
  */
 import { lowerText } from "../base/bytes.ts";
@@ -7,6 +7,7 @@ import type { Directive, DirectiveSpec } from "./directive.ts";
 import { CLUSTER, CORES, OWNERS, QUORUM, SCOPES } from "./directives/cluster.ts";
 import { ENCODING, LATENCY, MEMORY } from "./directives/memory.ts";
 import { NETWORK, TLS } from "./directives/network.ts";
+import { NEWER } from "./directives/newer.ts";
 import { PERSISTENCE } from "./directives/persistence.ts";
 import { PROCESS } from "./directives/process.ts";
 import { REPLICATION, SECURITY } from "./directives/replication.ts";
@@ -32,6 +33,7 @@ export const FAMILIES: readonly Family[] = [
   family("Quorum", QUORUM),
   family("Scopes", SCOPES),
   family("TLS", TLS),
+  family("Redis 8 and Valkey", NEWER),
 ];
 
 export const DIRECTIVES: readonly Directive[] = FAMILIES.flatMap(({ rows }) => rows);
@@ -64,6 +66,7 @@ export function directiveNames(): IterableIterator<Named> {
 
 /** Lines of older files that Redis still takes and that have no effect. */
 export const IGNORED_DIRECTIVES: ReadonlySet<string> = new Set([
+  "gopher-enabled",
   "list-max-ziplist-entries",
   "list-max-ziplist-value",
   "lua-replicate-commands",

@@ -21,7 +21,6 @@ import {
   text,
   UINT64_MAX,
   yesNo,
-  yesNoUnless,
 } from "./value-types.ts";
 
 const CONTEXT: ParseContext = {
@@ -174,14 +173,6 @@ test("words", () => {
     ["no", "no"],
     ["1", "!argument must be 'yes' or 'no'"],
   ]);
-  parses(
-    yesNoUnless((value) => (value === "yes" ? "never" : null)),
-    [
-      ["Yes", "!never"],
-      ["no", "no"],
-      ["x", "!argument must be 'yes' or 'no'"],
-    ],
-  );
   parses(oneOf(["a", "b", "c"], { c: "b" }), [
     ["A", "a"],
     ["c", "b"],

@@ -211,18 +211,6 @@ export const yesNo: ValueType = {
   rewrite: plainLine,
 };
 
-/** As `yesNo`, with a reason to refuse one of the two. */
-export function yesNoUnless(check: (text: string) => string | null): ValueType {
-  return {
-    ...yesNo,
-    parse(words, context) {
-      const parsed = yesNo.parse(words, context);
-      const error = parsed.ok ? check(parsed.text) : null;
-      return error === null ? parsed : bad(error);
-    },
-  };
-}
-
 /** One word out of a list. `shownAs` maps words that stand for another one. */
 export function oneOf(
   words: readonly string[],

@@ -2,7 +2,9 @@
  * Files, paths and processors for the configuration. Text is binary: one character per byte.
  */
 import {
+  accessSync,
   closeSync,
+  constants,
   fsyncSync,
   openSync,
   readdirSync,
@@ -26,6 +28,7 @@ export type SystemConfigHost = {
   readFile(path: string): { ok: true; text: string } | { ok: false; error: string };
   replaceFile(path: string, text: string): string | null;
   readStdin(): { ok: true; text: string } | { ok: false; error: string };
+  isWritable(path: string): boolean;
   listDirectory(path: string): readonly string[] | null;
 };
 
@@ -115,6 +118,7 @@ export function systemConfigHost(): SystemConfigHost {
       return done.ok ? null : done.error;
     },
     readStdin: () => readText(0),
+    isWritable: (path) => attempt(() => accessSync(toPath(path), constants.W_OK)).ok,
     listDirectory(path) {
       const names = attempt(() => readdirSync(toPath(path)).map(fromPath));
       return names.ok ? names.value : null;

@@ -12,7 +12,7 @@
  *   word 66   bit per thread (modulo 32) that waits for a commit
  *   word 96   the ring, and behind it room for an entry that begins at its end
  *
- * An entry is one or more pieces: i32 length (17 bits), flags, database (10 bits), never 0; i32
+ * An entry is one or more pieces: i32 length (17 bits), flags, database (11 bits), never 0; i32
  * slot + 1, or 0; then the bytes, padded to 8. The first word is written last.
  *
  * A thread takes its place with one atomic addition while it holds the lock of what it changed, so
@@ -45,11 +45,11 @@ export const MORE: number = 1 << 17;
 /** Commands in it may select another database. */
 export const SELECTS: number = 1 << 18;
 /** It is for replicas alone. */
-export const ASIDE: number = 1 << 29;
+export const ASIDE: number = 1 << 31;
 /** It begins with MULTI. */
 export const GROUP: number = 1 << 30;
 const DATABASE_SHIFT = 19;
-const DATABASE_MASK = 0x3ff;
+const DATABASE_MASK = 0x7ff;
 
 /** Places begin shortly before they wrap, so that every run of some length crosses that point. */
 const FIRST_PLACE: number = 2 ** 31 - 1024;

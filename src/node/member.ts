@@ -54,14 +54,21 @@ function planQuorum(config: Config, world: World, log: Log): MemberPlan | string
   };
 }
 
+function hasData(config: Config, { disk }: World): boolean {
+  const pathOf = (name: string): string => config.host.resolvePath(config.dir, config.text(name));
+  const hasFile = ["dbfilename", "appendfilename"].some((name) => disk.sizeOf(pathOf(name)) > 0);
+  return hasFile || disk.list(pathOf("appenddirname")).length > 0;
+}
+
 function planCluster(config: Config, world: World, log: Log): MemberPlan | string {
   const name = config.text("cluster-config-file");
   const read = world.disk.readText(config.host.resolvePath(config.dir, name));
   if (!read.ok && !read.isMissing) return `cluster-config-file ${name}: ${read.error}`;
-  // Redis takes an empty file for none, and so silently becomes another node.
-  if (read.ok && read.file === "")
+  // An empty file means a new node. Beside data it means that the node has lost its identity.
+  if (read.ok && read.file === "" && hasData(config, world))
     return `cluster-config-file ${name} is empty. Put back a copy, or remove the file to start as a new node.`;
-  const saved = read.ok ? parseNodesConf(read.file, config.flag("tls-cluster")) : null;
+  const text = read.ok ? read.file : "";
+  const saved = text === "" ? null : parseNodesConf(text, config.flag("tls-cluster"));
   if (typeof saved === "string") {
     return (
       `Unrecoverable error: corrupted cluster config file "${name}", ${saved}. ` +

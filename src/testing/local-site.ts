@@ -38,6 +38,7 @@ const NEED_A_PROCESS: Readonly<Record<string, string>> = {
   "shard-owners": "no",
   "tls-port": "0",
   bind: HOST,
+  daemonize: "no",
   threads: "1",
   unixsocket: "",
 };

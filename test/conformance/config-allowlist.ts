@@ -6,6 +6,11 @@
 /** Names of Redis 7.2 and 7.4. */
 export const NEWER_NAMES: readonly string[] = [
   "cluster-slot-migration-write-pause-timeout",
+  // Valkey
+  "commandlog-execution-slower-than",
+  "commandlog-slow-execution-max-len",
+  "primaryauth",
+  "primaryuser",
   // 7.2
   "cluster-announce-human-nodename",
   "locale-collate",

@@ -147,7 +147,7 @@ export const ALLOWED: readonly Allowed[] = [
     reason: "the arguments are described",
   },
   {
-    commands: ["cluster|getkeysinslot", "cluster|replicas", "cluster|slaves"],
+    commands: ["cluster|getkeysinslot", "cluster|replicas", "cluster|slaves", "module|list"],
     path: "docs.complexity",
     since: "7.2.0",
     reason: "corrected",

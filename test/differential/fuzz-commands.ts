@@ -16,6 +16,7 @@ const LEFT_OUT: readonly (readonly [string, string])[] = [
   ["command help", "as client help"],
   ["config help", "as client help"],
   ["memory help", "as client help"],
+  ["module help", "as client help"],
   ["object help", "as client help"],
   ["latency help", "as client help"],
   ["slowlog help", "as client help"],

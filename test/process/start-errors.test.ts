@@ -44,8 +44,8 @@ describe("a start that cannot be", needsOurs(), () => {
     assert.match(line, /nosuch/);
     assert.match(line, /unknown\.conf/);
     assert.match(line, /3/);
-    const environment = { ZEROHOP_NOSUCH: "1" };
-    assert.match(await refusal(["--port", "auto"], { environment }), /ZEROHOP_NOSUCH/);
+    const environment = { ZEROHOP_ACLFIL: "1" };
+    assert.match(await refusal(["--port", "auto"], { environment }), /ZEROHOP_ACLFIL/);
   });
 
   test("a process that may not have connections", async () => {
@@ -94,9 +94,9 @@ describe("a start that cannot be", needsOurs(), () => {
   });
 
   test("what is not supported yet is refused by name", async () => {
-    const conf = file("redis.conf", "port auto\ndaemonize yes\nsupervised systemd\n");
+    const conf = file("redis.conf", "port auto\nimport-mode yes\nunixsocketgroup staff\n");
     const places =
-      /redis\.conf line 2: daemonize: .* yet \(.*\); \S+redis\.conf line 3: supervised: /;
+      /redis\.conf line 2: import-mode: .* yet; \S+redis\.conf line 3: unixsocketgroup: /;
     assert.match(await refusal([conf]), places);
   });
 

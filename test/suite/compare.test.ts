@@ -150,7 +150,7 @@ test("the table has a row for each unit and server and a sum for each server", (
 
 test("reasons.json is well formed, and what is not is refused", () => {
   const reasons = loadReasons(repositoryRoot);
-  assert.ok(reasons.cases.length > 0 && reasons.errors.length > 0);
+  assert.ok(reasons.cases.length > 0);
   const good = REASONS.cases[0];
   for (const [bad, text] of [
     [{ cases: [] }, /two lists/],

@@ -11,6 +11,7 @@ import { INFO, TIME } from "./info.ts";
 import { LATENCY_COMMANDS } from "./latency.ts";
 import { LOLWUT } from "./lolwut.ts";
 import { MEMORY_COMMANDS } from "./memory.ts";
+import { MODULE_COMMANDS } from "./module.ts";
 import { MONITOR } from "./monitor.ts";
 import { BGREWRITEAOF, BGSAVE, LASTSAVE, SAVE } from "./persistence.ts";
 import { EVENTS_COMMANDS, HOTKEYS_COMMANDS } from "./recent.ts";
@@ -37,6 +38,7 @@ export const SERVER_COMMANDS: readonly GroupedCommand[] = group("server", [
   ...LATENCY_COMMANDS,
   LOLWUT,
   ...MEMORY_COMMANDS,
+  ...MODULE_COMMANDS,
   MONITOR,
   PSYNC,
   ...REPL_COMMANDS,

@@ -1,7 +1,7 @@
 /** Directives about memory, databases, expiry, eviction, encodings and measuring. */
 import { DATABASES_MAX, HZ_MAX, HZ_MIN } from "../../limits.ts";
 import type { DirectiveSpec } from "../directive.ts";
-import { defragError, keyspaceEvents, percentiles } from "../special-types.ts";
+import { keyspaceEvents, percentiles } from "../special-types.ts";
 import {
   cappedInteger,
   INT_MAX,
@@ -12,7 +12,6 @@ import {
   oneOf,
   UINT64_MAX,
   yesNo,
-  yesNoUnless,
 } from "../value-types.ts";
 
 export const MEMORY: readonly DirectiveSpec[] = [
@@ -150,7 +149,7 @@ export const MEMORY: readonly DirectiveSpec[] = [
   },
   {
     name: "activedefrag",
-    type: yesNoUnless(defragError),
+    type: yesNo,
     default: "no",
     support: "accepted",
     summary: "Moves blocks to close gaps in the heap.",

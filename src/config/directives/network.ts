@@ -35,7 +35,7 @@ export const NETWORK: readonly DirectiveSpec[] = [
     name: "bind-source-addr",
     type: optionalText,
     default: "",
-    support: "default",
+    support: "accepted",
     summary: "Local address of connections to a master or to cluster nodes.",
   },
   {

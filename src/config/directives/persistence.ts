@@ -19,7 +19,8 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     type: savePoints,
     default: "",
     summary: "Saves a snapshot after so many seconds with so many changes.",
-    differs: "Off by default: Redis's default is 3600 1 300 100 60 10000.",
+    differs:
+      "Off without a configuration file. With one, the default is Redis's: 3600 1 300 100 60 10000.",
   },
   {
     name: "dbfilename",

@@ -56,7 +56,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     type: yesNo,
     default: "no",
     set: "fixed",
-    support: "default",
+    support: "accepted",
     summary: "Logs to the system's log.",
   },
   {
@@ -83,18 +83,16 @@ export const PROCESS: readonly DirectiveSpec[] = [
     type: yesNo,
     default: "no",
     set: "fixed",
-    support: "default",
-    instead: "--daemonize no runs in the foreground",
-    summary: "Runs in the background.",
+    summary: "Runs in the background. The start returns once every port is bound.",
+    differs: "There is no default pidfile.",
   },
   {
     name: "supervised",
     type: oneOf(["upstart", "systemd", "auto", "no"]),
     default: "no",
     set: "fixed",
-    support: "default",
-    instead: "--supervised no does for systemd with Type=simple",
     summary: "Tells a supervisor when the server is ready.",
+    differs: "systemd is told through systemd-notify, so the unit needs NotifyAccess=all.",
   },
   {
     name: "always-show-logo",
@@ -120,7 +118,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     name: "locale-collate",
     type: text(),
     default: "",
-    support: "default",
+    support: "accepted",
     summary: "Order of texts in SORT ALPHA.",
   },
   {
@@ -160,8 +158,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     type: allowed,
     default: "no",
     set: "fixed",
-    support: "accepted",
-    summary: "Who may use MODULE; there are no modules.",
+    summary: "Who may try to load modules, which always fails.",
   },
   {
     name: "crash-log-enabled",
@@ -233,7 +230,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
       type: optionalText,
       default: "",
       set: "fixed",
-      support: "default",
+      support: "accepted",
       summary,
     };
   }),
@@ -253,12 +250,14 @@ export const PROCESS: readonly DirectiveSpec[] = [
   },
   {
     name: "slowlog-log-slower-than",
+    alias: "commandlog-execution-slower-than",
     type: integer(-1, INT64_MAX),
     default: "10000",
     summary: "Microseconds above which a command goes to the slow log; -1 is never.",
   },
   {
     name: "slowlog-max-len",
+    alias: "commandlog-slow-execution-max-len",
     type: integer(0, INT64_MAX),
     default: "128",
     summary: "Entries of the slow log, as far as they fit 16 MiB.",

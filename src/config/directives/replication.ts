@@ -71,6 +71,7 @@ export const REPLICATION: readonly DirectiveSpec[] = [
   },
   {
     name: "masterauth",
+    alias: "primaryauth",
     type: { ...optionalText, byLength: true },
     default: "",
     sensitive: true,
@@ -78,6 +79,7 @@ export const REPLICATION: readonly DirectiveSpec[] = [
   },
   {
     name: "masteruser",
+    alias: "primaryuser",
     type: optionalText,
     default: "",
     sensitive: true,

@@ -45,7 +45,7 @@ export class Naming {
     if (!command.takes(args.count) || command.locks === LOCKS_CONTAINER) {
       return this.refuse(command, reply, wrongArity(command.name));
     }
-    if ((command.flagBits & FLAG_PROTECTED) !== 0 && !this.mayUseProtected(session, args)) {
+    if ((command.flagBits & FLAG_PROTECTED) !== 0 && !this.mayUseProtected(session, command, args)) {
       const name = (command.container ?? command).name.toUpperCase();
       return this.refuse(
         command,
@@ -58,10 +58,12 @@ export class Naming {
     return command;
   }
 
-  private mayUseProtected(session: Session, args: Args): boolean {
+  private mayUseProtected(session: Session, command: Command, args: Args): boolean {
     // Version 0.1.0 logs DEBUG POPULATE as it was sent.
     if (session.isApplying && args.is(0, "DEBUG") && args.is(1, "POPULATE")) return true;
-    const allowed = this.context.config.debugCommand;
+    const { config } = this.context;
+    const isModule = command.container?.name === "module";
+    const allowed = isModule ? config.text("enable-module-command") : config.debugCommand;
     return allowed === "yes" || (allowed === "local" && session.isLocal);
   }
 

@@ -70,7 +70,9 @@ export const SERVER: Section = {
       "The process, one for all threads.",
       ({ server }) => server.facts.processId,
     ),
-    ...idle("No supervisor is told of anything.", { process_supervised: "no" }),
+    field("process_supervised", "The value of `supervised`.", ({ server }) =>
+      server.config.text("supervised"),
+    ),
     field(
       "run_id",
       "40 random hexadecimal digits, new at each start.",

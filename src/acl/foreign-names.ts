@@ -1,0 +1,19 @@
+/**
+ * Commands and categories of Redis 8 and Valkey that are not here. A rule may name them, so that
+ * the ACL files of those servers load. Any other unknown name stays an error: it may be a typo.
+ */
+
+import { splitOnWhitespace } from "../base/text.ts";
+
+const NAMES = `
+  @array arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget
+  armset arnext arop arring arscan arseek arset
+  vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
+  @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
+  client|capa client|import-source clusterscan cluster|cancelslotmigrations cluster|flushslot
+  cluster|getslotmigrations cluster|migrateslots commandlog commandlog|get commandlog|help
+  commandlog|len commandlog|reset hotkeys|start hotkeys|stop script|show trimslots
+  delex delifeq digest increx msetex xackdel xcfgset xdelex xidmprecord xnack
+`;
+
+export const FOREIGN_NAMES: ReadonlySet<string> = new Set(splitOnWhitespace(NAMES));
