@@ -22,6 +22,8 @@ interface Power {
   readonly exponent: number;
 }
 
+/** Products have a binary exponent from alpha = -60 to gamma = -32. */
+const ALPHA = -60;
 const POWER_FIRST = -348;
 const POWER_STEP = 8;
 const POWER_COUNT = 87;
@@ -140,19 +142,16 @@ function cut(
   }
 }
 
-/** How often `unit` fits on `rest` within `width` while the sum comes nearer to `target`. */
+/**
+ * By how much to lower the last digit, whose weight is `unit`. The digits lie `rest` below the upper
+ * end and the double `target` below it: take the nearest candidate (the upper one in a tie) that is
+ * still within `width` of the upper end.
+ */
 function stepsDown(rest: bigint, width: bigint, unit: bigint, target: bigint): number {
-  let steps = 0;
-  let sum = rest;
-  while (
-    sum < target &&
-    width - sum >= unit &&
-    (sum + unit < target || target - sum > sum + unit - target)
-  ) {
-    sum += unit;
-    steps++;
-  }
-  return steps;
+  if (target <= rest) return 0;
+  const nearest = (2n * (target - rest) + unit - 1n) / (2n * unit);
+  const inside = (width - rest) / unit;
+  return Number(nearest < inside ? nearest : inside);
 }
 
 /** The high 64 bits of the product of two 64-bit fractions, rounded half up. */
@@ -160,16 +159,14 @@ function product(a: bigint, b: bigint): bigint {
   return (a * b + 0x8000000000000000n) >> 64n;
 }
 
-/** The power of ten that brings a fraction with this binary exponent to the wanted scale. */
+/**
+ * The paper's k = ceil((alpha - e - 1) * log10(2)) is the least power of ten that brings a 64-bit
+ * fraction with the binary exponent e to the scale 2^alpha. The table has every eighth power, and
+ * eight of them span less than gamma - alpha bits, so the next one in the table is in range.
+ */
 function powerIndex(exponent: number): number {
-  const estimate = Math.trunc(-(exponent + POWER_COUNT) * 0.30102999566398114);
-  let index = Math.trunc((estimate - POWER_FIRST) / POWER_STEP);
-  for (;;) {
-    const scale = exponent + powerAt(index).exponent + 64;
-    if (scale < -60) index++;
-    else if (scale > -32) index--;
-    else return index;
-  }
+  const k = Math.ceil((ALPHA - exponent - 1) * Math.log10(2));
+  return Math.ceil((k - POWER_FIRST) / POWER_STEP);
 }
 
 /** 10^(POWER_FIRST + index * POWER_STEP) as a 64-bit fraction, rounded to nearest. */
