@@ -13,5 +13,5 @@ test("the page of commands is what the command table says", () => {
 
 test("a row says what a command does and how it differs", () => {
   const page = render(new CommandTable(group("string", [{ ...GET, differs: "It is faster." }])));
-  assert.ok(page.endsWith("| GET | Returns the string value of a key. *It is faster.* |\n"));
+  assert.ok(page.endsWith("| GET | Reads a string. *It is faster.* |\n"));
 });

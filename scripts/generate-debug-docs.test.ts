@@ -11,9 +11,7 @@ test("the page of DEBUG is what the tables say", () => {
 test("a row shows its calls, with bars that do not end the cell", () => {
   const rows = render().split("\n");
   assert.ok(
-    rows.includes(
-      "| `ERROR <string>` | Return a Redis protocol error with &lt;string> as message. Useful for clients unit tests to simulate Redis errors. |",
-    ),
+    rows.includes("| `ERROR <string>` | Replies with &lt;string> as an error, to test clients. |"),
   );
-  assert.ok(rows.some((row) => row.startsWith("| `PAUSE-CRON <0\\|1>` | Stop periodic")));
+  assert.ok(rows.some((row) => row.startsWith("| `PAUSE-CRON <0\\|1>` | With 1, suspends")));
 });

@@ -10,7 +10,7 @@ export const PAGE = "docs/reference/debug.md";
 
 const INTRODUCTION = `# DEBUG
 
-Generated from \`src/server/commands/debug*.ts\` by \`npm run docs\`.
+Generated from \`src/commands/server/debug*.ts\` by \`npm run docs\`.
 
 For tests and for finding faults, as in Redis: texts and effects may change. \`DEBUG\` is refused unless
 \`enable-debug-command\` is \`yes\`, or \`local\` for clients of this machine. Subcommands that look at all

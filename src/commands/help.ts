@@ -10,7 +10,7 @@ export function helpMeta(
   return {
     name: `${container} HELP`,
     complexity: "O(1)",
-    summary: "Returns helpful text about the different subcommands.",
+    summary: "Lists the subcommands and what they do.",
     flags: ["loading", "stale"],
     ...about,
   };
@@ -39,7 +39,7 @@ export function replyHelp(reply: Reply, container: string, lines: readonly strin
     `${name} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`,
     ...lines,
     "HELP",
-    "    Print this help.",
+    "    Shows this list.",
   ];
   reply.array(all.length);
   for (const line of all) reply.simple(line);

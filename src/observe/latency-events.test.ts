@@ -115,10 +115,10 @@ describe("reports", () => {
     const report = latencyReport([series, { ...series, event: "eviction-cycle" }], OFF, 5061);
     assert.match(
       report,
-      /^Dave, I have observed latency spikes in this Redis instance\. You don't mind talking about it, do you Dave\?\n\n1\. command: 4 latency spikes \(average 267ms, mean deviation 107ms, period 1015\.25 sec\)\. Worst all time event 500ms\.\n2\. eviction-cycle: /,
+      /^Latency spikes have been recorded:\n\n1\. command: 4 spikes, one every 1015\.25 s, of 267 ms on average \(mean deviation 107 ms\)\. The worst took 500 ms\.\n2\. eviction-cycle: /,
     );
     const advice = [...report.matchAll(/^- (.{10})/gm)].map((found) => found[1]);
-    assert.deepEqual(advice, ["Your curre", "Check your", "Sudden cha"]);
+    assert.deepEqual(advice, ["The slow l", "SLOWLOG GE", "Commands w"]);
     const never = latencyReport([series], { ...OFF, slowlogUsec: -1, thresholdMs: 7 }, 5061);
     assert.match(never, /'CONFIG SET slowlog-log-slower-than 7000'/);
     const both = [
@@ -129,7 +129,7 @@ describe("reports", () => {
   });
 
   test("the doctor knows when there is nothing to see", () => {
-    assert.match(latencyReport([], OFF, 1), /^I'm sorry, Dave, I can't do that\./);
-    assert.match(latencyReport([], { ...OFF, thresholdMs: 1 }, 1), /^Dave, no latency spike was/);
+    assert.match(latencyReport([], OFF, 1), /^The latency monitor is off/);
+    assert.match(latencyReport([], { ...OFF, thresholdMs: 1 }, 1), /^No latency spikes/);
   });
 });

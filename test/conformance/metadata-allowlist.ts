@@ -15,12 +15,6 @@ export type Allowed = {
 
 export const ALLOWED: readonly Allowed[] = [
   {
-    commands: ["psubscribe", "punsubscribe", "sunsubscribe", "unsubscribe"],
-    path: "docs.complexity",
-    since: "7.2.0",
-    reason: "it tells of the channels that are named, not of those there are",
-  },
-  {
     commands: ["psubscribe"],
     path: "docs.arguments*",
     since: "7.2.0",
@@ -49,12 +43,6 @@ export const ALLOWED: readonly Allowed[] = [
     path: "docs.arguments*.name",
     since: "7.2.0",
     reason: "arguments got names of their own, joined by hyphens",
-  },
-  {
-    commands: "*",
-    path: "docs.summary",
-    since: "7.2.0",
-    reason: "summaries were rewritten in the third person",
   },
   {
     commands: "*",
@@ -147,12 +135,6 @@ export const ALLOWED: readonly Allowed[] = [
     reason: "the arguments are described",
   },
   {
-    commands: ["cluster|getkeysinslot", "cluster|replicas", "cluster|slaves", "module|list"],
-    path: "docs.complexity",
-    since: "7.2.0",
-    reason: "corrected",
-  },
-  {
     commands: ["cluster|shards", "cluster|slots"],
     path: "info.flags",
     since: "7.2.0",
@@ -170,12 +152,7 @@ export const ALLOWED: readonly Allowed[] = [
     since: "7.2.0",
     reason: "ANY and units",
   },
-  {
-    commands: ["geodist", "geohash", "geopos", "hscan", "sscan", "xread", "zrandmember", "zscan"],
-    path: "docs.complexity",
-    since: "7.2.0",
-    reason: "corrected",
-  },
+  { commands: ["xread"], path: "docs.complexity", since: "7.2.0", reason: "it has none" },
   {
     commands: ["geohash", "geopos", "pfmerge"],
     path: "docs.arguments[1].flags",

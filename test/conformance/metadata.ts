@@ -75,7 +75,11 @@ export function compareCommand(command: Command, info: Plain, docs: Plain): Diff
 
 type Add = (path: string, redis: Plain | undefined, ours: Plain | undefined) => void;
 
+/** Each server has its own words for these. Only that both have them is compared. */
+const PROSE = /^docs\.(?:summary|complexity)$|^info\.key_specs\[\d+\]\.notes$/;
+
 function compare(path: string, redis: Plain | undefined, ours: Plain | undefined, add: Add): void {
+  if (PROSE.test(path) && typeof redis === "string" && typeof ours === "string") return;
   if (JSON.stringify(redis) === JSON.stringify(ours)) return;
   if (isArray(redis) && isArray(ours) && [...redis, ...ours].every(isObject)) {
     for (let i = 0; i < Math.max(redis.length, ours.length); i++) {

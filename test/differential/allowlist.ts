@@ -77,12 +77,6 @@ const differences: readonly Difference[] = [
     ours: /^-ERR timeout is out of range$/,
   },
   {
-    line: /^(OBJECT (HELP|help)|(CLIENT|CONFIG|COMMAND|FUNCTION|SLOWLOG|LATENCY|MEMORY|SCRIPT|XGROUP|XINFO) HELP)$/,
-    since: "7.2",
-    reason: "the last line reads otherwise; CLIENT HELP lists what is new",
-    ours: /^\*\[\+\w+ <subcommand> \[<arg> .*\+HELP \+ {4}Print this help\.\]$/,
-  },
-  {
     line: /^SCAN (""|-1|-9223372036854775808)$/,
     since: "7.4",
     reason: "the cursor is read strictly",

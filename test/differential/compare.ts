@@ -203,13 +203,19 @@ export const rules: readonly Rule[] = [
   },
   {
     command: /^LATENCY DOCTOR$/,
-    reason:
-      "times are measurements, and not all of Redis's advice helps here: what comes before it",
-    same: byText((reply) => [
-      textOf(reply)
-        .replace(/[\d.]+/g, "n")
-        .replace(/\n\nI have a few advices[\s\S]*/, ""),
-    ]),
+    reason: "each server has its own words: the events that are named and their number of spikes",
+    same: byText((reply) => [reply.mark, ...(textOf(reply).match(/^\d+\. [\w-]+: \d+/gm) ?? [])]),
+  },
+  {
+    command: /^[A-Z]+ HELP$/,
+    reason: "each server explains in its own words: every syntax line of Redis must be among ours",
+    same: (oracle, ours) =>
+      withError(oracle.reply, ours.reply, () => {
+        const lines = new Set(itemsOf(ours.reply).map(show));
+        return itemsOf(oracle.reply).every(
+          (line) => textOf(line).startsWith(" ") || lines.has(show(line)),
+        );
+      }),
   },
   {
     command: /^LATENCY HISTOGRAM\b/,

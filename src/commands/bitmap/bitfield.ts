@@ -22,12 +22,12 @@ function findKeyOfBitfield(args: Args, base: number, out: KeyList): void {
 export const BITFIELD: CommandSpec = {
   name: "BITFIELD",
   since: "3.2.0",
-  complexity: "O(1) for each subcommand specified",
-  summary: "Performs arbitrary bitfield integer operations on strings.",
+  complexity: "O(1) for each operation.",
+  summary: "Reads, writes and increments integers of any width within a string.",
   flags: ["write", "denyoom"],
   args: [
     key(["RW", "access", "update", "variable_flags"], {
-      notes: "This command allows both access and modification of the key",
+      notes: "Read or written, depending on the operations",
     }),
     opt(
       multiple(
@@ -63,8 +63,8 @@ export const BITFIELD: CommandSpec = {
 export const BITFIELD_RO: CommandSpec = {
   name: "BITFIELD_RO",
   since: "6.0.0",
-  complexity: "O(1) for each subcommand specified",
-  summary: "Performs arbitrary read-only bitfield integer operations on strings.",
+  complexity: "O(1) for each operation.",
+  summary: "Like BITFIELD with only GET, so that replicas can run it.",
   flags: ["readonly", "fast"],
   args: [
     key(["RO", "access"]),

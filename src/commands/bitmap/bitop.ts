@@ -61,8 +61,8 @@ function resultOrReply(
 export const BITOP: CommandSpec = {
   name: "BITOP",
   since: "2.6.0",
-  complexity: "O(N)",
-  summary: "Performs bitwise operations on multiple strings, and stores the result.",
+  complexity: "O(N) for N bytes of input.",
+  summary: "Combines strings bit by bit and writes the result to a key.",
   flags: ["write", "denyoom"],
   args: [
     oneOf("operation", token("AND"), token("OR"), token("XOR"), token("NOT")),

@@ -98,8 +98,8 @@ export function openBitsOrReply(
 export const BITCOUNT: CommandSpec = {
   name: "BITCOUNT",
   since: "2.6.0",
-  complexity: "O(N)",
-  summary: "Counts the number of set bits (population counting) in a string.",
+  complexity: "O(N) for N bytes.",
+  summary: "Counts the 1 bits of a string, or of a range of it.",
   flags: ["readonly"],
   args: [
     key(["RO", "access"]),
@@ -128,8 +128,8 @@ export const BITCOUNT: CommandSpec = {
 export const BITPOS: CommandSpec = {
   name: "BITPOS",
   since: "2.8.7",
-  complexity: "O(N)",
-  summary: "Finds the first set (1) or clear (0) bit in a string.",
+  complexity: "O(N) for N bytes.",
+  summary: "Locates the first 0 or 1 bit of a string, or of a range of it.",
   flags: ["readonly"],
   args: [
     key(["RO", "access"]),
@@ -176,7 +176,7 @@ export const GETBIT: CommandSpec = {
   name: "GETBIT",
   since: "2.2.0",
   complexity: "O(1)",
-  summary: "Returns a bit value by offset.",
+  summary: "Reads one bit of a string.",
   flags: ["readonly", "fast"],
   args: [key(["RO", "access"]), int("offset")],
   locks: "keys",
@@ -197,8 +197,7 @@ export const SETBIT: CommandSpec = {
   name: "SETBIT",
   since: "2.2.0",
   complexity: "O(1)",
-  summary:
-    "Sets or clears the bit at offset of the string value. Creates the key if it doesn't exist.",
+  summary: "Writes one bit of a string, which grows as needed.",
   flags: ["write", "denyoom"],
   args: [key(["RW", "access", "update"]), int("offset"), int("value")],
   locks: "keys",

@@ -53,9 +53,8 @@ function readStep(args: Args): MigrationOrder | string {
 export const CLUSTER_MIGRATION: CommandSpec = {
   name: "CLUSTER MIGRATION",
   since: "8.4.0",
-  complexity:
-    "O(N) where N is the total number of the slots between the start slot and end slot arguments.",
-  summary: "Start, monitor and cancel slot migration.",
+  complexity: "O(N) for N slots.",
+  summary: "Starts, shows or cancels an atomic import of slots.",
   flags: ["admin", "stale", "no_async_loading"],
   args: [
     oneOf(
@@ -74,7 +73,7 @@ export const CLUSTER_SYNCSLOTS: CommandSpec = {
   name: "CLUSTER SYNCSLOTS",
   since: "8.4.0",
   complexity: "O(1)",
-  summary: "Internal command for atomic slot migration protocol between cluster nodes.",
+  summary: "Carries the steps of an atomic slot migration between nodes.",
   flags: ["admin", "stale", "no_async_loading"],
   system: true,
   arity: -3,

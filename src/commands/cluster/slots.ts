@@ -193,7 +193,7 @@ export const CLUSTER_COUNTKEYSINSLOT: CursorCommand = {
   name: "CLUSTER COUNTKEYSINSLOT",
   since: "3.0.0",
   complexity: "O(1)",
-  summary: "Returns the number of keys in a hash slot.",
+  summary: "Counts this node's keys in a slot.",
   flags: ["stale"],
   args: [int("slot")],
   locks: "cursor",
@@ -204,8 +204,8 @@ export const CLUSTER_COUNTKEYSINSLOT: CursorCommand = {
 export const CLUSTER_GETKEYSINSLOT: CursorCommand = {
   name: "CLUSTER GETKEYSINSLOT",
   since: "3.0.0",
-  complexity: "O(N) where N is the number of requested keys",
-  summary: "Returns the key names in a hash slot.",
+  complexity: "O(N) for N keys returned.",
+  summary: "Lists some of this node's keys in a slot.",
   flags: ["stale"],
   args: [int("slot"), int("count")],
   tips: ["nondeterministic_output"],
@@ -217,10 +217,8 @@ export const CLUSTER_GETKEYSINSLOT: CursorCommand = {
 export const CLUSTER_SLOT_STATS: EachCommand = {
   name: "CLUSTER SLOT-STATS",
   since: "8.2.0",
-  complexity:
-    "O(N) where N is the total number of slots based on arguments. O(N*log(N)) with ORDERBY " +
-    "subcommand.",
-  summary: "Return an array of slot usage statistics for slots assigned to the current node.",
+  complexity: "O(N) for N slots; O(N*log(N)) with ORDERBY.",
+  summary: "Reports the keys and load of this node's slots.",
   flags: ["loading", "stale"],
   args: [
     oneOf(

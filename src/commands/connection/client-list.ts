@@ -55,7 +55,7 @@ export const CLIENT_INFO: CommandSpec = {
   name: "CLIENT INFO",
   since: "6.2.0",
   complexity: "O(1)",
-  summary: "Returns information about the connection.",
+  summary: "Describes this connection as a line of CLIENT LIST.",
   flags: ["noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
   locks: "none",
@@ -68,8 +68,8 @@ export const CLIENT_INFO: CommandSpec = {
 export const CLIENT_LIST: CommandSpec = {
   name: "CLIENT LIST",
   since: "2.4.0",
-  complexity: "O(N) where N is the number of client connections",
-  summary: "Lists open connections.",
+  complexity: "O(N) for N connections.",
+  summary: "Describes each connection on a line.",
   flags: ["admin", "noscript", "loading", "stale"],
   args: [
     opt(
@@ -126,8 +126,8 @@ function clientsAskedFor(session: Session, args: Args, reply: Reply): ClientRow[
 export const CLIENT_KILL: CommandSpec = {
   name: "CLIENT KILL",
   since: "2.4.0",
-  complexity: "O(N) where N is the number of client connections",
-  summary: "Terminates open connections.",
+  complexity: "O(N) for N connections.",
+  summary: "Closes the connections that match an address or filters.",
   flags: ["admin", "noscript", "loading", "stale"],
   args: [
     oneOf(

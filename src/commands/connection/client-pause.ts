@@ -52,7 +52,7 @@ export const CLIENT_PAUSE: CommandSpec = {
   name: "CLIENT PAUSE",
   since: "3.0.0",
   complexity: "O(1)",
-  summary: "Suspends commands processing.",
+  summary: "Holds back all commands, or only writes, for a time.",
   flags: ["admin", "noscript", "loading", "stale"],
   args: [int("timeout"), opt(since("6.2.0", oneOf("mode", token("WRITE"), token("ALL"))))],
   history: [["6.2.0", "`CLIENT PAUSE WRITE` mode added along with the `mode` option."]],
@@ -69,8 +69,8 @@ export const CLIENT_PAUSE: CommandSpec = {
 export const CLIENT_UNPAUSE: CommandSpec = {
   name: "CLIENT UNPAUSE",
   since: "6.2.0",
-  complexity: "O(N) Where N is the number of paused clients",
-  summary: "Resumes processing commands from paused clients.",
+  complexity: "O(N) for N paused clients.",
+  summary: "Ends a CLIENT PAUSE early.",
   flags: ["admin", "noscript", "loading", "stale"],
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {
@@ -83,8 +83,8 @@ export const CLIENT_UNPAUSE: CommandSpec = {
 export const CLIENT_UNBLOCK: CommandSpec = {
   name: "CLIENT UNBLOCK",
   since: "5.0.0",
-  complexity: "O(log N) where N is the number of client connections",
-  summary: "Unblocks a client blocked by a blocking command from a different connection.",
+  complexity: "O(N) for N connections.",
+  summary: "Ends another connection's blocking command with a timeout or an error.",
   flags: ["admin", "noscript", "loading", "stale"],
   args: [int("client-id"), opt(oneOf("unblock-type", token("TIMEOUT"), token("ERROR")))],
   locks: "none",

@@ -98,8 +98,8 @@ function modeOf({ bcast, optIn, optOut }: Options): TrackingOptions["mode"] {
 export const CLIENT_TRACKING: CommandSpec = {
   name: "CLIENT TRACKING",
   since: "6.0.0",
-  complexity: "O(1). Some options may introduce additional complexity.",
-  summary: "Controls server-assisted client-side caching for the connection.",
+  complexity: "O(1), plus a check of the prefixes against each other.",
+  summary: "Turns invalidation messages for client-side caching on or off.",
   flags: ["noscript", "loading", "stale"],
   args: [
     oneOf("status", token("ON"), token("OFF")),
@@ -147,7 +147,7 @@ export const CLIENT_CACHING: CommandSpec = {
   name: "CLIENT CACHING",
   since: "6.0.0",
   complexity: "O(1)",
-  summary: "Instructs the server whether to track the keys in the next request.",
+  summary: "Opts the keys of the next command in to tracking, or out of it.",
   flags: ["noscript", "loading", "stale"],
   args: [oneOf("mode", token("YES"), token("NO"))],
   locks: "none",
@@ -177,7 +177,7 @@ export const CLIENT_GETREDIR: CommandSpec = {
   name: "CLIENT GETREDIR",
   since: "6.0.0",
   complexity: "O(1)",
-  summary: "Returns the client ID to which the connection's tracking notifications are redirected.",
+  summary: "Tells which client receives this connection's invalidation messages.",
   flags: ["noscript", "loading", "stale"],
   locks: "none",
   run: (session, _args, reply) => reply.integer(redirectionOf(session)),
@@ -205,7 +205,7 @@ export const CLIENT_TRACKINGINFO: CommandSpec = {
   name: "CLIENT TRACKINGINFO",
   since: "6.2.0",
   complexity: "O(1)",
-  summary: "Returns information about server-assisted client-side caching for the connection.",
+  summary: "Shows this connection's tracking settings.",
   flags: ["noscript", "loading", "stale"],
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {

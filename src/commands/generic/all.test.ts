@@ -424,10 +424,10 @@ for (const shards of SHARD_COUNTS) {
 test("HELP of OBJECT and MEMORY", () => {
   const t = keyStore();
   const object = callDetached(t, specOf("OBJECT HELP"), argsOf("OBJECT", "HELP"));
-  assert.match(object, /^\*15\r\n\+OBJECT <subcommand> /);
-  assert.match(object, /\r\n\+HELP\r\n\+ {4}Prints? this help\.\r\n$/);
+  assert.match(object, /^\*11\r\n\+OBJECT <subcommand> /);
+  assert.match(object, /\r\n\+HELP\r\n\+ {4}Shows this list\.\r\n$/);
   const memory = callDetached(t, specOf("MEMORY HELP"), argsOf("MEMORY", "HELP"));
-  assert.match(memory, /^\*14\r\n\+MEMORY <subcommand> /);
+  assert.match(memory, /^\*13\r\n\+MEMORY <subcommand> /);
 });
 
 test("WAIT knows of no replicas", () => {

@@ -22,12 +22,8 @@ function deleteKeys(db: Database, args: Args, reply: Reply): void {
 export const DEL: CommandSpec = {
   name: "DEL",
   since: "1.0.0",
-  complexity:
-    "O(N) where N is the number of keys that will be removed. When a key to remove holds a " +
-    "value other than a string, the individual complexity for this key is O(M) where M is the " +
-    "number of elements in the list, set, sorted set or hash. Removing a single key that holds " +
-    "a string value is O(1).",
-  summary: "Deletes one or more keys.",
+  complexity: "O(N) for N keys, plus the size of any collections among them.",
+  summary: "Removes keys and counts those that existed.",
   flags: ["write"],
   args: [multiple(key(["RM", "delete"]))],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
@@ -38,11 +34,8 @@ export const DEL: CommandSpec = {
 export const UNLINK: CommandSpec = {
   name: "UNLINK",
   since: "4.0.0",
-  complexity:
-    "O(1) for each key removed regardless of its size. Then the command does O(N) work in a " +
-    "different thread in order to reclaim memory, where N is the number of allocations the " +
-    "deleted objects where composed of.",
-  summary: "Asynchronously deletes one or more keys.",
+  complexity: "O(1) for each key; large values are freed in steps afterwards.",
+  summary: "Removes keys at once and frees large values later.",
   flags: ["write", "fast"],
   args: [multiple(key(["RM", "delete"]))],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
@@ -54,8 +47,8 @@ export const UNLINK: CommandSpec = {
 export const EXISTS: CommandSpec = {
   name: "EXISTS",
   since: "1.0.0",
-  complexity: "O(N) where N is the number of keys to check.",
-  summary: "Determines whether one or more keys exist.",
+  complexity: "O(N) for N keys.",
+  summary: "Counts how many of the given keys exist.",
   flags: ["readonly", "fast"],
   args: [multiple(key(["RO"]))],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
@@ -71,10 +64,8 @@ export const EXISTS: CommandSpec = {
 export const TOUCH: CommandSpec = {
   name: "TOUCH",
   since: "3.2.1",
-  complexity: "O(N) where N is the number of keys that will be touched.",
-  summary:
-    "Returns the number of existing keys out of those specified after updating the time they " +
-    "were last accessed.",
+  complexity: "O(N) for N keys.",
+  summary: "Marks keys as just used and counts those that exist.",
   flags: ["readonly", "fast"],
   args: [multiple(key(["RO"]))],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
@@ -95,7 +86,7 @@ export const TYPE: CommandSpec = {
   name: "TYPE",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Determines the type of value stored at a key.",
+  summary: "Names the data type of a key's value.",
   flags: ["readonly", "fast"],
   args: [key(["RO"])],
   locks: "keys",

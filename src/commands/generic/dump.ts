@@ -70,11 +70,8 @@ export function payloadOf(db: Database, p: number): Uint8Array | null {
 export const DUMP: CommandSpec = {
   name: "DUMP",
   since: "2.6.0",
-  complexity:
-    "O(1) to access the key and additional O(N*M) to serialize it, where N is the number of " +
-    "Redis objects composing the value and M their average size. For small string values the " +
-    "time complexity is thus O(1)+O(1*M) where M is small, so simply O(1).",
-  summary: "Returns a serialized representation of the value stored at a key.",
+  complexity: "O(1) to find the key, plus time in proportion to the size of the value.",
+  summary: "Serializes a value in the format that RESTORE reads.",
   flags: ["readonly"],
   args: [key(["RO", "access"])],
   tips: ["nondeterministic_output"],
@@ -206,12 +203,9 @@ export const RESTORE: CommandSpec = {
   name: "RESTORE",
   since: "2.6.0",
   complexity:
-    "O(1) to create the new key and additional O(N*M) to reconstruct the serialized value, where " +
-    "N is the number of Redis objects composing the value and M their average size. For small " +
-    "string values the time complexity is thus O(1)+O(1*M) where M is small, so simply O(1). " +
-    "However for sorted set values the complexity is O(N*M*log(N)) because inserting values into " +
-    "sorted sets is O(log(N)).",
-  summary: "Creates a key from the serialized representation of a value.",
+    "O(1) to add the key, plus time in proportion to the payload; a sorted set of N members " +
+    "takes O(N*log(N)).",
+  summary: "Builds a key from a payload of DUMP.",
   flags: ["write", "denyoom"],
   categories: ["dangerous"],
   args: [

@@ -18,9 +18,7 @@ export function elementScan({ isOwnOrReply, name, replyPage, summary }: ElementS
   return {
     name,
     since: "2.8.0",
-    complexity:
-      "O(1) for every call. O(N) for a complete iteration, including enough command calls for " +
-      "the cursor to return back to 0. N is the number of elements inside the collection.",
+    complexity: "O(1) per call; O(N) for a full pass over N elements.",
     summary,
     flags: ["readonly"],
     args: [

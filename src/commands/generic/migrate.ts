@@ -226,11 +226,8 @@ function migrate(db: Database, args: Args, reply: Reply, session: Session): void
 export const MIGRATE: CommandSpec = {
   name: "MIGRATE",
   since: "2.6.0",
-  complexity:
-    "This command actually executes a DUMP+DEL in the source instance, and a RESTORE in the target " +
-    "instance. See the pages of these commands for time complexity. Also an O(N) data transfer " +
-    "between the two instances is performed.",
-  summary: "Atomically transfers a key from one Redis instance to another.",
+  complexity: "O(N) for N bytes of values, on both servers and on the network.",
+  summary: "Sends keys to another server and, unless COPY is given, removes them here.",
   flags: ["write"],
   categories: ["dangerous"],
   args: [

@@ -35,7 +35,7 @@ export const RANDOMKEY: CommandSpec = {
   name: "RANDOMKEY",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Returns a random key name from the database.",
+  summary: "Picks a key of the current database at random.",
   flags: ["readonly", "touches_arbitrary_keys"],
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
   locks: "all",

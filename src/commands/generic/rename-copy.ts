@@ -173,7 +173,7 @@ export const RENAME: CommandSpec = {
   name: "RENAME",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Renames a key and overwrites the destination.",
+  summary: "Gives a key a new name, replacing any key of that name.",
   flags: ["write"],
   args: [key(["RW", "access", "delete"]), key(["OW", "update"], { name: "newkey" })],
   differs: NEEDS_MEMORY,
@@ -187,7 +187,7 @@ export const RENAMENX: CommandSpec = {
   name: "RENAMENX",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Renames a key only when the target key name doesn't exist.",
+  summary: "Gives a key a new name unless that name is taken.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"]), key(["OW", "insert"], { name: "newkey" })],
   history: [
@@ -230,7 +230,7 @@ export const MOVE: CommandSpec = {
   name: "MOVE",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Moves a key to another database.",
+  summary: "Transfers a key to another database of this server.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "update"]), int("db")],
   differs: NEEDS_MEMORY,
@@ -283,10 +283,8 @@ function copyOptionsOrReply(db: Database, args: Args, reply: Reply): CopyOptions
 export const COPY: CommandSpec = {
   name: "COPY",
   since: "6.2.0",
-  complexity:
-    "O(N) worst case for collections, where N is the number of nested items. O(1) for string " +
-    "values.",
-  summary: "Copies the value of a key to a new key.",
+  complexity: "O(N) for a collection of N elements; O(1) for a short string.",
+  summary: "Duplicates a value under another key, optionally in another database.",
   flags: ["write", "denyoom"],
   args: [
     key(["RO", "access"], { name: "source" }),

@@ -105,10 +105,8 @@ function pageOf(db: Database, args: Args): Page | string {
 export const SCAN: CommandSpec = {
   name: "SCAN",
   since: "2.8.0",
-  complexity:
-    "O(1) for every call. O(N) for a complete iteration, including enough command calls for " +
-    "the cursor to return back to 0. N is the number of elements inside the collection.",
-  summary: "Iterates over the key names in the database.",
+  complexity: "O(1) per call; O(N) for a full pass over N keys.",
+  summary: "Lists keys a few at a time, following a cursor.",
   flags: ["readonly", "touches_arbitrary_keys"],
   args: [
     int("cursor"),
@@ -201,10 +199,8 @@ class Matches {
 export const KEYS: CommandSpec = {
   name: "KEYS",
   since: "1.0.0",
-  complexity:
-    "O(N) with N being the number of keys in the database, under the assumption that the key " +
-    "names in the database and the given pattern have limited length.",
-  summary: "Returns all key names that match a pattern.",
+  complexity: "O(N) for a database of N keys.",
+  summary: "Lists every key that matches a glob pattern.",
   flags: ["readonly", "slow_clock"],
   categories: ["dangerous"],
   args: [pattern("pattern")],

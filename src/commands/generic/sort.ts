@@ -46,9 +46,7 @@ const KEYS: readonly KeySpec[] = [
     find: { type: "range", last: 0, step: 1, limit: 0 },
   },
   {
-    notes:
-      "For the optional BY/GET keyword. It is marked 'unknown' because the key names derive from " +
-      "the content of the key we sort",
+    notes: "The keys of BY and GET are known only once the elements are read",
     flags: ["RO", "access"],
     begin: { type: "unknown" },
     find: { type: "unknown" },
@@ -193,10 +191,9 @@ function sort(db: Database, args: Args, canStore: boolean, reply: Reply, session
 export const SORT: CommandSpec = {
   name: "SORT",
   since: "1.0.0",
-  complexity:
-    "O(N+M*log(M)) where N is the number of elements in the list or set to sort, and M the " +
-    "number of returned elements. When the elements are not sorted, complexity is O(N).",
-  summary: "Sorts the elements in a list, a set, or a sorted set, optionally storing the result.",
+  complexity: "O(N*log(N)) for N elements; O(N) if BY turns sorting off.",
+  summary:
+    "Orders the elements of a list, set or sorted set, and replies with them or stores them.",
   flags: ["write", "denyoom"],
   args: [
     key(["RO", "access"]),
@@ -207,9 +204,7 @@ export const SORT: CommandSpec = {
   keys: [
     ...KEYS,
     {
-      notes:
-        "For the optional STORE keyword. It is marked 'unknown' because the keyword can appear " +
-        "anywhere in the argument array",
+      notes: "The destination follows STORE, which has no fixed position",
       flags: ["OW", "update"],
       begin: { type: "unknown" },
       find: { type: "unknown" },
@@ -225,10 +220,8 @@ export const SORT: CommandSpec = {
 export const SORT_RO: CommandSpec = {
   name: "SORT_RO",
   since: "7.0.0",
-  complexity:
-    "O(N+M*log(M)) where N is the number of elements in the list or set to sort, and M the " +
-    "number of returned elements. When the elements are not sorted, complexity is O(N).",
-  summary: "Returns the sorted elements of a list, a set, or a sorted set.",
+  complexity: "O(N*log(N)) for N elements; O(N) if BY turns sorting off.",
+  summary: "Like SORT without STORE, so that replicas can run it.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), ...OPTIONS],
   categories: ["set", "sortedset", "list", "dangerous"],

@@ -52,9 +52,7 @@ export const WAIT: CommandSpec = {
   name: "WAIT",
   since: "3.0.0",
   complexity: "O(1)",
-  summary:
-    "Blocks until the asynchronous replication of all preceding write commands sent by the " +
-    "connection is completed.",
+  summary: "Waits until enough replicas have acknowledged this connection's writes.",
   flags: ["blocking"],
   categories: ["connection"],
   args: [int("numreplicas"), int("timeout")],
@@ -82,8 +80,8 @@ export const WAITAOF: CommandSpec = {
   since: "7.2.0",
   complexity: "O(1)",
   summary:
-    "Blocks until all of the preceding write commands sent by the connection are written to the " +
-    "append-only file of the master and/or replicas.",
+    "Waits until this connection's writes are synced to the append-only file here, on " +
+    "replicas, or both.",
   flags: ["blocking"],
   categories: ["connection"],
   args: [int("numlocal"), int("numreplicas"), int("timeout")],

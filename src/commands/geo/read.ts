@@ -48,7 +48,7 @@ export const GEODIST: CommandSpec = {
   name: "GEODIST",
   since: "3.2.0",
   complexity: "O(1)",
-  summary: "Returns the distance between two members of a geospatial index.",
+  summary: "Measures how far apart two members of a geospatial index are.",
   flags: ["readonly"],
   args: [
     key(["RO", "access"]),
@@ -77,8 +77,8 @@ export const GEODIST: CommandSpec = {
 export const GEOHASH: CommandSpec = {
   name: "GEOHASH",
   since: "3.2.0",
-  complexity: "O(1) for each member requested.",
-  summary: "Returns members from a geospatial index as geohash strings.",
+  complexity: "O(1) for each member.",
+  summary: "Encodes the positions of members as geohashes.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), opt(multiple(str("member")))],
   locks: "keys",
@@ -93,8 +93,8 @@ export const GEOHASH: CommandSpec = {
 export const GEOPOS: CommandSpec = {
   name: "GEOPOS",
   since: "3.2.0",
-  complexity: "O(1) for each member requested.",
-  summary: "Returns the longitude and latitude of members from a geospatial index.",
+  complexity: "O(1) for each member.",
+  summary: "Reads the longitude and latitude of members.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), opt(multiple(str("member")))],
   locks: "keys",

@@ -57,11 +57,8 @@ export const GEORADIUS: CommandSpec = {
   name: "GEORADIUS",
   since: "3.2.0",
   complexity:
-    "O(N+log(M)) where N is the number of elements inside the bounding box of the circular " +
-    "area delimited by center and radius and M is the number of items inside the index.",
-  summary:
-    "Queries a geospatial index for members within a distance from a coordinate, optionally " +
-    "stores the result.",
+    "O(log(N)+M) for an index of N members, M of them in the grid cells that cover the area.",
+  summary: "Finds the members in a circle around a point, and replies with them or stores them.",
   flags: ["write", "denyoom"],
   args: [
     key(["RO", "access"]),
@@ -94,11 +91,8 @@ export const GEORADIUSBYMEMBER: CommandSpec = {
   name: "GEORADIUSBYMEMBER",
   since: "3.2.0",
   complexity:
-    "O(N+log(M)) where N is the number of elements inside the bounding box of the circular " +
-    "area delimited by center and radius and M is the number of items inside the index.",
-  summary:
-    "Queries a geospatial index for members within a distance from a member, optionally " +
-    "stores the result.",
+    "O(log(N)+M) for an index of N members, M of them in the grid cells that cover the area.",
+  summary: "Finds the members in a circle around a member, and replies with them or stores them.",
   flags: ["write", "denyoom"],
   args: [
     key(["RO", "access"]),
@@ -130,9 +124,8 @@ export const GEORADIUSBYMEMBER_RO: CommandSpec = {
   name: "GEORADIUSBYMEMBER_RO",
   since: "3.2.10",
   complexity:
-    "O(N+log(M)) where N is the number of elements inside the bounding box of the circular " +
-    "area delimited by center and radius and M is the number of items inside the index.",
-  summary: "Returns members from a geospatial index that are within a distance from a member.",
+    "O(log(N)+M) for an index of N members, M of them in the grid cells that cover the area.",
+  summary: "Like GEORADIUSBYMEMBER without STORE, so that replicas can run it.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("member"), double("radius"), UNIT, ...WITH, COUNT, ORDER],
   history: [
@@ -153,9 +146,8 @@ export const GEORADIUS_RO: CommandSpec = {
   name: "GEORADIUS_RO",
   since: "3.2.10",
   complexity:
-    "O(N+log(M)) where N is the number of elements inside the bounding box of the circular " +
-    "area delimited by center and radius and M is the number of items inside the index.",
-  summary: "Returns members from a geospatial index that are within a distance from a coordinate.",
+    "O(log(N)+M) for an index of N members, M of them in the grid cells that cover the area.",
+  summary: "Like GEORADIUS without STORE, so that replicas can run it.",
   flags: ["readonly"],
   args: [
     key(["RO", "access"]),
@@ -182,9 +174,8 @@ export const GEOSEARCH: CommandSpec = {
   name: "GEOSEARCH",
   since: "6.2.0",
   complexity:
-    "O(N+log(M)) where N is the number of elements in the grid-aligned bounding box area " +
-    "around the shape provided as the filter and M is the number of items inside the shape",
-  summary: "Queries a geospatial index for members inside an area of a box or a circle.",
+    "O(log(N)+M) for an index of N members, M of them in the grid cells that cover the area.",
+  summary: "Finds the members in a circle or rectangle around a point or a member.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), FROM, BY, ORDER, COUNT, ...WITH],
   history: [["7.0.0", "Added support for uppercase unit names."]],
@@ -198,11 +189,8 @@ export const GEOSEARCHSTORE: CommandSpec = {
   name: "GEOSEARCHSTORE",
   since: "6.2.0",
   complexity:
-    "O(N+log(M)) where N is the number of elements in the grid-aligned bounding box area " +
-    "around the shape provided as the filter and M is the number of items inside the shape",
-  summary:
-    "Queries a geospatial index for members inside an area of a box or a circle, optionally " +
-    "stores the result.",
+    "O(log(N)+M) for an index of N members, M of them in the grid cells that cover the area.",
+  summary: "Like GEOSEARCH, but writes the result to a key.",
   flags: ["write", "denyoom"],
   args: [
     key(["OW", "update"], { name: "destination" }),

@@ -9,9 +9,8 @@ import { placeOrReply } from "./options.ts";
 export const GEOADD: CommandSpec = {
   name: "GEOADD",
   since: "3.2.0",
-  complexity: "O(log(N)) for each item added, where N is the number of elements in the sorted set.",
-  summary:
-    "Adds one or more members to a geospatial index. The key is created if it doesn't exist.",
+  complexity: "O(log(N)) for each position, in an index of N.",
+  summary: "Puts named positions into a geospatial index, which is a sorted set.",
   flags: ["write", "denyoom"],
   args: [
     key(["RW", "update"]),

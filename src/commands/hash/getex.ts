@@ -33,8 +33,8 @@ const changes = new TimeChanges();
 export const HGETDEL: CommandSpec = {
   name: "HGETDEL",
   since: "8.0.0",
-  complexity: "O(N) where N is the number of specified fields",
-  summary: "Returns the value of a field and deletes it from the hash.",
+  complexity: "O(N) for N fields.",
+  summary: "Reads hash fields and removes them.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"]), FIELDS],
   locks: "keys",
@@ -105,12 +105,11 @@ function getWithTime(db: Database, args: Args, reply: Reply): void {
 export const HGETEX: CommandSpec = {
   name: "HGETEX",
   since: "8.0.0",
-  complexity: "O(N) where N is the number of specified fields",
-  summary:
-    "Get the value of one or more fields of a given hash key, and optionally set their expiration.",
+  complexity: "O(N) for N fields.",
+  summary: "Reads hash fields and sets or clears their expiry.",
   flags: ["write", "fast"],
   args: [
-    key(["RW", "access", "update"], { notes: "RW and UPDATE because it changes the TTL" }),
+    key(["RW", "access", "update"], { notes: "Written if the expiry changes" }),
     opt(
       oneOf(
         "expiration",
@@ -192,9 +191,8 @@ function setFields(db: Database, args: Args, found: number, reply: Reply): void 
 export const HSETEX: CommandSpec = {
   name: "HSETEX",
   since: "8.0.0",
-  complexity: "O(N) where N is the number of fields being set.",
-  summary:
-    "Set the value of one or more fields of a given hash key, and optionally set their expiration.",
+  complexity: "O(N) for N fields.",
+  summary: "Writes fields of a hash, optionally with a condition or an expiry.",
   flags: ["write", "denyoom", "fast"],
   args: [
     key(["RW", "update"]),

@@ -33,9 +33,7 @@ export const HINCRBY: CommandSpec = {
   name: "HINCRBY",
   since: "2.0.0",
   complexity: "O(1)",
-  summary:
-    "Increments the integer value of a field in a hash by a number. Uses 0 as initial value " +
-    "if the field doesn't exist.",
+  summary: "Adds an integer to a hash field. A missing field counts as 0.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "access", "update"]), str("field"), int("increment")],
   locks: "keys",
@@ -77,9 +75,7 @@ export const HINCRBYFLOAT: CommandSpec = {
   name: "HINCRBYFLOAT",
   since: "2.6.0",
   complexity: "O(1)",
-  summary:
-    "Increments the floating point value of a field by a number. Uses 0 as initial value if " +
-    "the field doesn't exist.",
+  summary: "Adds a decimal amount to a hash field. A missing field counts as 0.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "access", "update"]), str("field"), double("increment")],
   locks: "keys",

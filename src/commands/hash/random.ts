@@ -82,8 +82,8 @@ function someFields(db: Database, p: number, count: number, visit: (field: numbe
 export const HRANDFIELD: CommandSpec = {
   name: "HRANDFIELD",
   since: "6.2.0",
-  complexity: "O(N) where N is the number of fields returned",
-  summary: "Returns one or more random fields from a hash.",
+  complexity: "O(N) for N fields returned.",
+  summary: "Picks fields of a hash at random.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), opt(block("options", int("count"), opt(token("WITHVALUES"))))],
   tips: ["nondeterministic_output"],

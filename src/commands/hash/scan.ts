@@ -45,7 +45,7 @@ function replyPage(
 
 export const HSCAN: CommandSpec = elementScan({
   name: "HSCAN",
-  summary: "Iterates over fields and values of a hash.",
+  summary: "Lists the fields of a hash a few at a time, following a cursor.",
   isOwnOrReply: isHashOrReply,
   replyPage,
 });

@@ -42,8 +42,8 @@ function answer(
 export const HTTL: CommandSpec = {
   name: "HTTL",
   since: "7.4.0",
-  complexity: "O(N) where N is the number of specified fields",
-  summary: "Returns the TTL in seconds of a hash field.",
+  complexity: "O(N) for N fields.",
+  summary: "Tells how many seconds hash fields have left.",
   flags: ["readonly", "fast"],
   args: [key(["RO", "access"]), FIELDS],
   locks: "keys",
@@ -53,8 +53,8 @@ export const HTTL: CommandSpec = {
 export const HPTTL: CommandSpec = {
   name: "HPTTL",
   since: "7.4.0",
-  complexity: "O(N) where N is the number of specified fields",
-  summary: "Returns the TTL in milliseconds of a hash field.",
+  complexity: "O(N) for N fields.",
+  summary: "Tells how many milliseconds hash fields have left.",
   flags: ["readonly", "fast"],
   args: [key(["RO", "access"]), FIELDS],
   locks: "keys",
@@ -64,8 +64,8 @@ export const HPTTL: CommandSpec = {
 export const HEXPIRETIME: CommandSpec = {
   name: "HEXPIRETIME",
   since: "7.4.0",
-  complexity: "O(N) where N is the number of specified fields",
-  summary: "Returns the expiration time of a hash field as a Unix timestamp, in seconds.",
+  complexity: "O(N) for N fields.",
+  summary: "Tells when hash fields expire, as Unix times in seconds.",
   flags: ["readonly", "fast"],
   args: [key(["RO", "access"]), FIELDS],
   locks: "keys",
@@ -75,8 +75,8 @@ export const HEXPIRETIME: CommandSpec = {
 export const HPEXPIRETIME: CommandSpec = {
   name: "HPEXPIRETIME",
   since: "7.4.0",
-  complexity: "O(N) where N is the number of specified fields",
-  summary: "Returns the expiration time of a hash field as a Unix timestamp, in msec.",
+  complexity: "O(N) for N fields.",
+  summary: "Tells when hash fields expire, as Unix times in milliseconds.",
   flags: ["readonly", "fast"],
   args: [key(["RO", "access"]), FIELDS],
   locks: "keys",

@@ -58,10 +58,8 @@ function setFields(db: Database, args: Args, reply: Reply): number {
 export const HDEL: CommandSpec = {
   name: "HDEL",
   since: "2.0.0",
-  complexity: "O(N) where N is the number of fields to be removed.",
-  summary:
-    "Deletes one or more fields and their values from a hash. Deletes the hash if no fields " +
-    "remain.",
+  complexity: "O(N) for N fields.",
+  summary: "Removes fields from a hash. The key goes with its last field.",
   flags: ["write", "fast"],
   args: [key(["RW", "delete"]), multiple(str("field"))],
   history: [["2.4.0", "Accepts multiple `field` arguments."]],
@@ -87,8 +85,8 @@ export const HDEL: CommandSpec = {
 export const HMSET: CommandSpec = {
   name: "HMSET",
   since: "2.0.0",
-  complexity: "O(N) where N is the number of fields being set.",
-  summary: "Sets the values of multiple fields.",
+  complexity: "O(N) for N fields.",
+  summary: "Like HSET, but replies with OK.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "update"]), multiple(block("data", str("field"), str("value")))],
   deprecated: { since: "4.0.0", replacedBy: "`HSET` with multiple field-value pairs" },
@@ -101,10 +99,8 @@ export const HMSET: CommandSpec = {
 export const HSET: CommandSpec = {
   name: "HSET",
   since: "2.0.0",
-  complexity:
-    "O(1) for each field/value pair added, so O(N) to add N field/value pairs when the " +
-    "command is called with multiple field/value pairs.",
-  summary: "Creates or modifies the value of a field in a hash.",
+  complexity: "O(1) for each field.",
+  summary: "Writes fields of a hash and counts the new ones.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "update"]), multiple(block("data", str("field"), str("value")))],
   history: [["4.0.0", "Accepts multiple `field` and `value` arguments."]],
@@ -119,7 +115,7 @@ export const HSETNX: CommandSpec = {
   name: "HSETNX",
   since: "2.0.0",
   complexity: "O(1)",
-  summary: "Sets the value of a field in a hash only when the field doesn't exist.",
+  summary: "Writes a hash field unless it exists.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), str("field"), str("value")],
   locks: "keys",

@@ -62,8 +62,8 @@ function findMerged(args: Args, base: number, out: KeyList): void {
 export const PFADD: CommandSpec = {
   name: "PFADD",
   since: "2.8.9",
-  complexity: "O(1) to add every element.",
-  summary: "Adds elements to a HyperLogLog key. Creates the key if it doesn't exist.",
+  complexity: "O(1) per element.",
+  summary: "Records elements in a HyperLogLog, which is created if needed.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), opt(multiple(str("element")))],
   locks: "keys",
@@ -95,17 +95,13 @@ export const PFADD: CommandSpec = {
 export const PFCOUNT: CommandSpec = {
   name: "PFCOUNT",
   since: "2.8.9",
-  complexity:
-    "O(1) with a very small average constant time when called with a single key. O(N) with N " +
-    "being the number of keys, and much bigger constant times, when called with multiple " +
-    "keys.",
-  summary: "Returns the approximated cardinality of the set(s) observed by the HyperLogLog key(s).",
+  complexity: "O(1) with one key. With several, every register of each is read.",
+  summary: "Estimates how many distinct elements one or more HyperLogLogs have seen.",
   flags: ["readonly", "may_replicate"],
   args: [
     multiple(
       key(["RW", "access"], {
-        notes:
-          "RW because it may change the internal representation of the key, and propagate to replicas",
+        notes: "The cached estimate may be written, and replicated",
       }),
     ),
   ],
@@ -119,8 +115,8 @@ export const PFCOUNT: CommandSpec = {
 export const PFMERGE: CommandSpec = {
   name: "PFMERGE",
   since: "2.8.9",
-  complexity: "O(N) to merge N HyperLogLogs, but with high constant times.",
-  summary: "Merges one or more HyperLogLog values into a single key.",
+  complexity: "O(N) for N keys; every register of each is read.",
+  summary: "Writes the union of HyperLogLogs to a key.",
   flags: ["write", "denyoom"],
   args: [
     key(["RW", "access", "insert"], { name: "destkey" }),

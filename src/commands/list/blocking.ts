@@ -18,10 +18,8 @@ function blockingPop(name: string, end: string, isLeft: boolean): CommandSpec {
   const meta: CommandMeta = {
     name,
     since: "2.0.0",
-    complexity: "O(N) where N is the number of provided keys.",
-    summary:
-      `Removes and returns the ${end} element in a list. Blocks until an element is available ` +
-      "otherwise. Deletes the list if the last element was popped.",
+    complexity: "O(N) for N keys.",
+    summary: `Takes the ${end} element of the first list that has one, waiting while all are empty.`,
     flags: ["write", "blocking"],
     args: [multiple(key(["RW", "access", "delete"])), double("timeout")],
     history: [["6.0.0", SECONDS]],
@@ -45,11 +43,8 @@ export const BLMPOP: CommandSpec = waitingCommand(
   {
     name: "BLMPOP",
     since: "7.0.0",
-    complexity:
-      "O(N+M) where N is the number of provided keys and M is the number of elements returned.",
-    summary:
-      "Pops the first element from one of multiple lists. Blocks until an element is available " +
-      "otherwise. Deletes the list if the last element was popped.",
+    complexity: "O(K+N) for K keys and N elements taken.",
+    summary: "Like LMPOP, but waits while all the lists are empty.",
     flags: ["write", "blocking"],
     args: [
       double("timeout"),
@@ -116,9 +111,7 @@ export const BLMOVE: CommandSpec = waitingCommand(
     name: "BLMOVE",
     since: "6.2.0",
     complexity: "O(1)",
-    summary:
-      "Pops an element from a list, pushes it to another list and returns it. Blocks until an " +
-      "element is available otherwise. Deletes the list if the last element was moved.",
+    summary: "Like LMOVE, but waits while the source is empty.",
     flags: ["write", "denyoom", "blocking"],
     args: [
       key(["RW", "access", "delete"], { name: "source" }),
@@ -140,9 +133,7 @@ export const BRPOPLPUSH: CommandSpec = waitingCommand(
     name: "BRPOPLPUSH",
     since: "2.2.0",
     complexity: "O(1)",
-    summary:
-      "Pops an element from a list, pushes it to another list and returns it. Block until an " +
-      "element is available otherwise. Deletes the list if the last element was popped.",
+    summary: "Like RPOPLPUSH, but waits while the source is empty.",
     flags: ["write", "denyoom", "blocking"],
     args: [
       key(["RW", "access", "delete"], { name: "source" }),

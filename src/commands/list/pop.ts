@@ -224,9 +224,7 @@ export const LMOVE: CommandSpec = {
   name: "LMOVE",
   since: "6.2.0",
   complexity: "O(1)",
-  summary:
-    "Returns an element after popping it from one list and pushing it to another. Deletes " +
-    "the list if the last element was moved.",
+  summary: "Takes an element from one end of a list and puts it at one end of another.",
   flags: ["write", "denyoom"],
   args: [
     key(["RW", "access", "delete"], { name: "source" }),
@@ -246,11 +244,8 @@ export const LMOVE: CommandSpec = {
 export const LMPOP: CommandSpec = {
   name: "LMPOP",
   since: "7.0.0",
-  complexity:
-    "O(N+M) where N is the number of provided keys and M is the number of elements returned.",
-  summary:
-    "Returns multiple elements from a list after removing them. Deletes the list if the last " +
-    "element was popped.",
+  complexity: "O(K+N) for K keys and N elements taken.",
+  summary: "Takes elements from one end of the first list that has any.",
   flags: ["write"],
   args: [
     int("numkeys"),
@@ -270,10 +265,8 @@ export const LMPOP: CommandSpec = {
 export const LPOP: CommandSpec = {
   name: "LPOP",
   since: "1.0.0",
-  complexity: "O(N) where N is the number of elements returned",
-  summary:
-    "Returns the first elements in a list after removing it. Deletes the list if the last " +
-    "element was popped.",
+  complexity: "O(N) for N elements taken.",
+  summary: "Takes elements from the head of a list.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"]), opt(since("6.2.0", int("count")))],
   history: [["6.2.0", "Added the `count` argument."]],
@@ -284,10 +277,8 @@ export const LPOP: CommandSpec = {
 export const RPOP: CommandSpec = {
   name: "RPOP",
   since: "1.0.0",
-  complexity: "O(N) where N is the number of elements returned",
-  summary:
-    "Returns and removes the last elements of a list. Deletes the list if the last element " +
-    "was popped.",
+  complexity: "O(N) for N elements taken.",
+  summary: "Takes elements from the tail of a list.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"]), opt(since("6.2.0", int("count")))],
   history: [["6.2.0", "Added the `count` argument."]],
@@ -299,9 +290,7 @@ export const RPOPLPUSH: CommandSpec = {
   name: "RPOPLPUSH",
   since: "1.2.0",
   complexity: "O(1)",
-  summary:
-    "Returns the last element of a list after removing and pushing it to another list. " +
-    "Deletes the list if the last element was popped.",
+  summary: "Takes the tail of a list and puts it at the head of another.",
   flags: ["write", "denyoom"],
   args: [
     key(["RW", "access", "delete"], { name: "source" }),

@@ -34,10 +34,8 @@ function push(db: Database, args: Args, isLeft: boolean, makesList: boolean, rep
 export const LPUSH: CommandSpec = {
   name: "LPUSH",
   since: "1.0.0",
-  complexity:
-    "O(1) for each element added, so O(N) to add N elements when the command is called with " +
-    "multiple arguments.",
-  summary: "Prepends one or more elements to a list. Creates the key if it doesn't exist.",
+  complexity: "O(1) for each element.",
+  summary: "Puts elements at the head of a list, which is created if needed.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), multiple(str("element"))],
   history: [["2.4.0", "Accepts multiple `element` arguments."]],
@@ -48,10 +46,8 @@ export const LPUSH: CommandSpec = {
 export const LPUSHX: CommandSpec = {
   name: "LPUSHX",
   since: "2.2.0",
-  complexity:
-    "O(1) for each element added, so O(N) to add N elements when the command is called with " +
-    "multiple arguments.",
-  summary: "Prepends one or more elements to a list only when the list exists.",
+  complexity: "O(1) for each element.",
+  summary: "Like LPUSH, but does nothing if the list is missing.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), multiple(str("element"))],
   history: [["4.0.0", "Accepts multiple `element` arguments."]],
@@ -62,10 +58,8 @@ export const LPUSHX: CommandSpec = {
 export const RPUSH: CommandSpec = {
   name: "RPUSH",
   since: "1.0.0",
-  complexity:
-    "O(1) for each element added, so O(N) to add N elements when the command is called with " +
-    "multiple arguments.",
-  summary: "Appends one or more elements to a list. Creates the key if it doesn't exist.",
+  complexity: "O(1) for each element.",
+  summary: "Puts elements at the tail of a list, which is created if needed.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), multiple(str("element"))],
   history: [["2.4.0", "Accepts multiple `element` arguments."]],
@@ -76,10 +70,8 @@ export const RPUSH: CommandSpec = {
 export const RPUSHX: CommandSpec = {
   name: "RPUSHX",
   since: "2.2.0",
-  complexity:
-    "O(1) for each element added, so O(N) to add N elements when the command is called with " +
-    "multiple arguments.",
-  summary: "Appends an element to a list only when the list exists.",
+  complexity: "O(1) for each element.",
+  summary: "Like RPUSH, but does nothing if the list is missing.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), multiple(str("element"))],
   history: [["4.0.0", "Accepts multiple `element` arguments."]],

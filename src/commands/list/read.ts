@@ -101,10 +101,8 @@ function replyMatches(db: Database, args: Args, p: number, search: Search, reply
 export const LINDEX: CommandSpec = {
   name: "LINDEX",
   since: "1.0.0",
-  complexity:
-    "O(N) where N is the number of elements to traverse to get to the element at index. This " +
-    "makes asking for the first or the last element of the list O(1).",
-  summary: "Returns an element from a list by its index.",
+  complexity: "O(N) at worst for a list of N elements; O(1) at either end.",
+  summary: "Reads the list element at a position.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), int("index")],
   locks: "keys",
@@ -128,7 +126,7 @@ export const LLEN: CommandSpec = {
   name: "LLEN",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Returns the length of a list.",
+  summary: "Counts the elements of a list.",
   flags: ["readonly", "fast"],
   args: [key(["RO"])],
   locks: "keys",
@@ -142,11 +140,8 @@ export const LLEN: CommandSpec = {
 export const LPOS: CommandSpec = {
   name: "LPOS",
   since: "6.0.6",
-  complexity:
-    "O(N) where N is the number of elements in the list, for the average case. When " +
-    "searching for elements near the head or the tail of the list, or when the MAXLEN option " +
-    "is provided, the command may run in constant time.",
-  summary: "Returns the index of matching elements in a list.",
+  complexity: "O(N) for N elements compared, which MAXLEN can bound.",
+  summary: "Finds the positions of an element in a list.",
   flags: ["readonly"],
   args: [
     key(["RO", "access"]),
@@ -174,11 +169,8 @@ export const LPOS: CommandSpec = {
 export const LRANGE: CommandSpec = {
   name: "LRANGE",
   since: "1.0.0",
-  complexity:
-    "O(S+N) where S is the distance of start offset from HEAD for small lists, from nearest " +
-    "end (HEAD or TAIL) for large lists; and N is the number of elements in the specified " +
-    "range.",
-  summary: "Returns a range of elements from a list.",
+  complexity: "O(S+N) to skip S elements and return N.",
+  summary: "Reads the list elements between two positions.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), int("start"), int("stop")],
   locks: "keys",

@@ -33,11 +33,8 @@ function indexOf(db: Database, args: Args, p: number, j: number): number {
 export const LINSERT: CommandSpec = {
   name: "LINSERT",
   since: "2.2.0",
-  complexity:
-    "O(N) where N is the number of elements to traverse before seeing the value pivot. This " +
-    "means that inserting somewhere on the left end on the list (head) can be considered " +
-    "O(1) and inserting somewhere on the right end (tail) is O(N).",
-  summary: "Inserts an element before or after another element in a list.",
+  complexity: "O(N) for N elements in front of the pivot.",
+  summary: "Puts an element next to the first occurrence of another in a list.",
   flags: ["write", "denyoom"],
   args: [
     key(["RW", "insert"]),
@@ -79,8 +76,8 @@ export const LINSERT: CommandSpec = {
 export const LREM: CommandSpec = {
   name: "LREM",
   since: "1.0.0",
-  complexity: "O(N+M) where N is the length of the list and M is the number of elements removed.",
-  summary: "Removes elements from a list. Deletes the list if the last element was removed.",
+  complexity: "O(N) for a list of N elements.",
+  summary: "Removes occurrences of a value from a list.",
   flags: ["write"],
   args: [key(["RW", "delete"]), int("count"), str("element")],
   locks: "keys",
@@ -109,10 +106,8 @@ export const LREM: CommandSpec = {
 export const LSET: CommandSpec = {
   name: "LSET",
   since: "1.0.0",
-  complexity:
-    "O(N) where N is the length of the list. Setting either the first or the last element of " +
-    "the list is O(1).",
-  summary: "Sets the value of an element in a list by its index.",
+  complexity: "O(N) at worst for a list of N elements; O(1) at either end.",
+  summary: "Replaces the list element at a position.",
   flags: ["write", "denyoom"],
   args: [key(["RW", "update"]), int("index"), str("element")],
   locks: "keys",
@@ -147,8 +142,8 @@ export const LSET: CommandSpec = {
 export const LTRIM: CommandSpec = {
   name: "LTRIM",
   since: "1.0.0",
-  complexity: "O(N) where N is the number of elements to be removed by the operation.",
-  summary: "Removes elements from both ends a list. Deletes the list if all elements were trimmed.",
+  complexity: "O(N) for N elements removed.",
+  summary: "Keeps only the list elements between two positions.",
   flags: ["write"],
   args: [key(["RW", "delete"]), int("start"), int("stop")],
   locks: "keys",

@@ -31,10 +31,8 @@ function publish({ db, server }: Session, args: Args, kind: ChannelKind): number
 export const PUBLISH: CommandSpec = {
   name: "PUBLISH",
   since: "2.0.0",
-  complexity:
-    "O(N+M) where N is the number of clients subscribed to the receiving channel and M is the " +
-    "total number of subscribed patterns (by any client).",
-  summary: "Posts a message to a channel.",
+  complexity: "O(N+M) for N subscribers and M patterns in use on the server.",
+  summary: "Sends a message to the subscribers of a channel.",
   flags: [...FLAGS, "fast", "may_replicate"],
   args: [str("channel"), str("message")],
   locks: "none",
@@ -46,8 +44,8 @@ export const PUBLISH: CommandSpec = {
 export const SPUBLISH: CommandSpec = {
   name: "SPUBLISH",
   since: "7.0.0",
-  complexity: "O(N) where N is the number of clients subscribed to the receiving shard channel.",
-  summary: "Post a message to a shard channel",
+  complexity: "O(N) for N subscribers.",
+  summary: "Sends a message to the subscribers of a shard channel.",
   flags: [...FLAGS, "fast", "may_replicate"],
   args: [str("shardchannel"), str("message")],
   keys: [
@@ -68,8 +66,8 @@ export const SPUBLISH: CommandSpec = {
 export const PUBSUB: CommandSpec = {
   name: "PUBSUB",
   since: "2.8.0",
-  complexity: "Depends on subcommand.",
-  summary: "A container for Pub/Sub commands.",
+  complexity: "That of the subcommand.",
+  summary: "Groups the subcommands that inspect subscriptions.",
   flags: [],
   locks: "container",
 };
@@ -95,10 +93,8 @@ function replyCounts(session: Session, args: Args, reply: Reply, kind: ChannelKi
 export const PUBSUB_CHANNELS: CommandSpec = {
   name: "PUBSUB CHANNELS",
   since: "2.8.0",
-  complexity:
-    "O(N) where N is the number of active channels, and assuming constant time pattern matching " +
-    "(relatively short channels and patterns)",
-  summary: "Returns the active channels.",
+  complexity: "O(N) for N channels with subscribers.",
+  summary: "Lists the channels that have subscribers.",
   flags: FLAGS,
   args: [opt(pattern("pattern"))],
   locks: "none",
@@ -108,10 +104,8 @@ export const PUBSUB_CHANNELS: CommandSpec = {
 export const PUBSUB_SHARDCHANNELS: CommandSpec = {
   name: "PUBSUB SHARDCHANNELS",
   since: "7.0.0",
-  complexity:
-    "O(N) where N is the number of active shard channels, and assuming constant time pattern " +
-    "matching (relatively short shard channels).",
-  summary: "Returns the active shard channels.",
+  complexity: "O(N) for N shard channels with subscribers.",
+  summary: "Lists the shard channels that have subscribers.",
   flags: FLAGS,
   args: [opt(pattern("pattern"))],
   locks: "none",
@@ -121,8 +115,8 @@ export const PUBSUB_SHARDCHANNELS: CommandSpec = {
 export const PUBSUB_NUMSUB: CommandSpec = {
   name: "PUBSUB NUMSUB",
   since: "2.8.0",
-  complexity: "O(N) for the NUMSUB subcommand, where N is the number of requested channels",
-  summary: "Returns a count of subscribers to channels.",
+  complexity: "O(N) for N channels.",
+  summary: "Counts the subscribers of each given channel.",
   flags: FLAGS,
   args: [opt(multiple(str("channel")))],
   locks: "none",
@@ -132,9 +126,8 @@ export const PUBSUB_NUMSUB: CommandSpec = {
 export const PUBSUB_SHARDNUMSUB: CommandSpec = {
   name: "PUBSUB SHARDNUMSUB",
   since: "7.0.0",
-  complexity:
-    "O(N) for the SHARDNUMSUB subcommand, where N is the number of requested shard channels",
-  summary: "Returns the count of subscribers of shard channels.",
+  complexity: "O(N) for N channels.",
+  summary: "Counts the subscribers of each given shard channel.",
   flags: FLAGS,
   args: [opt(multiple(str("shardchannel")))],
   locks: "none",
@@ -145,7 +138,7 @@ export const PUBSUB_NUMPAT: CommandSpec = {
   name: "PUBSUB NUMPAT",
   since: "2.8.0",
   complexity: "O(1)",
-  summary: "Returns a count of unique pattern subscriptions.",
+  summary: "Counts the distinct patterns that have subscribers.",
   flags: FLAGS,
   locks: "none",
   run: (session, _args, reply) => reply.integer(session.server.services.channels.patterns()),
@@ -153,14 +146,13 @@ export const PUBSUB_NUMPAT: CommandSpec = {
 
 export const PUBSUB_HELP: CommandSpec = helpCommand("PUBSUB", { since: "6.2.0" }, [
   "CHANNELS [<pattern>]",
-  "    Return the currently active channels matching a <pattern> (default: '*').",
+  "    Lists the channels that have subscribers.",
   "NUMPAT",
-  "    Return number of subscriptions to patterns.",
+  "    Counts the distinct patterns that have subscribers.",
   "NUMSUB [<channel> ...]",
-  "    Return the number of subscribers for the specified channels, excluding",
-  "    pattern subscriptions(default: no channels).",
+  "    Counts the subscribers of each given channel.",
   "SHARDCHANNELS [<pattern>]",
-  "    Return the currently active shard level channels matching a <pattern> (default: '*').",
+  "    Lists the shard channels that have subscribers.",
   "SHARDNUMSUB [<shardchannel> ...]",
-  "    Return the number of subscribers for the specified shard level channel(s)",
+  "    Counts the subscribers of each given shard channel.",
 ]);

@@ -55,7 +55,7 @@ export const QUORUM_SUBCOMMANDS: readonly CommandSpec[] = [
   {
     name: "QUORUM",
     since: SINCE,
-    complexity: "Depends on subcommand.",
+    complexity: "That of the subcommand.",
     summary: "A container for commands about elections among static members.",
     flags: [],
     locks: "container",

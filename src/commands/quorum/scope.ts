@@ -68,7 +68,7 @@ export const SCOPE_COMMANDS: readonly CommandSpec[] = [
   {
     name: "SCOPE",
     since: SINCE,
-    complexity: "Depends on subcommand.",
+    complexity: "That of the subcommand.",
     summary: "A container for commands about key prefixes that have one writer each.",
     flags: [],
     locks: "container",

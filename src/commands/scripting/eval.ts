@@ -3,7 +3,7 @@ import type { CommandFlag } from "../flags.ts";
 import { type Argument, int, key, multiple, opt, str } from "../grammar.ts";
 import type { ScriptCommand } from "../spec.ts";
 
-const COMPLEXITY = "Depends on the script that is executed.";
+const COMPLEXITY = "That of the script.";
 const WRITING: readonly CommandFlag[] = [
   ...(["noscript", "stale", "skip_monitor", "no_mandatory_keys", "may_replicate"] as const),
 ];
@@ -12,12 +12,12 @@ const READING: readonly CommandFlag[] = [
 ];
 
 function writes(first: string, hasNotes = true): readonly Argument[] {
-  const notes = "We cannot tell how the keys will be used so we assume the worst, RW and UPDATE";
+  const notes = "A script may read and write any of its keys";
   return callOf(first, key(["RW", "access", "update"], hasNotes ? { notes } : {}));
 }
 
 function reads(first: string, hasNotes = true): readonly Argument[] {
-  const notes = "We cannot tell how the keys will be used so we assume the worst, RO and ACCESS";
+  const notes = "A read-only script may read any of its keys";
   return callOf(first, key(["RO", "access"], hasNotes ? { notes } : {}));
 }
 
@@ -29,7 +29,7 @@ export const EVAL: ScriptCommand = {
   name: "EVAL",
   since: "2.6.0",
   complexity: COMPLEXITY,
-  summary: "Executes a server-side Lua script.",
+  summary: "Runs a Lua script in one atomic step.",
   flags: WRITING,
   args: writes("script"),
   locks: "script",
@@ -39,7 +39,7 @@ export const EVALSHA: ScriptCommand = {
   name: "EVALSHA",
   since: "2.6.0",
   complexity: COMPLEXITY,
-  summary: "Executes a server-side Lua script by SHA1 digest.",
+  summary: "Runs a cached Lua script, named by its SHA-1.",
   flags: WRITING,
   args: writes("sha1", false),
   locks: "script",
@@ -49,7 +49,7 @@ export const EVAL_RO: ScriptCommand = {
   name: "EVAL_RO",
   since: "7.0.0",
   complexity: COMPLEXITY,
-  summary: "Executes a read-only server-side Lua script.",
+  summary: "Like EVAL, but the script may not write.",
   flags: READING,
   args: reads("script"),
   locks: "script",
@@ -59,7 +59,7 @@ export const EVALSHA_RO: ScriptCommand = {
   name: "EVALSHA_RO",
   since: "7.0.0",
   complexity: COMPLEXITY,
-  summary: "Executes a read-only server-side Lua script by SHA1 digest.",
+  summary: "Like EVALSHA, but the script may not write.",
   flags: READING,
   args: reads("sha1", false),
   locks: "script",
@@ -68,8 +68,8 @@ export const EVALSHA_RO: ScriptCommand = {
 export const FCALL: ScriptCommand = {
   name: "FCALL",
   since: "7.0.0",
-  complexity: "Depends on the function that is executed.",
-  summary: "Invokes a function.",
+  complexity: "That of the function.",
+  summary: "Runs a function of a loaded library in one atomic step.",
   flags: WRITING,
   args: writes("function"),
   locks: "script",
@@ -78,8 +78,8 @@ export const FCALL: ScriptCommand = {
 export const FCALL_RO: ScriptCommand = {
   name: "FCALL_RO",
   since: "7.0.0",
-  complexity: "Depends on the function that is executed.",
-  summary: "Invokes a read-only function.",
+  complexity: "That of the function.",
+  summary: "Like FCALL, for a function that is declared not to write.",
   flags: READING,
   args: reads("function"),
   locks: "script",

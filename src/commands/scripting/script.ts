@@ -5,27 +5,23 @@ import type { CommandSpec } from "../spec.ts";
 
 const HELP: readonly string[] = [
   "DEBUG (YES|SYNC|NO)",
-  "    Set the debug mode for subsequent scripts executed.",
+  "    Chooses a debugging mode for scripts. ZeroHop has no debugger.",
   "EXISTS <sha1> [<sha1> ...]",
-  "    Return information about the existence of the scripts in the script cache.",
+  "    Tells for each SHA-1 whether that script is cached.",
   "FLUSH [ASYNC|SYNC]",
-  "    Flush the Lua scripts cache. Very dangerous on replicas.",
-  "    When called without the optional mode argument, the behavior is determined by the",
-  "    lazyfree-lazy-user-flush configuration directive. Valid modes are:",
-  "    * ASYNC: Asynchronously flush the scripts cache.",
-  "    * SYNC: Synchronously flush the scripts cache.",
+  "    Empties the script cache.",
   "KILL",
-  "    Kill the currently executing Lua script.",
+  "    Stops the running script, unless it has written.",
   "LOAD <script>",
-  "    Load a script into the scripts cache without executing it.",
+  "    Compiles and caches a script, and replies with its SHA-1.",
 ];
 
 export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
   {
     name: "SCRIPT",
     since: "2.6.0",
-    complexity: "Depends on subcommand.",
-    summary: "A container for Lua scripts management commands.",
+    complexity: "That of the subcommand.",
+    summary: "Groups the subcommands that manage cached scripts.",
     flags: [],
     locks: "container",
   },
@@ -33,7 +29,7 @@ export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
     name: "SCRIPT DEBUG",
     since: "3.2.0",
     complexity: "O(1)",
-    summary: "Sets the debug mode of server-side Lua scripts.",
+    summary: "Chooses a debugging mode for scripts. ZeroHop has no debugger.",
     flags: ["noscript"],
     args: [oneOf("mode", token("YES"), token("SYNC"), token("NO"))],
     differs: "There is no debugger: YES and SYNC are refused.",
@@ -48,10 +44,8 @@ export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
   {
     name: "SCRIPT EXISTS",
     since: "2.6.0",
-    complexity:
-      "O(N) with N being the number of scripts to check (so checking a single script is an O(1) " +
-      "operation).",
-    summary: "Determines whether server-side Lua scripts exist in the script cache.",
+    complexity: "O(N) for N digests.",
+    summary: "Tells for each SHA-1 whether that script is cached.",
     flags: ["noscript"],
     tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
     args: [multiple(str("sha1"))],
@@ -65,8 +59,8 @@ export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
   {
     name: "SCRIPT FLUSH",
     since: "2.6.0",
-    complexity: "O(N) with N being the number of scripts in cache",
-    summary: "Removes all server-side Lua scripts from the script cache.",
+    complexity: "O(N) for N cached scripts.",
+    summary: "Empties the script cache.",
     flags: ["noscript"],
     tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
     args: [opt(since("6.2.0", oneOf("flush-type", token("ASYNC"), token("SYNC"))))],
@@ -86,7 +80,7 @@ export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
     name: "SCRIPT KILL",
     since: "2.6.0",
     complexity: "O(1)",
-    summary: "Terminates a server-side Lua script during execution.",
+    summary: "Stops the running script, unless it has written.",
     flags: ["noscript", "allow_busy"],
     tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
     locks: "none",
@@ -99,8 +93,8 @@ export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
   {
     name: "SCRIPT LOAD",
     since: "2.6.0",
-    complexity: "O(N) with N being the length in bytes of the script body.",
-    summary: "Loads a server-side Lua script to the script cache.",
+    complexity: "O(N) for a script of N bytes.",
+    summary: "Compiles and caches a script, and replies with its SHA-1.",
     flags: ["noscript", "stale"],
     tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
     args: [str("script")],

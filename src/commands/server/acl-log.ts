@@ -60,8 +60,8 @@ function replyRefusals({ count, first, last }: Refusals, now: number, reply: Rep
 export const ACL_LOG: CommandSpec = {
   name: "ACL LOG",
   since: "6.0.0",
-  complexity: "O(N) with N being the number of entries shown.",
-  summary: "Lists recent security events generated due to ACL rules.",
+  complexity: "O(N) for N entries returned.",
+  summary: "Shows or clears the record of refused commands and logins.",
   flags: ["admin", "noscript", "loading", "stale"],
   args: [opt(oneOf("operation", int("count"), token("RESET")))],
   history: [["7.2.0", "Added entry ID, timestamp created, and timestamp last updated."]],

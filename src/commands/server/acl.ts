@@ -18,7 +18,7 @@ import { ACL_LOG } from "./acl-log.ts";
 const OPEN: CommandMeta["flags"] = ["noscript", "loading", "stale"];
 const ADMIN: CommandMeta["flags"] = ["admin", "noscript", "loading", "stale"];
 const ON_ALL: CommandMeta["tips"] = ["request_policy:all_nodes", "response_policy:all_succeeded"];
-const ALL_USERS = "O(N). Where N is the number of configured users.";
+const ALL_USERS = "O(N) for N users.";
 const PASSWORD_BITS = 256;
 const PASSWORD_BITS_MAX = 4096;
 const NO_FILE =
@@ -28,38 +28,37 @@ const NO_FILE =
 
 const HELP: readonly string[] = [
   "CAT [<category>]",
-  "    List all commands that belong to <category>, or all command categories",
-  "    when no category is specified.",
+  "    Names the command categories, or the commands in one.",
   "DELUSER <username> [<username> ...]",
-  "    Delete a list of users.",
+  "    Removes users and closes their connections.",
   "DRYRUN <username> <command> [<arg> ...]",
-  "    Returns whether the user can execute the given command without executing the command.",
+  "    Tells whether a user would be allowed to run a command.",
   "GETUSER <username>",
-  "    Get the user's details.",
+  "    Shows one user's flags, password hashes and permissions.",
   "GENPASS [<bits>]",
-  "    Generate a secure 256-bit user password. The optional `bits` argument can",
-  "    be used to specify a different size.",
+  "    Makes a random password from the system's secure source.",
+  "    It has 256 bits unless <bits> is given.",
   "LIST",
-  "    Show users details in config file format.",
+  "    Shows every user as a line of an ACL file.",
   "LOAD",
-  "    Reload users from the ACL file.",
+  "    Replaces all users with those in aclfile.",
   "LOG [<count> | RESET]",
-  "    Show the ACL log entries.",
+  "    Shows or clears the record of refused commands and logins.",
   "SAVE",
-  "    Save the current config to the ACL file.",
+  "    Writes all users to aclfile.",
   "SETUSER <username> <attribute> [<attribute> ...]",
-  "    Create or modify a user with the specified attributes.",
+  "    Applies rules to a user, who is created if needed.",
   "USERS",
-  "    List all the registered usernames.",
+  "    Names all users.",
   "WHOAMI",
-  "    Return the current connection username.",
+  "    Names the user that this connection is logged in as.",
 ];
 
 const ACL: CommandSpec = {
   name: "ACL",
   since: "6.0.0",
-  complexity: "Depends on subcommand.",
-  summary: "A container for Access List Control commands.",
+  complexity: "That of the subcommand.",
+  summary: "Groups the subcommands that manage users and their permissions.",
   flags: [],
   locks: "container",
 };
@@ -72,8 +71,8 @@ function replyTexts(reply: Reply, texts: readonly string[]): void {
 const CAT: CommandSpec = {
   name: "ACL CAT",
   since: "6.0.0",
-  complexity: "O(1) since the categories and commands are a fixed set.",
-  summary: "Lists the ACL categories, or the commands inside a category.",
+  complexity: "O(1), since the set of commands is fixed.",
+  summary: "Names the command categories, or the commands in one.",
   flags: OPEN,
   args: [opt(str("category"))],
   locks: "none",
@@ -102,8 +101,8 @@ const CAT: CommandSpec = {
 const DELUSER: CommandSpec = {
   name: "ACL DELUSER",
   since: "6.0.0",
-  complexity: "O(1) amortized time considering the typical user.",
-  summary: "Deletes ACL users, and terminates their connections.",
+  complexity: "O(1) per user.",
+  summary: "Removes users and closes their connections.",
   flags: ADMIN,
   args: [multiple(str("username"))],
   tips: ON_ALL,
@@ -122,8 +121,8 @@ const DELUSER: CommandSpec = {
 const DRYRUN: CommandSpec = {
   name: "ACL DRYRUN",
   since: "7.0.0",
-  complexity: "O(1).",
-  summary: "Simulates the execution of a command by a user, without executing the command.",
+  complexity: "O(1)",
+  summary: "Tells whether a user would be allowed to run a command.",
   flags: ADMIN,
   args: [str("username"), str("command"), opt(multiple(str("arg")))],
   locks: "none",
@@ -180,7 +179,7 @@ const GENPASS: CommandSpec = {
   name: "ACL GENPASS",
   since: "6.0.0",
   complexity: "O(1)",
-  summary: "Generates a pseudorandom, secure password that can be used to identify ACL users.",
+  summary: "Makes a random password from the system's secure source.",
   flags: OPEN,
   args: [opt(int("bits"))],
   locks: "none",
@@ -208,9 +207,8 @@ const GENPASS: CommandSpec = {
 const GETUSER: CommandSpec = {
   name: "ACL GETUSER",
   since: "6.0.0",
-  complexity:
-    "O(N). Where N is the number of password, command and pattern rules that the user has.",
-  summary: "Lists the ACL rules of a user.",
+  complexity: "O(N) for N rules.",
+  summary: "Shows one user's flags, password hashes and permissions.",
   flags: ADMIN,
   args: [str("username")],
   history: [
@@ -257,7 +255,7 @@ const LIST: CommandSpec = {
   name: "ACL LIST",
   since: "6.0.0",
   complexity: ALL_USERS,
-  summary: "Dumps the effective rules in ACL file format.",
+  summary: "Shows every user as a line of an ACL file.",
   flags: ADMIN,
   locks: "none",
   run: ({ server }, _args, reply) => replyTexts(reply, server.services.users.lines()),
@@ -267,7 +265,7 @@ const LOAD: CommandSpec = {
   name: "ACL LOAD",
   since: "6.0.0",
   complexity: ALL_USERS,
-  summary: "Reloads the rules from the configured ACL file.",
+  summary: "Replaces all users with those in aclfile.",
   flags: ADMIN,
   locks: "none",
   run: (session, _args, reply) => replyFileUse(session, reply, "load"),
@@ -277,7 +275,7 @@ const SAVE: CommandSpec = {
   name: "ACL SAVE",
   since: "6.0.0",
   complexity: ALL_USERS,
-  summary: "Saves the effective ACL rules in the configured ACL file.",
+  summary: "Writes all users to aclfile.",
   flags: ADMIN,
   tips: ON_ALL,
   locks: "none",
@@ -297,8 +295,8 @@ function replyFileUse({ server }: Session, reply: Reply, use: "load" | "save"): 
 const SETUSER: CommandSpec = {
   name: "ACL SETUSER",
   since: "6.0.0",
-  complexity: "O(N). Where N is the number of rules provided.",
-  summary: "Creates and modifies an ACL user and its rules.",
+  complexity: "O(N) for N rules.",
+  summary: "Applies rules to a user, who is created if needed.",
   flags: ADMIN,
   args: [str("username"), opt(multiple(str("rule")))],
   tips: ON_ALL,
@@ -324,7 +322,7 @@ const USERS: CommandSpec = {
   name: "ACL USERS",
   since: "6.0.0",
   complexity: ALL_USERS,
-  summary: "Lists all ACL users.",
+  summary: "Names all users.",
   flags: ADMIN,
   locks: "none",
   run: ({ server }, _args, reply) => replyTexts(reply, server.services.users.names()),
@@ -334,7 +332,7 @@ const WHOAMI: CommandSpec = {
   name: "ACL WHOAMI",
   since: "6.0.0",
   complexity: "O(1)",
-  summary: "Returns the authenticated username of the current connection.",
+  summary: "Names the user that this connection is logged in as.",
   flags: OPEN,
   locks: "none",
   run: (session, _args, reply) => reply.text(session.user.name),

@@ -69,7 +69,7 @@ describe("COMMAND INFO", () => {
     assert.equal(
       ask(2, "INFO", "SET"),
       `*1 *10 $3 set :-3 *2 +write +denyoom :1 :1 :1 *3 +@write +@string +@slow *0 *1 *8 $5 notes ` +
-        "$48 RW and ACCESS due to the optional `GET` argument $5 flags *4 +RW +access +update " +
+        "$27 Also read if `GET` is given $5 flags *4 +RW +access +update " +
         "+variable_flags $12 begin_search *4 $4 type $5 index $4 spec *2 $5 index :1 $9 find_keys " +
         "*4 $4 type $5 range $4 spec *6 $7 lastkey :0 $7 keystep :1 $5 limit :0 *0 ",
     );
@@ -175,7 +175,7 @@ test("COMMAND COUNT leaves subcommands out, HELP is made of simple strings", () 
   assert.equal(ask(2, "COUNT"), `:${commands.top.length} `);
   const help = ask(2, "HELP");
   assert.ok(
-    help.startsWith("*21 +COMMAND <subcommand> [<arg> [value] [opt] ...]. Subcommands are: +(no"),
+    help.startsWith("*17 +COMMAND <subcommand> [<arg> [value] [opt] ...]. Subcommands are: +(no"),
   );
-  assert.ok(help.endsWith("+HELP +    Print this help. "));
+  assert.ok(help.endsWith("+HELP +    Shows this list. "));
 });

@@ -109,6 +109,6 @@ test("REWRITE writes the file, if there is one", () => {
 test("HELP", () => {
   assert.match(
     new Desk().ask(2, "HELP"),
-    /^\*11 \+CONFIG <subcommand> .* are: \+GET <pattern> .*\+REWRITE .* \+ {4}Print this help\. $/,
+    /^\*11 \+CONFIG <subcommand> .* are: \+GET <pattern> .*\+REWRITE .* \+ {4}Shows this list\. $/,
   );
 });

@@ -25,8 +25,8 @@ function words(args: Args): string[] {
 const CONFIG: CommandSpec = {
   name: "CONFIG",
   since: "2.0.0",
-  complexity: "Depends on subcommand.",
-  summary: "A container for server configuration commands.",
+  complexity: "That of the subcommand.",
+  summary: "Groups the subcommands that read and change directives.",
   flags: [],
   locks: "container",
 };
@@ -34,8 +34,8 @@ const CONFIG: CommandSpec = {
 const CONFIG_GET: CommandSpec = {
   name: "CONFIG GET",
   since: "2.0.0",
-  complexity: "O(N) when N is the number of configuration parameters provided",
-  summary: "Returns the effective values of configuration parameters.",
+  complexity: "O(N) for N patterns.",
+  summary: "Reads the directives that match glob patterns.",
   flags: ["admin", "noscript", "loading", "stale"],
   args: [multiple(str("parameter"))],
   history: [["7.0.0", "Added the ability to pass multiple pattern parameters in one call"]],
@@ -127,8 +127,8 @@ function secretValues(args: Args): number[] {
 const CONFIG_SET: CommandSpec = {
   name: "CONFIG SET",
   since: "2.0.0",
-  complexity: "O(N) when N is the number of configuration parameters provided",
-  summary: "Sets configuration parameters in-flight.",
+  complexity: "O(N) for N directives.",
+  summary: "Changes directives while the server runs: all of them, or none.",
   flags: ["admin", "noscript", "loading", "stale"],
   args: [multiple(block("data", str("parameter"), str("value")))],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
@@ -179,7 +179,7 @@ const CONFIG_RESETSTAT: CommandSpec = {
   name: "CONFIG RESETSTAT",
   since: "2.0.0",
   complexity: "O(1)",
-  summary: "Resets the server's statistics.",
+  summary: "Sets the counters of INFO back to zero.",
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   locks: "none",
@@ -193,7 +193,7 @@ const CONFIG_REWRITE: CommandSpec = {
   name: "CONFIG REWRITE",
   since: "2.8.0",
   complexity: "O(1)",
-  summary: "Persists the effective configuration to file.",
+  summary: "Updates the configuration file with the current values.",
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   locks: "none",
@@ -208,13 +208,13 @@ const CONFIG_REWRITE: CommandSpec = {
 
 const CONFIG_HELP: CommandSpec = helpCommand("CONFIG", { since: "5.0.0" }, [
   "GET <pattern>",
-  "    Return parameters matching the glob-like <pattern> and their values.",
+  "    Reads the directives that match glob patterns.",
   "SET <directive> <value>",
-  "    Set the configuration <directive> to <value>.",
+  "    Changes directives while the server runs: all of them, or none.",
   "RESETSTAT",
-  "    Reset statistics reported by the INFO command.",
+  "    Sets the counters of INFO back to zero.",
   "REWRITE",
-  "    Rewrite the configuration file.",
+  "    Updates the configuration file with the current values.",
 ]);
 
 export const CONFIG_COMMANDS: readonly CommandSpec[] = [

@@ -23,7 +23,7 @@ export const DBSIZE: CommandSpec = {
   name: "DBSIZE",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Returns the number of keys in the database.",
+  summary: "Counts the keys of the current database.",
   flags: ["readonly", "fast"],
   categories: ["keyspace"],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
@@ -49,8 +49,8 @@ function isFlushOrReply(args: Args, reply: Reply): boolean {
 export const FLUSHDB: CommandSpec = {
   name: "FLUSHDB",
   since: "1.0.0",
-  complexity: "O(N) where N is the number of keys in the selected database",
-  summary: "Remove all keys from the current database.",
+  complexity: "O(N) for N keys.",
+  summary: "Empties the current database.",
   flags: ["write", "slow_clock"],
   categories: ["keyspace", "dangerous"],
   args: [FLUSH_TYPE],
@@ -72,8 +72,8 @@ export const FLUSHDB: CommandSpec = {
 export const FLUSHALL: CommandSpec = {
   name: "FLUSHALL",
   since: "1.0.0",
-  complexity: "O(N) where N is the total number of keys in all databases",
-  summary: "Removes all keys from all databases.",
+  complexity: "O(N) for N keys.",
+  summary: "Empties every database.",
   flags: ["write", "slow_clock"],
   categories: ["keyspace", "dangerous"],
   args: [FLUSH_TYPE],
@@ -100,9 +100,8 @@ export const FLUSHALL: CommandSpec = {
 export const SWAPDB: CommandSpec = {
   name: "SWAPDB",
   since: "4.0.0",
-  complexity:
-    "O(N) where N is the count of clients watching or blocking on keys from both databases.",
-  summary: "Swaps two Redis databases.",
+  complexity: "O(N) for N clients that watch or wait for keys in them.",
+  summary: "Exchanges the contents of two databases.",
   flags: ["write", "fast"],
   categories: ["keyspace", "dangerous"],
   args: [int("index1"), int("index2")],

@@ -79,14 +79,13 @@ function replyBuffer(_session: Session, args: Args, reply: Reply): void {
 }
 
 export const DEBUG_PROCESS: readonly DebugSubcommand[] = [
-  fault("ASSERT", "Crash by assertion failed."),
+  fault("ASSERT", "Ends the process as a failed assertion would."),
   {
     name: "CHANGE-REPL-ID",
     words: 2,
     help: [
       "CHANGE-REPL-ID",
-      "    Change the replication IDs of the instance.",
-      "    Dangerous: should be used only for testing the replication subsystem.",
+      "    Picks new replication IDs, so that replicas need a full sync. For tests.",
     ],
     locks: "none",
     run(session, _args, reply): void {
@@ -99,8 +98,7 @@ export const DEBUG_PROCESS: readonly DebugSubcommand[] = [
     words: 2,
     help: [
       "CONFIG-REWRITE-FORCE-ALL",
-      "    Like CONFIG REWRITE but writes all configuration options, including",
-      "    keywords not listed in original configuration file or default values.",
+      "    As CONFIG REWRITE, and also writes directives that have their default.",
     ],
     locks: "none",
     run(session, _args, reply): void {
@@ -118,18 +116,14 @@ export const DEBUG_PROCESS: readonly DebugSubcommand[] = [
   {
     name: "ERROR",
     words: 3,
-    help: [
-      "ERROR <string>",
-      "    Return a Redis protocol error with <string> as message. Useful for clients",
-      "    unit tests to simulate Redis errors.",
-    ],
+    help: ["ERROR <string>", "    Replies with <string> as an error, to test clients."],
     locks: "none",
     run: (_session, args, reply) => reply.error(args.head(2, ARGUMENT_SHOWN_BYTES_MAX)),
   },
   {
     name: "LOADAOF",
     words: 2,
-    help: ["LOADAOF", "    Flush the AOF buffers on disk and reload the AOF in memory."],
+    help: ["LOADAOF", "    Empties the server and replays the append-only file."],
     locks: "none",
     run(session): void {
       const answer = session.hold();
@@ -143,19 +137,19 @@ export const DEBUG_PROCESS: readonly DebugSubcommand[] = [
   {
     name: "LOG",
     words: 3,
-    help: ["LOG <message>", "    Write <message> to the server log."],
+    help: ["LOG <message>", "    Adds <message> to the log."],
     locks: "none",
     run(session, args, reply): void {
       session.server.log("warning", `DEBUG LOG: ${args.head(2, ARGUMENT_SHOWN_BYTES_MAX)}`);
       reply.ok();
     },
   },
-  fault("OOM", "Crash the server simulating an out-of-memory error."),
-  fault("PANIC", "Crash the server simulating a panic."),
+  fault("OOM", "Ends the process as a lack of memory would."),
+  fault("PANIC", "Ends the process as an internal error would."),
   {
     name: "PAUSE-CRON",
     words: 3,
-    help: ["PAUSE-CRON <0|1>", "    Stop periodic cron job processing."],
+    help: ["PAUSE-CRON <0|1>", "    With 1, suspends housekeeping."],
     locks: "none",
     run(session, args, reply): void {
       session.server.services.settings.setCronPaused(looseInteger(args, 2) !== 0);
@@ -172,18 +166,10 @@ export const DEBUG_PROCESS: readonly DebugSubcommand[] = [
     most: ANY,
     help: [
       "RELOAD [option ...]",
-      "    Save the RDB on disk and reload it back to memory. Valid <option> values:",
-      "    * MERGE: conflicting keys will be loaded from RDB.",
-      "    * NOFLUSH: the existing database will not be removed before load, but",
-      "      conflicting keys will generate an exception and kill the server.",
-      "    * NOSAVE: the database will be loaded from an existing RDB file.",
-      "    Examples:",
-      "    * DEBUG RELOAD: verify that the server is able to persist, flush and reload",
-      "      the database.",
-      "    * DEBUG RELOAD NOSAVE: replace the current database with the contents of an",
-      "      existing RDB file.",
-      "    * DEBUG RELOAD NOSAVE NOFLUSH MERGE: add the contents of an existing RDB",
-      "      file to the database.",
+      "    Saves a snapshot, empties the server and loads the snapshot. Options:",
+      "    * NOSAVE: loads the snapshot that is already on disk.",
+      "    * NOFLUSH: keeps the current keys.",
+      "    * MERGE: lets keys of the snapshot replace current ones.",
     ],
     locks: "none",
     run: reload,
@@ -199,15 +185,14 @@ export const DEBUG_PROCESS: readonly DebugSubcommand[] = [
     locks: "none",
     run: replyBuffer,
   },
-  fault("SEGFAULT", "Crash the server simulating an access to memory that is not there."),
+  fault("SEGFAULT", "Ends the process as a bad memory access would."),
   {
     name: "SET-ACTIVE-EXPIRE",
     words: 3,
     help: [
       "SET-ACTIVE-EXPIRE <0|1>",
-      "    Setting it to 0 disables expiring keys in background when they are not",
-      "    accessed (otherwise the Redis behavior). Setting it to 1 reenables back the",
-      "    default.",
+      "    With 0, expired keys are removed only when a command meets them. 1 restores",
+      "    the background expiry.",
     ],
     locks: "none",
     run(session, args, reply): void {

@@ -83,9 +83,8 @@ export const DEBUG_PROTOCOL: readonly DebugSubcommand[] = [
     words: 3,
     help: [
       "PROTOCOL <type>",
-      "    Reply with a test value of the specified type. <type> can be: string,",
-      "    integer, double, bignum, null, array, set, map, attrib, push, verbatim,",
-      "    true, false.",
+      "    Replies with a sample of a RESP type: string, integer, double, bignum, null,",
+      "    array, set, map, attrib, push, verbatim, true or false.",
     ],
     locks: "none",
     run(_session: Session, args: Args, reply: Reply): void {
@@ -109,7 +108,7 @@ export const DEBUG_PROTOCOL: readonly DebugSubcommand[] = [
   {
     name: "STRINGMATCH-TEST",
     words: 2,
-    help: ["STRINGMATCH-TEST", "    Run a fuzz tester against the matching of patterns."],
+    help: ["STRINGMATCH-TEST", "    Matches random glob patterns against random strings."],
     locks: "none",
     run(session, _args, reply): void {
       fuzzPatterns(session);

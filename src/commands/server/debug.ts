@@ -55,8 +55,8 @@ function subcommandOf(args: Args): DebugSubcommand | undefined {
 export const DEBUG: CommandSpec = {
   name: "DEBUG",
   since: "1.0.0",
-  complexity: "Depends on subcommand.",
-  summary: "A container for debugging commands.",
+  complexity: "That of the subcommand.",
+  summary: "Groups subcommands for tests and diagnosis.",
   flags: ["admin", "noscript", "loading", "stale", "protected", "slow_clock"],
   arity: -2,
   system: true,

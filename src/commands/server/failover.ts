@@ -77,7 +77,7 @@ export const FAILOVER: CommandSpec = {
   name: "FAILOVER",
   since: "6.2.0",
   complexity: "O(1)",
-  summary: "Starts a coordinated failover from a server to one of its replicas.",
+  summary: "Hands the primary's role to a replica, once that has caught up.",
   flags: ["admin", "noscript", "stale"],
   args: [
     opt(token("TO", block("target", str("host"), int("port"), opt(token("FORCE"))))),

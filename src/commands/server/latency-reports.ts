@@ -80,46 +80,31 @@ function summary(series: LatencySeries, nowSeconds: number): string {
   );
   const period = Math.max(nowSeconds - oldest, 1) / samples.length;
   return (
-    `${event}: ${samples.length} latency spikes (average ${average}ms, mean deviation ` +
-    `${deviation}ms, period ${period.toFixed(2)} sec). Worst all time event ${maxMs}ms.`
+    `${event}: ${samples.length} spikes, one every ${period.toFixed(2)} s, of ${average} ms on ` +
+    `average (mean deviation ${deviation} ms). The worst took ${maxMs} ms.`
   );
 }
 
 const OFF =
-  "I'm sorry, Dave, I can't do that. Latency monitoring is disabled in this Redis instance. You " +
-  'may use "CONFIG SET latency-monitor-threshold <milliseconds>." in order to enable it. If we ' +
-  "weren't in a deep space mission I'd suggest to take a look at " +
-  "https://redis.io/topics/latency-monitor.\n";
+  "The latency monitor is off. Turn it on with 'CONFIG SET latency-monitor-threshold " +
+  "<milliseconds>'.\n";
 
-const NOTHING =
-  "Dave, no latency spike was observed during the lifetime of this Redis instance, not in the " +
-  "slightest bit. I honestly think you ought to sit down calmly, take a stress pill, and think " +
-  "things over.\n";
+const NOTHING = "No latency spikes have been recorded.\n";
 
-const FOUND =
-  "Dave, I have observed latency spikes in this Redis instance. You don't mind talking about it, " +
-  "do you Dave?\n\n";
+const FOUND = "Latency spikes have been recorded:\n\n";
 
-const INSPECT_SLOW_LOG =
-  "Check your Slow Log to understand what are the commands you are running which are too slow to " +
-  "execute. Please check https://redis.io/commands/slowlog for more information.";
+const INSPECT_SLOW_LOG = "SLOWLOG GET shows which commands were slow.";
 
 const SLOW_SYSTEM =
-  "The system is slow to execute code paths not containing system calls. This usually means the " +
-  "system does not provide CPU time to run for long periods. You should try to:\n" +
-  "  1) Lower the system load.\n" +
-  "  2) Use a computer / VM just for the server if you are running other software in the same " +
-  "system.\n" +
-  '  3) Check if you have a "noisy neighbour" problem.\n' +
-  "  4) Check with 'redis-cli --intrinsic-latency 100' what is the intrinsic latency in your " +
-  "system.\n" +
-  "  5) Lower the directive threads if there are fewer processors than that.";
+  "Commands that take constant time were slow, so the process is probably waiting for a " +
+  "processor. Check the load of the machine and any CPU quota, and set threads no higher " +
+  "than the number of processors.";
 
 const SLOW_EXPIRY = "Many keys expire in the same moment. Spread their times to live, if you can.";
 
 const SLOW_EVICTION =
-  "Sudden changes to the 'maxmemory' setting via 'CONFIG SET', or values that are much larger than " +
-  "those before, create sudden memory pressure: keys must be evicted before the command can run.";
+  "Commands waited for many keys to be evicted. Lower maxmemory in small steps, and avoid " +
+  "values that are much larger than the rest.";
 
 export type DoctorSettings = {
   thresholdMs: number;
@@ -130,17 +115,10 @@ export type DoctorSettings = {
 function slowLogAdvice({ thresholdMs, slowlogUsec, slowlogLength }: DoctorSettings): string[] {
   const wanted = `'CONFIG SET slowlog-log-slower-than ${thresholdMs * 1000}'`;
   if (slowlogUsec < 0 || slowlogLength === 0) {
-    return [
-      "There are latency issues with potentially slow commands you are using. Try to enable the " +
-        `Slow Log Redis feature using the command ${wanted}. If the Slow log is disabled Redis is ` +
-        "not able to log slow commands execution for you.",
-    ];
+    return [`The slow log is off. Turn it on with ${wanted} and a slowlog-max-len above 0.`];
   }
   if (Math.floor(slowlogUsec / 1000) <= thresholdMs) return [];
-  return [
-    "Your current Slow Log configuration only logs events that are slower than your configured " +
-      `latency monitor threshold. Please use ${wanted}.`,
-  ];
+  return [`The slow log misses some of these spikes. Lower its threshold with ${wanted}.`];
 }
 
 function adviceOn({ event }: LatencySeries, settings: DoctorSettings): string[] {
@@ -166,7 +144,6 @@ export function latencyReport(
   const events = all.map((series, i) => `${i + 1}. ${summary(series, nowSeconds)}\n`);
   const advice = new Set(all.flatMap((series) => adviceOn(series, settings)));
   return (
-    `${FOUND}${events.join("")}\nI have a few advices for you:\n\n` +
-    [...advice].map((text) => `- ${text}\n`).join("")
+    `${FOUND}${events.join("")}\nAdvice:\n\n` + [...advice].map((text) => `- ${text}\n`).join("")
   );
 }

@@ -17,19 +17,17 @@ const FIRST = 2;
 
 const HELP: readonly string[] = [
   "DOCTOR",
-  "    Return a human readable latency analysis report.",
+  "    Explains the recorded latency spikes in words, with advice.",
   "GRAPH <event>",
-  "    Return an ASCII latency graph for the <event> class.",
+  "    Draws the spikes of one event as text.",
   "HISTORY <event>",
-  "    Return time-latency samples for the <event> class.",
+  "    Lists the recorded spikes of one event.",
   "LATEST",
-  "    Return the latest latency samples for all events.",
+  "    Shows the newest and the worst spike of each event.",
   "RESET [<event> ...]",
-  "    Reset latency data of one or more <event> classes.",
-  "    (default: reset all data for all event classes)",
+  "    Forgets the spikes of some or all events.",
   "HISTOGRAM [COMMAND ...]",
-  "    Return a cumulative distribution of latencies in the format of a histogram for the specified command names.",
-  "    If no commands are specified then all histograms are replied.",
+  "    Shows how the run times of commands are distributed.",
 ];
 
 const META = {
@@ -58,8 +56,8 @@ function seriesNamed(session: Session, args: Args): LatencySeries | undefined {
 const LATENCY: CommandSpec = {
   ...META,
   name: "LATENCY",
-  complexity: "Depends on subcommand.",
-  summary: "A container for latency diagnostics commands.",
+  complexity: "That of the subcommand.",
+  summary: "Groups the subcommands of the latency monitor.",
   flags: [],
   locks: "container",
 };
@@ -67,7 +65,7 @@ const LATENCY: CommandSpec = {
 const LATENCY_DOCTOR: CommandSpec = {
   ...META,
   name: "LATENCY DOCTOR",
-  summary: "Returns a human-readable latency analysis report.",
+  summary: "Explains the recorded latency spikes in words, with advice.",
   tips: TIPS,
   differs: "Only advice that can help here is given.",
   locks: "none",
@@ -83,7 +81,7 @@ const LATENCY_DOCTOR: CommandSpec = {
 const LATENCY_GRAPH: CommandSpec = {
   ...META,
   name: "LATENCY GRAPH",
-  summary: "Returns a latency graph for an event.",
+  summary: "Draws the spikes of one event as text.",
   args: [EVENT],
   tips: TIPS,
   locks: "none",
@@ -128,8 +126,8 @@ const LATENCY_HISTOGRAM: CommandSpec = {
   ...META,
   name: "LATENCY HISTOGRAM",
   since: "7.0.0",
-  complexity: "O(N) where N is the number of commands with latency information being retrieved.",
-  summary: "Returns the cumulative distribution of latencies of a subset or all commands.",
+  complexity: "O(N) for N commands.",
+  summary: "Shows how the run times of commands are distributed.",
   args: [opt(multiple(str("command")))],
   tips: TIPS,
   differs:
@@ -158,7 +156,7 @@ const LATENCY_HISTOGRAM: CommandSpec = {
 const LATENCY_HISTORY: CommandSpec = {
   ...META,
   name: "LATENCY HISTORY",
-  summary: "Returns timestamp-latency samples for an event.",
+  summary: "Lists the recorded spikes of one event.",
   args: [EVENT],
   tips: TIPS,
   locks: "none",
@@ -176,7 +174,7 @@ const LATENCY_HISTORY: CommandSpec = {
 const LATENCY_LATEST: CommandSpec = {
   ...META,
   name: "LATENCY LATEST",
-  summary: "Returns the latest latency samples for all events.",
+  summary: "Shows the newest and the worst spike of each event.",
   tips: TIPS,
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {
@@ -196,7 +194,7 @@ const LATENCY_LATEST: CommandSpec = {
 const LATENCY_RESET: CommandSpec = {
   ...META,
   name: "LATENCY RESET",
-  summary: "Resets the latency data for one or more events.",
+  summary: "Forgets the spikes of some or all events.",
   args: [opt(multiple(EVENT))],
   tips: ["request_policy:all_nodes", "response_policy:agg_sum"],
   locks: "none",

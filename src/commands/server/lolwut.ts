@@ -49,7 +49,7 @@ export const LOLWUT: CommandSpec = {
   name: "LOLWUT",
   since: "5.0.0",
   complexity: "",
-  summary: "Displays computer art and the Redis version",
+  summary: "Prints a picture and the server's version.",
   flags: ["readonly", "fast"],
   args: [opt(token("VERSION", int("version")))],
   differs: "The picture of version 6 is another one.",

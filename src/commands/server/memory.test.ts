@@ -49,9 +49,9 @@ describe("MEMORY", () => {
 
   test("DOCTOR judges no small instance", () => {
     const client = new TestServer().connect();
-    assert.match(client.text("MEMORY DOCTOR"), /^Hi Sam, this instance is empty or is using very/);
+    assert.match(client.text("MEMORY DOCTOR"), /^The server holds less than 5 MB/);
     client.say("HELLO 3");
-    assert.match(client.say("MEMORY DOCTOR"), /^=\d+\r\ntxt:Hi Sam/);
+    assert.match(client.say("MEMORY DOCTOR"), /^=\d+\r\ntxt:The server/);
   });
 
   test("DOCTOR names what is unusual", () => {
@@ -71,7 +71,7 @@ describe("MEMORY", () => {
       [...memoryReport({ ...sound, ...changes }).matchAll(/^ \* ([^:]+):/gm)].map(
         ([, name = ""]) => name,
       );
-    assert.match(memoryReport(sound), /^Hi Sam, I can't find any memory issue in your instance/);
+    assert.match(memoryReport(sound), /^No memory issues found/);
     assert.deepEqual(issues({ peak: 151 * mb }), ["Peak memory"]);
     assert.deepEqual(issues({ resident: 141 * mb }), [
       "High total RSS",
@@ -83,11 +83,7 @@ describe("MEMORY", () => {
     assert.deepEqual(issues({ touched: 117 * mb }), ["High allocator RSS overhead"]);
     assert.deepEqual(issues({ clients: 10 * 300 * 1024 }), ["Big client buffers"]);
     const report = memoryReport({ ...sound, peak: 200 * mb });
-    assert.match(
-      report,
-      /^Sam, I detected a few issues in this Redis instance memory implants:\n\n/,
-    );
-    assert.ok(report.endsWith("I'm here to keep you safe, Sam. I want to help you.\n"));
+    assert.match(report, /^Memory issues found:\n\n \* Peak memory: .*\n$/);
   });
 
   test("MALLOC-STATS and PURGE", () => {

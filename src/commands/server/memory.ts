@@ -28,7 +28,7 @@ const KEY = 2;
 /** What the table of keys keeps of each: a pointer and a byte of its hash. */
 const TABLE_BYTES = 5;
 
-const SLOW = "Depends on how much memory is allocated, could be slow";
+const SLOW = "Grows with the size of the heap.";
 
 const META = { since: "4.0.0", complexity: "O(1)", flags: [] } as const;
 
@@ -41,8 +41,8 @@ const TIPS: CommandMeta["tips"] = [
 const MEMORY: CommandSpec = {
   name: "MEMORY",
   since: "4.0.0",
-  complexity: "Depends on subcommand.",
-  summary: "A container for memory diagnostics commands.",
+  complexity: "That of the subcommand.",
+  summary: "Groups the subcommands that inspect memory use.",
   flags: [],
   locks: "container",
 };
@@ -50,7 +50,7 @@ const MEMORY: CommandSpec = {
 const MEMORY_DOCTOR: CommandSpec = {
   ...META,
   name: "MEMORY DOCTOR",
-  summary: "Outputs a memory problems report.",
+  summary: "Explains in words what is unusual about the memory use, with advice.",
   tips: TIPS,
   differs: "Advice is about our heap.",
   locks: "none",
@@ -76,7 +76,7 @@ const MEMORY_MALLOC_STATS: CommandSpec = {
   ...META,
   name: "MEMORY MALLOC-STATS",
   complexity: SLOW,
-  summary: "Returns the allocator statistics.",
+  summary: "Reports the state of the heap's allocator.",
   tips: TIPS,
   differs: "The text is about our heap: chunks, spans and blocks.",
   locks: "none",
@@ -102,7 +102,7 @@ const MEMORY_PURGE: CommandSpec = {
   ...META,
   name: "MEMORY PURGE",
   complexity: SLOW,
-  summary: "Asks the allocator to release memory.",
+  summary: "Gives unused parts of the heap back.",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   differs: "Gives empty pages back to all shards, and empty chunks to the system.",
   locks: "each",
@@ -117,7 +117,7 @@ const MEMORY_PURGE: CommandSpec = {
 const MEMORY_STATS: CommandSpec = {
   ...META,
   name: "MEMORY STATS",
-  summary: "Returns details about memory usage.",
+  summary: "Breaks the memory use down by purpose.",
   tips: TIPS,
   differs:
     "Tables of keys grow in pieces, so nothing is rehashed; expiries are in the records; the bytes " +
@@ -193,8 +193,8 @@ function writeMap(reply: Reply, pairs: readonly (readonly [string, Value])[]): v
 const MEMORY_USAGE: CommandSpec = {
   name: "MEMORY USAGE",
   since: "4.0.0",
-  complexity: "O(N) where N is the number of samples.",
-  summary: "Estimates the memory usage of a key.",
+  complexity: "O(N) for N sampled elements.",
+  summary: "Tells how many bytes a key and its value take.",
   flags: ["readonly"],
   args: [key(["RO"]), opt(token("SAMPLES", int("count")))],
   differs:
@@ -221,16 +221,15 @@ const MEMORY_USAGE: CommandSpec = {
 
 const MEMORY_HELP: CommandSpec = helpCommand("MEMORY", { since: "4.0.0" }, [
   "DOCTOR",
-  "    Return memory problems reports.",
+  "    Explains in words what is unusual about the memory use, with advice.",
   "MALLOC-STATS",
-  "    Return internal statistics report from the memory allocator.",
+  "    Reports the state of the heap's allocator.",
   "PURGE",
-  "    Attempt to purge dirty pages for reclamation by the allocator.",
+  "    Gives unused parts of the heap back.",
   "STATS",
-  "    Return information about the memory usage of the server.",
+  "    Breaks the memory use down by purpose.",
   "USAGE <key> [SAMPLES <count>]",
-  "    Return memory in bytes used by <key> and its value. Nested values are",
-  "    sampled up to <count> times (default: 5, 0 means sample all).",
+  "    Tells how many bytes a key and its value take.",
 ]);
 
 export const MEMORY_COMMANDS: readonly CommandSpec[] = [

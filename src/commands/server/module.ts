@@ -11,7 +11,7 @@ export const MODULE_COMMANDS: readonly CommandSpec[] = [
   {
     name: "MODULE",
     since: "4.0.0",
-    complexity: "Depends on subcommand.",
+    complexity: "That of the subcommand.",
     summary: "Groups the subcommands for modules, which ZeroHop does not support.",
     flags: [],
     locks: "container",

@@ -9,7 +9,7 @@ export const MONITOR: CommandSpec = {
   name: "MONITOR",
   since: "1.0.0",
   complexity: "",
-  summary: "Listens for all requests received by the server in real-time.",
+  summary: "Streams every command that the server runs to this connection.",
   flags: ["admin", "noscript", "loading", "stale"],
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {

@@ -11,8 +11,8 @@ const IN_PROGRESS = "ERR Background save already in progress";
 export const SAVE: CommandSpec = {
   name: "SAVE",
   since: "1.0.0",
-  complexity: "O(N) where N is the total number of keys in all databases",
-  summary: "Synchronously saves the database(s) to disk.",
+  complexity: "O(N) for N keys.",
+  summary: "Writes a snapshot and replies when it is on disk.",
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {
@@ -35,7 +35,7 @@ export const BGSAVE: CommandSpec = {
   name: "BGSAVE",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Asynchronously saves the database(s) to disk.",
+  summary: "Starts to write a snapshot in the background.",
   flags: ["admin", "noscript", "no_async_loading"],
   args: [opt(since("3.2.2", token("SCHEDULE")))],
   history: [["3.2.2", "Added the `SCHEDULE` option."]],
@@ -56,7 +56,7 @@ export const BGREWRITEAOF: CommandSpec = {
   name: "BGREWRITEAOF",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Asynchronously rewrites the append-only file to disk.",
+  summary: "Starts to compact the append-only file in the background.",
   flags: ["admin", "noscript", "no_async_loading"],
   locks: "none",
   run({ server }: Session, _args: Args, reply: Reply): void {
@@ -75,7 +75,7 @@ export const LASTSAVE: CommandSpec = {
   name: "LASTSAVE",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Returns the Unix timestamp of the last successful save to disk.",
+  summary: "Tells when the last snapshot was saved, as a Unix time.",
   flags: ["loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
   tips: ["nondeterministic_output"],

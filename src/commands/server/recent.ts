@@ -10,7 +10,6 @@ import { countOrReply } from "./slowlog.ts";
 
 const HOT_WINDOW_MS = 60_000;
 const HOT_KEYS = 10;
-const HELP_SUMMARY = "Returns helpful text about the different subcommands.";
 
 function field(reply: Reply, name: string, value: string | number): void {
   reply.text(name);
@@ -37,7 +36,7 @@ export const EVENTS_COMMANDS: readonly CommandSpec[] = [
   {
     name: "EVENTS",
     since: "7.4.0",
-    complexity: "Depends on subcommand.",
+    complexity: "That of the subcommand.",
     summary: "A container for commands about the server's recent events.",
     flags: [],
     locks: "container",
@@ -66,7 +65,7 @@ export const EVENTS_COMMANDS: readonly CommandSpec[] = [
       }
     },
   },
-  helpCommand("EVENTS", { since: "7.4.0", summary: HELP_SUMMARY }, [
+  helpCommand("EVENTS", { since: "7.4.0" }, [
     "GET [<count>]",
     "    Return the last <count> events, newest first (default: 10, -1 means all 256).",
   ]),
@@ -76,7 +75,7 @@ export const HOTKEYS_COMMANDS: readonly CommandSpec[] = [
   {
     name: "HOTKEYS",
     since: "8.6.0",
-    complexity: "Depends on subcommand.",
+    complexity: "That of the subcommand.",
     summary: "A container for hot key commands.",
     flags: [],
     locks: "container",
@@ -110,7 +109,7 @@ export const HOTKEYS_COMMANDS: readonly CommandSpec[] = [
       ranking(reply, "by-calls", samples, () => 1);
     },
   },
-  helpCommand("HOTKEYS", { since: "8.6.0", summary: HELP_SUMMARY }, [
+  helpCommand("HOTKEYS", { since: "8.6.0" }, [
     "GET",
     "    Return the hottest keys among the sampled calls of the last minute.",
     "RESET",

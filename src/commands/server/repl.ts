@@ -58,7 +58,7 @@ export const REPL_COMMANDS: readonly CommandSpec[] = [
   {
     name: "REPL",
     since: SINCE,
-    complexity: "Depends on subcommand.",
+    complexity: "That of the subcommand.",
     summary: "A container for commands that read one's own writes from a replica.",
     flags: [],
     differs: "Ours.",

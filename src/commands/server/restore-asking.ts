@@ -6,7 +6,7 @@ export const RESTORE_ASKING: CommandSpec = {
   ...RESTORE,
   name: "RESTORE-ASKING",
   since: "3.0.0",
-  summary: "An internal command for migrating keys in a cluster.",
+  summary: "Like RESTORE, for a slot that is being imported. MIGRATE sends it.",
   flags: ["write", "denyoom", "asking"],
   categories: ["keyspace", "dangerous"],
   system: true,

@@ -19,7 +19,7 @@ export const ROLE: CommandSpec = {
   name: "ROLE",
   since: "2.8.12",
   complexity: "O(1)",
-  summary: "Returns the replication role.",
+  summary: "Tells whether this server is a primary or a replica, with its offsets.",
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
   locks: "none",

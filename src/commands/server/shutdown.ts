@@ -36,10 +36,8 @@ function parseShutdownOrReply(args: Args, reply: Reply): Shutdown | null {
 export const SHUTDOWN: CommandSpec = {
   name: "SHUTDOWN",
   since: "1.0.0",
-  complexity:
-    "O(N) when saving, where N is the total number of keys in all databases when saving data, " +
-    "otherwise O(1)",
-  summary: "Synchronously saves the database(s) to disk and shuts down the Redis server.",
+  complexity: "O(N) if N keys are saved; otherwise O(1).",
+  summary: "Ends the server, after a snapshot if one is configured or asked for.",
   flags: ["admin", "noscript", "loading", "stale", "no_multi", "allow_busy"],
   args: [
     opt(oneOf("save-selector", token("NOSAVE"), token("SAVE"))),

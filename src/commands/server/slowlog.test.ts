@@ -141,11 +141,11 @@ describe("LATENCY", () => {
     const [one, other] = [server.connect({ thread: 0 }), server.connect({ thread: 1 })];
     one.say("DEBUG SLEEP 1");
     assert.equal(one.say("LATENCY LATEST"), "*0\r\n");
-    assert.match(one.text("LATENCY DOCTOR"), /^I'm sorry, Dave/);
+    assert.match(one.text("LATENCY DOCTOR"), /^The latency monitor is off/);
     one.say("CONFIG SET latency-monitor-threshold 100");
     one.say("DEBUG SLEEP 0.09");
     assert.equal(one.say("LATENCY LATEST"), "*0\r\n");
-    assert.match(one.text("LATENCY DOCTOR"), /^Dave, no latency spike was observed/);
+    assert.match(one.text("LATENCY DOCTOR"), /^No latency spikes/);
     one.say("DEBUG SLEEP 0.3");
     other.say("DEBUG SLEEP 2");
     const second = Math.floor(START_MS / 1000) + 1;

@@ -18,14 +18,12 @@ const COUNT_ERROR = "ERR count should be greater than or equal to -1";
 
 const HELP: readonly string[] = [
   "GET [<count>]",
-  "    Return top <count> entries from the slowlog (default: 10, -1 mean all).",
-  "    Entries are made of:",
-  "    id, timestamp, time in microseconds, arguments array, client IP and port,",
-  "    client name",
+  "    Reads the newest <count> entries: 10 by default, all for -1. Each has an ID, a Unix",
+  "    time, microseconds, the arguments, and the address and name of the client.",
   "LEN",
-  "    Return the length of the slowlog.",
+  "    Counts the entries of the slow log.",
   "RESET",
-  "    Reset the slowlog.",
+  "    Empties the slow log.",
 ];
 
 const FLAGS: CommandMeta["flags"] = ["admin", "loading", "stale"];
@@ -33,8 +31,8 @@ const FLAGS: CommandMeta["flags"] = ["admin", "loading", "stale"];
 const SLOWLOG: CommandSpec = {
   name: "SLOWLOG",
   since: "2.2.12",
-  complexity: "Depends on subcommand.",
-  summary: "A container for slow log commands.",
+  complexity: "That of the subcommand.",
+  summary: "Groups the subcommands of the log of slow commands.",
   flags: [],
   locks: "container",
 };
@@ -63,8 +61,8 @@ function replyEntry(entry: SlowEntry, reply: Reply): void {
 const SLOWLOG_GET: CommandSpec = {
   name: "SLOWLOG GET",
   since: "2.2.12",
-  complexity: "O(N) where N is the number of entries returned",
-  summary: "Returns the slow log's entries.",
+  complexity: "O(N) for N entries returned.",
+  summary: "Reads the newest entries of the slow log.",
   flags: FLAGS,
   args: [opt(int("count"))],
   tips: ["request_policy:all_nodes", "nondeterministic_output"],
@@ -86,17 +84,13 @@ const SLOWLOG_GET: CommandSpec = {
   },
 };
 
-const SLOWLOG_HELP: CommandSpec = helpCommand(
-  "SLOWLOG",
-  { since: "6.2.0", summary: "Show helpful text about the different subcommands" },
-  HELP,
-);
+const SLOWLOG_HELP: CommandSpec = helpCommand("SLOWLOG", { since: "6.2.0" }, HELP);
 
 const SLOWLOG_LEN: CommandSpec = {
   name: "SLOWLOG LEN",
   since: "2.2.12",
   complexity: "O(1)",
-  summary: "Returns the number of entries in the slow log.",
+  summary: "Counts the entries of the slow log.",
   flags: FLAGS,
   tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
   locks: "none",
@@ -106,8 +100,8 @@ const SLOWLOG_LEN: CommandSpec = {
 const SLOWLOG_RESET: CommandSpec = {
   name: "SLOWLOG RESET",
   since: "2.2.12",
-  complexity: "O(N) where N is the number of entries in the slowlog",
-  summary: "Clears all entries from the slow log.",
+  complexity: "O(N) for N entries.",
+  summary: "Empties the slow log.",
   flags: FLAGS,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   locks: "none",

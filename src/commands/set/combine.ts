@@ -123,8 +123,8 @@ function storeCombined(
 export const SDIFF: CommandSpec = {
   name: "SDIFF",
   since: "1.0.0",
-  complexity: "O(N) where N is the total number of elements in all given sets.",
-  summary: "Returns the difference of multiple sets.",
+  complexity: "O(N) for N members in all the sets.",
+  summary: "Lists the members of the first set that are in none of the others.",
   flags: ["readonly"],
   args: [multiple(key(["RO", "access"]))],
   tips: ["nondeterministic_output_order"],
@@ -137,8 +137,8 @@ export const SDIFF: CommandSpec = {
 export const SDIFFSTORE: CommandSpec = {
   name: "SDIFFSTORE",
   since: "1.0.0",
-  complexity: "O(N) where N is the total number of elements in all given sets.",
-  summary: "Stores the difference of multiple sets in a key.",
+  complexity: "O(N) for N members in all the sets.",
+  summary: "Like SDIFF, but writes the result to a key.",
   flags: ["write", "denyoom"],
   args: [key(["OW", "update"], { name: "destination" }), multiple(key(["RO", "access"]))],
   locks: "keys",
@@ -150,9 +150,8 @@ export const SDIFFSTORE: CommandSpec = {
 export const SINTER: CommandSpec = {
   name: "SINTER",
   since: "1.0.0",
-  complexity:
-    "O(N*M) worst case where N is the cardinality of the smallest set and M is the number of sets.",
-  summary: "Returns the intersect of multiple sets.",
+  complexity: "O(N*K) at worst for K sets, the smallest with N members.",
+  summary: "Lists the members that all the given sets share.",
   flags: ["readonly"],
   args: [multiple(key(["RO", "access"]))],
   tips: ["nondeterministic_output_order"],
@@ -174,9 +173,8 @@ export const SINTER: CommandSpec = {
 export const SINTERCARD: CommandSpec = {
   name: "SINTERCARD",
   since: "7.0.0",
-  complexity:
-    "O(N*M) worst case where N is the cardinality of the smallest set and M is the number of sets.",
-  summary: "Returns the number of members of the intersect of multiple sets.",
+  complexity: "O(N*K) at worst for K sets, the smallest with N members.",
+  summary: "Counts the members that all the given sets share.",
   flags: ["readonly"],
   args: [int("numkeys"), multiple(key(["RO", "access"])), opt(token("LIMIT", int("limit")))],
   locks: "keys",
@@ -207,9 +205,8 @@ export const SINTERCARD: CommandSpec = {
 export const SINTERSTORE: CommandSpec = {
   name: "SINTERSTORE",
   since: "1.0.0",
-  complexity:
-    "O(N*M) worst case where N is the cardinality of the smallest set and M is the number of sets.",
-  summary: "Stores the intersect of multiple sets in a key.",
+  complexity: "O(N*K) at worst for K sets, the smallest with N members.",
+  summary: "Like SINTER, but writes the result to a key.",
   flags: ["write", "denyoom"],
   args: [key(["OW", "update"], { name: "destination" }), multiple(key(["RO", "access"]))],
   locks: "keys",
@@ -221,8 +218,8 @@ export const SINTERSTORE: CommandSpec = {
 export const SUNION: CommandSpec = {
   name: "SUNION",
   since: "1.0.0",
-  complexity: "O(N) where N is the total number of elements in all given sets.",
-  summary: "Returns the union of multiple sets.",
+  complexity: "O(N) for N members in all the sets.",
+  summary: "Lists the members that are in any of the given sets.",
   flags: ["readonly"],
   args: [multiple(key(["RO", "access"]))],
   tips: ["nondeterministic_output_order"],
@@ -235,8 +232,8 @@ export const SUNION: CommandSpec = {
 export const SUNIONSTORE: CommandSpec = {
   name: "SUNIONSTORE",
   since: "1.0.0",
-  complexity: "O(N) where N is the total number of elements in all given sets.",
-  summary: "Stores the union of multiple sets in a key.",
+  complexity: "O(N) for N members in all the sets.",
+  summary: "Like SUNION, but writes the result to a key.",
   flags: ["write", "denyoom"],
   args: [key(["OW", "update"], { name: "destination" }), multiple(key(["RO", "access"]))],
   locks: "keys",

@@ -67,10 +67,8 @@ function replyAll(db: Database, p: number, reply: Reply): void {
 export const SRANDMEMBER: CommandSpec = {
   name: "SRANDMEMBER",
   since: "1.0.0",
-  complexity:
-    "Without the count argument O(1), otherwise O(N) where N is the absolute value of the " +
-    "passed count.",
-  summary: "Get one or multiple random members from a set",
+  complexity: "O(N) for N members returned.",
+  summary: "Picks members of a set at random and leaves them in it.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), opt(since("2.6.0", int("count")))],
   tips: ["nondeterministic_output"],
@@ -164,11 +162,8 @@ function popFromSmall(db: Database, args: Args, p: number, count: number, reply:
 export const SPOP: CommandSpec = {
   name: "SPOP",
   since: "1.0.0",
-  complexity:
-    "Without the count argument O(1), otherwise O(N) where N is the value of the passed count.",
-  summary:
-    "Returns one or more random members from a set after removing them. Deletes the set if " +
-    "the last member was popped.",
+  complexity: "O(N) for N members taken.",
+  summary: "Takes members out of a set at random.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"]), opt(since("3.2.0", int("count")))],
   tips: ["nondeterministic_output"],

@@ -52,7 +52,7 @@ function replyPage(
 
 export const SSCAN: CommandSpec = elementScan({
   name: "SSCAN",
-  summary: "Iterates over members of a set.",
+  summary: "Lists the members of a set a few at a time, following a cursor.",
   isOwnOrReply: isSetOrReply,
   replyPage,
 });

@@ -39,10 +39,8 @@ function tellAdded(db: Database, args: Args, added: number, end: number): void {
 export const SADD: CommandSpec = {
   name: "SADD",
   since: "1.0.0",
-  complexity:
-    "O(1) for each element added, so O(N) to add N elements when the command is called with " +
-    "multiple arguments.",
-  summary: "Adds one or more members to a set. Creates the key if it doesn't exist.",
+  complexity: "O(1) for each member.",
+  summary: "Puts members into a set and counts the new ones.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), multiple(str("member"))],
   history: [["2.4.0", "Accepts multiple `member` arguments."]],
@@ -87,7 +85,7 @@ export const SMOVE: CommandSpec = {
   name: "SMOVE",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Moves a member from one set to another.",
+  summary: "Transfers a member between two sets in one atomic step.",
   flags: ["write", "fast"],
   args: [
     key(["RW", "access", "delete"], { name: "source" }),
@@ -114,9 +112,8 @@ export const SMOVE: CommandSpec = {
 export const SREM: CommandSpec = {
   name: "SREM",
   since: "1.0.0",
-  complexity: "O(N) where N is the number of members to be removed.",
-  summary:
-    "Removes one or more members from a set. Deletes the set if the last member was removed.",
+  complexity: "O(N) for N members.",
+  summary: "Takes the given members out of a set. The key goes with its last member.",
   flags: ["write", "fast"],
   args: [key(["RW", "delete"]), multiple(str("member"))],
   history: [["2.4.0", "Accepts multiple `member` arguments."]],

@@ -11,12 +11,12 @@ function hasSortedSet(db: Database, p: number): boolean {
   return p !== 0 && isSortedSet(db, p);
 }
 
-function blockingPop(name: string, which: string, summary: string, isMin: boolean): CommandSpec {
+function blockingPop(name: string, which: string, isMin: boolean): CommandSpec {
   const meta: CommandMeta = {
     name,
     since: "5.0.0",
-    complexity: "O(log(N)) with N being the number of elements in the sorted set.",
-    summary: `Removes and returns the member with the ${which} score from one or more sorted sets. ${summary}`,
+    complexity: "O(log(N)) for a sorted set of N members.",
+    summary: `Takes the ${which} member of the first sorted set that has one, waiting while all are empty.`,
     flags: ["write", "blocking", "fast"],
     args: [multiple(key(["RW", "access", "delete"])), double("timeout")],
     history: [["6.0.0", "`timeout` is interpreted as a double instead of an integer."]],
@@ -33,32 +33,16 @@ function blockingPop(name: string, which: string, summary: string, isMin: boolea
   });
 }
 
-export const BZPOPMIN: CommandSpec = blockingPop(
-  "BZPOPMIN",
-  "lowest",
-  "Blocks until a member is available otherwise. Deletes the sorted set if the last element was " +
-    "popped.",
-  true,
-);
+export const BZPOPMIN: CommandSpec = blockingPop("BZPOPMIN", "lowest", true);
 
-export const BZPOPMAX: CommandSpec = blockingPop(
-  "BZPOPMAX",
-  "highest",
-  "Blocks until a member available otherwise.  Deletes the sorted set if the last element was " +
-    "popped.",
-  false,
-);
+export const BZPOPMAX: CommandSpec = blockingPop("BZPOPMAX", "highest", false);
 
 export const BZMPOP: CommandSpec = waitingCommand(
   {
     name: "BZMPOP",
     since: "7.0.0",
-    complexity:
-      "O(K) + O(M*log(N)) where K is the number of provided keys, N being the number of " +
-      "elements in the sorted set, and M being the number of elements popped.",
-    summary:
-      "Removes and returns a member by score from one or more sorted sets. Blocks until a member " +
-      "is available otherwise. Deletes the sorted set if the last element was popped.",
+    complexity: "O(K+M*log(N)) for K keys, taking M of N members.",
+    summary: "Like ZMPOP, but waits while all the sorted sets are empty.",
     flags: ["write", "blocking"],
     args: [
       double("timeout"),

@@ -126,10 +126,8 @@ function storeCombined(
 export const ZDIFF: CommandSpec = {
   name: "ZDIFF",
   since: "6.2.0",
-  complexity:
-    "O(L + (N-K)log(N)) worst case where L is the total number of elements in all the sets, " +
-    "N is the size of the first set, and K is the size of the result set.",
-  summary: "Returns the difference between multiple sorted sets.",
+  complexity: "O(N+M*log(M)) for N members in all inputs and M in the result.",
+  summary: "Lists the members of the first sorted set that are in none of the others.",
   flags: ["readonly"],
   args: [int("numkeys"), multiple(key(["RO", "access"])), opt(token("WITHSCORES"))],
   locks: "keys",
@@ -141,10 +139,8 @@ export const ZDIFF: CommandSpec = {
 export const ZDIFFSTORE: CommandSpec = {
   name: "ZDIFFSTORE",
   since: "6.2.0",
-  complexity:
-    "O(L + (N-K)log(N)) worst case where L is the total number of elements in all the sets, " +
-    "N is the size of the first set, and K is the size of the result set.",
-  summary: "Stores the difference of multiple sorted sets in a key.",
+  complexity: "O(N+M*log(M)) for N members in all inputs and M in the result.",
+  summary: "Like ZDIFF, but writes the result to a key.",
   flags: ["write", "denyoom"],
   args: [
     key(["OW", "update"], { name: "destination" }),
@@ -161,10 +157,8 @@ export const ZINTER: CommandSpec = {
   name: "ZINTER",
   since: "6.2.0",
   complexity:
-    "O(N*K)+O(M*log(M)) worst case with N being the smallest input sorted set, K being the " +
-    "number of input sorted sets and M being the number of elements in the resulting sorted " +
-    "set.",
-  summary: "Returns the intersect of multiple sorted sets.",
+    "O(N*K+M*log(M)) at worst for K inputs, the smallest with N members, and M in the result.",
+  summary: "Lists the members that all the inputs share, with combined scores.",
   flags: ["readonly"],
   args: [
     int("numkeys"),
@@ -182,10 +176,8 @@ export const ZINTER: CommandSpec = {
 export const ZINTERCARD: CommandSpec = {
   name: "ZINTERCARD",
   since: "7.0.0",
-  complexity:
-    "O(N*K) worst case with N being the smallest input sorted set, K being the number of " +
-    "input sorted sets.",
-  summary: "Returns the number of members of the intersect of multiple sorted sets.",
+  complexity: "O(N*K) at worst for K inputs, the smallest with N members.",
+  summary: "Counts the members that all the given sorted sets share.",
   flags: ["readonly"],
   args: [int("numkeys"), multiple(key(["RO", "access"])), opt(token("LIMIT", int("limit")))],
   locks: "keys",
@@ -209,10 +201,8 @@ export const ZINTERSTORE: CommandSpec = {
   name: "ZINTERSTORE",
   since: "2.0.0",
   complexity:
-    "O(N*K)+O(M*log(M)) worst case with N being the smallest input sorted set, K being the " +
-    "number of input sorted sets and M being the number of elements in the resulting sorted " +
-    "set.",
-  summary: "Stores the intersect of multiple sorted sets in a key.",
+    "O(N*K+M*log(M)) at worst for K inputs, the smallest with N members, and M in the result.",
+  summary: "Like ZINTER, but writes the result to a key.",
   flags: ["write", "denyoom"],
   args: [
     key(["OW", "update"], { name: "destination" }),
@@ -230,10 +220,8 @@ export const ZINTERSTORE: CommandSpec = {
 export const ZUNION: CommandSpec = {
   name: "ZUNION",
   since: "6.2.0",
-  complexity:
-    "O(N)+O(M*log(M)) with N being the sum of the sizes of the input sorted sets, and M " +
-    "being the number of elements in the resulting sorted set.",
-  summary: "Returns the union of multiple sorted sets.",
+  complexity: "O(N+M*log(M)) for N members in all inputs and M in the result.",
+  summary: "Lists the members that are in any of the inputs, with combined scores.",
   flags: ["readonly"],
   args: [
     int("numkeys"),
@@ -251,10 +239,8 @@ export const ZUNION: CommandSpec = {
 export const ZUNIONSTORE: CommandSpec = {
   name: "ZUNIONSTORE",
   since: "2.0.0",
-  complexity:
-    "O(N)+O(M log(M)) with N being the sum of the sizes of the input sorted sets, and M " +
-    "being the number of elements in the resulting sorted set.",
-  summary: "Stores the union of multiple sorted sets in a key.",
+  complexity: "O(N+M*log(M)) for N members in all inputs and M in the result.",
+  summary: "Like ZUNION, but writes the result to a key.",
   flags: ["write", "denyoom"],
   args: [
     key(["OW", "update"], { name: "destination" }),

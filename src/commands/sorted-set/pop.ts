@@ -79,12 +79,8 @@ export function popAnyOrReply(
 export const ZMPOP: CommandSpec = {
   name: "ZMPOP",
   since: "7.0.0",
-  complexity:
-    "O(K) + O(M*log(N)) where K is the number of provided keys, N being the number of " +
-    "elements in the sorted set, and M being the number of elements popped.",
-  summary:
-    "Returns the highest- or lowest-scoring members from one or more sorted sets after " +
-    "removing them. Deletes the sorted set if the last member was popped.",
+  complexity: "O(K+M*log(N)) for K keys, taking M of N members.",
+  summary: "Takes the lowest or highest members of the first sorted set that has any.",
   flags: ["write"],
   args: [
     int("numkeys"),
@@ -104,12 +100,8 @@ export const ZMPOP: CommandSpec = {
 export const ZPOPMAX: CommandSpec = {
   name: "ZPOPMAX",
   since: "5.0.0",
-  complexity:
-    "O(log(N)*M) with N being the number of elements in the sorted set, and M being the " +
-    "number of elements popped.",
-  summary:
-    "Returns the highest-scoring members from a sorted set after removing them. Deletes the " +
-    "sorted set if the last member was popped.",
+  complexity: "O(M*log(N)) to take M of N members.",
+  summary: "Takes the members with the highest scores out of a sorted set.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"]), opt(int("count"))],
   locks: "keys",
@@ -121,12 +113,8 @@ export const ZPOPMAX: CommandSpec = {
 export const ZPOPMIN: CommandSpec = {
   name: "ZPOPMIN",
   since: "5.0.0",
-  complexity:
-    "O(log(N)*M) with N being the number of elements in the sorted set, and M being the " +
-    "number of elements popped.",
-  summary:
-    "Returns the lowest-scoring members from a sorted set after removing them. Deletes the " +
-    "sorted set if the last member was popped.",
+  complexity: "O(M*log(N)) to take M of N members.",
+  summary: "Takes the members with the lowest scores out of a sorted set.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"]), opt(int("count"))],
   locks: "keys",

@@ -62,8 +62,8 @@ function replyRandom(db: Database, p: number, count: number, form: MemberForm, r
 export const ZRANDMEMBER: CommandSpec = {
   name: "ZRANDMEMBER",
   since: "6.2.0",
-  complexity: "O(N) where N is the number of members returned",
-  summary: "Returns one or more random members from a sorted set.",
+  complexity: "O(N) for N members returned.",
+  summary: "Picks members of a sorted set at random.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), opt(block("options", int("count"), opt(token("WITHSCORES"))))],
   tips: ["nondeterministic_output"],

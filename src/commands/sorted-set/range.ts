@@ -125,10 +125,8 @@ function replyRange(
 export const ZRANGE: CommandSpec = {
   name: "ZRANGE",
   since: "1.2.0",
-  complexity:
-    "O(log(N)+M) with N being the number of elements in the sorted set and M the number of " +
-    "elements returned.",
-  summary: "Returns members in a sorted set within a range of indexes.",
+  complexity: "O(log(N)+M) for a range of M among N members.",
+  summary: "Reads a range of a sorted set by rank, score or name, in either direction.",
   flags: ["readonly"],
   args: [
     key(["RO", "access"]),
@@ -149,11 +147,8 @@ export const ZRANGE: CommandSpec = {
 export const ZRANGEBYLEX: CommandSpec = {
   name: "ZRANGEBYLEX",
   since: "2.8.9",
-  complexity:
-    "O(log(N)+M) with N being the number of elements in the sorted set and M the number of " +
-    "elements being returned. If M is constant (e.g. always asking for the first 10 elements " +
-    "with LIMIT), you can consider it O(log(N)).",
-  summary: "Returns members in a sorted set within a lexicographical range.",
+  complexity: "O(log(N)+M) for a range of M among N members.",
+  summary: "Reads the members whose names lie in a range, in ascending order.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("min"), str("max"), opt(LIMIT)],
   deprecated: { since: "6.2.0", replacedBy: "`ZRANGE` with the `BYLEX` argument" },
@@ -166,11 +161,8 @@ export const ZRANGEBYLEX: CommandSpec = {
 export const ZRANGEBYSCORE: CommandSpec = {
   name: "ZRANGEBYSCORE",
   since: "1.0.5",
-  complexity:
-    "O(log(N)+M) with N being the number of elements in the sorted set and M the number of " +
-    "elements being returned. If M is constant (e.g. always asking for the first 10 elements " +
-    "with LIMIT), you can consider it O(log(N)).",
-  summary: "Returns members in a sorted set within a range of scores.",
+  complexity: "O(log(N)+M) for a range of M among N members.",
+  summary: "Reads the members whose scores lie in a range, in ascending order.",
   flags: ["readonly"],
   args: [
     key(["RO", "access"]),
@@ -190,10 +182,8 @@ export const ZRANGEBYSCORE: CommandSpec = {
 export const ZRANGESTORE: CommandSpec = {
   name: "ZRANGESTORE",
   since: "6.2.0",
-  complexity:
-    "O(log(N)+M) with N being the number of elements in the sorted set and M the number of " +
-    "elements stored into the destination key.",
-  summary: "Stores a range of members from sorted set in a key.",
+  complexity: "O(log(N)+M) for a range of M among N members.",
+  summary: "Like ZRANGE, but writes the result to a key.",
   flags: ["write", "denyoom"],
   args: [
     key(["OW", "update"], { name: "dst" }),
@@ -223,10 +213,8 @@ export const ZRANGESTORE: CommandSpec = {
 export const ZREVRANGE: CommandSpec = {
   name: "ZREVRANGE",
   since: "1.2.0",
-  complexity:
-    "O(log(N)+M) with N being the number of elements in the sorted set and M the number of " +
-    "elements returned.",
-  summary: "Returns members in a sorted set within a range of indexes in reverse order.",
+  complexity: "O(log(N)+M) for a range of M among N members.",
+  summary: "Reads the members between two positions, counting from the highest score.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), int("start"), int("stop"), opt(token("WITHSCORES"))],
   deprecated: { since: "6.2.0", replacedBy: "`ZRANGE` with the `REV` argument" },
@@ -239,11 +227,8 @@ export const ZREVRANGE: CommandSpec = {
 export const ZREVRANGEBYLEX: CommandSpec = {
   name: "ZREVRANGEBYLEX",
   since: "2.8.9",
-  complexity:
-    "O(log(N)+M) with N being the number of elements in the sorted set and M the number of " +
-    "elements being returned. If M is constant (e.g. always asking for the first 10 elements " +
-    "with LIMIT), you can consider it O(log(N)).",
-  summary: "Returns members in a sorted set within a lexicographical range in reverse order.",
+  complexity: "O(log(N)+M) for a range of M among N members.",
+  summary: "Reads the members whose names lie in a range, in descending order.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("max"), str("min"), opt(LIMIT)],
   deprecated: { since: "6.2.0", replacedBy: "`ZRANGE` with the `REV` and `BYLEX` arguments" },
@@ -256,11 +241,8 @@ export const ZREVRANGEBYLEX: CommandSpec = {
 export const ZREVRANGEBYSCORE: CommandSpec = {
   name: "ZREVRANGEBYSCORE",
   since: "2.2.0",
-  complexity:
-    "O(log(N)+M) with N being the number of elements in the sorted set and M the number of " +
-    "elements being returned. If M is constant (e.g. always asking for the first 10 elements " +
-    "with LIMIT), you can consider it O(log(N)).",
-  summary: "Returns members in a sorted set within a range of scores in reverse order.",
+  complexity: "O(log(N)+M) for a range of M among N members.",
+  summary: "Reads the members whose scores lie in a range, in descending order.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), double("max"), double("min"), opt(token("WITHSCORES")), opt(LIMIT)],
   history: [["2.1.6", "`min` and `max` can be exclusive."]],

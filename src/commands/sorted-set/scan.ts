@@ -59,7 +59,7 @@ function replyPage(
 
 export const ZSCAN: CommandSpec = elementScan({
   name: "ZSCAN",
-  summary: "Iterates over members and scores of a sorted set.",
+  summary: "Lists members and their scores a few at a time, following a cursor.",
   isOwnOrReply: isSortedSetOrReply,
   replyPage,
 });

@@ -162,10 +162,8 @@ function add(db: Database, args: Args, forced: number, reply: Reply): void {
 export const ZADD: CommandSpec = {
   name: "ZADD",
   since: "1.2.0",
-  complexity: "O(log(N)) for each item added, where N is the number of elements in the sorted set.",
-  summary:
-    "Adds one or more members to a sorted set, or updates their scores. Creates the key if " +
-    "it doesn't exist.",
+  complexity: "O(log(N)) for each member, in a sorted set of N.",
+  summary: "Puts members into a sorted set or changes their scores.",
   flags: ["write", "denyoom", "fast"],
   args: [
     key(["RW", "update"]),
@@ -189,8 +187,8 @@ export const ZADD: CommandSpec = {
 export const ZINCRBY: CommandSpec = {
   name: "ZINCRBY",
   since: "1.2.0",
-  complexity: "O(log(N)) where N is the number of elements in the sorted set.",
-  summary: "Increments the score of a member in a sorted set.",
+  complexity: "O(log(N)) for a sorted set of N members.",
+  summary: "Adds an amount to a member's score. A missing member counts as 0.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "access", "update"]), int("increment"), str("member")],
   locks: "keys",
@@ -202,12 +200,8 @@ export const ZINCRBY: CommandSpec = {
 export const ZREM: CommandSpec = {
   name: "ZREM",
   since: "1.2.0",
-  complexity:
-    "O(M*log(N)) with N being the number of elements in the sorted set and M the number of " +
-    "elements to be removed.",
-  summary:
-    "Removes one or more members from a sorted set. Deletes the sorted set if all members " +
-    "were removed.",
+  complexity: "O(M*log(N)) to remove M of N members.",
+  summary: "Takes the given members out of a sorted set. The key goes with its last member.",
   flags: ["write", "fast"],
   args: [key(["RW", "delete"]), multiple(str("member"))],
   history: [["2.4.0", "Accepts multiple elements."]],
@@ -236,12 +230,8 @@ export const ZREM: CommandSpec = {
 export const ZREMRANGEBYLEX: CommandSpec = {
   name: "ZREMRANGEBYLEX",
   since: "2.8.9",
-  complexity:
-    "O(log(N)+M) with N being the number of elements in the sorted set and M the number of " +
-    "elements removed by the operation.",
-  summary:
-    "Removes members in a sorted set within a lexicographical range. Deletes the sorted set " +
-    "if all members were removed.",
+  complexity: "O(log(N)+M) for a range of M among N members.",
+  summary: "Deletes the members whose names lie in a range.",
   flags: ["write"],
   args: [key(["RW", "delete"]), str("min"), str("max")],
   locks: "keys",
@@ -257,12 +247,8 @@ export const ZREMRANGEBYLEX: CommandSpec = {
 export const ZREMRANGEBYRANK: CommandSpec = {
   name: "ZREMRANGEBYRANK",
   since: "2.0.0",
-  complexity:
-    "O(log(N)+M) with N being the number of elements in the sorted set and M the number of " +
-    "elements removed by the operation.",
-  summary:
-    "Removes members in a sorted set within a range of indexes. Deletes the sorted set if " +
-    "all members were removed.",
+  complexity: "O(log(N)+M) for a range of M among N members.",
+  summary: "Deletes the members whose positions lie in a range.",
   flags: ["write"],
   args: [key(["RW", "delete"]), int("start"), int("stop")],
   locks: "keys",
@@ -278,12 +264,8 @@ export const ZREMRANGEBYRANK: CommandSpec = {
 export const ZREMRANGEBYSCORE: CommandSpec = {
   name: "ZREMRANGEBYSCORE",
   since: "1.2.0",
-  complexity:
-    "O(log(N)+M) with N being the number of elements in the sorted set and M the number of " +
-    "elements removed by the operation.",
-  summary:
-    "Removes members in a sorted set within a range of scores. Deletes the sorted set if all " +
-    "members were removed.",
+  complexity: "O(log(N)+M) for a range of M among N members.",
+  summary: "Deletes the members whose scores lie in a range.",
   flags: ["write"],
   args: [key(["RW", "delete"]), double("min"), double("max")],
   locks: "keys",

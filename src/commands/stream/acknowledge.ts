@@ -13,10 +13,8 @@ const id = new StreamId();
 export const XACK: CommandSpec = {
   name: "XACK",
   since: "5.0.0",
-  complexity: "O(1) for each message ID processed.",
-  summary:
-    "Returns the number of messages that were successfully acknowledged by the consumer " +
-    "group member of a stream.",
+  complexity: "O(1) for each ID.",
+  summary: "Marks entries as processed, which removes them from a group's pending list.",
   flags: ["write", "fast"],
   args: [key(["RW", "update"]), str("group"), multiple(str("id"))],
   locks: "keys",

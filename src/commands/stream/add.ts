@@ -137,13 +137,12 @@ function addEntry(db: Database, args: Args, p: number, from: number): number {
 export const XADD: CommandSpec = {
   name: "XADD",
   since: "5.0.0",
-  complexity:
-    "O(1) when adding a new entry, O(N) when trimming where N being the number of entries evicted.",
-  summary: "Appends a new message to a stream. Creates the key if it doesn't exist.",
+  complexity: "O(1), plus O(N) if N entries are trimmed.",
+  summary: "Puts an entry at the end of a stream, and optionally trims the stream.",
   flags: ["write", "denyoom", "fast"],
   args: [
     key(["RW", "update"], {
-      notes: "UPDATE instead of INSERT because of the optional trimming feature",
+      notes: "Trimming may remove entries",
     }),
     opt(since("6.2.0", token("NOMKSTREAM"))),
     opt(TRIM),

@@ -73,8 +73,7 @@ export const XREAD: CommandSpec = readingCommand(
     since: "5.0.0",
     complexity: "",
     summary:
-      "Returns messages from multiple streams with IDs greater than the ones requested. Blocks " +
-      "until a message is available otherwise.",
+      "Reads the entries after given IDs from several streams, optionally waiting for new ones.",
     flags: ["blocking", "readonly"],
     args: [
       opt(token("COUNT", int("count"))),
@@ -90,14 +89,8 @@ export const XREADGROUP: CommandSpec = readingCommand(
   {
     name: "XREADGROUP",
     since: "5.0.0",
-    complexity:
-      "For each stream mentioned: O(M) with M being the number of elements returned. If M is " +
-      "constant (e.g. always asking for the first 10 elements with COUNT), you can consider it " +
-      "O(1). On the other side when XREADGROUP blocks, XADD will pay the O(N) time in order to " +
-      "serve the N clients blocked on the stream getting new data.",
-    summary:
-      "Returns new or historical messages from a stream for a consumer in a group. Blocks " +
-      "until a message is available otherwise.",
+    complexity: "O(N) for N entries returned. Waiting consumers add to the time of XADD.",
+    summary: "Reads stream entries as a consumer of a group, optionally waiting for new ones.",
     flags: ["blocking", "write"],
     args: [
       token("GROUP", block("group-block", str("group"), str("consumer"))),

@@ -167,10 +167,8 @@ function claimOld(db: Database, args: Args, reply: Reply): void {
 export const XAUTOCLAIM: CommandSpec = {
   name: "XAUTOCLAIM",
   since: "6.2.0",
-  complexity: "O(1) if COUNT is small.",
-  summary:
-    "Changes, or acquires, ownership of messages in a consumer group, as if the messages " +
-    "were delivered to as consumer group member.",
+  complexity: "O(1) per entry examined, at most ten times COUNT.",
+  summary: "Finds pending entries that have been idle for long and hands them to a consumer.",
   flags: ["write", "fast"],
   args: [
     key(["RW", "delete"]),
@@ -195,10 +193,8 @@ export const XAUTOCLAIM: CommandSpec = {
 export const XCLAIM: CommandSpec = {
   name: "XCLAIM",
   since: "5.0.0",
-  complexity: "O(log N) with N being the number of messages in the PEL of the consumer group.",
-  summary:
-    "Changes, or acquires, ownership of a message in a consumer group, as if the message was " +
-    "delivered a consumer group member.",
+  complexity: "O(log(N)) for each ID, with N entries pending in the group.",
+  summary: "Hands the given pending entries to a consumer.",
   flags: ["write", "fast"],
   args: [
     key(["RW", "update"]),

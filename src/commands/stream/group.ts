@@ -44,19 +44,19 @@ const ID = 4;
 
 const HELP: readonly string[] = [
   "CREATE <key> <groupname> <id|$> [option]",
-  "    Create a new consumer group. Options are:",
+  "    Adds a consumer group to a stream, starting after an ID. Options:",
   "    * MKSTREAM",
-  "      Create the empty stream if it does not exist.",
+  "      Starts an empty stream if the key is missing.",
   "    * ENTRIESREAD entries_read",
-  "      Set the group's entries_read counter (internal use).",
+  "      How many entries count as read, for the lag.",
   "CREATECONSUMER <key> <groupname> <consumer>",
-  "    Create a new consumer in the specified group.",
+  "    Adds a consumer to a group.",
   "DELCONSUMER <key> <groupname> <consumer>",
-  "    Remove the specified consumer.",
+  "    Removes a consumer, and its pending entries, from a group.",
   "DESTROY <key> <groupname>",
-  "    Remove the specified group.",
+  "    Removes a consumer group from a stream.",
   "SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]",
-  "    Set the current group ID and entries_read counter.",
+  "    Moves the position from which a group reads new entries.",
 ];
 
 const DOLLAR = 36;
@@ -211,8 +211,8 @@ function deleteConsumer(db: Database, args: Args, reply: Reply): void {
 export const XGROUP: CommandSpec = {
   name: "XGROUP",
   since: "5.0.0",
-  complexity: "Depends on subcommand.",
-  summary: "A container for consumer groups commands.",
+  complexity: "That of the subcommand.",
+  summary: "Groups the subcommands that manage consumer groups.",
   flags: [],
   locks: "container",
 };
@@ -221,7 +221,7 @@ export const XGROUP_CREATE: CommandSpec = {
   name: "XGROUP CREATE",
   since: "5.0.0",
   complexity: "O(1)",
-  summary: "Creates a consumer group.",
+  summary: "Adds a consumer group to a stream, starting after an ID.",
   flags: ["write", "denyoom"],
   args: [
     key(["RW", "insert"]),
@@ -239,7 +239,7 @@ export const XGROUP_CREATECONSUMER: CommandSpec = {
   name: "XGROUP CREATECONSUMER",
   since: "6.2.0",
   complexity: "O(1)",
-  summary: "Creates a consumer in a consumer group.",
+  summary: "Adds a consumer to a group.",
   flags: ["write", "denyoom"],
   args: [key(["RW", "insert"]), str("group"), str("consumer")],
   locks: "keys",
@@ -250,7 +250,7 @@ export const XGROUP_DELCONSUMER: CommandSpec = {
   name: "XGROUP DELCONSUMER",
   since: "5.0.0",
   complexity: "O(1)",
-  summary: "Deletes a consumer from a consumer group.",
+  summary: "Removes a consumer, and its pending entries, from a group.",
   flags: ["write"],
   args: [key(["RW", "delete"]), str("group"), str("consumer")],
   locks: "keys",
@@ -260,8 +260,8 @@ export const XGROUP_DELCONSUMER: CommandSpec = {
 export const XGROUP_DESTROY: CommandSpec = {
   name: "XGROUP DESTROY",
   since: "5.0.0",
-  complexity: "O(N) where N is the number of entries in the group's pending entries list (PEL).",
-  summary: "Destroys a consumer group.",
+  complexity: "O(N) for N pending entries.",
+  summary: "Removes a consumer group from a stream.",
   flags: ["write"],
   args: [key(["RW", "delete"]), str("group")],
   locks: "keys",
@@ -274,7 +274,7 @@ export const XGROUP_SETID: CommandSpec = {
   name: "XGROUP SETID",
   since: "5.0.0",
   complexity: "O(1)",
-  summary: "Sets the last-delivered ID of a consumer group.",
+  summary: "Moves the position from which a group reads new entries.",
   flags: ["write"],
   args: [
     key(["RW", "update"]),

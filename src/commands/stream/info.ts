@@ -46,11 +46,11 @@ const COUNT_DEFAULT = 10;
 
 const HELP: readonly string[] = [
   "CONSUMERS <key> <groupname>",
-  "    Show consumers of <groupname>.",
+  "    Describes each consumer of a group.",
   "GROUPS <key>",
-  "    Show the stream consumer groups.",
+  "    Describes each consumer group of a stream, with its lag.",
   "STREAM <key> [FULL [COUNT <count>]",
-  "    Show information about the stream.",
+  "    Describes a stream: its length, its ends and its groups.",
 ];
 
 const id = new StreamId();
@@ -225,8 +225,8 @@ function replyFullConsumers(db: Database, group: number, count: number, reply: R
 export const XINFO: CommandSpec = {
   name: "XINFO",
   since: "5.0.0",
-  complexity: "Depends on subcommand.",
-  summary: "A container for stream introspection commands.",
+  complexity: "That of the subcommand.",
+  summary: "Groups the subcommands that inspect streams.",
   flags: [],
   locks: "container",
 };
@@ -235,7 +235,7 @@ export const XINFO_CONSUMERS: CommandSpec = {
   name: "XINFO CONSUMERS",
   since: "5.0.0",
   complexity: "O(1)",
-  summary: "Returns a list of the consumers in a consumer group.",
+  summary: "Describes each consumer of a group.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("group")],
   tips: ["nondeterministic_output"],
@@ -254,7 +254,7 @@ export const XINFO_GROUPS: CommandSpec = {
   name: "XINFO GROUPS",
   since: "5.0.0",
   complexity: "O(1)",
-  summary: "Returns a list of the consumer groups of a stream.",
+  summary: "Describes each consumer group of a stream, with its lag.",
   flags: ["readonly"],
   args: [key(["RO", "access"])],
   history: [["7.0.0", "Added the `entries-read` and `lag` fields"]],
@@ -271,7 +271,7 @@ export const XINFO_STREAM: CommandSpec = {
   name: "XINFO STREAM",
   since: "5.0.0",
   complexity: "O(1)",
-  summary: "Returns information about a stream.",
+  summary: "Describes a stream: its length, its ends and its groups.",
   flags: ["readonly"],
   args: [
     key(["RO", "access"]),

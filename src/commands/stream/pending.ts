@@ -96,14 +96,8 @@ function replyPending(db: Database, root: number, { idleMs, count }: Filter, rep
 export const XPENDING: CommandSpec = {
   name: "XPENDING",
   since: "5.0.0",
-  complexity:
-    "O(N) with N being the number of elements returned, so asking for a small fixed number " +
-    "of entries per call is O(1). O(M), where M is the total number of entries scanned when " +
-    "used with the IDLE filter. When the command returns just the summary and the list of " +
-    "consumers is small, it runs in O(1) time; otherwise, an additional O(N) time for " +
-    "iterating every consumer.",
-  summary:
-    "Returns the information and entries from a stream consumer group's pending entries list.",
+  complexity: "O(N) for N entries examined, or for N consumers in the summary.",
+  summary: "Summarizes or lists the entries that a group has delivered but not seen acknowledged.",
   flags: ["readonly"],
   args: [
     key(["RO", "access"]),

@@ -51,7 +51,7 @@ export const XLEN: CommandSpec = {
   name: "XLEN",
   since: "5.0.0",
   complexity: "O(1)",
-  summary: "Return the number of messages in a stream.",
+  summary: "Counts the entries of a stream.",
   flags: ["readonly", "fast"],
   args: [key(["RO"])],
   locks: "keys",
@@ -65,10 +65,8 @@ export const XLEN: CommandSpec = {
 export const XRANGE: CommandSpec = {
   name: "XRANGE",
   since: "5.0.0",
-  complexity:
-    "O(N) with N being the number of elements being returned. If N is constant (e.g. always " +
-    "asking for the first 10 elements with COUNT), you can consider it O(1).",
-  summary: "Returns the messages from a stream within a range of IDs.",
+  complexity: "O(N) for N entries returned.",
+  summary: "Reads the stream entries between two IDs, oldest first.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("start"), str("end"), opt(token("COUNT", int("count")))],
   history: [["6.2.0", "Added exclusive ranges."]],
@@ -79,10 +77,8 @@ export const XRANGE: CommandSpec = {
 export const XREVRANGE: CommandSpec = {
   name: "XREVRANGE",
   since: "5.0.0",
-  complexity:
-    "O(N) with N being the number of elements returned. If N is constant (e.g. always asking " +
-    "for the first 10 elements with COUNT), you can consider it O(1).",
-  summary: "Returns the messages from a stream within a range of IDs in reverse order.",
+  complexity: "O(N) for N entries returned.",
+  summary: "Reads the stream entries between two IDs, newest first.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("end"), str("start"), opt(token("COUNT", int("count")))],
   history: [["6.2.0", "Added exclusive ranges."]],

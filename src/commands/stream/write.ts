@@ -69,8 +69,8 @@ function deleteIds(db: Database, args: Args, reply: Reply): void {
 export const XDEL: CommandSpec = {
   name: "XDEL",
   since: "5.0.0",
-  complexity: "O(1) for each single item to delete in the stream, regardless of the stream size.",
-  summary: "Returns the number of messages after removing them from a stream.",
+  complexity: "O(1) for each ID.",
+  summary: "Deletes stream entries by ID.",
   flags: ["write", "fast"],
   args: [key(["RW", "delete"]), multiple(str("id"))],
   locks: "keys",
@@ -140,7 +140,7 @@ export const XSETID: CommandSpec = {
   name: "XSETID",
   since: "5.0.0",
   complexity: "O(1)",
-  summary: "An internal command for replicating stream values.",
+  summary: "Overwrites a stream's last ID and counters. Replication uses it.",
   flags: ["write", "denyoom", "fast"],
   args: [
     key(["RW", "update"]),
@@ -183,11 +183,8 @@ function trimKey(db: Database, args: Args, reply: Reply): void {
 export const XTRIM: CommandSpec = {
   name: "XTRIM",
   since: "5.0.0",
-  complexity:
-    "O(N), with N being the number of evicted entries. Constant times are very small " +
-    "however, since entries are organized in macro nodes containing multiple entries that " +
-    "can be released with a single deallocation.",
-  summary: "Deletes messages from the beginning of a stream.",
+  complexity: "O(N) for N entries dropped; whole blocks go in one step.",
+  summary: "Drops the oldest entries of a stream, by length or by ID.",
   flags: ["write"],
   args: [key(["RW", "delete"]), TRIM],
   tips: ["nondeterministic_output"],

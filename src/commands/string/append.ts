@@ -41,11 +41,8 @@ function put(db: Database, args: Args, i: number, offset: number): void {
 export const APPEND: CommandSpec = {
   name: "APPEND",
   since: "2.0.0",
-  complexity:
-    "O(1). The amortized time complexity is O(1) assuming the appended value is small and the " +
-    "already present value is of any size, since the dynamic string library used by Redis will " +
-    "double the free space available on every reallocation.",
-  summary: "Appends a string to the value of a key. Creates the key if it doesn't exist.",
+  complexity: "O(1) amortized for a short suffix, because a string keeps spare capacity.",
+  summary: "Adds bytes to the end of a string, starting from an empty one if the key is missing.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), str("value")],
   locks: "keys",
@@ -84,13 +81,8 @@ export const APPEND: CommandSpec = {
 export const SETRANGE: CommandSpec = {
   name: "SETRANGE",
   since: "2.2.0",
-  complexity:
-    "O(1), not counting the time taken to copy the new string in place. Usually, this string " +
-    "is very small so the amortized complexity is O(1). Otherwise, complexity is O(M) with M " +
-    "being the length of the value argument.",
-  summary:
-    "Overwrites a part of a string value with another by an offset. Creates the key if it " +
-    "doesn't exist.",
+  complexity: "O(1) plus the time to copy the new bytes.",
+  summary: "Writes bytes into a string at an offset, padding with zero bytes as needed.",
   flags: ["write", "denyoom"],
   args: [key(["RW", "update"]), int("offset"), str("value")],
   locks: "keys",

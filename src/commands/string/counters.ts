@@ -72,9 +72,7 @@ export const INCR: CommandSpec = {
   name: "INCR",
   since: "1.0.0",
   complexity: "O(1)",
-  summary:
-    "Increments the integer value of a key by one. Uses 0 as initial value if the key doesn't " +
-    "exist.",
+  summary: "Adds 1 to an integer string. A missing key counts as 0.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "access", "update"])],
   locks: "keys",
@@ -87,9 +85,7 @@ export const DECR: CommandSpec = {
   name: "DECR",
   since: "1.0.0",
   complexity: "O(1)",
-  summary:
-    "Decrements the integer value of a key by one. Uses 0 as initial value if the key doesn't " +
-    "exist.",
+  summary: "Subtracts 1 from an integer string. A missing key counts as 0.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "access", "update"])],
   locks: "keys",
@@ -102,9 +98,7 @@ export const INCRBY: CommandSpec = {
   name: "INCRBY",
   since: "1.0.0",
   complexity: "O(1)",
-  summary:
-    "Increments the integer value of a key by a number. Uses 0 as initial value if the key " +
-    "doesn't exist.",
+  summary: "Adds the given amount to an integer string. A missing key counts as 0.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "access", "update"]), int("increment")],
   locks: "keys",
@@ -117,9 +111,7 @@ export const DECRBY: CommandSpec = {
   name: "DECRBY",
   since: "1.0.0",
   complexity: "O(1)",
-  summary:
-    "Decrements a number from the integer value of a key. Uses 0 as initial value if the key " +
-    "doesn't exist.",
+  summary: "Subtracts the given amount from an integer string. A missing key counts as 0.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "access", "update"]), int("decrement")],
   locks: "keys",
@@ -134,9 +126,7 @@ export const INCRBYFLOAT: CommandSpec = {
   name: "INCRBYFLOAT",
   since: "2.6.0",
   complexity: "O(1)",
-  summary:
-    "Increment the floating point value of a key by a number. Uses 0 as initial value if the " +
-    "key doesn't exist.",
+  summary: "Adds a decimal amount to a numeric string. A missing key counts as 0.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "access", "update"]), double("increment")],
   locks: "keys",

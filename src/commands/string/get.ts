@@ -36,7 +36,7 @@ export const GET: CommandSpec = {
   name: "GET",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Returns the string value of a key.",
+  summary: "Reads a string.",
   flags: ["readonly", "fast"],
   args: [key(["RO", "access"])],
   locks: "keys",
@@ -48,8 +48,8 @@ export const GET: CommandSpec = {
 export const MGET: CommandSpec = {
   name: "MGET",
   since: "1.0.0",
-  complexity: "O(N) where N is the number of keys to retrieve.",
-  summary: "Atomically returns the string values of one or more keys.",
+  complexity: "O(N) for N keys.",
+  summary: "Reads several strings in one atomic step.",
   flags: ["readonly", "fast"],
   args: [multiple(key(["RO", "access"]))],
   tips: ["request_policy:multi_shard"],
@@ -69,7 +69,7 @@ export const STRLEN: CommandSpec = {
   name: "STRLEN",
   since: "2.2.0",
   complexity: "O(1)",
-  summary: "Returns the length of a string value.",
+  summary: "Counts the bytes of a string.",
   flags: ["readonly", "fast"],
   args: [key(["RO"])],
   locks: "keys",
@@ -85,7 +85,7 @@ export const GETDEL: CommandSpec = {
   name: "GETDEL",
   since: "6.2.0",
   complexity: "O(1)",
-  summary: "Returns the string value of a key after deleting the key.",
+  summary: "Reads a string and deletes its key.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"])],
   locks: "keys",
@@ -102,7 +102,7 @@ export const GETSET: CommandSpec = {
   name: "GETSET",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Returns the previous string value of a key after setting it to a new value.",
+  summary: "Replaces a string and replies with the old value.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "access", "update"]), str("value")],
   deprecated: { since: "6.2.0", replacedBy: "`SET` with the `!GET` argument" },
@@ -126,10 +126,10 @@ export const GETEX: CommandSpec = {
   name: "GETEX",
   since: "6.2.0",
   complexity: "O(1)",
-  summary: "Returns the string value of a key after setting its expiration time.",
+  summary: "Reads a string and sets or clears its expiry.",
   flags: ["write", "fast"],
   args: [
-    key(["RW", "access", "update"], { notes: "RW and UPDATE because it changes the TTL" }),
+    key(["RW", "access", "update"], { notes: "Written if the expiry changes" }),
     opt(
       oneOf(
         "expiration",
@@ -206,11 +206,8 @@ function getRange(db: Database, args: Args, reply: Reply): void {
 export const GETRANGE: CommandSpec = {
   name: "GETRANGE",
   since: "2.4.0",
-  complexity:
-    "O(N) where N is the length of the returned string. The complexity is ultimately " +
-    "determined by the returned length, but because creating a substring from an existing " +
-    "string is very cheap, it can be considered O(1) for small strings.",
-  summary: "Returns a substring of the string stored at a key.",
+  complexity: "O(N) for N bytes returned.",
+  summary: "Reads the bytes of a string between two offsets.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), int("start"), int("end")],
   locks: "keys",
@@ -220,11 +217,8 @@ export const GETRANGE: CommandSpec = {
 export const SUBSTR: CommandSpec = {
   name: "SUBSTR",
   since: "1.0.0",
-  complexity:
-    "O(N) where N is the length of the returned string. The complexity is ultimately " +
-    "determined by the returned length, but because creating a substring from an existing " +
-    "string is very cheap, it can be considered O(1) for small strings.",
-  summary: "Returns a substring from a string value.",
+  complexity: "O(N) for N bytes returned.",
+  summary: "The old name of GETRANGE.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), int("start"), int("end")],
   deprecated: { since: "2.0.0", replacedBy: "`GETRANGE`" },

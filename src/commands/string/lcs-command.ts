@@ -26,8 +26,8 @@ type LcsOptions = { isLength: boolean; isRanges: boolean; withLengths: boolean; 
 export const LCS: CommandSpec = {
   name: "LCS",
   since: "7.0.0",
-  complexity: "O(N*M) where N and M are the lengths of s1 and s2, respectively",
-  summary: "Finds the longest common substring.",
+  complexity: "O(N*M) for strings of N and M bytes.",
+  summary: "Computes the longest common subsequence of two strings.",
   flags: ["readonly"],
   args: [
     key(["RO", "access"], { name: "key1", keySpec: 0 }),

@@ -42,12 +42,11 @@ export const SET: CommandSpec = {
   name: "SET",
   since: "1.0.0",
   complexity: "O(1)",
-  summary:
-    "Sets the string value of a key, ignoring its type. The key is created if it doesn't exist.",
+  summary: "Writes a string over any earlier value, optionally with a condition or an expiry.",
   flags: ["write", "denyoom"],
   args: [
     key(["RW", "access", "update", "variable_flags"], {
-      notes: "RW and ACCESS due to the optional `GET` argument",
+      notes: "Also read if `GET` is given",
     }),
     str("value"),
     opt(since("2.6.12", oneOf("condition", token("NX"), token("XX")))),
@@ -118,7 +117,7 @@ export const SETNX: CommandSpec = {
   name: "SETNX",
   since: "1.0.0",
   complexity: "O(1)",
-  summary: "Set the string value of a key only when the key doesn't exist.",
+  summary: "Writes a string unless the key exists.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["OW", "insert"]), str("value")],
   deprecated: { since: "2.6.12", replacedBy: "`SET` with the `NX` argument" },
@@ -152,8 +151,7 @@ export const SETEX: CommandSpec = {
   name: "SETEX",
   since: "2.0.0",
   complexity: "O(1)",
-  summary:
-    "Sets the string value and expiration time of a key. Creates the key if it doesn't exist.",
+  summary: "Writes a string that expires after the given seconds.",
   flags: ["write", "denyoom"],
   args: [key(["OW", "update"]), int("seconds"), str("value")],
   deprecated: { since: "2.6.12", replacedBy: "`SET` with the `EX` argument" },
@@ -167,9 +165,7 @@ export const PSETEX: CommandSpec = {
   name: "PSETEX",
   since: "2.6.0",
   complexity: "O(1)",
-  summary:
-    "Sets both string value and expiration time in milliseconds of a key. The key is created " +
-    "if it doesn't exist.",
+  summary: "Writes a string that expires after the given milliseconds.",
   flags: ["write", "denyoom"],
   args: [key(["OW", "update"]), int("milliseconds"), str("value")],
   deprecated: { since: "2.6.12", replacedBy: "`SET` with the `PX` argument" },
@@ -196,8 +192,8 @@ function setPairsOrReply(db: Database, args: Args, reply: Reply): boolean {
 export const MSET: CommandSpec = {
   name: "MSET",
   since: "1.0.1",
-  complexity: "O(N) where N is the number of keys to set.",
-  summary: "Atomically creates or modifies the string values of one or more keys.",
+  complexity: "O(N) for N keys.",
+  summary: "Writes several strings in one atomic step.",
   flags: ["write", "denyoom"],
   args: [multiple(block("data", key(["OW", "update"]), str("value")))],
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
@@ -211,9 +207,8 @@ export const MSET: CommandSpec = {
 export const MSETNX: CommandSpec = {
   name: "MSETNX",
   since: "1.0.1",
-  complexity: "O(N) where N is the number of keys to set.",
-  summary:
-    "Atomically modifies the string values of one or more keys only when all keys don't exist.",
+  complexity: "O(N) for N keys.",
+  summary: "Writes several strings, or none of them if any of the keys exists.",
   flags: ["write", "denyoom"],
   args: [multiple(block("data", key(["OW", "insert"]), str("value")))],
   locks: "keys",

@@ -11,7 +11,7 @@ const MULTI: CommandSpec = {
   name: "MULTI",
   since: "1.2.0",
   complexity: "O(1)",
-  summary: "Starts a transaction.",
+  summary: "Begins to queue commands for EXEC.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   locks: "none",
   run(session, _args, reply) {
@@ -28,8 +28,8 @@ const MULTI: CommandSpec = {
 const EXEC: CommandSpec = {
   name: "EXEC",
   since: "1.2.0",
-  complexity: "Depends on commands in the transaction",
-  summary: "Executes all commands in a transaction.",
+  complexity: "The sum of the queued commands.",
+  summary: "Runs the queued commands in one atomic step, unless a watched key has changed.",
   flags: ["noscript", "loading", "stale", "skip_slowlog"],
   locks: "queued",
 };
@@ -37,8 +37,8 @@ const EXEC: CommandSpec = {
 const DISCARD: CommandSpec = {
   name: "DISCARD",
   since: "2.0.0",
-  complexity: "O(N), when N is the number of queued commands",
-  summary: "Discards a transaction.",
+  complexity: "O(N) for N queued commands.",
+  summary: "Drops the queued commands and ends the transaction.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   locks: "none",
   run(session, _args, reply) {
@@ -54,8 +54,8 @@ const DISCARD: CommandSpec = {
 const WATCH: CommandSpec = {
   name: "WATCH",
   since: "2.2.0",
-  complexity: "O(1) for every key.",
-  summary: "Monitors changes to keys to determine the execution of a transaction.",
+  complexity: "O(1) per key.",
+  summary: "Makes the next EXEC fail if any of these keys changes first.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   args: [multiple(key(["RO"]))],
   locks: "keys",
@@ -78,7 +78,7 @@ const UNWATCH: CommandSpec = {
   name: "UNWATCH",
   since: "2.2.0",
   complexity: "O(1)",
-  summary: "Forgets about watched keys of a transaction.",
+  summary: "Stops watching all keys.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   locks: "none",
   run(session, _args, reply) {
