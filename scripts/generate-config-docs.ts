@@ -28,9 +28,11 @@ There are four sources, and later ones override earlier ones:
 3. the environment: \`ZEROHOP_MAXMEMORY=1gb\`, in upper case with \`_\` for \`-\`;
 4. the command line: \`--maxmemory 1gb\`.
 
-An unknown name or an unsupported value stops the start, with one line that lists them all. An unknown
-\`ZEROHOP_\` variable is only a warning, unless it resembles a directive that protects data or access.
-Directives that are set but have no effect are named in one warning. While the server runs, \`CONFIG SET\` changes what is
+An unknown name or an unsupported value stops the start, with one line that lists them all. An
+unknown \`ZEROHOP_\` variable is only a warning, unless it resembles a directive that protects data
+or access. Directives that are set but have no effect are named in one warning.
+
+While the server runs, \`CONFIG SET\` changes what is
 live, on all threads before the next command; \`CONFIG REWRITE\` writes the values into the file.
 
 Lines that are not directives with a value:

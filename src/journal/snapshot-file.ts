@@ -1,7 +1,6 @@
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Disk, Done, InputFile, Opened } from "../env/disk.ts";
-import { writeFact } from "../rdb/file.ts";
-import { SKIPPED_MODULE } from "../rdb/file.ts";
+import { SKIPPED_MODULE, writeFact } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import type { Locked } from "../server/dispatch/barrier.ts";
 import { SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";

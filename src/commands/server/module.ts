@@ -1,4 +1,4 @@
-/** MODULE. There are no modules, but tools ask for the list, and hardened setups name the command. */
+/** MODULE. There are no modules, but tools ask for the list, and hardened setups name it. */
 import { block, multiple, multipleToken, opt, str, token } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { CommandMeta, CommandSpec } from "../spec.ts";

@@ -75,7 +75,7 @@ const WITHOUT_EFFECT: readonly Row[] = [
   ["slot-migration-max-failover-repl-bytes", optionalText, "0"],
 ];
 
-/** They decide who connects, where and as whom, or which data is kept: only the default is taken. */
+/** They decide who connects, where and as whom, or which data is kept: only the default works. */
 const NOT_SUPPORTED: readonly Row[] = [
   ["cluster-announce-client-ipv4", optionalText, ""],
   ["cluster-announce-client-ipv6", optionalText, ""],

@@ -45,7 +45,10 @@ export class Naming {
     if (!command.takes(args.count) || command.locks === LOCKS_CONTAINER) {
       return this.refuse(command, reply, wrongArity(command.name));
     }
-    if ((command.flagBits & FLAG_PROTECTED) !== 0 && !this.mayUseProtected(session, command, args)) {
+    if (
+      (command.flagBits & FLAG_PROTECTED) !== 0 &&
+      !this.mayUseProtected(session, command, args)
+    ) {
       const name = (command.container ?? command).name.toUpperCase();
       return this.refuse(
         command,
