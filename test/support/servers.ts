@@ -144,6 +144,7 @@ export type Launch = {
   environment?: NodeJS.ProcessEnv;
   /** A program and arguments that in turn start node, such as one that sets limits. */
   through?: readonly string[];
+  configFile?: string;
 };
 
 type Started = {
@@ -176,7 +177,7 @@ export async function startZeroHop(options: Options = {}, launch: Launch = {}): 
   const command = program === undefined ? [] : [...before, process.execPath];
   const started = await startProcess(
     program ?? process.execPath,
-    [...command, main],
+    [...command, main, ...(launch.configFile === undefined ? [] : [launch.configFile])],
     withPort,
     launch.environment,
   );
