@@ -17,6 +17,7 @@ import { FileFeed } from "./file-feed.ts";
 import type { FileParts } from "./file-parts.ts";
 import type { Journal } from "./journal.ts";
 import { LogFiles } from "./log-files.ts";
+import { type LogEvent, type LogState, nextLogState } from "./log-state.ts";
 import { LogTaker } from "./log-taker.ts";
 import type { LogPart } from "./manifest.ts";
 import { NOTES_FACT, NoteReader } from "./position-notes.ts";
@@ -38,8 +39,7 @@ export class AppendOnly {
   /** Good bytes in the last part that was loaded, and bytes of the parts before it. */
   private lastBytes = 0;
   private earlierBytes = 0;
-  /** A full sync has replaced the data of a running log, and the new base is not written yet. */
-  owesBase = false;
+  state: LogState = "off";
   /** Where the server ended that wrote the loaded log, if it said so. */
   position: Position | null = null;
   readonly notes: NoteReader = new NoteReader();
@@ -51,6 +51,19 @@ export class AppendOnly {
     this.parts = parts;
     this.snapshot = snapshot;
     this.files = new LogFiles(parts.disk, parts.context.config);
+  }
+
+  private advance(event: LogEvent): void {
+    this.state = nextLogState(this.state, event);
+  }
+
+  /** A full sync has replaced the data of a running log, and the new base is not written yet. */
+  get owesBase(): boolean {
+    return this.state === "baseDue" || this.state === "rebasing";
+  }
+
+  refilled(): void {
+    this.advance("refill");
   }
 
   /** The files that the manifest names are all of the dataset. */
@@ -133,7 +146,12 @@ export class AppendOnly {
   }
 
   /** Goes on with the log that was loaded, or begins one. */
-  begin(journal: Journal, done: Done): void {
+  start(journal: Journal, done: Done): void {
+    this.advance("start");
+    this.begin(journal, done);
+  }
+
+  private begin(journal: Journal, done: Done): void {
     this.parts.context.files.set("log_on", 1);
     const last = this.files.manifest.increments.at(-1);
     if (!this.isComplete) {
@@ -295,7 +313,7 @@ export class AppendOnly {
       files.set("rewrites", files.get("rewrites") + 1);
       files.set("log_whole", 1);
       if (this.owesBase && !journal.file?.isFailing) this.failed(null);
-      this.owesBase = false;
+      this.advance("baseWritten");
       this.earlierBytes = disk.sizeOf(path);
       this.countBytes(journal);
       files.set("log_base_bytes", files.get("log_bytes"));
@@ -309,7 +327,8 @@ export class AppendOnly {
   }
 
   /** The log is not written any more: what is in it is outdated with the next change. */
-  stopped(): void {
+  stop(event: "stop" | "disable"): void {
+    this.advance(event);
     this.stops++;
     // The file that failed is given up, so it will never report that it works again.
     if (this.parts.context.files.get("log_failed") !== 0) this.failed(null);

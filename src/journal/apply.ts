@@ -100,10 +100,7 @@ export class LogApplier {
     session.server.countFor(-1);
     dispatcher.readClock();
     store.setApplying(true);
-    const { needsCommit } = store;
     const at = this.take(chunk, new DataView(chunk.buffer), start, chunk.length);
-    // No client's reply reports these changes, so none must wait for their commit.
-    store.needsCommit = needsCommit;
     store.setApplying(false);
     dispatcher.count();
     return at;

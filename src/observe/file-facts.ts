@@ -34,7 +34,7 @@ const NAMES = [
   "log_whole",
   /** 1 while that cannot be written. */
   "log_failed",
-  /** 1 while a thread waits until all that was logged is on the disk. */
+  /** Not 0 while a thread waits until all that was logged is on the disk. */
   "flush_asked",
   /** Bytes of its files, and what they were after the last rewrite or at the start. */
   "log_bytes",

@@ -14,8 +14,6 @@ import type { FilePersistence } from "../journal/persistence.ts";
 import type { SeatNote } from "../journal/position-notes.ts";
 import { type FiledPosition, noteOf } from "../journal/saved-position.ts";
 import { hasKeys } from "../journal/set-aside.ts";
-import type { LogReader } from "../journal/stream-log.ts";
-import type { ThreadContext } from "../server/context.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { ReplicationParts } from "../server/replication.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
@@ -34,34 +32,6 @@ import { FAIL_OVER, Switchover } from "./switchover.ts";
 import { Waiters } from "./waits.ts";
 
 const RECOVERING = "NOMASTERLINK Can't SYNC until the replicas have reported their offsets";
-
-/** Tells all threads how far the log is. */
-class LogWatcher implements LogReader {
-  offset: number;
-  readonly mustHaveAll = false;
-  private readonly context: ThreadContext;
-  private readonly journal: Journal;
-
-  constructor(context: ThreadContext, journal: Journal) {
-    this.context = context;
-    this.journal = journal;
-    this.offset = journal.log.end;
-    this.show();
-  }
-
-  show(): void {
-    const { log } = this.journal;
-    this.context.replicationFacts.set("log_start", log.keptFrom);
-    this.context.replicationFacts.set("log_end", log.end);
-  }
-
-  take(_source: Uint8Array, start: number, end: number): number {
-    this.show();
-    return end - start;
-  }
-
-  lost(): void {}
-}
 
 /** Follows another server, or nobody (null). */
 export const FOLLOW: Topic<{ readonly host: string; readonly port: number } | null, null> = {
@@ -92,8 +62,6 @@ export class Keeper {
   private readonly orders: (() => void)[] = [];
   private seatStreams: readonly SeatStream[] = [];
   private wholeStream: WholeStream | null = null;
-  private journal: Journal | null = null;
-  private watcher: LogWatcher | null = null;
 
   constructor(
     parts: ReplicationParts,
@@ -106,16 +74,12 @@ export class Keeper {
     this.files = files;
     this.persistence = persistence;
     this.primary = new Primary(files, {
-      openJournal: () => this.openJournal(),
-      closeJournal: () => this.closeJournal(),
+      journals: persistence.journals,
       streamDatabase: () => this.follower.database,
       heard: () => this.heard(),
       lead: () => this.lead(),
     });
-    this.copies = new Copies(files, () => {
-      this.primary.keepBacklog();
-      return this.openJournal();
-    });
+    this.copies = new Copies(files, () => this.primary.keepBacklog());
     this.durability = new Durability(context, {
       findOffset: (found) => this.findOffset(found),
       syncLog: (done) => persistence.syncLog(done),
@@ -132,8 +96,8 @@ export class Keeper {
       clients: parts.clients,
       passesHeartbeats: () => this.primary.givesHeartbeats,
       stamp: () => this.journal?.stamp(),
-      log: () => this.openJournal().log,
-      resumed: () => this.openJournal().beginPart(),
+      log: () => this.journal!.log,
+      resumed: () => this.journal!.beginPart(),
       renamed: (id) => this.renameHistory(id),
       emptied: () => {
         this.primary.closeAll();
@@ -146,8 +110,8 @@ export class Keeper {
         });
       },
       replaced: (id, offset) => {
-        this.openJournal().log.restart(offset);
-        this.watcher!.show();
+        this.journal!.log.restart(offset);
+        this.primary.watcher.show();
         this.changeHistory({ id });
         persistence.refilled();
       },
@@ -282,7 +246,7 @@ export class Keeper {
   }
 
   noteSeat(key: string, note: SeatNote): void {
-    this.openJournal().notes!.noteSeat(key, note);
+    this.primary.keepBacklog().notes!.noteSeat(key, note);
   }
 
   containedIn(id: string): void {
@@ -311,28 +275,14 @@ export class Keeper {
     this.follower.setSource(null);
   }
 
-  private openJournal(): Journal {
-    if (this.journal === null) {
-      this.journal = this.persistence.keepJournal();
-      this.journal.streamDatabase = () => this.follower.database;
-      this.watcher = new LogWatcher(this.parts.context, this.journal);
-      this.journal.log.add(this.watcher);
-    }
-    return this.journal;
-  }
-
-  private closeJournal(): void {
-    const { journal } = this;
-    if (journal === null) return;
-    journal.log.backlogBytes = 0;
-    if (this.watcher !== null) journal.log.remove(this.watcher);
-    this.persistence.closeJournal();
-    this.journal = null;
+  /** Null while there is no backlog. */
+  private get journal(): Journal | null {
+    return this.persistence.journals.of("replication");
   }
 
   /** Calls back with the offset behind all that was changed until now. */
   findOffset(found: (offset: number) => void): void {
-    this.persistence.findOffset(found);
+    this.persistence.journals.findOffset(found);
   }
 
   /** For a shutdown: syncs the file, and gives the replicas this long to catch up. */
@@ -352,7 +302,7 @@ export class Keeper {
 
   /** What follows has another name; up to here it is the same as under the last one. */
   private renameHistory(id: string): void {
-    const previousEnd = this.openJournal().log.end + 1;
+    const previousEnd = this.journal!.log.end + 1;
     this.changeHistory({ id, previousId: this.parts.context.replication.id, previousEnd });
     // They must hear of the name.
     this.primary.closeAll();
@@ -363,8 +313,7 @@ export class Keeper {
     const { context, settings } = this.parts;
     const { follower } = this;
     const wasLeading = context.replication.primary === null;
-    this.primary.keepBacklog();
-    const journal = this.openJournal();
+    const journal = this.primary.keepBacklog();
     follower.stop();
     this.copies.closeAll();
     this.changeHistory({ primary: { ...place, state: "connect" }, primaryOwners: null });
@@ -394,8 +343,7 @@ export class Keeper {
     if (context.replication.primary === null) return;
     this.changes++;
     this.follower.stop();
-    this.primary.keepBacklog();
-    const journal = this.openJournal();
+    const journal = this.primary.keepBacklog();
     journal.merge.forgetDatabase();
     this.renameHistory(newHistoryId(context.random));
     this.follower.setSource(null);
@@ -409,7 +357,7 @@ export class Keeper {
   tick(): void {
     this.obey();
     this.primary.tick();
-    if (this.journal !== null) this.watcher!.show();
+    this.primary.watcher.show();
     this.follower.tick();
     this.copies.tick();
     this.durability.look();

@@ -11,6 +11,7 @@ import {
 } from "../commands/server/replication-host.ts";
 import type { FileParts } from "../journal/file-parts.ts";
 import type { Journal } from "../journal/journal.ts";
+import type { JournalOwner } from "../journal/journal-owner.ts";
 import { statIndex } from "../observe/counters.ts";
 import { REPLICAS_MAX } from "../observe/replication-facts.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
@@ -18,6 +19,7 @@ import { PRIMARY_SEAT } from "../topology/seat-map.ts";
 import { UNSENT_MOST } from "./file-transfer.ts";
 import { FullSync } from "./full-sync.ts";
 import { isCommon, newHistoryId } from "./history.ts";
+import { LogWatcher } from "./log-watcher.ts";
 import { Replica } from "./replica.ts";
 
 const SYNC_FULL = statIndex("sync_full");
@@ -32,10 +34,7 @@ const HEARTBEAT_WISH_MS = 10_000;
 const NO_LINK = "NOMASTERLINK Can't SYNC while not connected with my master";
 
 export type PrimaryHost = {
-  /** The journal, which is begun if there is none. */
-  openJournal(): Journal;
-  /** Ends it, unless there are files that need it. */
-  closeJournal(): void;
+  readonly journals: JournalOwner;
   /** See `FullSyncHost`. */
   streamDatabase(): number;
   /** A replica has said how far it is. */
@@ -45,10 +44,10 @@ export type PrimaryHost = {
 
 export class Primary {
   readonly replicas: Map<number, Replica> = new Map();
+  readonly watcher: LogWatcher;
   private readonly parts: FileParts;
   private readonly host: PrimaryHost;
   private readonly fullSync: FullSync;
-  private journal: Journal | null = null;
   private pingedMs = 0;
   /** When the last replica went, 0 while there is one. */
   private aloneSinceMs = 0;
@@ -57,12 +56,18 @@ export class Primary {
   constructor(parts: FileParts, host: PrimaryHost) {
     this.parts = parts;
     this.host = host;
+    this.watcher = new LogWatcher(parts.context.replicationFacts);
     this.fullSync = new FullSync(parts, {
       journal: () => this.journal!,
       streamDatabase: () => host.streamDatabase(),
       changed: () => this.show(),
       synced: (replica) => this.synced(replica),
     });
+  }
+
+  /** Null while there is no backlog. */
+  private get journal(): Journal | null {
+    return this.host.journals.of("replication");
   }
 
   private get nowMs(): number {
@@ -174,16 +179,24 @@ export class Primary {
   }
 
   /** From the first replica on there is a log, and a history that has a name of its own. */
-  keepBacklog(): void {
+  keepBacklog(): Journal {
     const { context, settings } = this.parts;
     this.aloneSinceMs = this.replicas.size === 0 ? this.nowMs : 0;
-    this.journal = this.host.openJournal();
-    if (context.replication.hasBacklog) return;
+    const journal = this.journal ?? this.subscribe();
+    if (context.replication.hasBacklog) return journal;
     const id = newHistoryId(context.random);
     this.configure();
     this.pingedMs = this.nowMs;
     settings.changeReplication({ hasBacklog: true, id, previousId: NO_ID, previousEnd: -1 });
     context.log("notice", `Replication backlog created, my new replication ID is '${id}'`);
+    return journal;
+  }
+
+  private subscribe(): Journal {
+    const journal = this.host.journals.subscribe("replication");
+    journal.streamDatabase = () => this.host.streamDatabase();
+    this.watcher.watch(journal.log);
+    return journal;
   }
 
   /** Nobody has followed for so long that nobody is expected to go on. */
@@ -195,8 +208,9 @@ export class Primary {
     this.aloneSinceMs = 0;
     const id = newHistoryId(context.random);
     settings.changeReplication({ hasBacklog: false, id, previousId: NO_ID, previousEnd: -1 });
-    this.journal = null;
-    this.host.closeJournal();
+    this.journal!.log.backlogBytes = 0;
+    this.watcher.stop();
+    this.host.journals.unsubscribe("replication");
     context.log("notice", "Replication backlog freed: there was no replica for long");
   }
 

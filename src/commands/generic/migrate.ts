@@ -155,8 +155,8 @@ class Migration {
       this.send(again);
       return;
     }
-    this.db.store.needsCommit = true;
     this.answer((reply) => {
+      this.db.store.needsCommit = true;
       if (this.error === null) reply.ok();
       else reply.error(oneLine(this.error));
     });

@@ -188,8 +188,13 @@ export class ClientSession
     return (write) => {
       this.wait("nothing");
       // Answered at once, the reply is one of the turn's.
-      if (this.isRunning) write(this.server.reply);
-      else this.answer(write);
+      if (this.isRunning) {
+        write(this.server.reply);
+        return;
+      }
+      // Changes that the thread has made since are not this client's.
+      this.server.store.needsCommit = false;
+      this.answer(write);
     };
   }
 
@@ -217,6 +222,7 @@ export class ClientSession
   unblock(write: (reply: Reply) => void): void {
     if (!this.isBlocked || this.isClosing) return;
     this.server.countFor(this.ownerPort);
+    this.server.store.needsCommit = false;
     this.leaveBlock();
     this.answer((reply) => {
       const before = reply.errors;

@@ -1,0 +1,62 @@
+/**
+ * Owns the journal, on the thread that keeps it. There is a journal for as long as the append-only
+ * file or replication subscribes to it.
+ */
+import type { Done } from "../env/disk.ts";
+import type { FileParts } from "./file-parts.ts";
+import type { Journal } from "./journal.ts";
+
+export type Subscriber = "file" | "replication";
+
+export class JournalOwner {
+  /** Null while there is no subscriber, and on all other threads. */
+  current: Journal | null = null;
+  private readonly parts: FileParts;
+  private readonly make: () => Journal;
+  private readonly subscribers: Set<Subscriber> = new Set();
+
+  constructor(parts: FileParts, make: () => Journal) {
+    this.parts = parts;
+    this.make = make;
+  }
+
+  /** The journal, if this one subscribes to it. */
+  of(subscriber: Subscriber): Journal | null {
+    return this.subscribers.has(subscriber) ? this.current : null;
+  }
+
+  /** Without a journal, every thread is told to write to a new one. */
+  subscribe(subscriber: Subscriber): Journal {
+    const { context, settings } = this.parts;
+    this.subscribers.add(subscriber);
+    if (this.current !== null) return this.current;
+    const journal = this.make();
+    this.current = journal;
+    settings.setJournal(journal.ring, context.thread);
+    return journal;
+  }
+
+  /** After the last subscriber the journal is written to its end, and stops. */
+  unsubscribe(subscriber: Subscriber): void {
+    const { afterInFlightWrites, settings } = this.parts;
+    const journal = this.current;
+    this.subscribers.delete(subscriber);
+    if (journal === null || this.subscribers.size > 0) return;
+    this.current = null;
+    settings.setJournal(null, 0);
+    afterInFlightWrites(() => journal.flush(() => journal.stop()));
+  }
+
+  /** Calls back with the offset after all changes so far. */
+  findOffset(found: (offset: number) => void): void {
+    const journal = this.current;
+    if (journal === null) found(0);
+    else journal.mark(() => found(journal.log.end));
+  }
+
+  /** Calls back once the append-only file, if any, has all changes so far on the disk. */
+  sync(done: Done): void {
+    if (this.current === null) done(null);
+    else this.current.flush(done);
+  }
+}

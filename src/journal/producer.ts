@@ -1,0 +1,88 @@
+/**
+ * Connects one thread to the journal's ring: gives the store its writer and the sessions their
+ * commit point, and makes writes wait while the ring has no room.
+ */
+import { JOURNAL_FULL } from "../server/dispatch/gate.ts";
+import { AcrossScopes } from "./across-scopes.ts";
+import type { FileParts } from "./file-parts.ts";
+import type { JournalOwner } from "./journal-owner.ts";
+import { JournalWriter } from "./journal-writer.ts";
+import { RingWriter } from "./ring.ts";
+import { RingCommitPoint } from "./ring-commit-point.ts";
+
+export class Producer {
+  /** Null while changes are not logged. */
+  ring: SharedArrayBuffer | null = null;
+  /** The thread that reads the ring. */
+  reader = 0;
+  /** This thread has changes for which the ring had no room. */
+  isFlushing = false;
+  private readonly parts: FileParts;
+  private readonly journals: JournalOwner;
+  /** It outlives `ring`, since it may still have unflushed entries. */
+  private writer: JournalWriter | null = null;
+
+  constructor(parts: FileParts, journals: JournalOwner) {
+    this.parts = parts;
+    this.journals = journals;
+  }
+
+  attach(ring: SharedArrayBuffer | null, reader: number): void {
+    this.ring = ring;
+    this.reader = reader;
+    if (ring !== null && this.writer?.ring.buffer === ring) this.writer.resume();
+    else if (ring !== null) this.writer = this.openWriter(ring, reader);
+    this.parts.context.store.effects = ring === null ? null : this.writer;
+  }
+
+  private openWriter(ring: SharedArrayBuffer, reader: number): JournalWriter {
+    const { journals, parts } = this;
+    const { context, locks, waiting } = parts;
+    const { commands, store } = context;
+    const end = new RingWriter(ring, context.thread);
+    const writer = new JournalWriter(store, end, commands, {
+      wake: () => this.wakeReader(),
+      isFull: () => this.flushLater(),
+      holds: (slot) => locks.holds(store.shardOf(slot)),
+    });
+    if (context.seats?.isDivided) writer.across = new AcrossScopes(context);
+    context.commitPoint = new RingCommitPoint(end, waiting, {
+      journal: () => (journals.current?.ring === ring ? journals.current : null),
+      ringReader: () => parts.ring(reader),
+    });
+    return writer;
+  }
+
+  private wakeReader(): void {
+    const journal = this.journals.current;
+    if (journal !== null) journal.wake();
+    else this.parts.ring(this.reader);
+  }
+
+  private flushLater(): void {
+    if (this.isFlushing) return;
+    this.setFlushing(true);
+    this.parts.soon(() => this.flush());
+  }
+
+  private setFlushing(isOn: boolean): void {
+    const { context, isBlocking, settings } = this.parts;
+    this.isFlushing = isOn;
+    if (isBlocking) return;
+    context.gate.hold(JOURNAL_FULL, isOn);
+    settings.careChanged();
+  }
+
+  /** Puts waiting entries into the ring, and lets writes go on once all are there. */
+  flush(): void {
+    const { writer } = this;
+    if (writer === null || writer.ring.flush()) {
+      this.setFlushing(false);
+      this.parts.resume();
+      return;
+    }
+    writer.ring.want();
+    // The reader may have made room before it could see the request.
+    if (writer.ring.flush()) this.flush();
+  }
+}

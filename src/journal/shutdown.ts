@@ -1,0 +1,145 @@
+/** Brings the files to their end before the process exits, or refuses the shutdown. */
+import type { EndOptions } from "../commands/server/host.ts";
+import type { Position } from "../commands/server/replication-host.ts";
+import type { Done } from "../env/disk.ts";
+import { LOADING } from "../server/dispatch/gate.ts";
+import { isScriptLate } from "../server/dispatch/running-script.ts";
+import type { AppendOnly } from "./append-only.ts";
+import type { FileParts } from "./file-parts.ts";
+import type { JournalOwner } from "./journal-owner.ts";
+import type { Producer } from "./producer.ts";
+import type { SnapshotFile } from "./snapshot-file.ts";
+
+/** How often a thread checks whether another one has written the log to its end. */
+const POLL_MS = 2;
+const LOG_FAILED = "the append-only file cannot be written";
+const NO_BASE = "the append-only file has no base";
+/** Values of `flush_asked`. */
+const FLUSHED = 0;
+const ASKED = 1;
+const FLUSHING = 2;
+
+export type ShutdownParts = {
+  readonly appendOnly: AppendOnly;
+  readonly journals: JournalOwner;
+  readonly producer: Producer;
+  readonly snapshot: SnapshotFile;
+};
+
+export class Shutdown {
+  private readonly parts: FileParts;
+  private readonly appendOnly: AppendOnly;
+  private readonly journals: JournalOwner;
+  private readonly producer: Producer;
+  private readonly snapshot: SnapshotFile;
+
+  constructor(parts: FileParts, { appendOnly, journals, producer, snapshot }: ShutdownParts) {
+    this.parts = parts;
+    this.appendOnly = appendOnly;
+    this.journals = journals;
+    this.producer = producer;
+    this.snapshot = snapshot;
+  }
+
+  prepare(options: EndOptions, done: Done): void {
+    const { after, context, isBlocking } = this.parts;
+    const { config, store } = context;
+    let isOver = false;
+    const end: Done = (error) => {
+      if (isOver) return;
+      isOver = true;
+      done(error);
+    };
+    // A runaway script never passes the barrier. With nothing left to save, it is not waited for.
+    const watchScript = (): void => {
+      if (isOver || !context.isFrozen) return;
+      const hasBase = this.appendOnly.isComplete || !config.flag("appendonly");
+      const mayLeave = options.saves === "nosave" || hasBase;
+      if (mayLeave && isScriptLate(store.control)) this.journals.sync(end);
+      else after(POLL_MS, watchScript);
+    };
+    const isWanted =
+      options.saves === "save" || (options.saves === "as-configured" && config.text("save") !== "");
+    this.save(options, isWanted, end);
+    if (!isWanted && !isBlocking) watchScript();
+  }
+
+  private save({ forces, isNow }: EndOptions, isWanted: boolean, done: Done): void {
+    const { after, context, isBlocking, settings } = this.parts;
+    const { config, files, gate } = context;
+    const failures = files.get("rewrite_failures");
+    // Half a dataset must not replace the files.
+    const hasData = (): boolean => (gate.reasons & LOADING) === 0 && files.get("emptied") === 0;
+    const refuse = (error: string, warning: string): void => {
+      context.log("warning", warning);
+      settings.freeze(false);
+      if (context.replication.hasBacklog) context.services.replication.unsettle();
+      done(error);
+    };
+    settings.freeze(true);
+    const end: Done = (error) => {
+      if (!context.isFrozen) {
+        done("the shutdown was aborted");
+        return;
+      }
+      const lacksBase = config.flag("appendonly") && !this.appendOnly.isComplete && hasData();
+      if (error === null && !forces && !isBlocking && lacksBase) {
+        after(POLL_MS, () => end(files.get("rewrite_failures") > failures ? NO_BASE : null));
+        return;
+      }
+      if (error !== null && !forces) {
+        refuse(error, "Error trying to save the DB, can't exit.");
+        return;
+      }
+      this.finishLog(() => {
+        if (files.get("log_failed") === 0 || forces) done(null);
+        else refuse(LOG_FAILED, "Error writing the AOF file, can't exit without SHUTDOWN FORCE.");
+      });
+    };
+    const save = (position: Position | null): void => {
+      if (!isWanted || !context.isFrozen || !hasData()) {
+        end(null);
+        return;
+      }
+      context.log("notice", "Saving the final RDB snapshot before exiting.");
+      this.snapshot.save(end, position && ((found) => found(position)));
+    };
+    if (isBlocking || !context.replication.hasBacklog) save(null);
+    else
+      context.services.replication.settle(
+        isNow ? 0 : context.config.number("shutdown-timeout") * 1000,
+        save,
+      );
+  }
+
+  /** Writes are frozen. Calls back once the journal's thread has synced the earlier ones. */
+  private finishLog(done: () => void): void {
+    const { after, afterInFlightWrites, context, ring } = this.parts;
+    const { files } = context;
+    if (this.producer.ring === null) {
+      done();
+      return;
+    }
+    const wait = (): void => {
+      if (files.get("flush_asked") === FLUSHED) done();
+      else after(POLL_MS, wait);
+    };
+    afterInFlightWrites(() => {
+      files.set("flush_asked", ASKED);
+      if (this.journals.current === null) ring(this.producer.reader);
+      else this.flushIfAsked();
+      wait();
+    });
+  }
+
+  /** On the journal's thread. */
+  flushIfAsked(): void {
+    const { files } = this.parts.context;
+    if (this.journals.current === null || files.get("flush_asked") !== ASKED) return;
+    files.set("flush_asked", FLUSHING);
+    this.journals.sync(() => {
+      // A request that came meanwhile has rung this thread, and gets a flush of its own.
+      if (files.get("flush_asked") === FLUSHING) files.set("flush_asked", FLUSHED);
+    });
+  }
+}

@@ -1,0 +1,39 @@
+/** Tells all threads where the log begins and ends. */
+import type { LogReader, StreamLog } from "../journal/stream-log.ts";
+import type { ReplicationFacts } from "../observe/replication-facts.ts";
+
+export class LogWatcher implements LogReader {
+  offset = 0;
+  readonly mustHaveAll = false;
+  private readonly facts: ReplicationFacts;
+  private log: StreamLog | null = null;
+
+  constructor(facts: ReplicationFacts) {
+    this.facts = facts;
+  }
+
+  watch(log: StreamLog): void {
+    this.log = log;
+    this.offset = log.end;
+    log.add(this);
+    this.show();
+  }
+
+  stop(): void {
+    this.log?.remove(this);
+    this.log = null;
+  }
+
+  show(): void {
+    if (this.log === null) return;
+    this.facts.set("log_start", this.log.keptFrom);
+    this.facts.set("log_end", this.log.end);
+  }
+
+  take(_source: Uint8Array, start: number, end: number): number {
+    this.show();
+    return end - start;
+  }
+
+  lost(): void {}
+}
