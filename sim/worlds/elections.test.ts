@@ -162,3 +162,24 @@ test("CLIENT UNPAUSE does not end the pause of a manual failover", () => {
   assert.equal(primary.ask("CLIENT", "UNPAUSE"), "OK");
   assert.equal(primary.askWithin(200, ["SET", "{b}", "new"]), undefined);
 });
+
+test("a node knows its offset after a kill, a restart and a rewrite", () => {
+  const { primary, rest, stage } = cluster(6, { "repl-ping-replica-period": 3600 });
+  for (const request of [["PUBLISH", "news", 1], ["SET", "{b}", 1], ["BGREWRITEAOF"], ["PING"]]) {
+    primary.ask(...request);
+    primary.ask("INCR", "{b}n");
+    primary.ask("WAIT", 1, 0);
+    stage.time.run(500);
+    const offset = primary.replication("master_repl_offset");
+    primary.kill();
+    primary.start();
+    stage.until(() => (primary.phase === "running" ? null : "it loads"));
+    assert.equal(primary.replication("master_repl_offset"), offset);
+    assert.match(primary.disk.files.get(lastPart(primary))!.bytes.toString(), /#ZH-LOG \d+\r\n$/);
+    rest();
+  }
+});
+
+function lastPart({ disk }: SimServer): string {
+  return [...disk.files.keys()].findLast((path) => path.endsWith(".incr.aof"))!;
+}

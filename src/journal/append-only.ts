@@ -172,7 +172,7 @@ export class AppendOnly {
     this.parts.context.files.set("log_base_bytes", this.earlierBytes + this.lastBytes);
     // A process that was killed may have left the end of the part unsynced, and clients will see
     // it.
-    this.files.secure(last, this.lastBytes, done);
+    this.files.secure(last, journal.file!.size, done);
   }
 
   /** The append-only file cannot be written, for this reason; null: it can again. */

@@ -123,7 +123,11 @@ export class LogApplier {
     if (this.hasRequest && !this.run(parser.args, at - start)) return at;
     while (at < end) {
       if (parser.idle && (this.isInNote || chunk[at] === HASH)) {
-        at = this.skipNote(chunk, at, end);
+        const after = this.skipNote(chunk, at, end);
+        // A hole may have taken the end of the line, and commands with it.
+        if (chunk.subarray(at, after).includes(0))
+          return this.hole(at + chunk.subarray(at).indexOf(0));
+        at = after;
         if (!this.isInNote) this.parts.noted?.(this.lastNote, this.before + at - start);
         continue;
       }
