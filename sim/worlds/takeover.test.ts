@@ -146,3 +146,27 @@ test("quorum: files that lack a full sync do not rank like files that have it", 
   for (const server of servers) if (server !== primary) server.start();
   assert.equal(writer().ask("DBSIZE"), "100");
 });
+
+test("a restart keeps the keys of a half-moved slot", () => {
+  const { first, second, stage } = cluster({ appendonly: "yes" });
+  second.ask("CLUSTER", "SETSLOT", SLOT, "IMPORTING", String(first.ask("CLUSTER", "MYID")));
+  second.ask("ASKING");
+  assert.equal(second.ask("SET", "{b}moved", 1), "OK");
+  second.ask("CLUSTER", "SETSLOT", SLOT, "STABLE");
+  second.kill();
+  second.start();
+  stage.time.run(1000);
+  assert.equal(second.ask("CLUSTER", "COUNTKEYSINSLOT", SLOT), "1");
+});
+
+test("a restart drops the keys of a slot that has moved away since the snapshot", () => {
+  const { first, second, served, stage } = cluster();
+  first.ask("SAVE");
+  second.ask("CLUSTER", "MIGRATION", "IMPORT", SLOT, SLOT);
+  stage.time.run(1000);
+  first.kill();
+  first.start();
+  stage.time.run(1000);
+  assert.equal(first.ask("DBSIZE"), "0");
+  served();
+});

@@ -74,15 +74,14 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const { primary } = this.view.myself;
     this.migrations = new Migrations(this.state, parts);
     if (primary !== null) this.follow(primary);
-    else if (parts.saved !== null) this.dropStrays();
+    else if (parts.saved !== null) this.dropReleased();
   }
 
-  /** The files may have keys of slots that this node lost just before it ended. */
-  private dropStrays(): void {
-    const { myself, slots } = this.view;
-    const isStray = (slot: number): boolean =>
-      !slots.isFree(slot) && slots.ownerOf(slot) !== myself && !slots.importing.has(slot);
-    this.parts.threads.run({ kind: "empty", slots: allSlots().filter(isStray) }, () => {});
+  /** The files may have keys of slots that this node lost before it ended. */
+  private dropReleased(): void {
+    const { released, slots } = this.view;
+    const outdated = [...released].filter((slot) => !slots.isFree(slot));
+    this.parts.threads.run({ kind: "empty", slots: outdated }, () => {});
   }
 
   accept(link: Link): LinkHandler {
@@ -186,6 +185,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   changed(slots: readonly number[]): void {
     const { lost } = this;
     this.lost = [];
+    const { myself, released, slots: table } = this.view;
+    if (myself.isReplica) released.clear();
+    for (const slot of slots)
+      if (myself.hasSlot(slot) || table.importing.has(slot)) released.delete(slot);
     this.rows.update(slots);
     this.serve();
     this.migrations?.running?.look();
@@ -199,10 +202,11 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   drop(slots: readonly number[]): void {
     this.lost = this.lost.concat(slots);
+    this.view.release(slots);
   }
 
   empty(): void {
-    this.drop(allSlots());
+    this.lost = allSlots();
   }
 
   pauseWrites(forMs: number, paused: () => void): void {

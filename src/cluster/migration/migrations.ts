@@ -83,6 +83,10 @@ export class Migrations implements TaskHost {
 
   private begin<T extends Task>(task: T): T {
     this.running = task;
+    // Until an import is complete, the source has the keys that count.
+    const { view } = this.state;
+    if (task instanceof ImportTask)
+      view.release(task.slots.filter((slot) => !view.myself.hasSlot(slot)));
     this.finished = this.finished.filter(({ move }) => move.id !== task.move.id);
     this.stopTicks = this.timers.every(TICK_MS, () => task.look());
     return task;

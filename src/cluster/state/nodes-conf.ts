@@ -4,8 +4,9 @@
  *   <id> <ip>:<port>@<bus port>,<hostname>,tls-port=<port>[,nodename=<name>],shard-id=<id>
  *     <flags> <id of its primary or -> <ping sent> <pong received> <config epoch> <connected>
  *     <slot or first-last> ... [<slot>->-<target>] ... [<slot>-<-<source>] ...
- *   vars currentEpoch <n> lastVoteEpoch <n>
+ *   vars currentEpoch <n> lastVoteEpoch <n> [releasedFrom <slot> releasedTo <slot>]...
  *
+ * Redis skips the variables that it does not know.
  * Files of Redis before 7.2 have no `name=value` parts and those before 7.0 no comma.
  */
 
@@ -62,7 +63,12 @@ export type SavedNode = {
   importing: (readonly [slot: number, id: string])[];
 };
 
-export type SavedCluster = { nodes: SavedNode[]; currentEpoch: number; lastVoteEpoch: number };
+export type SavedCluster = {
+  nodes: SavedNode[];
+  currentEpoch: number;
+  lastVoteEpoch: number;
+  released: number[];
+};
 
 export function formatNodesConf(view: View): string {
   const ranges = slotTexts(view);
@@ -74,7 +80,16 @@ export function formatNodesConf(view: View): string {
     text += `${nodeLine(view, node, node.tcpPort, more, ranges.get(node) ?? "")}\n`;
   }
   const { currentEpoch, lastVoteEpoch } = view;
-  return `${text}vars currentEpoch ${currentEpoch} lastVoteEpoch ${lastVoteEpoch}\n`;
+  return `${text}vars currentEpoch ${currentEpoch} lastVoteEpoch ${lastVoteEpoch}${releasedVars(view)}\n`;
+}
+
+function releasedVars({ released }: View): string {
+  let text = "";
+  for (const slot of [...released].sort((a, b) => a - b)) {
+    if (!released.has(slot - 1)) text += ` releasedFrom ${slot}`;
+    if (!released.has(slot + 1)) text += ` releasedTo ${slot}`;
+  }
+  return text;
 }
 
 /** What CLUSTER NODES shows to clients; `useTls` picks the port. */
@@ -136,7 +151,7 @@ function openSlots({ slots: { migrating, importing } }: View): string {
 
 /** Returns what is wrong with the file, if anything. `tlsCluster`: old files name the TLS port. */
 export function parseNodesConf(text: string, tlsCluster: boolean): SavedCluster | string {
-  const saved: SavedCluster = { nodes: [], currentEpoch: 0, lastVoteEpoch: 0 };
+  const saved: SavedCluster = { nodes: [], currentEpoch: 0, lastVoteEpoch: 0, released: [] };
   for (const [index, line] of text.split("\n").entries()) {
     const fields = line.split(/\s+/).filter((field) => field !== "");
     if (fields.length === 0) continue;
@@ -149,12 +164,15 @@ export function parseNodesConf(text: string, tlsCluster: boolean): SavedCluster 
 }
 
 function readVars(fields: readonly string[], saved: SavedCluster): string | null {
+  let from: number = SLOTS;
   for (let i = 1; i < fields.length; i += 2) {
     const value = wholeNumber(fields[i + 1]);
     if (value === null) return `${fields[i]} is no number`;
     const name = fields[i]!.toLowerCase();
     if (name === "currentepoch") saved.currentEpoch = value;
     if (name === "lastvoteepoch") saved.lastVoteEpoch = value;
+    if (name === "releasedfrom") from = value;
+    if (name === "releasedto") while (from <= value && from < SLOTS) saved.released.push(from++);
   }
   return null;
 }

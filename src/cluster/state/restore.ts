@@ -34,6 +34,9 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
   view.currentEpoch = saved.currentEpoch;
   view.currentEpoch = view.greatestEpoch;
   view.lastVoteEpoch = saved.lastVoteEpoch;
+  view.release(
+    saved.released.filter((slot) => !myself.hasSlot(slot) && !view.slots.importing.has(slot)),
+  );
   return view;
 }
 

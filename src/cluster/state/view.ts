@@ -18,6 +18,11 @@ export class View {
   currentEpoch = 0;
   /** The last epoch in which this node has voted. */
   lastVoteEpoch = 0;
+  /**
+   * Slots whose keys here are outdated copies, which a restart may find in the files. Keys of any
+   * other slot that this node does not own may be the only copy, left by an unfinished move.
+   */
+  readonly released: Set<number> = new Set();
   /** Primaries with slots. */
   voters = 0;
   /** Whether this node serves keys. */
@@ -58,6 +63,11 @@ export class View {
     const silenceMs = this.host.primarySilenceMs() - nodeTimeoutMs;
     const mostMs = replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
     return replicaValidityFactor === 0 || silenceMs <= mostMs;
+  }
+
+  release(slots: readonly number[]): void {
+    for (const slot of slots) this.released.add(slot);
+    this.changed();
   }
 
   changed(): void {
