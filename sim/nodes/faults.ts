@@ -114,6 +114,13 @@ export const OF_MEMBERS: Faults = {
   },
 };
 
+/** One at a time, these lose no acknowledged write at all. */
+export const OF_PROCESSES: Faults = {
+  kill: OF_MACHINES["kill"]!,
+  restart: OF_MEMBERS["restart"]!,
+  "kill and start": OF_MEMBERS["kill and start"]!,
+};
+
 export type Weather = {
   readonly faults: Faults;
   /** The servers that faults strike; all by default. */

@@ -23,6 +23,8 @@ export type SurvivalRules = {
   readonly timeoutMs: number;
   /** A cluster does not wait for a process that has provably ended. */
   readonly skipsDead: boolean;
+  /** The faults are such that nothing excuses a loss. */
+  readonly isLossless: boolean;
 };
 
 type Copy = {
@@ -91,6 +93,7 @@ export class Survival {
       for (const [number, write] of client.acknowledged) {
         if (numbers.has(number)) continue;
         const what = `write ${number} of ${client.plan.prefix} on ${write.server.name} is lost`;
+        assert(!this.rules.isLossless, `${what}, though processes only ended, one at a time`);
         const takeover = takeovers.find((one) => loses(one, number, write));
         assert(takeover !== undefined, `${what} without a change of the writer`);
         const holder = this.servers.find((one) => this.isIgnored(one, takeover, number, write));

@@ -15,6 +15,7 @@ import {
   OF_MACHINES,
   OF_MEMBERS,
   OF_NETWORKS,
+  OF_PROCESSES,
 } from "../nodes/faults.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
@@ -55,12 +56,19 @@ export function clusterWorld(stage: Stage): void {
   const clients = PREFIXES.map(
     (prefix) => new SimClient(stage, { servers, prefix, db: 0, replicas: 1, pauseMs: 150 }),
   );
-  const survival = new Survival(stage, clients, { timeoutMs: TIMEOUT_MS, skipsDead: true });
-  const isCalm = random.chance(0.25);
+  const isLossless = random.chance(0.2);
+  const isCalm = isLossless || random.chance(0.15);
+  const survival = new Survival(stage, clients, {
+    timeoutMs: TIMEOUT_MS,
+    skipsDead: true,
+    isLossless,
+  });
   // Faults that meet in one shard are the ones that leave stale copies at an election.
   const shard = servers.filter((_, index) => index % 3 === 0);
   inflict(stage, servers, {
-    faults: { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, ...OF_OPERATORS },
+    faults: isLossless
+      ? OF_PROCESSES
+      : { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, ...OF_OPERATORS },
     victims: random.pick([servers, shard]),
     rounds: isCalm ? 4 : 7,
     longestMs: random.pick([600, 3500]),

@@ -12,6 +12,7 @@ import {
   OF_MACHINES,
   OF_MEMBERS,
   OF_NETWORKS,
+  OF_PROCESSES,
 } from "../nodes/faults.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
@@ -87,12 +88,20 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[]): void {
     (prefix, index) =>
       new SimClient(stage, { servers, prefix, db: index % 2, replicas: 1, pauseMs: 150 }),
   );
-  const survival = new Survival(stage, clients, { timeoutMs: TIMEOUT_MS, skipsDead: false });
-  const isCalm = random.chance(0.25);
+  const isLossless = random.chance(0.2);
+  const isCalm = isLossless || random.chance(0.15);
+  const survival = new Survival(stage, clients, {
+    timeoutMs: TIMEOUT_MS,
+    skipsDead: false,
+    isLossless,
+  });
+  stage.time.run(1000);
   inflict(stage, servers, {
-    faults: { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, "hand-over": handOver },
+    faults: isLossless
+      ? OF_PROCESSES
+      : { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, "hand-over": handOver },
     rounds: isCalm ? 4 : 7,
-    longestMs: random.pick([600, 3000]),
+    longestMs: random.pick([600, 3000, 3000]),
     recover: isCalm ? recover : null,
     beforeFault: () => survival.readCopies(),
   });

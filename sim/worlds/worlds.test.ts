@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ClusterMember } from "../../src/cluster/member.ts";
+import { Seat } from "../../src/quorum/seat.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
 import { ClusterMap } from "../../src/topology/cluster-map.ts";
+import { needsLong } from "../../test/support/environment.ts";
 import { firstFailure, testSeeds } from "./seeds.ts";
 
 testSeeds("replication", 40, { writes: 40, "partial resyncs": 0.5 });
@@ -21,4 +24,18 @@ test("planted: a primary that writes without a lease", (t) => {
   Object.defineProperty(prototype, "isUp", { get: () => true });
   t.after(() => Object.defineProperty(prototype, "isUp", isUp));
   assert.match(firstFailure("cluster"), /two writers/);
+});
+
+test(
+  "planted: a restarted primary that does not compare its data with its replicas'",
+  needsLong(),
+  (t) => {
+    t.mock.method(ClusterMember.prototype, "dataState", () => "unranked");
+    assert.match(firstFailure("cluster"), /is lost/);
+  },
+);
+
+test("planted: members that do not compare their data", (t) => {
+  t.mock.method(Seat.prototype, "position", () => ({ generation: 1, offset: 0 }));
+  assert.match(firstFailure("quorum"), /is lost/);
 });
