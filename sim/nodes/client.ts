@@ -167,6 +167,18 @@ export class SimClient {
     for (const [number, atMs] of this.kept) if (atMs >= ms) this.kept.delete(number);
   }
 
+  /** The numbers of the writes that a server has. */
+  writesOn(server: SimServer): Set<number> {
+    server.ask("SELECT", this.plan.db);
+    const list = server.ask("LRANGE", `${this.plan.prefix}a`, 0, -1);
+    return new Set(Array.isArray(list) ? list.map(Number) : []);
+  }
+
+  /** Only these of the writes so far have a copy left. */
+  keepOnly(numbers: ReadonlySet<number>): void {
+    for (const number of this.kept.keys()) if (!numbers.has(number)) this.kept.delete(number);
+  }
+
   /** No write is lost, doubled or half done, and none that was refused has happened. */
   check(server: SimServer): void {
     const { db, prefix } = this.plan;

@@ -83,9 +83,15 @@ export class SimServer {
   phase: "down" | "loading" | "running" | "paused" = "down";
   /** How far its wall clock is ahead. */
   skewMs = 0;
+  /** Its wall clock stands at this time, so that nothing expires. */
+  stoppedAtMs: number | null = null;
   directives: Directives;
   /** What other threads do while one is within DEBUG SLEEP. */
   duringSleep: () => void = () => {};
+  /** Called when its process ends. */
+  onDown: (isPowerCut: boolean) => void = () => {};
+  /** Its last process has ended by SHUTDOWN. */
+  hasExited = false;
   starts = 0;
   private readonly stage: Stage;
   private node: InlineNode | null = null;
@@ -102,9 +108,13 @@ export class SimServer {
     this.start();
   }
 
+  get unixMs(): number {
+    return this.stoppedAtMs ?? START_UNIX_MS + Math.floor(this.stage.time.nowMs) + this.skewMs;
+  }
+
   private world(): World {
     const { network, random, time } = this.stage;
-    const unixMs = (): number => START_UNIX_MS + Math.floor(time.nowMs) + this.skewMs;
+    const unixMs = (): number => this.unixMs;
     const clock: Clock = {
       unixMs: unixMs(),
       refresh() {
@@ -137,6 +147,7 @@ export class SimServer {
     this.powerOn();
     this.phase = "loading";
     this.starts++;
+    this.hasExited = false;
     const node = new InlineNode({
       config,
       host,
@@ -147,7 +158,10 @@ export class SimServer {
       log: (_level, text) => stage.note(`${name}: ${text}`),
       sleep: () => this.duringSleep(),
       ready: (problem) => this.loaded(problem),
-      ended: () => this.kill(),
+      ended: () => {
+        this.hasExited = true;
+        this.kill();
+      },
     });
     this.node = node;
     // Clients choose their thread by the port.
@@ -175,7 +189,8 @@ export class SimServer {
     this.start();
   }
 
-  kill(): void {
+  kill(isPowerCut = false): void {
+    if (this.node !== null) this.onDown(isPowerCut);
     this.node?.life.close();
     this.node = null;
     this.console = null;
@@ -190,7 +205,7 @@ export class SimServer {
     this.powerOn();
     this.powerOn = stage.cut((from, to) => from === this || to === this);
     for (const link of stage.network.links) if (link.machine === this) link.reset();
-    this.kill();
+    this.kill(true);
     this.disk.cutPower();
   }
 

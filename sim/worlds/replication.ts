@@ -2,6 +2,10 @@
  * A primary and two replicas, side by side or in a chain, through faults that overlap and an
  * operator who promotes another one. In the end all three have the same data, and so have their
  * files.
+ *
+ * Nobody is elected here, and replicas follow whatever their primary comes back with. So an
+ * acknowledged write may vanish only with the primary's own copies of it, or if the operator
+ * promotes a replica that lacks it.
  */
 import { checkHeaps, unequalReplica, unlinked } from "../nodes/checks.ts";
 import { SimClient } from "../nodes/client.ts";
@@ -15,6 +19,12 @@ import {
 } from "../nodes/faults.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
+import { writeEverything } from "../nodes/table-writer.ts";
+
+/** A second, the tick that notices its end, and two syncs of a slow disk. */
+const EVERYSEC_LOSS_MS = 1700;
+/** The longest that the network takes for a reply. */
+const REPLY_MS = 25;
 
 /** Commands at a bad moment. None of them may cost an acknowledged write. */
 const OF_OPERATORS: Faults = {
@@ -56,26 +66,20 @@ export function replicationWorld(stage: Stage): void {
     "repl-diskless-load": random.pick(["disabled", "on-empty-db", "swapdb"]),
     "rdb-key-save-delay": random.pick([0, 5000]),
     "key-load-delay": random.pick([0, 20_000]),
+    databases: 3,
     save: random.pick(["", "1 1"]),
   };
   const servers = [1, 2, 3].map((number) => new SimServer(stage, number, directives));
-  const arrange = (): SimServer => {
-    stage.until(() =>
-      servers.every((server) => server.phase === "running" && server.ask("PING") === "PONG")
-        ? null
-        : "not all serve",
-    );
-    const first = random.pick(servers);
-    const [second, third] = servers.filter((server) => server !== first);
-    follow(stage, first, null);
-    follow(stage, second!, first);
-    follow(stage, third!, random.pick([first, second!]));
-    return first;
-  };
-  let primary = arrange();
+  let primary = arrange(stage, servers, []);
   const clients = [0, 1].map(
     (db) => new SimClient(stage, { servers, prefix: `c${db}:`, db, replicas: 0, pauseMs: 80 }),
   );
+  const stopWriting = writeEverything(stage, 2, () => primary);
+  for (const server of servers) {
+    server.onDown = (isPowerCut) => {
+      if (server === primary) forgiveDestroyed(stage, server, isPowerCut, clients);
+    };
+  }
   const weather = {
     faults: { ...OF_MACHINES, ...OF_NETWORKS, ...OF_OPERATORS },
     rounds: 3,
@@ -83,20 +87,65 @@ export function replicationWorld(stage: Stage): void {
     recover: null,
   };
   inflict(stage, servers, weather);
-  const isPromoted = random.chance(0.5);
-  if (isPromoted) primary = arrange();
+  if (random.chance(0.5)) primary = arrange(stage, servers, clients);
   inflict(stage, servers, { ...weather, rounds: random.below(3) });
   stage.until(() => unlinked(servers));
+  stopWriting();
   for (const client of clients) client.stop();
   stage.until(() => unequalReplica(servers));
-  for (const client of clients) {
-    if (isPromoted || !isLogged || directives.appendfsync !== "always") client.forgiveSince(0);
-    client.check(primary);
-  }
+  for (const client of clients) client.check(primary);
   checkHeaps(servers);
-  if (isLogged) checkFiles(stage, random.pick(servers));
+  if (isLogged) checkFiles(stage, servers);
   for (const event of stage.events)
     if (event.includes("Successful partial")) stage.count("partial resyncs");
+}
+
+/** Makes any server the primary, with the others beside each other or in a chain. */
+function arrange(
+  stage: Stage,
+  servers: readonly SimServer[],
+  clients: readonly SimClient[],
+): SimServer {
+  const { random } = stage;
+  stage.until(() =>
+    servers.every((server) => server.phase === "running" && server.ask("PING") === "PONG")
+      ? null
+      : "not all serve",
+  );
+  const first = random.pick(servers);
+  const [second, third] = servers.filter((server) => server !== first);
+  const isPromoted = first.replication("role") !== "master";
+  const copies = clients.map((client) => client.writesOn(first));
+  const wasWhole = first.replication("master_sync_in_progress") !== "1";
+  follow(stage, first, null);
+  follow(stage, second!, first);
+  follow(stage, third!, random.pick([first, second!]));
+  if (!isPromoted) return first;
+  // The old primary's last replies are still on their way.
+  stage.time.run(REPLY_MS);
+  for (const [i, client] of clients.entries())
+    client.keepOnly(new Set([...(wasWhole ? copies[i]! : []), ...client.writesOn(first)]));
+  // What a replica has applied is safe in its own file only after this.
+  if (first.directives["appendonly"] === "yes")
+    stage.until(() => (String(first.ask("WAITAOF", 1, 0, 100)).startsWith("1") ? null : "no file"));
+  return first;
+}
+
+/** The primary goes down: forgives the writes that its files do not promise to keep. */
+function forgiveDestroyed(
+  { time }: Stage,
+  { directives, hasExited }: SimServer,
+  isPowerCut: boolean,
+  clients: readonly SimClient[],
+): void {
+  const isLogged = directives["appendonly"] === "yes";
+  if (isLogged && !(isPowerCut && directives["appendfsync"] === "everysec")) return;
+  if (hasExited && directives["save"] !== "") return;
+  const sinceMs = isLogged ? time.nowMs - EVERYSEC_LOSS_MS : 0;
+  // Replies that are on their way arrive first.
+  time.after(REPLY_MS, () => {
+    for (const client of clients) client.forgiveSince(sinceMs);
+  });
 }
 
 function follow(stage: Stage, server: SimServer, primary: SimServer | null): void {
@@ -107,9 +156,12 @@ function follow(stage: Stage, server: SimServer, primary: SimServer | null): voi
 }
 
 /** A server that starts alone from its files has what it had. */
-function checkFiles(stage: Stage, server: SimServer): void {
+function checkFiles(stage: Stage, servers: readonly SimServer[]): void {
+  const server = stage.random.pick(servers);
   // Longer than a clock jump keeps a key alive, and than a failed rewrite waits.
   stage.time.run(12_000);
+  for (const one of servers) one.stoppedAtMs = server.unixMs;
+  stage.time.run(2000);
   const digest = server.ask("DEBUG", "DIGEST");
   server.cutPower();
   server.directives = { ...server.directives, replicaof: "" };
