@@ -88,6 +88,10 @@ export class JournalWriter implements Effects {
     this.clear();
   }
 
+  get namesEveryKey(): boolean {
+    return this.across !== null;
+  }
+
   /** Tells changes again, of those that are made from now on. */
   resume(): void {
     this.seen = this.store.changes;

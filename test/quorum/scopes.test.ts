@@ -71,3 +71,23 @@ test("MOVE-SCOPE under load carries every type, and neither loses nor doubles a 
 async function untilWhole(members: readonly Member[]): Promise<void> {
   for (const member of members) await member.untilSays("GET bill:string", "v");
 }
+
+test("flushing or swapping small databases costs the followers no new copy", async (t) => {
+  const members = await startTrio(t, { scopes: "bill:=a, =a" });
+  const [a] = members;
+  await writerFirst([a], "bill:probe");
+  await a.untilSays("SET kept 1", "+OK");
+  await a.untilSays("WAIT 2 100", ":2");
+  const steps = [
+    ["SELECT 1", ...EVERY_TYPE, "SET other 1", "SELECT 2", "SET bill:string 2", "SWAPDB 1 2"],
+    ["MULTI", "SET bill:a 1", "SWAPDB 2 2", "SWAPDB 2 0", "SET bill:b 1", "EXEC"],
+    ["MULTI", "FLUSHDB", "SET bill:c 1", "EXEC", "SELECT 5", "FLUSHDB"],
+    ["FLUSHALL", "SET bill:d 1"],
+  ];
+  for (const step of steps) {
+    for (const command of step) assert.doesNotMatch(await a.say(command), /^-/);
+    await a.untilSays("WAIT 2 100", ":2");
+    await untilEqual(members);
+  }
+  assert.doesNotMatch(a.server.output(), /needs a new copy/);
+});

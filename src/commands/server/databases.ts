@@ -8,6 +8,7 @@ import { int32OrReply } from "../generic/integer-arguments.ts";
 import type { Argument } from "../grammar.ts";
 import { int, oneOf, opt, since, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
+import { tellFlush, tellSwap } from "./tell-databases.ts";
 
 const FLUSH_TYPE: Argument = opt(
   oneOf("flush-type", since("4.0.0", token("ASYNC")), since("6.2.0", token("SYNC"))),
@@ -63,6 +64,7 @@ export const FLUSHDB: CommandSpec = {
   locks: "all",
   run(db, args, reply) {
     if (!isFlushOrReply(args, reply)) return;
+    tellFlush(db, [db]);
     db.changesAll(keysInScope(db));
     emptyDatabase(db);
     reply.ok();
@@ -90,6 +92,9 @@ export const FLUSHALL: CommandSpec = {
     for (const each of db.databases) {
       each.scopeFirst = db.scopeFirst;
       each.scopeLast = db.scopeLast;
+    }
+    tellFlush(db, db.databases);
+    for (const each of db.databases) {
       each.changesAll(keysInScope(each));
       atOnceMax -= Math.min(emptyDatabase(each, atOnceMax), atOnceMax);
     }
@@ -121,6 +126,7 @@ export const SWAPDB: CommandSpec = {
       reply.error(DB_OUT_OF_RANGE);
       return;
     }
+    tellSwap(db, first, second);
     first.changesAll(1, second);
     second.changesAll(0, first);
     db.store.kept.tables.swap(a, b);
