@@ -1,0 +1,25 @@
+/** The short form of `npm run chaos`: one round in each mode. */
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { isLong, needsOurs } from "../support/environment.ts";
+import { seedText, testSeed } from "../support/random.ts";
+import { MODES } from "./modes.ts";
+import { runChaos } from "./run.ts";
+
+const seed = testSeed(1);
+/** A kill of an owner under load is what lost writes most often. */
+const SHORT = { rounds: 1, beginsWithKill: true };
+
+describe(
+  `no confirmed write is lost, and all copies agree (${seedText(seed)})`,
+  needsOurs(),
+  () => {
+    for (const mode of Object.keys(MODES)) {
+      test(mode, async () => {
+        const plan = isLong ? { rounds: 20 } : SHORT;
+        const { confirmed } = await runChaos({ ...plan, mode, seed, say: () => {} });
+        assert.ok(confirmed > 0, "no write was confirmed");
+      });
+    }
+  },
+);

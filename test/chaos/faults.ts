@@ -1,0 +1,168 @@
+/** The faults and the operations that every mode gets. Each undoes itself before it returns. */
+import { setTimeout as delay } from "node:timers/promises";
+import { toolPath } from "../support/environment.ts";
+import { type Action, type Round, TIMEOUT_MS } from "./deployment.ts";
+import type { Incident, Loss } from "./history.ts";
+import type { ChaosNode } from "./node.ts";
+
+/** Enough for nodes.conf and the votes, and soon too little for the data. */
+const FULL_DISK_BYTES = 8000;
+
+/** Either too short for a timeout, or long enough for one and for the election after it. */
+function someTime({ random }: Round): Promise<void> {
+  const isLong = random.chance(0.5);
+  return delay(isLong ? random.between(TIMEOUT_MS, 2 * TIMEOUT_MS) : random.below(TIMEOUT_MS / 3));
+}
+
+async function during(incidents: readonly Incident[], run: () => Promise<unknown>): Promise<void> {
+  await run();
+  for (const incident of incidents) incident.toMs = performance.now();
+}
+
+function restart(
+  round: Round,
+  node: ChaosNode,
+  signal: "SIGKILL" | "SIGTERM",
+  loss?: Loss,
+): Promise<void> {
+  const incident = round.history.add(node.index, "down");
+  if (loss !== undefined) incident.loss = loss;
+  return during([incident], async () => {
+    await node.end(signal);
+    if (loss === "all") node.wipe();
+    await someTime(round);
+    await node.start();
+  });
+}
+
+/** Without elections, replicas copy whatever a primary has when it is back, as in Redis. */
+function mayLoseFiles({ deployment, owners }: Round, node: ChaosNode): boolean {
+  return deployment.mode.elects || ![...owners.values()].includes(node);
+}
+
+function cut(
+  round: Round,
+  incidents: Incident[],
+  isCut: (a: number, b: number) => boolean,
+): Promise<void> {
+  return during(incidents, async () => {
+    const mend = round.deployment.network.cut(isCut);
+    await someTime(round);
+    mend();
+  });
+}
+
+/** Notes that the replication links of a node are broken or turned around. */
+export function relink({ history }: Round, node: ChaosNode): void {
+  history.add(node.index, "relinked");
+}
+
+export const KILL: Action = { name: "kill", run: (round, node) => restart(round, node, "SIGKILL") };
+
+const FAULTS: readonly Action[] = [
+  KILL,
+  { name: "restart", run: (round, node) => restart(round, node, "SIGTERM") },
+  {
+    name: "wipe",
+    run(round, node) {
+      const mayWipe = mayLoseFiles(round, node) && round.deployment.peersOf(node).length > 0;
+      return restart(round, node, "SIGKILL", mayWipe ? "all" : undefined);
+    },
+  },
+  {
+    name: "stop",
+    run: (round, node) =>
+      during([round.history.add(node.index, "down")], async () => {
+        node.signal("SIGSTOP");
+        await someTime(round);
+        node.signal("SIGCONT");
+      }),
+  },
+  {
+    name: "isolate",
+    run: (round, { index }) =>
+      cut(round, [round.history.add(index, "isolated")], (a) => a === index),
+  },
+  {
+    name: "cut",
+    run(round, node) {
+      const other = round.random.pick(round.deployment.nodes.filter((one) => one !== node));
+      round.note(`${node.name} is cut off from ${other.name}`);
+      const incidents = [node, other].map(({ index }) => round.history.add(index, "cut"));
+      return cut(round, incidents, (a, b) => a === node.index && b === other.index);
+    },
+  },
+  {
+    name: "reset links",
+    async run(round, node) {
+      relink(round, node);
+      round.deployment.network.reset(node.index);
+    },
+  },
+];
+
+const FULL_DISK: Action = {
+  name: "full disk",
+  async run(round, node) {
+    const sinceMs = performance.now();
+    node.limitFiles(FULL_DISK_BYTES);
+    await someTime(round);
+    if (round.random.chance(0.5)) {
+      node.limitFiles("unlimited");
+      return;
+    }
+    round.note(`${node.name} is killed with its disk full`);
+    await restart(round, node, "SIGKILL", { followedSinceMs: sinceMs });
+  },
+};
+
+const SETTINGS: readonly (readonly [name: string, ...values: string[]])[] = [
+  ["appendfsync", "always", "everysec", "no"],
+  ["snapshot-copy-limit", "0", "1000", "1mb"],
+  ["rdb-key-save-delay", "0", "100"],
+  ["maxmemory", "0", "1gb"],
+  ["hash-max-listpack-entries", "2", "128"],
+  ["list-max-listpack-size", "2", "-2"],
+  ["auto-aof-rewrite-min-size", "100kb", "64mb"],
+  ["aof-timestamp-enabled", "yes", "no"],
+  ["notify-keyspace-events", "", "KEA"],
+];
+
+const OPERATIONS: readonly Action[] = [
+  {
+    name: "snapshots",
+    async run({ random }, node) {
+      for (let n = 0; n < 5; n++) {
+        await node.ask(random.pick(["BGSAVE", "BGREWRITEAOF", "SAVE"]));
+        await delay(random.below(300));
+      }
+    },
+  },
+  {
+    name: "CONFIG SET",
+    async run({ random }, node) {
+      for (let n = 0; n < 50; n++) {
+        const [name, ...values] = random.pick(SETTINGS);
+        await node.ask("CONFIG", "SET", name, random.pick(values));
+        await delay(random.below(30));
+      }
+    },
+  },
+  {
+    name: "log off and on, then kill",
+    async run(round, node) {
+      await node.ask("CONFIG", "SET", "appendonly", "no");
+      await delay(round.random.between(200, 800));
+      const rewrites = Number(await node.info("aof_rewrites"));
+      await node.ask("CONFIG", "SET", "appendonly", "yes");
+      await round.deployment.until(async () =>
+        Number(await node.info("aof_rewrites")) > rewrites ? null : `${node.name} has no log`,
+      );
+      await restart(round, node, "SIGKILL");
+    },
+  },
+];
+
+export function commonActions(): Action[] {
+  return [...FAULTS, ...(toolPath("prlimit") === undefined ? [] : [FULL_DISK]), ...OPERATIONS];
+}
