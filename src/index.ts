@@ -32,6 +32,7 @@ import type {
 import type {
   BufferFields,
   CountOption,
+  DeletePolicy,
   StreamEntry,
   StreamIds,
   TextFields,
@@ -50,7 +51,14 @@ import type {
   XpendingOptions,
   XreadgroupOptions,
 } from "./embed/methods/stream-groups.ts";
-import type { ExpiryOptions, GetexOptions, Pairs, SetOptions } from "./embed/methods/string.ts";
+import type {
+  CompareOptions,
+  ExpiryOptions,
+  GetexOptions,
+  MsetexOptions,
+  Pairs,
+  SetOptions,
+} from "./embed/methods/string.ts";
 import { openReplicaStore } from "./embed/node/open-replica.ts";
 import { openStore } from "./embed/open.ts";
 import type { Multi, Watch } from "./embed/sessions/multi.ts";
@@ -95,10 +103,12 @@ export type {
   BufferFields,
   ClaimedEntries,
   CombineOptions,
+  CompareOptions,
   ConsumerInfo,
   CopyOptions,
   CountOption,
   Database,
+  DeletePolicy,
   EvictionPolicy,
   ExpireCondition,
   ExpiryOptions,
@@ -115,6 +125,7 @@ export type {
   ListenAddress,
   ListenOptions,
   LposOptions,
+  MsetexOptions,
   Multi,
   OpenOptions,
   OptionValue,

@@ -13,7 +13,7 @@ const NAMES = `
   client|capa client|import-source clusterscan cluster|cancelslotmigrations cluster|flushslot
   cluster|getslotmigrations cluster|migrateslots commandlog commandlog|get commandlog|help
   commandlog|len commandlog|reset hotkeys|start hotkeys|stop script|show trimslots
-  delex delifeq digest increx msetex xackdel xcfgset xdelex xidmprecord xnack
+  increx xcfgset xidmprecord xnack
 `;
 
 export const FOREIGN_NAMES: ReadonlySet<string> = new Set(splitOnWhitespace(NAMES));

@@ -40,7 +40,8 @@ describe("syntaxOf", () => {
   const described: readonly [name: string, syntax: string][] = [
     [
       "set",
-      "SET key value [NX | XX] [GET] [EX seconds | PX milliseconds | EXAT unix-time-seconds | " +
+      "SET key value [NX | XX | IFEQ ifeq-value | IFNE ifne-value | IFDEQ ifdeq-digest | " +
+        "IFDNE ifdne-digest] [GET] [EX seconds | PX milliseconds | EXAT unix-time-seconds | " +
         "PXAT unix-time-milliseconds | KEEPTTL]",
     ],
     ["mset", "MSET key value [key value ...]"],

@@ -277,7 +277,7 @@ function findKeysOfOne(
     if (first + find.countAt >= count) return KEYS_UNKNOWN;
     const keys = readCount(args, base + first + find.countAt);
     first += find.first;
-    last = first + keys - 1;
+    last = first + (keys - 1) * find.step;
   }
   if (last >= count || last < first || first >= count) return KEYS_UNKNOWN;
   for (let at = first; at <= last; at += find.step) out.push(base + at, bits);

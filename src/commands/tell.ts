@@ -46,6 +46,29 @@ export function tellTimedString(
   words.integer(unixMs);
 }
 
+/** SET of the key in argument `i` to that in argument `value`, without a time of its own. */
+export function tellString(
+  db: Database,
+  args: Args,
+  i: number,
+  value: number,
+  keepsTime: boolean,
+): void {
+  const words = db.store.effects?.command("SET", keepsTime ? 4 : 3);
+  if (words === undefined) return;
+  put(words, args, i);
+  put(words, args, value);
+  if (keepsTime) words.text("KEEPTTL");
+}
+
+/** SET of the key in argument `i` to some bytes. */
+export function tellBytes(db: Database, args: Args, i: number, bytes: Uint8Array): void {
+  const words = db.store.effects?.command("SET", 3);
+  if (words === undefined) return;
+  put(words, args, i);
+  words.word(bytes, 0, bytes.length);
+}
+
 /** SET of the key in argument `i` to a text, which leaves its time. */
 export function tellText(db: Database, args: Args, i: number, text: string): void {
   const words = db.store.effects?.command("SET", 4);

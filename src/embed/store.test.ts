@@ -95,6 +95,11 @@ describe("strings", () => {
     assert.deepEqual(store.mgetBuffer("d", "x"), [Buffer.from([255]), null]);
     assert.equal(store.msetnx({ a: "9", z: "9" }), false);
     assert.equal(store.msetnx({ y: "9", z: "9" }), true);
+    assert.equal(store.msetex({ lock: "me", z: "9" }, { NX: true }), false);
+    assert.equal(store.msetex({ lock: "me" }, { NX: true, EX: 60 }), true);
+    assert.equal(store.set("lock", "you", { IFEQ: "other" }), null);
+    assert.throws(() => store.delex("lock", { IFEQ: undefined }), /needs a comparison/);
+    assert.equal(store.delex("lock", { IFDEQ: store.digest("lock")! }), true);
     assert.equal(store.setnx("z", "1"), false);
     assert.equal(store.setnx("w", "1"), true);
     assert.equal(store.setex("e", 50, "1"), "OK");

@@ -71,6 +71,16 @@ const CASES: Cases = {
     { call: "MSETNX m 1 n 2", events: ["set m", "set n"], dirty: 2 },
     nothing("MSETNX n 1 a 2"),
   ],
+  msetex: [
+    {
+      call: "MSETEX 2 a 1 n 2 EX 100",
+      events: ["set a", "expire a", "set n", "expire n"],
+      dirty: 2,
+    },
+    nothing("MSETEX 2 n 1 a 2 NX"),
+  ],
+  delex: [one("DELEX a IFEQ 1", "del"), nothing("DELEX a IFEQ 2"), nothing("DELEX n")],
+  delifeq: [one("DELIFEQ a 1", "del"), nothing("DELIFEQ a 2")],
   getset: [one("GETSET a 2", "set"), one("GETSET n 2", "set", "n")],
   getdel: [one("GETDEL a", "del"), nothing("GETDEL n")],
   getex: [

@@ -117,7 +117,7 @@ describe("COMMAND DOCS", () => {
     );
     assert.ok(
       docs.includes(
-        "$4 type $5 oneof $5 since $6 2.6.12 $5 flags ~1 +optional $9 arguments *2 %4 ",
+        "$4 type $5 oneof $5 since $6 2.6.12 $5 flags ~1 +optional $9 arguments *6 %4 ",
       ),
     );
     assert.ok(docs.includes("$14 key_spec_index :0 "));

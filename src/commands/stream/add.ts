@@ -11,6 +11,7 @@ import { block, key, multiple, oneOf, opt, since, str, token } from "../grammar.
 import type { CommandSpec } from "../spec.ts";
 import { replyId } from "./entries.ts";
 import { isCharacter, newIdOrReply } from "./id-argument.ts";
+import { POLICY } from "./references.ts";
 import { TRIM, TrimOptions, tellLength, trim } from "./trim.ts";
 import {
   appendEntry,
@@ -89,13 +90,19 @@ function add(db: Database, args: Args, reply: Reply): void {
     reply.error(SMALL_ID);
     return;
   }
+  // A new stream has no groups, so that there are no references to follow.
+  if (p === 0 && options.policy !== undefined) options.policy = "KEEPREF";
   const trimmed = addEntry(db, args, p, from);
   if (trimmed < 0) {
     reply.error(OOM);
     return;
   }
   replyId(id, reply);
-  if (wanted !== "nothing" || options.isRough) tellAdd(db, args, from);
+  if (
+    !options.followsReferences &&
+    (wanted !== "nothing" || options.isRough || options.policy !== undefined)
+  )
+    tellAdd(db, args, from);
   db.changed("xadd", args, 1, trimmed > 0 ? "xtrim" : "");
 }
 
@@ -103,7 +110,7 @@ function add(db: Database, args: Args, reply: Reply): void {
 function tellAdd(db: Database, args: Args, from: number): void {
   const { effects, heap } = db.store;
   if (effects === null) return;
-  const hasTrimmed = options.strategy !== "none";
+  const hasTrimmed = options.strategy !== "none" && !options.followsReferences;
   const words = effects.command("XADD", 3 + (hasTrimmed ? 3 : 0) + args.count - from);
   words.word(args.source(1), args.start[1]!, args.end[1]!);
   if (hasTrimmed) tellLength(words, streamLength(heap, db.blockOf(db.find(args, 1))));
@@ -123,7 +130,9 @@ function addEntry(db: Database, args: Args, p: number, from: number): number {
   if (head === 0) return -1;
   const before = heap.balance;
   const isAdded = appendEntry(db, shard, head, id, args, from);
-  const trimmed = isAdded ? trim(db, shard, head, options) : -1;
+  // Such trimming tells its own steps, which may delete this entry.
+  if (isAdded && options.followsReferences) tellAdd(db, args, from);
+  const trimmed = isAdded ? trim(db, args, head, options) : -1;
   if (p !== 0) {
     db.settle(slot, head, before);
     return trimmed;
@@ -145,6 +154,7 @@ export const XADD: CommandSpec = {
       notes: "Trimming may remove entries",
     }),
     opt(since("6.2.0", token("NOMKSTREAM"))),
+    since("8.2.0", POLICY),
     opt(TRIM),
     oneOf("id-selector", token("*", "auto-id"), str("id")),
     multiple(block("data", str("field"), str("value"))),

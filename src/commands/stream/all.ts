@@ -4,6 +4,7 @@ import { XACK } from "./acknowledge.ts";
 import { XADD } from "./add.ts";
 import { XREAD, XREADGROUP } from "./blocking.ts";
 import { XAUTOCLAIM, XCLAIM } from "./claim.ts";
+import { XACKDEL, XDELEX } from "./delete.ts";
 import {
   XGROUP,
   XGROUP_CREATE,
@@ -20,10 +21,12 @@ import { XDEL, XSETID, XTRIM } from "./write.ts";
 
 export const STREAM_COMMANDS: readonly GroupedCommand[] = group("stream", [
   XACK,
+  XACKDEL,
   XADD,
   XAUTOCLAIM,
   XCLAIM,
   XDEL,
+  XDELEX,
   XGROUP,
   XGROUP_CREATE,
   XGROUP_CREATECONSUMER,

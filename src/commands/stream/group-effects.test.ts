@@ -15,6 +15,7 @@ function randomCommand(random: Random): string[] {
   const [group, consumer] = [random.pick(["g", "h"]), random.pick(["c", "d"])];
   const id = (): string => `${1_700_000_000_000 + random.below(3000)}-${random.below(2)}`;
   const ids = Array.from({ length: 1 + random.below(9) }, id);
+  const policy = random.pick(["KEEPREF", "DELREF", "ACKED"]);
   const length = String(random.below(60));
   const count = ["COUNT", String(1 + random.below(5))];
   return random.pick([
@@ -26,6 +27,10 @@ function randomCommand(random: Random): string[] {
     ["XTRIM", key, "MINID", "~", id()],
     ["XTRIM", key, "MAXLEN", length],
     ["XDEL", key, ...ids],
+    ["XDELEX", key, policy, "IDS", String(ids.length), ...ids],
+    ["XACKDEL", key, group, policy, "IDS", String(ids.length), ...ids],
+    ["XTRIM", key, "MAXLEN", length, policy],
+    ["XADD", key, policy, "MAXLEN", "~", length, "*", "f", "v"],
     ["XGROUP", "CREATE", key, group, "0", "MKSTREAM"],
     ["XGROUP", "SETID", key, group, id()],
     ["XGROUP", "DELCONSUMER", key, group, consumer],

@@ -12,6 +12,7 @@ import { type Argument, block, int, oneOf, opt, since, str, token } from "../gra
 import { B_LIVE, blockWord } from "./block.ts";
 import { deleteEntry, lastIdOf, renewFirstId, StreamEntries } from "./entries.ts";
 import { idOrReply, isCharacter } from "./id-argument.ts";
+import { type Policy, policyAt, References } from "./references.ts";
 import { addLength, firstBlock, removeBlock, streamLength } from "./value.ts";
 
 export const TRIM: Argument = block(
@@ -48,6 +49,12 @@ export class TrimOptions {
   limit = 0;
   /** XADD makes no stream. */
   isOnlyOld = false;
+  policy: Policy | undefined = undefined;
+
+  /** Entries go one by one, since groups may refer to them. */
+  get followsReferences(): boolean {
+    return this.strategy !== "none" && (this.policy === "DELREF" || this.policy === "ACKED");
+  }
 
   /**
    * Reads options from argument 2 on. Returns the first argument that is none, where XADD has its
@@ -58,6 +65,7 @@ export class TrimOptions {
     this.isRough = false;
     this.limit = -1;
     this.isOnlyOld = false;
+    this.policy = undefined;
     let i = 2;
     for (; i < args.count; i++) {
       const hasMore = i + 1 < args.count;
@@ -74,6 +82,8 @@ export class TrimOptions {
         }
       } else if (isAdd && args.is(i, "NOMKSTREAM")) {
         this.isOnlyOld = true;
+      } else if (this.policy === undefined && policyAt(args, i) !== undefined) {
+        this.policy = policyAt(args, i);
       } else if (isAdd) {
         break;
       } else {
@@ -134,10 +144,13 @@ export class TrimOptions {
 const entries = new StreamEntries();
 const from = new StreamId();
 const last = new StreamId();
+const blockEnd = new StreamId();
 
-/** Removes what the options say. Returns how many entries. */
-export function trim(db: Database, shard: number, head: number, options: TrimOptions): number {
+/** Trims the stream of the key in argument 1. Returns how many entries. */
+export function trim(db: Database, args: Args, head: number, options: TrimOptions): number {
+  if (options.followsReferences) return trimReferenced(db, args, head, options);
   const { heap } = db.store;
+  const shard = db.store.shardOf(args.slot[1]!);
   const { isRough, limit, minId, strategy } = options;
   const before = streamLength(heap, head);
   let left = before;
@@ -157,6 +170,47 @@ export function trim(db: Database, shard: number, head: number, options: TrimOpt
   const removed = before - streamLength(heap, head);
   if (removed > 0) renewFirstId(db, head);
   return removed;
+}
+
+/**
+ * As `trim`, for DELREF and ACKED; it tells the journal itself. Blocks are chosen as there, and an
+ * entry that must stay does not hold back those after it.
+ */
+function trimReferenced(db: Database, args: Args, head: number, options: TrimOptions): number {
+  const { effects, heap } = db.store;
+  const { length, limit, minId, strategy } = options;
+  const references = new References(db, args, head);
+  const before = streamLength(heap, head);
+  let left = before;
+  let hasKept = false;
+  let isLastBlock = false;
+  let block = 0;
+  from.toFirst();
+  last.toLast();
+  for (entries.begin(db, head, from, last); entries.next(); entries.begin(db, head, from, last)) {
+    if (strategy === "id" ? entries.id.compare(minId) >= 0 : left <= length) break;
+    if (block === 0 || entries.id.compare(blockEnd) > 0) {
+      block = entries.block;
+      const live = blockWord(heap, block, B_LIVE);
+      lastIdOf(heap, block, blockEnd);
+      if (isLastBlock || (limit > 0 && before - left + live > limit)) break;
+      isLastBlock = strategy === "id" ? blockEnd.compare(minId) >= 0 : left - live < length;
+    }
+    from.copy(entries.id);
+    if (!references.release(options.policy!, from)) hasKept = true;
+    else if (hasKept) references.delete(from);
+    else deleteEntry(db, db.store.shardOf(args.slot[1]!), head, entries);
+    left = streamLength(heap, head);
+    if (!from.increment()) break;
+  }
+  if (left === before) return 0;
+  renewFirstId(db, head);
+  if (effects !== null) {
+    const words = effects.command("XTRIM", 5);
+    words.word(args.source(1), args.start[1]!, args.end[1]!);
+    tellLength(words, left);
+  }
+  return before - left;
 }
 
 /** Deletes entries of the first block, which is not to go as a whole. */

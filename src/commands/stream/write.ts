@@ -8,8 +8,9 @@ import { StreamId } from "../../structures/stream-id.ts";
 import { int64OrReply } from "../generic/integer-arguments.ts";
 import { int, key, multiple, opt, since, str, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
-import { deleteEntry, renewFirstId, StreamEntries } from "./entries.ts";
+import { renewFirstId, StreamEntries } from "./entries.ts";
 import { idOrReply, isId } from "./id-argument.ts";
+import { deleteById, POLICY } from "./references.ts";
 import { TRIM, TrimOptions, tellLength, trim } from "./trim.ts";
 import {
   isStreamOrReply,
@@ -51,12 +52,7 @@ function deleteIds(db: Database, args: Args, reply: Reply): void {
   let deleted = 0;
   for (let i = 2; i < args.count; i++) {
     isId(args, i, id);
-    entries.begin(db, head, id, id);
-    if (!entries.next()) continue;
-    deleteEntry(db, db.store.shardOf(slot), head, entries);
-    readId(heap, head, V_MAX_DELETED, last);
-    if (id.compare(last) > 0) writeId(heap, head, V_MAX_DELETED, id);
-    deleted++;
+    if (deleteById(db, db.store.shardOf(slot), head, id)) deleted++;
   }
   db.settle(slot, head, before);
   reply.integer(deleted);
@@ -166,12 +162,16 @@ function trimKey(db: Database, args: Args, reply: Reply): void {
   const slot = args.slot[1]!;
   const head = db.blockOf(p);
   const before = heap.balance;
-  const trimmed = trim(db, db.store.shardOf(slot), head, options);
+  const trimmed = trim(db, args, head, options);
   db.settle(slot, head, before);
   reply.integer(trimmed);
   if (trimmed === 0) return;
   const { effects } = db.store;
-  if (options.isRough && effects !== null) {
+  if (
+    !options.followsReferences &&
+    (options.isRough || options.policy !== undefined) &&
+    effects !== null
+  ) {
     const words = effects.command("XTRIM", 5);
     words.word(args.source(1), args.start[1]!, args.end[1]!);
     tellLength(words, streamLength(heap, head));
@@ -186,7 +186,7 @@ export const XTRIM: CommandSpec = {
   complexity: "O(N) for N entries dropped; whole blocks go in one step.",
   summary: "Drops the oldest entries of a stream, by length or by ID.",
   flags: ["write"],
-  args: [key(["RW", "delete"]), TRIM],
+  args: [key(["RW", "delete"]), TRIM, since("8.2.0", POLICY)],
   tips: ["nondeterministic_output"],
   history: [["6.2.0", "Added the `MINID` trimming strategy and the `LIMIT` option."]],
   locks: "keys",

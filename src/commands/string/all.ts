@@ -1,15 +1,19 @@
 /** The string commands. */
 import { type GroupedCommand, group } from "../spec.ts";
 import { APPEND, SETRANGE } from "./append.ts";
+import { DELEX, DELIFEQ, DIGEST } from "./compare.ts";
 import { DECR, DECRBY, INCR, INCRBY, INCRBYFLOAT } from "./counters.ts";
 import { GET, GETDEL, GETEX, GETRANGE, GETSET, MGET, STRLEN, SUBSTR } from "./get.ts";
 import { LCS } from "./lcs-command.ts";
-import { MSET, MSETNX, PSETEX, SET, SETEX, SETNX } from "./set.ts";
+import { MSET, MSETEX, MSETNX, PSETEX, SET, SETEX, SETNX } from "./set.ts";
 
 export const STRING_COMMANDS: readonly GroupedCommand[] = group("string", [
   APPEND,
   DECR,
   DECRBY,
+  DELEX,
+  DELIFEQ,
+  DIGEST,
   GET,
   GETDEL,
   GETEX,
@@ -21,6 +25,7 @@ export const STRING_COMMANDS: readonly GroupedCommand[] = group("string", [
   LCS,
   MGET,
   MSET,
+  MSETEX,
   MSETNX,
   PSETEX,
   SET,

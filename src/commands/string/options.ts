@@ -1,5 +1,5 @@
 /**
- * The options of SET and GETEX, and times of expiry as both and SETEX take them.
+ * The options of SET, MSETEX and GETEX, and times of expiry as they and SETEX take them.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -18,7 +18,14 @@ export const EX: number = 1 << 5;
 export const PX: number = 1 << 6;
 const EX_AT: number = 1 << 7;
 const PX_AT: number = 1 << 8;
+export const IF_EQ: number = 1 << 9;
+const IF_NE: number = 1 << 10;
+const IF_DEQ: number = 1 << 11;
+const IF_DNE: number = 1 << 12;
 
+export const IF_DIFFERENT: number = IF_NE | IF_DNE;
+export const IF_DIGEST: number = IF_DEQ | IF_DNE;
+const COMPARES = IF_EQ | IF_NE | IF_DIGEST;
 const TIMES = EX | PX | EX_AT | PX_AT;
 export const ABSOLUTE: number = EX_AT | PX_AT;
 const IN_SECONDS = EX | EX_AT;
@@ -28,9 +35,11 @@ export type Options = {
   flags: number;
   /** Argument with the time; 0 if there is none. */
   timeAt: number;
+  /** Argument with the value or digest to compare with; 0 if there is none. */
+  comparedAt: number;
 };
 
-export const options: Options = { flags: 0, timeAt: 0 };
+export const options: Options = { flags: 0, timeAt: 0, comparedAt: 0 };
 
 /**
  * Reads the options from argument `from` on, of SET if `isSet`, else of GETEX. Redis: an option may
@@ -44,6 +53,7 @@ export function parseOptionsOrReply(
 ): boolean {
   options.flags = 0;
   options.timeAt = 0;
+  options.comparedAt = 0;
   for (let i = from; i < args.count; i++) {
     const flag = optionAt(args, i, isSet);
     if (flag === 0 || (options.flags & excludedBy(flag)) !== 0) {
@@ -52,11 +62,12 @@ export function parseOptionsOrReply(
     }
     options.flags |= flag;
     if ((flag & TIMES) !== 0) options.timeAt = ++i;
+    else if ((flag & COMPARES) !== 0) options.comparedAt = ++i;
   }
   return true;
 }
 
-/** The flag that argument `i` names; 0 if none, or if its time is missing. */
+/** The flag that argument `i` names; 0 if none, or if its value is missing. */
 function optionAt(args: Args, i: number, isSet: boolean): number {
   if (isSet) {
     if (args.is(i, "NX")) return NX;
@@ -70,13 +81,23 @@ function optionAt(args: Args, i: number, isSet: boolean): number {
   if (args.is(i, "EX")) return EX;
   if (args.is(i, "PX")) return PX;
   if (args.is(i, "EXAT")) return EX_AT;
-  return args.is(i, "PXAT") ? PX_AT : 0;
+  if (args.is(i, "PXAT")) return PX_AT;
+  return isSet ? comparisonAt(args, i) : 0;
+}
+
+/** The flag of the comparison that argument `i` names, or 0. */
+export function comparisonAt(args: Args, i: number): number {
+  if (args.is(i, "IFEQ")) return IF_EQ;
+  if (args.is(i, "IFNE")) return IF_NE;
+  if (args.is(i, "IFDEQ")) return IF_DEQ;
+  return args.is(i, "IFDNE") ? IF_DNE : 0;
 }
 
 function excludedBy(flag: number): number {
   if (flag === NX) return XX;
   if (flag === XX) return NX;
   if (flag === GET_OLD) return 0;
+  if ((flag & COMPARES) !== 0) return (NX | XX | COMPARES) & ~flag;
   return (TIMES | KEEP_TTL | PERSIST) & ~flag;
 }
 

@@ -84,7 +84,7 @@ onShards("SET names what is wrong with its options", (t) => {
     ["KEEPTTL EX 1", error(SYNTAX_ERROR)],
     ["EX 1 KEEPTTL", error(SYNTAX_ERROR)],
     ["PERSIST", error(SYNTAX_ERROR)],
-    ["IFEQ x", error(SYNTAX_ERROR)],
+    ["IFEQ", error(SYNTAX_ERROR)],
     ["EX x", error(NOT_AN_INTEGER)],
     ["EX 0", invalid],
     ["EX -1", invalid],

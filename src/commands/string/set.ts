@@ -1,22 +1,24 @@
 /**
- * Commands that replace strings: SET with its options, SETNX, SETEX, PSETEX, MSET and MSETNX.
+ * Commands that replace strings: SET with its options, SETNX, SETEX, PSETEX and the MSET family.
  *
  * Memory for what a command writes is reserved before it runs. Should it run out all the same, a
- * command with one key has changed nothing; MSET and MSETNX have then set the keys before the one
+ * command with one key has changed nothing; the others have then set the keys before the one
  * that failed, and answer with the error.
  */
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
-import { OOM, wrongArity } from "../../protocol/errors.ts";
+import { OOM, SYNTAX_ERROR, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { block, int, key, multiple, oneOf, opt, since, str, token, unixTime } from "../grammar.ts";
 import type { KeyList } from "../key-specs.ts";
 import { KEY_ACCESS, KEY_OW, KEY_RW, KEY_UPDATE } from "../key-specs.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellRequest, tellTimedString } from "../tell.ts";
+import { tellRequest, tellString, tellTimedString } from "../tell.ts";
+import { COMPARISONS, passes } from "./compare.ts";
 import { getOrReply } from "./get.ts";
 import {
+  comparisonAt,
   EX,
   expiryOrReply,
   GET_OLD,
@@ -29,11 +31,11 @@ import {
 } from "./options.ts";
 import { setString } from "./value.ts";
 
-/** Only with GET is the key read as well. */
+/** Only with GET or a comparison is the key read as well. */
 function findKeyOfSet(args: Args, base: number, out: KeyList): void {
   let flags = KEY_OW | KEY_UPDATE;
   for (let i = base + 3; i < args.count; i++) {
-    if (args.is(i, "GET")) flags = KEY_RW | KEY_ACCESS | KEY_UPDATE;
+    if (args.is(i, "GET") || comparisonAt(args, i) !== 0) flags = KEY_RW | KEY_ACCESS | KEY_UPDATE;
   }
   out.push(base + 1, flags);
 }
@@ -49,7 +51,17 @@ export const SET: CommandSpec = {
       notes: "Also read if `GET` is given",
     }),
     str("value"),
-    opt(since("2.6.12", oneOf("condition", token("NX"), token("XX")))),
+    opt(
+      since(
+        "2.6.12",
+        oneOf(
+          "condition",
+          token("NX"),
+          token("XX"),
+          ...COMPARISONS.map((one) => since("8.4.0", one)),
+        ),
+      ),
+    ),
     opt(since("6.2.0", token("GET"))),
     opt(
       oneOf(
@@ -87,7 +99,7 @@ export const SET: CommandSpec = {
 /** Redis: with GET the reply is the old string or nil, whether or not the new one was set. */
 function setWithOptions(db: Database, args: Args, reply: Reply): void {
   if (!parseOptionsOrReply(args, 3, true, reply)) return;
-  const { flags, timeAt } = options;
+  const { comparedAt, flags, timeAt } = options;
   let expiryMs = (flags & KEEP_TTL) !== 0 ? KEEP_EXPIRY : NO_EXPIRY_MS;
   if (timeAt !== 0) {
     expiryMs = expiryOrReply(db, args, timeAt, flags, "set", reply);
@@ -99,7 +111,14 @@ function setWithOptions(db: Database, args: Args, reply: Reply): void {
   if (isGet && !getOrReply(db, old, reply)) return;
   // Redis looks the key up once more to set it, which counts as a use.
   if (isGet && old !== 0) db.touch(old);
-  if ((flags & (old === 0 ? XX : NX)) !== 0) {
+  const isExcluded = (flags & (old === 0 ? XX : NX)) !== 0;
+  const verdict = !isExcluded && (comparedAt === 0 || passes(db, old, flags, args, comparedAt));
+  if (typeof verdict === "string") {
+    reply.truncate(mark);
+    reply.error(verdict);
+    return;
+  }
+  if (!verdict) {
     if (!isGet) reply.nil();
     return;
   }
@@ -109,6 +128,7 @@ function setWithOptions(db: Database, args: Args, reply: Reply): void {
     return;
   }
   if (timeAt !== 0) tellTimedString(db, args, 1, 2, expiryMs);
+  else if (comparedAt !== 0) tellString(db, args, 1, 2, expiryMs === KEEP_EXPIRY);
   db.changed("set", args, 1, timeAt === 0 ? "" : "expire");
   if (!isGet) reply.ok();
 }
@@ -225,4 +245,73 @@ export const MSETNX: CommandSpec = {
     }
     if (setPairsOrReply(db, args, reply)) reply.integer(1);
   },
+};
+
+function setPairsWithOptions(db: Database, args: Args, reply: Reply): void {
+  const pairs = args.integer(1) ?? 0;
+  const end = 2 + 2 * pairs;
+  if (pairs < 1 || end > args.count) {
+    reply.error(pairs < 1 ? "ERR invalid numkeys value" : "ERR wrong number of key-value pairs");
+    return;
+  }
+  if (!parseOptionsOrReply(args, end, true, reply)) return;
+  const { comparedAt, flags, timeAt } = options;
+  if (comparedAt !== 0 || (flags & GET_OLD) !== 0) {
+    reply.error(SYNTAX_ERROR);
+    return;
+  }
+  let expiryMs = (flags & KEEP_TTL) !== 0 ? KEEP_EXPIRY : NO_EXPIRY_MS;
+  if (timeAt !== 0) {
+    expiryMs = expiryOrReply(db, args, timeAt, flags, "msetex", reply);
+    if (expiryMs === 0) return;
+  }
+  for (let i = 2; i < end && (flags & (NX | XX)) !== 0; i += 2) {
+    if ((flags & (db.findWrite(args, i) === 0 ? XX : NX)) === 0) continue;
+    reply.integer(0);
+    return;
+  }
+  for (let i = 2; i < end; i += 2) {
+    if (!setString(db, args, i, i + 1, db.findWrite(args, i), expiryMs)) {
+      reply.error(OOM);
+      return;
+    }
+    // As SETs, which older replicas know too.
+    if (timeAt !== 0) tellTimedString(db, args, i, i + 1, expiryMs);
+    else tellString(db, args, i, i + 1, expiryMs === KEEP_EXPIRY);
+    db.changed("set", args, i, timeAt === 0 ? "" : "expire");
+  }
+  reply.integer(1);
+}
+
+export const MSETEX: CommandSpec = {
+  name: "MSETEX",
+  since: "8.4.0",
+  complexity: "O(N) for N keys.",
+  summary: "Writes several strings in one atomic step, with a shared condition or expiry.",
+  flags: ["write", "denyoom"],
+  args: [
+    int("numkeys"),
+    multiple(block("data", key(["OW", "update"], { keySpec: 0 }), str("value"))),
+    opt(oneOf("condition", token("NX"), token("XX"))),
+    opt(
+      oneOf(
+        "expiration",
+        token("EX", int("seconds")),
+        token("PX", int("milliseconds")),
+        token("EXAT", unixTime("unix-time-seconds")),
+        token("PXAT", unixTime("unix-time-milliseconds")),
+        token("KEEPTTL"),
+      ),
+    ),
+  ],
+  keys: [
+    {
+      flags: ["OW", "update"],
+      begin: { type: "index", index: 1 },
+      find: { type: "keynum", countAt: 0, first: 1, step: 2 },
+    },
+  ],
+  tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+  locks: "keys",
+  run: setPairsWithOptions,
 };

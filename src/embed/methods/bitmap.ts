@@ -45,7 +45,11 @@ export class BitmapMethods extends StringMethods {
   }
 
   /** Stores the combination of strings and returns its length. */
-  bitop(operation: "AND" | "OR" | "XOR" | "NOT", destination: Text, ...keys: Text[]): number {
+  bitop(
+    operation: "AND" | "OR" | "XOR" | "NOT" | "DIFF" | "DIFF1" | "ANDOR" | "ONE",
+    destination: Text,
+    ...keys: Text[]
+  ): number {
     return this.caller.integer(BITOP, operation, destination, ...keys) as number;
   }
 

@@ -6,6 +6,7 @@ import {
   type BufferFields,
   type CountOption,
   countWords,
+  type DeletePolicy,
   entryOf,
   type RawEntry,
   type StreamEntry,
@@ -17,6 +18,7 @@ import {
 } from "./stream.ts";
 
 const XACK = commandName("XACK");
+const XACKDEL = commandName("XACKDEL");
 const XAUTOCLAIM = commandName("XAUTOCLAIM");
 const XCLAIM = commandName("XCLAIM");
 const XGROUP = commandName("XGROUP");
@@ -184,6 +186,12 @@ export class StreamGroupMethods extends StreamMethods {
   /** A consumer is done with entries; how many of them were pending. */
   xack(key: Text, group: Text, ...ids: string[]): number {
     return this.caller.integer(XACK, key, group, ...ids) as number;
+  }
+
+  /** Acknowledges entries and deletes them. As `xdelex`, with -1 for one that is not pending. */
+  xackdel(key: Text, group: Text, policy: DeletePolicy, ...ids: string[]): number[] {
+    const words = [key, group, policy, "IDS", ids.length, ...ids];
+    return this.caller.reply(XACKDEL, false, words) as number[];
   }
 
   /** How many entries consumers have not acknowledged. */

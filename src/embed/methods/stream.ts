@@ -11,6 +11,7 @@ import { type Pairs, pairWords } from "./string.ts";
 
 const XADD = commandName("XADD");
 const XDEL = commandName("XDEL");
+const XDELEX = commandName("XDELEX");
 const XLEN = commandName("XLEN");
 const XRANGE = commandName("XRANGE");
 const XREAD = commandName("XREAD");
@@ -23,6 +24,9 @@ const TRIM_OPTIONS = optionKinds(TRIM, ["APPROXIMATE"]);
 const ADD_OPTIONS = optionKinds([...TRIM, "ID"], ["APPROXIMATE", "NOMKSTREAM"]);
 const COUNT_OPTION = optionKinds(["COUNT"], []);
 const SETID_OPTIONS = optionKinds(["ENTRIESADDED", "MAXDELETEDID"], []);
+
+/** Leave a deleted entry pending in groups, remove it from them, or keep it while they need it. */
+export type DeletePolicy = "KEEPREF" | "DELREF" | "ACKED";
 
 /** One of MAXLEN and MINID. */
 export type TrimOptions = {
@@ -201,6 +205,11 @@ export class StreamMethods extends GeoMethods {
   /** Removes entries; how many of them there were. */
   xdel(key: Text, ...ids: string[]): number {
     return this.caller.integer(XDEL, key, ...ids) as number;
+  }
+
+  /** For each ID: 1 if it was deleted, -1 if there is no such entry, 2 if a group needs it. */
+  xdelex(key: Text, policy: DeletePolicy, ...ids: string[]): number[] {
+    return this.caller.reply(XDELEX, false, [key, policy, "IDS", ids.length, ...ids]) as number[];
   }
 
   /** Removes the first entries; how many. */

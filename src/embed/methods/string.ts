@@ -11,6 +11,8 @@ import { KeyMethods } from "./keys.ts";
 const APPEND = commandName("APPEND");
 const DECR = commandName("DECR");
 const DECRBY = commandName("DECRBY");
+const DELEX = commandName("DELEX");
+const DIGEST = commandName("DIGEST");
 const GET = commandName("GET");
 const GETDEL = commandName("GETDEL");
 const GETEX = commandName("GETEX");
@@ -22,6 +24,7 @@ const INCRBYFLOAT = commandName("INCRBYFLOAT");
 const LCS = commandName("LCS");
 const MGET = commandName("MGET");
 const MSET = commandName("MSET");
+const MSETEX = commandName("MSETEX");
 const MSETNX = commandName("MSETNX");
 const PSETEX = commandName("PSETEX");
 const SET = commandName("SET");
@@ -31,7 +34,10 @@ const SETRANGE = commandName("SETRANGE");
 const STRLEN = commandName("STRLEN");
 
 export const EXPIRY = ["EX", "PX", "EXAT", "PXAT"] as const;
-const SET_OPTIONS = optionKinds(EXPIRY, ["KEEPTTL", "NX", "XX", "GET"]);
+const COMPARISONS = ["IFEQ", "IFNE", "IFDEQ", "IFDNE"] as const;
+const DELEX_OPTIONS = optionKinds(COMPARISONS, []);
+const MSETEX_OPTIONS = optionKinds(EXPIRY, ["KEEPTTL", "NX", "XX"]);
+const SET_OPTIONS = optionKinds([...EXPIRY, ...COMPARISONS], ["KEEPTTL", "NX", "XX", "GET"]);
 const SET_EXAMPLE = "set(key, value, { EX: 60 })";
 const GETEX_OPTIONS = optionKinds(EXPIRY, ["PERSIST"]);
 const GETEX_EXAMPLE = "getex(key, { EX: 60 })";
@@ -48,16 +54,38 @@ export type ExpiryOptions = {
   PXAT?: number | undefined;
 };
 
-export type SetOptions = ExpiryOptions & {
-  /** Leave the expiry of the old value. */
-  KEEPTTL?: boolean | undefined;
-  /** Only if there is no such key. */
-  NX?: boolean | undefined;
-  /** Only if there is such a key. */
-  XX?: boolean | undefined;
-  /** Return the old value. */
-  GET?: boolean | undefined;
+/** At most one of these. A missing key passes IFNE and IFDNE. */
+export type CompareOptions = {
+  /** Only if the value equals this. */
+  IFEQ?: Text | undefined;
+  /** Only if the value differs from this. */
+  IFNE?: Text | undefined;
+  /** Only if the value has this digest. */
+  IFDEQ?: string | undefined;
+  /** Only if the value has another digest. */
+  IFDNE?: string | undefined;
 };
+
+export type MsetexOptions = ExpiryOptions & {
+  /** Leave the expiries of the old values. */
+  KEEPTTL?: boolean | undefined;
+  /** Only if none of the keys exists. */
+  NX?: boolean | undefined;
+  /** Only if all of the keys exist. */
+  XX?: boolean | undefined;
+};
+
+export type SetOptions = ExpiryOptions &
+  CompareOptions & {
+    /** Leave the expiry of the old value. */
+    KEEPTTL?: boolean | undefined;
+    /** Only if there is no such key. */
+    NX?: boolean | undefined;
+    /** Only if there is such a key. */
+    XX?: boolean | undefined;
+    /** Return the old value. */
+    GET?: boolean | undefined;
+  };
 
 export type GetexOptions = ExpiryOptions & {
   /** Take the expiry away. */
@@ -88,9 +116,9 @@ export class StringMethods extends KeyMethods {
 
   /** With GET: the old value, or null. */
   set(key: Text, value: Text, options: SetOptions & { GET: true }): string | null;
-  /** "OK", or null if NX or XX did not hold. */
+  /** "OK", or null if a condition did not hold. */
   set(key: Text, value: Text, options?: SetOptions & { GET?: false | undefined }): "OK" | null;
-  /** "OK", or null if NX or XX did not hold; with GET, the old value or null. */
+  /** "OK", or null if a condition did not hold; with GET, the old value or null. */
   set(key: Text, value: Text, options?: SetOptions): string | null;
   set(key: Text, value: Text, options?: SetOptions): string | null {
     const { caller } = this;
@@ -172,6 +200,33 @@ export class StringMethods extends KeyMethods {
     return this.caller.reply(MSETNX, false, pairWords(pairs)) === 1;
   }
 
+  /** As `mset`, with an expiry or a condition for all keys. False if the condition did not hold. */
+  msetex(pairs: Pairs, options: MsetexOptions = {}): boolean {
+    checkOptions(options, MSETEX_OPTIONS, "msetex({ key: value }, { EX: 60 })");
+    const data = pairWords(pairs);
+    const words: Word[] = [data.length / 2, ...data];
+    for (const flag of ["NX", "XX", "KEEPTTL"] as const)
+      if (options[flag] === true) words.push(flag);
+    addExpiry(words, options);
+    return this.caller.reply(MSETEX, false, words) === 1;
+  }
+
+  /** Deletes a key if its value passes the comparison. True if it was deleted. */
+  delex(key: Text, options: CompareOptions): boolean {
+    checkOptions(options, DELEX_OPTIONS, "delex(key, { IFEQ: token })");
+    const words: Word[] = [key];
+    addComparison(words, options);
+    // An undefined token must not release somebody else's lock.
+    if (words.length === 1)
+      throw new TypeError("delex needs a comparison: delex(key, { IFEQ: token })");
+    return this.caller.reply(DELEX, false, words) === 1;
+  }
+
+  /** The digest of a value, for IFDEQ and IFDNE; null without a key. */
+  digest(key: Text): string | null {
+    return this.caller.reply(DIGEST, false, [key]) as string | null;
+  }
+
   /** Adds 1 to a whole number, 0 without a key. The new value is a bigint from 2^53 on. */
   incr(key: Text): number | bigint {
     return this.caller.integer(INCR, key);
@@ -244,8 +299,16 @@ function setWords(key: Text, value: Text, options: SetOptions): Word[] {
   if (options.XX === true) words.push("XX");
   if (options.GET === true) words.push("GET");
   if (options.KEEPTTL === true) words.push("KEEPTTL");
+  addComparison(words, options);
   addExpiry(words, options);
   return words;
+}
+
+function addComparison(words: Word[], options: CompareOptions): void {
+  for (const name of COMPARISONS) {
+    const value = options[name];
+    if (value !== undefined) words.push(name, value);
+  }
 }
 
 /** Adds the time that options say, if any. */

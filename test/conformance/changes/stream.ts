@@ -25,6 +25,8 @@ export const STREAM_CASES: Cases = {
     of("XADD n NOMKSTREAM 1-1 f v", 0),
   ],
   xdel: [of("XDEL s 1-1 3-1 9-1", 2, "xdel s"), of("XDEL s 9-1", 0), of("XDEL n 1-1", 0)],
+  xdelex: [of("XDELEX s IDS 2 3-1 9-1", 1, "xdel s"), of("XDELEX s IDS 1 9-1", 0)],
+  xackdel: [of("XACKDEL s g IDS 1 1-1", 1, "xdel s"), of("XACKDEL s g IDS 1 9-1", 0)],
   xsetid: [of("XSETID s 9-1", 1, "xsetid s"), of("XSETID s 1-1", 0), of("XSETID n 1-1", 0)],
   xtrim: [
     of("XTRIM s MAXLEN 1", 2, "xtrim s"),

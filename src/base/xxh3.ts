@@ -1,0 +1,153 @@
+/** XXH3 with 64 bits, the default secret and seed 0, as the xxHash specification defines it. */
+
+const SECRET_BYTES = 192;
+const secret = new DataView(
+  Uint8Array.from(
+    Buffer.from(
+      "b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671f" +
+        "cb79e64eccc0e578825ad07dccff7221b8084674f743248ee03590e6813a264c" +
+        "3c2852bb91c300cb88d0658b1b532ea371644897a20df94e3819ef46a9deacd8" +
+        "a8fa763fe39c343ff9dcbbc7c70b4f1d8a51e04bcdb45931c89f7ec9d9787364" +
+        "eac5ac8334d3ebc3c581a0fffa1363eb170ddd51b7f0da49d316552629d4689e" +
+        "2b16be587d47a1fc8ff8b8d17ad031ce45cb3a8f95160428afd7fbcabb4b407e",
+      "hex",
+    ),
+  ).buffer,
+);
+
+const PRIME32_1 = 0x9e3779b1n;
+const PRIME32_2 = 0x85ebca77n;
+const PRIME32_3 = 0xc2b2ae3dn;
+const PRIME64_1 = 0x9e3779b185ebca87n;
+const PRIME64_2 = 0xc2b2ae3d27d4eb4fn;
+const PRIME64_3 = 0x165667b19e3779f9n;
+const PRIME64_4 = 0x85ebca77c2b2ae63n;
+const PRIME64_5 = 0x27d4eb2f165667c5n;
+const PRIME_MX1 = 0x165667919e3779f9n;
+const PRIME_MX2 = 0x9fb21c651e98df25n;
+const FIRST_LANES = [
+  PRIME32_3,
+  PRIME64_1,
+  PRIME64_2,
+  PRIME64_3,
+  PRIME64_4,
+  PRIME32_2,
+  PRIME64_5,
+  PRIME32_1,
+];
+
+const STRIPE_BYTES = 64;
+const STRIPES_PER_BLOCK = 16;
+
+const wrap = (n: bigint): bigint => BigInt.asUintN(64, n);
+const u32 = (view: DataView, at: number): bigint => BigInt(view.getUint32(at, true));
+const u64 = (view: DataView, at: number): bigint => view.getBigUint64(at, true);
+const xorShift = (n: bigint, bits: bigint): bigint => n ^ (n >> bits);
+const rotateLeft = (n: bigint, bits: bigint): bigint => wrap(n << bits) | (n >> (64n - bits));
+
+/** The two halves of the 128-bit product, combined by XOR. */
+function fold(a: bigint, b: bigint): bigint {
+  const product = a * b;
+  return wrap(product) ^ (product >> 64n);
+}
+
+function avalanche(sum: bigint): bigint {
+  return xorShift(wrap(xorShift(wrap(sum), 37n) * PRIME_MX1), 32n);
+}
+
+function avalancheOfXxh64(n: bigint): bigint {
+  const once = wrap(xorShift(n, 33n) * PRIME64_2);
+  return xorShift(wrap(xorShift(once, 29n) * PRIME64_3), 32n);
+}
+
+/** The hash of a range, as 16 hexadecimal digits. */
+export function xxh3Hex(source: Uint8Array, start: number, end: number): string {
+  const input = new DataView(source.buffer, source.byteOffset + start, end - start);
+  const length = input.byteLength;
+  const hash =
+    length <= 16 ? hashShort(input) : length <= 240 ? hashMedium(input) : hashLong(input);
+  return hash.toString(16).padStart(16, "0");
+}
+
+function hashShort(input: DataView): bigint {
+  const length = input.byteLength;
+  if (length === 0) return avalancheOfXxh64(u64(secret, 56) ^ u64(secret, 64));
+  if (length <= 3) {
+    const [first, middle, last] = [0, length >> 1, length - 1].map((at) => input.getUint8(at));
+    const combined = (last! | (length << 8) | (first! << 16) | (middle! << 24)) >>> 0;
+    return avalancheOfXxh64(BigInt(combined) ^ u32(secret, 0) ^ u32(secret, 4));
+  }
+  if (length <= 8) {
+    let n = (u32(input, length - 4) | (u32(input, 0) << 32n)) ^ u64(secret, 8) ^ u64(secret, 16);
+    n = wrap((n ^ rotateLeft(n, 49n) ^ rotateLeft(n, 24n)) * PRIME_MX2);
+    return xorShift(wrap((n ^ ((n >> 35n) + BigInt(length))) * PRIME_MX2), 28n);
+  }
+  const low = u64(input, 0) ^ u64(secret, 24) ^ u64(secret, 32);
+  const high = u64(input, length - 8) ^ u64(secret, 40) ^ u64(secret, 48);
+  const swapped = input.getBigUint64(0) ^ secret.getBigUint64(24) ^ secret.getBigUint64(32);
+  return avalanche(BigInt(length) + swapped + high + fold(low, high));
+}
+
+function hashMedium(input: DataView): bigint {
+  const length = input.byteLength;
+  const mix = (at: number, key: number): bigint =>
+    fold(u64(input, at) ^ u64(secret, key), u64(input, at + 8) ^ u64(secret, key + 8));
+  let sum = BigInt(length) * PRIME64_1;
+  if (length <= 128) {
+    for (let i = 0; 32 * i < length; i++) {
+      sum += mix(16 * i, 32 * i) + mix(length - 16 * (i + 1), 32 * i + 16);
+    }
+    return avalanche(sum);
+  }
+  for (let i = 0; i < 8; i++) sum += mix(16 * i, 16 * i);
+  sum = avalanche(sum);
+  for (let i = 8; i < length >> 4; i++) sum += mix(16 * i, 16 * (i - 8) + 3);
+  return avalanche(sum + mix(length - 16, 119));
+}
+
+function hashLong(input: DataView): bigint {
+  const length = input.byteLength;
+  const lanes = BigUint64Array.from(FIRST_LANES);
+  const stripes = Math.floor((length - 1) / STRIPE_BYTES);
+  for (let done = 0; done < stripes; done += STRIPES_PER_BLOCK) {
+    const count = Math.min(stripes - done, STRIPES_PER_BLOCK);
+    accumulate(lanes, input, done * STRIPE_BYTES, 0, count);
+    if (count < STRIPES_PER_BLOCK) break;
+    for (let i = 0; i < 8; i++) {
+      const key = u64(secret, SECRET_BYTES - STRIPE_BYTES + 8 * i);
+      lanes[i] = (xorShift(lanes[i]!, 47n) ^ key) * PRIME32_1;
+    }
+  }
+  accumulate(lanes, input, length - STRIPE_BYTES, SECRET_BYTES - STRIPE_BYTES - 7, 1);
+  let sum = BigInt(length) * PRIME64_1;
+  for (let i = 0; i < 8; i += 2) {
+    sum += fold(lanes[i]! ^ u64(secret, 11 + 8 * i), lanes[i + 1]! ^ u64(secret, 19 + 8 * i));
+  }
+  return avalanche(sum);
+}
+
+/** Adds up to 16 stripes to the lanes. The sums fit doubles, which are much faster than BigInts. */
+function accumulate(
+  lanes: BigUint64Array,
+  input: DataView,
+  start: number,
+  key: number,
+  stripes: number,
+): void {
+  for (let lane = 0; lane < 8; lane++) {
+    // The lane grows by low + middle * 2^16 + high * 2^32.
+    let low = 0;
+    let middle = 0;
+    let high = 0;
+    for (let n = 0; n < stripes; n++) {
+      const at = start + n * STRIPE_BYTES;
+      const keyAt = key + 8 * (n + lane);
+      const a = (input.getInt32(at + 8 * lane, true) ^ secret.getInt32(keyAt, true)) >>> 0;
+      const b = input.getInt32(at + 8 * lane + 4, true) ^ secret.getInt32(keyAt + 4, true);
+      low += a * (b & 0xffff) + input.getUint32(at + 8 * (lane ^ 1), true);
+      middle += a * (b >>> 16);
+      high += input.getUint32(at + 8 * (lane ^ 1) + 4, true);
+    }
+    lanes[lane]! += BigInt(low) + (BigInt(middle) << 16n) + (BigInt(high) << 32n);
+  }
+}
