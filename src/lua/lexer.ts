@@ -3,6 +3,7 @@
  * before this one ended; the parser gives each operation the line that Lua would give it.
  */
 
+import { TextBuilder } from "../base/text.ts";
 import { chunkName, LuaError } from "./errors.ts";
 import { parseNumber } from "./number-text.ts";
 
@@ -207,41 +208,41 @@ export class Lexer {
     const source = this.#source;
     const end = quote.charCodeAt(0);
     this.#opening = quote;
-    this.text = "";
+    const text = new TextBuilder();
     let start = ++this.#at;
     for (;;) {
       const code = source.charCodeAt(this.#at);
       if (code === end) break;
       if (code === BACKSLASH) {
-        this.text += source.slice(start, this.#at);
+        text.add(source.slice(start, this.#at));
         this.#at++;
-        this.#readEscape();
+        this.#readEscape(text);
         start = this.#at;
       } else if (code === NEWLINE || code === RETURN) {
-        this.#fail("unfinished string", quote + this.text + source.slice(start, this.#at));
+        this.#fail("unfinished string", quote + text.text() + source.slice(start, this.#at));
       } else if (Number.isNaN(code)) this.#fail("unfinished string", END);
       else this.#at++;
     }
-    this.text += source.slice(start, this.#at++);
+    this.text = text.text() + source.slice(start, this.#at++);
     return STRING;
   }
 
   /** Behind a backslash. */
-  #readEscape(): void {
+  #readEscape(text: TextBuilder): void {
     const source = this.#source;
     const code = source.charCodeAt(this.#at);
     if (code === NEWLINE || code === RETURN) {
       this.#skipNewline();
-      this.text += "\n";
+      text.add("\n");
     } else if (CLASS[code] === DIGIT) {
       let byte = 0;
       for (let i = 0; i < 3 && CLASS[source.charCodeAt(this.#at)] === DIGIT; i++) {
         byte = byte * 10 + source.charCodeAt(this.#at++) - ZERO;
       }
-      if (byte > 255) this.#fail("escape sequence too large", this.#opening + this.text);
-      this.text += String.fromCharCode(byte);
+      if (byte > 255) this.#fail("escape sequence too large", this.#opening + text.text());
+      text.add(String.fromCharCode(byte));
     } else if (!Number.isNaN(code)) {
-      this.text += ESCAPES[source[this.#at]!] ?? source[this.#at];
+      text.add(ESCAPES[source[this.#at]!] ?? source[this.#at]!);
       this.#at++;
     }
   }
@@ -263,19 +264,19 @@ export class Lexer {
     this.#at += level + 2;
     const first = source.charCodeAt(this.#at);
     if (first === NEWLINE || first === RETURN) this.#skipNewline();
-    let text = "";
+    const text = new TextBuilder();
     let start = this.#at;
     for (;;) {
       const code = source.charCodeAt(this.#at);
       if (code === CLOSE && this.#longBracket(CLOSE) === level) break;
       if (code === NEWLINE || code === RETURN) {
-        text += `${source.slice(start, this.#at)}\n`;
+        text.add(`${source.slice(start, this.#at)}\n`);
         this.#skipNewline();
         start = this.#at;
       } else if (Number.isNaN(code)) this.#fail(`unfinished long ${what}`, END);
       else this.#at++;
     }
-    this.text = text + source.slice(start, this.#at);
+    this.text = text.text() + source.slice(start, this.#at);
     this.#at += level + 2;
     return STRING;
   }

@@ -20,6 +20,7 @@ const ITEMS = statIndex("tracking_items");
 const PREFIXES = statIndex("tracking_prefixes");
 /** Changes in one piece of mail. */
 const BATCH_MAX = 1024;
+const MAILED_KEY_BYTES_MAX = 16 * 1024 * 1024;
 
 /** A key, null for all, and the id of the client that changed it if that one tracks. */
 type Change = readonly [key: string | null, writer: number];
@@ -156,7 +157,7 @@ export class Tracking implements TrackingHost, ChangeTracker {
     let mail: Uint8Array | undefined;
     for (let other = 0; other < threads; other++) {
       if (other === thread || (this.receivers & (1 << (other & 31))) === 0) continue;
-      mail ??= latin1Bytes(JSON.stringify(changes));
+      mail ??= mailOf(changes);
       post(other, mail);
     }
     this.receivers = 0;
@@ -210,6 +211,12 @@ export class Tracking implements TrackingHost, ChangeTracker {
     }
     if (client.proto === 3) client.queuePush(bytes);
   }
+}
+
+/** Keys that are too long to be sent as JSON invalidate everything instead. */
+function mailOf(changes: readonly Change[]): Uint8Array {
+  const bytes = changes.reduce((sum, [key]) => sum + (key?.length ?? 0), 0);
+  return latin1Bytes(JSON.stringify(bytes > MAILED_KEY_BYTES_MAX ? [[null, 0]] : changes));
 }
 
 function wantsToHear({ id, tracking }: TrackingClient, writer: number): boolean {

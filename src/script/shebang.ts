@@ -2,6 +2,7 @@
 
 import { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
+import { INLINE_MAX } from "../limits.ts";
 import { splitInline } from "../protocol/inline.ts";
 
 export type ScriptFlag =
@@ -48,6 +49,7 @@ export function parseShebang(script: string): Shebang | { readonly error: string
 }
 
 export function wordsOf(line: string): string[] | undefined {
+  if (line.length > INLINE_MAX) return undefined;
   const args = new Args();
   args.buffer = latin1Bytes(line);
   if (!splitInline(args.buffer, 0, args.buffer.length, args)) return undefined;

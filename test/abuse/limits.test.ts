@@ -70,6 +70,7 @@ describe("one request", needsOurs(), () => {
   test("errors of scripts", async () => {
     assert.match(await lua("error(redis.call)"), /^-ERR function: 0x[0-9a-f]+ script/);
     assert.match(await lua("return redis.error_reply(string.rep('\\n', 1e6) .. 'x')"), /^-ERR +x$/);
+    assert.match(await lua(`#!lua${" ".repeat(70_000)}\nreturn 1`), /Invalid engine in script/);
     assert.match(await lua("return redis.acl_check_cmd('GET')"), /Wrong number of args/);
   });
 
@@ -91,6 +92,15 @@ describe("one request", needsOurs(), () => {
     assert.match(await say(client, ["EVAL", "return 1", "0", huge]), /^-ERR Only a stored value/);
     assert.match(await say(client, ["SET", huge, "v"]), /^-ERR Only a stored value/);
     assert.match(await say(client, ["BITFIELD", "k", "GET", huge, "0"]), /^-ERR Invalid bitfield/);
+  });
+
+  test("a tracked key that is too long for a message between threads", needsLong(), async () => {
+    const trackers = await Promise.all(times(4, () => server.connect()));
+    for (const tracker of trackers) await say(tracker, ["CLIENT", "TRACKING", "ON", "BCAST"]);
+    const key = Buffer.alloc(100 * MB, 1);
+    assert.equal(await say(client, ["SET", key, "v"]), "+OK");
+    assert.equal(await say(client, ["DEL", key]), ":1");
+    for (const tracker of trackers) tracker.close();
   });
 
   test("a very long administrative request is refused", async () => {
