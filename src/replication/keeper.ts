@@ -54,7 +54,7 @@ export class Keeper {
   /** How often the role has changed: what was begun for an earlier one is not gone on with. */
   private changes = 0;
   private readonly persistence: FilePersistence;
-  private readonly waiters: Waiters;
+  readonly waiters: Waiters;
   private readonly durability: Durability;
   private readonly switchover: Switchover;
   readonly follower: Follower;
@@ -89,6 +89,7 @@ export class Keeper {
     this.waiters = new Waiters(context, answerer, {
       offset: (found) => this.findOffset(found),
       askAll: () => this.primary.askAll(),
+      soon: parts.soon,
     });
     this.switchover = this.openRoles();
     this.follower = new Follower(files, {
@@ -254,9 +255,11 @@ export class Keeper {
   }
 
   heard(): void {
-    this.files.soon(() => this.durability.look());
     this.waiters.look();
-    this.files.soon(() => this.switchover.look());
+    this.files.soon(() => {
+      this.durability.look();
+      this.switchover.look();
+    });
   }
 
   logEnd(): number {
@@ -291,8 +294,7 @@ export class Keeper {
     const replicas = context.replication.replicas.filter(({ state }) => state === "online").length;
     this.persistence.syncLog(() => {
       if (replicas === 0 || waitMs === 0) done();
-      else
-        this.findOffset((offset) => after(waitMs, this.waiters.waitHere(offset, replicas, done)));
+      else after(waitMs, this.waiters.waitHere(replicas, done));
     });
   }
 

@@ -40,9 +40,9 @@ class ThreadReplication implements Replication {
   constructor(parts: ReplicationParts) {
     const { context, journal } = parts;
     this.parts = parts;
-    this.waits = new Waits(context, journal);
     this.handover = new HandoverSender(journal);
     this.keeper = context.thread === KEEPER ? makeKeeper(parts) : null;
+    this.waits = new Waits(context, journal, this.keeper?.waiters ?? null);
   }
 
   attach(id: number, wanted: WantedPart | null, options: ReplicaOptions): string | null {
@@ -130,7 +130,7 @@ class ThreadReplication implements Replication {
   }
 
   wait(replicas: number, files: number, ofFiles: boolean, reached: () => void): ReplicaWait {
-    return this.waits.begin(replicas, files, ofFiles, reached);
+    return this.waits.begin({ replicas, files, ofFiles }, reached);
   }
 
   tick(): void {

@@ -1,6 +1,6 @@
 /**
- * WAIT and WAITAOF. The thread of the client asks the one that keeps the journal for the offset
- * behind all that was changed until then, and then to be told when enough replicas have that.
+ * WAIT and WAITAOF. The thread that keeps the journal finds the offset after all changes so far,
+ * and tells the client's thread when enough replicas have it. Its own clients skip the mailbox.
  */
 
 import type { ReplicaWait } from "../commands/server/replication-host.ts";
@@ -8,12 +8,8 @@ import { REPLICAS_MAX } from "../observe/replication-facts.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { Answerer, Asker, Topic } from "../server/threads/asks.ts";
 
-/**
- * What is waited for: so many replicas, and so many files here, that have the log up to an offset.
- */
-type Wanted = {
-  readonly number: number;
-  readonly offset: number;
+/** What a client waits for: so many replicas, and so many files here. */
+export type Demand = {
   readonly replicas: number;
   readonly files: number;
   /** Replicas count once it is on their disk. */
@@ -22,11 +18,16 @@ type Wanted = {
 
 /** The offset behind all that was changed until now. */
 export const OFFSET: Topic<null, number> = { name: "wait-offset" };
-/** Answered once that is so, or the wait is over. */
-const REACHED: Topic<Wanted, null> = { name: "wait-reached" };
-const OVER: Topic<number, null> = { name: "wait-over" };
+/** Answered once the demand is met, or the wait is cancelled. */
+const REACHED: Topic<Demand & { readonly number: number }, null> = { name: "wait-reached" };
+const CANCEL: Topic<number, null> = { name: "wait-cancel" };
 
-type Waiter = Wanted & { readonly thread: number; readonly reached: () => void };
+type Waiter = {
+  readonly demand: Demand;
+  /** -1 until it is known. */
+  offset: number;
+  readonly reached: () => void;
+};
 
 /** Replicas that have the log up to an offset. */
 export function countReplicas(context: ThreadContext, offset: number, ofFiles: boolean): number {
@@ -46,105 +47,127 @@ export function countFiles({ config, replicationFacts }: ThreadContext, offset: 
   return config.flag("appendonly") && replicationFacts.get("log_synced") >= offset ? 1 : 0;
 }
 
-function isReached(context: ThreadContext, wanted: Wanted): boolean {
-  const { files, offset, ofFiles, replicas } = wanted;
-  if (files > countFiles(context, offset)) return false;
-  return countReplicas(context, offset, ofFiles) >= replicas;
+function isReached(context: ThreadContext, { demand, offset }: Waiter): boolean {
+  if (offset < 0 || demand.files > countFiles(context, offset)) return false;
+  return countReplicas(context, offset, demand.ofFiles) >= demand.replicas;
 }
 
 /** A client's end. */
 export class Waits {
   private readonly context: ThreadContext;
   private readonly journal: Asker;
+  /** Null unless this thread keeps the journal. */
+  private readonly waiters: Waiters | null;
   private started = 0;
 
-  constructor(context: ThreadContext, journal: Asker) {
+  constructor(context: ThreadContext, journal: Asker, waiters: Waiters | null) {
     this.context = context;
     this.journal = journal;
+    this.waiters = waiters;
   }
 
-  begin(replicas: number, files: number, ofFiles: boolean, reached: () => void): ReplicaWait {
-    const { context, journal } = this;
-    const number = ++this.started;
-    let offset = -1;
-    let isOver = false;
-    journal.ask(OFFSET, null, (found) => {
-      offset = found;
-      if (isOver) return;
-      journal.ask(REACHED, { number, offset, replicas, files, ofFiles }, () => {
-        if (!isOver) reached();
-      });
-    });
+  /** `reached` is not called before this returns. */
+  begin(demand: Demand, reached: () => void): ReplicaWait {
+    const { context, waiters } = this;
+    const waiter: Waiter = { demand, offset: -1, reached };
+    const end = waiters === null ? this.ask(waiter) : waiters.add(waiter);
     return {
-      count: () => (offset < 0 ? 0 : countReplicas(context, offset, ofFiles)),
-      local: () => (offset < 0 ? 0 : countFiles(context, offset)),
-      end: () => {
-        isOver = true;
-        journal.ask(OVER, number, () => {});
-      },
+      count: () => (waiter.offset < 0 ? 0 : countReplicas(context, waiter.offset, demand.ofFiles)),
+      local: () => (waiter.offset < 0 ? 0 : countFiles(context, waiter.offset)),
+      end,
+    };
+  }
+
+  private ask(waiter: Waiter): () => void {
+    const { journal } = this;
+    const number = ++this.started;
+    let isOver = false;
+    // A wait that times out counts the replicas at this offset.
+    journal.ask(OFFSET, null, (offset) => (waiter.offset = offset));
+    journal.ask(REACHED, { ...waiter.demand, number }, () => {
+      if (isOver) return;
+      isOver = true;
+      waiter.reached();
+    });
+    return () => {
+      if (!isOver) journal.ask(CANCEL, number, () => {});
+      isOver = true;
     };
   }
 }
 
+export type WaitersHost = {
+  /** Calls back with the offset after all changes so far. */
+  offset(found: (offset: number) => void): void;
+  askAll(): void;
+  soon(run: () => void): void;
+};
+
 /** The end of the thread that keeps the journal. */
 export class Waiters {
   private readonly context: ThreadContext;
-  private readonly askAll: () => void;
-  private waiters: Waiter[] = [];
+  private readonly host: WaitersHost;
+  private readonly waiters: Set<Waiter> = new Set();
+  /** How to cancel the waits of other threads, by thread and number. */
+  private readonly asked: Map<string, () => void> = new Map();
+  /** How to end the waits of `waitHere` early. */
+  private readonly own: Set<() => void> = new Set();
 
-  /** `offset` calls back with the one behind all that was changed until now. */
-  constructor(
-    context: ThreadContext,
-    answerer: Answerer,
-    host: { offset(found: (offset: number) => void): void; askAll(): void },
-  ) {
+  constructor(context: ThreadContext, answerer: Answerer, host: WaitersHost) {
     this.context = context;
-    this.askAll = host.askAll;
+    this.host = host;
     answerer.on(OFFSET, (_, answer) => host.offset(answer));
-    answerer.on(REACHED, (wanted, answer, thread) => {
-      this.waiters.push({ ...wanted, thread, reached: () => answer(null) });
-      this.look();
-      if (this.waiters.length > 0) host.askAll();
+    answerer.on(REACHED, (demand, answer, thread) => {
+      const key = `${thread} ${demand.number}`;
+      const end = (): void => {
+        remove();
+        this.asked.delete(key);
+        answer(null);
+      };
+      const remove = this.add({ demand, offset: -1, reached: end });
+      this.asked.set(key, end);
     });
-    answerer.on(OVER, (number, answer, thread) => {
-      const over = this.waiters.find((one) => one.number === number && one.thread === thread);
-      this.waiters = this.waiters.filter((one) => one !== over);
-      over?.reached();
+    answerer.on(CANCEL, (number, answer, thread) => {
+      this.asked.get(`${thread} ${number}`)?.();
       answer(null);
     });
   }
 
-  /** A wait of this thread's own. The returned function ends it early; `done` runs once. */
-  waitHere(offset: number, replicas: number, done: () => void): () => void {
-    const waiter = {
-      number: 0,
-      thread: -1,
-      offset,
-      replicas,
-      files: 0,
-      ofFiles: false,
-      reached: done,
+  /** Waits for all changes so far. The returned function cancels the wait. */
+  add(waiter: Waiter): () => void {
+    const { context, host, waiters } = this;
+    waiters.add(waiter);
+    host.offset((offset) => {
+      waiter.offset = offset;
+      if (isReached(context, waiter)) host.soon(() => this.look());
+      else host.askAll();
+    });
+    return () => void waiters.delete(waiter);
+  }
+
+  /** A wait of the server's own. The returned function ends it early; `done` runs once. */
+  waitHere(replicas: number, done: () => void): () => void {
+    const end = (): void => {
+      remove();
+      if (this.own.delete(end)) done();
     };
-    this.waiters.push(waiter);
-    this.askAll();
-    this.look();
-    return () => {
-      waiter.replicas = 0;
-      this.look();
-    };
+    const demand = { replicas, files: 0, ofFiles: false };
+    const remove = this.add({ demand, offset: -1, reached: end });
+    this.own.add(end);
+    return end;
   }
 
   /** Ends all waits of `waitHere`. */
   endOwn(): void {
-    this.waiters = this.waiters.map((one) => (one.thread < 0 ? { ...one, replicas: 0 } : one));
-    this.look();
+    for (const end of this.own) end();
   }
 
   /** Some replica, or the file here, has come further. */
   look(): void {
-    const reached = this.waiters.filter((one) => isReached(this.context, one));
-    if (reached.length === 0) return;
-    this.waiters = this.waiters.filter((one) => !reached.includes(one));
-    for (const one of reached) one.reached();
+    for (const waiter of this.waiters) {
+      if (!isReached(this.context, waiter)) continue;
+      this.waiters.delete(waiter);
+      waiter.reached();
+    }
   }
 }
