@@ -1,5 +1,5 @@
 /** Reads all that a node holds, and compares the copies of a group key by key. */
-import type { Argument, RespClient } from "../support/resp.ts";
+import type { RespClient } from "../support/resp.ts";
 import { show, textsOf } from "../support/resp-parser.ts";
 import type { ChaosNode } from "./node.ts";
 
@@ -17,23 +17,34 @@ export function listOf(lane: string): string {
   return `${lane}list`;
 }
 
-/** Only noise has what the digest of a value leaves out. */
-function detailsOf(key: string): Argument[][] {
-  const digest = ["DEBUG", "DIGEST-VALUE", key];
-  if (!key.includes("noise:")) return [digest];
-  return [digest, ["PEXPIRETIME", key], ["XINFO", "GROUPS", key]];
+/** What the digest of a value leaves out: its expiry, and the groups of a stream. */
+async function detailsOf(client: RespClient, key: string): Promise<string> {
+  const frames = await client.pipeline([
+    ["PEXPIRETIME", key],
+    ["XINFO", "GROUPS", key],
+  ]);
+  return frames.map(({ reply }) => (reply.mark === "-" ? "" : show(reply))).join(" ");
 }
 
-async function readDatabase(client: RespClient, index: number, into: Dataset): Promise<void> {
+async function readDatabase(
+  client: RespClient,
+  index: number,
+  lanes: readonly string[],
+  into: Dataset,
+): Promise<void> {
   await client.call("SELECT", index);
   const names = textsOf((await client.call("KEYS", "*")).reply);
-  for (let first = 0; first < names.length; first += 1000) {
-    const some = names.slice(first, first + 1000);
-    const details = await Promise.all(some.map((key) => client.pipeline(detailsOf(key))));
-    for (const [i, key] of some.entries()) {
-      const [digest, ...more] = details[i]!.map(({ reply }) => reply);
-      const shown = more.filter(({ mark }) => mark !== "-").map(show);
-      into.keys.set(`${index} ${key}`, [...textsOf(digest!), ...shown].join(" "));
+  for (const key of names) into.keys.set(`${index} ${key}`, "in no lane");
+  // In a cluster, one command takes keys of one slot.
+  for (const lane of lanes) {
+    const own = names.filter((key) => key.startsWith(lane));
+    if (own.length === 0) continue;
+    const digests = textsOf((await client.call("DEBUG", "DIGEST-VALUE", ...own)).reply);
+    const details = await Promise.all(
+      own.map((key) => (key.includes("noise:") ? detailsOf(client, key) : "")),
+    );
+    for (const [i, key] of own.entries()) {
+      into.keys.set(`${index} ${key}`, `${digests[i]} ${details[i]}`);
     }
   }
 }
@@ -51,7 +62,7 @@ export async function readDataset(node: ChaosNode, lanes: readonly string[]): Pr
     const libraries = (await client.call("FUNCTION", "LIST", "WITHCODE")).raw.toString("latin1");
     dataset.keys.set("functions", (libraries.match(/redis\.register.*/g) ?? []).sort().join());
     for (const [, index] of (await node.ask("INFO", "keyspace")).matchAll(/^db(\d+):/gm)) {
-      await readDatabase(client, Number(index), dataset);
+      await readDatabase(client, Number(index), lanes, dataset);
     }
   } finally {
     client.close();
