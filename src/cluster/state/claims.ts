@@ -98,8 +98,15 @@ export class Claims {
     if (lost.length === 0) return;
     // Who has lost everything follows the slots, as do its replicas.
     const mayMove = this.#view.settings.allowReplicaMigration || count === lost.length;
-    if (mine.slotCount === 0 && mayMove) this.#role.follow(node);
+    const next = mine.slotCount > 0 ? null : (this.#successor() ?? (mayMove ? node : null));
+    if (next !== null) this.#role.follow(next);
     else if (myself.isPrimary) this.#view.host.drop(lost);
+  }
+
+  /** The primary that has taken over in this shard. The last slot may have gone to another. */
+  #successor(): ClusterNode | undefined {
+    const { myself, nodes } = this.#view;
+    return nodes.all.find((node) => node.shardId === myself.shardId && node.slotCount > 0);
   }
 
   /** A replica whose primary has become a replica follows that one's primary. */

@@ -31,3 +31,22 @@ test("nobody moves where that is not allowed", () => {
   world.run(30_000);
   assert.ok(world.nodes.every((node) => !node.isRunning || node.follows !== a.id));
 });
+
+test("a replaced primary rejoins its shard, though a slot has moved on meanwhile", () => {
+  for (let seed = 1; seed <= 2; seed++) {
+    const world = new World(seed);
+    createCluster(world, 3, 1, { allowReplicaMigration: seed % 2 === 0 });
+    const { a, b, c, d, e, f } = world.named;
+    a.crash();
+    world.mustSoon("its replica takes over", () => d.state.view.myself.isPrimary, 20_000);
+    world.run(2000);
+    b.state.claimSlots([0], d.state.view.myself.configEpoch, () => {});
+    world.run(2000);
+    // It hears of its successor first, and loses its last slot to the other shard.
+    world.split([a], [b, c, e, f]);
+    a.start();
+    world.run(1000);
+    world.heal();
+    world.mustSoon("it follows its successor", () => a.follows === d.id, 20_000);
+  }
+});
