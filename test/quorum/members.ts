@@ -4,7 +4,13 @@ import { setTimeout as delay } from "node:timers/promises";
 import { figure, until } from "../replication/support.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import type { Argument, RespClient } from "../support/resp.ts";
-import { defaultPorts, type Options, type Server, startZeroHop } from "../support/servers.ts";
+import {
+  defaultPorts,
+  type Launch,
+  type Options,
+  type Server,
+  startZeroHop,
+} from "../support/servers.ts";
 
 /** Long enough that a busy machine causes no election of its own. */
 export const TIMINGS: Options = {
@@ -42,19 +48,22 @@ export class Member {
     return `127.0.0.1:${this.port}`;
   }
 
-  async start(): Promise<void> {
-    this.server = await startZeroHop({
-      ...(await defaultPorts(this.options)),
-      ...{ threads: 2, save: "", "enable-debug-command": "yes", "repl-diskless-sync-delay": 0 },
-      ...{
-        port: this.port,
-        dir: this.dir,
-        "quorum-node-id": this.id,
-        "quorum-port": this.quorumPort,
+  async start(launch: Launch = {}): Promise<void> {
+    this.server = await startZeroHop(
+      {
+        ...(await defaultPorts(this.options)),
+        ...{ threads: 2, save: "", "enable-debug-command": "yes", "repl-diskless-sync-delay": 0 },
+        ...{
+          port: this.port,
+          dir: this.dir,
+          "quorum-node-id": this.id,
+          "quorum-port": this.quorumPort,
+        },
+        ...TIMINGS,
+        ...this.options,
       },
-      ...TIMINGS,
-      ...this.options,
-    });
+      launch,
+    );
     this.client = await this.server.connect();
   }
 

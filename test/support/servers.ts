@@ -141,6 +141,8 @@ export class Server {
 }
 
 export type Launch = {
+  /** The main file of another build. */
+  entry?: string;
   environment?: NodeJS.ProcessEnv;
   /** A program and arguments that in turn start node, such as one that sets limits. */
   through?: readonly string[];
@@ -171,7 +173,7 @@ export async function startZeroHop(options: Options = {}, launch: Launch = {}): 
     const known = Object.entries(options).filter(([name]) => !OURS_ONLY.includes(name));
     return startRedis(Object.fromEntries(known), subjectRedis);
   }
-  const main = await executable();
+  const main = launch.entry ?? (await executable());
   const withPort = "port" in options ? options : { ...(await defaultPorts(options)), ...options };
   const [program, ...before] = launch.through ?? [];
   const command = program === undefined ? [] : [...before, process.execPath];

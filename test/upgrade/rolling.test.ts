@@ -1,0 +1,80 @@
+/** A cluster and a quorum of the last release are upgraded node by node, under load. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { withBase } from "../../bench/gate-base.ts";
+import { Ledger } from "../cluster/ledger.ts";
+import { agreed, ask, joinCluster, replicate, untilAll, untilLinked } from "../cluster/nodes.ts";
+import { planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
+import { needsLong, repositoryRoot } from "../support/environment.ts";
+import { freePort, HIGHEST_WITH_BUS, removeFolder, temporaryFolder } from "../support/ports.ts";
+import { type Options, startZeroHop } from "../support/servers.ts";
+
+const RELEASE = "f5a33ab";
+
+/** Replicas first. A primary hands its role over before it stops. */
+async function upgradeCluster(t: TestContext, entry: string): Promise<void> {
+  const plans: Options[] = [];
+  for (let i = 0; i < 6; i++) {
+    const dir = temporaryFolder();
+    t.after(() => removeFolder(dir));
+    plans.push({
+      ...{ dir, port: await freePort(HIGHEST_WITH_BUS), threads: 1, appendonly: "yes" },
+      ...{ "cluster-enabled": "yes", "repl-diskless-sync-delay": 0 },
+    });
+  }
+  const nodes = await Promise.all(plans.map((plan) => startZeroHop(plan, { entry })));
+  await joinCluster(nodes, ["0 5000", "5001 10000", "10001 16383"]);
+  for (const i of [0, 1, 2]) await replicate(nodes[i + 3]!, nodes[i]!, nodes);
+  const ports = nodes.map(({ port }) => port);
+  const ledgers = ["b", "c", "a"].map((key) => new Ledger(ports, key));
+  t.after(() => Promise.all(ledgers.map((ledger) => ledger.stop())));
+  for (const i of [3, 0, 4, 1, 5, 2]) {
+    if (i < 3) {
+      assert.equal(await ask(nodes[i + 3]!, "CLUSTER FAILOVER"), "OK");
+      await untilLinked(nodes[i]!);
+    }
+    await nodes[i]!.end("SIGTERM");
+    nodes[i] = await startZeroHop(plans[i]);
+    await untilLinked(nodes[i]);
+    await agreed(nodes);
+    for (const ledger of ledgers) await ledger.more();
+  }
+  for (const [i, ledger] of ledgers.entries()) await ledger.check(nodes[i + 3]!);
+  for (const node of nodes) await node.end("SIGKILL");
+}
+
+/** The writer goes first and hands nothing over, so that old and new members must elect. */
+async function upgradeQuorum(t: TestContext, entry: string, scopes: string): Promise<void> {
+  const members = await planTrio(t, { appendonly: "yes", scopes });
+  await Promise.all(members.map((member) => member.start({ entry })));
+  const ledger = new Ledger(
+    members.map(({ port }) => port),
+    "x:ledger",
+    1,
+  );
+  t.after(() => ledger.stop());
+  for (const member of await writerFirst(members, "x:probe")) {
+    await ledger.more();
+    await member.server.end("SIGTERM");
+    await member.start();
+    await ledger.more();
+    const [writer] = await writerFirst(members, "x:probe");
+    const length = Number(await ask(writer.server, "LLEN x:ledger"));
+    await untilAll(
+      [member.server],
+      async (node) => Number(await ask(node, "LLEN x:ledger")) > length,
+    );
+  }
+  await ledger.stop();
+  await untilEqual(members);
+  await ledger.check(members[0].server);
+}
+
+test(`a rolling upgrade from ${RELEASE} loses no write`, needsLong(), (t) =>
+  withBase(repositoryRoot, RELEASE, async (base) => {
+    if (base.kind === "none") assert.fail(base.reason);
+    await t.test("of a cluster", (t) => upgradeCluster(t, base.entry));
+    await t.test("of a quorum", (t) => upgradeQuorum(t, base.entry, ""));
+    await t.test("of scopes", (t) => upgradeQuorum(t, base.entry, "x:=a|b"));
+  }),
+);
