@@ -140,6 +140,17 @@ test("a primary without files that restarts at once leaves the shard to its repl
   assert.equal(primary.ask("DBSIZE"), "1");
 });
 
+test("a new primary that loses its files leaves the shard to the old one", () => {
+  const { primary, replica, writer } = cluster(6);
+  primary.kill();
+  assert.equal(writer(), replica);
+  replica.kill();
+  replica.disk.erase((path) => path.includes("appendonly"));
+  replica.start();
+  primary.start();
+  assert.equal(writer().ask("GET", "{b}"), "old");
+});
+
 test("a primary that was replaced sets its files aside, and says where", () => {
   const { primary, replica, rest, stage, writeWithout, writer } = cluster(6);
   writeWithout(replica);

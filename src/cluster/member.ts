@@ -58,6 +58,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private restored: "loading" | "unranked" | "ready" = "loading";
   /** Changes of role that the journal's thread has not made yet. */
   private roleChanges = 0;
+  /** The shard that the data is of; empty if that is not known. */
+  private dataShardId = "";
 
   constructor(parts: MemberParts) {
     this.parts = parts;
@@ -65,6 +67,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.clock = parts.clock;
     this.random = parts.random;
     this.view = parts.saved === null ? newView(this) : restoreView(this, parts.saved);
+    if (this.view.myself.isPrimary) this.dataShardId = this.view.myself.shardId;
     this.rows = new SlotRows(this.view, parts.threads);
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
@@ -143,7 +146,15 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   replicationOffset(): number {
     const { facts } = this.parts;
     const isOfPrimary = this.roleChanges === 0 && facts.get("has_primary_data") !== 0;
-    return this.view.myself.isPrimary || isOfPrimary ? facts.get("log_end") : 0;
+    const { isPrimary, shardId } = this.view.myself;
+    const offset = facts.get("log_end");
+    if (isPrimary || isOfPrimary) {
+      this.dataShardId = shardId;
+      return offset;
+    }
+    // Offsets of the shard's earlier primary do not compare, but its data is better than none.
+    const isWhole = facts.get("is_emptied") === 0;
+    return this.dataShardId === shardId && isWhole ? Math.min(offset, 1) : 0;
   }
 
   primarySilenceMs(): number {

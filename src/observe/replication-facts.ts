@@ -19,6 +19,8 @@ const NAMES = [
   "has_primary_data",
   /** 1 while a full sync replaces the data. */
   "is_replacing",
+  /** 1 from then until a full sync has succeeded. */
+  "is_emptied",
   /** 1 once a node of a cluster knows that no replica has data which its restart has lost. */
   "may_serve_syncs",
   /** Unix milliseconds at which this replica last had applied all that its primary had sent. */

@@ -3,6 +3,7 @@
  * the election decides. The seat opens for writes only when the data leads and a lease holds; it
  * closes before the data follows anybody.
  */
+import { assert } from "../base/assert.ts";
 import type { ListedSeat, Roster } from "../config/roster.ts";
 import type { Done } from "../env/disk.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
@@ -196,6 +197,12 @@ export class Seat implements ElectionHost {
   }
 
   save(vote: Vote, done: Done): void {
+    const { epoch, votedFor } = this.saved;
+    const isSameVote = vote.epoch === epoch && (votedFor === "" || vote.votedFor === votedFor);
+    assert(
+      vote.epoch > epoch || isSameVote,
+      `a vote of epoch ${vote.epoch} follows one of ${epoch}`,
+    );
     this.keep(vote, done);
   }
 

@@ -296,6 +296,7 @@ export class Follower implements UpstreamHost {
       emptied: () => {
         facts.set("primary_down_since", 0);
         facts.set("is_replacing", 1);
+        facts.set("is_emptied", 1);
         if (mayLose) setFilesAside(this.parts);
         this.host.emptied();
         this.setSource(null);
@@ -308,6 +309,7 @@ export class Follower implements UpstreamHost {
         }
         this.lastDatabase = database;
         this.isAstray = false;
+        facts.set("is_emptied", 0);
         this.host.replaced(id, offset);
         log("notice", "MASTER <-> REPLICA sync: Finished with success");
         upstream.pause(false);

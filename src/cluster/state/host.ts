@@ -41,7 +41,7 @@ export type ClusterHost = {
   dataState(): "loading" | "unranked" | "ready";
   /** No replica has data that this node lost in its restart: they may sync with it. */
   recovered(): void;
-  /** Bytes of the replication stream that this node has; 0 for those of another primary. */
+  /** Bytes of the replication stream that this node has; at most 1 if they are another primary's. */
   replicationOffset(): number;
   /** How long nothing has come from the primary; 0 on a primary. */
   primarySilenceMs(): number;

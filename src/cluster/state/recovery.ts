@@ -20,7 +20,15 @@ export class Recovery {
     this.#view = view;
     this.#voice = voice;
     this.#startedMs = view.nowMs;
-    if (!view.myself.isVoter || view.myself.replicas.length === 0) this.#end();
+    if (!view.myself.isVoter || this.#peers.length === 0) this.#end();
+  }
+
+  /** Its replicas, and the primary that it has replaced, which may not know that yet. */
+  get #peers(): ClusterNode[] {
+    const { myself, nodes } = this.#view;
+    const isReplaced = (node: ClusterNode): boolean =>
+      node.isPrimary && !node.isVoter && node.shardId === myself.shardId;
+    return [...myself.replicas, ...nodes.all.filter(isReplaced)];
   }
 
   step(): void {
@@ -30,8 +38,8 @@ export class Recovery {
     const data = host.dataState();
     if (!myself.isVoter || data === "unranked") this.#end();
     if (!myself.isVoter || data !== "ready") return;
-    const replicas = myself.replicas.filter((replica) => !replica.is(NODE_NOFAILOVER));
-    const better = replicas.find((replica) => this.#hasMore(replica));
+    const replicas = this.#peers.filter((replica) => !replica.is(NODE_NOFAILOVER));
+    const better = replicas.find((replica) => replica.isReplica && this.#hasMore(replica));
     if (better !== undefined) this.#yieldTo(better);
     else if (!replicas.some((replica) => this.#isAwaited(replica))) this.#end();
   }
@@ -46,7 +54,9 @@ export class Recovery {
   #isAwaited(replica: ClusterNode): boolean {
     const { host, nowMs, settings } = this.#view;
     if (replica.says(MESSAGE_LOADING)) return replica.isWorking;
-    if (replica.heardMs !== 0 || nowMs - this.#startedMs > settings.nodeTimeoutMs) return false;
+    if (nowMs - this.#startedMs > settings.nodeTimeoutMs) return false;
+    if (!replica.isReplica) return host.replicationOffset() === 0;
+    if (replica.heardMs !== 0) return false;
     // An empty primary gives even a dead replica the time to come back.
     return host.replicationOffset() === 0 || (replica.isWorking && replica.crashedMs === 0);
   }

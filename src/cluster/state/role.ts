@@ -91,8 +91,7 @@ export class Role {
     if (isHard) {
       nodes.rename(myself, host.newId());
       myself.configEpoch = 0;
-      this.#view.currentEpoch = 0;
-      this.#view.lastVoteEpoch = 0;
+      this.#view.resetEpochs();
     }
     this.#view.changed();
   }

@@ -14,10 +14,6 @@ export class View {
   readonly host: ClusterHost;
   readonly nodes: NodeTable;
   readonly slots: SlotTable = new SlotTable();
-  /** The greatest epoch that anybody has spoken of. Never falls. */
-  currentEpoch = 0;
-  /** The last epoch in which this node has voted. */
-  lastVoteEpoch = 0;
   /**
    * Slots whose keys here are outdated copies, which a restart may find in the files. Keys of any
    * other slot that this node does not own may be the only copy, left by an unfinished move.
@@ -33,10 +29,38 @@ export class View {
   recovery: "waiting" | "yielding" | "done" = "waiting";
   /** Something is not in the file yet, nor in the judgement of the cluster's health. */
   isChanged = true;
+  #currentEpoch = 0;
+  #lastVoteEpoch = 0;
 
   constructor(host: ClusterHost, myself: ClusterNode) {
     this.host = host;
     this.nodes = new NodeTable(myself);
+  }
+
+  /** The greatest epoch that anybody has spoken of. */
+  get currentEpoch(): number {
+    return this.#currentEpoch;
+  }
+
+  set currentEpoch(epoch: number) {
+    assert(epoch >= this.#currentEpoch, "the current epoch would fall");
+    this.#currentEpoch = epoch;
+  }
+
+  /** The last epoch in which this node has voted. */
+  get lastVoteEpoch(): number {
+    return this.#lastVoteEpoch;
+  }
+
+  set lastVoteEpoch(epoch: number) {
+    assert(epoch >= this.#lastVoteEpoch, "a vote for an earlier epoch");
+    this.#lastVoteEpoch = epoch;
+  }
+
+  /** Only for a node that takes a new identity. */
+  resetEpochs(): void {
+    this.#currentEpoch = 0;
+    this.#lastVoteEpoch = 0;
   }
 
   get myself(): ClusterNode {
