@@ -11,6 +11,8 @@ type Wait = {
   readonly box: Box;
   readonly node: InlineNode;
   readonly number: number;
+  /** To the write and to WAIT, as far as they have come. */
+  readonly replies: string[];
 };
 
 type List = {
@@ -108,18 +110,25 @@ export class Traffic {
 
   private append(list: List, box: Box, number: number): boolean {
     const caller = new Caller(box.node);
-    const isAccepted = caller.send(`RPUSH ${list.key} ${number}`).startsWith(":");
-    if (isAccepted && list.wait === null && caller.send(`WAIT ${this.copies} 3000`) === "") {
-      list.wait = { caller, box, node: box.node, number };
+    const { commandStats, commands } = box.node.servers[0]!.context;
+    const { id } = commands.list.find(({ name }) => name === "rpush")!;
+    const { calls } = commandStats.use(id);
+    // The reply to a write that has run may wait for the journal.
+    const reply = caller.send(`RPUSH ${list.key} ${number}`);
+    const isAccepted = reply === "" ? commandStats.use(id).calls > calls : reply.startsWith(":");
+    if (isAccepted && list.wait === null) {
+      const replies = [reply, caller.send(`WAIT ${this.copies} 3000`)];
+      list.wait = { caller, box, node: box.node, number, replies };
     } else caller.close();
     return isAccepted;
   }
 
   private collect(list: List): void {
     if (list.wait === null) return;
-    const { box, caller, node, number } = list.wait;
-    const reply = caller.take();
-    if (reply === "" && box.node === node && box.state !== "down") return;
+    const { box, caller, node, number, replies } = list.wait;
+    replies.push(caller.take());
+    const [, reply = ""] = replies.join(" ").trim().split(/ +/);
+    if (reply === "" && !caller.isClosed && box.node === node && box.state !== "down") return;
     if (Number(reply.slice(1)) >= this.copies) list.confirmed.push(number);
     caller.close();
     list.wait = null;
