@@ -103,7 +103,7 @@ test(
     assert.notEqual(await ask(node, "CLUSTER MYSHARDID"), shard);
     await node.stop();
     const file = path.join(dir, "nodes.conf");
-    for (const text of [readFileSync(file).subarray(0, 50), ""]) {
+    for (const text of [readFileSync(file).subarray(0, 50), "not a node"]) {
       writeFileSync(file, text);
       await assert.rejects(startNode("ours", { dir }), /Put back a copy/);
     }
