@@ -14,6 +14,7 @@ import { OOM } from "../protocol/errors.ts";
 import type { Reply } from "../protocol/reply.ts";
 import { redirectOf } from "../topology/redirect.ts";
 import { ROUTE_ASKING, ROUTE_WRITES } from "../topology/route-bits.ts";
+import type { PutBack } from "./connection/host.ts";
 import type { Server, Session } from "./session.ts";
 import type { CommandMeta, DataCommand } from "./spec.ts";
 import { soonUnderShard } from "./under-shard.ts";
@@ -42,6 +43,8 @@ export type WaitingSpec = {
   readonly isNilThere?: true;
   /** A key that `take` changes beside those: where BLMOVE puts its element. */
   readonly destination?: number;
+  /** For a pop, whose reply is the key and then the only copy of the elements. */
+  putBack?(args: Args, reply: Reply): PutBack;
 };
 
 /** All of them; a waiter names its own by its place here. */

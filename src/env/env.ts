@@ -66,7 +66,7 @@ export type Link = {
    */
   giveAway?(): { close(): void; unref(): void } | string;
   readonly isSecure?: true;
-  /** Reads what has arrived without the event loop, and returns the number of bytes. */
+  /** Reads what has arrived without the event loop. Returns the number of bytes, -1 at the end. */
   readNow?(into: Uint8Array): number;
   readonly remote: string;
   readonly local: string;

@@ -37,6 +37,9 @@ export class TestLink extends TakingLink {
   /** The peer takes nothing: all that is written stays on its way. */
   isStuck = false;
   isPaused = false;
+  /** What `readNow` finds: bytes, then the end if the peer has closed. */
+  unread = "";
+  hasPeerClosed = false;
   session: ClientSession | null = null;
 
   override write(source: Uint8Array, start: number, end: number): boolean {
@@ -45,6 +48,13 @@ export class TestLink extends TakingLink {
     this.unfinished += end - start;
     this.untaken += end - start;
     return false;
+  }
+
+  readNow(into: Uint8Array): number {
+    const bytes = latin1Bytes(this.unread);
+    this.unread = "";
+    into.set(bytes);
+    return bytes.length === 0 && this.hasPeerClosed ? -1 : bytes.length;
   }
 
   override unsent(): number {

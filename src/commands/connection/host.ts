@@ -40,6 +40,14 @@ export type TrackingHost = {
 };
 
 /** What the commands of this group ask of the connections of all threads. */
+export const PUT_BACK = ["LPUSH", "RPUSH", "ZADD"] as const;
+
+/** The command that returns popped elements to where they were. */
+export type PutBack = (typeof PUT_BACK)[number];
+
+/** How to return what a reply has popped, should its client be gone. */
+export type Popped = { readonly database: number; readonly putBack: PutBack };
+
 export type ClientsHost = {
   /** CLIENT PAUSE for `ms`, of all commands or those that write; holds for the next anywhere. */
   pauseClients(ms: number, isAll: boolean): void;
@@ -49,7 +57,9 @@ export type ClientsHost = {
   /** Has the client answered by its thread. That is asked for in the table of clients. */
   endBlock(client: ClientPlace): void;
   /** Answers a client whose command waits, with a finished reply. */
-  serve(client: ClientPlace, reply: Uint8Array): void;
+  serve(client: ClientPlace, reply: Uint8Array, popped?: Popped): void;
+  /** True if a blocked client of this thread has closed its connection. */
+  hasLeft(id: number): boolean;
   /** Sends a client what answers no request, in the form of its protocol; false if it is gone. */
   push(
     client: ClientPlace & { readonly row: number },

@@ -32,6 +32,7 @@ function blockingPop(name: string, end: string, isLeft: boolean): CommandSpec {
     },
     take: (db, args, firstKey, keys, reply) =>
       popAnyOrReply(db, args, firstKey, keys, isLeft, 0, reply),
+    putBack: () => (isLeft ? "LPUSH" : "RPUSH"),
     isReady: hasList,
   });
 }
@@ -67,6 +68,7 @@ export const BLMPOP: CommandSpec = waitingCommand(
       const { count, isLeft } = popOptionsOrReply(args, 2, reply)!;
       return popAnyOrReply(db, args, firstKey, keys, isLeft, count, reply);
     },
+    putBack: (args, reply) => (popOptionsOrReply(args, 2, reply)!.isLeft ? "LPUSH" : "RPUSH"),
     isReady: hasList,
   },
 );

@@ -29,6 +29,7 @@ function blockingPop(name: string, which: string, isMin: boolean): CommandSpec {
     },
     take: (db, args, firstKey, keys, reply) =>
       popAnyOrReply(db, args, firstKey, keys, isMin, 0, reply),
+    putBack: () => "ZADD",
     isReady: hasSortedSet,
   });
 }
@@ -65,6 +66,7 @@ export const BZMPOP: CommandSpec = waitingCommand(
       const { count, isLeft: isMin } = popOptionsOrReply(args, 2, reply, "MIN", "MAX")!;
       return popAnyOrReply(db, args, firstKey, keys, isMin, count, reply);
     },
+    putBack: () => "ZADD",
     isReady: hasSortedSet,
   },
 );

@@ -79,6 +79,8 @@ export class SocketLink implements Link {
   private queuedBytes = 0;
   private isEnding = false;
   private isGone = false;
+  /** `onData` is under way: what `readNow` would read must not overtake its chunk. */
+  private isDelivering = false;
 
   /** `path` is the unix socket's own, null for TCP. */
   constructor(handle: AcceptedHandle, path: string | null, keepAliveSeconds: number) {
@@ -88,7 +90,9 @@ export class SocketLink implements Link {
       onread: {
         buffer: readBuffer,
         callback: (length: number): boolean => {
+          this.isDelivering = true;
           this.handler?.onData(readBuffer, length);
+          this.isDelivering = false;
           return true;
         },
       },
@@ -194,11 +198,13 @@ export class SocketLink implements Link {
   }
 
   readNow(into: Uint8Array): number {
+    if (this.socket.destroyed) return -1;
+    if (this.isDelivering) return 0;
     try {
-      return this.socket.destroyed ? 0 : readSync(this.descriptor, into);
-    } catch {
+      return readSync(this.descriptor, into) || -1;
+    } catch (error) {
       // Nothing has come, or the connection has failed, which the event loop will find too.
-      return 0;
+      return (error as { code?: string }).code === "ECONNRESET" ? -1 : 0;
     }
   }
 

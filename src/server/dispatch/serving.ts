@@ -125,8 +125,12 @@ export class Serving {
     const { args, context, reply } = this;
     const { clients, services, store } = context;
     const { waiters } = store;
-    const { destination, isReady, isWrite, take } = WAITING[waiters.commandOf(p)]!;
+    const { destination, isReady, isWrite, putBack, take } = WAITING[waiters.commandOf(p)]!;
     if (!isReady(db, db.find(key.args, 1))) return PASSED_OVER;
+    const id = waiters.idOf(p);
+    const thread = waiters.threadOf(p);
+    // Only its own thread can tell. Another one's client has what was popped for it put back.
+    if (isWrite && thread === context.thread && services.clients.hasLeft(id)) return PASSED_OVER;
     waiters.load(p, args);
     const at = waiters.keyOf(p);
     args.slot[at] = key.args.slot[1]!;
@@ -152,7 +156,6 @@ export class Serving {
     store.kept.keep(db.index, args, at);
     if (destination !== undefined) store.kept.keep(db.index, args, destination);
     const row = waiters.rowOf(p);
-    const id = waiters.idOf(p);
     const ticket = waiters.ticketOf(p);
     const claim = clients.claimBlocked(row, id, ticket);
     let outcome = claim === "contested" ? LATER : SERVED;
@@ -166,7 +169,8 @@ export class Serving {
       if (isServed) {
         const slot = destination === undefined ? key.args.slot[1]! : NO_SLOT;
         store.effects?.commit(NO_COMMAND, db.index, slot, args);
-        services.clients.serve({ thread: waiters.threadOf(p), id }, reply.copy());
+        const popped = putBack && { database: db.index, putBack: putBack(args, reply) };
+        services.clients.serve({ thread, id }, reply.copy(), popped);
       } else {
         outcome = PASSED_OVER;
       }

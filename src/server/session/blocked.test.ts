@@ -465,3 +465,58 @@ test("a client that loses the right to its key waits for it no longer", () => {
   for (const key of ["kept", "lost"]) w.a.say(`RPUSH ${key} 1`);
   assert.equal(w.a.say("KEYS *"), "*1\r\n$4\r\nlost\r\n");
 });
+
+describe("a waiter whose connection has closed takes nothing", () => {
+  const list = ["RPUSH k a b c", "LRANGE k 0 -1"] as const;
+  const sorted = ["ZADD k -inf a 0.1 b 3 c", "ZRANGE k 0 -1 WITHSCORES"] as const;
+  const waits = [
+    ["BLPOP other k 0", list],
+    ["BRPOP k 0", list],
+    ["BLMPOP 0 1 k LEFT COUNT 2", list],
+    ["BLMPOP 0 1 k RIGHT COUNT 5", list],
+    ["BZPOPMIN k 0", sorted],
+    ["BZPOPMAX k 0", sorted],
+    ["BZMPOP 0 1 k MIN COUNT 2", sorted],
+  ] as const;
+  for (const [wait, [write, read]] of waits) {
+    test(wait, () => {
+      const { server, a, b } = world();
+      a.say(write);
+      const whole = a.say(read);
+      b.say("SELECT 3");
+      for (const [thread, proto, isSeen] of [
+        [0, 2, false],
+        [1, 2, false],
+        [1, 3, false],
+        [1, 2, true],
+      ] as const) {
+        const waiters = [server.connect({ thread }), server.connect({ thread })];
+        for (const waiter of waiters) {
+          waiter.send(lines(`HELLO ${proto}`, "SELECT 3", wait));
+          waiter.link.hasPeerClosed = true;
+        }
+        b.say(write);
+        if (isSeen) for (const waiter of waiters) waiter.session.onEnd();
+        server.host.settle();
+        assert.equal(b.say(read), whole, `thread ${thread}, RESP${proto}`);
+        for (const waiter of waiters) waiter.session.onEnd();
+        b.say("DEL k");
+        server.host.settle();
+        assert.equal(b.info("clients").get("connected_clients"), "3");
+      }
+    });
+  }
+
+  test("the next waiter gets the element, and what it has sent meanwhile is run", () => {
+    for (const thread of [0, 1]) {
+      const { server, b } = world();
+      const [gone, next] = [server.connect({ thread }), server.connect({ thread })];
+      for (const waiter of [gone, next]) waiter.say("BRPOP k 0");
+      gone.link.hasPeerClosed = true;
+      next.link.unread = lines("PING");
+      b.say("LPUSH k job");
+      server.host.settle();
+      assert.equal(taken(next), "*2\r\n$1\r\nk\r\n$3\r\njob\r\n+PONG\r\n");
+    }
+  });
+});

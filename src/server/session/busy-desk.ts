@@ -30,7 +30,8 @@ export class BusyDesk {
     const { input, link } = session;
     const { backlog } = input;
     if (!session.isBetweenRequests || session.outputBytes > 0) return;
-    if (backlog.length < READ_BYTES) backlog.keep(buffer, 0, link.readNow?.(buffer) ?? 0);
+    if (backlog.length < READ_BYTES)
+      backlog.keep(buffer, 0, Math.max(0, link.readNow?.(buffer) ?? 0));
     const { length } = backlog;
     if (length === 0) return;
     args.buffer = backlog.take();

@@ -40,6 +40,8 @@ const KEEP_BUFFER_MS = 2000;
 const SHOWN_BYTES = 64;
 /** Input that is kept while nothing can be run, before reading stops: many may wait at once. */
 const INPUT_KEPT_BYTES = 128 << 10;
+/** `hasLeft` looks for the end of the input behind at most this many bytes. */
+const lookAhead = new Uint8Array(16 << 10);
 
 export class ClientSession
   extends SessionStatus
@@ -241,6 +243,23 @@ export class ClientSession
     this.pushes.served = reply;
     this.host.due(this);
     return true;
+  }
+
+  /**
+   * True if a blocked client has closed its connection. The event loop reports connections in no
+   * particular order, so it may not have said so yet.
+   */
+  hasLeft(): boolean {
+    if (this.phase !== "open") return true;
+    if (this.isRunning || this.isReadingPaused) return false;
+    for (let room = lookAhead.length; room > 0; ) {
+      const length = this.link.readNow?.(lookAhead) ?? 0;
+      if (length <= 0) return length < 0;
+      this.server.stats.add(NET_INPUT, length);
+      this.input.backlog.keep(lookAhead, 0, length);
+      room -= length;
+    }
+    return false;
   }
 
   /** Sends bytes that answer no request, together with others, and before the next turn. */

@@ -6,7 +6,12 @@
 
 import { APPLICATION, type Users } from "../../acl/users.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
-import type { ClientPlace, ClientsHost } from "../../commands/connection/host.ts";
+import {
+  type ClientPlace,
+  type ClientsHost,
+  type Popped,
+  PUT_BACK,
+} from "../../commands/connection/host.ts";
 import type { Link } from "../../env/env.ts";
 import { MAIL_KILL, MAIL_PUSH, MAIL_SERVED, MAIL_UNBLOCK } from "../../memory/mail-kinds.ts";
 import type { Mailboxes } from "../../memory/mailbox.ts";
@@ -28,6 +33,7 @@ import type { Pause } from "./pause.ts";
 import { acceptsPeer, PROTECTED_MODE_ERROR } from "./protected-mode.ts";
 import { RequestRunner } from "./requests.ts";
 import type { SessionHost } from "./session-host.ts";
+import { Unclaimed } from "./unclaimed.ts";
 
 const RECEIVED = statIndex("connections_received");
 const ARRIVED = statIndex("connections_arrived");
@@ -35,6 +41,8 @@ const REJECTED = statIndex("connections_rejected");
 const CURRENT = statIndex("connections_current");
 const PARKED = statIndex("parked_sessions");
 const ID_BYTES = 8;
+/** Mail with a reply: the id, the database, the place in `PUT_BACK` or -1, and the reply. */
+const SERVED_AT = ID_BYTES + 8;
 /** After so many failed logins, each further one delays the next command of its connection. */
 const FREE_LOGINS = 10;
 const LOGIN_DELAY_MS = 100;
@@ -83,6 +91,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   /** Sessions that something must be sent to. */
   private readonly dueSessions: ClientSession[] = [];
   private readonly pushedSessions: ClientSession[] = [];
+  private readonly unclaimed: Unclaimed;
   private desk: BusyDesk | null = null;
   private isSending = false;
   private readonly mailboxes: Mailboxes;
@@ -118,6 +127,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.blocked = new BlockedSessions(context, {
       after: (ms, run) => host.after(ms, run),
       readClock: () => dispatcher.readClock(),
+    });
+    this.unclaimed = new Unclaimed(context, {
+      soon: (run) => host.soon(run),
+      connect: (link) => this.connect(link, -1, false, true),
     });
     this.receiveMail();
   }
@@ -217,15 +230,35 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   /** Answers a client whose command waits, of whatever thread, with a finished reply. */
-  serve({ thread, id }: ClientPlace, reply: Uint8Array): void {
+  serve({ thread, id }: ClientPlace, reply: Uint8Array, popped?: Popped): void {
     if (thread === this.context.thread) {
       this.sessions.get(id)?.serve(reply);
       return;
     }
-    const bytes = new Uint8Array(ID_BYTES + reply.length);
+    const bytes = new Uint8Array(SERVED_AT + reply.length);
+    const view = new DataView(bytes.buffer);
     bytes.set(bytesOf(id));
-    bytes.set(reply, ID_BYTES);
+    view.setInt32(ID_BYTES, popped?.database ?? 0, true);
+    view.setInt32(ID_BYTES + 4, popped ? PUT_BACK.indexOf(popped.putBack) : -1, true);
+    bytes.set(reply, SERVED_AT);
     this.mailboxes.post(thread, MAIL_SERVED, bytes, bytes.length);
+  }
+
+  private receiveServed(bytes: Uint8Array): void {
+    const view = new DataView(bytes.buffer, bytes.byteOffset);
+    const session = this.sessions.get(idIn(bytes));
+    const putBack = PUT_BACK[view.getInt32(ID_BYTES + 4, true)];
+    const reply = bytes.subarray(SERVED_AT);
+    if (putBack === undefined) {
+      session?.serve(reply);
+    } else if (session === undefined || session.hasLeft() || !session.serve(reply)) {
+      session?.destroy();
+      this.unclaimed.add({ database: view.getInt32(ID_BYTES, true), putBack }, reply);
+    }
+  }
+
+  hasLeft(id: number): boolean {
+    return this.sessions.get(id)?.hasLeft() ?? false;
   }
 
   private receiveMail(): void {
@@ -249,7 +282,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       },
     });
     mailboxes.register(MAIL_SERVED, {
-      message: (_, bytes) => void sessions.get(idIn(bytes))?.serve(bytes.subarray(ID_BYTES)),
+      message: (_, bytes) => this.receiveServed(bytes),
     });
   }
 

@@ -1,0 +1,101 @@
+/**
+ * Puts back what another thread has popped for a blocked client that had gone by then. It does so
+ * as a client of its own, so that the write is checked, journalled and offered to the next waiter
+ * like any other.
+ */
+import { APPLICATION } from "../../acl/users.ts";
+import { latin1, latin1Bytes } from "../../base/bytes.ts";
+import type { Popped } from "../../commands/connection/host.ts";
+import { quote } from "../../config/quoting.ts";
+import type { Link } from "../../env/env.ts";
+import type { ThreadContext } from "../context.ts";
+import type { ClientSession } from "./client-session.ts";
+
+export type UnclaimedHost = {
+  soon(run: () => void): void;
+  connect(link: Link): ClientSession | null;
+};
+
+type Return = { readonly database: number; readonly words: readonly string[] };
+
+export class Unclaimed {
+  private readonly context: ThreadContext;
+  private readonly host: UnclaimedHost;
+  private readonly waiting: Return[] = [];
+
+  constructor(context: ThreadContext, host: UnclaimedHost) {
+    this.context = context;
+    this.host = host;
+  }
+
+  add({ database, putBack }: Popped, reply: Uint8Array): void {
+    const [key, ...popped] = stringsOf(latin1(reply, 0, reply.length));
+    // The reply is an error.
+    if (key === undefined) return;
+    // Reversed, elements regain their order and scores precede members. A newer score stays.
+    const words = [putBack, key, ...(putBack === "ZADD" ? ["NX"] : []), ...popped.reverse()];
+    if (this.waiting.push({ database, words }) > 1) return;
+    this.host.soon(() => {
+      for (const each of this.waiting.splice(0).reverse()) this.write(each);
+    });
+  }
+
+  private write({ database, words }: Return): void {
+    const failed = (reason: string): void =>
+      this.context.log(
+        "warning",
+        `Failed to put back what was popped from ${quote(words[1]!)} for a closed connection: ${reason}`,
+      );
+    const link = linkFor(failed, () => this.host.soon(() => session?.destroy()));
+    const session = this.host.connect(link);
+    if (session === null) return;
+    session.login(APPLICATION);
+    const requests = [["SELECT", String(database)], words, ["QUIT"]];
+    const bytes = latin1Bytes(requests.map(requestOf).join(""));
+    session.onData(bytes, bytes.length);
+  }
+}
+
+/** The bulk strings and doubles of a reply, out of their arrays. */
+function stringsOf(reply: string): string[] {
+  const strings: string[] = [];
+  for (let at = 0; at < reply.length; ) {
+    const type = reply[at];
+    const line = reply.slice(at + 1, reply.indexOf("\r", at));
+    at += line.length + 3;
+    if (type === ",") strings.push(line);
+    if (type !== "$") continue;
+    strings.push(reply.slice(at, at + Number(line)));
+    at += Number(line) + 2;
+  }
+  return strings;
+}
+
+function requestOf(words: readonly string[]): string {
+  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
+}
+
+/** A link that looks at replies only for an error. */
+function linkFor(failed: (error: string) => void, end: () => void): Link {
+  const write = (source: Uint8Array, from: number, to: number): boolean => {
+    const error = /^-(.*)/m.exec(latin1(source, from, to));
+    if (error !== null) failed(error[1]!);
+    return true;
+  };
+  return {
+    remote: "?:0",
+    local: "?:0",
+    descriptor: -1,
+    write,
+    writeShared(chunk, done) {
+      write(chunk, 0, chunk.length);
+      done();
+    },
+    pending: () => 0,
+    unsent: () => 0,
+    pause: () => {},
+    resume: () => {},
+    end,
+    destroy: () => {},
+  };
+}
