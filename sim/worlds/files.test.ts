@@ -241,3 +241,31 @@ test("INFO says loading until commands are served, which client libraries rely o
   while (figure(replica, "loading") === "1") stage.time.run(0.1);
   assert.equal(replica.ask("PING"), "PONG");
 });
+
+test("with save points, flushed keys stay away after a crash, on a replica too", () => {
+  const { follow, level, primary, replica, restart, stage } = pair({ save: "900 1" });
+  follow();
+  level();
+  for (const server of [primary, replica]) server.ask("SAVE");
+  primary.ask("FLUSHALL");
+  assert.equal(figure(primary, "rdb_changes_since_last_save"), "0");
+  stage.until(() => (replica.ask("DBSIZE") === "0" ? null : "the replica has keys"));
+  primary.kill();
+  for (const server of [replica, primary]) {
+    restart(server);
+    assert.equal(server.ask("DBSIZE"), "0");
+  }
+});
+
+test("a snapshot that FLUSHALL overtakes does not bring the keys back", () => {
+  const { primary, reach, restart, slow, stage } = pair({ save: "900 1" });
+  slow(10);
+  primary.ask("BGSAVE");
+  stage.time.run(1000);
+  assert.equal(figure(primary, "rdb_bgsave_in_progress"), "1");
+  primary.ask("FLUSHALL");
+  reach(primary, "rdb_bgsave_in_progress", "0");
+  assert.equal(figure(primary, "rdb_last_bgsave_status"), "ok");
+  restart(primary);
+  assert.equal(primary.ask("DBSIZE"), "0");
+});

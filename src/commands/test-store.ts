@@ -37,7 +37,11 @@ import { VALUE_TYPES } from "./value-types.ts";
 const NO_SESSION = {
   mayBlock: false,
   user: { isFree: true },
-  server: { cluster: null, slotUsec: new Float64Array(SLOTS) },
+  server: {
+    cluster: null,
+    slotUsec: new Float64Array(SLOTS),
+    services: { persistence: { flushed() {} } },
+  },
 } as Session;
 
 export type TestClock = Clock & { unixMs: number };

@@ -227,6 +227,10 @@ export class FilePersistence implements Persistence {
     }
   }
 
+  flushed(): void {
+    if ((this.parts.context.gate.reasons & LOADING) === 0) this.snapshot.flushed();
+  }
+
   tick(): void {
     if (this.parts.context.files.get("emptied") !== 0) return;
     this.snapshot.tick(() => this.save(() => {}));

@@ -13,6 +13,8 @@ export type SavePlan = {
   readonly path: string;
   /** It is the beginning of an append-only log. */
   readonly isBase: boolean;
+  /** Names the temporary file; random unless it is given. */
+  readonly id?: number;
   readonly choice?: KeyChoice;
   /** See `SnapshotPlan`. It may write more facts. */
   begun(to: RdbWriter): void;
@@ -22,11 +24,15 @@ export type SavePlan = {
   readonly done: Done;
 };
 
+export function temporaryOf({ context, pathOf }: FileParts, id: number): string {
+  return pathOf(`temp-${context.facts.processId}-${id}.rdb`);
+}
+
 export function saveSnapshot(parts: FileParts, plan: SavePlan): void {
-  const { context, disk, pathOf } = parts;
+  const { context, disk } = parts;
   const { choice = ALL_KEYS, done, isBase, isWanted, path } = plan;
   // Jobs wait for each other with their files open, so no two may share a name.
-  const temporary = pathOf(`temp-${context.facts.processId}-${context.random.u32()}.rdb`);
+  const temporary = temporaryOf(parts, plan.id ?? context.random.u32());
   const opened = disk.openOutput(temporary, 0);
   if (!opened.ok) {
     done(opened.error);

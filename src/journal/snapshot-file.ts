@@ -10,7 +10,7 @@ import { NOTES_FACT, NoteReader } from "./position-notes.ts";
 import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, RdbTaker } from "./rdb-file.ts";
 import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
-import { saveSnapshot } from "./save-job.ts";
+import { saveSnapshot, temporaryOf } from "./save-job.ts";
 import {
   type FiledPosition,
   type Locate,
@@ -109,12 +109,20 @@ export class SnapshotFile {
     let position: FiledPosition | null = null;
     const ended = this.begin(() => changes, done);
     const isFinal = context.isFrozen;
+    const { files } = context;
+    const id = context.random.u32();
+    let flushSaves: number | null = null;
+    const isOvertaken = (): boolean =>
+      flushSaves !== null && flushSaves !== files.get("flush_saves");
     const plan = {
-      isWanted: () => isFinal || !context.isFrozen,
+      id,
+      isWanted: () => !isOvertaken() && (isFinal || !context.isFrozen),
       path: this.path,
       isBase: false,
       begun(to: RdbWriter) {
         changes = context.stats.sum("dirty");
+        flushSaves = files.get("flush_saves");
+        files.set("saving_id", id);
         if (locate === null) return;
         // In front of the keys it tells the loader to keep those that have expired.
         writeFact(to, "repl-id", context.replication.id);
@@ -123,7 +131,15 @@ export class SnapshotFile {
       ended(to: RdbWriter) {
         if (position !== null) writePosition(to, position);
       },
-      done: ended,
+      done(error: string | null) {
+        if (!isOvertaken()) {
+          ended(error);
+          return;
+        }
+        // The newer snapshot stands for this one.
+        files.set("saving_since", 0);
+        done(files.get("save_failed") === 0 ? null : CANCELLED);
+      },
     };
     // Not from here: the session may not have said yet that it waits.
     soon(() => saveSnapshot(this.parts, plan));
@@ -134,27 +150,41 @@ export class SnapshotFile {
   }
 
   /** Saves at once: all shards are locked, and the disk calls back before it returns. */
-  saveLocked(done: Done): void {
+  saveLocked(done: Done, isBesideOther = false): void {
     const changes = this.parts.context.stats.sum("dirty");
     this.write(
       this.parts.lockedDisk,
       this.path,
       false,
-      this.begin(() => changes, done),
+      this.begin(() => changes, done, isBesideOther),
     );
+  }
+
+  /** FLUSHALL has run, and all shards are still locked. With save points the file follows now. */
+  flushed(): void {
+    const { context, lockedDisk } = this.parts;
+    const { config, files } = context;
+    if (config.text("save") === "" || config.text("dbfilename") === "") return;
+    // The keys of a load are not the dataset yet.
+    if (files.get("loading_since") !== 0 || files.get("emptied") !== 0) return;
+    const since = files.get("saving_since");
+    files.set("flush_saves", files.get("flush_saves") + 1);
+    // Another thread may be about to rename its file, which then fails.
+    if (since !== 0) lockedDisk.remove(temporaryOf(this.parts, files.get("saving_id")));
+    this.saveLocked(() => {}, since !== 0);
   }
 
   /**
    * A snapshot begins. What is returned must be called at its end; `changes` is how many there were
-   * at the moment that it is of.
+   * at the moment that it is of. Beside another snapshot it leaves `saving_since` to that one.
    */
-  private begin(changes: () => number, done: Done): Done {
+  private begin(changes: () => number, done: Done, isBesideOther = false): Done {
     const { context, unixSeconds } = this.parts;
     const { config, files, log, store } = context;
     const began = store.clock.monotonicMs();
-    files.set("saving_since", unixSeconds());
+    if (!isBesideOther) files.set("saving_since", unixSeconds());
     return (error) => {
-      files.set("saving_since", 0);
+      if (!isBesideOther) files.set("saving_since", 0);
       files.set("tried_at", unixSeconds());
       // An abandoned snapshot says nothing about the disk, so it does not stop writes.
       const failure = error === CANCELLED || error === REPLACED ? ABANDONED : NOT_WRITTEN;

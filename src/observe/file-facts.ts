@@ -25,6 +25,10 @@ const NAMES = [
   "save_seconds",
   /** Unix seconds since when one is written, 0 if none is. */
   "saving_since",
+  /** Names the temporary file of the snapshot that began last. */
+  "saving_id",
+  /** Snapshots that FLUSHALL has written. Each overtakes the one that is under way. */
+  "flush_saves",
   /** 1 while a snapshot is taken for replicas. */
   "syncing",
   "saves",

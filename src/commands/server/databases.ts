@@ -86,7 +86,7 @@ export const FLUSHALL: CommandSpec = {
   ],
   differs: FLUSH_DIFFERS,
   locks: "all",
-  run(db, args, reply) {
+  run(db, args, reply, session) {
     if (!isFlushOrReply(args, reply)) return;
     let atOnceMax = FREED_AT_ONCE_MAX;
     for (const each of db.databases) {
@@ -98,6 +98,7 @@ export const FLUSHALL: CommandSpec = {
       each.changesAll(keysInScope(each));
       atOnceMax -= Math.min(emptyDatabase(each, atOnceMax), atOnceMax);
     }
+    session.server.services.persistence.flushed();
     reply.ok();
   },
 };

@@ -30,6 +30,8 @@ export type EndOptions = {
 export type PersistenceHost = {
   /** Rewrites the append-only log soon. */
   rewriteLog(): void;
+  /** FLUSHALL has run and still holds all locks: with save points, writes a snapshot at once. */
+  flushed(): void;
   /** Writes a snapshot. */
   save(done: (error: string | null) => void): void;
   /**

@@ -34,6 +34,7 @@ export const withoutDisk: MakePersistence = ({ soon }) => ({
   load: () => assert(false, NO_DISK),
   save: (done) => soon(() => done(NO_DISK)),
   rewriteLog: () => {},
+  flushed: () => {},
   reload: (_saves, _empties, done) => soon(() => done(NO_DISK)),
   tick: () => {},
   attach: () => {},
