@@ -15,11 +15,28 @@ const MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
 
 export type LogSettings = { logfile: string; logLevel: LogLevel };
 
-/** Appends one line. */
+/** A printable character of several bytes in UTF-8, or else a byte that a terminal would obey. */
+const WIDE_OR_CONTROL =
+  /\xc2[\xa0-\xbf]|[\xc3-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|(\xc2[\x80-\x9f]|[^ -~\xa0-\xff])/g;
+
+/** Any part of a line may come from a client or a peer. */
+function printable(text: string): string {
+  const bytes = Buffer.from(text, "latin1").toString("latin1");
+  return bytes.replace(WIDE_OR_CONTROL, (found, control) =>
+    control === undefined
+      ? found
+      : Buffer.from(found, "latin1").toString("hex").replace(/../g, "\\x$&"),
+  );
+}
+
+/** Appends one line, with control characters escaped. */
 export function writeLog(settings: LogSettings, level: string, text: string): void {
   const rank = LEVELS.indexOf(level as LogLevel);
   if (rank < LEVELS.indexOf(settings.logLevel)) return;
-  append(settings, `${process.pid}:M ${timestamp(new Date())} ${MARKS[rank] ?? "*"} ${text}\n`);
+  append(
+    settings,
+    `${process.pid}:M ${timestamp(new Date())} ${MARKS[rank] ?? "*"} ${printable(text)}\n`,
+  );
 }
 
 /** Appends lines as they are, if the log takes notices. */
