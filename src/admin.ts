@@ -2,9 +2,11 @@
  * The admin port: metrics and health over HTTP, in the main thread. A bundle of its own, loaded
  * only when there is such a port, so that nobody else pays for HTTP and the metrics library.
  */
+
 import { type FigureSource, Figures } from "./admin/figures.ts";
 import { type Format, MetricsPage } from "./admin/metrics-page.ts";
 import { answer } from "./admin/routes.ts";
+import { lacksData } from "./admin/standing-metrics.ts";
 import type { Config } from "./config/config.ts";
 import type { AdminVisit } from "./console/site.ts";
 import { errorText, toPath } from "./env/config-host.ts";
@@ -59,6 +61,7 @@ export function openAdmin(world: AdminWorld): AdminPort {
         : askConsole({ request, ...wayIn(config), mayWrite: mode === "write" });
     },
     notReady: () => world.notReady(),
+    lacksData: () => lacksData(figures),
     async metrics(format: Format): Promise<{ contentType: string; text: string }> {
       const page = pageOf(format);
       return { contentType: page.contentType, text: await page.text() };

@@ -6,6 +6,7 @@ import { type AdminPages, answer } from "./routes.ts";
 function pages(reason: string | null): AdminPages {
   return {
     notReady: () => reason,
+    lacksData: () => null,
     console: () => null,
     metrics: async (format) => ({ contentType: `type/${format}`, text: format }),
   };

@@ -13,6 +13,8 @@ import type { Format } from "./metrics-page.ts";
 export type AdminPages = {
   /** Null when clients are served, else why they are not. */
   notReady(): string | null;
+  /** Null when there is current data to serve, else why there is none. */
+  lacksData(): string | null;
   metrics(format: Format): Promise<{ contentType: string; text: string }>;
   /** Null while the console is switched off. */
   console(request: HttpRequest): Promise<HttpAnswer> | null;
@@ -20,7 +22,7 @@ export type AdminPages = {
 
 const PLAIN = "text/plain; charset=utf-8";
 const INDEX =
-  "/metrics  Prometheus and OpenMetrics\n/livez    alive\n/readyz   serving clients\n/console/ the console\n";
+  "/metrics  Prometheus and OpenMetrics\n/livez    alive\n/readyz   serving clients\n/readyz/data  serving current data\n/console/ the console\n";
 
 function plain(status: number, text: string): HttpAnswer {
   return { status, contentType: PLAIN, text };
@@ -32,6 +34,7 @@ const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ["/", () => plain(200, INDEX)],
   ["/livez", () => plain(200, "ok\n")],
   ["/readyz", (pages) => readiness(pages.notReady())],
+  ["/readyz/data", (pages) => readiness(pages.notReady() ?? pages.lacksData())],
   ["/metrics", metrics],
 ]);
 

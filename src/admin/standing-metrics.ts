@@ -23,6 +23,18 @@ function readReplicas({ replicationFacts, source }: Figures, emit: Emit): void {
   }
 }
 
+function isClusterUp({ control, source }: Figures): boolean {
+  return source.clock.monotonicMs() < new Float64Array(control.buffer)[H_SERVED_UNTIL / 2]!;
+}
+
+/** Why the server has no current data to serve, or null. */
+export function lacksData(figures: Figures): string | null {
+  const { nodes, replication } = figures.source.standing;
+  if (replication.primary !== null && replication.primary.state !== "connected") return "syncing";
+  if (figures.files.get("loading_since") !== 0) return "loading";
+  return nodes !== null && !isClusterUp(figures) ? "clusterdown" : null;
+}
+
 export const STANDING_ROWS: readonly Metric[] = [
   gauge(
     "rdb_last_save_timestamp_seconds",
@@ -64,8 +76,7 @@ export const STANDING_ROWS: readonly Metric[] = [
   gauge(
     "cluster_state",
     "In a cluster: 1 while this node serves keys.",
-    ({ nodes }, { control, source }) =>
-      nodes && source.clock.monotonicMs() < new Float64Array(control.buffer)[H_SERVED_UNTIL / 2]!,
+    ({ nodes }, figures) => nodes && isClusterUp(figures),
   ),
   gauge(
     "cluster_known_nodes",

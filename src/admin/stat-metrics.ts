@@ -177,7 +177,7 @@ const STAT_METRICS: Readonly<Record<Counted, StatMetric | null>> = {
   dirty: [
     "gauge",
     "rdb_changes_since_last_save",
-    "Changes of keys since the start, as there is no snapshot.",
+    "Changes of keys since the last snapshot, or the start. The first sample holds them all.",
   ],
   js_heap_used: [
     "gauge",
@@ -223,6 +223,11 @@ const OF_THREADS: ReadonlySet<Counted> = new Set<Counted>([
   "expire_cycle_usec",
 ]);
 
+/** A snapshot notes only the sum of the changes, so what is left cannot be split among the rows. */
+function unsaved(figures: Figures, row: number): number {
+  return row === 0 ? Math.max(0, figures.sum("dirty") - figures.files.get("saved_changes")) : 0;
+}
+
 function rowMetric(stat: Counted, [type, name, help]: StatMetric): Metric {
   const ofThreads = OF_THREADS.has(stat);
   const labels = ofThreads ? ["thread"] : ["thread", "owner"];
@@ -230,7 +235,7 @@ function rowMetric(stat: Counted, [type, name, help]: StatMetric): Metric {
     for (const { row, thread, owner } of figures.rows) {
       if (owner >= 0 && ofThreads) continue;
       const own: Labels = owner < 0 ? { thread } : { thread, owner };
-      emit(own, figures.stat(row, stat));
+      emit(own, stat === "dirty" ? unsaved(figures, row) : figures.stat(row, stat));
     }
   });
 }
