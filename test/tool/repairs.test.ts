@@ -96,6 +96,17 @@ test("rebalance --by calls spreads the slots that were called since RESETSTAT", 
   assert.match(await done(line), /Nothing to do/);
 });
 
+test("a slot that is heavy by calls is not blamed on its biggest key", async (t) => {
+  const cluster = await startCluster({ clusterNodeTimeout, primaries: 2, replicas: 0 });
+  t.after(() => cluster.stop());
+  const { port, store } = cluster.primaryOf("hot");
+  store!.set("idle:{hot}", "x".repeat(500));
+  store!.call("CONFIG", "SET", "slowlog-log-slower-than", 0);
+  for (let n = 0; n < 500; n++) store!.incr("hot");
+  const text = await done(`rebalance ${port} --by calls --dry-run`);
+  assert.match(text, /Slot 6093 alone is more than a node's share .* No move can spread one slot/);
+});
+
 test("a job of the console moves nothing while paused, and is then cancelled or resumed", async (t) => {
   const cluster = await startCluster({ clusterNodeTimeout, primaries: 2, replicas: 0 });
   const peers = new Peers({}, 60_000);

@@ -118,7 +118,7 @@ export class SlotHeat {
       const owner = view.owners[slot];
       if (total < WORTH_A_LOOK[by] || owner === undefined) continue;
       const filler =
-        column[slot]! > total * PEAK_SHARE ? await slotFiller(peers, owner, slot) : null;
+        column[slot]! > total * PEAK_SHARE ? await slotFiller(peers, owner, slot, by) : null;
       next.findings = [
         ...next.findings,
         ...skewFinding(view, by, column, slot, filler?.name ? filler : null),

@@ -101,15 +101,25 @@ export function tagOf(key: string): string | null {
   return /^[^{]*(\{[^}]+\})/.exec(key)?.[1] ?? null;
 }
 
-/** Names what fills a slot: the tag that most of its keys share, or else its biggest key. */
+/**
+ * Names what fills a slot; the name is empty if that is not known. By memory it is the tag that
+ * most keys share, or else the biggest key. Calls are counted by slot, so they can be attributed
+ * only to a slot's sole key or to a tag that all its keys share.
+ */
 export async function slotFiller(
   peers: Peers,
   node: Member,
   slot: number,
+  by: string,
 ): Promise<{ kind: "tag" | "key"; name: string }> {
   const keys = itemsOf(
     await peers.ask(node.address, "CLUSTER", "GETKEYSINSLOT", slot, PIPELINE),
   ).map(bytesOf);
+  const tags = keys.map((key) => tagOf(key.toString()) ?? "").sort();
+  const tag = tags[tags.length >> 1] ?? "";
+  if (by !== "memory" && keys.length > 1) {
+    return { kind: "tag", name: by === "calls" && tags[0] !== tags.at(-1) ? "" : tag };
+  }
   const sizes = (
     await inParts(
       peers,
@@ -117,8 +127,6 @@ export async function slotFiller(
       keys.map((key) => ["MEMORY", "USAGE", key]),
     )
   ).map(numberOf);
-  const tags = keys.map((key) => tagOf(key.toString()) ?? "").sort();
-  const tag = tags[tags.length >> 1];
   const most = Math.max(...sizes);
   if (tag && most <= sum(sizes, Number) / 2) return { kind: "tag", name: tag };
   return { kind: "key", name: keys[sizes.indexOf(most)]?.toString() ?? "" };

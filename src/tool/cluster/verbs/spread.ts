@@ -135,11 +135,13 @@ async function heavyNotes(
   const notes: string[] = [];
   for (const node of nodes) {
     for (const slot of node.slots.filter((each) => loadOf(each) > share)) {
-      const { kind, name } = await slotFiller(peers, node, slot);
+      const { kind, name } = await slotFiller(peers, node, slot, by);
       const load = `${by}: ${measured(by, loadOf(slot))}`;
-      notes.push(
-        `Slot ${slot} alone is more than a node's share (${load}). It holds the ${kind} ${JSON.stringify(name)}, and no move can spread one ${kind}.`,
-      );
+      const why =
+        name === ""
+          ? "No move can spread one slot."
+          : `It holds the ${kind} ${JSON.stringify(name)}, and no move can spread one ${kind}.`;
+      notes.push(`Slot ${slot} alone is more than a node's share (${load}). ${why}`);
     }
   }
   return notes;
