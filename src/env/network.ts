@@ -3,6 +3,7 @@
  * their own.
  */
 
+import { clearTimeout, setImmediate, setTimeout } from "node:timers";
 import { getSystemErrorName } from "node:util";
 import { PORT_MAX } from "../limits.ts";
 import type { Link, LinkHandler } from "./env.ts";

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { READY_CHANNEL } from "./service-manager.ts";
 import { atExit } from "./system.ts";
 
 export type ServerProcess = {
@@ -13,8 +14,14 @@ export type ServerProcess = {
   end(signal: "SIGTERM" | "SIGKILL"): Promise<void>;
 };
 
-/** Ends the server when its standard input does: with this process, however that ends. */
+/**
+ * Ends the server when its standard input does: with this process, however that ends. Prints the
+ * ready line too, since the log may go to a file or leave notices out.
+ */
 const LEASH = `import { isMainThread } from "node:worker_threads";
+  import { subscribe } from "node:diagnostics_channel";
+  import { writeSync } from "node:fs";
+  subscribe("${READY_CHANNEL}", (at) => writeSync(1, "Ready to accept connections " + at + "\\n"));
   if (isMainThread) process.stdin.once("end", () => process.kill(process.pid)).resume();`;
 const READY = /Ready to accept connections (.*)\n/;
 

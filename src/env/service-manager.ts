@@ -1,4 +1,5 @@
 /** Running as a service: in the background, or under systemd or upstart. */
+import { channel } from "node:diagnostics_channel";
 import { closeSync, writeFileSync } from "node:fs";
 
 /** Set for the background process, whose descriptor 3 is a pipe to the one that started it. */
@@ -62,4 +63,11 @@ export function reportStart(failure: string | null): void {
   } catch {
     // The starter was ended meanwhile, which is no reason to end the server.
   }
+}
+
+/** Carries the addresses of a server that has become ready, whatever its log takes. */
+export const READY_CHANNEL = "zerohop:ready";
+
+export function publishReady(addresses: string): void {
+  channel(READY_CHANNEL).publish(addresses);
 }

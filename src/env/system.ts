@@ -2,6 +2,8 @@
  * The real outside world: clock, random numbers, timers and waiting of Node. The only file of the
  * core's world that touches them.
  */
+import { performance as ownPerformance } from "node:perf_hooks";
+import { setImmediate } from "node:timers";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { resourceLimits } from "node:worker_threads";
@@ -67,16 +69,21 @@ export function systemRandom(): RandomSource {
   return new Random(entropy.u32());
 }
 
+/** The timers of jsdom are numbers. */
+function unref(timer: NodeJS.Timeout | number): void {
+  if (typeof timer !== "number") timer.unref();
+}
+
 export const systemTimers: Timers = {
   every(ms, run) {
     const timer = setInterval(run, Math.min(ms, DELAY_MS_MAX));
-    timer.unref();
+    unref(timer);
     return () => clearInterval(timer);
   },
   after: (ms, run) =>
     longDelay(ms, run, (part, next) => {
       const timer = setTimeout(next, part);
-      timer.unref();
+      unref(timer);
       return () => clearTimeout(timer);
     }),
 };
@@ -110,11 +117,14 @@ export function collectGarbage(): void {
 
 type LoopMetrics = { uvMetricsInfo: { loopCount: number } };
 
-/** Of this thread's event loop. */
+/** Of this thread's event loop. A test runner may have replaced the global `performance`. */
 export function loopUse(): LoopUse {
   // Since Node 20.18; its types do not know it yet.
-  const { uvMetricsInfo } = performance.nodeTiming as unknown as LoopMetrics;
-  return { cycles: uvMetricsInfo.loopCount, activeMs: performance.eventLoopUtilization().active };
+  const { uvMetricsInfo } = ownPerformance.nodeTiming as unknown as LoopMetrics;
+  return {
+    cycles: uvMetricsInfo.loopCount,
+    activeMs: ownPerformance.eventLoopUtilization().active,
+  };
 }
 
 /** This thread's stack. The main thread has about 1 MB. */

@@ -234,7 +234,10 @@ export class Cluster implements TestCluster {
 
   snapshot(): Promise<Snapshot> {
     const primaries = this.#reachable().filter((node) => node.isPrimary);
-    return takeSnapshot(primaries.map((node) => this.#runnerOf(node)));
+    return takeSnapshot(
+      this.#site,
+      primaries.map((node) => this.#runnerOf(node)),
+    );
   }
 
   async restore(snapshot?: Snapshot): Promise<void> {

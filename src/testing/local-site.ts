@@ -52,10 +52,14 @@ export class LocalSite implements Site {
   ];
   readonly time: LiveTime = new LiveTime();
   readonly network: MemoryNetwork = new MemoryNetwork(this.time);
+  readonly wall: { advancedMs: number } = this.time;
   edgeMs: number = EDGE_MS;
+  private readonly runners: LocalRunner[] = [];
 
   newRunner(dir: string | null): LocalRunner {
-    return new LocalRunner(this, dir);
+    const runner = new LocalRunner(this, dir);
+    this.runners.push(runner);
+    return runner;
   }
 
   pass(ms: number): Promise<void> {
@@ -64,7 +68,11 @@ export class LocalSite implements Site {
   }
 
   advance(ms: number): void {
-    this.time.advance(ms, this.edgeMs);
+    // After the jump a cluster is down until its nodes have heard from each other again.
+    this.time.advance(ms, this.edgeMs, () => {
+      for (const runner of this.runners) runner.keepWaiters(true);
+    });
+    for (const runner of this.runners) runner.keepWaiters(false);
   }
 
   partition(sideOf: (runner: Runner) => number): void {
@@ -171,6 +179,10 @@ export class LocalRunner implements Runner {
   send(requests: readonly Request[]): Promise<Value[]> {
     const { network } = this.site;
     return exchange(network.of(this), { host: BACK_DOOR, port: this.port }, requests);
+  }
+
+  keepWaiters(isKept: boolean): void {
+    for (const { registry } of this.node?.servers ?? []) registry.blocked.ignoresTopology = isKept;
   }
 
   private pathOf(name: string): string {

@@ -1,8 +1,8 @@
-/** What `snapshot()` notes and `restore()` brings back: the data, the settings and the users. */
+/** What `snapshot()` notes and `restore()` brings back: data, settings, users and the clock. */
 import { findDirective } from "../config/table.ts";
 import { type Dataset, datasetOf, readDataset, snapshotOf } from "./dataset.ts";
 import type { Request } from "./exchange.ts";
-import type { Runner } from "./runner.ts";
+import type { Runner, Site } from "./runner.ts";
 import type { Snapshot } from "./types.ts";
 
 export type Settings = {
@@ -12,22 +12,34 @@ export type Settings = {
 };
 
 /** An RDB file has no settings: null stands for those of the start. */
-export type Moment = { readonly dataset: Dataset; readonly settings: Settings | null };
+export type Moment = {
+  readonly dataset: Dataset;
+  readonly settings: Settings | null;
+  readonly advancedMs: number;
+};
 
 /** These say which server it is, and a snapshot may go to another one. */
 const OF_ONE_SERVER = /^(port|bind|replicaof|(cluster|replica)-announce-.*)$/;
 
 const moments = new WeakMap<Snapshot, Moment>();
 
-export async function takeSnapshot(runners: readonly Runner[]): Promise<Snapshot> {
+export async function takeSnapshot(site: Site, runners: readonly Runner[]): Promise<Snapshot> {
   const dataset = await readDataset(runners);
   const snapshot = await snapshotOf(dataset);
-  moments.set(snapshot, { dataset, settings: await readSettings(runners[0]!) });
+  moments.set(snapshot, {
+    dataset,
+    advancedMs: site.wall.advancedMs,
+    settings: await readSettings(runners[0]!),
+  });
   return snapshot;
 }
 
 export async function momentOf(snapshot: Snapshot): Promise<Moment> {
-  const moment = moments.get(snapshot) ?? { dataset: await datasetOf(snapshot), settings: null };
+  const moment = moments.get(snapshot) ?? {
+    dataset: await datasetOf(snapshot),
+    settings: null,
+    advancedMs: 0,
+  };
   moments.set(snapshot, moment);
   return moment;
 }

@@ -15,6 +15,7 @@ export function processSite(program: string): Site {
     newRunner: (dir) => new ProcessRunner(program, new ServerFolder(dir)),
     pass: realTime.sleep,
     advance: () => refuse("advance"),
+    wall: { advancedMs: 0 },
     partition: () => refuse("partition"),
   };
 }

@@ -32,6 +32,8 @@ export type Site = {
   /** Lets so much of the servers' time pass, as fast as the site can. */
   pass(ms: number): Promise<void>;
   advance(ms: number): void;
+  /** How far `advance` has put the wall clock ahead of `Date`. */
+  readonly wall: { advancedMs: number };
   /** Runners reach only those on their own side. */
   partition(sideOf: (runner: Runner) => number): void;
 };

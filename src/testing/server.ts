@@ -73,13 +73,15 @@ export class Server implements TestServer {
   }
 
   async snapshot(): Promise<Snapshot> {
-    return await takeSnapshot([running(this.#origin.runner)]);
+    return await takeSnapshot(this.#origin.site, [running(this.#origin.runner)]);
   }
 
   async restore(snapshot?: Snapshot): Promise<void> {
     const origin = this.#origin;
     const runner = running(origin.runner);
-    const { dataset, settings } = snapshot === undefined ? origin : await momentOf(snapshot);
+    const { advancedMs, dataset, settings } =
+      snapshot === undefined ? { ...origin, advancedMs: 0 } : await momentOf(snapshot);
+    origin.site.wall.advancedMs = advancedMs;
     await writeSettings(runner, settings ?? origin.settings);
     if (snapshot === undefined) await runner.send([["SCRIPT", "FLUSH"]]);
     await this.replaceData(dataset);

@@ -77,6 +77,39 @@ describe("a server", () => {
     assert.equal(await redis.dbsize(), 0);
   });
 
+  test("restore sets the clock back to the start, or to the snapshot", async (t) => {
+    const server = await owned(t, startServer());
+    const daysAhead = (): number => {
+      const [seconds] = server.store!.call("TIME") as string[];
+      return Math.abs(Math.round((Number(seconds) - Date.now() / 1000) / 86_400));
+    };
+    await server.advance(86_400_000);
+    const snapshot = await server.snapshot();
+    await server.restore();
+    assert.equal(daysAhead(), 0);
+    await server.restore(snapshot);
+    assert.equal(daysAhead(), 1);
+  });
+
+  test("a process starts whatever becomes of its log, and its probes and metrics follow the data", async (t) => {
+    const options = { process: true, logfile: "log", loglevel: "warning", adminPort: "auto" };
+    const server = await owned(t, startServer(options, await executable()));
+    const redis = clientOf(t, server);
+    const [, port] = (await redis.config("GET", "admin-port")) as string[];
+    const get = async (path: string): Promise<string> =>
+      await (await fetch(`http://127.0.0.1:${port}${path}`)).text();
+    const unsaved = /^zerohop_rdb_changes_since_last_save\{thread="0"\} (\d+)$/m;
+    await redis.mset("a", 1, "b", 2);
+    await redis.save();
+    await redis.set("c", 3);
+    assert.equal(unsaved.exec(await get("/metrics"))?.[1], "1");
+    assert.equal(await get("/readyz/data"), "ok\n");
+    const primary = await owned(t, startServer({ replDisklessSyncDelay: 600 }));
+    await redis.replicaof(primary.host, primary.port);
+    while ((await get("/readyz/data")) === "ok\n") await redis.ping();
+    assert.deepEqual([await get("/readyz"), await get("/readyz/data")], ["ok\n", "syncing\n"]);
+  });
+
   test("a restart finds what was saved, and nothing else", async (t) => {
     const server = await owned(t, startServer({ port: await freePort(), data: { saved: "1" } }));
     const store = server.store!;
@@ -171,6 +204,17 @@ describe("a cluster", () => {
     await assert.rejects(cluster.settled(), /does not settle: \d+ says that it is down/);
     await cluster.restore(snapshot);
     assert.equal(cluster.replicasOf("k")[0]!.store!.get("k"), "v");
+  });
+
+  test("advance ends waits at their time, and no others", async (t) => {
+    const cluster = await owned(t, startCluster());
+    const node = cluster.primaryOf("jobs");
+    const [brief, endless] = [30, 0].map((seconds) => clientOf(t, node).blpop("jobs", seconds));
+    const redis = clientOf(t, node);
+    while (!(await redis.info("clients")).includes("blocked_clients:2"));
+    await cluster.advance(60_000);
+    await redis.lpush("jobs", "one");
+    assert.deepEqual(await Promise.all([brief, endless]), [null, ["jobs", "one"]]);
   });
 
   test("serves on after a blocked thread, a faked Date and a year", async (t) => {

@@ -1,6 +1,6 @@
 /** `zerohop/testing` as it is published, with the clients that its users have. */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
 import path from "node:path";
@@ -62,6 +62,23 @@ describe("startServer", needsOurs(), () => {
     await apart.stop();
     await assert.rejects(kit.startServer({ process: true, maxmemory: "much" }), /maxmemory/);
     await assert.rejects(kit.startServer({ port: near.port, databases: 0 }), /databases/);
+  });
+
+  test("the kit and the store work with the globals of jsdom and of fake timers", async () => {
+    const folder = JSON.stringify(path.dirname(await executable()));
+    const source = `
+      for (const name of ["TextEncoder", "TextDecoder", "setImmediate", "clearImmediate"])
+        delete globalThis[name];
+      globalThis.performance = { now: () => 0, timeOrigin: 0 };
+      globalThis.setTimeout = globalThis.setInterval = () => 1;
+      const store = require(${folder} + "/index.cjs").open();
+      require(${folder} + "/testing.cjs").startServer().then(async (server) => {
+        console.log(store.incr("n") + server.store.incr("n") + " writes");
+        await Promise.all([store.close(), server.stop()]);
+        console.log("closed");
+      });`;
+    const printed = execFileSync(process.execPath, ["-e", source], { encoding: "utf8" });
+    assert.equal(printed, "2 writes\nclosed\n");
   });
 
   test("a faked Date reaches the server", async () => {

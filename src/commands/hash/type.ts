@@ -1,4 +1,5 @@
 import type { ByteRange } from "../../base/byte-range.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
 import { entryBlock, unlinkBlock } from "../../keyspace/big-entry.ts";
 import type { ValueType } from "../../keyspace/database.ts";
 import { Digest } from "../../keyspace/digest.ts";
@@ -14,7 +15,7 @@ import { eachField, earliestField, fieldTime, hashLength, nameText, valueText } 
 /** Redis's number of the type, as its digests have it. */
 const TYPE_NUMBER = Uint8Array.of(0, 0, 0, 4);
 /** Added to the digest of a field that has a time. */
-const EXPIRES = new TextEncoder().encode("!!hexpire!!");
+const EXPIRES = latin1Bytes("!!hexpire!!");
 
 function copyOf({ source, start, end }: ByteRange): Uint8Array {
   return source.slice(start, end);

@@ -63,6 +63,8 @@ function argsOf(words: readonly string[]): Args {
 function noTimer(): void {}
 
 export class BlockedSessions {
+  /** While this is set, no wait ends because its key is not served here. */
+  ignoresTopology = false;
   private readonly context: ThreadContext;
   private readonly host: BlockedHost;
   private readonly entries: Map<BlockedClient, Entry> = new Map();
@@ -131,7 +133,7 @@ export class BlockedSessions {
   look(session: BlockedClient): void {
     const entry = this.entries.get(session);
     if (entry === undefined) return;
-    entry.failure ??= entry.block.failure?.() ?? null;
+    entry.failure ??= this.ignoresTopology ? null : (entry.block.failure?.() ?? null);
     if (entry.failure !== null || this.context.clients.isAskedToUnblock(session.row))
       this.answer(session, entry);
   }

@@ -16,6 +16,7 @@ import type { ServerFacts } from "../../commands/session.ts";
 import type { Change, Config } from "../../config/config.ts";
 import { errorText } from "../../env/config-host.ts";
 import { writeLog } from "../../env/log.ts";
+import { publishReady } from "../../env/service-manager.ts";
 import { HandleHub, type HandleSender } from "../../env/sockets/handle-pipe.ts";
 import {
   collectGarbage,
@@ -162,6 +163,7 @@ export class Supervisor {
     this.isReady = true;
     this.showTitle();
     this.log("notice", `Ready to accept connections ${addresses}`);
+    publishReady(addresses);
     systemTimers.every(WATCH_MS, () => this.watchdog.look());
   }
 

@@ -14,8 +14,8 @@ export class LiveTime extends Scheduler {
    * a busy machine stops all nodes of a cluster together, and none takes another for dead.
    */
   lateMsMax: number = Number.POSITIVE_INFINITY;
+  advancedMs = 0;
   private readonly wall = new SystemClock();
-  private advancedMs = 0;
   private isAdvancing = false;
   private readMs = realTime.nowMs();
   private wakeMs = Number.POSITIVE_INFINITY;
@@ -69,14 +69,16 @@ export class LiveTime extends Scheduler {
 
   /**
    * Moves both clocks. The first and the last `edgeMs` pass tick by tick; the time between them
-   * passes at once, as for a machine that sleeps, since a day has a million ticks.
+   * passes at once, as for a machine that sleeps, since a day has a million ticks. `jumped` is
+   * called right after that.
    */
-  advance(ms: number, edgeMs: number): void {
+  advance(ms: number, edgeMs: number, jumped: () => void): void {
     const advancedMs = this.advancedMs + ms;
     const steppedMs = Math.min(ms, 2 * edgeMs);
     this.isAdvancing = true;
     this.run(steppedMs / 2);
     this.moveTo(this.nowMs + ms - steppedMs);
+    if (ms > steppedMs) jumped();
     this.run(steppedMs / 2);
     this.isAdvancing = false;
     this.advancedMs = advancedMs;
