@@ -135,6 +135,29 @@ for (const thread of [0, 1]) {
   });
 }
 
+for (const waiting of ["BLPOP jobs 0", "WAIT 2 0"]) {
+  test(`a client that half-closes in ${waiting} gets the reply to its earlier write`, () => {
+    const { primary, stage } = linked();
+    const client = primary.open(1);
+    client.send(requests(`SET k v; ${waiting}`));
+    client.session!.onEnd();
+    primary.open(0).send(requests("RPUSH jobs one"));
+    stage.time.run(200);
+    assert.deepEqual([client.values, client.isDestroyed], [["OK"], true]);
+    assert.equal(primary.ask("LLEN", "jobs"), "1");
+  });
+}
+
+test("a full disk does not hold PFCOUNT, though it updates its cached count", () => {
+  const { primary, stage } = linked();
+  primary.ask("PFADD", "visitors", "ada");
+  primary.disk.state = "full";
+  const reader = primary.open(1);
+  reader.send(requests("PFCOUNT visitors"));
+  stage.time.run(200);
+  assert.deepEqual(reader.values, ["1"]);
+});
+
 test("a disk that stays full closes the writer unanswered, and stops a shutdown", () => {
   const { primary, stage } = linked();
   const writer = primary.open(1);

@@ -11,7 +11,7 @@
 import type { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import type { Command } from "../commands/command.ts";
-import { FLAG_WRITE } from "../commands/flags.ts";
+import { FLAG_READONLY, FLAG_WRITE } from "../commands/flags.ts";
 import type { CommandTable } from "../commands/table.ts";
 import { type CommandWriter, type Effects, NO_COMMAND } from "../keyspace/effects.ts";
 import type { Store } from "../keyspace/store.ts";
@@ -156,14 +156,15 @@ export class JournalWriter implements Effects {
 
   commit(command: number, selected: number, slot: number, args: Args): void {
     const { store } = this;
+    const flags = command === NO_COMMAND ? 0 : this.commandList[command]!.flagBits;
     if (store.changes === this.seen) {
       if (this.commands !== this.before) this.forget();
       // A write that finds its work done confirms the change of another client.
-      if (command !== NO_COMMAND && (this.commandList[command]!.flagBits & FLAG_WRITE) !== 0)
-        store.needsCommit = true;
+      if ((flags & FLAG_WRITE) !== 0) store.needsCommit = true;
       return;
     }
-    store.needsCommit = true;
+    // What a read changes is a cache, as in PFCOUNT: its reply promises nothing.
+    if ((flags & FLAG_READONLY) === 0) store.needsCommit = true;
     this.seen = store.changes;
     if (this.isMuted) {
       this.forget();

@@ -301,8 +301,17 @@ export class ClientSession
 
   /** What is not run by now never will be. */
   private giveUp(): void {
-    if (this.phase === "leaving") this.advance("closing");
-    else this.destroy();
+    if (this.phase === "leaving") {
+      this.advance("closing");
+    } else if (this.phase === "peerEnded" && this.output.isHolding) {
+      // The client may still read, and the replies to its earlier writes wait for the journal.
+      this.server.countFor(this.ownerPort);
+      this.leavePostponed();
+      this.leaveBlock();
+      this.advance("closing");
+    } else {
+      this.destroy();
+    }
   }
 
   /** The pause is over, or another one. */
@@ -419,8 +428,8 @@ export class ClientSession
     if (this.phase !== "open") return;
     this.tell((client) => `Client closed connection ${client}`);
     this.advance("peerEnded");
-    if (this.isHeldUp) this.destroy();
-    else if (!this.isRunning) this.turnDone();
+    if (this.isHeldUp) this.giveUp();
+    if (!this.isRunning) this.turnDone();
   }
 
   onClose(): void {

@@ -64,6 +64,11 @@ export class SessionOutput implements HeldTarget {
     return this.link.pending() + this.heldBytes;
   }
 
+  /** Some output waits for the journal. */
+  get isHolding(): boolean {
+    return this.heldCount > 0;
+  }
+
   private get isGone(): boolean {
     return this.isClosed || this.owner.phase === "linkGone";
   }
