@@ -81,6 +81,8 @@ function bury(world: Undertaker, row: number): void {
 function wasHarmless(world: Undertaker, row: number): boolean {
   const { locks, members } = world;
   if (locks.isHeldBy(row)) return false;
+  // The journal cannot pass a place that nobody will fill.
+  if (members.isUnflushed(row)) return false;
   const starving = members.starvingState(row);
   if (starving === STARVING) locks.forgetStarving(members.starvingAt(row));
   else if (starving !== NOT_STARVING) return false;

@@ -6,7 +6,8 @@
  *   2  1 while a call runs                              3  as 1, of a thread known to have ended
  *   4  state of its starving count                      5  number of its lock (locks.ts)
  *   6  units of memory that its request has reserved
- *   7..31  blocks of big strings that it has pinned; what is more than there is room for would stay
+ *   7  1 while it has places in the journal's ring that it has not filled
+ *   8..31  blocks of big strings that it has pinned; what is more than there is room for would stay
  *          pinned if the thread ended, and with it what it takes
  *
  * A thread may end at any instruction. Whoever buries its handle first takes the row over, so that
@@ -23,7 +24,8 @@ const ENDED = 3;
 const STARVING_STATE = 4;
 const STARVING_AT = 5;
 const RESERVED = 6;
-const PINNED = 7;
+const UNFLUSHED = 7;
+const PINNED = 8;
 
 export function membersBytes(): number {
   return HANDLES_MAX * ROW_WORDS * 4;
@@ -106,6 +108,14 @@ export class Members {
   /** The units that are reserved; from now on they are the caller's to give back. */
   takeReserved(row: number): number {
     return Atomics.exchange(this.words, row * ROW_WORDS + RESERVED, 0);
+  }
+
+  setUnflushed(row: number, isOn: boolean): void {
+    Atomics.store(this.words, row * ROW_WORDS + UNFLUSHED, isOn ? 1 : 0);
+  }
+
+  isUnflushed(row: number): boolean {
+    return Atomics.load(this.words, row * ROW_WORDS + UNFLUSHED) !== 0;
   }
 
   /** The words for blocks that are pinned; see keyspace/big-string. */

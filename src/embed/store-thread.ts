@@ -463,6 +463,10 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     return this.members.reservation(this.row);
   }
 
+  setUnflushed(isOn: boolean): void {
+    this.members.setUnflushed(this.row, isOn);
+  }
+
   ordered(run: () => void): void {
     while (!acquire(this.control, H_CONTROL_LOCK, this.row, this.waiting, 1000, this.counters)) {
       // Held for microseconds only; the waiting sees whether its owner lives.

@@ -68,6 +68,7 @@ export class Producer {
   private setFlushing(isOn: boolean): void {
     const { context, isBlocking, settings } = this.parts;
     this.isFlushing = isOn;
+    this.parts.setUnflushed?.(isOn);
     if (isBlocking) return;
     context.gate.hold(JOURNAL_FULL, isOn);
     settings.careChanged();

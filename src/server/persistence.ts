@@ -57,6 +57,8 @@ export type PersistenceParts = Devices & {
   ring(thread: number): void;
   /** Lets sessions that wait for room in the journal try again. */
   resume(): void;
+  /** Says whether changes of this thread wait for room in the journal. */
+  setUnflushed?(isOn: boolean): void;
 };
 
 export type MakePersistence = (parts: PersistenceParts) => Persistence;

@@ -7,6 +7,7 @@ import { type TestContext, test } from "node:test";
 import { Worker } from "node:worker_threads";
 import { open, type Store } from "../../src/index.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { startWorker } from "./support.ts";
 
 const INDEX = JSON.stringify(new URL("../../src/index.js", import.meta.url).href);
 
@@ -85,4 +86,21 @@ test("a damaged log is refused with its offset", async (t) => {
   await open(options).close();
   appendFileSync(`${options.dir}/appendonlydir/appendonly.aof.1.incr.aof`, "*1\r\n$4\r\nWHAT\r\n");
   assert.throws(() => open(options), { code: "DATA", message: /incr\.aof: WHAT.* at offset 0$/ });
+});
+
+test("a thread that ends while its change waits for room in the journal breaks the store", async (t) => {
+  const options = logged(t);
+  const store = open(options);
+  store.set("before", "kept");
+  const second = open({ handle: store.handle });
+  const worker = startWorker({ name: "set-long", handle: store.handle, count: 6 << 20 });
+  // Reads of another handle give the journal no turn, so the ring stays full.
+  const deadline = Date.now() + 60_000;
+  while (second.exists("long") === 0) assert.ok(Date.now() < deadline, "the worker does not write");
+  await worker.terminate();
+  assert.throws(() => store.set("after", "v"), { name: "StoreBroken", code: "BROKEN" });
+  await Promise.all([second.close(), store.close()]);
+  const again = open(options);
+  assert.deepEqual(again.keys("*"), ["before"]);
+  await again.close();
 });

@@ -223,6 +223,8 @@ async function main(): Promise<void> {
       return hammer(open({ handle: task.handle }));
     case "hold-locks":
       return holdLocks();
+    case "set-long":
+      return void open({ handle: task.handle }).set("long", "x".repeat(task.count!));
     case "fill":
       return fill(open({ handle: task.handle }));
     case "verify":

@@ -203,6 +203,7 @@ export class ServerThread {
       after: (ms, run) => void host.after(ms, run),
       ring: (thread) => this.ring(thread),
       resume: () => registry.resumeParked(),
+      setUnflushed: (isOn) => host.setUnflushed?.(isOn),
     };
   }
 

@@ -25,6 +25,8 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     readonly isBlocking?: true;
     /** See `MemoryHost`. */
     readonly reservation?: Int32Array;
+    /** See `PersistenceParts`. */
+    setUnflushed?(isOn: boolean): void;
     /** Takes new connections although the event loop stands still. */
     acceptNow?(): void;
     log(level: string, text: string): void;
