@@ -78,8 +78,17 @@ type Add = (path: string, redis: Plain | undefined, ours: Plain | undefined) => 
 /** Each server has its own words for these. Only that both have them is compared. */
 const PROSE = /^docs\.(?:summary|complexity)$|^info\.key_specs\[\d+\]\.notes$/;
 
+/** A history is a list of [version, sentence]. The sentences are prose too. */
+function versionsOf(history: Plain | undefined): Plain | undefined {
+  if (!isArray(history)) return history;
+  return history.map((entry) =>
+    isArray(entry) && entry.length === 2 && typeof entry[1] === "string" ? entry[0]! : entry,
+  );
+}
+
 function compare(path: string, redis: Plain | undefined, ours: Plain | undefined, add: Add): void {
   if (PROSE.test(path) && typeof redis === "string" && typeof ours === "string") return;
+  if (path === "docs.history") [redis, ours] = [versionsOf(redis), versionsOf(ours)];
   if (JSON.stringify(redis) === JSON.stringify(ours)) return;
   if (isArray(redis) && isArray(ours) && [...redis, ...ours].every(isObject)) {
     for (let i = 0; i < Math.max(redis.length, ours.length); i++) {

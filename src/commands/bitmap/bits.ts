@@ -112,7 +112,7 @@ export const BITCOUNT: CommandSpec = {
       ),
     ),
   ],
-  history: [["7.0.0", "Added the `BYTE|BIT` option."]],
+  history: [["7.0.0", "The range can be in bits or bytes: `BIT`, `BYTE`."]],
   locks: "keys",
   run(db, args, reply) {
     if (args.count === 3) {
@@ -148,7 +148,7 @@ export const BITPOS: CommandSpec = {
       ),
     ),
   ],
-  history: [["7.0.0", "Added the `BYTE|BIT` option."]],
+  history: [["7.0.0", "The range can be in bits or bytes: `BIT`, `BYTE`."]],
   locks: "keys",
   run(db, args, reply) {
     if (!int64OrReply(args, 2, reply)) return;

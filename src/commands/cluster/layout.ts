@@ -151,7 +151,7 @@ export const CLUSTER_MEET: CommandSpec = {
   summary: "Introduces this node to another, which joins their clusters.",
   flags: ["admin", "stale", "no_async_loading"],
   args: [str("ip"), int("port"), opt(since("4.0.0", int("cluster-bus-port")))],
-  history: [["4.0.0", "Added the optional `cluster_bus_port` argument."]],
+  history: [["4.0.0", "The port of the cluster bus can be given."]],
   differs: FIXED,
   locks: "none",
   ...change(meet, atMost(5)),

@@ -49,8 +49,8 @@ export const CLUSTER_SLOTS: CommandSpec = {
   flags: ["loading", "stale"],
   tips: ["nondeterministic_output"],
   history: [
-    ["4.0.0", "Added node IDs."],
-    ["7.0.0", "Added additional networking metadata field."],
+    ["4.0.0", "Each node comes with its ID."],
+    ["7.0.0", "Each node comes with a map of its other addresses."],
   ],
   deprecated: { since: "7.0.0", replacedBy: "`CLUSTER SHARDS`" },
   locks: "none",

@@ -85,15 +85,12 @@ export const CLIENT_LIST: CommandSpec = {
   ],
   tips: ["nondeterministic_output"],
   history: [
-    ["2.8.12", "Added unique client `id` field."],
-    ["5.0.0", "Added optional `TYPE` filter."],
-    ["6.0.0", "Added `user` field."],
-    [
-      "6.2.0",
-      "Added `argv-mem`, `tot-mem`, `laddr` and `redir` fields and the optional `ID` filter.",
-    ],
-    ["7.0.0", "Added `resp`, `multi-mem`, `rbs` and `rbp` fields."],
-    ["7.0.3", "Added `ssub` field."],
+    ["2.8.12", "Shows `id`, which no two clients share."],
+    ["5.0.0", "Can select clients by `TYPE`."],
+    ["6.0.0", "Shows `user`."],
+    ["6.2.0", "Shows `argv-mem`, `tot-mem`, `laddr` and `redir`, and can select clients by `ID`."],
+    ["7.0.0", "Shows `resp`, `multi-mem`, `rbs` and `rbp`."],
+    ["7.0.3", "Shows `ssub`."],
   ],
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
@@ -164,15 +161,12 @@ export const CLIENT_KILL: CommandSpec = {
   ],
   arity: -3,
   history: [
-    ["2.8.12", "Added new filter format."],
-    ["2.8.12", "`ID` option."],
-    ["3.2.0", "Added `master` type in for `TYPE` option."],
-    [
-      "5.0.0",
-      "Replaced `slave` `TYPE` with `replica`. `slave` still supported for backward compatibility.",
-    ],
-    ["6.2.0", "`LADDR` option."],
-    ["7.4.0", "`MAXAGE` option."],
+    ["2.8.12", "Takes filters as pairs of name and value."],
+    ["2.8.12", "Can select a client by `ID`."],
+    ["3.2.0", "`TYPE` can be `master`."],
+    ["5.0.0", "`TYPE` can be `replica`, the new name of `slave`. Both work."],
+    ["6.2.0", "Can select clients by `LADDR`."],
+    ["7.4.0", "Can select clients by `MAXAGE`."],
   ],
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {

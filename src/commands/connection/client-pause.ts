@@ -55,7 +55,7 @@ export const CLIENT_PAUSE: CommandSpec = {
   summary: "Holds back all commands, or only writes, for a time.",
   flags: ["admin", "noscript", "loading", "stale"],
   args: [int("timeout"), opt(since("6.2.0", oneOf("mode", token("WRITE"), token("ALL"))))],
-  history: [["6.2.0", "`CLIENT PAUSE WRITE` mode added along with the `mode` option."]],
+  history: [["6.2.0", "Takes a mode: `WRITE` pauses only writes."]],
   locks: "each",
   everywhere: true,
   begin: (_db, args, session) => pause(session, args),

@@ -147,13 +147,7 @@ export const HELLO: CommandSpec = {
       ),
     ),
   ],
-  history: [
-    [
-      "6.2.0",
-      "`protover` made optional; when called without arguments the command reports the current " +
-        "connection's context.",
-    ],
-  ],
+  history: [["6.2.0", "Without `protover`, it only describes the connection."]],
   hidden: helloSecrets,
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
@@ -188,7 +182,7 @@ export const AUTH: CommandSpec = {
   summary: "Logs the connection in as a user.",
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   args: [opt(since("6.0.0", str("username"))), str("password")],
-  history: [["6.0.0", "Added ACL style (username and password)."]],
+  history: [["6.0.0", "Takes the name of an ACL user before the password."]],
   hidden: (args) => (args.count > 3 ? [] : [1, 2]),
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {

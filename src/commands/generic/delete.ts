@@ -52,7 +52,7 @@ export const EXISTS: CommandSpec = {
   flags: ["readonly", "fast"],
   args: [multiple(key(["RO"]))],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
-  history: [["3.0.3", "Accepts multiple `key` arguments."]],
+  history: [["3.0.3", "Takes several keys."]],
   locks: "keys",
   run(db, args, reply) {
     let there = 0;

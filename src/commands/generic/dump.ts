@@ -218,9 +218,9 @@ export const RESTORE: CommandSpec = {
     opt(since("5.0.0", token("FREQ", int("frequency")))),
   ],
   history: [
-    ["3.0.0", "Added the `REPLACE` modifier."],
-    ["5.0.0", "Added the `ABSTTL` modifier."],
-    ["5.0.0", "Added the `IDLETIME` and `FREQ` options."],
+    ["3.0.0", "Takes `REPLACE`."],
+    ["5.0.0", "Takes `ABSTTL`."],
+    ["5.0.0", "Takes `IDLETIME` and `FREQ`."],
   ],
   locks: "keys",
   run: restore,

@@ -267,10 +267,10 @@ export const MIGRATE: CommandSpec = {
   findKeys,
   tips: ["nondeterministic_output"],
   history: [
-    ["3.0.0", "Added the `COPY` and `REPLACE` options."],
-    ["3.0.6", "Added the `KEYS` option."],
-    ["4.0.7", "Added the `AUTH` option."],
-    ["6.0.0", "Added the `AUTH2` option."],
+    ["3.0.0", "Takes `COPY` and `REPLACE`."],
+    ["3.0.6", "Moves several keys with `KEYS`."],
+    ["4.0.7", "Logs in with `AUTH`."],
+    ["6.0.0", "Logs in as a named user with `AUTH2`."],
   ],
   hidden(args) {
     for (let i = OPTIONS; i < args.count; i++) {

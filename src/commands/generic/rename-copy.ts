@@ -190,12 +190,7 @@ export const RENAMENX: CommandSpec = {
   summary: "Gives a key a new name unless that name is taken.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"]), key(["OW", "insert"], { name: "newkey" })],
-  history: [
-    [
-      "3.2.0",
-      "The command no longer returns an error when source and destination names are the same.",
-    ],
-  ],
+  history: [["3.2.0", "Renaming a key to itself is not an error."]],
   differs: NEEDS_MEMORY,
   locks: "keys",
   run(db, args, reply) {

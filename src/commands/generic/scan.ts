@@ -115,7 +115,7 @@ export const SCAN: CommandSpec = {
     opt(since("6.0.0", token("TYPE", str("type")))),
   ],
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
-  history: [["6.0.0", "Added the `TYPE` subcommand."]],
+  history: [["6.0.0", "Can select keys by `TYPE`."]],
   differs:
     "One call looks at 4,096 places at most, so that a page may hold fewer keys than COUNT, or " +
     "none, before the end.",

@@ -35,7 +35,7 @@ export const TTL: CommandSpec = {
   flags: ["readonly", "fast"],
   args: [key(["RO", "access"])],
   tips: ["nondeterministic_output"],
-  history: [["2.8.0", "Added the -2 reply."]],
+  history: [["2.8.0", "Replies -2 for a missing key."]],
   locks: "keys",
   run: (db, args, reply) => answer(db, args, true, false, reply),
 };
@@ -48,7 +48,7 @@ export const PTTL: CommandSpec = {
   flags: ["readonly", "fast"],
   args: [key(["RO", "access"])],
   tips: ["nondeterministic_output"],
-  history: [["2.8.0", "Added the -2 reply."]],
+  history: [["2.8.0", "Replies -2 for a missing key."]],
   locks: "keys",
   run: (db, args, reply) => answer(db, args, false, false, reply),
 };

@@ -72,8 +72,8 @@ export const GEORADIUS: CommandSpec = {
     STORE,
   ],
   history: [
-    ["6.2.0", "Added the `ANY` option for `COUNT`."],
-    ["7.0.0", "Added support for uppercase unit names."],
+    ["6.2.0", "`COUNT` can be followed by `ANY`."],
+    ["7.0.0", "Units can be in upper case."],
   ],
   deprecated: {
     since: "6.2.0",
@@ -105,8 +105,8 @@ export const GEORADIUSBYMEMBER: CommandSpec = {
     STORE,
   ],
   history: [
-    ["6.2.0", "Added the `ANY` option for `COUNT`."],
-    ["7.0.0", "Added support for uppercase unit names."],
+    ["6.2.0", "`COUNT` can be followed by `ANY`."],
+    ["7.0.0", "Units can be in upper case."],
   ],
   deprecated: {
     since: "6.2.0",
@@ -129,8 +129,8 @@ export const GEORADIUSBYMEMBER_RO: CommandSpec = {
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("member"), double("radius"), UNIT, ...WITH, COUNT, ORDER],
   history: [
-    ["6.2.0", "Added the `ANY` option for `COUNT`."],
-    ["7.0.0", "Added support for uppercase unit names."],
+    ["6.2.0", "`COUNT` can be followed by `ANY`."],
+    ["7.0.0", "Units can be in upper case."],
   ],
   deprecated: {
     since: "6.2.0",
@@ -160,8 +160,8 @@ export const GEORADIUS_RO: CommandSpec = {
     ORDER,
   ],
   history: [
-    ["6.2.0", "Added the `ANY` option for `COUNT`."],
-    ["7.0.0", "Added support for uppercase unit names."],
+    ["6.2.0", "`COUNT` can be followed by `ANY`."],
+    ["7.0.0", "Units can be in upper case."],
   ],
   deprecated: { since: "6.2.0", replacedBy: "`GEOSEARCH` with the `BYRADIUS` argument" },
   locks: "keys",
@@ -178,7 +178,7 @@ export const GEOSEARCH: CommandSpec = {
   summary: "Finds the members in a circle or rectangle around a point or a member.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), FROM, BY, ORDER, COUNT, ...WITH],
-  history: [["7.0.0", "Added support for uppercase unit names."]],
+  history: [["7.0.0", "Units can be in upper case."]],
   locks: "keys",
   run(db, args, reply) {
     runSearch(db, args, { from: "options", key: 1 }, reply);
@@ -201,7 +201,7 @@ export const GEOSEARCHSTORE: CommandSpec = {
     COUNT,
     opt(token("STOREDIST")),
   ],
-  history: [["7.0.0", "Added support for uppercase unit names."]],
+  history: [["7.0.0", "Units can be in upper case."]],
   differs: "A distance that STOREDIST makes a score may differ in its last digit.",
   locks: "keys",
   run(db, args, reply) {

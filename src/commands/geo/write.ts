@@ -18,7 +18,7 @@ export const GEOADD: CommandSpec = {
     opt(since("6.2.0", token("CH", "change"))),
     multiple(block("data", double("longitude"), double("latitude"), str("member"))),
   ],
-  history: [["6.2.0", "Added the `CH`, `NX` and `XX` options."]],
+  history: [["6.2.0", "Takes `CH`, `NX` and `XX`."]],
   locks: "keys",
   run(db, args, reply) {
     let options = 0;

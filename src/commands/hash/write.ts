@@ -62,7 +62,7 @@ export const HDEL: CommandSpec = {
   summary: "Removes fields from a hash. The key goes with its last field.",
   flags: ["write", "fast"],
   args: [key(["RW", "delete"]), multiple(str("field"))],
-  history: [["2.4.0", "Accepts multiple `field` arguments."]],
+  history: [["2.4.0", "Takes several fields."]],
   locks: "keys",
   run(db, args, reply) {
     let p = hashToWrite(db, args, reply);
@@ -103,7 +103,7 @@ export const HSET: CommandSpec = {
   summary: "Writes fields of a hash and counts the new ones.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "update"]), multiple(block("data", str("field"), str("value")))],
-  history: [["4.0.0", "Accepts multiple `field` and `value` arguments."]],
+  history: [["4.0.0", "Takes several pairs of field and value."]],
   locks: "keys",
   run(db, args, reply) {
     const added = setFields(db, args, reply);

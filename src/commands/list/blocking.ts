@@ -8,7 +8,7 @@ import { secondsOrReply, type WaitingSpec, waitingCommand } from "../waiting.ts"
 import { moveOrReply, popAnyOrReply, popOptionsOrReply, sideOrReply } from "./pop.ts";
 import { isList } from "./value.ts";
 
-const SECONDS = "`timeout` is interpreted as a double instead of an integer.";
+const SECONDS = "The timeout can have a fractional part.";
 
 function hasList(db: Database, p: number): boolean {
   return p !== 0 && isList(db, p);

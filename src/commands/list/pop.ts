@@ -269,7 +269,7 @@ export const LPOP: CommandSpec = {
   summary: "Takes elements from the head of a list.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"]), opt(since("6.2.0", int("count")))],
-  history: [["6.2.0", "Added the `count` argument."]],
+  history: [["6.2.0", "Takes a count."]],
   locks: "keys",
   run: (db, args, reply) => pop(db, args, true, reply),
 };
@@ -281,7 +281,7 @@ export const RPOP: CommandSpec = {
   summary: "Takes elements from the tail of a list.",
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"]), opt(since("6.2.0", int("count")))],
-  history: [["6.2.0", "Added the `count` argument."]],
+  history: [["6.2.0", "Takes a count."]],
   locks: "keys",
   run: (db, args, reply) => pop(db, args, false, reply),
 };

@@ -38,7 +38,7 @@ export const LPUSH: CommandSpec = {
   summary: "Puts elements at the head of a list, which is created if needed.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), multiple(str("element"))],
-  history: [["2.4.0", "Accepts multiple `element` arguments."]],
+  history: [["2.4.0", "Takes several elements."]],
   locks: "keys",
   run: (db, args, reply) => push(db, args, true, true, reply),
 };
@@ -50,7 +50,7 @@ export const LPUSHX: CommandSpec = {
   summary: "Like LPUSH, but does nothing if the list is missing.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), multiple(str("element"))],
-  history: [["4.0.0", "Accepts multiple `element` arguments."]],
+  history: [["4.0.0", "Takes several elements."]],
   locks: "keys",
   run: (db, args, reply) => push(db, args, true, false, reply),
 };
@@ -62,7 +62,7 @@ export const RPUSH: CommandSpec = {
   summary: "Puts elements at the tail of a list, which is created if needed.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), multiple(str("element"))],
-  history: [["2.4.0", "Accepts multiple `element` arguments."]],
+  history: [["2.4.0", "Takes several elements."]],
   locks: "keys",
   run: (db, args, reply) => push(db, args, false, true, reply),
 };
@@ -74,7 +74,7 @@ export const RPUSHX: CommandSpec = {
   summary: "Like RPUSH, but does nothing if the list is missing.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), multiple(str("element"))],
-  history: [["4.0.0", "Accepts multiple `element` arguments."]],
+  history: [["4.0.0", "Takes several elements."]],
   locks: "keys",
   run: (db, args, reply) => push(db, args, false, false, reply),
 };

@@ -64,7 +64,7 @@ export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
     flags: ["noscript"],
     tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
     args: [opt(since("6.2.0", oneOf("flush-type", token("ASYNC"), token("SYNC"))))],
-    history: [["6.2.0", "Added the `ASYNC` and `SYNC` flushing mode modifiers."]],
+    history: [["6.2.0", "Takes `ASYNC` or `SYNC`."]],
     locks: "none",
     run({ server }, args, reply) {
       const isKnown = args.count === 2 || args.is(2, "ASYNC") || args.is(2, "SYNC");

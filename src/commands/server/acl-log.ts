@@ -64,7 +64,7 @@ export const ACL_LOG: CommandSpec = {
   summary: "Shows or clears the record of refused commands and logins.",
   flags: ["admin", "noscript", "loading", "stale"],
   args: [opt(oneOf("operation", int("count"), token("RESET")))],
-  history: [["7.2.0", "Added entry ID, timestamp created, and timestamp last updated."]],
+  history: [["7.2.0", "Each entry has an ID and the times of its creation and last update."]],
   locks: "none",
   run({ server }, args, reply) {
     if (args.count > 3) {

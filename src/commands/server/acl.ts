@@ -212,12 +212,8 @@ const GETUSER: CommandSpec = {
   flags: ADMIN,
   args: [str("username")],
   history: [
-    ["6.2.0", "Added Pub/Sub channel patterns."],
-    [
-      "7.0.0",
-      "Added selectors and changed the format of key and channel patterns from a list to their " +
-        "rule representation.",
-    ],
+    ["6.2.0", "Shows the user`s channel patterns."],
+    ["7.0.0", "Shows selectors. Key and channel patterns come as rules instead of lists."],
   ],
   hidden: from(2),
   locks: "none",
@@ -301,8 +297,8 @@ const SETUSER: CommandSpec = {
   args: [str("username"), opt(multiple(str("rule")))],
   tips: ON_ALL,
   history: [
-    ["6.2.0", "Added Pub/Sub channel patterns."],
-    ["7.0.0", "Added selectors and key based permissions."],
+    ["6.2.0", "Shows the user`s channel patterns."],
+    ["7.0.0", "Rules can define selectors, and grant only reads or only writes on keys."],
   ],
   hidden: from(2),
   locks: "none",

@@ -193,7 +193,7 @@ const COMMAND_INFO: CommandSpec = {
   categories: ["connection"],
   args: [opt(multiple(str("command-name")))],
   tips: ["nondeterministic_output_order"],
-  history: [["7.0.0", "Allowed to be called with no argument to get info on all commands."]],
+  history: [["7.0.0", "Without names, it describes every command."]],
   locks: "none",
   run: commandInfoOf,
 };

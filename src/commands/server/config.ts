@@ -38,7 +38,7 @@ const CONFIG_GET: CommandSpec = {
   summary: "Reads the directives that match glob patterns.",
   flags: ["admin", "noscript", "loading", "stale"],
   args: [multiple(str("parameter"))],
-  history: [["7.0.0", "Added the ability to pass multiple pattern parameters in one call"]],
+  history: [["7.0.0", "Takes several patterns."]],
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
     const pairs = session.server.config.get(words(args));
@@ -132,7 +132,7 @@ const CONFIG_SET: CommandSpec = {
   flags: ["admin", "noscript", "loading", "stale"],
   args: [multiple(block("data", str("parameter"), str("value")))],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  history: [["7.0.0", "Added the ability to set multiple parameters in one call."]],
+  history: [["7.0.0", "Sets several directives at once."]],
   hidden: secretValues,
   differs: "With shard owners, bind needs a restart.",
   locks: "none",

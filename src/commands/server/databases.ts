@@ -57,8 +57,8 @@ export const FLUSHDB: CommandSpec = {
   args: [FLUSH_TYPE],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   history: [
-    ["4.0.0", "Added the `ASYNC` flushing mode modifier."],
-    ["6.2.0", "Added the `SYNC` flushing mode modifier."],
+    ["4.0.0", "Takes `ASYNC`."],
+    ["6.2.0", "Takes `SYNC`."],
   ],
   differs: FLUSH_DIFFERS,
   locks: "all",
@@ -81,8 +81,8 @@ export const FLUSHALL: CommandSpec = {
   args: [FLUSH_TYPE],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   history: [
-    ["4.0.0", "Added the `ASYNC` flushing mode modifier."],
-    ["6.2.0", "Added the `SYNC` flushing mode modifier."],
+    ["4.0.0", "Takes `ASYNC`."],
+    ["6.2.0", "Takes `SYNC`."],
   ],
   differs: FLUSH_DIFFERS,
   locks: "all",

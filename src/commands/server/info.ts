@@ -21,7 +21,7 @@ export const INFO: CommandSpec = {
   categories: ["dangerous"],
   args: [opt(multiple(str("section")))],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
-  history: [["7.0.0", "Added support for taking multiple section arguments."]],
+  history: [["7.0.0", "Takes several sections."]],
   locks: "none",
   differs: "There are the sections Threads and, on owner ports, figures of the owner.",
   run(session: Session, args: Args, reply: Reply): void {

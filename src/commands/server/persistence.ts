@@ -38,7 +38,7 @@ export const BGSAVE: CommandSpec = {
   summary: "Starts to write a snapshot in the background.",
   flags: ["admin", "noscript", "no_async_loading"],
   args: [opt(since("3.2.2", token("SCHEDULE")))],
-  history: [["3.2.2", "Added the `SCHEDULE` option."]],
+  history: [["3.2.2", "Takes `SCHEDULE`."]],
   locks: "none",
   run({ server }: Session, args: Args, reply: Reply): void {
     if (args.count > 2 || (args.count === 2 && !args.is(1, "SCHEDULE"))) {

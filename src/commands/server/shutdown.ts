@@ -45,7 +45,7 @@ export const SHUTDOWN: CommandSpec = {
     opt(since("7.0.0", token("FORCE"))),
     opt(since("7.0.0", token("ABORT"))),
   ],
-  history: [["7.0.0", "Added the `NOW`, `FORCE` and `ABORT` modifiers."]],
+  history: [["7.0.0", "Takes `NOW`, `FORCE` and `ABORT`."]],
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
     const shutdown = parseShutdownOrReply(args, reply);

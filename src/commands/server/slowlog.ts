@@ -66,7 +66,7 @@ const SLOWLOG_GET: CommandSpec = {
   flags: FLAGS,
   args: [opt(int("count"))],
   tips: ["request_policy:all_nodes", "nondeterministic_output"],
-  history: [["4.0.0", "Added client IP address, port and name to the reply."]],
+  history: [["4.0.0", "Each entry has the client`s address, port and name."]],
   differs:
     "Of a fast command on single keys only every 64th call is timed, and so may be found here, " +
     "unless slowlog-log-slower-than is below 1000.",

@@ -72,7 +72,7 @@ export const SRANDMEMBER: CommandSpec = {
   flags: ["readonly"],
   args: [key(["RO", "access"]), opt(since("2.6.0", int("count")))],
   tips: ["nondeterministic_output"],
-  history: [["2.6.0", "Added the optional `count` argument."]],
+  history: [["2.6.0", "Takes a count."]],
   locks: "keys",
   run(db, args, reply) {
     if (args.count > 3) {
@@ -167,7 +167,7 @@ export const SPOP: CommandSpec = {
   flags: ["write", "fast"],
   args: [key(["RW", "access", "delete"]), opt(since("3.2.0", int("count")))],
   tips: ["nondeterministic_output"],
-  history: [["3.2.0", "Added the `count` argument."]],
+  history: [["3.2.0", "Takes a count."]],
   locks: "keys",
   run(db, args, reply) {
     if (args.count > 3) {

@@ -43,7 +43,7 @@ export const SADD: CommandSpec = {
   summary: "Puts members into a set and counts the new ones.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), multiple(str("member"))],
-  history: [["2.4.0", "Accepts multiple `member` arguments."]],
+  history: [["2.4.0", "Takes several members."]],
   locks: "keys",
   run(db, args, reply) {
     let p = db.findWrite(args, 1);
@@ -116,7 +116,7 @@ export const SREM: CommandSpec = {
   summary: "Takes the given members out of a set. The key goes with its last member.",
   flags: ["write", "fast"],
   args: [key(["RW", "delete"]), multiple(str("member"))],
-  history: [["2.4.0", "Accepts multiple `member` arguments."]],
+  history: [["2.4.0", "Takes several members."]],
   locks: "keys",
   run(db, args, reply) {
     let p = db.findWrite(args, 1);

@@ -19,7 +19,7 @@ function blockingPop(name: string, which: string, isMin: boolean): CommandSpec {
     summary: `Takes the ${which} member of the first sorted set that has one, waiting while all are empty.`,
     flags: ["write", "blocking", "fast"],
     args: [multiple(key(["RW", "access", "delete"])), double("timeout")],
-    history: [["6.0.0", "`timeout` is interpreted as a double instead of an integer."]],
+    history: [["6.0.0", "The timeout can have a fractional part."]],
   };
   return waitingCommand(meta, {
     read(_db, args, reply) {

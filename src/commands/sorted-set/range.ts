@@ -137,7 +137,7 @@ export const ZRANGE: CommandSpec = {
     opt(since("6.2.0", LIMIT)),
     opt(token("WITHSCORES")),
   ],
-  history: [["6.2.0", "Added the `REV`, `BYSCORE`, `BYLEX` and `LIMIT` options."]],
+  history: [["6.2.0", "Takes `REV`, `BYSCORE`, `BYLEX` and `LIMIT`."]],
   locks: "keys",
   run(db, args, reply) {
     replyRange(db, args, "rank", false, reply, true);
@@ -171,7 +171,7 @@ export const ZRANGEBYSCORE: CommandSpec = {
     opt(since("2.0.0", token("WITHSCORES"))),
     opt(LIMIT),
   ],
-  history: [["2.0.0", "Added the `WITHSCORES` modifier."]],
+  history: [["2.0.0", "Takes `WITHSCORES`."]],
   deprecated: { since: "6.2.0", replacedBy: "`ZRANGE` with the `BYSCORE` argument" },
   locks: "keys",
   run(db, args, reply) {
@@ -245,7 +245,7 @@ export const ZREVRANGEBYSCORE: CommandSpec = {
   summary: "Reads the members whose scores lie in a range, in descending order.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), double("max"), double("min"), opt(token("WITHSCORES")), opt(LIMIT)],
-  history: [["2.1.6", "`min` and `max` can be exclusive."]],
+  history: [["2.1.6", "A bound that starts with `(` is exclusive."]],
   deprecated: { since: "6.2.0", replacedBy: "`ZRANGE` with the `REV` and `BYSCORE` arguments" },
   locks: "keys",
   run(db, args, reply) {

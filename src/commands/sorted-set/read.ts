@@ -116,7 +116,7 @@ export const ZRANK: CommandSpec = {
   summary: "Tells a member's position, counting from the lowest score.",
   flags: ["readonly", "fast"],
   args: [key(["RO", "access"]), str("member"), opt(token("WITHSCORE"))],
-  history: [["7.2.0", "Added the optional `WITHSCORE` argument."]],
+  history: [["7.2.0", "Takes `WITHSCORE`."]],
   locks: "keys",
   run(db, args, reply) {
     replyRank(db, args, false, reply);
@@ -130,7 +130,7 @@ export const ZREVRANK: CommandSpec = {
   summary: "Tells a member's position, counting from the highest score.",
   flags: ["readonly", "fast"],
   args: [key(["RO", "access"]), str("member"), opt(token("WITHSCORE"))],
-  history: [["7.2.0", "Added the optional `WITHSCORE` argument."]],
+  history: [["7.2.0", "Takes `WITHSCORE`."]],
   locks: "keys",
   run(db, args, reply) {
     replyRank(db, args, true, reply);

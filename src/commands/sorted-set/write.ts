@@ -174,9 +174,9 @@ export const ZADD: CommandSpec = {
     multiple(block("data", double("score"), str("member"))),
   ],
   history: [
-    ["2.4.0", "Accepts multiple elements."],
-    ["3.0.2", "Added the `XX`, `NX`, `CH` and `INCR` options."],
-    ["6.2.0", "Added the `GT` and `LT` options."],
+    ["2.4.0", "Takes several members."],
+    ["3.0.2", "Takes `XX`, `NX`, `CH` and `INCR`."],
+    ["6.2.0", "Takes `GT` and `LT`."],
   ],
   locks: "keys",
   run(db, args, reply) {
@@ -204,7 +204,7 @@ export const ZREM: CommandSpec = {
   summary: "Takes the given members out of a sorted set. The key goes with its last member.",
   flags: ["write", "fast"],
   args: [key(["RW", "delete"]), multiple(str("member"))],
-  history: [["2.4.0", "Accepts multiple elements."]],
+  history: [["2.4.0", "Takes several members."]],
   locks: "keys",
   run(db, args, reply) {
     let p = db.findWrite(args, 1);

@@ -161,8 +161,8 @@ export const XADD: CommandSpec = {
   ],
   tips: ["nondeterministic_output"],
   history: [
-    ["6.2.0", "Added the `NOMKSTREAM` option, `MINID` trimming strategy and the `LIMIT` option."],
-    ["7.0.0", "Added support for the `<ms>-*` explicit ID form."],
+    ["6.2.0", "Takes `NOMKSTREAM`, and trims by `MINID` and with `LIMIT`."],
+    ["7.0.0", "An ID written as `<ms>-*` gets its sequence number from the server."],
   ],
   locks: "keys",
   run: add,

@@ -183,7 +183,7 @@ export const XAUTOCLAIM: CommandSpec = {
   history: [
     [
       "7.0.0",
-      "Added an element to the reply array, containing deleted entries the command cleared from the PEL",
+      "The reply also lists the pending IDs that were dropped because their entries are gone.",
     ],
   ],
   locks: "keys",

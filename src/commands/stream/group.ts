@@ -230,7 +230,7 @@ export const XGROUP_CREATE: CommandSpec = {
     opt(token("MKSTREAM")),
     opt(token("ENTRIESREAD", display("entries-read", int("entriesread")))),
   ],
-  history: [["7.0.0", "Added the `entries_read` named argument."]],
+  history: [["7.0.0", "Takes `ENTRIESREAD`."]],
   locks: "keys",
   run: create,
 };
@@ -282,7 +282,7 @@ export const XGROUP_SETID: CommandSpec = {
     oneOf("id-selector", str("id"), token("$", "new-id")),
     opt(token("ENTRIESREAD", display("entries-read", int("entriesread")))),
   ],
-  history: [["7.0.0", "Added the optional `entries_read` argument."]],
+  history: [["7.0.0", "Takes `ENTRIESREAD`."]],
   locks: "keys",
   run: setId,
 };

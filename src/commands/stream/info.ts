@@ -239,7 +239,7 @@ export const XINFO_CONSUMERS: CommandSpec = {
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("group")],
   tips: ["nondeterministic_output"],
-  history: [["7.2.0", "Added the `inactive` field, and changed the meaning of `idle`."]],
+  history: [["7.2.0", "Shows `inactive`. `idle` counts from the last attempt, successful or not."]],
   locks: "keys",
   run(db, args, reply) {
     const head = streamOrReply(db, args, reply);
@@ -257,7 +257,7 @@ export const XINFO_GROUPS: CommandSpec = {
   summary: "Describes each consumer group of a stream, with its lag.",
   flags: ["readonly"],
   args: [key(["RO", "access"])],
-  history: [["7.0.0", "Added the `entries-read` and `lag` fields"]],
+  history: [["7.0.0", "Shows `entries-read` and `lag`."]],
   locks: "keys",
   run(db, args, reply) {
     const head = streamOrReply(db, args, reply);
@@ -278,12 +278,16 @@ export const XINFO_STREAM: CommandSpec = {
     opt(block("full-block", token("FULL"), opt(token("COUNT", int("count"))))),
   ],
   history: [
-    ["6.0.0", "Added the `FULL` modifier."],
+    ["6.0.0", "Takes `FULL`."],
     [
       "7.0.0",
-      "Added the `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, `entries-read` and `lag` fields",
+      "Shows `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, " +
+        "`entries-read` and `lag`.",
     ],
-    ["7.2.0", "Added the `active-time` field, and changed the meaning of `seen-time`."],
+    [
+      "7.2.0",
+      "Shows `active-time`. `seen-time` is the time of the last attempt, successful or not.",
+    ],
   ],
   locks: "keys",
   run(db, args, reply) {

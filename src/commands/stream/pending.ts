@@ -114,7 +114,7 @@ export const XPENDING: CommandSpec = {
     ),
   ],
   tips: ["nondeterministic_output"],
-  history: [["6.2.0", "Added the `IDLE` option and exclusive range intervals."]],
+  history: [["6.2.0", "Takes `IDLE`. A bound that starts with `(` is exclusive."]],
   locks: "keys",
   run(db, args, reply) {
     const isSummary = args.count === 3;

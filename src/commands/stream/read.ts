@@ -69,7 +69,7 @@ export const XRANGE: CommandSpec = {
   summary: "Reads the stream entries between two IDs, oldest first.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("start"), str("end"), opt(token("COUNT", int("count")))],
-  history: [["6.2.0", "Added exclusive ranges."]],
+  history: [["6.2.0", "A bound that starts with `(` is exclusive."]],
   locks: "keys",
   run: (db, args, reply) => range(db, args, false, reply),
 };
@@ -81,7 +81,7 @@ export const XREVRANGE: CommandSpec = {
   summary: "Reads the stream entries between two IDs, newest first.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("end"), str("start"), opt(token("COUNT", int("count")))],
-  history: [["6.2.0", "Added exclusive ranges."]],
+  history: [["6.2.0", "A bound that starts with `(` is exclusive."]],
   locks: "keys",
   run: (db, args, reply) => range(db, args, true, reply),
 };

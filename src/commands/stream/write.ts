@@ -144,7 +144,7 @@ export const XSETID: CommandSpec = {
     opt(since("7.0.0", token("ENTRIESADDED", int("entries-added")))),
     opt(since("7.0.0", token("MAXDELETEDID", str("max-deleted-id")))),
   ],
-  history: [["7.0.0", "Added the `entries_added` and `max_deleted_entry_id` arguments."]],
+  history: [["7.0.0", "Takes `ENTRIESADDED` and `MAXDELETEDID`."]],
   locks: "keys",
   run: setId,
 };
@@ -188,7 +188,7 @@ export const XTRIM: CommandSpec = {
   flags: ["write"],
   args: [key(["RW", "delete"]), TRIM, since("8.2.0", POLICY)],
   tips: ["nondeterministic_output"],
-  history: [["6.2.0", "Added the `MINID` trimming strategy and the `LIMIT` option."]],
+  history: [["6.2.0", "Trims by `MINID` and with `LIMIT`."]],
   locks: "keys",
   run: trimKey,
 };
