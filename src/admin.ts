@@ -71,7 +71,13 @@ export function openAdmin(world: AdminWorld): AdminPort {
     world.log("warning", `admin port: ${errorText(error)}`);
   };
   return {
-    makeServer: () => makeHttpServer((request) => answer(parts, request), failed),
+    makeServer() {
+      let address = "";
+      const server = makeHttpServer((request) => answer(parts, request, address), failed);
+      return server.once("listening", () => {
+        address = (server.address() as { address: string }).address;
+      });
+    },
     chunksChanged: () => figures.chunksChanged(),
   };
 }

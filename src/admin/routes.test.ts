@@ -16,7 +16,7 @@ function ask(
   path: string,
   { method = "GET", host = "localhost:7090", accept = "", reason = null as string | null } = {},
 ): Promise<HttpAnswer> {
-  return Promise.resolve(answer(pages(reason), { method, path, host, accept }));
+  return Promise.resolve(answer(pages(reason), { method, path, host, accept }, "127.0.0.1"));
 }
 
 test("alive says that the process is there, ready that it serves", async () => {
@@ -82,5 +82,22 @@ test("a name that somebody may own is not answered, whatever is asked", async ()
       assert.equal(status, 421, `${host} ${path}`);
       assert.ok(!text.includes(host));
     }
+  }
+});
+
+test("off loopback any name is answered, and the console is not served", async () => {
+  const page = { status: 200, contentType: "text/html", text: "console" };
+  const all = { ...pages(null), console: async () => page };
+  const status = async (address: string, path: string, host: string): Promise<number> =>
+    (await answer(all, { method: "GET", path, host, accept: "" }, address)).status;
+  for (const address of ["0.0.0.0", "::", "192.0.2.1", "::1:2", "::ffff:192.0.2.1"]) {
+    for (const path of ["/metrics", "/livez", "/readyz", "/readyz/data"])
+      assert.equal(await status(address, path, "cache.example:7090"), 200, address);
+    for (const path of ["/console", "/console/", "/console/api/keys"])
+      assert.equal(await status(address, path, "localhost"), 404, address);
+  }
+  for (const address of ["127.0.0.1", "127.0.0.2", "::1"]) {
+    assert.equal(await status(address, "/console/", "localhost"), 200, address);
+    assert.equal(await status(address, "/metrics", "cache.example"), 421, address);
   }
 });

@@ -47,12 +47,21 @@ async function metrics(pages: AdminPages, accept: string): Promise<HttpAnswer> {
   return { status: 200, ...(await pages.metrics(format)) };
 }
 
-export function answer(pages: AdminPages, request: HttpRequest): HttpAnswer | Promise<HttpAnswer> {
+/** `address` is what the listener is bound to, in numbers. */
+export function answer(
+  pages: AdminPages,
+  request: HttpRequest,
+  address: string,
+): HttpAnswer | Promise<HttpAnswer> {
   const { method, path, host, accept } = request;
-  const refusal = refuseForeignHost(host);
+  const isLoopback = address.startsWith("127.") || address === "::1";
+  // Other hosts scrape by whatever name they know this one by.
+  const refusal = isLoopback ? refuseForeignHost(host) : null;
   if (refusal !== null) return refusal;
-  if (/^\/console(\/|$)/.test(path))
+  if (/^\/console(\/|$)/.test(path)) {
+    if (!isLoopback) return plain(404, "the console is served on loopback only: see admin-bind\n");
     return pages.console(request) ?? plain(404, "the console is off: see admin-console\n");
+  }
   const route = ROUTES.get(path);
   if (route === undefined) return plain(404, "not found\n");
   if (method !== "GET" && method !== "HEAD") {

@@ -52,6 +52,7 @@ export class Config {
   unixsocketPerm = 0;
   /** 0: no admin port. */
   adminPort = 0;
+  adminBind: readonly string[] = [];
   tcpBacklog = 0;
   tcpKeepalive = 0;
   timeout = 0;
@@ -260,6 +261,7 @@ export class Config {
     this.unixsocket = this.text("unixsocket");
     this.unixsocketPerm = Number.parseInt(this.text("unixsocketperm"), 8);
     this.adminPort = this.#portNumber("admin-port");
+    this.adminBind = splitAtBlanks(this.text("admin-bind"));
     this.tcpBacklog = this.number("tcp-backlog");
     this.tcpKeepalive = this.number("tcp-keepalive");
     this.timeout = this.number("timeout");
@@ -276,8 +278,8 @@ export class Config {
   #refreshMemory(): void {
     const threads = this.text("threads");
     const shards = this.text("shards");
-    const cores = Math.max(1, Math.min(this.host.parallelism, THREADS_MAX));
-    this.threads = threads === "auto" ? cores : Number(threads);
+    const wanted = threads === "auto" ? this.host.parallelism : Number(threads);
+    this.threads = Math.max(1, Math.min(wanted, THREADS_MAX));
     this.shards = shards === "auto" ? automaticShards(this.threads) : Number(shards);
     this.memoryChunk = this.number("memory-chunk");
     this.maxmemory = this.number("maxmemory");

@@ -292,8 +292,8 @@ test("values of our own", () => {
   const power = "argument must be a power of two";
   refused({ argv: ["--shards", "48"] }, `command line: shards: ${power}`);
   for (const [name, value, error] of [
-    ["threads", "0", "argument must be between 1 and 127 inclusive"],
-    ["threads", "128", "argument must be between 1 and 127 inclusive"],
+    ["threads", "0", "argument must be between 1 and 128 inclusive"],
+    ["threads", "129", "argument must be between 1 and 128 inclusive"],
     ["shards", "2048", "argument must be between 4 and 1024 inclusive"],
     ["databases", "0", "argument must be between 1 and 2048 inclusive"],
     ["databases", "2049", "argument must be between 1 and 2048 inclusive"],
@@ -337,4 +337,11 @@ test("a file without save lines has Redis's save points, if dir is writable", ()
   const readOnly = new FakeSource(withFile("hz 7"));
   readOnly.writeError = "Read-only file system";
   assert.deepEqual(warningsOf(readOnly), ["dir /srv is not writable, so no snapshots are saved"]);
+});
+
+test("threads 128 starts 127, with a warning", () => {
+  const loaded = load(new FakeSource({ argv: ["--threads", "128"] }));
+  assert.ok(loaded.kind === "start", JSON.stringify(loaded));
+  assert.equal(loaded.config.threads, 127);
+  assert.deepEqual(loaded.warnings, ["threads is 128, but at most 127 can run: starting 127"]);
 });

@@ -129,6 +129,13 @@ function finish(state: State): void {
   if (ignored.length > 0) {
     state.warnings.push(`these directives have no effect in ZeroHop: ${ignored.join(", ")}`);
   }
+  const { threads } = config;
+  const wanted = Number(config.text("threads"));
+  if (wanted > threads) {
+    state.warnings.push(
+      `threads is ${wanted}, but at most ${threads} can run: starting ${threads}`,
+    );
+  }
 }
 
 /** `from` is the place of the include, or empty. */

@@ -29,6 +29,7 @@ export const NEWER_NAMES: readonly string[] = [
 /** Names of our own. */
 export const OURS: readonly string[] = [
   "failover-on-crash",
+  "admin-bind",
   ...["threads", "shards", "memory-chunk", "admin-port", "admin-console", "rdb-write-version"],
   ...["shard-owners", "shard-owners-port", "shard-owners-announce-port"],
   ...[

@@ -345,6 +345,18 @@ describe("the port", needsOurs(), () => {
     await server.stop();
   });
 
+  test("on the addresses of admin-bind", async () => {
+    const port = await freePort();
+    const options = { "admin-port": port, "admin-bind": "127.0.0.2", threads: 1 };
+    const server = await startZeroHop(options);
+    assert.equal(server.listeners.get("admin"), `127.0.0.2:${port}`);
+    assert.equal((await fetch(`http://127.0.0.2:${port}/metrics`)).status, 200);
+    await assert.rejects(fetch(`http://127.0.0.1:${port}/livez`));
+    await server.stop();
+    const none = await runZeroHop(["--port", "auto", "--admin-port", "auto", "--admin-bind", ""]);
+    assert.equal(none.stderr, "zerohop: admin-port 0: no address of admin-bind is available\n");
+  });
+
   test("refused in one line when something else needs it", async () => {
     const port = await freePort();
     const both = await runZeroHop(["--port", String(port), "--admin-port", String(port)]);

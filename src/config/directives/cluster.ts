@@ -179,10 +179,12 @@ export const CLUSTER: readonly DirectiveSpec[] = [
 export const CORES: readonly DirectiveSpec[] = [
   {
     name: "threads",
-    type: integerOrAuto(1, THREADS_MAX),
+    // Earlier releases took one more, so that value still starts.
+    type: integerOrAuto(1, THREADS_MAX + 1),
     default: "auto",
     set: "fixed",
-    summary: "Threads that serve clients; auto is one for each processor that may be used.",
+    summary:
+      "Threads that serve clients, of which at most 127 run; auto is one for each usable processor.",
   },
   {
     name: "shards",
@@ -203,7 +205,14 @@ export const CORES: readonly DirectiveSpec[] = [
     type: integerOrAuto(0, PORT_MAX),
     default: "0",
     set: "fixed",
-    summary: "HTTP port on loopback for metrics, health and the console; 0 listens on none.",
+    summary: "HTTP port for metrics, health and the console; 0 listens on none.",
+  },
+  {
+    name: "admin-bind",
+    type: bindAddresses,
+    default: "127.0.0.1 -::1",
+    set: "fixed",
+    summary: "Addresses of the admin port, as for bind. Only loopback addresses serve the console.",
   },
   {
     name: "admin-console",

@@ -30,20 +30,22 @@ export class BindError extends Error {}
 export type Opened = { readonly port: number; close(): void };
 
 /** The listener of a server of Node's. */
-function listenFor(server: Server, host: string, port: number, backlog: number): Promise<Opened> {
+function listenFor(
+  server: Server,
+  host: string,
+  port: number,
+  backlog: number,
+): Promise<Opened & { readonly host: string }> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
     server.listen({ host, port, backlog, ipv6Only: host.includes(":") }, () => {
       server.removeListener("error", reject);
       const address = server.address();
       const bound = typeof address === "object" && address !== null ? address.port : 0;
-      resolve({ port: bound, close: () => server.close() });
+      resolve({ host, port: bound, close: () => server.close() });
     });
   });
 }
-
-/** Where the admin port listens: it is for this machine only. */
-const ADMIN_BIND: readonly string[] = ["127.0.0.1", "-::1"];
 
 /** Redis's bind words: "*" is any IPv4 address, "-" in front makes an address optional. */
 type Address = { host: string; optional: boolean };
@@ -72,6 +74,7 @@ async function bindPort<T extends Opened>(
   open: Open<T>,
 ): Promise<T[]> {
   const opened: T[] = [];
+  const list = directive === "admin-port" ? "admin-bind" : "bind";
   let chosen = port;
   for (const { host, optional } of addresses(bind)) {
     try {
@@ -83,13 +86,13 @@ async function bindPort<T extends Opened>(
       for (const listener of opened) listener.close();
       const { code } = error as { code?: string };
       const isPort = code === "EADDRINUSE" || code === "EACCES";
-      const what = isPort ? `${directive} ${chosen}` : `bind ${host}`;
+      const what = isPort ? `${directive} ${chosen}` : `${list} ${host}`;
       const hint = code === "EADDRINUSE" ? "; set another, or auto for any free one" : "";
       throw new BindError(`${what}: ${lowerFirst(errorText(error))}${hint}`);
     }
   }
   if (opened.length === 0)
-    throw new BindError(`${directive} ${port}: no address of bind is available`);
+    throw new BindError(`${directive} ${port}: no address of ${list} is available`);
   return opened;
 }
 
@@ -228,6 +231,8 @@ export type BoundAll = {
   readonly clients: Bound[];
   /** The admin port as bound; 0 if there is none. */
   readonly adminPort: number;
+  /** The first address of the admin port. */
+  readonly adminHost: string;
   readonly busPort: number;
 };
 
@@ -250,12 +255,12 @@ export async function bindAll(wanted: BindAll): Promise<BoundAll> {
   try {
     await bindClients(wanted, clients);
     const busPort = await bindBus(wanted);
-    if (makeAdmin === null) return { clients, adminPort: 0, busPort };
+    if (makeAdmin === null) return { clients, adminPort: 0, adminHost: "", busPort };
     const port = config.adminPort === AUTO_PORT ? 0 : config.adminPort;
-    const [first] = await bindPort("admin-port", port, ADMIN_BIND, (host, chosen) =>
+    const [first] = await bindPort("admin-port", port, config.adminBind, (host, chosen) =>
       listenFor(makeAdmin(), host, chosen, config.tcpBacklog),
     );
-    return { clients, adminPort: first?.port ?? 0, busPort };
+    return { clients, adminPort: first!.port, adminHost: first!.host, busPort };
   } catch (error) {
     closeAll(clients);
     throw error;

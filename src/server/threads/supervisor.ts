@@ -106,6 +106,7 @@ export class Supervisor {
   private allClosed: () => void = () => {};
   private admin: AdminPort | null = null;
   private adminPort = 0;
+  private adminHost = "";
   /** For the admin port: chunks that threads made or dropped. */
   private readonly chunkMessages: ChunkMessage[] = [];
   private nodes: TopologyNode[] | null = null;
@@ -180,6 +181,7 @@ export class Supervisor {
     });
     acceptor.take(bound.clients);
     this.adminPort = bound.adminPort;
+    this.adminHost = bound.adminHost;
     this.busPort = bound.busPort;
   }
 
@@ -294,7 +296,8 @@ export class Supervisor {
     if (tlsPort !== 0) parts.push(`tls=${shown}:${tlsPort}`);
     if (ownerPorts.length > 0) parts.push(`owners=${shown}:${ownerPorts[0]}-${ownerPorts.at(-1)}`);
     if (this.config.unixsocket !== "") parts.push(`unix=${this.config.unixsocket}`);
-    if (this.adminPort > 0) parts.push(`admin=127.0.0.1:${this.adminPort}`);
+    const admin = this.adminHost.includes(":") ? `[${this.adminHost}]` : this.adminHost;
+    if (this.adminPort > 0) parts.push(`admin=${admin}:${this.adminPort}`);
     return parts.join(" ");
   }
 
