@@ -19,6 +19,7 @@ import { dirname, resolve } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { cpuQuota } from "./cgroup.ts";
 import { randomHex } from "./entropy.ts";
+import { syncFolder } from "./sync-folder.ts";
 
 export type SystemConfigHost = {
   readonly cwd: string;
@@ -97,9 +98,9 @@ function replaceFile(path: string, text: string): void {
   } finally {
     closeSync(file);
   }
-  const folder = openSync(dirname(target), "r");
-  fsyncSync(folder);
-  closeSync(folder);
+  syncFolder(dirname(target), true, (error) => {
+    if (error !== null) throw error;
+  });
 }
 
 export function systemConfigHost(): SystemConfigHost {

@@ -8,11 +8,10 @@
 import {
   close,
   closeSync,
+  constants,
   fdatasync,
   fdatasyncSync,
   fstatSync,
-  fsync,
-  fsyncSync,
   ftruncateSync,
   linkSync,
   mkdirSync,
@@ -29,6 +28,7 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { errorText, toPath } from "./config-host.ts";
+import { syncFolder } from "./sync-folder.ts";
 
 export type Done = (error: string | null) => void;
 
@@ -93,7 +93,7 @@ type Calls = {
   write(file: number, bytes: Uint8Array, done: (error: unknown, written: number) => void): void;
   read(file: number, into: Uint8Array, done: (error: unknown, bytes: number) => void): void;
   sync(file: number, done: (error: unknown) => void): void;
-  syncFolder(folder: number, done: (error: unknown) => void): void;
+  syncFolder(path: string, done: (error: unknown) => void): void;
   close(file: number): void;
 };
 
@@ -101,7 +101,7 @@ const IN_BACKGROUND: Calls = {
   write: (file, bytes, done) => write(file, bytes, done),
   read: (file, into, done) => read(file, into, 0, into.length, null, done),
   sync: (file, done) => fdatasync(file, done),
-  syncFolder: (folder, done) => fsync(folder, done),
+  syncFolder: (path, done) => syncFolder(path, false, done),
   close: (file) => close(file, () => {}),
 };
 
@@ -109,7 +109,7 @@ const AT_ONCE: Calls = {
   write: (file, bytes, done) => attempt(() => writeSync(file, bytes), done),
   read: (file, into, done) => attempt(() => readSync(file, into), done),
   sync: (file, done) => attempt(() => fdatasyncSync(file), done),
-  syncFolder: (folder, done) => attempt(() => fsyncSync(folder), done),
+  syncFolder: (path, done) => syncFolder(path, true, done),
   close: (file) => closeSync(file),
 };
 
@@ -207,16 +207,17 @@ function opened<File>(open: () => File): Opened<File> {
   }
 }
 
+/** Opens the file twice, since Windows cannot truncate one that is open for appending. */
 function openAtEnd(path: string, kept: number): { file: number; size: number } {
-  const file = openSync(toPath(path), "a", FILE_MODE);
+  const cut = openSync(toPath(path), constants.O_WRONLY | constants.O_CREAT, FILE_MODE);
+  let size: number;
   try {
-    const size = Math.min(fstatSync(file).size, kept);
-    ftruncateSync(file, size);
-    return { file, size };
-  } catch (error) {
-    closeSync(file);
-    throw error;
+    size = Math.min(fstatSync(cut).size, kept);
+    ftruncateSync(cut, size);
+  } finally {
+    closeSync(cut);
   }
+  return { file: openSync(toPath(path), constants.O_WRONLY | constants.O_APPEND), size };
 }
 
 function systemDisk(calls: Calls): Disk {
@@ -229,17 +230,12 @@ function systemDisk(calls: Calls): Disk {
         return new SystemOutput(file, size, calls);
       }),
     rename(from, to, done) {
-      let folder = -1;
-      const error = errorOf(() => {
-        renameSync(toPath(from), toPath(to));
-        folder = openSync(dirname(toPath(to)), "r");
-      });
+      const error = errorOf(() => renameSync(toPath(from), toPath(to)));
       if (error !== null) {
         done(error);
         return;
       }
-      calls.syncFolder(folder, (failure) => {
-        calls.close(folder);
+      calls.syncFolder(dirname(toPath(to)), (failure) => {
         done(failure === null ? null : errorText(failure));
       });
     },

@@ -11,6 +11,7 @@ import { test } from "node:test";
 import { HandleHub, type HandleSender, PASS_CONNECTION, receiveHandles } from "./handle-pipe.ts";
 import { listenTcp } from "./listen.ts";
 import type { AcceptedHandle } from "./socket-link.ts";
+import { binding } from "./stream-binding.ts";
 
 const PRLIMIT = "/usr/bin/prlimit";
 
@@ -134,4 +135,11 @@ test("one that there is no descriptor for is told of", needed, async () => {
   );
   for (const { kind, owner } of arrivals) assert.deepEqual([kind, owner], [PASS_CONNECTION, -1]);
   for (const { handle } of arrivals) handle?.close();
+});
+
+test("where sockets have no descriptors, a hub says that the system is not supported", (t) => {
+  const { prototype } = (binding("pipe_wrap") as { Pipe: { prototype: object } }).Pipe;
+  Object.defineProperty(prototype, "fd", { value: -1, configurable: true });
+  t.after(() => Reflect.deleteProperty(prototype, "fd"));
+  assert.throws(() => new HandleHub(() => {}).close(), /not supported.*WSL 2/);
 });

@@ -18,6 +18,10 @@ export const PASS_UNIX_CONNECTION = 2;
 export const PASS_LISTENER = 3;
 export const PASS_TLS_CONNECTION = 4;
 
+const NO_DESCRIPTORS =
+  "this system is not supported, since its sockets have no file descriptors; " +
+  "on Windows, run the server in WSL 2 or a Linux container";
+
 type PipeHandle = AcceptedHandle & {
   open(fd: number): number;
   connect(request: object, path: string): number;
@@ -79,6 +83,10 @@ export class HandleHub {
       connected(new HandleSender(handle));
       this.close();
     });
+    if ((this.listener as { fd?: number }).fd === -1) {
+      this.close();
+      throw new Error(NO_DESCRIPTORS);
+    }
   }
 
   close(): void {
