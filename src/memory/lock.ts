@@ -11,6 +11,7 @@
  * A thread that leaves without the lock lowers the count; releaser and leaver each look at what the
  * other wrote, so that a grant nobody wants is always taken back.
  */
+import { KEEPS_ORDER } from "../env/processor.ts";
 import { LOCK_OWNER, LOCK_PARKED, LOCK_STARVING, LOCK_WORD } from "./layout.ts";
 
 export const FREE = 0;
@@ -149,7 +150,7 @@ function takeBackGrant(words: Int32Array, line: number): void {
  * Gives the lock up. Returns the threads with parked sessions; the caller must ring them.
  *
  * Plain reads, since an atomic one is a call of 8 ns: a starving count that is missed is seen by
- * the next release, and the exchange keeps the read of the parked mask behind it.
+ * the next release, and on x64 the exchange keeps the read of the parked mask behind it.
  */
 export function release(words: Int32Array, line: number): number {
   words[line + LOCK_OWNER] = 0;
@@ -162,7 +163,8 @@ export function release(words: Int32Array, line: number): number {
     Atomics.notify(words, line + LOCK_WORD);
     takeBackGrant(words, line);
   }
-  if (words[line + LOCK_PARKED] === 0) return 0;
+  const parked = KEEPS_ORDER ? words[line + LOCK_PARKED] : Atomics.load(words, line + LOCK_PARKED);
+  if (parked === 0) return 0;
   return Atomics.exchange(words, line + LOCK_PARKED, 0);
 }
 
