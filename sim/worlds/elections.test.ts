@@ -191,6 +191,33 @@ test("a node knows its offset after a kill, a restart and a rewrite", () => {
   }
 });
 
+for (const wasStarted of [false, true]) {
+  test(`a node ${wasStarted ? "that never joined a cluster" : "without nodes.conf"} claims the slots of a backup`, () => {
+    const stage = new Stage("backup");
+    const server = new SimServer(stage, 1, {});
+    const restart = (directives: Directives): void => {
+      server.kill();
+      server.directives = directives;
+      server.start();
+      stage.time.run(3000);
+    };
+    stage.time.run(500);
+    const clustered = { "cluster-enabled": "yes", "cluster-require-full-coverage": "no" };
+    if (wasStarted) restart(clustered);
+    restart({});
+    server.ask("MSET", "{a}", 1, "{b}", 2, "{b}2", 3);
+    assert.equal(server.ask("SAVE"), "OK");
+    restart(clustered);
+    assert.match(String(server.ask("CLUSTER", "NODES")), / connected 3300 15495\n$/);
+    assert.equal(server.ask("GET", "{b}"), "2");
+    // Once it has slots, nodes.conf decides.
+    assert.equal(server.ask("CLUSTER", "DELSLOTS", 3300), "OK");
+    restart(clustered);
+    assert.match(String(server.ask("CLUSTER", "NODES")), / connected 15495\n$/);
+    assert.equal(server.ask("DBSIZE"), "3");
+  });
+}
+
 function lastPart({ disk }: SimServer): string {
   return [...disk.files.keys()].findLast((path) => path.endsWith(".incr.aof"))!;
 }

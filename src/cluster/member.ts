@@ -17,6 +17,7 @@ import { ClusterBus } from "./bus/bus.ts";
 import { type MigrationParts, Migrations } from "./migration/migrations.ts";
 import { settingsOf } from "./settings.ts";
 import { SlotRows } from "./slot-rows.ts";
+import { findSlotsWithKeys } from "./slots-with-keys.ts";
 import { ClusterState } from "./state/cluster-state.ts";
 import type { ClusterHost, ClusterSettings } from "./state/host.ts";
 import type { ClusterNode } from "./state/node.ts";
@@ -71,8 +72,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.rows = new SlotRows(this.view, parts.threads);
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
-    parts.threads.ask(RESTORED, null, (isRanked) => {
+    const isNew = this.view.nodes.all.length === 1 && this.view.myself.slotCount === 0;
+    parts.threads.ask(RESTORED, null, ({ isRanked, isEmpty }) => {
       this.restored = isRanked ? "ready" : "unranked";
+      if (isNew && !isEmpty) findSlotsWithKeys(parts.threads, (slots) => this.claimLoaded(slots));
     });
     const { primary } = this.view.myself;
     this.migrations = new Migrations(this.state, parts);
@@ -85,6 +88,24 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const { released, slots } = this.view;
     const outdated = [...released].filter((slot) => !slots.isFree(slot));
     this.parts.threads.run({ kind: "empty", slots: outdated }, () => {});
+  }
+
+  /**
+   * A new node that loads keys is being restored from a backup. Any other node leaves its slots to
+   * nodes.conf, since its files may hold part of a slot that was being moved.
+   */
+  private claimLoaded(loaded: readonly number[]): void {
+    const { myself, released, slots } = this.view;
+    const free = loaded.filter((slot) => slots.ownerOf(slot) === null && !released.has(slot));
+    if (free.length === 0 || myself.isReplica) return;
+    this.log("notice", `Claiming ${free.length} unassigned slots that the loaded keys belong to`);
+    const ranges = free.flatMap((slot) => [slot, slot]);
+    this.state.order(
+      (operations) => operations.changeSlots(ranges, true),
+      (error) => {
+        if (error !== null) this.log("warning", `Claiming the slots of the loaded keys: ${error}`);
+      },
+    );
   }
 
   accept(link: Link): LinkHandler {

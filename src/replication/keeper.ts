@@ -41,8 +41,10 @@ export const FOLLOW: Topic<{ readonly host: string; readonly port: number } | nu
 export const TOKEN: Topic<null, string> = { name: "token" };
 export const RELOAD_LOG: Topic<null, string | null> = { name: "reload-log" };
 export const SAVE: Topic<null, string | null> = { name: "save" };
-/** Answered once the files are loaded: false if they have keys and do not tell their offset. */
-export const RESTORED: Topic<null, boolean> = { name: "restored" };
+/** Answered once the files are loaded. They are ranked unless they have keys and no offset. */
+export const RESTORED: Topic<null, { readonly isRanked: boolean; readonly isEmpty: boolean }> = {
+  name: "restored",
+};
 /** See `ReplicationHost.settle`; null undoes it. */
 export const SETTLE: Topic<number | null, Position | null> = { name: "settle" };
 
@@ -135,7 +137,8 @@ export class Keeper {
     answerer.on(RESTORED, (_, answer) => {
       this.orders.push(() => {
         const { position, restored } = persistence;
-        answer(position !== null || restored.offset !== null || !hasKeys(this.files));
+        const isEmpty = !hasKeys(this.files);
+        answer({ isRanked: position !== null || restored.offset !== null || isEmpty, isEmpty });
       });
       this.obey();
     });
