@@ -4,10 +4,11 @@
  * like any other.
  */
 import { APPLICATION } from "../../acl/users.ts";
-import { latin1, latin1Bytes } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes.ts";
 import type { Popped } from "../../commands/connection/host.ts";
 import { quote } from "../../config/quoting.ts";
 import type { Link } from "../../env/env.ts";
+import { requestBytes } from "../../protocol/request.ts";
 import type { ThreadContext } from "../context.ts";
 import type { ClientSession } from "./client-session.ts";
 
@@ -50,9 +51,10 @@ export class Unclaimed {
     const session = this.host.connect(link);
     if (session === null) return;
     session.login(APPLICATION);
-    const requests = [["SELECT", String(database)], words, ["QUIT"]];
-    const bytes = latin1Bytes(requests.map(requestOf).join(""));
-    session.onData(bytes, bytes.length);
+    for (const request of [["SELECT", String(database)], words, ["QUIT"]]) {
+      const bytes = requestBytes(request);
+      session.onData(bytes, bytes.length);
+    }
   }
 }
 
@@ -69,10 +71,6 @@ function stringsOf(reply: string): string[] {
     at += Number(line) + 2;
   }
   return strings;
-}
-
-function requestOf(words: readonly string[]): string {
-  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
 }
 
 /** A link that looks at replies only for an error. */
