@@ -268,6 +268,7 @@ export class Primary {
     replica.transfer?.stop();
     this.fullSync.remove(replica);
     this.journal?.log.remove(replica);
+    this.journal?.commit();
     if (!this.replicas.delete(replica.client.id)) return;
     context.log("notice", `Connection with replica ${replica.name} lost.`);
     if (this.replicas.size === 0) this.aloneSinceMs = this.nowMs;
@@ -327,7 +328,9 @@ export class Primary {
   tick(): void {
     const { config, store } = this.parts.context;
     const { nowMs } = this;
-    if (this.journal !== null) this.configure();
+    this.configure();
+    // Bytes in transit hold replies only until the socket is full, of which nothing tells.
+    this.journal?.commit();
     if (this.replicas.size === 0) {
       this.dropBacklog();
       if (this.parts.context.seats !== null) this.countGood();
