@@ -42,6 +42,8 @@ const RARE: readonly string[] = [
   "XGROUP DELCONSUMER stream:c g F",
   "XGROUP SETID stream:c g 0",
   "XREADGROUP GROUP g F STREAMS stream:c >",
+  "XACKDEL stream:c g DELREF IDS 1 1-1",
+  "XDELEX stream:c IDS 1 3-1",
   "XGROUP DESTROY stream:c g",
   "ZADD sorted-set:d 1 F 2 F",
   "BZMPOP 0 1 sorted-set:d MIN",
