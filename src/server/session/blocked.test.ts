@@ -507,6 +507,23 @@ describe("a waiter whose connection has closed takes nothing", () => {
     });
   }
 
+  test("a push reads nothing from a client whose wait is over, though its entry is left", () => {
+    const { server, b } = world();
+    const waiter = server.connect({ thread: 0 });
+    const id = waiter.say("CLIENT ID").slice(1, -2);
+    waiter.say("BRPOP k 0");
+    // A locked shard leaves the entry for a later tick.
+    const { shards } = waiter.session.server.services;
+    const { withShard } = shards;
+    shards.withShard = () => false;
+    b.say(`CLIENT UNBLOCK ${id}`);
+    server.host.settle();
+    shards.withShard = withShard;
+    waiter.link.unread = lines("PING");
+    b.say("LPUSH k job");
+    assert.equal(waiter.link.unread, lines("PING"));
+  });
+
   test("the next waiter gets the element, and what it has sent meanwhile is run", () => {
     for (const thread of [0, 1]) {
       const { server, b } = world();

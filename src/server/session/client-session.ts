@@ -251,7 +251,8 @@ export class ClientSession
    */
   hasLeft(): boolean {
     if (this.phase !== "open") return true;
-    if (this.isRunning || this.isReadingPaused) return false;
+    // What is read here runs when the block ends. Without a block nothing would run it.
+    if (!this.isBlocked || this.isRunning || this.isReadingPaused) return false;
     for (let room = lookAhead.length; room > 0; ) {
       const length = this.link.readNow?.(lookAhead) ?? 0;
       if (length <= 0) return length < 0;
