@@ -6,7 +6,7 @@
  *   node --expose-gc embedded-process.js SUBJECT KEYS VALUE_BYTES CALLS
  */
 import { readFileSync } from "node:fs";
-import { open } from "../src/index.ts";
+import { open } from "../src/entries/index.ts";
 import { traceClock } from "./collector-pauses.ts";
 import { type EmbeddedFigures, type EmbeddedSubject, PERCENTILES } from "./embedded-figures.ts";
 import { figure } from "./stats.ts";

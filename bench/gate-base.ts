@@ -61,7 +61,7 @@ function provideModules(root: string, worktree: string): string | undefined {
 function build(root: string, commit: string, worktree: string): Base {
   const added = runTool(root, "git", "worktree", "add", "--detach", worktree, commit);
   if (!added.ok) throw new Error(`git worktree add: ${added.stderr.trim()}`);
-  if (!existsSync(join(worktree, "src", "main.ts"))) {
+  if (!["src/entries/main.ts", "src/main.ts"].some((file) => existsSync(join(worktree, file)))) {
     return { kind: "none", reason: `${commit.slice(0, 12)} has no server yet` };
   }
   const missing = provideModules(root, worktree);

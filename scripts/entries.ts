@@ -31,19 +31,19 @@ export type Entry = {
 };
 
 const ENTRIES: readonly Entry[] = [
-  { name: "main", source: "src/bin.ts", bin: "zerohop" },
-  { name: "server", source: "src/main.ts" },
-  { name: "cluster-tool", source: "src/cluster-tool.ts" },
-  { name: "cli", source: "src/cli.ts" },
-  { name: "local-cluster", source: "src/local-cluster.ts", commonJs: "door" },
-  { name: "console", source: "src/console.ts" },
+  { name: "main", source: "src/entries/main.ts", bin: "zerohop" },
+  { name: "server", source: "src/entries/server.ts" },
+  { name: "cluster-tool", source: "src/entries/cluster-tool.ts" },
+  { name: "cli", source: "src/entries/cli.ts" },
+  { name: "local-cluster", source: "src/entries/local-cluster.ts", commonJs: "door" },
+  { name: "console", source: "src/entries/console.ts" },
   { name: "console-page", source: "src/console/page/app.tsx", bundles: true, browser: true },
-  { name: "engine", source: "src/engine.ts", commonJs: "whole" },
-  { name: "thread", source: "src/thread.ts", commonJs: "door" },
-  { name: "admin", source: "src/admin.ts", bundles: true },
-  { name: "index", source: "src/index.ts", commonJs: "door", subpath: "." },
-  { name: "client", source: "src/client.ts", commonJs: "whole", subpath: "./client" },
-  { name: "testing", source: "src/testing.ts", commonJs: "door", subpath: "./testing" },
+  { name: "engine", source: "src/entries/engine.ts", commonJs: "whole" },
+  { name: "thread", source: "src/entries/thread.ts", commonJs: "door" },
+  { name: "admin", source: "src/entries/admin.ts", bundles: true },
+  { name: "index", source: "src/entries/index.ts", commonJs: "door", subpath: "." },
+  { name: "client", source: "src/entries/client.ts", commonJs: "whole", subpath: "./client" },
+  { name: "testing", source: "src/entries/testing.ts", commonJs: "door", subpath: "./testing" },
 ];
 
 /** The part of package.json that is looked at here. */

@@ -21,8 +21,8 @@ test("a folder of commands is not the room of the same name", () => {
 test("constants are for everybody, entries and the rooms apart for nobody below", () => {
   assert.equal(isAllowed("src/base/bytes.ts", "../limits.ts"), true);
   assert.equal(isAllowed("src/limits.ts", "./base/bytes.ts"), false);
-  assert.equal(isAllowed("src/main.ts", "./embed/store.ts"), true);
-  assert.equal(isAllowed("src/embed/store.ts", "../main.ts"), false);
+  assert.equal(isAllowed("src/entries/server.ts", "../embed/store.ts"), true);
+  assert.equal(isAllowed("src/embed/store.ts", "../entries/server.ts"), false);
   assert.equal(isAllowed("src/client/view.ts", "../server/context.ts"), false);
   assert.equal(isAllowed("src/testing/server.ts", "../server/context.ts"), true);
 });

@@ -58,8 +58,6 @@ export function checkRooms(path: string, content: string): Problem[] {
     return [];
   }
   const from = roomOf(path);
-  // An entry joins rooms, also if it has the name of one.
-  if (path === `src/${from}.ts` && !COMMON.includes(from)) return [];
   const problems: Problem[] = [];
   content.split("\n").forEach((text, index) => {
     const target = /\b(?:from|import) "(\.{1,2}\/[^"]+)"/.exec(text)?.[1];

@@ -8,7 +8,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { loadavg } from "node:os";
-import { startServer } from "../../src/testing.ts";
+import { startServer } from "../../src/entries/testing.ts";
 
 const RESTORES = 51;
 const RUNS = 7;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { open, type Store, StoreBroken, StoreError } from "../index.ts";
+import { open, type Store, StoreBroken, StoreError } from "../entries/index.ts";
 
 test("a fault inside a call breaks the store for every handle", async () => {
   const broken = open({ memoryChunk: "16mb", enableDebugCommand: "yes" });

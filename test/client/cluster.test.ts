@@ -4,9 +4,9 @@ import { type TestContext, test } from "node:test";
 import { CommandFacts, keysOf } from "../../src/client/command-facts.ts";
 import { Connection } from "../../src/client/connection.ts";
 import { itemsOf, stringOf } from "../../src/client/reply-values.ts";
-import { ClusterClient } from "../../src/client.ts";
-import { open } from "../../src/index.ts";
-import { startCluster, startServer } from "../../src/testing.ts";
+import { ClusterClient } from "../../src/entries/client.ts";
+import { open } from "../../src/entries/index.ts";
+import { startCluster, startServer } from "../../src/entries/testing.ts";
 import { startZeroHop } from "../support/servers.ts";
 import { eventually, whileCounting } from "./load.ts";
 

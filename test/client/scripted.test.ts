@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { normalAddress, parseAddress } from "../../src/client/addresses.ts";
-import { type ClientOptions, ClusterClient, Writers } from "../../src/client.ts";
+import { type ClientOptions, ClusterClient, Writers } from "../../src/entries/client.ts";
 import {
   HANG_UP,
   type Said,

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, type TestContext, test } from "node:test";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
-import { startServer, type TestCluster } from "../../src/testing.ts";
+import { startServer, type TestCluster } from "../../src/entries/testing.ts";
 import { eventually } from "../client/load.ts";
 import { needs } from "../support/environment.ts";
 import { openBrowser, type Served, skewedCluster, startConsole } from "./stage.ts";

@@ -1,7 +1,7 @@
 /** Takes the picture of the docs: `node build/test/console/screenshot.js docs/console.png`. */
 import { setTimeout as delay } from "node:timers/promises";
 import { Peers } from "../../src/client/peers.ts";
-import { ClusterClient } from "../../src/client.ts";
+import { ClusterClient } from "../../src/entries/client.ts";
 import { startCluster } from "../../src/testing/cluster.ts";
 import { executable } from "../support/build.ts";
 import { openBrowser, skewedCluster, startConsole } from "./stage.ts";

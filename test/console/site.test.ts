@@ -7,7 +7,7 @@ import { get } from "node:http";
 import { type TestContext, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import type { Api } from "../../src/console/picture.ts";
-import { startServer } from "../../src/testing.ts";
+import { startServer } from "../../src/entries/testing.ts";
 import { eventually } from "../client/load.ts";
 import { ask, startNode } from "../cluster/nodes.ts";
 import { startTrio } from "../quorum/members.ts";

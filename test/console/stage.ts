@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 import { type Browser, chromium } from "playwright-core";
 import { slotOf } from "../../src/client/routing/directory.ts";
 import { SLOTS } from "../../src/limits.ts";
-import { startCluster, type TestCluster } from "../../src/testing.ts";
+import { startCluster, type TestCluster } from "../../src/entries/testing.ts";
 import { executable } from "../support/build.ts";
 import { requireTool } from "../support/environment.ts";
 

@@ -4,7 +4,7 @@
  * their own time of expiry, and long values of one letter.
  */
 import assert from "node:assert/strict";
-import type { Store } from "../../src/index.ts";
+import type { Store } from "../../src/entries/index.ts";
 import type { Random } from "../support/random.ts";
 
 export const COUNTERS = 7;

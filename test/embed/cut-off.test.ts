@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { ReplyReader } from "../../src/embed/reader.ts";
-import { open, type Store, StoreBroken } from "../../src/index.ts";
+import { open, type Store, StoreBroken } from "../../src/entries/index.ts";
 
 function overflow(store: Store): void {
   store.set("key", "value");

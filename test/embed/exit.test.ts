@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { runProgram } from "../support/servers.ts";
 
-const INDEX = new URL("../../src/index.js", import.meta.url).href;
+const INDEX = new URL("../../src/entries/index.js", import.meta.url).href;
 
 /** Runs a program that has `open`, `Worker` and `log`, and returns what it printed. */
 async function run(source: string): Promise<string> {

@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
-import { open, StoreError } from "../../src/index.ts";
+import { open, StoreError } from "../../src/entries/index.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram } from "../support/servers.ts";
 
-const INDEX = new URL("../../src/index.js", import.meta.url).href;
+const INDEX = new URL("../../src/entries/index.js", import.meta.url).href;
 
 describe("a store with a folder", () => {
   test("saves what it has when its last handle is closed, and loads it", async () => {

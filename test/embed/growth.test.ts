@@ -1,7 +1,7 @@
 /** Chunks that one thread makes reach all others, those that come late and from afar as well. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { open, type Store } from "../../src/index.ts";
+import { open, type Store } from "../../src/entries/index.ts";
 import { until } from "../support/owners.ts";
 import { newWords, resultOf, runWorker, startWorker, wordReaches } from "./support.ts";
 

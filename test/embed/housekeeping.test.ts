@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import type { WholeHandle } from "../../src/embed/handle.ts";
-import { open, type Store } from "../../src/index.ts";
+import { open, type Store } from "../../src/entries/index.ts";
 import { H_LEASE } from "../../src/memory/layout.ts";
 import { until } from "../support/owners.ts";
 import { newWords, startWorker, wordReaches } from "./support.ts";

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { open, type Store, StoreBroken } from "../../src/index.ts";
+import { open, type Store, StoreBroken } from "../../src/entries/index.ts";
 import { isLong } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
 import { BASE, BASE_BYTES, checkPieces, PIECE_BYTES, piece } from "../support/pieces.ts";

@@ -5,11 +5,11 @@ import { once } from "node:events";
 import { appendFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { Worker } from "node:worker_threads";
-import { open, type Store } from "../../src/index.ts";
+import { open, type Store } from "../../src/entries/index.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { startWorker } from "./support.ts";
 
-const INDEX = JSON.stringify(new URL("../../src/index.js", import.meta.url).href);
+const INDEX = JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href);
 
 function logged(t: TestContext): { dir: string; appendonly: true; save: "" } {
   const dir = temporaryFolder();

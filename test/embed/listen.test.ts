@@ -8,7 +8,7 @@ import { describe, test } from "node:test";
 import { Redis } from "ioredis";
 import { createClient } from "redis";
 import { systemTimers } from "../../src/env/system.ts";
-import { open, type Store } from "../../src/index.ts";
+import { open, type Store } from "../../src/entries/index.ts";
 import { needs, requireTool } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";

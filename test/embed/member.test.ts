@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { camelCase } from "../../src/embed/options.ts";
-import { open, StoreError, type StoreOptions } from "../../src/index.ts";
+import { open, StoreError, type StoreOptions } from "../../src/entries/index.ts";
 import { type Member, planTrio, TIMINGS } from "../quorum/members.ts";
 import { until } from "../replication/support.ts";
 
@@ -38,7 +38,7 @@ function untilGives(call: () => unknown, wanted: unknown): Promise<void> {
 }
 
 const APPLICATION = `
-  import { open } from ${JSON.stringify(new URL("../../src/index.js", import.meta.url).href)};
+  import { open } from ${JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href)};
   const store = open(JSON.parse(process.argv[1]));
   const timer = setInterval(() => {
     try { store.set("billing:n", "1"); } catch { return; }

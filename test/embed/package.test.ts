@@ -122,7 +122,7 @@ test("is imported, typed and run from the tarball", needsOurs(), async () => {
   };
   const { main, types } = manifest;
   assert.deepEqual(manifest.exports["."], { types, default: main });
-  assert.equal(types, "./dist/types/index.d.ts");
+  assert.equal(types, "./dist/types/entries/index.d.ts");
   mkdirSync(path.join(modules, "@types"));
   for (const name of ["@types/node", "undici-types"]) {
     symlinkSync(path.join(repositoryRoot, "node_modules", name), path.join(modules, name));

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { restricted } from "../support/environment.ts";
 import { runProgram } from "../support/servers.ts";
 
-const INDEX = new URL("../../src/index.js", import.meta.url).href;
+const INDEX = new URL("../../src/entries/index.js", import.meta.url).href;
 
 test("a store works under --permission, and listen says why it cannot", async () => {
   const source = `

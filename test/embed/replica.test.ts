@@ -1,7 +1,7 @@
 /** An embedded store as a replica, and as a primary. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { open, openReplica } from "../../src/index.ts";
+import { open, openReplica } from "../../src/entries/index.ts";
 import { startServer } from "../../src/testing/server.ts";
 import { linked, say, until } from "../replication/support.ts";
 import { needs } from "../support/environment.ts";

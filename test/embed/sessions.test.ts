@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, test } from "node:test";
-import { open, type Store, StoreError } from "../../src/index.ts";
+import { open, type Store, StoreError } from "../../src/entries/index.ts";
 
 let store: Store;
 /** To the engine a second handle is another thread. */

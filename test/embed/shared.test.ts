@@ -1,7 +1,7 @@
 /** Four workers and the main thread on one store, each checking what it sees of the others. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { open } from "../../src/index.ts";
+import { open } from "../../src/entries/index.ts";
 import { isLong } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { begin, Checker, COUNTERS } from "./calls.ts";

@@ -1,7 +1,7 @@
 /** What the tests of the embedded store share: workers that are given tasks by name. */
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
-import type { StoreHandle } from "../../src/index.ts";
+import type { StoreHandle } from "../../src/entries/index.ts";
 
 /** A task of worker.ts and what it needs. */
 export type Task = {

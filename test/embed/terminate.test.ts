@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { open, type Store, StoreBroken, type StoreError } from "../../src/index.ts";
+import { open, type Store, StoreBroken, type StoreError } from "../../src/entries/index.ts";
 import { isLong } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { parentPort, workerData } from "node:worker_threads";
 import type { WholeHandle } from "../../src/embed/handle.ts";
 import { busyWord, Members } from "../../src/embed/members.ts";
-import { open, type Store } from "../../src/index.ts";
+import { open, type Store } from "../../src/entries/index.ts";
 import { ringBell } from "../../src/memory/doorbell.ts";
 import { H_SHARDS, shardRow } from "../../src/memory/layout.ts";
 import { release, tryAcquire } from "../../src/memory/lock.ts";

@@ -95,7 +95,7 @@ test("packed, installed without a registry, and run", needsOurs(), async () => {
     folder,
   });
   assert.equal(`${embedded.stdout}${embedded.stderr}`, "1\n");
-  assert.ok(existsSync(path.join(own, "dist", "types", "index.d.ts")));
+  assert.ok(existsSync(path.join(own, "dist", "types", "entries", "index.d.ts")));
 
   await checkFace(folder, tarball);
 

@@ -34,7 +34,7 @@ export async function withExecutable(main: string, run: () => Promise<void>): Pr
 
 /** All that is published, the declarations included. */
 export async function wholePackage(): Promise<void> {
-  await upToDate("dist/types/index.d.ts", "package", []);
+  await upToDate("dist/types/entries/index.d.ts", "package", []);
 }
 
 async function upToDateBundle(): Promise<string> {

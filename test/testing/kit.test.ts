@@ -12,7 +12,7 @@ import { createClient, createCluster } from "redis";
 import { executable } from "../support/build.ts";
 import { needsOurs } from "../support/environment.ts";
 
-type Kit = typeof import("../../src/testing.ts");
+type Kit = typeof import("../../src/entries/testing.ts");
 
 let kit: Kit;
 let kitUrl: string;

@@ -1,7 +1,7 @@
 /** One huge value of each type: commands on single elements and DEL do little under one lock. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { open } from "../../src/index.ts";
+import { open } from "../../src/entries/index.ts";
 import { until } from "../replication/support.ts";
 import { isLong } from "../support/environment.ts";
 

@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Peers } from "../../src/client/peers.ts";
 import { Operation } from "../../src/console/actions.ts";
 import { Chronicle } from "../../src/console/feed/chronicle.ts";
-import { startCluster, startServer } from "../../src/testing.ts";
+import { startCluster, startServer } from "../../src/entries/testing.ts";
 import { sum } from "../../src/tool/wording.ts";
 import { freeNodePorts } from "../support/ports.ts";
 import { done, keysIn, tool } from "./driver.ts";

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import { slotOf } from "../../src/client/routing/directory.ts";
-import { ClusterClient } from "../../src/client.ts";
+import { ClusterClient } from "../../src/entries/client.ts";
 import type { Checkup } from "../../src/tool/cluster/verbs/check.ts";
 import { eventually, whileCounting } from "../client/load.ts";
 import { addressOf, ask, startNode } from "../cluster/nodes.ts";

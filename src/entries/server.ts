@@ -5,31 +5,31 @@
 import { existsSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { setFlagsFromString } from "node:v8";
-import { COMMAND_NAMES } from "./commands/names.ts";
-import { CommandNames } from "./commands/renames.ts";
-import type { ServerFacts } from "./commands/session.ts";
-import type { Config } from "./config/config.ts";
-import type { ConfigSource } from "./config/host.ts";
-import { load } from "./config/load.ts";
-import { applyOomScore } from "./config/oom-score.ts";
-import { memoryLimit } from "./env/cgroup.ts";
-import { errorText, systemConfigHost, toPath } from "./env/config-host.ts";
-import { entropy, randomHex } from "./env/entropy.ts";
-import { lockFolder } from "./env/folder-lock.ts";
-import { writeLog, writeLogPicture } from "./env/log.ts";
-import { systemOomScore } from "./env/oom-score.ts";
-import { isChecked, processFacts } from "./env/process-facts.ts";
-import { addressSpaceLeft, openFilesMax } from "./env/process-limits.ts";
+import { COMMAND_NAMES } from "../commands/names.ts";
+import { CommandNames } from "../commands/renames.ts";
+import type { ServerFacts } from "../commands/session.ts";
+import type { Config } from "../config/config.ts";
+import type { ConfigSource } from "../config/host.ts";
+import { load } from "../config/load.ts";
+import { applyOomScore } from "../config/oom-score.ts";
+import { memoryLimit } from "../env/cgroup.ts";
+import { errorText, systemConfigHost, toPath } from "../env/config-host.ts";
+import { entropy, randomHex } from "../env/entropy.ts";
+import { lockFolder } from "../env/folder-lock.ts";
+import { writeLog, writeLogPicture } from "../env/log.ts";
+import { systemOomScore } from "../env/oom-score.ts";
+import { isChecked, processFacts } from "../env/process-facts.ts";
+import { addressSpaceLeft, openFilesMax } from "../env/process-limits.ts";
 import {
   isDaemon,
   notifyReady,
   reportStart,
   serviceManager,
   startDaemon,
-} from "./env/service-manager.ts";
-import { connectionsRefusal } from "./env/sockets/stream-binding.ts";
-import { makeSharedBuffer, SystemClock, systemRandom, systemWaiting } from "./env/system.ts";
-import { systemWorld } from "./env/world.ts";
+} from "../env/service-manager.ts";
+import { connectionsRefusal } from "../env/sockets/stream-binding.ts";
+import { makeSharedBuffer, SystemClock, systemRandom, systemWaiting } from "../env/system.ts";
+import { systemWorld } from "../env/world.ts";
 import {
   CHUNKS_MAX,
   CLIENT_ROWS,
@@ -43,20 +43,20 @@ import {
   THREAD_ADDRESS_BYTES,
   THREAD_ADDRESS_BYTES_22,
   THREAD_BYTES,
-} from "./limits.ts";
-import { planMember } from "./node/member.ts";
-import { BindError } from "./server/threads/listeners.ts";
-import { logo } from "./server/threads/logo.ts";
+} from "../limits.ts";
+import { planMember } from "../node/member.ts";
+import { BindError } from "../server/threads/listeners.ts";
+import { logo } from "../server/threads/logo.ts";
 import {
   type Chunks,
   firstChunk,
   makeSharedState,
   type SharedState,
-} from "./server/threads/shared-state.ts";
-import { type AdminPort, type AdminView, Supervisor } from "./server/threads/supervisor.ts";
-import { loadOrMakeNodeId } from "./topology/identity-file.ts";
-import { fillSlots, ownerNodes } from "./topology/shard-owners.ts";
-import { REDIS_VERSION, VERSION } from "./version.ts";
+} from "../server/threads/shared-state.ts";
+import { type AdminPort, type AdminView, Supervisor } from "../server/threads/supervisor.ts";
+import { loadOrMakeNodeId } from "../topology/identity-file.ts";
+import { fillSlots, ownerNodes } from "../topology/shard-owners.ts";
+import { REDIS_VERSION, VERSION } from "../version.ts";
 
 /** `text` may hold bytes of the command line or of a file. */
 function fail(text: string): never {

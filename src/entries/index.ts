@@ -5,11 +5,11 @@
  */
 /// <reference types="node" preserve="true" />
 
-import { serverCommands } from "./commands/all.ts";
-import type { CommandTable } from "./commands/table.ts";
-import { StoreBroken, StoreError } from "./embed/errors.ts";
-import type { BitfieldStep, BitRange } from "./embed/methods/bitmap.ts";
-import type { Keys, WaitOptions } from "./embed/methods/blocking.ts";
+import { serverCommands } from "../commands/all.ts";
+import type { CommandTable } from "../commands/table.ts";
+import { StoreBroken, StoreError } from "../embed/errors.ts";
+import type { BitfieldStep, BitRange } from "../embed/methods/bitmap.ts";
+import type { Keys, WaitOptions } from "../embed/methods/blocking.ts";
 import type {
   Found,
   GeoaddOptions,
@@ -17,10 +17,10 @@ import type {
   LengthUnit,
   Places,
   Position,
-} from "./embed/methods/geo.ts";
-import type { Field, HsetexOptions } from "./embed/methods/hash.ts";
-import type { CopyOptions, ExpireCondition, ScanOptions, ScanPage } from "./embed/methods/keys.ts";
-import type { ListEnd, LposOptions, PoppedElements } from "./embed/methods/list.ts";
+} from "../embed/methods/geo.ts";
+import type { Field, HsetexOptions } from "../embed/methods/hash.ts";
+import type { CopyOptions, ExpireCondition, ScanOptions, ScanPage } from "../embed/methods/keys.ts";
+import type { ListEnd, LposOptions, PoppedElements } from "../embed/methods/list.ts";
 import type {
   CombineOptions,
   RangeBound,
@@ -28,7 +28,7 @@ import type {
   Scores,
   ZaddOptions,
   ZrangeOptions,
-} from "./embed/methods/sorted-set.ts";
+} from "../embed/methods/sorted-set.ts";
 import type {
   BufferFields,
   CountOption,
@@ -38,7 +38,7 @@ import type {
   TextFields,
   TrimOptions,
   XaddOptions,
-} from "./embed/methods/stream.ts";
+} from "../embed/methods/stream.ts";
 import type {
   ClaimedEntries,
   ConsumerInfo,
@@ -50,7 +50,7 @@ import type {
   XgroupCreateOptions,
   XpendingOptions,
   XreadgroupOptions,
-} from "./embed/methods/stream-groups.ts";
+} from "../embed/methods/stream-groups.ts";
 import type {
   CompareOptions,
   ExpiryOptions,
@@ -58,11 +58,11 @@ import type {
   MsetexOptions,
   Pairs,
   SetOptions,
-} from "./embed/methods/string.ts";
-import { openReplicaStore } from "./embed/node/open-replica.ts";
-import { openStore } from "./embed/open.ts";
-import type { Multi, Watch } from "./embed/sessions/multi.ts";
-import type { Database, Store } from "./embed/store.ts";
+} from "../embed/methods/string.ts";
+import { openReplicaStore } from "../embed/node/open-replica.ts";
+import { openStore } from "../embed/open.ts";
+import type { Multi, Watch } from "../embed/sessions/multi.ts";
+import type { Database, Store } from "../embed/store.ts";
 import type {
   EvictionPolicy,
   ListenAddress,
@@ -74,7 +74,7 @@ import type {
   StoreOptions,
   Text,
   Word,
-} from "./embed/types.ts";
+} from "../embed/types.ts";
 
 let commands: CommandTable | null = null;
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /** The `zerohop` executable: picks a bundle by the first word, and loads only that one. */
-import { REDIS_VERSION, VERSION } from "./version.ts";
+import { REDIS_VERSION, VERSION } from "../version.ts";
 
 type Program = { main(words: readonly string[]): Promise<void> };
 

@@ -1,7 +1,7 @@
 /** `zerohop/testing`: servers and clusters for tests. */
 /// <reference types="node" preserve="true" />
-import { startCluster as startNodes } from "./testing/cluster.ts";
-import { startServer as start } from "./testing/server.ts";
+import { startCluster as startNodes } from "../testing/cluster.ts";
+import { startServer as start } from "../testing/server.ts";
 import type {
   Address,
   ClusterOptions,
@@ -13,7 +13,7 @@ import type {
   TestNode,
   TestServer,
   TestStore,
-} from "./testing/types.ts";
+} from "../testing/types.ts";
 
 /**
  * Starts a server on a free port of 127.0.0.1: in this thread, or with `process: true` in a process

@@ -1,6 +1,6 @@
 /** The entry of `zerohop cluster VERB`. */
-import { systemTerminal } from "./env/terminal.ts";
-import { runClusterCommand } from "./tool/cluster/cluster-command.ts";
+import { systemTerminal } from "../env/terminal.ts";
+import { runClusterCommand } from "../tool/cluster/cluster-command.ts";
 
 /** `words` begin with the verb. */
 export function main(words: readonly string[]): Promise<void> {

@@ -3,17 +3,17 @@
  * only when there is such a port, so that nobody else pays for HTTP and the metrics library.
  */
 
-import { type FigureSource, Figures } from "./admin/figures.ts";
-import { type Format, MetricsPage } from "./admin/metrics-page.ts";
-import { answer } from "./admin/routes.ts";
-import { lacksData } from "./admin/standing-metrics.ts";
-import type { Config } from "./config/config.ts";
-import type { AdminVisit } from "./console/site.ts";
-import { errorText, toPath } from "./env/config-host.ts";
-import { onDemand } from "./env/on-demand.ts";
-import { type HttpAnswer, type HttpRequest, makeHttpServer } from "./env/sockets/http-server.ts";
-import { CONSOLE_IDLE_MS } from "./limits.ts";
-import type { AdminPort } from "./server/threads/supervisor.ts";
+import { type FigureSource, Figures } from "../admin/figures.ts";
+import { type Format, MetricsPage } from "../admin/metrics-page.ts";
+import { answer } from "../admin/routes.ts";
+import { lacksData } from "../admin/standing-metrics.ts";
+import type { Config } from "../config/config.ts";
+import type { AdminVisit } from "../console/site.ts";
+import { errorText, toPath } from "../env/config-host.ts";
+import { onDemand } from "../env/on-demand.ts";
+import { type HttpAnswer, type HttpRequest, makeHttpServer } from "../env/sockets/http-server.ts";
+import { CONSOLE_IDLE_MS } from "../limits.ts";
+import type { AdminPort } from "../server/threads/supervisor.ts";
 
 export type AdminWorld = {
   readonly figures: FigureSource;

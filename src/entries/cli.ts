@@ -1,7 +1,7 @@
 /** The entry of `zerohop cli`, which the executable loads instead of the server. */
-import { quote, splitWords } from "./config/quoting.ts";
-import { systemTerminal } from "./env/terminal.ts";
-import { runCli } from "./tool/cli/cli.ts";
+import { quote, splitWords } from "../config/quoting.ts";
+import { systemTerminal } from "../env/terminal.ts";
+import { runCli } from "../tool/cli/cli.ts";
 
 /** `words` are those behind "cli". */
 export function main(words: readonly string[]): Promise<void> {

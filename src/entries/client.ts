@@ -1,0 +1,12 @@
+/** `zerohop/client`. It does not load the engine. */
+// biome-ignore lint/performance/noBarrelFile: this is an entry of the package.
+export { ConnectionError, ReplyError } from "../client/client-errors.ts";
+export type {
+  ClientOptions,
+  ClientTransaction,
+  Gap,
+  Listener,
+  Subscriber,
+} from "../client/routing/client-types.ts";
+export { type ClientSession, ClusterClient } from "../client/routing/cluster-client.ts";
+export { Writers } from "../client/routing/writers.ts";

@@ -1,0 +1,23 @@
+/** What the doors of the package share: the store and the server's threads, in one bundle. */
+import { serverCommands } from "../commands/all.ts";
+import { StoreBroken, StoreError } from "../embed/errors.ts";
+import { openReplicaStore } from "../embed/node/open-replica.ts";
+import { openStore } from "../embed/open.ts";
+import { ROOMS } from "../node/rooms.ts";
+import { runThread } from "../server/threads/worker.ts";
+import { startCluster } from "../testing/cluster.ts";
+import { runLocalCluster } from "../testing/cluster-command.ts";
+import { startServer } from "../testing/server.ts";
+
+export {
+  openReplicaStore,
+  openStore,
+  ROOMS,
+  runLocalCluster,
+  runThread,
+  StoreBroken,
+  StoreError,
+  serverCommands,
+  startCluster,
+  startServer,
+};
