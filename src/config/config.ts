@@ -12,6 +12,7 @@ import { cString, lowerText } from "../base/bytes.ts";
 import { globMatchText } from "../base/glob.ts";
 import { SHARDS_AUTO_MIN, SHARDS_MAX, SHARDS_PER_THREAD, THREADS_MAX } from "../limits.ts";
 import { type Directive, type ParseContext, parseWords, refusal } from "./directive.ts";
+import type { DirectiveName } from "./directive-name.ts";
 import type { ConfigHost } from "./host.ts";
 import { DIRECTIVES, directiveNames, findDirective, type Named } from "./table.ts";
 
@@ -116,18 +117,18 @@ export class Config {
   }
 
   /** The value of a directive, by its own name. */
-  text(name: string): string {
+  text(name: DirectiveName): string {
     const text = this.#texts.get(name);
     assert(text !== undefined, `no directive ${name}`);
     return text;
   }
 
   /** As a number; beyond 2^53 - 1 it is that. */
-  number(name: string): number {
+  number(name: DirectiveName): number {
     return Math.min(Number(this.text(name)), Number.MAX_SAFE_INTEGER);
   }
 
-  flag(name: string): boolean {
+  flag(name: DirectiveName): boolean {
     return this.text(name) === "yes";
   }
 
@@ -206,7 +207,7 @@ export class Config {
   }
 
   #check(settings: readonly { named: Named; value: string }[]): SetResult {
-    const staged = new Map<string, string>();
+    const staged = new Map<DirectiveName, string>();
     for (const { named, value } of settings) {
       const { name, row } = named;
       const values = row.type.several ? splitAtBlanks(value) : [value];
@@ -315,7 +316,7 @@ export class Config {
     this.latencyPercentiles = splitAtBlanks(percentiles).map(Number);
   }
 
-  #portNumber(name: string): number {
+  #portNumber(name: DirectiveName): number {
     return this.text(name) === "auto" ? AUTO_PORT : this.number(name);
   }
 }

@@ -5,6 +5,7 @@
  * thread can be sent, and only `Config` turns texts into numbers, once per change.
  */
 import { cString } from "../base/bytes.ts";
+import type { DirectiveName } from "./directive-name.ts";
 
 /** `about`: what the error is about, where its words do not say it. */
 export type Parsed = { ok: true; text: string } | { ok: false; error: string; about?: string };
@@ -49,7 +50,8 @@ export type Mutability = "live" | "protected" | "fixed";
 export type Support = "works" | "accepted" | "default";
 
 export type Directive = {
-  name: string;
+  /** `npm run docs` adds a new name to the type. */
+  name: DirectiveName;
   /** Another name of the same value. */
   alias?: string;
   type: ValueType;

@@ -1,5 +1,5 @@
 /**
- * What the configuration needs from outside: files, paths and processors. The executable and the thread
+ * What the configuration needs from outside: files, paths and processors. The entry and the thread
  * entry give it; tests give a small one of their own.
  *
  * All text is binary strings, one character per byte, paths and file contents included. Errors are

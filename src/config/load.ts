@@ -122,9 +122,9 @@ function finish(state: State): void {
   const ignored: string[] = [];
   for (const [name, place] of places) {
     const row = findDirective(name)?.row;
-    const reason = row === undefined ? NOT_YET : refusal(row, config.text(name));
+    const reason = row === undefined ? NOT_YET : refusal(row, config.text(row.name));
     if (reason !== null) note(state, `${place}: ${name}: ${reason}`);
-    if (row?.support === "accepted" && config.text(name) !== row.default) ignored.push(name);
+    if (row?.support === "accepted" && config.text(row.name) !== row.default) ignored.push(name);
   }
   if (ignored.length > 0) {
     state.warnings.push(`these directives have no effect in ZeroHop: ${ignored.join(", ")}`);

@@ -2,8 +2,10 @@
  * The directives `oom-score-adj` and `oom-score-adj-values`. What the score was before it is kept,
  * and comes back when the directive is switched off; while it is off the score is left alone.
  */
+
 import type { OomScoreFile } from "../env/oom-score.ts";
 import type { Change, Config } from "./config.ts";
+import type { DirectiveName } from "./directive-name.ts";
 
 const SCORE_MAX = 1000;
 
@@ -28,7 +30,7 @@ export function applyOomScore(
   changes: readonly Change[],
   before: number | null,
 ): OomScoreResult {
-  const text = (name: string): string =>
+  const text = (name: DirectiveName): string =>
     changes.find((change) => change.name === name)?.text ?? config.text(name);
   const mode = text("oom-score-adj");
   if (mode === "no") {

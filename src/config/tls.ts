@@ -3,11 +3,13 @@
  * and again after any CONFIG SET of a `tls-` directive. Connections that are open keep the old
  * ones.
  */
+
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
 import { loadTls, type TlsContexts, type TlsIdentity } from "../env/sockets/tls-context.ts";
 import { type TlsRole, withTls } from "../env/sockets/tls-link.ts";
 import type { Change, Config } from "./config.ts";
+import type { DirectiveName } from "./directive-name.ts";
 
 type Log = (level: "warning", text: string) => void;
 type Offer = (link: Link) => LinkHandler | null;
@@ -17,20 +19,20 @@ export type TlsSwitch = (typeof BETWEEN_SERVERS)[number];
 
 /** Null if nothing uses TLS. */
 function load(config: Config, changes: readonly Change[]): TlsContexts | string | null {
-  const text = (name: string): string =>
+  const text = (name: DirectiveName): string =>
     changes.find((one) => one.name === name)?.text ?? config.text(name);
-  const path = (name: string): string =>
+  const path = (name: DirectiveName): string =>
     text(name) && config.host.resolvePath(config.dir, text(name));
   const isBetweenServers = BETWEEN_SERVERS.some((name) => text(name) === "yes");
   if (!isBetweenServers && text("tls-port") === "0") return null;
-  const missing = ["tls-cert-file", "tls-key-file"].find((name) => text(name) === "");
+  const missing = (["tls-cert-file", "tls-key-file"] as const).find((name) => text(name) === "");
   if (missing !== undefined) return `No ${missing} configured!`;
   const caFile = path("tls-ca-cert-file");
   const caFolder = path("tls-ca-cert-dir");
   if (caFile + caFolder === "" && (isBetweenServers || text("tls-auth-clients") !== "no")) {
     return "tls-ca-cert-file or tls-ca-cert-dir is needed for TLS between servers, and unless tls-auth-clients is no";
   }
-  const identity = (prefix: string): TlsIdentity => ({
+  const identity = (prefix: "tls" | "tls-client"): TlsIdentity => ({
     cert: path(`${prefix}-cert-file`),
     key: path(`${prefix}-key-file`),
     password: text(`${prefix}-key-file-pass`),

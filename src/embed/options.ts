@@ -166,7 +166,11 @@ function checkTogether(config: Config, hasDir: boolean): void {
   if (config.flag("appendonly") && !hasDir) throw refused("appendonly", "needs dir");
   const problem = tlsProblem(config);
   if (problem !== null) throw refused("tlsReplication", problem);
-  if (["quorum-peers", "quorum-node-id", "scopes"].every((name) => config.text(name) === ""))
+  if (
+    (["quorum-peers", "quorum-node-id", "scopes"] as const).every(
+      (name) => config.text(name) === "",
+    )
+  )
     return;
   if (config.flag("tls-replication"))
     throw refused("tlsReplication", "a member listens without TLS");

@@ -7,6 +7,7 @@ import { ClusterMember } from "../cluster/member.ts";
 import { readMove } from "../cluster/migration/task-file.ts";
 import { parseNodesConf } from "../cluster/state/nodes-conf.ts";
 import type { Config } from "../config/config.ts";
+import type { DirectiveName } from "../config/directive-name.ts";
 import { secured, type TlsSwitch } from "../config/tls.ts";
 import type { World } from "../env/world.ts";
 import { CLUSTER_PORT_OFFSET, QUORUM_PORT_OFFSET } from "../limits.ts";
@@ -55,8 +56,11 @@ function planQuorum(config: Config, world: World, log: Log): MemberPlan | string
 }
 
 function hasData(config: Config, { disk }: World): boolean {
-  const pathOf = (name: string): string => config.host.resolvePath(config.dir, config.text(name));
-  const hasFile = ["dbfilename", "appendfilename"].some((name) => disk.sizeOf(pathOf(name)) > 0);
+  const pathOf = (name: DirectiveName): string =>
+    config.host.resolvePath(config.dir, config.text(name));
+  const hasFile = (["dbfilename", "appendfilename"] as const).some(
+    (name) => disk.sizeOf(pathOf(name)) > 0,
+  );
   return hasFile || disk.list(pathOf("appenddirname")).length > 0;
 }
 

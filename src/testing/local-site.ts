@@ -7,6 +7,7 @@ import { APPLICATION } from "../acl/users.ts";
 import { serverCommands } from "../commands/all.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
+import type { DirectiveName } from "../config/directive-name.ts";
 import { load } from "../config/load.ts";
 import type { CallHost } from "../embed/call-host.ts";
 import { StoreError } from "../embed/errors.ts";
@@ -33,7 +34,7 @@ const BACK_DOOR = "kit";
 const EDGE_MS = 5000;
 const LATE_MS = 10;
 /** Directives that need a process, with the value that turns them off. */
-const NEED_A_PROCESS: Readonly<Record<string, string>> = {
+const NEED_A_PROCESS: Partial<Record<DirectiveName, string>> = {
   "admin-port": "0",
   "shard-owners": "no",
   "tls-port": "0",
@@ -243,7 +244,7 @@ function configOf(words: readonly string[], dir: string): Config {
     throw new StoreError(`OPTION ${loaded.message.replace(/^zerohop: (command line: )?/, "")}`);
   }
   for (const [name, off] of Object.entries(NEED_A_PROCESS)) {
-    if (loaded.config.text(name) !== off)
+    if (loaded.config.text(name as DirectiveName) !== off)
       throw new StoreError(`OPTION ${name}: needs a process of its own`);
   }
   return loaded.config;

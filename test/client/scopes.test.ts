@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Redis } from "ioredis";
 import { createClient } from "redis";
-import { ClusterClient, Writers } from "../../src/entries/client.ts";
 import { Watcher } from "../../src/console/feed/watcher.ts";
+import { ClusterClient, Writers } from "../../src/entries/client.ts";
 import { startTrio, writerFirst } from "../quorum/members.ts";
 import { eventually, whileCounting } from "./load.ts";
 

@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { type Browser, chromium } from "playwright-core";
 import { slotOf } from "../../src/client/routing/directory.ts";
-import { SLOTS } from "../../src/limits.ts";
 import { startCluster, type TestCluster } from "../../src/entries/testing.ts";
+import { SLOTS } from "../../src/limits.ts";
 import { executable } from "../support/build.ts";
 import { requireTool } from "../support/environment.ts";
 

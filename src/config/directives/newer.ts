@@ -2,7 +2,9 @@
  * Directives of Redis 8 and of Valkey for features that are not here. They are known so that the
  * stock and rewritten files of those servers start this one.
  */
+
 import { type DirectiveSpec, good, plainLine, type ValueType } from "../directive.ts";
+import type { DirectiveName } from "../directive-name.ts";
 import { INT_MIN, INT64_MAX, integer, memory, optionalText, yesNo } from "../value-types.ts";
 
 const number = integer(INT_MIN, INT64_MAX);
@@ -14,7 +16,7 @@ const words: ValueType = {
   rewrite: (name, text, standard) => (text === "" ? [] : plainLine(name, text, standard)),
 };
 
-type Row = readonly [name: string, type: ValueType, standard: string];
+type Row = readonly [name: DirectiveName, type: ValueType, standard: string];
 
 /** They tune, report or relax something, so ignoring them endangers neither data nor access. */
 const WITHOUT_EFFECT: readonly Row[] = [

@@ -5,6 +5,7 @@
  */
 
 import type { Config } from "../../config/config.ts";
+import type { DirectiveName } from "../../config/directive-name.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
 import { H_SERVED_UNTIL } from "../../memory/layout.ts";
@@ -30,7 +31,7 @@ export type MemberSeat = {
 export type MemberPlan = {
   readonly network: Network;
   /** The directive that names the bus port. If it is 0, the bus is `portOffset` above `port`. */
-  readonly portDirective: string;
+  readonly portDirective: DirectiveName;
   readonly portOffset: number;
   /** Addresses of the bus port, if not those of `bind`. */
   readonly bind?: readonly string[];

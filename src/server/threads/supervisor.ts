@@ -377,7 +377,9 @@ export class Supervisor {
       this.end(`Received ${signal} before it was ready`);
       return;
     }
-    const words = this.config.text(`shutdown-on-${signal.toLowerCase()}`).split(" ");
+    const words = this.config
+      .text(signal === "SIGINT" ? "shutdown-on-sigint" : "shutdown-on-sigterm")
+      .split(" ");
     const saves = words.find((word) => word === "save" || word === "nosave") ?? "as-configured";
     const options = { saves, forces: words.includes("force") } as EndOptions;
     this.order(first, { kind: "prepare-end", options, reason: `Received ${signal}` });
