@@ -2,11 +2,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
+import { askMember } from "../../src/client/cluster-view.ts";
 import { Peers } from "../../src/client/peers.ts";
+import { stringOf } from "../../src/client/reply-values.ts";
 import { Operation } from "../../src/console/actions.ts";
 import { Chronicle } from "../../src/console/feed/chronicle.ts";
 import { startCluster, startServer } from "../../src/entries/testing.ts";
 import { sum } from "../../src/tool/wording.ts";
+import { eventually } from "../client/load.ts";
 import { freeNodePorts } from "../support/ports.ts";
 import { done, keysIn, tool } from "./driver.ts";
 
@@ -142,4 +145,24 @@ test("a long stream moves entry by entry, and keeps its groups", async (t) => {
     [store.call("XINFO", "STREAM", "bar"), store.call("XPENDING", "bar", "g")],
     before,
   );
+});
+
+test("fix closes thousands of gaps with a few long ranges", async (t) => {
+  const nodes = [
+    await startServer({ clusterEnabled: true }),
+    await startServer({ clusterEnabled: true }),
+  ];
+  const peers = new Peers({}, 60_000);
+  t.after(() => Promise.all([peers.close(), ...nodes.map((node) => node.stop())]));
+  const [a, b] = nodes.map(({ port }) => `127.0.0.1:${port}`) as [string, string];
+  const everyFourth = (first: number) => Array.from({ length: 2048 }, (_, i) => first + 4 * i);
+  await peers.call(a, "CLUSTER", "ADDSLOTS", ...everyFourth(0));
+  await peers.call(b, "CLUSTER", "ADDSLOTS", ...everyFourth(8192));
+  const { busPort } = await askMember(peers, b);
+  await peers.call(a, "CLUSTER", "MEET", "127.0.0.1", nodes[1]!.port, busPort);
+  await eventually(async () => (await askMember(peers, a)).info["cluster_size"] === "2");
+  await done(`fix ${a}`);
+  assert.deepEqual((await askMember(peers, a)).ranges, [[0, 8191]]);
+  assert.deepEqual((await askMember(peers, b)).ranges, [[8192, 16383]]);
+  assert.doesNotMatch(stringOf(await peers.call(a, "INFO", "commandstats")), /setslot/);
 });

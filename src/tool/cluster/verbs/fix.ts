@@ -12,6 +12,8 @@ import {
   memberById,
   type View,
 } from "../../../client/cluster-view.ts";
+import type { Request } from "../../../client/peers.ts";
+import { type Range, rangesOf, slotsIn } from "../../../client/slot-ranges.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { counted } from "../../wording.ts";
 import {
@@ -31,6 +33,8 @@ import { askNew, meet, meetSteps } from "./join.ts";
 import { candidates, promoteStep } from "./promote.ts";
 
 type Stage = (context: Context, view: View, flags: Flags) => Promise<Step[]>;
+
+const GAP_SLOTS_MAX = 256;
 
 function addTo<Key>(groups: Map<Key, number[]>, key: Key, slot: number): void {
   if (!groups.has(key)) groups.set(key, []);
@@ -93,26 +97,40 @@ const replaceDead: Stage = async (context, view, flags) => {
   });
 };
 
+/** Gives each short run of ownerless slots to a neighbor, so that the ranges stay long. */
+function closeGaps(owners: (Member | undefined)[]): void {
+  for (const [first, last] of rangesOf([...owners.keys()].filter((slot) => !owners[slot]))) {
+    if (last - first < GAP_SLOTS_MAX)
+      owners.fill(owners[first - 1] ?? owners[last + 1], first, last + 1);
+  }
+}
+
 /**
- * Gives an ownerless slot to the primary that has most of its keys, else to the one with least
- * slots.
+ * Gives an ownerless slot to the primary that has most of its keys, else to a neighbor or to the
+ * primary with least slots.
  */
 async function chooseOwners({ peers }: Context, view: View): Promise<Map<Member, number[]>> {
   const primaries = livePrimaries(view);
   if (primaries.length === 0) refuseSilent(view, view.members);
-  const lost = [...view.owners.keys()].filter((slot) => view.owners[slot]?.silence !== null);
+  const owners = view.owners.map((owner) => (owner && isUp(owner) ? owner : undefined));
+  const lost = [...owners.keys()].filter((slot) => owners[slot] === undefined);
   const counts = await Promise.all(primaries.map((node) => countKeys(peers, node, lost)));
-  const chosen = new Map<Member, number[]>();
-  const load = (node: Member): number => node.slots.length + (chosen.get(node)?.length ?? 0);
-  let taker: Member | undefined;
   lost.forEach((slot, i) => {
     const keys = counts.map((row) => row[i]!);
     const most = Math.max(...keys);
-    if (taker === undefined || load(taker) >= view.owners.length / primaries.length) {
+    if (most > 0) owners[slot] = primaries[keys.indexOf(most)];
+  });
+  closeGaps(owners);
+  const chosen = new Map<Member, number[]>();
+  for (const slot of lost) if (owners[slot]) addTo(chosen, owners[slot], slot);
+  const load = (node: Member): number => node.slots.length + (chosen.get(node)?.length ?? 0);
+  let taker: Member | undefined;
+  for (const slot of lost.filter((each) => owners[each] === undefined)) {
+    if (taker === undefined || load(taker) >= owners.length / primaries.length) {
       taker = primaries.reduce((a, b) => (load(b) < load(a) ? b : a));
     }
-    addTo(chosen, most > 0 ? primaries[keys.indexOf(most)]! : taker, slot);
-  });
+    addTo(chosen, taker, slot);
+  }
   for (const slot of new Set(view.disputes.flatMap(({ slots }) => slots))) {
     const owner = view.owners[slot];
     if (owner !== undefined && isUp(owner)) addTo(chosen, owner, slot);
@@ -120,28 +138,43 @@ async function chooseOwners({ peers }: Context, view: View): Promise<Map<Member,
   return chosen;
 }
 
+/** The request for those of `slots` that are in `ranges`, or none. */
+function deleteSlots(slots: readonly number[], ranges: readonly Range[]): Request[] {
+  const assigned = new Set(slotsIn(ranges));
+  const doomed = rangesOf(slots.filter((slot) => assigned.has(slot)));
+  return doomed.length === 0 ? [] : [["CLUSTER", "DELSLOTSRANGE", ...doomed.flat()]];
+}
+
+/** The owner adds the slots that no live node claims by ranges, and the others hear of it. */
+async function assign(
+  context: Context,
+  view: View,
+  owner: Member,
+  slots: readonly number[],
+): Promise<void> {
+  const lost = slots.filter((slot) => view.owners[slot] !== owner);
+  const disputed = slots.filter((slot) => view.owners[slot] === owner);
+  for (const node of livePrimaries(view)) {
+    const known = node.sees.flatMap(({ ranges }) => ranges);
+    await context.peers.send(node.address, deleteSlots(lost, known));
+    if (node === owner) continue;
+    // A node that loses a slot by gossip deletes its keys. After DELSLOTS it keeps them.
+    await context.peers.send(node.address, deleteSlots(disputed, node.ranges));
+    await order(context, node, setSlots(disputed, "NODE", owner.id), TURNED_REPLICA);
+  }
+  await order(context, owner, [
+    ["CLUSTER", "BUMPEPOCH"],
+    ...(lost.length > 0 ? [["CLUSTER", "ADDSLOTSRANGE", ...rangesOf(lost).flat()]] : []),
+    ...setSlots(disputed, "NODE", owner.id),
+  ]);
+}
+
 const settleOwners: Stage = async (context, view) => {
   const steps = [...(await chooseOwners(context, view))].map(([owner, slots]): Step => {
     const isLoss = slots.some((slot) => view.owners[slot]?.silence);
     return {
       text: `Make ${owner.name} the owner of ${named(slots)}${isLoss ? ", without the dead node's keys" : ""}`,
-      async run() {
-        for (const node of livePrimaries(view).filter((each) => each !== owner)) {
-          // A node that loses a slot by gossip deletes its keys. After DELSLOTS it keeps them.
-          const claimed = slots.filter((slot) =>
-            node.ranges.some(([a, b]) => a <= slot && slot <= b),
-          );
-          await context.peers.send(
-            node.address,
-            claimed.map((slot) => ["CLUSTER", "DELSLOTS", slot]),
-          );
-          await order(context, node, setSlots(slots, "NODE", owner.id), TURNED_REPLICA);
-        }
-        await order(context, owner, [
-          ["CLUSTER", "BUMPEPOCH"],
-          ...setSlots(slots, "NODE", owner.id),
-        ]);
-      },
+      run: () => assign(context, view, owner, slots),
     };
   });
   if (steps.length > 0)
