@@ -73,7 +73,7 @@ export function refuseSilent(view: View, nodes: readonly Member[]): void {
 }
 
 /** Refuses while another tool is at work. A tool that died has left no connection behind. */
-async function refuseOtherMover({ peers }: Context, view: View): Promise<void> {
+export async function refuseOtherMover({ peers }: Context, view: View): Promise<void> {
   const [open] = openSlots(view);
   for (const node of livePrimaries(view)) {
     const list = stringOf(await peers.ask(node.address, "CLIENT", "LIST", "TYPE", "normal"));

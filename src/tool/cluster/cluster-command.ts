@@ -8,22 +8,24 @@ import { nowMs } from "../../env/client-time.ts";
 import type { Terminal } from "../../env/terminal.ts";
 import { ACCESS_FLAGS, accessOf, Flags, Refusal } from "../flags.ts";
 import { counted, duration, grouped } from "../wording.ts";
+import type { FileContext } from "./backup/common.ts";
 import { named } from "./findings.ts";
 import { type Context, planOf, runJob, Stopped } from "./job.ts";
 import type { Progress } from "./plan.ts";
 import { Printer } from "./printer.ts";
 import { rescueFile } from "./rescue-file.ts";
-import { HELP, VERBS, type Verb } from "./verbs/all.ts";
+import { FILE_VERBS, HELP, VERBS, type Verb } from "./verbs/all.ts";
 import { check } from "./verbs/check.ts";
 
 const EXIT = { done: 0, failed: 1, refused: 2, stopped: 3 };
 const PATIENCE_MS = 10_000;
 const FIX_ROUNDS_MAX = 12;
+const ALL_VERBS = new Map<string, Verb<FileContext>>([...VERBS, ...FILE_VERBS]);
 
 function readFlags([name = "", ...words]: readonly string[]): Flags {
-  const verb = VERBS.get(name);
+  const verb = ALL_VERBS.get(name);
   if (verb === undefined && name !== "check") {
-    const near = nearest(name, ["check", ...VERBS.keys()]);
+    const near = nearest(name, ["check", ...ALL_VERBS.keys()]);
     throw new Refusal(
       `unknown verb ${name}.${near ? ` Did you mean ${near}?` : ""}`,
       "See: zerohop cluster --help",
@@ -37,8 +39,9 @@ function readFlags([name = "", ...words]: readonly string[]): Flags {
     ...(verb?.flags ?? []),
   ]);
   const [fewest, most] = verb?.words ?? [1, 1];
-  if (flags.words.length < fewest)
-    flags.refuse(`${name} needs an ADDRESS${fewest > 1 ? " and a node" : ""}.`);
+  const second = FILE_VERBS.has(name) ? " and a FOLDER" : " and a node";
+  if (flags.words.length < fewest || flags.words[1] === "")
+    flags.refuse(`${name} needs an ADDRESS${fewest > 1 ? second : ""}.`);
   if (flags.words.length > most) flags.refuse(`${name} does not take "${flags.words[most]}".`);
   return flags;
 }
@@ -78,7 +81,7 @@ async function logIn(
 class ClusterCommand {
   readonly #terminal: Terminal;
   readonly #printer: Printer;
-  #context: Context | null = null;
+  #context: FileContext | null = null;
   #progress: Progress | null = null;
   #hasBegun = false;
   #again = "To go on, give the same command again.";
@@ -94,7 +97,7 @@ class ClusterCommand {
       if (flags.has("count"))
         this.#again = "To go on, give the command with --slots that the plan names.";
       this.#context = await this.#connect(flags);
-      const verb = VERBS.get(this.#terminal.words[0]!);
+      const verb = ALL_VERBS.get(this.#terminal.words[0]!);
       if (verb !== undefined) return this.#done(await this.#change(this.#context, verb, flags));
       const checkup = await check(this.#context);
       this.#printer.print({ type: "check", ...checkup });
@@ -106,7 +109,7 @@ class ClusterCommand {
     }
   }
 
-  async #connect(flags: Flags): Promise<Context> {
+  async #connect(flags: Flags): Promise<FileContext> {
     const terminal = this.#terminal;
     const seed = normalAddress(flags.words[0]!);
     const note = (text: string): void => this.#printer.print({ type: "note", text });
@@ -122,6 +125,7 @@ class ClusterCommand {
         this.#progress = progress;
         this.#printer.print({ type: "progress", ...progress });
       },
+      copied: (progress) => this.#printer.print({ type: "progress", ...progress }),
       rescue: rescueFile(terminal, (path) =>
         note(`Some keys exist twice. The owner's copies stay; the others go to ${path}.`),
       ),
@@ -129,7 +133,7 @@ class ClusterCommand {
   }
 
   /** Returns the closing sentence. */
-  async #change(context: Context, verb: Verb, flags: Flags): Promise<string> {
+  async #change(context: FileContext, verb: Verb<FileContext>, flags: Flags): Promise<string> {
     let tookMs = 0;
     for (let round = 0; round === 0 || verb === VERBS.get("fix"); round++) {
       const job = await verb.plan(context, flags);
@@ -138,7 +142,7 @@ class ClusterCommand {
       if (round === FIX_ROUNDS_MAX)
         throw new Error("the cluster does not come to rest. Is another tool at work?");
       if (flags.has("dry-run")) return "Only a plan: nothing has changed.";
-      if (!flags.has("yes")) await this.#confirm();
+      if (!flags.has("yes") && verb !== FILE_VERBS.get("backup")) await this.#confirm();
       if (!this.#hasBegun) this.#terminal.onInterrupt(() => this.#interrupt(context));
       this.#hasBegun = true;
       const beganMs = nowMs();
@@ -174,6 +178,9 @@ class ClusterCommand {
     if (error instanceof Refusal)
       return end(this.#hasBegun ? "failed" : "refused", error.message, error.advice);
     if (error instanceof Stopped) {
+      const [name = ""] = this.#terminal.words;
+      if (this.#hasBegun && FILE_VERBS.has(name))
+        return end("stopped", `the ${name} is not complete.`, this.#again);
       const far =
         this.#progress &&
         `${grouped(this.#progress.slots)} of ${counted(this.#progress.slotsTotal, "slot")} moved, and `;

@@ -39,6 +39,15 @@ export type Progress = {
   longestPauseMs: number | null;
 };
 
+/** Of a backup or a restore. */
+export type CopyProgress = {
+  readonly bytes: number;
+  /** Null while snapshots arrive: a server does not tell their size in advance. */
+  readonly bytesTotal: number | null;
+  readonly keys: number;
+  readonly bytesPerSecond: number;
+};
+
 export type Finding = {
   /** A problem makes `check` fail; a warning does not. */
   readonly level: "problem" | "warning";

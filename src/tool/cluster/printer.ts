@@ -2,13 +2,13 @@
 import { nowMs } from "../../env/client-time.ts";
 import type { Terminal } from "../../env/terminal.ts";
 import { counted, duration, grouped, size, table } from "../wording.ts";
-import { measured, type Plan, type Progress } from "./plan.ts";
+import { type CopyProgress, measured, type Plan, type Progress } from "./plan.ts";
 import type { Checkup } from "./verbs/check.ts";
 
 export type Message =
   | ({ type: "check" } & Checkup)
   | ({ type: "plan" } & Plan)
-  | ({ type: "progress" } & Progress)
+  | ({ type: "progress" } & (Progress | CopyProgress))
   | { type: "step" | "note" | "done"; text: string }
   | { type: "refused" | "failed" | "stopped"; text: string; advice: string };
 
@@ -83,10 +83,24 @@ function progressLine({
   return `  ${parts.join("  ")}`;
 }
 
+function copyLine({ bytes, bytesTotal, keys, bytesPerSecond }: CopyProgress): string {
+  const rate = `${size(bytesPerSecond)}/s`;
+  if (bytesTotal === null) return `  ${size(bytes)}  ${rate}`;
+  const leftMs = Math.max(1000, (1000 * (bytesTotal - bytes)) / bytesPerSecond);
+  const left = bytes < bytesTotal ? `  ${duration(leftMs)} left` : "";
+  return `  ${size(bytes)}/${size(bytesTotal)}  ${counted(keys, "key")}  ${rate}${left}`;
+}
+
+function isUnfinished(progress: Progress | CopyProgress): boolean {
+  if ("slots" in progress) return progress.slots < progress.slotsTotal;
+  return progress.bytes !== progress.bytesTotal;
+}
+
 function linesOf(message: Message): string[] {
   if (message.type === "check") return checkLines(message);
   if (message.type === "plan") return planLines(message);
-  if (message.type === "progress") return [progressLine(message)];
+  if (message.type === "progress")
+    return ["slots" in message ? progressLine(message) : copyLine(message)];
   if ("advice" in message)
     return [`${HEADS[message.type]}: ${message.text}`, `  ${message.advice}`];
   return [message.type === "step" ? `${message.text} ...` : message.text];
@@ -107,7 +121,7 @@ export class Printer {
 
   print(message: Message): void {
     const isLive = this.#terminal.isShown && !this.#isJson;
-    const isPassing = message.type === "progress" && message.slots < message.slotsTotal;
+    const isPassing = message.type === "progress" && isUnfinished(message);
     if (isPassing && nowMs() < this.#nextProgressMs) return;
     this.#nextProgressMs = nowMs() + (isLive ? 250 : 2000);
     if (this.#isLineOpen) this.#terminal.print(CLEAR_LINE);

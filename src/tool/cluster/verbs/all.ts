@@ -1,5 +1,8 @@
 /** The verbs that change a cluster, and what each takes on the command line. */
 import type { Flags } from "../../flags.ts";
+import { backup } from "../backup/backup.ts";
+import type { FileContext } from "../backup/common.ts";
+import { restore } from "../backup/restore.ts";
 import type { Context, Job } from "../job.ts";
 import { fix } from "./fix.ts";
 import { add, create } from "./join.ts";
@@ -7,11 +10,11 @@ import { failover } from "./promote.ts";
 import { remove } from "./remove.ts";
 import { rebalance, reshard } from "./spread.ts";
 
-export type Verb = {
+export type Verb<Needs = Context> = {
   /** The fewest and the most words after the verb, ADDRESS included. */
   readonly words: readonly [number, number];
   readonly flags: readonly string[];
-  plan(context: Context, flags: Flags): Promise<Job>;
+  plan(context: Needs, flags: Flags): Promise<Job>;
 };
 
 export const VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
@@ -27,6 +30,15 @@ export const VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["fix", { words: [1, Infinity], flags: ["force"], plan: fix }],
 ]);
 
+/** These use local files, so the console does not have them. */
+export const FILE_VERBS: ReadonlyMap<string, Verb<FileContext>> = new Map<
+  string,
+  Verb<FileContext>
+>([
+  ["backup", { words: [2, 2], flags: [], plan: backup }],
+  ["restore", { words: [2, 2], flags: ["limit="], plan: restore }],
+]);
+
 export const HELP = `Start one here:
   zerohop cluster [--primaries 3] [--replicas 1] [--port 7001] [--dir PATH] [--NAME VALUE ...]
 
@@ -39,6 +51,8 @@ Look after one. ADDRESS is any node of it, NODE a name, an address or the beginn
   rebalance  ADDRESS              spread evenly    [--by slots|keys|memory|calls] [--weight NODE=2]
   failover   ADDRESS NODE         make this replica a primary  or all --away-from HOST
   fix        ADDRESS ...          make a broken cluster whole  [--force: give up dead primaries]
+  backup     ADDRESS FOLDER       save all keys and functions in a new folder
+  restore    ADDRESS FOLDER       load a backup into an empty cluster of any size
 
   --dry-run   show the plan and stop    --json         one object a line
   --yes       do not ask                --limit 40mb   copy at most this much a second

@@ -1,0 +1,70 @@
+/** What `backup` and `restore` share: their progress, and a cluster whose slots stand still. */
+import { livePrimaries, type View } from "../../../client/cluster-view.ts";
+import { nowMs } from "../../../env/client-time.ts";
+import { Refusal } from "../../flags.ts";
+import { calmView, refuseOtherMover, refuseSilent } from "../agreement.ts";
+import { runningTasks } from "../atomic-moves.ts";
+import { disputeText, named, openSlots, unowned } from "../findings.ts";
+import type { Context } from "../job.ts";
+import type { CopyProgress } from "../plan.ts";
+
+export type FileContext = Context & { copied(progress: CopyProgress): void };
+
+/** Adds up the bytes and keys of one step, and reports them. */
+export class Meter {
+  readonly #context: FileContext;
+  readonly #bytesTotal: number | null;
+  readonly #beganMs = nowMs();
+  bytes = 0;
+  keys = 0;
+
+  constructor(context: FileContext, bytesTotal: number | null) {
+    this.#context = context;
+    this.#bytesTotal = bytesTotal;
+  }
+
+  add(bytes: number, keys: number): void {
+    this.bytes += bytes;
+    this.keys += keys;
+    this.#context.copied({
+      bytes: this.bytes,
+      bytesTotal: this.#bytesTotal,
+      keys: this.keys,
+      bytesPerSecond: (1000 * this.bytes) / Math.max(1, nowMs() - this.#beganMs),
+    });
+  }
+
+  /** How far the step is ahead of `--limit`. */
+  get aheadMs(): number {
+    return (1000 * this.bytes) / this.#context.bytesPerSecond - (nowMs() - this.#beganMs);
+  }
+}
+
+/** Refuses unless every slot has one owner that answers, and none is moving. */
+export async function steadyView(context: Context): Promise<View> {
+  const view = await calmView(context);
+  const fix = `zerohop cluster fix ${context.seed}`;
+  refuseSilent(
+    view,
+    view.members.filter(({ slots }) => slots.length > 0),
+  );
+  await refuseOtherMover(context, view);
+  const moving = [...openSlots(view), ...(await runningTasks(context.peers, livePrimaries(view)))];
+  if (moving[0] !== undefined) {
+    throw new Refusal(
+      `${named(moving[0].slots, "is", "are")} being moved.`,
+      `Wait for the move, or end it: ${fix}`,
+    );
+  }
+  const [dispute] = view.disputes;
+  if (dispute !== undefined) throw new Refusal(`${disputeText(view, dispute)}.`, `Run: ${fix}`);
+  const lost = unowned(view);
+  if (lost.length > 0) {
+    const isNew = lost.length === view.owners.length;
+    throw new Refusal(
+      `${named(lost, "has", "have")} no owner.`,
+      `Run: ${isNew ? `zerohop cluster create ${context.seed} ...` : fix}`,
+    );
+  }
+  return view;
+}
