@@ -8,7 +8,7 @@ import type { Problem } from "./tidy-source.ts";
 
 const STEPS: readonly (readonly string[])[] = [
   ["base"],
-  ["lua", "rdb"],
+  ["api", "lua", "rdb"],
   ["env"],
   ["memory"],
   ["observe", "structures"],
@@ -27,8 +27,7 @@ const STEPS: readonly (readonly string[])[] = [
 ];
 /** Rooms beside the server: they know only these. */
 const APART: Readonly<Record<string, readonly string[]>> = {
-  // Of `embed` the client takes only the typed methods.
-  client: ["base", "env", "protocol", "embed"],
+  client: ["base", "env", "protocol", "api"],
   tool: ["base", "rdb", "env", "protocol", "client"],
   console: ["base", "env", "protocol", "client", "tool"],
 };

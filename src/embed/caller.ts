@@ -2,14 +2,15 @@
  * Runs calls for one view of a handle: begin, add words, run, read the reply. Everything is reused,
  * so a call makes nothing but what it returns.
  */
+
+import { StoreError } from "../api/errors.ts";
+import type { Word } from "../api/words.ts";
 import { OOM } from "../protocol/errors.ts";
 import type { CallHost } from "./call-host.ts";
-import { StoreError } from "./errors.ts";
 import { ReplyReader } from "./reader.ts";
 import { refusalOf } from "./refusals.ts";
 import { type CommandName, RequestWriter } from "./request.ts";
 import { StoreSession } from "./session.ts";
-import type { Word } from "./types.ts";
 
 export class Caller {
   readonly thread: CallHost;

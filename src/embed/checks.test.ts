@@ -6,8 +6,8 @@ import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { inspect } from "node:util";
 import { runInNewContext } from "node:vm";
+import { kindOf } from "../api/options.ts";
 import { open, type Store } from "../entries/index.ts";
-import { kindOf } from "./checks.ts";
 import { optionNames } from "./options.ts";
 import type { EvictionPolicy, StoreOptions } from "./types.ts";
 

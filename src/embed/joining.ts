@@ -3,10 +3,11 @@
  * what the handle object told it with the shared memory, and asks the other handles for the rest.
  * Those answer in their next call or from their event loop.
  */
+
+import { StoreError } from "../api/errors.ts";
 import { block, systemWaiting } from "../env/system.ts";
 import { H_ATTENTION, H_CONTROL_SERIAL, H_WANTED } from "../memory/layout.ts";
 import type { ChunkPool } from "../memory/pool.ts";
-import { StoreError } from "./errors.ts";
 import type { StoreState } from "./handle.ts";
 import type { StoreBus } from "./store-bus.ts";
 import { throwIfBroken } from "./waiting.ts";

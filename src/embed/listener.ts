@@ -4,6 +4,7 @@
  * them go through `guarded`, which breaks the store and not the application.
  */
 
+import { StoreError } from "../api/errors.ts";
 import { errorText } from "../env/config-host.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import {
@@ -17,7 +18,6 @@ import { systemTimers } from "../env/system.ts";
 import { UNIX_PATH_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import type { Ending } from "./call-host.ts";
-import { StoreError } from "./errors.ts";
 import { hearBell } from "./sessions/bell.ts";
 import type { StoreThread } from "./store-thread.ts";
 

@@ -2,11 +2,12 @@
  * Coming and going: a handle takes a row, and the one that gives the last row back closes the store
  * for good, since nobody would be left who knows its chunks.
  */
+
+import { CLOSED, StoreError } from "../api/errors.ts";
 import { block, systemWaiting } from "../env/system.ts";
 import { nodeThread, ownThread } from "../env/thread-life.ts";
 import { HANDLES_MAX } from "../limits.ts";
 import { H_CLOSED } from "../memory/layout.ts";
-import { CLOSED, StoreError } from "./errors.ts";
 import type { Members } from "./members.ts";
 import { throwIfBroken } from "./waiting.ts";
 

@@ -1,6 +1,9 @@
 /**
  * Makes a store, or joins one that another thread made.
  */
+
+import { StoreError } from "../api/errors.ts";
+import { kindOf } from "../api/options.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
 import { memoryLimit } from "../env/cgroup.ts";
@@ -10,8 +13,6 @@ import { hasAddresses, makeSharedBuffer, SystemClock, systemWaiting } from "../e
 import { HANDLES_MAX, HEAP_SHARE, STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
 import { firstChunk, makeSharedState, type SharedState } from "../server/threads/shared-state.ts";
 import { REDIS_VERSION, VERSION } from "../version.ts";
-import { kindOf } from "./checks.ts";
-import { StoreError } from "./errors.ts";
 import { isWholeHandle, type WholeHandle } from "./handle.ts";
 import { Listener } from "./listener.ts";
 import { membersBytes } from "./members.ts";

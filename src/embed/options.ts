@@ -3,6 +3,7 @@
  * about a server's ports, threads or process are refused by name.
  */
 
+import { StoreError } from "../api/errors.ts";
 import { nearest } from "../base/nearest.ts";
 import { checkConfig } from "../config/checks.ts";
 import { type Change, Config } from "../config/config.ts";
@@ -12,7 +13,6 @@ import { DIRECTIVES, findDirective } from "../config/table.ts";
 import { tlsProblem } from "../config/tls.ts";
 import { systemConfigHost } from "../env/config-host.ts";
 import { PORT_MAX } from "../limits.ts";
-import { StoreError } from "./errors.ts";
 import type { OptionValue } from "./types.ts";
 
 /** Beside those of memory, encodings and latency: what connections of `listen` need. */

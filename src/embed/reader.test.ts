@@ -1,8 +1,8 @@
 /** How replies become strings: the text of any length. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { StoreError } from "./errors.ts";
-import { textOf } from "./reader.ts";
+import { StoreError } from "../api/errors.ts";
+import { textOf } from "../api/text.ts";
 
 describe("text of a reply", () => {
   test("is that of its bytes at every length, ASCII or not", () => {

@@ -8,22 +8,21 @@
  * argument over 64 KiB goes into a block of the heap, as one of a connection does, so that it is
  * not copied under a lock.
  */
+
+import type { Word } from "../api/words.ts";
+import { isUint8Array, trueLength, wrongWord } from "../api/words.ts";
 import { Args } from "../base/args.ts";
 import { bigStart, makeBigBlock } from "../keyspace/big-string.ts";
 import { BIG_ARGUMENT_BYTES } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
 import { CHUNK_SHIFT } from "../memory/layout.ts";
 import { ADMITTED, LATER, type ParserLimits } from "../protocol/parser.ts";
-import { kindOf } from "./checks.ts";
-import type { Word } from "./types.ts";
 
 type Utf8Access = {
   utf8Write(this: Uint8Array, text: string, at: number, length: number): number;
 };
 // Node gives this to Buffer, but it works on any Uint8Array without making a view first.
 const { utf8Write } = Buffer.prototype as unknown as Utf8Access;
-
-const WORDS = "a string, a number, a Buffer or a Uint8Array";
 
 const INITIAL_BYTES = 65536;
 /** A scratch buffer that grew beyond this is given up after the call. */
@@ -46,42 +45,6 @@ export function commandName(name: string): CommandName {
   if (start + name.length > NAMES_BYTES) throw new Error("no room for the name of a command");
   for (let i = 0; i < name.length; i++) names[namesEnd++] = name.charCodeAt(i);
   return (start << 16) | namesEnd;
-}
-
-export function nameOf(name: CommandName): string {
-  return String.fromCharCode(...names.subarray(name >>> 16, name & 0xffff));
-}
-
-/** Throws unless `word` can stand at this index of a request. */
-export function checkWord(word: unknown, index: number): void {
-  const kind = typeof word;
-  if (kind === "string" || kind === "number" || kind === "bigint" || isUint8Array(word)) return;
-  throw wrongWord(word, index);
-}
-
-function wrongWord(word: unknown, index: number): TypeError {
-  const kind = kindOf(word);
-  if (index === 0) return new TypeError(`the command is ${kind}: write call("GET", key)`);
-  const list = Array.isArray(word) ? "; spread a list with ..." : "";
-  return new TypeError(`argument ${index} is ${kind}: ${WORDS}${list}`);
-}
-
-/** A getter of every typed array, whatever its class says of itself. */
-function trueGetter<T>(name: string | symbol): (of: object) => T | undefined {
-  const typedArray = Object.getPrototypeOf(Uint8Array.prototype) as object;
-  const { get } = Object.getOwnPropertyDescriptor(typedArray, name) as { get(): T | undefined };
-  return (of) => get.call(of);
-}
-
-const trueName = trueGetter<string>(Symbol.toStringTag);
-const trueLength = trueGetter<number>("length");
-
-/**
- * True for one that was made in another context of `node:vm` too, which is no instance of ours.
- * Neither this nor what is read of it runs code of the caller's.
- */
-function isUint8Array(word: unknown): word is Uint8Array {
-  return typeof word === "object" && word !== null && trueName(word) === "Uint8Array";
 }
 
 /**

@@ -4,6 +4,7 @@
  * thread of the system.
  */
 
+import { CLOSED, StoreBroken, StoreError } from "../api/errors.ts";
 import type { Args } from "../base/args.ts";
 import { forgetScratchRanges } from "../base/byte-range.ts";
 import type { Session } from "../commands/session.ts";
@@ -36,7 +37,6 @@ import type { ThreadHost } from "../server/threads/thread-parts.ts";
 import { BROKEN_BY_FAULT, breakStore, buryEnded, type Undertaker } from "./burial.ts";
 import type { CallHost } from "./call-host.ts";
 import { storeClosed } from "./closed-stores.ts";
-import { CLOSED, StoreBroken, StoreError } from "./errors.ts";
 import { GuestHost } from "./guest-host.ts";
 import { type StoreShared, type StoreState, sharedOf, type WholeHandle } from "./handle.ts";
 import { makeServer } from "./handle-server.ts";

@@ -2,28 +2,58 @@
  * The embedded store as an application sees it: an open handle, and views of its databases.
  */
 
+import { StoreError } from "../api/errors.ts";
+import { defineMethods, type Methods } from "../api/methods.ts";
+import { checkOptions, kindOf, optionKinds } from "../api/options.ts";
+import { withText } from "../api/text.ts";
+import type { Text, Word } from "../api/words.ts";
 import { unixUrl } from "../env/sockets/unix-path.ts";
+import { BLOCKING_METHODS, type BlockingMethods } from "./blocking.ts";
 import type { CallHost } from "./call-host.ts";
 import { Caller } from "./caller.ts";
-import { checkOptions, checkPlace, kindOf, optionKinds } from "./checks.ts";
-import { StoreError } from "./errors.ts";
+import { checkPlace, INSPECT } from "./checks.ts";
 import type { WholeHandle } from "./handle.ts";
 import { Listener } from "./listener.ts";
-import { BlockingMethods } from "./methods/blocking.ts";
-import { decoded } from "./methods/deferred.ts";
 import { commandName } from "./request.ts";
 import { beginMulti, beginWatch, type Multi, type Watch } from "./sessions/multi.ts";
 import { Subscriber } from "./sessions/subscriber.ts";
 import { waitFor } from "./sessions/wait.ts";
 import type { StoreThread } from "./store-thread.ts";
-import type { ListenAddress, ListenOptions, StoreHandle, Text, Word } from "./types.ts";
+import { TYPED_METHODS } from "./typed-methods.ts";
+import type { ListenAddress, ListenOptions, StoreHandle } from "./types.ts";
 
 const PUBLISH = commandName("PUBLISH");
 const SPUBLISH = commandName("SPUBLISH");
 const LISTEN_OPTIONS = optionKinds(["port", "host", "path"], []);
 
+export interface Database extends Methods, BlockingMethods {}
+
 /** One database of a store. */
-export class Database extends BlockingMethods {
+// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: the static block adds these methods.
+export class Database {
+  static {
+    defineMethods(Database.prototype, [...TYPED_METHODS, ...Object.entries(BLOCKING_METHODS)]);
+  }
+
+  /** @internal A symbol cannot be cloned: to post a store itself fails with these words. */
+  protected readonly posted: symbol = Symbol("a store goes to a thread as store.handle");
+
+  /** @internal What prints, compares or serializes objects must not walk through the heap. */
+  declare protected readonly caller: Caller;
+
+  /** @internal */
+  constructor(caller: Caller) {
+    Object.defineProperties(this, {
+      caller: { value: caller },
+      [INSPECT]: { value: () => this.shown() },
+    });
+  }
+
+  /** @internal */
+  protected shown(): string {
+    return `Database { db: ${this.caller.session.db} }`;
+  }
+
   /**
    * Runs any command. Replies are as of RESP3: strings, numbers (bigint when a number would not be
    * exact), booleans, null, arrays, and Map for maps. SELECT changes the database of this view.
@@ -39,7 +69,7 @@ export class Database extends BlockingMethods {
 
   /** Like `call`, for a command that waits for others: WAIT, REPL WAIT, MOVE-SCOPE, FAILOVER. */
   async callAsync(command: string, ...words: Word[]): Promise<unknown> {
-    return decoded(await waitFor(this.caller, [command, ...words]));
+    return withText(await waitFor(this.caller, [command, ...words]));
   }
 
   /** Begins a transaction: `multi().incr("a").get("b").exec()`. */

@@ -1,24 +1,3 @@
-/**
- * The types of the embedded store's surface that its methods share. What is declared here, and the
- * classes an application gets, import nothing of the inside: their declarations are published.
- */
-
-/** A key or a value; text stands for its UTF-8 bytes. */
-export type Text = string | Uint8Array;
-/** What `call` takes: numbers stand for their decimal text. */
-export type Word = Text | number | bigint;
-
-/** What SSCAN and its like take. */
-export type ElementScanOptions = {
-  /** A glob pattern. */
-  MATCH?: Text | undefined;
-  /** How many elements to look at in one call; 10 if not said. */
-  COUNT?: number | undefined;
-};
-
-/** `cursor` is "0" when the walk is over. */
-export type ElementPage<Element> = { cursor: string; elements: Element[] };
-
 export type OptionValue = string | number | boolean;
 
 /** Which keys go at `maxmemory`; "noeviction", the default, refuses writes instead. */

@@ -2,11 +2,12 @@
  * How a handle waits for a lock, or for anything else in shared memory: in slices, so that a broken
  * store ends every wait. Who has waited for long looks for threads that have ended.
  */
+
+import { StoreBroken } from "../api/errors.ts";
 import { systemWaiting } from "../env/system.ts";
 import { H_BROKEN } from "../memory/layout.ts";
 import type { Waiting } from "../memory/lock.ts";
 import { BROKEN_BY_END } from "./burial.ts";
-import { StoreBroken } from "./errors.ts";
 import type { StoreLocks } from "./locks.ts";
 import type { Members } from "./members.ts";
 

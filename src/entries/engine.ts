@@ -1,6 +1,7 @@
 /** What the doors of the package share: the store and the server's threads, in one bundle. */
+
+import { StoreBroken, StoreError } from "../api/errors.ts";
 import { serverCommands } from "../commands/all.ts";
-import { StoreBroken, StoreError } from "../embed/errors.ts";
 import { openReplicaStore } from "../embed/node/open-replica.ts";
 import { openStore } from "../embed/open.ts";
 import { ROOMS } from "../node/rooms.ts";

@@ -5,11 +5,8 @@
  */
 /// <reference types="node" preserve="true" />
 
-import { serverCommands } from "../commands/all.ts";
-import type { CommandTable } from "../commands/table.ts";
-import { StoreBroken, StoreError } from "../embed/errors.ts";
-import type { BitfieldStep, BitRange } from "../embed/methods/bitmap.ts";
-import type { Keys, WaitOptions } from "../embed/methods/blocking.ts";
+import type { BitfieldStep, BitRange } from "../api/bitmap.ts";
+import { StoreBroken, StoreError } from "../api/errors.ts";
 import type {
   Found,
   GeoaddOptions,
@@ -17,10 +14,10 @@ import type {
   LengthUnit,
   Places,
   Position,
-} from "../embed/methods/geo.ts";
-import type { Field, HsetexOptions } from "../embed/methods/hash.ts";
-import type { CopyOptions, ExpireCondition, ScanOptions, ScanPage } from "../embed/methods/keys.ts";
-import type { ListEnd, LposOptions, PoppedElements } from "../embed/methods/list.ts";
+} from "../api/geo.ts";
+import type { Field, HsetexOptions } from "../api/hash.ts";
+import type { CopyOptions, ExpireCondition, ScanOptions, ScanPage } from "../api/keys.ts";
+import type { ListEnd, LposOptions, PoppedElements } from "../api/list.ts";
 import type {
   CombineOptions,
   RangeBound,
@@ -28,7 +25,7 @@ import type {
   Scores,
   ZaddOptions,
   ZrangeOptions,
-} from "../embed/methods/sorted-set.ts";
+} from "../api/sorted-set.ts";
 import type {
   BufferFields,
   CountOption,
@@ -38,7 +35,7 @@ import type {
   TextFields,
   TrimOptions,
   XaddOptions,
-} from "../embed/methods/stream.ts";
+} from "../api/stream.ts";
 import type {
   ClaimedEntries,
   ConsumerInfo,
@@ -50,7 +47,7 @@ import type {
   XgroupCreateOptions,
   XpendingOptions,
   XreadgroupOptions,
-} from "../embed/methods/stream-groups.ts";
+} from "../api/stream-groups.ts";
 import type {
   CompareOptions,
   ExpiryOptions,
@@ -58,7 +55,11 @@ import type {
   MsetexOptions,
   Pairs,
   SetOptions,
-} from "../embed/methods/string.ts";
+} from "../api/string.ts";
+import type { Text, Word } from "../api/words.ts";
+import { serverCommands } from "../commands/all.ts";
+import type { CommandTable } from "../commands/table.ts";
+import type { Keys, WaitOptions } from "../embed/blocking.ts";
 import { openReplicaStore } from "../embed/node/open-replica.ts";
 import { openStore } from "../embed/open.ts";
 import type { Multi, Watch } from "../embed/sessions/multi.ts";
@@ -72,8 +73,6 @@ import type {
   ReplicaOptions,
   StoreHandle,
   StoreOptions,
-  Text,
-  Word,
 } from "../embed/types.ts";
 
 let commands: CommandTable | null = null;

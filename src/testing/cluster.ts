@@ -1,8 +1,9 @@
 /** A cluster for a test: whole nodes with a bus, replicas and elections. */
+
+import { StoreError } from "../api/errors.ts";
+import type { Text } from "../api/words.ts";
 import { NODE_MYSELF } from "../cluster/bus/packet.ts";
 import { parseNodesConf, type SavedNode } from "../cluster/state/nodes-conf.ts";
-import { StoreError } from "../embed/errors.ts";
-import type { Text } from "../embed/types.ts";
 import { binary, type Dataset, datasetOf, slotOf, writeDataset } from "./dataset.ts";
 import { found, founderOf } from "./founding.ts";
 import { readSettings, takeSnapshot } from "./moments.ts";

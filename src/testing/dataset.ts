@@ -2,9 +2,10 @@
  * Data on its way between snapshots and servers. It travels as commands, so that replicas, the
  * append-only file and waiting clients learn of it, and so that each key can go to its own node.
  */
+
+import { StoreError } from "../api/errors.ts";
+import type { Text } from "../api/words.ts";
 import { keySlot } from "../base/crc16.ts";
-import { StoreError } from "../embed/errors.ts";
-import type { Text } from "../embed/types.ts";
 import type { Request } from "./exchange.ts";
 import { type LocalRunner, LocalSite } from "./local-site.ts";
 import { HOST, type Runner } from "./runner.ts";

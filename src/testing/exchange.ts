@@ -1,6 +1,7 @@
 /** The kit's own requests: one pipeline on a connection of its own, so that no client lingers. */
+
+import { StoreError } from "../api/errors.ts";
 import { ReplyReader, type ServerReply } from "../client/reply-reader.ts";
-import { StoreError } from "../embed/errors.ts";
 import type { Network, Place } from "../env/network.ts";
 import { realTime } from "../env/real-time.ts";
 

@@ -4,13 +4,13 @@
  */
 
 import { APPLICATION } from "../acl/users.ts";
+import { StoreError } from "../api/errors.ts";
 import { serverCommands } from "../commands/all.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
 import type { DirectiveName } from "../config/directive-name.ts";
 import { load } from "../config/load.ts";
 import type { CallHost } from "../embed/call-host.ts";
-import { StoreError } from "../embed/errors.ts";
 import { systemConfigHost } from "../env/config-host.ts";
 import { type Disk, deferredDisk, waitingDisk } from "../env/disk.ts";
 import { entropy } from "../env/entropy.ts";

@@ -1,7 +1,8 @@
 /** `server.store`: the methods of the embedded store on a node that runs in this thread. */
+
+import { StoreError } from "../api/errors.ts";
 import type { CallHost } from "../embed/call-host.ts";
 import { Caller } from "../embed/caller.ts";
-import { StoreError } from "../embed/errors.ts";
 import { Database, databaseOf } from "../embed/store.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
 import { DONE } from "../server/dispatch/outcome.ts";

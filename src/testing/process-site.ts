@@ -1,5 +1,5 @@
 /** Servers in processes of their own: `process: true`. */
-import { StoreError } from "../embed/errors.ts";
+import { StoreError } from "../api/errors.ts";
 import { systemNetwork } from "../env/network.ts";
 import { realTime } from "../env/real-time.ts";
 import { ServerFolder, type ServerProcess, startServerProcess } from "../env/server-process.ts";

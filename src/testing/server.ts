@@ -1,5 +1,5 @@
 /** One server for a test: in the test's own thread, or in a process of its own. */
-import { StoreError } from "../embed/errors.ts";
+import { StoreError } from "../api/errors.ts";
 import { directiveOf, textOf } from "../embed/options.ts";
 import { realTime } from "../env/real-time.ts";
 import { type Dataset, datasetOf, readDataset, writeDataset } from "./dataset.ts";

@@ -1,5 +1,5 @@
 /** Finds out whether a cluster has come to rest, by asking its nodes. */
-import { StoreError } from "../embed/errors.ts";
+import { StoreError } from "../api/errors.ts";
 import { realTime } from "../env/real-time.ts";
 import { fieldOf, type Value } from "./exchange.ts";
 import type { Runner, Site } from "./runner.ts";

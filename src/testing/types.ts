@@ -1,6 +1,8 @@
 /** What tests see of the kit. Imports nothing of the inside: its declarations are published. */
+
+import type { Text } from "../api/words.ts";
 import type { Database } from "../embed/store.ts";
-import type { OptionValue, StoreOptions, Text } from "../embed/types.ts";
+import type { OptionValue, StoreOptions } from "../embed/types.ts";
 
 /**
  * Where a server listens. Constructors of clients take it as it is, so nothing here may have a name

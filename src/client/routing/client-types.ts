@@ -1,6 +1,7 @@
 /** The published types of `zerohop/client`. */
-import type { SortMethods } from "../../embed/methods/sort.ts";
-import type { Word } from "../../embed/types.ts";
+import type { Overloads } from "../../api/codec.ts";
+import type { MethodName, Methods } from "../../api/methods.ts";
+import type { Word } from "../../api/words.ts";
 import type { Access } from "../peers.ts";
 
 export type ClientOptions = Access & {
@@ -18,16 +19,9 @@ type Later<Result> = [Result] extends [Generator<infer Item, void, undefined>]
   ? AsyncGenerator<Item, void, undefined>
   : Promise<Result>;
 
-/** The store's methods have up to three overloads. */
-type Overloads<A extends unknown[], R, B extends unknown[], S, C extends unknown[], T> = {
-  (...args: A): R;
-  (...args: B): S;
-  (...args: C): T;
-};
-
 /** The methods of the embedded store, with promises for results. */
 export type RemoteMethods = {
-  [Name in keyof SortMethods]: SortMethods[Name] extends Overloads<
+  [Name in keyof Methods]: Methods[Name] extends Overloads<
     infer A,
     infer R,
     infer B,
@@ -41,7 +35,7 @@ export type RemoteMethods = {
 
 /** Commands over the keys of one slot that run together, or not at all. */
 export type ClientTransaction<Results extends unknown[] = []> = {
-  [Name in Exclude<keyof SortMethods, `${string}Iterator`>]: SortMethods[Name] extends Overloads<
+  [Name in MethodName]: Methods[Name] extends Overloads<
     infer A,
     infer R,
     infer B,

@@ -1,8 +1,19 @@
 /** The client that `zerohop/client` exports. Its typed methods are the embedded store's own. */
+
+import {
+  defineMethods,
+  METHOD_NAMES,
+  type MethodName,
+  type Page,
+  type PreparedCall,
+  prepare,
+  SCAN_NAMES,
+  withCursor,
+} from "../../api/methods.ts";
+import { withText } from "../../api/text.ts";
+import type { Text, Word } from "../../api/words.ts";
+import { checkWord } from "../../api/words.ts";
 import { sha1Hex } from "../../base/sha1.ts";
-import { type Deferred, decoded, defer, verbs } from "../../embed/methods/deferred.ts";
-import { checkWord } from "../../embed/request.ts";
-import type { Text, Word } from "../../embed/types.ts";
 import { normalAddress } from "../addresses.ts";
 import { ReplyError } from "../client-errors.ts";
 import type {
@@ -16,9 +27,6 @@ import { Router } from "./router.ts";
 import { readTraits, Sender } from "./sender.ts";
 import { type Kind, Subscription } from "./subscription.ts";
 
-type Page = { cursor: string; keys?: unknown[]; elements?: unknown[] };
-type Methods = Record<string, (...args: unknown[]) => Promise<Page>>;
-
 /** A word of a wrong type would corrupt the stream that other calls share. */
 function valid(words: Word[]): Word[] {
   if (words.length === 0) throw new TypeError("a call needs the name of a command");
@@ -28,15 +36,18 @@ function valid(words: Word[]): Word[] {
 
 class Queue {
   readonly #sender: Sender;
-  readonly #calls: Deferred[] = [];
+  readonly #calls: PreparedCall[] = [];
 
   static {
-    for (const verb of verbs()) {
-      Reflect.set(Queue.prototype, verb, function (this: Queue, ...args: unknown[]) {
-        this.#calls.push(defer(verb, args));
+    const queueing = (name: MethodName) =>
+      function (this: Queue, ...args: unknown[]): Queue {
+        this.#calls.push(prepare(name, args));
         return this;
-      });
-    }
+      };
+    defineMethods(
+      Queue.prototype,
+      METHOD_NAMES.map((name) => [name, queueing(name)]),
+    );
   }
 
   constructor(sender: Sender) {
@@ -44,7 +55,7 @@ class Queue {
   }
 
   call(...words: Word[]): this {
-    this.#calls.push({ words: valid(words), result: decoded });
+    this.#calls.push({ words: valid(words), decode: withText });
     return this;
   }
 
@@ -56,49 +67,46 @@ class Queue {
     )) as unknown[];
     const error = values.find((value) => value instanceof ReplyError);
     if (error !== undefined) throw error;
-    return calls.map((call, i) => call.result(values[i]));
+    return calls.map((call, i) => call.decode(values[i]));
   }
 }
 
-const Typed: new () => RemoteMethods = class {} as never;
+export interface ClientSession extends RemoteMethods {}
 
 /** Everything that sends commands: a client, or one of its sessions. */
-export class ClientSession extends Typed {
+// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: the static block adds these methods.
+export class ClientSession {
   readonly #sender: Sender;
 
   static {
-    for (const verb of verbs()) {
-      Reflect.set(Typed.prototype, verb, async function (this: ClientSession, ...args: unknown[]) {
-        const { words, result } = defer(verb, args);
-        return result(await this.#sender.spread(words));
-      });
-      if (!/^[hsz]?scan(Buffer)?$/.test(verb)) continue;
-      Reflect.set(
-        Typed.prototype,
-        `${verb}Iterator`,
-        async function* (this: Methods, ...args: unknown[]) {
-          let cursor = "0";
-          do {
-            const page = await this[verb]!(
-              ...args.toSpliced(verb.startsWith("scan") ? 0 : 1, 0, cursor),
-            );
-            yield* page.keys ?? page.elements!;
-            cursor = page.cursor;
-          } while (cursor !== "0");
-        },
-      );
-    }
+    const sending = (name: MethodName) =>
+      async function (this: ClientSession, ...args: unknown[]) {
+        const { words, decode } = prepare(name, args);
+        return decode(await this.#sender.spread(words));
+      };
+    const iterating = (name: MethodName) =>
+      async function* (this: ClientSession, ...args: unknown[]) {
+        let cursor = "0";
+        do {
+          const page: Page = await Reflect.apply(this[name], this, withCursor(name, args, cursor));
+          yield* page.keys ?? page.elements!;
+          cursor = page.cursor;
+        } while (cursor !== "0");
+      };
+    defineMethods(ClientSession.prototype, [
+      ...METHOD_NAMES.map((name) => [name, sending(name)] as const),
+      ...SCAN_NAMES.map((name) => [`${name}Iterator`, iterating(name)] as const),
+    ]);
   }
 
   /** @internal */
   constructor(sender: Sender) {
-    super();
     this.#sender = sender;
   }
 
   /** Sends any command to the node that serves `key`. */
   async call(key: Text, ...words: Word[]): Promise<unknown> {
-    return decoded(await this.callBuffer(key, ...words));
+    return withText(await this.callBuffer(key, ...words));
   }
 
   /** Like `call`, with Buffers for strings. */
@@ -108,7 +116,7 @@ export class ClientSession extends Typed {
 
   /** Sends a command to one node: the one that serves its keys, if it has any. */
   async callAny(...words: Word[]): Promise<unknown> {
-    return decoded(await this.#sender.send([valid(words)]));
+    return withText(await this.#sender.send([valid(words)]));
   }
 
   /** Sends a command to every primary, and returns their replies by address. */
@@ -117,7 +125,7 @@ export class ClientSession extends Typed {
     await directory.refresh();
     const replies = [...directory.primaries()].map(
       async ([address, slot]) =>
-        [address, decoded(await this.#sender.send([valid(words)], { slot }))] as const,
+        [address, withText(await this.#sender.send([valid(words)], { slot }))] as const,
     );
     return new Map(await Promise.all(replies));
   }

@@ -1,7 +1,8 @@
 /** `openReplica`: a store that follows a server. */
+
+import { StoreError } from "../../api/errors.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { realTime } from "../../env/real-time.ts";
-import { StoreError } from "../errors.ts";
 import { startThread } from "../open.ts";
 import { Store } from "../store.ts";
 import type { ReplicaOptions, StoreOptions } from "../types.ts";

@@ -4,6 +4,7 @@
  * other handle only feeds the journal.
  */
 
+import { StoreError } from "../../api/errors.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/disk.ts";
 import { lockFolderSync } from "../../env/folder-lock-sync.ts";
@@ -21,7 +22,6 @@ import { busPortOf, Decider } from "../../server/threads/decider.ts";
 import type { SharedState } from "../../server/threads/shared-state.ts";
 import type { Rooms } from "../../server/threads/thread-parts.ts";
 import type { CallHost } from "../call-host.ts";
-import { StoreError } from "../errors.ts";
 import { HandleTasks } from "./handle-tasks.ts";
 
 /** From another handle to the first one. */

@@ -3,6 +3,9 @@
  * use one, so the server's sessions do all the waiting, in the same order as for any client.
  */
 import { APPLICATION } from "../../acl/users.ts";
+import { StoreError } from "../../api/errors.ts";
+import type { Word } from "../../api/words.ts";
+import { checkWord } from "../../api/words.ts";
 import type { Link } from "../../env/env.ts";
 import { holdProcess } from "../../env/system.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
@@ -10,10 +13,7 @@ import { Reply } from "../../protocol/reply.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import type { ClientSession } from "../../server/session/client-session.ts";
 import type { CallHost, Ending } from "../call-host.ts";
-import { StoreError } from "../errors.ts";
 import { ReplyReader } from "../reader.ts";
-import { checkWord } from "../request.ts";
-import type { Word } from "../types.ts";
 
 /** Called outside of the store's own work, so that they may use the store. */
 export type LocalEvents = {

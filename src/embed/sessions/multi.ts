@@ -2,14 +2,22 @@
  * Transactions of the embedded store. Commands are collected here and reach the engine only in
  * `exec`, so the handle stays usable meanwhile and a transaction that is dropped leaves nothing.
  */
+
+import { StoreError } from "../../api/errors.ts";
+import {
+  defineMethods,
+  METHOD_NAMES,
+  type MethodName,
+  type Methods,
+  type PreparedCall,
+  prepare,
+} from "../../api/methods.ts";
+import { withText } from "../../api/text.ts";
+import type { Text, Word } from "../../api/words.ts";
 import type { Watch as WatchedKey } from "../../commands/transactions/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import type { Caller } from "../caller.ts";
-import { StoreError } from "../errors.ts";
-import { type Deferred, decoded, defer, type Verb, verbs } from "../methods/deferred.ts";
-import type { SortMethods } from "../methods/sort.ts";
 import { commandName } from "../request.ts";
-import type { Text, Word } from "../types.ts";
 
 const MULTI = commandName("MULTI");
 const EXEC = commandName("EXEC");
@@ -30,7 +38,7 @@ type Step<Method, Results extends unknown[], Failure> = Method extends {
 
 /** A transaction: has every method of the store that stands for one command, and queues it. */
 export type Multi<Results extends unknown[] = [], Failure = never> = {
-  [V in Verb]: Step<SortMethods[V], Results, Failure>;
+  [Name in MethodName]: Step<Methods[Name], Results, Failure>;
 } & {
   call(command: string, ...words: Word[]): Multi<[...Results, unknown], Failure>;
   /**
@@ -54,16 +62,18 @@ type Watching = { readonly caller: Caller; keys: WatchedKey[] | null };
 class Queue {
   readonly #caller: Caller;
   readonly #watching: Watching | null;
-  readonly #steps: Deferred[] = [];
+  readonly #steps: PreparedCall[] = [];
 
   static {
-    for (const verb of verbs()) {
-      const value = function (this: Queue, ...args: unknown[]): Queue {
-        this.#steps.push(defer(verb, args));
+    const queueing = (name: MethodName) =>
+      function (this: Queue, ...args: unknown[]): Queue {
+        this.#steps.push(prepare(name, args));
         return this;
       };
-      Object.defineProperty(Queue.prototype, verb, { value });
-    }
+    defineMethods(
+      Queue.prototype,
+      METHOD_NAMES.map((name) => [name, queueing(name)]),
+    );
   }
 
   constructor(caller: Caller, watching: Watching | null) {
@@ -72,7 +82,7 @@ class Queue {
   }
 
   call(command: string, ...words: Word[]): this {
-    this.#steps.push({ words: [command, ...words], result: decoded });
+    this.#steps.push({ words: [command, ...words], decode: withText });
     return this;
   }
 
@@ -84,12 +94,12 @@ class Queue {
     const replies = runAll(this.#caller, steps);
     if (replies === null) return null;
     return replies.map((reply, i) =>
-      reply instanceof StoreError ? reply : steps[i]!.result(reply),
+      reply instanceof StoreError ? reply : steps[i]!.decode(reply),
     );
   }
 }
 
-function runAll(caller: Caller, steps: readonly Deferred[]): unknown[] | null {
+function runAll(caller: Caller, steps: readonly PreparedCall[]): unknown[] | null {
   const { session, thread } = caller;
   thread.server.dispatcher.careFor(true);
   try {

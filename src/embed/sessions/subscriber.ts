@@ -1,8 +1,9 @@
 /** The subscriptions of one handle. They share a connection, so all listeners see one order. */
-import { kindOf } from "../checks.ts";
-import { StoreError } from "../errors.ts";
+
+import { StoreError } from "../../api/errors.ts";
+import { kindOf } from "../../api/options.ts";
+import type { Text } from "../../api/words.ts";
 import type { StoreThread } from "../store-thread.ts";
-import type { Text } from "../types.ts";
 import { LocalConnection, later, requestOf } from "./local-connection.ts";
 
 /** What stands before "subscribe" and "message": channels, patterns, shard channels. */

@@ -1,7 +1,8 @@
 /** One call that waits, as a promise. */
+
+import { CLOSED, StoreError } from "../../api/errors.ts";
+import type { Word } from "../../api/words.ts";
 import type { Caller } from "../caller.ts";
-import { CLOSED, StoreError } from "../errors.ts";
-import type { Word } from "../types.ts";
 import { LocalConnection, requestOf } from "./local-connection.ts";
 
 /**

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, test } from "node:test";
-import { open, type Store, StoreError } from "../../entries/index.ts";
+import { open, type Store, StoreError } from "../entries/index.ts";
 
 let store: Store;
 

@@ -1,11 +1,7 @@
 /** SORT, as methods. */
-import { checkOptions, optionKinds } from "../checks.ts";
-import { commandName } from "../request.ts";
-import type { Text, Word } from "../types.ts";
-import { StreamGroupMethods } from "./stream-groups.ts";
-
-const SORT = commandName("SORT");
-const SORT_RO = commandName("SORT_RO");
+import { asBytes, asText, type Codecs } from "./codec.ts";
+import { checkOptions, optionKinds } from "./options.ts";
+import type { Text, Word } from "./words.ts";
 
 const OPTIONS = optionKinds(["BY", "GET", "LIMIT"], ["ALPHA", "DESC"]);
 
@@ -23,22 +19,24 @@ export type SortOptions = {
   DESC?: boolean | undefined;
 };
 
-export class SortMethods extends StreamGroupMethods {
+export interface SortMethods {
   /** The elements of a list, set or sorted set in order; null where GET finds nothing. */
-  sort(key: Text, options: SortOptions = {}): (string | null)[] {
-    return this.caller.reply(SORT_RO, false, sortWords(key, options)) as (string | null)[];
-  }
+  sort(key: Text, options?: SortOptions): (string | null)[];
 
-  sortBuffer(key: Text, options: SortOptions = {}): (Buffer | null)[] {
-    return this.caller.reply(SORT_RO, true, sortWords(key, options)) as (Buffer | null)[];
-  }
+  sortBuffer(key: Text, options?: SortOptions): (Buffer | null)[];
 
   /** Makes what `sort` finds the list of `destination`; how many elements that has. */
-  sortStore(destination: Text, key: Text, options: SortOptions = {}): number {
-    const words = sortWords(key, options);
-    return this.caller.integer(SORT, ...words, "STORE", destination) as number;
-  }
+  sortStore(destination: Text, key: Text, options?: SortOptions): number;
 }
+
+export const SORT_CODECS: Codecs<SortMethods> = {
+  sort: asText("SORT_RO", (key, options = {}) => sortWords(key, options)),
+  sortBuffer: asBytes("SORT_RO", (key, options = {}) => sortWords(key, options)),
+  sortStore: asText("SORT", (destination, key, options = {}) => {
+    const words = sortWords(key, options);
+    return [...words, "STORE", destination];
+  }),
+};
 
 function sortWords(key: Text, options: SortOptions): Word[] {
   checkOptions(options, OPTIONS, 'sort(key, { BY: "weight:*" })');

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
-import { open, type Store } from "../../entries/index.ts";
+import { open, type Store } from "../entries/index.ts";
 
 let store: Store;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { open } from "../../entries/index.ts";
+import { open } from "../entries/index.ts";
 
 test("sort has all options of SORT", async () => {
   const store = open({ memoryChunk: "16mb", shards: 16 });

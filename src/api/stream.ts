@@ -3,26 +3,16 @@
  * object as those of a hash; methods named ...Buffer give a Map of bytes, where a name may come
  * twice.
  */
-import { checkOptions, optionKinds } from "../checks.ts";
-import { commandName } from "../request.ts";
-import type { Text, Word } from "../types.ts";
-import { GeoMethods } from "./geo.ts";
+import { asBytes, asText, type Codecs } from "./codec.ts";
+import { checkOptions, optionKinds } from "./options.ts";
 import { type Pairs, pairWords } from "./string.ts";
-
-const XADD = commandName("XADD");
-const XDEL = commandName("XDEL");
-const XDELEX = commandName("XDELEX");
-const XLEN = commandName("XLEN");
-const XRANGE = commandName("XRANGE");
-const XREAD = commandName("XREAD");
-const XREVRANGE = commandName("XREVRANGE");
-const XSETID = commandName("XSETID");
-const XTRIM = commandName("XTRIM");
+import type { Text, Word } from "./words.ts";
 
 const TRIM = ["MAXLEN", "MINID", "LIMIT"] as const;
 const TRIM_OPTIONS = optionKinds(TRIM, ["APPROXIMATE"]);
 const ADD_OPTIONS = optionKinds([...TRIM, "ID"], ["APPROXIMATE", "NOMKSTREAM"]);
 const COUNT_OPTION = optionKinds(["COUNT"], []);
+const RANGE_EXAMPLE = 'xrange(key, "-", "+", { COUNT: 10 })';
 const SETID_OPTIONS = optionKinds(["ENTRIESADDED", "MAXDELETEDID"], []);
 
 /** Leave a deleted entry pending in groups, remove it from them, or keep it while they need it. */
@@ -66,7 +56,10 @@ export type StreamIds = Pairs;
 /** What an entry is in a reply. */
 export type RawEntry = [id: string | Buffer, texts: (string | Buffer)[] | null];
 
-export function entryOf<Fields>([id, texts]: RawEntry, asBuffers: boolean): StreamEntry<Fields> {
+/** @internal What XREAD and XREADGROUP reply. */
+export type RawStreams = Map<string | Buffer, RawEntry[]> | null;
+
+function entryOf<Fields>([id, texts]: RawEntry, asBuffers: boolean): StreamEntry<Fields> {
   return { id: String(id), fields: (texts === null ? null : fieldsOf(texts, asBuffers)) as Fields };
 }
 
@@ -81,9 +74,9 @@ function fieldsOf(texts: readonly (string | Buffer)[], asBuffers: boolean): unkn
   return asBuffers ? map : object;
 }
 
-/** Entries by the name of their stream. */
+/** @internal Entries by the name of their stream. */
 export function streamsOf<Fields>(
-  reply: Map<string | Buffer, RawEntry[]> | null,
+  reply: RawStreams,
   asBuffers: boolean,
 ): Map<string, StreamEntry<Fields>[]> {
   const streams = new Map<string, StreamEntry<Fields>[]>();
@@ -115,119 +108,141 @@ function trimWords({ APPROXIMATE, LIMIT, MAXLEN, MINID }: TrimOptions): Word[] {
   return words;
 }
 
-export class StreamMethods extends GeoMethods {
+export interface StreamMethods {
   /** Adds an entry. Its ID; null if NOMKSTREAM did not hold. */
-  xadd(key: Text, fields: Pairs, options: XaddOptions = {}): string | null {
-    checkOptions(options, ADD_OPTIONS, "xadd(key, { field: value }, { MAXLEN: 1000 })");
-    const words = [key, ...trimWords(options)];
-    if (options.NOMKSTREAM === true) words.push("NOMKSTREAM");
-    words.push(options.ID ?? "*", ...pairWords(fields));
-    return this.caller.reply(XADD, false, words) as string | null;
-  }
+  xadd(key: Text, fields: Pairs, options?: XaddOptions): string | null;
 
   /** Number of entries, 0 without a key. */
-  xlen(key: Text): number {
-    return this.caller.integer(XLEN, key) as number;
-  }
+  xlen(key: Text): number;
 
   /**
    * Entries from `start` to `end`, both included: "-" is the first, "+" the last, "(5-1" behind it.
+   * Defaults: `start` "-", `end` "+".
    */
-  xrange(key: Text, start = "-", end = "+", options: CountOption = {}): StreamEntry<TextFields>[] {
-    return this.entriesBetween(XRANGE, false, [key, start, end], options);
-  }
+  xrange(key: Text, start?: string, end?: string, options?: CountOption): StreamEntry<TextFields>[];
 
   xrangeBuffer(
     key: Text,
-    start = "-",
-    end = "+",
-    options: CountOption = {},
-  ): StreamEntry<BufferFields>[] {
-    return this.entriesBetween(XRANGE, true, [key, start, end], options);
-  }
+    start?: string,
+    end?: string,
+    options?: CountOption,
+  ): StreamEntry<BufferFields>[];
 
-  /** As `xrange`, the last one first. */
+  /** As `xrange`, the last one first. Defaults: `end` "+", `start` "-". */
   xrevrange(
     key: Text,
-    end = "+",
-    start = "-",
-    options: CountOption = {},
-  ): StreamEntry<TextFields>[] {
-    return this.entriesBetween(XREVRANGE, false, [key, end, start], options);
-  }
+    end?: string,
+    start?: string,
+    options?: CountOption,
+  ): StreamEntry<TextFields>[];
 
   xrevrangeBuffer(
     key: Text,
-    end = "+",
-    start = "-",
-    options: CountOption = {},
-  ): StreamEntry<BufferFields>[] {
-    return this.entriesBetween(XREVRANGE, true, [key, end, start], options);
-  }
-
-  /** @internal */
-  private entriesBetween<Fields>(
-    name: number,
-    asBuffers: boolean,
-    words: Word[],
-    options: CountOption,
-  ): StreamEntry<Fields>[] {
-    words.push(...countWords(options, 'xrange(key, "-", "+", { COUNT: 10 })'));
-    const entries = this.caller.reply(name, asBuffers, words) as RawEntry[] | null;
-    return (entries ?? []).map((entry) => entryOf<Fields>(entry, asBuffers));
-  }
+    end?: string,
+    start?: string,
+    options?: CountOption,
+  ): StreamEntry<BufferFields>[];
 
   /**
    * Entries behind an ID of each stream, by key: `xread({ key: "0" })`. Only streams with some
    * come.
    */
-  xread(ids: StreamIds, options: CountOption = {}): Map<string, StreamEntry<TextFields>[]> {
-    return streamsOf(this.readStreams(false, ids, options), false);
-  }
+  xread(ids: StreamIds, options?: CountOption): Map<string, StreamEntry<TextFields>[]>;
 
-  xreadBuffer(ids: StreamIds, options: CountOption = {}): Map<string, StreamEntry<BufferFields>[]> {
-    return streamsOf(this.readStreams(true, ids, options), true);
-  }
-
-  /** @internal */
-  private readStreams(
-    asBuffers: boolean,
-    ids: StreamIds,
-    options: CountOption,
-  ): Map<string | Buffer, RawEntry[]> | null {
-    const words = [
-      ...countWords(options, 'xread({ key: "0" }, { COUNT: 10 })'),
-      ...streamWords(ids),
-    ];
-    return this.caller.reply(XREAD, asBuffers, words) as Map<string | Buffer, RawEntry[]> | null;
-  }
+  xreadBuffer(ids: StreamIds, options?: CountOption): Map<string, StreamEntry<BufferFields>[]>;
 
   /** Removes entries; how many of them there were. */
-  xdel(key: Text, ...ids: string[]): number {
-    return this.caller.integer(XDEL, key, ...ids) as number;
-  }
+  xdel(key: Text, ...ids: string[]): number;
 
   /** For each ID: 1 if it was deleted, -1 if there is no such entry, 2 if a group needs it. */
-  xdelex(key: Text, policy: DeletePolicy, ...ids: string[]): number[] {
-    return this.caller.reply(XDELEX, false, [key, policy, "IDS", ids.length, ...ids]) as number[];
-  }
+  xdelex(key: Text, policy: DeletePolicy, ...ids: string[]): number[];
 
   /** Removes the first entries; how many. */
-  xtrim(key: Text, options: TrimOptions): number {
-    checkOptions(options, TRIM_OPTIONS, "xtrim(key, { MAXLEN: 1000 })");
-    return this.caller.integer(XTRIM, key, ...trimWords(options)) as number;
-  }
+  xtrim(key: Text, options: TrimOptions): number;
 
   /** Says which ID was the last one. */
   xsetid(
     key: Text,
     lastId: string,
-    options: { ENTRIESADDED?: number | undefined; MAXDELETEDID?: string | undefined } = {},
-  ): "OK" {
+    options?: { ENTRIESADDED?: number | undefined; MAXDELETEDID?: string | undefined },
+  ): "OK";
+}
+
+export const STREAM_CODECS: Codecs<StreamMethods> = {
+  xadd: asText("XADD", (key, fields, options = {}) => {
+    checkOptions(options, ADD_OPTIONS, "xadd(key, { field: value }, { MAXLEN: 1000 })");
+    const words = [key, ...trimWords(options)];
+    if (options.NOMKSTREAM === true) words.push("NOMKSTREAM");
+    words.push(options.ID ?? "*", ...pairWords(fields));
+    return words;
+  }),
+  xlen: asText("XLEN", (key) => [key]),
+  xrange: asText(
+    "XRANGE",
+    (key, start = "-", end = "+", options = {}) => [
+      key,
+      start,
+      end,
+      ...countWords(options, RANGE_EXAMPLE),
+    ],
+    (reply: RawEntry[] | null) => entriesOf<TextFields>(reply, false),
+  ),
+  xrangeBuffer: asBytes(
+    "XRANGE",
+    (key, start = "-", end = "+", options = {}) => [
+      key,
+      start,
+      end,
+      ...countWords(options, RANGE_EXAMPLE),
+    ],
+    (reply: RawEntry[] | null) => entriesOf<BufferFields>(reply, true),
+  ),
+  xrevrange: asText(
+    "XREVRANGE",
+    (key, end = "+", start = "-", options = {}) => [
+      key,
+      end,
+      start,
+      ...countWords(options, RANGE_EXAMPLE),
+    ],
+    (reply: RawEntry[] | null) => entriesOf<TextFields>(reply, false),
+  ),
+  xrevrangeBuffer: asBytes(
+    "XREVRANGE",
+    (key, end = "+", start = "-", options = {}) => [
+      key,
+      end,
+      start,
+      ...countWords(options, RANGE_EXAMPLE),
+    ],
+    (reply: RawEntry[] | null) => entriesOf<BufferFields>(reply, true),
+  ),
+  xread: asText("XREAD", readWords, (reply: RawStreams) => streamsOf<TextFields>(reply, false)),
+  xreadBuffer: asBytes("XREAD", readWords, (reply: RawStreams) =>
+    streamsOf<BufferFields>(reply, true),
+  ),
+  xdel: asText("XDEL", (key, ...ids) => [key, ...ids]),
+  xdelex: asText("XDELEX", (key, policy, ...ids) => [key, policy, "IDS", ids.length, ...ids]),
+  xtrim: asText("XTRIM", (key, options) => {
+    checkOptions(options, TRIM_OPTIONS, "xtrim(key, { MAXLEN: 1000 })");
+    return [key, ...trimWords(options)];
+  }),
+  xsetid: asText("XSETID", (key, lastId, options = {}) => {
     checkOptions(options, SETID_OPTIONS, 'xsetid(key, "5-0", { ENTRIESADDED: 9 })');
     const words: Word[] = [key, lastId];
     if (options.ENTRIESADDED !== undefined) words.push("ENTRIESADDED", options.ENTRIESADDED);
     if (options.MAXDELETEDID !== undefined) words.push("MAXDELETEDID", options.MAXDELETEDID);
-    return this.caller.reply(XSETID, false, words) as "OK";
-  }
+    return words;
+  }),
+};
+
+function readWords(ids: StreamIds, options: CountOption = {}): Word[] {
+  return [...countWords(options, 'xread({ key: "0" }, { COUNT: 10 })'), ...streamWords(ids)];
+}
+
+export function entriesOf<Fields>(
+  reply: RawEntry[] | null,
+  asBuffers: boolean,
+): StreamEntry<Fields>[] {
+  return (reply ?? []).map((entry) => entryOf<Fields>(entry, asBuffers));
 }

@@ -1,15 +1,7 @@
 /** Commands on places, which are members of sorted sets, as methods. A position is a pair. */
-import { checkOptions, optionKinds } from "../checks.ts";
-import { commandName } from "../request.ts";
-import type { Text, Word } from "../types.ts";
-import { SortedSetMethods } from "./sorted-set.ts";
-
-const GEOADD = commandName("GEOADD");
-const GEODIST = commandName("GEODIST");
-const GEOHASH = commandName("GEOHASH");
-const GEOPOS = commandName("GEOPOS");
-const GEOSEARCH = commandName("GEOSEARCH");
-const GEOSEARCHSTORE = commandName("GEOSEARCHSTORE");
+import { asBytes, asText, type Codecs } from "./codec.ts";
+import { checkOptions, optionKinds } from "./options.ts";
+import type { Text, Word } from "./words.ts";
 
 const ADD_OPTIONS = optionKinds([], ["NX", "XX", "CH"]);
 const AREA = ["FROMMEMBER", "FROMLONLAT", "BYRADIUS", "BYBOX", "COUNT"] as const;
@@ -54,58 +46,28 @@ export type GeosearchOptions = {
 /** A member that was found; the distance is in the unit of the search. */
 export type Found<Member> = { member: Member; distance: number; position: [number, number] };
 
-export class GeoMethods extends SortedSetMethods {
+export interface GeoMethods {
   /** Gives members their positions; how many of them are new. */
-  geoadd(key: Text, places: Places, options: GeoaddOptions = {}): number {
-    checkOptions(options, ADD_OPTIONS, "geoadd(key, { member: [13.4, 52.5] }, { NX: true })");
-    const words: Word[] = [key];
-    for (const name of ["NX", "XX", "CH"] as const) if (options[name] === true) words.push(name);
-    const pairs = Symbol.iterator in places ? places : Object.entries(places);
-    for (const [member, position] of pairs as Iterable<readonly [Text, Position]>) {
-      words.push(...position, member);
-    }
-    return this.caller.integer(GEOADD, ...words) as number;
-  }
+  geoadd(key: Text, places: Places, options?: GeoaddOptions): number;
 
   /** Positions as they are kept, to within a metre; null for each that is not there. */
-  geopos(key: Text, ...members: Text[]): ([longitude: number, latitude: number] | null)[] {
-    return this.caller.reply(GEOPOS, false, [key, ...members]) as ([number, number] | null)[];
-  }
+  geopos(key: Text, ...members: Text[]): ([longitude: number, latitude: number] | null)[];
 
-  /** Null if one of the members is not there. */
-  geodist(key: Text, member: Text, other: Text, unit: LengthUnit = "M"): number | null {
-    const text = this.caller.reply(GEODIST, false, [key, member, other, unit]) as string | null;
-    return text === null ? null : Number(text);
-  }
+  /** Null if one of the members is not there. Default: `unit` "M". */
+  geodist(key: Text, member: Text, other: Text, unit?: LengthUnit): number | null;
 
   /** Geohashes of eleven letters; null for each that is not there. */
-  geohash(key: Text, ...members: Text[]): (string | null)[] {
-    return this.caller.reply(GEOHASH, false, [key, ...members]) as (string | null)[];
-  }
+  geohash(key: Text, ...members: Text[]): (string | null)[];
 
   /** Members within a circle or a box. */
-  geosearch(key: Text, options: GeosearchOptions): string[] {
-    const words = searchWords("geosearch(key", options);
-    return this.caller.reply(GEOSEARCH, false, [key, ...words]) as string[];
-  }
+  geosearch(key: Text, options: GeosearchOptions): string[];
 
-  geosearchBuffer(key: Text, options: GeosearchOptions): Buffer[] {
-    const words = searchWords("geosearchBuffer(key", options);
-    return this.caller.reply(GEOSEARCH, true, [key, ...words]) as Buffer[];
-  }
+  geosearchBuffer(key: Text, options: GeosearchOptions): Buffer[];
 
   /** As `geosearch`, with distances and positions. */
-  geosearchWith(key: Text, options: GeosearchOptions): Found<string>[] {
-    const words = searchWords("geosearchWith(key", options);
-    const all = [key, ...words, "WITHDIST", "WITHCOORD"];
-    return foundIn(this.caller.reply(GEOSEARCH, false, all));
-  }
+  geosearchWith(key: Text, options: GeosearchOptions): Found<string>[];
 
-  geosearchWithBuffer(key: Text, options: GeosearchOptions): Found<Buffer>[] {
-    const words = searchWords("geosearchWithBuffer(key", options);
-    const all = [key, ...words, "WITHDIST", "WITHCOORD"];
-    return foundIn(this.caller.reply(GEOSEARCH, true, all));
-  }
+  geosearchWithBuffer(key: Text, options: GeosearchOptions): Found<Buffer>[];
 
   /**
    * Makes what `geosearch` finds the sorted set of `destination`; how many members that has. With
@@ -115,12 +77,56 @@ export class GeoMethods extends SortedSetMethods {
     destination: Text,
     source: Text,
     options: GeosearchOptions & { STOREDIST?: boolean },
-  ): number {
+  ): number;
+}
+
+export const GEO_CODECS: Codecs<GeoMethods> = {
+  geoadd: asText("GEOADD", (key, places, options = {}) => {
+    checkOptions(options, ADD_OPTIONS, "geoadd(key, { member: [13.4, 52.5] }, { NX: true })");
+    const words: Word[] = [key];
+    for (const name of ["NX", "XX", "CH"] as const) if (options[name] === true) words.push(name);
+    const pairs = Symbol.iterator in places ? places : Object.entries(places);
+    for (const [member, position] of pairs as Iterable<readonly [Text, Position]>) {
+      words.push(...position, member);
+    }
+    return words;
+  }),
+  geopos: asText("GEOPOS", (key, ...members) => [key, ...members]),
+  geodist: asText(
+    "GEODIST",
+    (key, member, other, unit = "M") => [key, member, other, unit],
+    (text: string | null) => (text === null ? null : Number(text)),
+  ),
+  geohash: asText("GEOHASH", (key, ...members) => [key, ...members]),
+  geosearch: asText("GEOSEARCH", (key, options) => {
+    const words = searchWords("geosearch(key", options);
+    return [key, ...words];
+  }),
+  geosearchBuffer: asBytes("GEOSEARCH", (key, options) => {
+    const words = searchWords("geosearchBuffer(key", options);
+    return [key, ...words];
+  }),
+  geosearchWith: asText(
+    "GEOSEARCH",
+    (key, options) => [key, ...searchWords("geosearchWith(key", options), "WITHDIST", "WITHCOORD"],
+    foundIn<string>,
+  ),
+  geosearchWithBuffer: asBytes(
+    "GEOSEARCH",
+    (key, options) => [
+      key,
+      ...searchWords("geosearchWithBuffer(key", options),
+      "WITHDIST",
+      "WITHCOORD",
+    ],
+    foundIn<Buffer>,
+  ),
+  geosearchstore: asText("GEOSEARCHSTORE", (destination, source, options) => {
     const words = searchWords("geosearchstore(destination, source", options, STORE_OPTIONS);
     if (options.STOREDIST === true) words.push("STOREDIST");
-    return this.caller.integer(GEOSEARCHSTORE, destination, source, ...words) as number;
-  }
-}
+    return [destination, source, ...words];
+  }),
+};
 
 function searchWords(begin: string, options: GeosearchOptions, kinds = SEARCH_OPTIONS): Word[] {
   checkOptions(options, kinds, `${begin}, ${SEARCH_EXAMPLE}`);

@@ -1,7 +1,7 @@
 /** The methods of hash commands: what they take and what comes of it. */
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
-import { open, type Store } from "../../entries/index.ts";
+import { open, type Store } from "../entries/index.ts";
 
 let store: Store;
 

@@ -1,0 +1,52 @@
+/** A typed method is one command: an encoder of its arguments and a decoder of its reply. */
+import type { Word } from "./words.ts";
+
+export type Codec<Args extends unknown[], Result> = {
+  readonly command: string;
+  /** The strings of the reply reach `decode` as Buffers, not as text. */
+  readonly asBuffers: boolean;
+  /** Returns the words after the command's name. Throws a TypeError for wrong options. */
+  readonly encode: (...args: Args) => readonly Word[];
+  /** Takes the RESP3 reply, with Maps for maps. */
+  readonly decode: (reply: never, args: readonly unknown[]) => Result;
+};
+
+/** TypeScript can map overloads only by naming each. A method has up to three. */
+export type Overloads<A extends unknown[], R, B extends unknown[], S, C extends unknown[], T> = {
+  (...args: A): R;
+  (...args: B): S;
+  (...args: C): T;
+};
+
+type ResultOf<Method> =
+  Method extends Overloads<never, infer R, never, infer S, never, infer T> ? R | S | T : never;
+
+/** A codec for each method of an interface, except its iterators. */
+export type Codecs<Methods> = {
+  readonly [Name in Exclude<keyof Methods, `${string}Iterator`>]: Codec<
+    Methods[Name] extends (...args: infer Args) => unknown ? Args : never,
+    ResultOf<Methods[Name]>
+  >;
+};
+
+/** A method that returns text. Without `decode` it returns the reply as it is. */
+export function asText<Args extends unknown[], Result>(
+  command: string,
+  encode: NoInfer<Codec<Args, Result>["encode"]>,
+  decode: NoInfer<Codec<Args, Result>["decode"]> = (reply) => reply,
+): Codec<Args, Result> {
+  return { command, asBuffers: false, encode, decode };
+}
+
+/** Like `asText`, for a method that returns Buffers. */
+export function asBytes<Args extends unknown[], Result>(
+  command: string,
+  encode: NoInfer<Codec<Args, Result>["encode"]>,
+  decode: NoInfer<Codec<Args, Result>["decode"]> = (reply) => reply,
+): Codec<Args, Result> {
+  return { command, asBuffers: true, encode, decode };
+}
+
+export function isOne(reply: number): boolean {
+  return reply === 1;
+}

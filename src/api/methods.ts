@@ -1,0 +1,101 @@
+/**
+ * The typed methods of the embedded store and of the client. To add one, declare it in the
+ * interface of its data type and give it a codec in the same file.
+ */
+
+import { BITMAP_CODECS, type BitmapMethods } from "./bitmap.ts";
+import type { Codec, Codecs } from "./codec.ts";
+import { GEO_CODECS, type GeoMethods } from "./geo.ts";
+import { HASH_CODECS, type HashMethods } from "./hash.ts";
+import { HYPERLOGLOG_CODECS, type HyperLogLogMethods } from "./hyperloglog.ts";
+import { KEY_CODECS, type KeyMethods } from "./keys.ts";
+import { LIST_CODECS, type ListMethods } from "./list.ts";
+import { SET_CODECS, type SetMethods } from "./set.ts";
+import { SORT_CODECS, type SortMethods } from "./sort.ts";
+import { SORTED_SET_CODECS, type SortedSetMethods } from "./sorted-set.ts";
+import { STREAM_CODECS, type StreamMethods } from "./stream.ts";
+import { STREAM_GROUP_CODECS, type StreamGroupMethods } from "./stream-groups.ts";
+import { STRING_CODECS, type StringMethods } from "./string.ts";
+import { withText } from "./text.ts";
+import { checkWord, type Word } from "./words.ts";
+
+export interface Methods
+  extends StringMethods,
+    BitmapMethods,
+    HyperLogLogMethods,
+    HashMethods,
+    ListMethods,
+    SetMethods,
+    SortedSetMethods,
+    GeoMethods,
+    StreamMethods,
+    StreamGroupMethods,
+    SortMethods,
+    KeyMethods {}
+
+/** The methods that stand for one command each. */
+export type MethodName = Exclude<keyof Methods, `${string}Iterator`>;
+
+export type AnyCodec = Codec<unknown[], unknown>;
+
+const TYPED_CODECS: Codecs<Methods> = {
+  ...STRING_CODECS,
+  ...BITMAP_CODECS,
+  ...HYPERLOGLOG_CODECS,
+  ...HASH_CODECS,
+  ...LIST_CODECS,
+  ...SET_CODECS,
+  ...SORTED_SET_CODECS,
+  ...GEO_CODECS,
+  ...STREAM_CODECS,
+  ...STREAM_GROUP_CODECS,
+  ...SORT_CODECS,
+  ...KEY_CODECS,
+};
+
+export const CODECS: Readonly<Record<MethodName, AnyCodec>> = TYPED_CODECS as Record<
+  MethodName,
+  AnyCodec
+>;
+
+export const METHOD_NAMES: readonly MethodName[] = Object.keys(CODECS) as MethodName[];
+
+/** A call whose reply comes later: in a transaction, after blocking, or over a connection. */
+export type PreparedCall = {
+  /** The command's name, then its arguments. */
+  readonly words: Word[];
+  /** Takes the RESP3 reply, with Buffers for strings. */
+  decode(reply: unknown): unknown;
+};
+
+/** Throws a TypeError for wrong arguments. */
+export function prepare(name: MethodName, args: readonly unknown[]): PreparedCall {
+  const { asBuffers, command, decode, encode } = CODECS[name];
+  const words = [command, ...encode(...args)];
+  words.forEach(checkWord);
+  return { words, decode: (reply) => decode((asBuffers ? reply : withText(reply)) as never, args) };
+}
+
+/** One step of a scan, of keys or of elements. */
+export type Page = { cursor: string; keys?: unknown[]; elements?: unknown[] };
+
+/** The methods that have an `…Iterator`. */
+export const SCAN_NAMES: readonly MethodName[] = METHOD_NAMES.filter((name) =>
+  CODECS[name].command.endsWith("SCAN"),
+);
+
+/** The arguments of an iterator, as those of one of its steps. */
+export function withCursor(name: MethodName, args: unknown[], cursor: string): unknown[] {
+  return args.toSpliced(CODECS[name].command === "SCAN" ? 0 : 1, 0, cursor);
+}
+
+/** Adds methods to a prototype the way a class declaration does: they are not enumerable. */
+export function defineMethods(
+  prototype: object,
+  methods: Iterable<readonly [name: string, method: unknown]>,
+): void {
+  for (const [name, value] of methods) {
+    Object.defineProperty(value, "name", { value: name });
+    Object.defineProperty(prototype, name, { value, writable: true, configurable: true });
+  }
+}
