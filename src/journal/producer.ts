@@ -19,8 +19,10 @@ export class Producer {
   isFlushing = false;
   private readonly parts: FileParts;
   private readonly journals: JournalOwner;
-  /** It outlives `ring`, since it may still have unflushed entries. */
+  /** It outlives `ring`, which may be attached again. */
   private writer: JournalWriter | null = null;
+  /** The ends of this and earlier rings that have entries for which there was no room. */
+  private readonly unflushed: Set<RingWriter> = new Set();
 
   constructor(parts: FileParts, journals: JournalOwner) {
     this.parts = parts;
@@ -42,7 +44,7 @@ export class Producer {
     const end = new RingWriter(ring, context.thread);
     const writer = new JournalWriter(store, end, commands, {
       wake: () => this.wakeReader(),
-      isFull: () => this.flushLater(),
+      isFull: () => this.flushLater(end),
       holds: (slot) => locks.holds(store.shardOf(slot)),
     });
     if (context.seats?.isDivided) writer.across = new AcrossScopes(context);
@@ -59,7 +61,8 @@ export class Producer {
     else this.parts.ring(this.reader);
   }
 
-  private flushLater(): void {
+  private flushLater(end: RingWriter): void {
+    this.unflushed.add(end);
     if (this.isFlushing) return;
     this.setFlushing(true);
     this.parts.soon(() => this.flush());
@@ -76,14 +79,14 @@ export class Producer {
 
   /** Puts waiting entries into the ring, and lets writes go on once all are there. */
   flush(): void {
-    const { writer } = this;
-    if (writer === null || writer.ring.flush()) {
-      this.setFlushing(false);
-      this.parts.resume();
-      return;
+    const { unflushed } = this;
+    for (const end of unflushed) {
+      if (!end.flush()) end.want();
+      // The reader may have made room before it could see the request.
+      if (end.flush()) unflushed.delete(end);
     }
-    writer.ring.want();
-    // The reader may have made room before it could see the request.
-    if (writer.ring.flush()) this.flush();
+    if (unflushed.size > 0) return;
+    this.setFlushing(false);
+    this.parts.resume();
   }
 }
