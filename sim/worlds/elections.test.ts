@@ -42,7 +42,6 @@ function cluster(nodes: 6 | 7, directives: Directives = {}) {
         if (link.machine === lagging && link.remote === `${primary.host}:${PORT}`) link.reset();
       stage.time.run(10);
       assert.equal(primary.ask("SET", "{b}", "new"), "OK");
-      stage.time.run(150);
     },
   };
 }
@@ -86,13 +85,47 @@ test("a replica that was stopped, and finds both links closed, does not stand at
   replica.pause();
   primary.ask("CLIENT", "KILL", "TYPE", "replica");
   primary.ask("SET", "{b}", "new");
-  stage.time.run(150);
   primary.kill();
   replica.resume();
   stage.time.run(TIMEOUT_MS / 2);
   primary.start();
   assert.equal(writer().ask("GET", "{b}"), "new");
 });
+
+test("a replica whose socket was full at the crash does not stand at once", () => {
+  const { primary, stage, replica, writer } = cluster(6);
+  const link = [...stage.network.links].find(
+    ({ machine, remote }) => machine === replica && remote === `${primary.host}:${PORT}`,
+  )!;
+  link.pause();
+  for (let n = 0; n < 4; n++) primary.ask("SET", "{b}big", "x".repeat(1 << 20));
+  assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+  primary.kill();
+  link.resume();
+  stage.time.run(TIMEOUT_MS / 2);
+  primary.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+for (const end of ["kill", "SHUTDOWN"]) {
+  test(`a node that has just met another still knows it after a ${end}`, () => {
+    for (let phaseMs = 0; phaseMs < 100; phaseMs += 20) {
+      const stage = new Stage("meeting");
+      const [one, other] = [1, 2].map((n) => new SimServer(stage, n, { "cluster-enabled": "yes" }));
+      stage.time.run(500 + phaseMs);
+      const id = String(other!.ask("CLUSTER", "MYID"));
+      one!.ask("CLUSTER", "SET-CONFIG-EPOCH", 1);
+      one!.ask("CLUSTER", "MEET", other!.host, PORT);
+      while (!String(one!.ask("CLUSTER", "NODES")).includes(id)) stage.time.run(1);
+      if (end === "kill") stage.time.run(20);
+      else one!.ask("SHUTDOWN");
+      one!.kill();
+      one!.start();
+      stage.time.run(100);
+      assert.match(String(one!.ask("CLUSTER", "NODES")), new RegExp(id));
+    }
+  });
+}
 
 for (const [what, begin, end] of [
   ["is busy", "pause", "resume"],

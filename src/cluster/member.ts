@@ -9,6 +9,7 @@ import { saveFile } from "../env/save-file.ts";
 import { SLOTS } from "../limits.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
 import { FOLLOW, RESTORED } from "../replication/keeper.ts";
+import { LAG_NOTICE } from "../replication/lag-notice.ts";
 import { OFFSET } from "../replication/waits.ts";
 import type { ClusterPlace, ClusterPort, Spread } from "../server/threads/cluster-port.ts";
 import { clientPort } from "../topology/cluster-map.ts";
@@ -77,10 +78,28 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       this.restored = isRanked ? "ready" : "unranked";
       if (isNew && !isEmpty) findSlotsWithKeys(parts.threads, (slots) => this.claimLoaded(slots));
     });
+    this.awaitLag();
     const { primary } = this.view.myself;
     this.migrations = new Migrations(this.state, parts);
     if (primary !== null) this.follow(primary);
     else if (parts.saved !== null) this.dropReleased();
+  }
+
+  private awaitLag(): void {
+    this.parts.threads.ask(LAG_NOTICE, null, () => {
+      this.state.announceOffset();
+      this.awaitLag();
+    });
+  }
+
+  offsetAnnounced(offset: number): void {
+    const { facts } = this.parts;
+    // A node that has lost its slots has nobody to tell, and its last writes must not wait.
+    facts.set("announced_offset", this.view.myself.isPrimary ? offset : facts.get("log_end"));
+  }
+
+  whenSaved(then: () => void): void {
+    this.state.whenSaved(then);
   }
 
   /** The files may have keys of slots that this node lost before it ended. */

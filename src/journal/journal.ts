@@ -45,6 +45,8 @@ export class Journal {
   file: AppendFile | null = null;
   /** On a replica, the database that the primary's stream is in; else -1. */
   streamDatabase: () => number = () => -1;
+  /** Given the end of the log, the offset up to which replication lets writes be acknowledged. */
+  replicaLimit: (end: number) => number = (end) => end;
   /** Of a member of a cluster or quorum. */
   notes: PositionNotes | null = null;
   private stampedAt = 0;
@@ -155,8 +157,9 @@ export class Journal {
   private get safeOffset(): number {
     const { file, log, needsSync } = this;
     if (needsSync && this.host.lacksBase()) return -1;
-    if (file === null) return log.unsentFrom;
-    return Math.min(log.unsentFrom, needsSync ? file.syncedOffset : file.offset);
+    const sent = Math.min(log.unsentFrom, this.replicaLimit(log.end));
+    if (file === null) return sent;
+    return Math.min(sent, needsSync ? file.syncedOffset : file.offset);
   }
 
   /** Moves the commit point as far as the file and the replicas allow. */

@@ -48,6 +48,7 @@ export class InlineNode {
   /** Pauses, resumes and kills the node. */
   readonly life: OwnedWorld;
   private readonly options: NodeOptions;
+  private readonly decider: ThreadGroup["decider"];
 
   /** Throws, with nothing left open, if a port is taken or the member's file is damaged. */
   constructor(options: NodeOptions) {
@@ -64,6 +65,7 @@ export class InlineNode {
     config.clientsMax = config.maxclients;
     const { decider, servers } = this.makeThreads();
     this.servers = servers;
+    this.decider = decider;
     decider.answerer.on(LISTEN, ({ bind }, done) =>
       done({
         directive: bind === null ? "port" : "bind",
@@ -136,7 +138,7 @@ export class InlineNode {
         devices: world,
         soon: world.soon,
         after: world.timers.after,
-        shutdown: () => world.soon(() => this.end()),
+        shutdown: () => world.soon(() => this.decider.whenSaved(() => this.end())),
       },
     );
   }

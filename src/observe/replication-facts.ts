@@ -23,6 +23,8 @@ const NAMES = [
   "is_emptied",
   /** 1 once a node of a cluster knows that no replica has data which its restart has lost. */
   "may_serve_syncs",
+  /** The last offset that the main thread has announced to the replicas on the cluster bus. */
+  "announced_offset",
   /** Unix milliseconds at which this replica last had applied all that its primary had sent. */
   "level_at",
   /** Of the snapshot that a primary sends: its bytes (-1: not known yet) and those received. */

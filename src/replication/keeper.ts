@@ -24,6 +24,7 @@ import { SlotImport } from "./filtered/slot-import.ts";
 import { Follower } from "./follower.ts";
 import { type NewReplica, receiveReplicas } from "./handover.ts";
 import { newHistoryId } from "./history.ts";
+import { LAG_NOTICE } from "./lag-notice.ts";
 import { Primary } from "./primary.ts";
 import { openScopeStreams } from "./seats/scope-streams.ts";
 import { type SeatStream, serveSeats } from "./seats/seat-data.ts";
@@ -144,6 +145,10 @@ export class Keeper {
     });
     persistence.locate = (found) => this.findOffset(() => found(this.filePosition()));
     answerer.on(SETTLE, (waitMs, answer) => this.settle(waitMs, answer));
+    answerer.on(LAG_NOTICE, (_, answer) => {
+      this.primary.lagNotice.request = () => answer(null);
+      this.journal?.commit();
+    });
     answerer.on(TOKEN, (_, answer) => {
       this.primary.keepBacklog();
       this.findOffset((offset) => answer(`${context.replication.id}:${offset}`));

@@ -19,6 +19,7 @@ import { PRIMARY_SEAT } from "../topology/seat-map.ts";
 import { UNSENT_MOST } from "./file-transfer.ts";
 import { FullSync } from "./full-sync.ts";
 import { isCommon, newHistoryId } from "./history.ts";
+import { LagNotice } from "./lag-notice.ts";
 import { LogWatcher } from "./log-watcher.ts";
 import { Replica } from "./replica.ts";
 
@@ -45,6 +46,7 @@ export type PrimaryHost = {
 export class Primary {
   readonly replicas: Map<number, Replica> = new Map();
   readonly watcher: LogWatcher;
+  readonly lagNotice: LagNotice;
   private readonly parts: FileParts;
   private readonly host: PrimaryHost;
   private readonly fullSync: FullSync;
@@ -57,6 +59,7 @@ export class Primary {
     this.parts = parts;
     this.host = host;
     this.watcher = new LogWatcher(parts.context.replicationFacts);
+    this.lagNotice = new LagNotice(parts.context.replicationFacts, this.replicas);
     this.fullSync = new FullSync(parts, {
       journal: () => this.journal!,
       streamDatabase: () => host.streamDatabase(),
@@ -68,6 +71,10 @@ export class Primary {
   /** Null while there is no backlog. */
   private get journal(): Journal | null {
     return this.host.journals.of("replication");
+  }
+
+  private get isInCluster(): boolean {
+    return this.parts.context.cluster !== null;
   }
 
   private get nowMs(): number {
@@ -195,6 +202,7 @@ export class Primary {
   private subscribe(): Journal {
     const journal = this.host.journals.subscribe("replication");
     journal.streamDatabase = () => this.host.streamDatabase();
+    journal.replicaLimit = (end) => (this.isInCluster ? this.lagNotice.safeOffset(end) : end);
     this.watcher.watch(journal.log);
     return journal;
   }
@@ -268,8 +276,9 @@ export class Primary {
     replica.transfer?.stop();
     this.fullSync.remove(replica);
     this.journal?.log.remove(replica);
-    this.journal?.commit();
     if (!this.replicas.delete(replica.client.id)) return;
+    if (this.isInCluster) this.lagNotice.replicaLost(replica);
+    this.journal?.commit();
     context.log("notice", `Connection with replica ${replica.name} lost.`);
     if (this.replicas.size === 0) this.aloneSinceMs = this.nowMs;
     this.show();

@@ -85,6 +85,12 @@ export class Replica implements LogReader {
     return last - start;
   }
 
+  /** Up to here the kernel has the log for it, or is about to. */
+  get sentOffset(): number {
+    const { client, isStreaming, offset } = this;
+    return isStreaming && client.transitBytes === 0 ? offset - client.outputBytes : offset;
+  }
+
   unsentFrom(): number {
     const bytes = this.isStreaming ? this.client.transitBytes : 0;
     return bytes === 0 ? Number.POSITIVE_INFINITY : this.offset - bytes;

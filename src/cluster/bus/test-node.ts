@@ -86,6 +86,8 @@ export class TestNode implements ClusterHost {
     return this.offset;
   }
 
+  offsetAnnounced(): void {}
+
   isReplicating(): boolean {
     return this.follows?.crashedMs === 0;
   }

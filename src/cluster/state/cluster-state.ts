@@ -109,6 +109,16 @@ export class ClusterState {
     this.#settle();
   }
 
+  announceOffset(): void {
+    this.#pings.announceOffset();
+  }
+
+  /** Calls back once nodes.conf has all that this node believes, or cannot be written. */
+  whenSaved(then: () => void): void {
+    this.file.persist(then, false);
+    this.#settle();
+  }
+
   /** Runs one of `operations`. Answers once nodes.conf has the change, or with what is wrong. */
   order(run: (operations: Operations) => Refusal, answer: (error: Refusal) => void): void {
     const refusal = run(this.operations);

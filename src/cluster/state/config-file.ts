@@ -7,7 +7,10 @@ import type { View } from "./view.ts";
 
 /** After an error of the disk. */
 const RETRY_MS = 1000;
-/** After an awaited write the next one is likely (a reshard), so others stand back this long. */
+/**
+ * After an awaited write the next one is likely (a reshard), so others stand back this long. A new
+ * node or address does not: without it, this node might never find the cluster again.
+ */
 const LAZY_MS = 100;
 
 /** Gets null, or the error of the system. */
@@ -26,6 +29,7 @@ export class ConfigFile {
   #isStale = false;
   #retryAtMs = 0;
   #lazyAtMs = 0;
+  #savedPeers = "";
 
   constructor(view: View, afterWrite: () => void) {
     this.#view = view;
@@ -62,7 +66,9 @@ export class ConfigFile {
     const { host, nowMs } = this.#view;
     if (!this.#isStale || this.#isWriting || nowMs < this.#retryAtMs) return;
     const waiting = this.#waiting;
-    if (waiting.length === 0 && nowMs < this.#lazyAtMs) return;
+    const peers = this.#view.nodes.all.map(({ id, ip, busPort }) => id + ip + busPort).join();
+    if (waiting.length === 0 && nowMs < this.#lazyAtMs && peers === this.#savedPeers) return;
+    this.#savedPeers = peers;
     if (waiting.length > 0) this.#lazyAtMs = nowMs + LAZY_MS;
     this.#waiting = [];
     this.#isStale = false;

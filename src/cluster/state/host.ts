@@ -43,6 +43,8 @@ export type ClusterHost = {
   recovered(): void;
   /** Bytes of the replication stream that this node has; at most 1 if they are another primary's. */
   replicationOffset(): number;
+  /** The replicas were told on the bus that this node has the stream up to here. */
+  offsetAnnounced(offset: number): void;
   /** How long nothing has come from the primary; 0 on a primary. */
   primarySilenceMs(): number;
   /** False once the link to the primary has ended and all that came by it is applied. */

@@ -28,7 +28,7 @@ export class Pings {
     const { nodes, nowMs, settings, myself } = this.#view;
     this.#ticks++;
     if (this.#ticks % RANDOM_PING_TICKS === 0) this.#pingAtRandom();
-    this.#tellOffset();
+    this.announceOffset();
     const handshakeMs = Math.max(settings.nodeTimeoutMs, CLUSTER_HANDSHAKE_MS_MIN);
     for (const node of [...nodes.all]) {
       if (node === myself) continue;
@@ -42,12 +42,13 @@ export class Pings {
   }
 
   /** After a crash, a replica that lacks what the primary has told of knows that it lags. */
-  #tellOffset(): void {
+  announceOffset(): void {
     const { host, myself } = this.#view;
     const offset = host.replicationOffset();
     if (offset !== this.#toldOffset)
       this.#voice.announce(myself.replicas.filter(({ isZeroHop }) => isZeroHop));
     this.#toldOffset = offset;
+    host.offsetAnnounced(offset);
   }
 
   #pingAtRandom(): void {

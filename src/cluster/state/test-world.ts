@@ -319,6 +319,8 @@ export class SimNode implements ClusterHost {
     return this.offset;
   }
 
+  offsetAnnounced(): void {}
+
   isReplicating(): boolean {
     const { primary } = this.state.view.myself;
     return this.world.nodes.some((node) => node.isRunning && node.id === primary?.id);

@@ -17,6 +17,8 @@ import type { SharedState } from "./shared-state.ts";
 export type Member = {
   /** Another member has connected to the bus port. */
   accept(link: Link): LinkHandler | null;
+  /** For a member that writes its file lazily: calls back once the file is up to date. */
+  whenSaved?(then: () => void): void;
 };
 
 export type MemberSeat = {
@@ -75,6 +77,12 @@ export class Decider {
   /** Refuses a connection to the bus until the member exists: the other side tries again. */
   accept(link: Link): LinkHandler | null {
     return this.member?.accept(link) ?? null;
+  }
+
+  /** Calls back once the process may end without the member forgetting anything. */
+  whenSaved(then: () => void): void {
+    if (this.member?.whenSaved === undefined) then();
+    else this.member.whenSaved(then);
   }
 
   /** All ports are bound and all threads serve. */

@@ -249,7 +249,7 @@ export class Supervisor {
     worker.on("error", (error) => this.threadFailed(thread, errorText(error)));
     worker.on("exit", () => {
       if (!this.isEnding) this.threadFailed(thread, "it ended unexpectedly");
-      else if (++this.ended === this.threads.length) this.exit();
+      else if (++this.ended === this.threads.length) this.decider.whenSaved(() => this.exit());
     });
   }
 

@@ -169,7 +169,14 @@ export class MemoryLink implements Link {
     if (this.close()) this.send("fin");
   }
 
+  /** What the system has not taken yet is lost. */
   destroy(): void {
+    if (this.phase === "closed") return;
+    for (let lost = this.pending(); lost > 0; lost = this.pending()) {
+      const last = this.segments.pop() as Uint8Array;
+      if (last.length > lost) this.segments.push(last.subarray(0, last.length - lost));
+      this.bytes -= Math.min(last.length, lost);
+    }
     this.end();
   }
 

@@ -1,0 +1,48 @@
+/**
+ * In a cluster, a replica stands for election right after a crash unless it knows that it lags. So
+ * before the primary acknowledges a write that it could not send to a replica, because the socket
+ * was full or the link had ended, it announces on the bus an offset which that replica lacks.
+ */
+import type { ReplicationFacts } from "../observe/replication-facts.ts";
+import type { Topic } from "../server/threads/asks.ts";
+import type { Replica } from "./replica.ts";
+
+/** Answered when writes wait for `announced_offset` to advance. Asking again says that it has. */
+export const LAG_NOTICE: Topic<null, null> = { name: "lag-notice" };
+
+export class LagNotice {
+  /** Tells the main thread to announce the offset; null while it is doing so. */
+  request: (() => void) | null = null;
+  private readonly facts: ReplicationFacts;
+  private readonly replicas: ReadonlyMap<number, Replica>;
+  /** What was sent to replicas that are gone. */
+  private lost: number[] = [];
+
+  constructor(facts: ReplicationFacts, replicas: ReadonlyMap<number, Replica>) {
+    this.facts = facts;
+    this.replicas = replicas;
+  }
+
+  replicaLost(replica: Replica): void {
+    this.lost = [...new Set([...this.lost, replica.sentOffset])];
+  }
+
+  /** Writes before the returned offset may be acknowledged. Requests a notice for the others. */
+  safeOffset(logEnd: number): number {
+    const announced = this.facts.get("announced_offset");
+    let safe = logEnd;
+    for (const { sentOffset } of this.replicas.values()) {
+      if (sentOffset >= announced) safe = Math.min(safe, sentOffset);
+    }
+    if (this.lost.length > 0) {
+      this.lost = this.lost.filter((offset) => offset >= announced);
+      safe = Math.min(safe, ...this.lost);
+    }
+    const { request } = this;
+    if (safe < logEnd && request !== null) {
+      this.request = null;
+      request();
+    }
+    return safe;
+  }
+}
