@@ -32,3 +32,28 @@ export function writeEverything(stage: Stage, db: number, primary: () => SimServ
     stage.count("random transactions");
   });
 }
+
+/**
+ * Sends calls on keys with these prefixes to any server, whether it may write them or not. One that
+ * wrongly takes a call ends up different from the others.
+ */
+export function writeEverywhere(
+  stage: Stage,
+  servers: readonly SimServer[],
+  prefixes: readonly string[],
+): () => void {
+  const random = new Random(stage.random.u32());
+  const calls = new WriteCalls(random);
+  return stage.time.timers.every(EVERY_MS, () => {
+    const server = random.pick(servers);
+    if (server.phase !== "running") return;
+    const prefix = `${random.pick(prefixes)}any:`;
+    const requests = Array.from({ length: 3 }, () => calls.next(server.unixMs)).filter(
+      (words) => calls.addPrefix(words, prefix)?.hasKeys && !LEFT_OUT.test(words[0]!),
+    );
+    const line = server.open(random.below(server.threads));
+    line.send([["MULTI"], ...requests, ["EXEC"]]);
+    line.session?.onClose();
+    stage.count("random transactions");
+  });
+}

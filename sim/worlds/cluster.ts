@@ -20,6 +20,7 @@ import {
 import { PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { Survival } from "../nodes/survival.ts";
+import { writeEverywhere } from "../nodes/table-writer.ts";
 
 /** One in the slots of each primary. */
 const PREFIXES = ["{b}", "{c}", "{a}"];
@@ -63,6 +64,7 @@ export function clusterWorld(stage: Stage): void {
     skipsDead: true,
     isLossless,
   });
+  const stopWriting = random.chance(0.3) ? writeEverywhere(stage, servers, PREFIXES) : nothing;
   // Faults that meet in one shard are the ones that leave stale copies at an election.
   const shard = servers.filter((_, index) => index % 3 === 0);
   inflict(stage, servers, {
@@ -76,6 +78,7 @@ export function clusterWorld(stage: Stage): void {
     beforeFault: () => survival.readCopies(),
   });
   recover();
+  stopWriting();
   for (const client of clients) client.stop();
   stage.until(() => unequalReplica(servers) ?? discord(servers));
   survival.stop();

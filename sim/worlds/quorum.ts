@@ -17,6 +17,7 @@ import {
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { Survival } from "../nodes/survival.ts";
+import { writeEverywhere } from "../nodes/table-writer.ts";
 
 const NUMBERS = [1, 2, 3];
 const TIMEOUT_MS = 1000;
@@ -95,6 +96,8 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[]): void {
     skipsDead: false,
     isLossless,
   });
+  const stopWriting =
+    isCalm || random.chance(0.5) ? nothing : writeEverywhere(stage, servers, prefixes);
   stage.time.run(1000);
   inflict(stage, servers, {
     faults: isLossless
@@ -105,6 +108,7 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[]): void {
     recover: isCalm ? recover : null,
     beforeFault: () => survival.readCopies(),
   });
+  stopWriting();
   for (const client of clients) client.stop();
   recover();
   survival.stop();

@@ -17,6 +17,7 @@ import {
   OF_MACHINES,
   OF_NETWORKS,
 } from "../nodes/faults.ts";
+import { checkSnapshots, pressOnMemory } from "../nodes/pressure.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { writeEverything } from "../nodes/table-writer.ts";
@@ -66,7 +67,7 @@ export function replicationWorld(stage: Stage): void {
     "repl-diskless-load": random.pick(["disabled", "on-empty-db", "swapdb"]),
     "rdb-key-save-delay": random.pick([0, 5000]),
     "key-load-delay": random.pick([0, 20_000]),
-    databases: 3,
+    databases: 5,
     save: random.pick(["", "1 1"]),
   };
   const servers = [1, 2, 3].map((number) => new SimServer(stage, number, directives));
@@ -75,6 +76,7 @@ export function replicationWorld(stage: Stage): void {
     (db) => new SimClient(stage, { servers, prefix: `c${db}:`, db, replicas: 0, pauseMs: 80 }),
   );
   const stopWriting = writeEverything(stage, 2, () => primary);
+  const stopPressing = random.chance(0.3) ? pressOnMemory(stage, [3, 4], () => primary) : null;
   for (const server of servers) {
     server.onDown = (isPowerCut) => {
       if (server === primary) forgiveDestroyed(stage, server, isPowerCut, clients);
@@ -90,6 +92,8 @@ export function replicationWorld(stage: Stage): void {
   if (random.chance(0.5)) primary = arrange(stage, servers, clients);
   inflict(stage, servers, { ...weather, rounds: random.below(3) });
   stage.until(() => unlinked(servers));
+  if (stopPressing !== null) checkSnapshots(stage, primary);
+  stopPressing?.();
   stopWriting();
   for (const client of clients) client.stop();
   stage.until(() => unequalReplica(servers));

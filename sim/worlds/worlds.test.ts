@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ClusterMember } from "../../src/cluster/member.ts";
+import { Command } from "../../src/commands/command.ts";
+import { KEY_RO } from "../../src/commands/key-specs.ts";
+import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/kept-values.ts";
 import { Seat } from "../../src/quorum/seat.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
 import { ClusterMap } from "../../src/topology/cluster-map.ts";
 import { needsLong } from "../../test/support/environment.ts";
 import { firstFailure, testSeeds } from "./seeds.ts";
 
-testSeeds("replication", 40, { writes: 40, "partial resyncs": 0.5 });
+testSeeds("replication", 40, { writes: 40, "partial resyncs": 0.5, evictions: 0.1 });
 testSeeds("cluster", 25, { writes: 80, "new writers": 0.2 });
 testSeeds("quorum", 10, { writes: 20, "new writers": 0.2 });
 testSeeds("scopes", 5, { writes: 60, "new writers": 0.2 });
@@ -38,4 +41,23 @@ test(
 test("planted: members that do not compare their data", (t) => {
   t.mock.method(Seat.prototype, "position", () => ({ generation: 1, offset: 0 }));
   assert.match(firstFailure("quorum"), /is lost/);
+});
+
+test("planted: a flush that ends the snapshot under way", (t) => {
+  t.mock.method(KeptValues.prototype, "keepAll", function (this: KeptValues) {
+    this.abandon(SNAPSHOT_NO_MEMORY);
+  });
+  assert.match(firstFailure("replication"), /snapshot|without a link/);
+});
+
+test("planted: a write command whose keys count as read", (t) => {
+  const { prototype } = Command;
+  const { keyPositions } = prototype;
+  prototype.keyPositions = function (args, keys) {
+    const result = keyPositions.call(this, args, keys);
+    if (this.name === "sadd") keys.flags.fill(KEY_RO);
+    return result;
+  };
+  t.after(() => (prototype.keyPositions = keyPositions));
+  assert.match(firstFailure("scopes"), /differ/);
 });

@@ -3,9 +3,12 @@
  */
 import { CallMaker, type CommandSyntax, type Syntax } from "../../test/differential/grammar.ts";
 import type { Random } from "../../test/support/random.ts";
+import { Args } from "../base/args.ts";
 import { COMMANDS } from "../commands/all.ts";
+import type { Command } from "../commands/command.ts";
 import { FLAG_WRITE } from "../commands/flags.ts";
 import type { Argument } from "../commands/grammar.ts";
+import { KeyList } from "../commands/key-specs.ts";
 import { CommandTable } from "../commands/table.ts";
 
 /** Calls that chance seldom makes valid. F is a field, T a time, N a small number. */
@@ -86,6 +89,21 @@ function syntaxOf({
   return { name, type, token, flags, arguments: (parts ?? []).map(syntaxOf) };
 }
 
+function argsOf(words: readonly string[]): Args {
+  const args = new Args();
+  args.reserve(words.length);
+  args.count = words.length;
+  args.buffer = Uint8Array.from(Buffer.from(words.join(""), "latin1"));
+  args.view = new DataView(args.buffer.buffer);
+  for (const [i, { length }] of words.entries()) {
+    args.start[i] = i === 0 ? 0 : args.end[i - 1]!;
+    args.end[i] = args.start[i]! + length;
+  }
+  return args;
+}
+
+const TABLE = new CommandTable(COMMANDS);
+
 export class WriteCalls {
   readonly names: readonly string[];
   private readonly random: Random;
@@ -97,7 +115,7 @@ export class WriteCalls {
 
   constructor(random: Random) {
     this.random = random;
-    for (const { flagBits, name, spec } of new CommandTable(COMMANDS).list) {
+    for (const { flagBits, name, spec } of TABLE.list) {
       if ((flagBits & FLAG_WRITE) === 0 || name === "restore-asking") continue;
       // These need a whole server.
       if (name === "migrate" || spec.group === "scripting") continue;
@@ -111,6 +129,17 @@ export class WriteCalls {
   nameOf([first = "", second = ""]: readonly string[]): string {
     const name = first.toLowerCase();
     return this.groups.has(name) ? name : `${name}|${second.toLowerCase()}`;
+  }
+
+  /** Puts a prefix before each key of a call. Returns its command, or null if it is malformed. */
+  addPrefix(words: string[], prefix: string): Command | null {
+    const args = argsOf(words);
+    const command = TABLE.resolve(args, 0);
+    if (command === null || !command.takes(words.length)) return null;
+    const keys = new KeyList();
+    command.keyPositions(args, keys);
+    for (let k = 0; k < keys.count; k++) words[keys.at[k]!] = prefix + words[keys.at[k]!];
+    return command;
   }
 
   next(unixMs: number): string[] {

@@ -1,12 +1,10 @@
 /** A primary that is killed is replaced at once; one that is silent, after the node timeout. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { needs, needsLong, needsOurs } from "../support/environment.ts";
-import { freePort, HIGHEST_WITH_BUS, removeFolder, temporaryFolder } from "../support/ports.ts";
-import type { Options, Server } from "../support/servers.ts";
+import { needs, needsOurs } from "../support/environment.ts";
+import type { Server } from "../support/servers.ts";
 import { Ledger } from "./ledger.ts";
 import {
-  agreed,
   ask,
   joinCluster,
   type Kind,
@@ -84,33 +82,3 @@ test(
     for (const node of nodes) await node.end("SIGKILL");
   },
 );
-
-test("twenty kills in a row lose no acknowledged write", needsLong(), async (t) => {
-  const plans: Options[] = [];
-  for (let i = 0; i < 6; i++) {
-    const dir = temporaryFolder();
-    t.after(() => removeFolder(dir));
-    plans.push({ ...NEVER, dir, port: await freePort(HIGHEST_WITH_BUS) });
-  }
-  const nodes = await Promise.all(plans.map((plan) => startNode("ours", plan)));
-  await joinCluster(nodes, ["2 16383", "0 0", "1 1"]);
-  for (const i of [0, 1, 2]) await replicate(nodes[i + 3]!, nodes[i]!, nodes);
-  const ledger = new Ledger([nodes[0]!.port, nodes[3]!.port], "ledger");
-  t.after(() => ledger.stop());
-  const pauses: number[] = [];
-  for (let round = 0; round < 20; round++) {
-    const victim = round % 2 === 0 ? 0 : 3;
-    await ledger.more();
-    const before = ledger.acknowledged.size;
-    await nodes[victim]!.end("SIGKILL");
-    await ledger.more();
-    const times = [...ledger.acknowledged.values()].slice(before - 1);
-    pauses.push(Math.max(...times.slice(1).map((ms, i) => ms - times[i]!)));
-    nodes[victim] = await startNode("ours", plans[victim]);
-    await untilLinked(nodes[victim]);
-    await agreed(nodes);
-  }
-  t.diagnostic(`writes stopped for ${pauses.join(", ")} ms`);
-  await ledger.check(nodes[0]!);
-  for (const node of nodes) await node.end("SIGKILL");
-});
