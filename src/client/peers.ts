@@ -20,6 +20,7 @@ export type Access = {
 export type Request = readonly Word[];
 
 const CONNECT_MS_MAX = 5000;
+const IDLE_MAX = 8;
 
 export class Peers {
   readonly access: Access;
@@ -28,6 +29,8 @@ export class Peers {
   readonly #patienceMs: number;
   readonly #shared = new Map<string, Promise<Connection>>();
   readonly #open = new Map<Connection, string>();
+  /** Connections that `borrow` has lent and got back. */
+  readonly #idle = new Set<Connection>();
   isClosed = false;
 
   constructor(access: Access, patienceMs: number, greeting: readonly Request[] = []) {
@@ -55,7 +58,10 @@ export class Peers {
     const place = parseAddress(this.mapped(address));
     const connection = await Connection.open(place, tls, limitMs).catch(unreachable);
     this.#open.set(connection, address);
-    void connection.ended.then(() => this.#open.delete(connection));
+    void connection.ended.then(() => {
+      this.#open.delete(connection);
+      this.#idle.delete(connection);
+    });
     const ask = (words: Request) => connection.request(words, limitMs).catch(unreachable);
     try {
       this.#assertOpen();
@@ -67,6 +73,22 @@ export class Peers {
       connection.close();
       throw error;
     }
+  }
+
+  /** Like `open`, but reuses a connection that was given back. */
+  async borrow(address: string): Promise<Connection> {
+    for (const connection of this.#idle) {
+      if (this.#open.get(connection) !== address || !connection.isOpen) continue;
+      this.#idle.delete(connection);
+      return connection;
+    }
+    return this.open(address);
+  }
+
+  /** Takes back a borrowed connection, which must be in the state of a new one. */
+  giveBack(connection: Connection): void {
+    if (connection.isOpen && this.#idle.size < IDLE_MAX) this.#idle.add(connection);
+    else connection.close();
   }
 
   #assertOpen(): void {

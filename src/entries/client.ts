@@ -4,6 +4,7 @@ export { ConnectionError, ReplyError } from "../client/client-errors.ts";
 export type {
   ClientOptions,
   ClientTransaction,
+  ClientWatch,
   Gap,
   Listener,
   Subscriber,

@@ -34,7 +34,7 @@ export type RemoteMethods = {
 };
 
 /** Commands over the keys of one slot that run together, or not at all. */
-export type ClientTransaction<Results extends unknown[] = []> = {
+export type ClientTransaction<Results extends unknown[] = [], Failure = never> = {
   [Name in MethodName]: Methods[Name] extends Overloads<
     infer A,
     infer R,
@@ -45,17 +45,28 @@ export type ClientTransaction<Results extends unknown[] = []> = {
   >
     ? Overloads<
         A,
-        ClientTransaction<[...Results, R]>,
+        ClientTransaction<[...Results, R], Failure>,
         B,
-        ClientTransaction<[...Results, S]>,
+        ClientTransaction<[...Results, S], Failure>,
         C,
-        ClientTransaction<[...Results, T]>
+        ClientTransaction<[...Results, T], Failure>
       >
     : never;
 } & {
-  call(...words: Word[]): ClientTransaction<[...Results, unknown]>;
+  call(...words: Word[]): ClientTransaction<[...Results, unknown], Failure>;
   /** If a command fails, the others still run, and this rejects with the first error. */
-  exec(): Promise<Results>;
+  exec(): Promise<Results | Failure>;
+};
+
+/** Keys that are watched for one transaction. It holds a connection until `exec` or `unwatch`. */
+export type ClientWatch = {
+  /**
+   * Its `exec` runs nothing and resolves with null if a watched key has changed, or if the watch was
+   * lost to a broken connection, a failover or a moved slot. Then start again with `watch()`.
+   */
+  multi(): ClientTransaction<[], null>;
+  /** Ends the watch without a transaction. Does nothing after `exec`. */
+  unwatch(): void;
 };
 
 export type Listener = (message: string, channel: string) => void;

@@ -19,6 +19,7 @@ import { ReplyError } from "../client-errors.ts";
 import type {
   ClientOptions,
   ClientTransaction,
+  ClientWatch,
   Listener,
   RemoteMethods,
   Subscriber,
@@ -26,6 +27,7 @@ import type {
 import { Router } from "./router.ts";
 import { readTraits, Sender } from "./sender.ts";
 import { type Kind, Subscription } from "./subscription.ts";
+import type { OpenWatch } from "./watches.ts";
 
 /** A word of a wrong type would corrupt the stream that other calls share. */
 function valid(words: Word[]): Word[] {
@@ -36,6 +38,7 @@ function valid(words: Word[]): Word[] {
 
 class Queue {
   readonly #sender: Sender;
+  readonly #watch: OpenWatch | undefined;
   readonly #calls: PreparedCall[] = [];
 
   static {
@@ -50,7 +53,8 @@ class Queue {
     );
   }
 
-  constructor(sender: Sender) {
+  constructor(sender: Sender, watch?: OpenWatch) {
+    this.#watch = watch;
     this.#sender = sender;
   }
 
@@ -59,12 +63,13 @@ class Queue {
     return this;
   }
 
-  async exec(): Promise<unknown[]> {
+  async exec(): Promise<unknown[] | null> {
     const calls = this.#calls.splice(0);
     const values = (await this.#sender.send(
       calls.map(({ words }) => words),
-      { isAtomic: true },
-    )) as unknown[];
+      { isAtomic: true, watch: this.#watch },
+    )) as unknown[] | null;
+    if (values === null) return null;
     const error = values.find((value) => value instanceof ReplyError);
     if (error !== undefined) throw error;
     return calls.map((call, i) => call.decode(values[i]));
@@ -145,6 +150,18 @@ export class ClientSession {
 
   multi(): ClientTransaction {
     return new Queue(this.#sender) as unknown as ClientTransaction;
+  }
+
+  /** Watches keys of one slot for one transaction, which runs only if none of them changes. */
+  async watch(...keys: Text[]): Promise<ClientWatch> {
+    if (keys.length === 0) throw new TypeError("watch needs at least one key");
+    valid(["WATCH", ...keys]);
+    const sender = this.#sender;
+    const watch = await sender.watch(keys);
+    return {
+      multi: () => new Queue(sender, watch) as unknown as ClientTransaction<[], null>,
+      unwatch: () => sender.watches.end(watch),
+    };
   }
 
   publish(channel: Text, message: Text): Promise<number> {

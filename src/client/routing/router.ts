@@ -5,7 +5,7 @@
 import { nowMs, repeat } from "../../env/client-time.ts";
 import { normalAddress } from "../addresses.ts";
 import { ConnectionError, ReplyError, refusalIn } from "../client-errors.ts";
-import type { Word } from "../connection.ts";
+import type { Connection, Word } from "../connection.ts";
 import { exchange, Peers, type Request } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
 import { stringOf } from "../reply-values.ts";
@@ -30,6 +30,9 @@ export type Errand = {
 };
 
 type Target = { readonly address: string; readonly kind: "primary" | "replica" | "importer" };
+
+/** A connection that belongs to one caller, because it holds that caller's state. */
+export type Pinned = { readonly connection: Connection; readonly target: Target };
 
 /** Refusals that pass by themselves, and those that mean that the directory is out of date. */
 const PASSING = /^(TRYAGAIN|QUIESCED) /;
@@ -97,6 +100,7 @@ export class Router {
   async #attempt(
     { requests, isRead, blocks, written }: Errand,
     { address, kind }: Target,
+    pinned: Connection | null = null,
   ): Promise<ServerReply> {
     const all = [...requests];
     if (kind === "importer") all.unshift(["ASKING"]);
@@ -108,7 +112,9 @@ export class Router {
     const own = blocks ? await peers.open(address) : null;
     const replies = await (own
       ? exchange(own, address, all, Infinity).finally(() => own.close())
-      : peers.send(address, all));
+      : pinned
+        ? exchange(pinned, address, all, this.timeoutMs)
+        : peers.send(address, all));
     const token = wantsToken ? replies.pop() : undefined;
     const error = replies.find(({ mark }) => mark === "-");
     if (error !== undefined) throw new ReplyError(refusalIn(stringOf(error)));
@@ -160,13 +166,50 @@ export class Router {
     return new ConnectionError(error.code, `${error.message}. ${hint}`);
   }
 
-  async run(errand: Errand): Promise<ServerReply> {
+  run(errand: Errand): Promise<ServerReply> {
+    return this.#retry(errand, (target) => this.#attempt(errand, target));
+  }
+
+  /** Like `run`, on a connection that the caller keeps: to be closed, or given back to `peers`. */
+  pin(errand: Errand): Promise<Pinned> {
+    return this.#retry(errand, async (target) => {
+      const connection = await this.peers.borrow(target.address);
+      try {
+        await this.#attempt(errand, target, connection);
+      } catch (error) {
+        connection.close();
+        throw error;
+      }
+      return { connection, target };
+    });
+  }
+
+  /** Makes one attempt. A refusal after which `run` would try again is returned, not thrown. */
+  async runPinned(
+    errand: Errand,
+    { connection, target }: Pinned,
+  ): Promise<ServerReply | ReplyError> {
+    try {
+      return await this.#attempt(errand, target, connection);
+    } catch (thrown) {
+      const error = thrown as Error;
+      const mayRetry =
+        this.#redirect(errand, error, target) !== null || this.#mayRetry(errand, error, target);
+      if (mayRetry && error instanceof ReplyError) return error;
+      throw error;
+    }
+  }
+
+  async #retry<Result>(
+    errand: Errand,
+    attempt: (target: Target) => Promise<Result>,
+  ): Promise<Result> {
     // A blocking command may wait for any time before its first refusal.
     let backOff = errand.blocks ? null : new BackOff(this.timeoutMs);
     let target = this.#choose(errand, true);
     for (let redirects = 0; ; ) {
       try {
-        return await this.#attempt(errand, target);
+        return await attempt(target);
       } catch (thrown) {
         const error = thrown as Error;
         backOff ??= new BackOff(this.timeoutMs);

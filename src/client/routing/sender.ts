@@ -5,7 +5,8 @@ import type { Word } from "../connection.ts";
 import type { Request } from "../peers.ts";
 import { checked, fieldsOf, valueOf } from "../reply-values.ts";
 import { bytesOfWord, slotOf } from "./directory.ts";
-import type { Router, Written } from "./router.ts";
+import type { Errand, Router, Written } from "./router.ts";
+import { type OpenWatch, Watches } from "./watches.ts";
 
 /** What the servers said about themselves when the client connected. */
 export type Traits = {
@@ -14,6 +15,8 @@ export type Traits = {
   readonly takesCrossSlot: boolean;
   readonly sharesKeyspace: boolean;
 };
+
+type Sending = { slot?: number; key?: Word; isAtomic?: boolean; watch?: OpenWatch | undefined };
 
 type Merge = (values: unknown[]) => unknown;
 
@@ -49,12 +52,20 @@ export async function readTraits({ peers, directory }: Router): Promise<Traits> 
 
 export class Sender {
   readonly router: Router;
+  /** Shared with the client's sessions. */
+  readonly watches: Watches;
   readonly #traits: Traits;
   #prefersReplica: boolean;
   /** A session's last write to each slot; null outside a session. */
   readonly #written: Map<number, Written> | null;
 
-  constructor(router: Router, traits: Traits, reads: "primary" | "replica" | "session") {
+  constructor(
+    router: Router,
+    traits: Traits,
+    reads: "primary" | "replica" | "session",
+    watches: Watches = new Watches(router),
+  ) {
+    this.watches = watches;
     this.router = router;
     this.#traits = traits;
     this.#prefersReplica = reads !== "primary";
@@ -62,7 +73,7 @@ export class Sender {
   }
 
   session(): Sender {
-    return new Sender(this.router, this.#traits, "session");
+    return new Sender(this.router, this.#traits, "session", this.watches);
   }
 
   /** Sends a typed method's command wherever it must go. */
@@ -137,16 +148,38 @@ export class Sender {
     return all.get(slot);
   }
 
+  /** Only a key's writer sees a change in time, so a watch cannot span writers. */
+  #refuseCrossWriter(keys: readonly Word[]): void {
+    const { directory } = this.router;
+    const writers = new Set(keys.map((key) => directory.scopeOf(key)));
+    if (writers.size > 1)
+      throw new ReplyError("CROSSSCOPE The keys of a watch must be in one scope");
+  }
+
+  async watch(keys: readonly Word[]): Promise<OpenWatch> {
+    const slots = keys.map(slotOf);
+    this.#refuseCrossSlot(keys, slots);
+    this.#refuseCrossWriter(keys);
+    return this.watches.begin(keys, slots);
+  }
+
   /** Sends commands to one node: that of `slot`, of `key`, or else of their first key. */
-  async send(
-    commands: readonly Request[],
-    how: { slot?: number; key?: Word; isAtomic?: boolean } = {},
-  ): Promise<unknown> {
+  async send(commands: readonly Request[], how: Sending = {}): Promise<unknown> {
+    const { watch } = how;
+    if (watch === undefined) return valueOf(await this.router.run(this.#errandOf(commands, how)));
+    try {
+      return await this.watches.exec(watch, this.#errandOf(commands, how));
+    } finally {
+      this.watches.end(watch);
+    }
+  }
+
+  #errandOf(commands: readonly Request[], how: Sending): Errand {
     const facts = commands.map((words) => this.#traits.commands.of(words));
     const stateful = facts.find(({ name }) => STATEFUL.test(name));
     if (stateful !== undefined) {
       throw new TypeError(
-        `${stateful.name.toUpperCase()} would change a connection that all calls share; see multi() and subscribe()`,
+        `${stateful.name.toUpperCase()} would change a connection that all calls share; see multi(), watch() and subscribe()`,
       );
     }
     const keys = facts.flatMap((each, i) =>
@@ -155,6 +188,11 @@ export class Sender {
     if (how.key !== undefined) keys.unshift(how.key);
     const slots = keys.map(slotOf);
     this.#refuseCrossSlot(keys, slots);
+    if (how.watch !== undefined) {
+      const all = [...how.watch.keys, ...keys];
+      this.#refuseCrossSlot(all, [...how.watch.slots, ...slots]);
+      this.#refuseCrossWriter(all);
+    }
     const isRead = facts.every(({ marks }) => marks.has("readonly"));
     // No token covers a write without keys, such as FLUSHALL.
     if (
@@ -163,16 +201,19 @@ export class Sender {
       facts.some(({ marks }) => marks.has("write") || marks.has("@scripting"))
     )
       this.#prefersReplica = false;
-    const reply = await this.router.run({
+    return {
       requests: how.isAtomic ? [["MULTI"], ...commands, ["EXEC"]] : commands,
       slot: how.slot ?? slots[0] ?? null,
       key: keys[0],
       isRead,
       blocks: !how.isAtomic && blocks(facts[0]!, commands[0]!),
       prefersReplica:
-        this.#prefersReplica && isRead && keys.length > 0 && !facts[0]!.name.endsWith("scan"),
+        this.#prefersReplica &&
+        isRead &&
+        keys.length > 0 &&
+        !facts[0]!.name.endsWith("scan") &&
+        !this.watches.covers(slots),
       written: this.#track(slots, isRead),
-    });
-    return valueOf(reply);
+    };
   }
 }
