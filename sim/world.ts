@@ -17,10 +17,9 @@ import { testConfigHost } from "../src/config/test-host.ts";
 import type { Clock } from "../src/env/env.ts";
 import { TakingLink } from "../src/env/test-link.ts";
 import { checkHeap } from "../src/keyspace/check/heap-check.ts";
+import { SteppedNode } from "../src/node/test-node.ts";
 import { requestText } from "../src/protocol/test-request.ts";
-import { luaScripts } from "../src/script/script-room.ts";
 import type { ClientSession } from "../src/server/session/client-session.ts";
-import { InlineHost } from "../src/server/threads/inline-threads.ts";
 import { Model } from "./model.ts";
 import { nextRequest } from "./workload.ts";
 
@@ -57,7 +56,7 @@ type Client = {
 
 export class World {
   readonly seed: number;
-  readonly host: InlineHost;
+  readonly host: SteppedNode;
   readonly model: Model = new Model();
   replies = 0;
   private readonly random: Random;
@@ -84,39 +83,21 @@ export class World {
     for (let index = 0; index < CLIENTS; index++) this.clients.push(this.connect(index));
   }
 
-  private boot(): InlineHost {
+  private boot(): SteppedNode {
     const config = new Config(testConfigHost(THREADS));
     config.apply([
       { name: "threads", text: String(THREADS) },
+      { name: "maxclients", text: "64" },
       { name: "shards", text: "16" },
       { name: "memory-chunk", text: "16777216" },
       { name: "enable-debug-command", text: "yes" },
     ]);
-    return new InlineHost({
+    return new SteppedNode({
       commands: serverCommands(),
       config,
       clock: this.clock,
       random: new Random(`${this.seed} server`),
-      facts: {
-        version: "0.0.0",
-        redisVersion: "7.4.0",
-        runId: "0".repeat(40),
-        nodeId: "0".repeat(40),
-        startedMs: START_MS,
-        processId: 1,
-        nodeVersion: "20.0.0",
-        os: "simulated",
-        archBits: 64,
-        executable: "/zerohop",
-        tcpPort: 6379,
-        ownerPorts: [],
-        acceptMode: "single",
-        oomScoreBefore: null,
-      },
-      nodes: null,
-      makeScripts: luaScripts,
       checked: true,
-      clientRows: 64,
       pick: (n) => this.random.below(n),
       log: (level, text) => this.note(`log ${level} ${text}`),
     });

@@ -9,9 +9,8 @@ import { Config } from "../../src/config/config.ts";
 import { systemConfigHost } from "../../src/env/config-host.ts";
 import { SystemClock } from "../../src/env/system.ts";
 import { TakingLink } from "../../src/env/test-link.ts";
-import { luaScripts } from "../../src/script/script-room.ts";
+import { SteppedNode } from "../../src/node/test-node.ts";
 import type { ClientSession } from "../../src/server/session/client-session.ts";
-import { InlineHost } from "../../src/server/threads/inline-threads.ts";
 
 /** Requests of one read. */
 export const PIPELINE = 64;
@@ -50,22 +49,18 @@ export function paddedName(n: number): string {
 }
 
 /** A server of one thread, and a client of it. */
-export function connect(): { host: InlineHost; session: ClientSession; link: NullLink } {
+export function connect(): { host: SteppedNode; session: ClientSession; link: NullLink } {
   const config = new Config(systemConfigHost());
   config.apply([
     { name: "threads", text: "1" },
     { name: "shards", text: "64" },
   ]);
-  const host = new InlineHost({
+  const host = new SteppedNode({
     commands: serverCommands(),
     config,
     clock: new SystemClock(),
     random: new Random(1),
-    facts: {} as never,
-    nodes: null,
-    makeScripts: luaScripts,
     checked: false,
-    clientRows: 16,
     pick: () => 0,
     log: () => {},
   });

@@ -7,12 +7,13 @@ import { kindOf } from "../api/options.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
 import { memoryLimit } from "../env/cgroup.ts";
-import { entropy, randomHex } from "../env/entropy.ts";
+import { entropy } from "../env/entropy.ts";
 import { isChecked, processFacts } from "../env/process-facts.ts";
 import { hasAddresses, makeSharedBuffer, SystemClock, systemWaiting } from "../env/system.ts";
 import { HANDLES_MAX, HEAP_SHARE, STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
-import { firstChunk, makeSharedState, type SharedState } from "../server/threads/shared-state.ts";
-import { REDIS_VERSION, VERSION } from "../version.ts";
+import { type Bootstrapped, bootstrap } from "../node/bootstrap.ts";
+import { firstChunk } from "../server/threads/shared-state.ts";
+import { VERSION } from "../version.ts";
 import { isWholeHandle, type WholeHandle } from "./handle.ts";
 import { Listener } from "./listener.ts";
 import { membersBytes } from "./members.ts";
@@ -74,31 +75,28 @@ function given(options: object, handle: unknown): WholeHandle {
 
 const NO_TABLES = "OOM The system has no memory for the tables of a store";
 
-/**
- * The tables of a store, of which those of connections are as long as `maxclients` says; `clients`
- * is what the caller said of it.
- */
-function tablesOf(
+/** `clients` is the option `maxclients`, which sizes the tables of connections. */
+function bootstrapStore(
   config: Config,
   clients: StoreOptions["maxclients"],
-  unixMs: number,
   commands: CommandTable,
-): SharedState {
+): Bootstrapped {
   if (!hasAddresses(0)) throw new StoreError(NO_TABLES);
   try {
-    return makeSharedState({
-      threads: HANDLES_MAX,
-      shards: config.shards,
-      commands: commands.list.length,
-      clientRows: config.maxclients + HANDLES_MAX,
-      owners: 0,
-      chunkBytes: config.memoryChunk,
-      memoryLimit: Math.floor(memoryLimit() * HEAP_SHARE),
-      unixMs,
-      random: entropy,
-      checked: isChecked(),
-      slowLogBytes: STORE_SLOW_LOG_BYTES,
-      ringBytes: STORE_RING_BYTES,
+    return bootstrap(config, {
+      world: { clock: new SystemClock(), random: entropy },
+      process: processFacts(),
+      tables: {
+        threads: HANDLES_MAX,
+        commands: commands.list.length,
+        clientRows: config.maxclients + HANDLES_MAX,
+        owners: 0,
+        memoryLimit: Math.floor(memoryLimit() * HEAP_SHARE),
+        random: entropy,
+        checked: isChecked(),
+        slowLogBytes: STORE_SLOW_LOG_BYTES,
+        ringBytes: STORE_RING_BYTES,
+      },
     });
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
@@ -112,31 +110,19 @@ function tablesOf(
 
 function newStore(options: StoreOptions, commands: CommandTable): WholeHandle {
   const config = configOf(options);
-  const clock = new SystemClock();
-  const shared = tablesOf(config, options.maxclients, clock.unixMs, commands);
+  const node = bootstrapStore(config, options.maxclients, commands);
+  const { shared } = node;
   const chunks = firstChunk(shared, { waiting: systemWaiting, makeBuffer: makeSharedBuffer });
   if (chunks === null) throw new StoreError("OOM The system has no memory for a first chunk");
-  const runId = randomHex(20);
+  const facts = node.facts({ acceptMode: "embedded" });
   return {
     zerohop: VERSION,
     shared,
     members: new SharedArrayBuffer(membersBytes()),
-    channel: `zerohop ${runId}`,
+    channel: `zerohop ${facts.runId}`,
     chunks,
     settings: [{ kind: "config", changes: config.changes() }],
     controlSerial: 0,
-    facts: {
-      version: VERSION,
-      redisVersion: REDIS_VERSION,
-      runId,
-      nodeId: randomHex(20),
-      startedMs: clock.unixMs,
-      ...processFacts(),
-      archBits: 64,
-      tcpPort: 0,
-      ownerPorts: [],
-      acceptMode: "embedded",
-      oomScoreBefore: null,
-    },
+    facts,
   };
 }

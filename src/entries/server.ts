@@ -2,20 +2,19 @@
  * The server's main thread: configuration, shared memory, threads. What goes wrong before the
  * server is ready is one line on standard error and exit status 1.
  */
+
 import { existsSync, openSync, rmSync, writeFileSync } from "node:fs";
-import { basename, dirname, resolve } from "node:path";
+import { resolve } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { COMMAND_NAMES } from "../commands/names.ts";
 import { CommandNames } from "../commands/renames.ts";
-import type { ServerFacts } from "../commands/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigSource } from "../config/host.ts";
 import { load } from "../config/load.ts";
 import { applyOomScore } from "../config/oom-score.ts";
 import { memoryLimit } from "../env/cgroup.ts";
 import { errorText, systemConfigHost, toPath } from "../env/config-host.ts";
-import { entropy, randomHex } from "../env/entropy.ts";
-import { lockFolder } from "../env/folder-lock.ts";
+import { entropy } from "../env/entropy.ts";
 import { writeLog, writeLogPicture } from "../env/log.ts";
 import { systemOomScore } from "../env/oom-score.ts";
 import { isChecked, processFacts } from "../env/process-facts.ts";
@@ -44,17 +43,12 @@ import {
   THREAD_ADDRESS_BYTES_22,
   THREAD_BYTES,
 } from "../limits.ts";
+import { type Bootstrapped, bootstrap, lockFiles, StartError } from "../node/bootstrap.ts";
 import { planMember } from "../node/member.ts";
 import { BindError } from "../server/threads/listeners.ts";
 import { logo } from "../server/threads/logo.ts";
-import {
-  type Chunks,
-  firstChunk,
-  makeSharedState,
-  type SharedState,
-} from "../server/threads/shared-state.ts";
+import { type Chunks, firstChunk, type SharedState } from "../server/threads/shared-state.ts";
 import { type AdminPort, type AdminView, Supervisor } from "../server/threads/supervisor.ts";
-import { loadOrMakeNodeId } from "../topology/identity-file.ts";
 import { fillSlots, ownerNodes } from "../topology/shard-owners.ts";
 import { REDIS_VERSION, VERSION } from "../version.ts";
 
@@ -175,11 +169,28 @@ function heapLimit(threads: number): number {
   return Math.floor(Math.max(rest, limit * HEAP_SHARE_LEAST));
 }
 
-/** The memory that threads share beside the heap. */
-function sharedState(config: Config, options: Parameters<typeof makeSharedState>[0]): SharedState {
+/** Locks the node's files, and allocates the memory that threads share beside the heap. */
+async function startNode(config: Config, clientRows: number): Promise<Bootstrapped> {
   try {
-    return makeSharedState(options);
+    const locks = await lockFiles(config);
+    process.on("exit", () => locks.release());
+    for (const warning of locks.warnings) writeLog(config, "warning", warning);
+    return bootstrap(config, {
+      world: systemWorld(0),
+      process: processFacts(),
+      identityFiles: config.host,
+      tables: {
+        threads: config.threads,
+        commands: COMMAND_NAMES.length,
+        clientRows,
+        owners: config.owners,
+        memoryLimit: heapLimit(config.threads),
+        random: entropy,
+        checked: isChecked(),
+      },
+    });
   } catch (error) {
+    if (error instanceof StartError) failStarting(config, error.message);
     if (error instanceof RangeError) {
       failStarting(config, "the system has no memory for the tables of clients and counters");
     }
@@ -212,67 +223,6 @@ function nodeVersion(): number {
 
 function sharedPort(): boolean {
   return process.platform === "linux" && nodeVersion() >= 2212;
-}
-
-/** Keeps out other servers that would share the files of `mode`. A store takes the default lock. */
-async function lockDir(config: Config, mode: string, name?: string): Promise<void> {
-  const lock = await lockFolder(toPath(config.dir), name);
-  if (lock.kind === "held") {
-    process.on("exit", () => lock.release());
-  } else if (lock.kind === "used") {
-    const owner = `a different server with ${mode} (process ${lock.processId})`;
-    failStarting(
-      config,
-      `Sorry, the directory ${config.dir} is already used by ${owner}. ` +
-        "Please make sure that different servers use different directories (dir).",
-    );
-  } else {
-    const reason = `dir ${config.dir} cannot be locked: ${lock.error}`;
-    writeLog(config, "warning", `${reason}. No other server with ${mode} may use it.`);
-  }
-}
-
-/** No other node of a cluster may use the file of this one. */
-async function lockClusterFile(config: Config): Promise<void> {
-  const path = config.text("cluster-config-file");
-  const lock = await lockFolder(dirname(resolve(toPath(path))), basename(toPath(path)));
-  if (lock.kind === "held") {
-    process.on("exit", () => lock.release());
-  } else if (lock.kind === "used") {
-    failStarting(
-      config,
-      `Sorry, the cluster configuration file ${path} is already used by a different Redis Cluster ` +
-        "node. Please make sure that different nodes use different cluster configuration files.",
-    );
-  } else {
-    writeLog(
-      config,
-      "warning",
-      `${path} cannot be locked: ${lock.error}. No other node may use it.`,
-    );
-  }
-}
-
-async function lockFiles(config: Config): Promise<void> {
-  if (config.flag("cluster-enabled")) await lockClusterFile(config);
-  // A rewrite by one server would remove the file that the other one still appends to.
-  const name = `${config.text("appenddirname")}.${config.text("appendfilename")}`;
-  const isUsual = name === "appendonlydir.appendonly.aof";
-  if (!config.flag("appendonly") || (isUsual && keepsIdentity(config))) return;
-  await lockDir(config, "appendonly", isUsual ? undefined : toPath(name));
-}
-
-function keepsIdentity(config: Config): boolean {
-  return config.owners > 0 || config.text("quorum-peers") !== "";
-}
-
-async function nodeIdOf(config: Config): Promise<string> {
-  if (!keepsIdentity(config)) return randomHex(20);
-  // Two servers with one identity would be one node of the cluster with two addresses.
-  await lockDir(config, config.owners > 0 ? "shard-owners" : "quorum-peers");
-  const id = loadOrMakeNodeId(systemConfigHost(), config.dir, randomHex);
-  if (!id.ok) failStarting(config, id.error);
-  return id.nodeId;
 }
 
 /** What is odd about maxmemory, or nothing: Redis's words, and what the heap cannot have. */
@@ -421,32 +371,14 @@ async function serve(supervisor: Supervisor, config: Config): Promise<void> {
 async function main(): Promise<void> {
   const names = new CommandNames(COMMAND_NAMES.filter((name) => !name.includes("|")));
   const { config, warnings } = await loadConfig(names);
-  const isInCluster = config.flag("cluster-enabled");
-  // As Redis: there is no other, and CONFIG GET says so.
-  if (isInCluster) config.apply([{ name: "databases", text: "1" }]);
   prepareFiles(config);
-  const nodeId = await nodeIdOf(config);
-  await lockFiles(config);
-  const member = planMember(config, systemWorld(0), (level, text) => writeLog(config, level, text));
-  if (typeof member === "string") failStarting(config, member);
-  const clock = new SystemClock();
   const places = clientPlaces(config);
   const clientRows = Math.min(Math.max(config.maxclients, CLIENT_ROWS), places.most);
-  const shared = sharedState(config, {
-    threads: config.threads,
-    shards: config.shards,
-    commands: COMMAND_NAMES.length,
-    clientRows,
-    owners: config.owners,
-    chunkBytes: config.memoryChunk,
-    memoryLimit: heapLimit(config.threads),
-    unixMs: clock.unixMs,
-    random: entropy,
-    checked: isChecked(),
-  });
+  const { facts, nodeId, shared } = await startNode(config, clientRows);
+  const member = planMember(config, systemWorld(0), (level, text) => writeLog(config, level, text));
+  if (typeof member === "string") failStarting(config, member);
   const chunks = firstChunks(config, shared);
   const oomScoreBefore = startOomScore(config);
-  const identity = { runId: randomHex(20), nodeId, startedMs: clock.unixMs, oomScoreBefore };
   const supervisor = new Supervisor({
     config,
     shared,
@@ -454,16 +386,8 @@ async function main(): Promise<void> {
     threadUrl: bundle("thread.cjs"),
     renames: names.renames(),
     reusePort: sharedPort(),
-    facts: (tcpPort, ownerPorts, acceptMode): ServerFacts => ({
-      version: VERSION,
-      redisVersion: REDIS_VERSION,
-      ...identity,
-      ...processFacts(),
-      archBits: 64,
-      tcpPort,
-      ownerPorts,
-      acceptMode,
-    }),
+    facts: (tcpPort, ownerPorts, acceptMode) =>
+      facts({ tcpPort, ownerPorts, acceptMode, oomScoreBefore }),
     nodes(ownerPorts) {
       if (config.owners === 0) return null;
       const nodes = ownerNodes(nodeId, config.owners, ownerPorts[0] ?? 0);

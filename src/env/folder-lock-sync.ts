@@ -12,9 +12,10 @@ import { errorText } from "./config-host.ts";
 import { randomHex } from "./entropy.ts";
 import { type FolderLock, HOLDING, NAME } from "./folder-lock.ts";
 
-const WHAT = "zerohop";
-/** A socket's path may have about a hundred bytes, and the lock's name takes the rest. */
-const FOLDER_BYTES_MAX = 64;
+/** The longest path of a socket on macOS, which allows the least. */
+const PATH_BYTES_MAX = 103;
+/** Another process's lock may have a longer name, by its process id. */
+const SPARE_BYTES = 7;
 /** Includes the start of a thread on a busy machine. */
 const PROBE_MS = 4 * FOLDER_LOCK_ANSWER_MS;
 const GONE = 1;
@@ -34,9 +35,9 @@ const PROBE = `
   });`;
 
 /** With `joins`, the caller shares a lock that its store holds already. */
-export function lockFolderSync(folder: string, joins: boolean): FolderLock {
+export function lockFolderSync(folder: string, what: string, joins: boolean): FolderLock {
   const absolute = resolve(folder);
-  const own = `${WHAT}.lock.${process.pid}.${randomHex(6)}`;
+  const own = `${what}.lock.${process.pid}.${randomHex(6)}`;
   const server = createServer((peer) => {
     peer.on("error", () => undefined);
     peer.unref().end(HOLDING);
@@ -47,13 +48,13 @@ export function lockFolderSync(folder: string, joins: boolean): FolderLock {
     server.close();
     remove(join(absolute, own));
   };
-  const isLong = Buffer.byteLength(absolute) > FOLDER_BYTES_MAX;
-  const short = isLong ? `/tmp/${own}` : absolute;
+  const isLong = Buffer.byteLength(join(absolute, own)) + SPARE_BYTES > PATH_BYTES_MAX;
+  const short = isLong ? `/tmp/zerohop.${randomHex(6)}` : absolute;
   try {
     if (isLong) symlinkSync(absolute, short);
     server.listen({ path: join(short, own), exclusive: true });
     if (!server.listening) throw new Error("No socket can be made there");
-    const holder = joins ? undefined : holderOf(short, own);
+    const holder = joins ? undefined : holderOf(short, what, own);
     if (holder === undefined) return { kind: "held", release };
     release();
     return { kind: "used", processId: NAME.exec(holder)![2]! };
@@ -66,8 +67,8 @@ export function lockFolderSync(folder: string, joins: boolean): FolderLock {
 }
 
 /** The name of another lock that somebody listens on. Removes those of ended processes. */
-function holderOf(folder: string, own: string): string | undefined {
-  const names = readdirSync(folder).filter((name) => NAME.exec(name)?.[1] === WHAT && name !== own);
+function holderOf(folder: string, what: string, own: string): string | undefined {
+  const names = readdirSync(folder).filter((name) => NAME.exec(name)?.[1] === what && name !== own);
   if (names.length === 0) return undefined;
   const paths = names.map((name) => join(folder, name));
   const states = new Int32Array(new SharedArrayBuffer(4 * names.length));

@@ -12,9 +12,9 @@
  *
  * It holds between the processes of one machine, whatever containers they are in.
  */
-import { lstatSync, readdirSync, rmSync } from "node:fs";
+import { lstatSync, readdirSync, realpathSync, rmSync } from "node:fs";
 import { connect, createServer, type Server } from "node:net";
-import { join, relative, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { FOLDER_LOCK_ANSWER_MS, FOLDER_LOCK_LOOK_MS } from "../limits.ts";
 import { errorText } from "./config-host.ts";
 import { randomHex } from "./entropy.ts";
@@ -33,7 +33,12 @@ export const HOLDING = "holding\n";
 
 /** The path as it is shortest: that of a socket may have a hundred bytes. */
 function socketPath(folder: string, name: string): string {
-  return relative(process.cwd(), join(folder, name));
+  return relative(process.cwd(), join(realpathSync(folder), name));
+}
+
+/** The folder and the name of the lock that stands for a file. */
+export function lockPlace(path: string): { folder: string; name: string } {
+  return { folder: dirname(path), name: basename(path) };
 }
 
 /** `what` names the lock, where a folder has several. */

@@ -2,6 +2,7 @@
  * A whole server in the calling thread: its threads, journal, replication and member, on whatever
  * network, disk and clock it is given. The test kit, `zerohop cluster` and the simulator run these.
  */
+
 import { Random } from "../base/random.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
@@ -17,8 +18,11 @@ import { LISTEN } from "../server/threads/asks.ts";
 import type { ClusterPlace } from "../server/threads/cluster-port.ts";
 import { busPortOf, type MemberPlan } from "../server/threads/decider.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
+import type { SharedState } from "../server/threads/shared-state.ts";
 import { ThreadGroup } from "../server/threads/thread-group.ts";
-import { REDIS_VERSION, VERSION } from "../version.ts";
+import type { TopologyNode } from "../topology/slot-map.ts";
+import type { Bootstrapped } from "./bootstrap.ts";
+import { bootstrap } from "./bootstrap.ts";
 import { planMember } from "./member.ts";
 import { OwnedWorld } from "./owned-world.ts";
 import { ROOMS } from "./rooms.ts";
@@ -31,6 +35,12 @@ export type NodeOptions = {
   readonly world: World;
   readonly process: ProcessFacts;
   readonly checked: boolean;
+  /** For tests that step the threads by hand. */
+  readonly stepped?: {
+    readonly waiting: Waiting;
+    /** Shard owners, without ports of their own. */
+    readonly owners: readonly TopologyNode[] | null;
+  };
   log(level: string, text: string): void;
   /** Times calls. Without it they take no time, as the simulator needs. */
   stopwatchMs?(): number;
@@ -45,6 +55,7 @@ export type NodeOptions = {
 export class InlineNode {
   readonly place: ClusterPlace;
   readonly servers: readonly ServerThread[];
+  readonly shared: SharedState;
   /** Pauses, resumes and kills the node. */
   readonly life: OwnedWorld;
   private readonly options: NodeOptions;
@@ -57,28 +68,29 @@ export class InlineNode {
     this.life = new OwnedWorld(options.world);
     const { world } = this.life;
     world.clock.refresh();
-    if (config.flag("cluster-enabled")) config.apply([{ name: "databases", text: "1" }]);
+    const random = new Random(newHistoryId(world.random));
+    const node = this.bootstrap(random);
+    this.shared = node.shared;
     const plan = planMember(config, world, log);
     if (typeof plan === "string") throw new Error(plan);
     this.place = this.bind(plan, (link) => decider.accept(link));
     config.apply([{ name: "port", text: String(this.place.port), shownOnly: true }]);
     config.clientsMax = config.maxclients;
-    const { decider, servers } = this.makeThreads();
+    const { decider, servers } = this.makeThreads(node, random);
     this.servers = servers;
     this.decider = decider;
-    decider.answerer.on(LISTEN, ({ bind }, done) =>
-      done({
-        directive: bind === null ? "port" : "bind",
-        reason: "A server without a process of its own stays where it listens.",
-      }),
-    );
+    decider.answerer.on(LISTEN, ({ bind }, done) => {
+      const reason = "A server without a process of its own stays where it listens.";
+      // A stepped node has no port to move.
+      done(options.stepped ? null : { directive: bind === null ? "port" : "bind", reason });
+    });
     for (const server of servers) {
       server.begin(true, (problem) => {
         if (problem !== null) this.life.close();
         options.ready(problem);
       });
       const turn = (): void => void world.timers.after(server.housekeeper.turn(), turn);
-      turn();
+      if (options.stepped === undefined) turn();
     }
     decider.open(plan, this.place);
   }
@@ -101,40 +113,39 @@ export class InlineNode {
     };
   }
 
-  private makeThreads(): ThreadGroup {
-    const { checked, commands, config, log, sleep } = this.options;
-    const { world } = this.life;
-    const facts = {
-      ...this.options.process,
-      version: VERSION,
-      redisVersion: REDIS_VERSION,
-      runId: newHistoryId(world.random),
-      nodeId: newHistoryId(world.random),
-      startedMs: world.clock.unixMs,
-      archBits: 64,
-      tcpPort: this.place.port,
-      ownerPorts: [],
-      acceptMode: "single",
-      oomScoreBefore: null,
-    };
-    return new ThreadGroup(
-      {
-        checked,
-        commands,
-        config,
-        facts,
-        clock: world.clock,
-        random: new Random(newHistoryId(world.random)),
-        nodes: null,
+  private bootstrap(random: Random): Bootstrapped {
+    const { checked, commands, config, stepped } = this.options;
+    return bootstrap(config, {
+      world: this.life.world,
+      process: this.options.process,
+      tables: {
+        threads: config.threads,
+        commands: commands.list.length,
         clientRows: config.maxclients,
+        owners: stepped?.owners?.length ?? 0,
+        memoryLimit: 0,
+        random,
+        checked,
         slowLogBytes: STORE_SLOW_LOG_BYTES,
         ringBytes: STORE_RING_BYTES,
+        isShortLived: true,
       },
+    });
+  }
+
+  private makeThreads(node: Bootstrapped, random: Random): ThreadGroup {
+    const { commands, config, log, sleep, stepped } = this.options;
+    const { world } = this.life;
+    const nodes = stepped?.owners ?? null;
+    const ownerPorts = (nodes ?? []).map(({ port }) => port);
+    const facts = node.facts({ tcpPort: this.place.port, ownerPorts, acceptMode: "single" });
+    return new ThreadGroup(
+      { commands, config, facts, clock: world.clock, random, nodes, shared: node.shared },
       {
         log,
         sleep,
         rooms: ROOMS,
-        waiting: noWaiting(this.options.stopwatchMs),
+        waiting: stepped?.waiting ?? noWaiting(this.options.stopwatchMs),
         devices: world,
         soon: world.soon,
         after: world.timers.after,

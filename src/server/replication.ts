@@ -1,5 +1,5 @@
 /** What a thread asks of the room that replicates the dataset: `replication` makes it. */
-import { NO_ID, type ReplicationHost } from "../commands/server/replication-host.ts";
+import type { ReplicationHost } from "../commands/server/replication-host.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Persistence, PersistenceParts } from "./persistence.ts";
 import type { StreamClient } from "./session/stream-client.ts";
@@ -33,27 +33,3 @@ export type ReplicationParts = PersistenceParts & {
 };
 
 export type MakeReplication = (parts: ReplicationParts) => Replication;
-
-const NO_REPLICATION = "ERR there is no replication here";
-
-/** For a store that neither has replicas nor is one. */
-export const withoutReplication: MakeReplication = () => ({
-  attach: () => NO_REPLICATION,
-  token: (done) => done(`${NO_ID}:0`),
-  watch: () => () => {},
-  settle: (_waitMs, done) => done(null),
-  unsettle: () => {},
-  save: (done) => done(NO_REPLICATION),
-  reloadLog: (done) => done(NO_REPLICATION),
-  wantHeartbeats: () => {},
-  acknowledged: () => {},
-  acknowledge: () => {},
-  follow: (_host, _port, done) => done(),
-  stopFollowing: (done) => done(),
-  failOver: (_order, done) => done(NO_REPLICATION),
-  levelNow: () => ({ files: 0, replicas: 0 }),
-  wait: () => ({ count: () => 0, local: () => 0, end: () => {} }),
-  tick: () => {},
-  begin: () => {},
-  end: () => {},
-});

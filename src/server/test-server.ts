@@ -15,11 +15,10 @@ import { TakingLink } from "../env/test-link.ts";
 import { SLOTS } from "../limits.ts";
 import { shardRow } from "../memory/layout.ts";
 import { release, tryAcquire } from "../memory/lock.ts";
+import { SteppedNode } from "../node/test-node.ts";
 import { requestText } from "../protocol/test-request.ts";
-import { luaScripts } from "../script/script-room.ts";
 import { SLOT_STABLE, slotRow, type TopologyNode } from "../topology/slot-map.ts";
 import type { ClientSession } from "./session/client-session.ts";
-import { InlineHost } from "./threads/inline-threads.ts";
 
 const NODE_ID = "07c37dfeb235213a872192d90877d0cd55635b91";
 const PORT = 6379;
@@ -161,7 +160,7 @@ export type TestServerOptions = {
 export const START_MS = 1_700_000_000_000;
 
 export class TestServer {
-  readonly host: InlineHost;
+  readonly host: SteppedNode;
   readonly clock: Clock;
   readonly config: Config;
   readonly logged: string[] = [];
@@ -183,37 +182,20 @@ export class TestServer {
     const settings = {
       threads: String(threads),
       shards: "16",
+      maxclients: "64",
       "memory-chunk": "16777216",
       "enable-debug-command": "yes",
       ...options.settings,
     };
     this.config.apply(Object.entries(settings).map(([name, text]) => ({ name, text })));
     const nodes = owners === 0 ? null : ownerNodes(owners);
-    this.host = new InlineHost({
+    this.host = new SteppedNode({
       commands: COMMANDS,
       config: this.config,
       clock: this.clock,
       random: new Random(1),
-      facts: {
-        version: "1.2.3",
-        redisVersion: "7.4.2",
-        runId: "a".repeat(40),
-        nodeId: NODE_ID,
-        startedMs: START_MS,
-        processId: 4711,
-        nodeVersion: "20.0.0",
-        os: "Linux",
-        archBits: 64,
-        executable: "/zerohop",
-        tcpPort: PORT,
-        ownerPorts: (nodes ?? []).map(({ port }) => port),
-        acceptMode: "single",
-        oomScoreBefore: null,
-      },
-      nodes,
-      makeScripts: luaScripts,
+      owners: nodes,
       checked: true,
-      clientRows: 64,
       pick: () => 0,
       waiting: {
         spins: 1,

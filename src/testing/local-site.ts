@@ -19,8 +19,9 @@ import { MemoryDisk } from "../env/memory-disk.ts";
 import { type Network, systemNetwork } from "../env/network.ts";
 import { isChecked, processFacts } from "../env/process-facts.ts";
 import { realTime } from "../env/real-time.ts";
-import { block, holdProcess } from "../env/system.ts";
+import { atExit, block, holdProcess } from "../env/system.ts";
 import type { World } from "../env/world.ts";
+import { LockedError, lockFilesSync } from "../node/bootstrap.ts";
 import { InlineNode } from "../node/inline-node.ts";
 import { exchange, type Request, type Value } from "./exchange.ts";
 import { LiveTime } from "./machine/live-time.ts";
@@ -88,6 +89,8 @@ export class LocalRunner implements Runner {
   private readonly site: LocalSite;
   private readonly dir: string;
   private readonly world: World;
+  private readonly hasFiles: boolean;
+  private unlock: () => void = () => {};
   private node: InlineNode | null = null;
   private calls: CallHost | null = null;
   private nodeStore: NodeStore | null = null;
@@ -98,6 +101,7 @@ export class LocalRunner implements Runner {
     const lockedDisk: Disk = dir === null ? new MemoryDisk().view((run) => run()) : waitingDisk;
     const host = systemConfigHost();
     this.site = site;
+    this.hasFiles = dir !== null;
     this.dir = host.resolvePath(host.cwd, Buffer.from(dir ?? ".").toString("latin1"));
     lockedDisk.makeFolder(this.dir);
     this.world = {
@@ -143,13 +147,30 @@ export class LocalRunner implements Runner {
     const config = configOf(words, this.dir);
     if (config.flag("cluster-enabled")) this.site.time.lateMsMax = LATE_MS;
     this.site.edgeMs = Math.max(EDGE_MS, 3 * config.number("cluster-node-timeout"));
+    if (this.hasFiles) this.lock(config);
     const release = holdProcess();
-    const problem = await new Promise<string | null>((ready) => this.boot(config, ready)).finally(
-      release,
-    );
-    if (problem === null) return;
-    this.ended();
-    throw new StoreError(`DATA ${problem}`);
+    try {
+      const problem = await new Promise<string | null>((ready) => this.boot(config, ready));
+      if (problem !== null) throw new StoreError(`DATA ${problem}`);
+    } catch (error) {
+      this.ended();
+      throw error;
+    } finally {
+      release();
+    }
+  }
+
+  private lock(config: Config): void {
+    try {
+      const locks = lockFilesSync(config);
+      const cancel = atExit(() => locks.release());
+      this.unlock = () => {
+        cancel();
+        locks.release();
+      };
+    } catch (error) {
+      throw error instanceof LockedError ? new StoreError(`DATA ${error.message}`) : error;
+    }
   }
 
   private boot(config: Config, ready: (problem: string | null) => void): void {
@@ -218,6 +239,7 @@ export class LocalRunner implements Runner {
 
   private ended(): void {
     this.node = null;
+    this.unlock();
     for (const ending of this.calls?.endings ?? []) ending.halt();
     this.calls = null;
     this.nodeStore = null;

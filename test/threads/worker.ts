@@ -23,10 +23,9 @@ import { BELL_WORDS, ringBell, takeBellBack } from "../../src/memory/doorbell.ts
 import { H_GARBAGE, LOCK_WORD, SHARD_ROW_WORDS, SHARDS_AT } from "../../src/memory/layout.ts";
 import { FREE, HELD } from "../../src/memory/lock.ts";
 import type { ChunkMessage } from "../../src/memory/pool.ts";
-import { withoutReplication } from "../../src/server/replication.ts";
+import { ROOMS } from "../../src/node/rooms.ts";
 import type { ClientSession } from "../../src/server/session/client-session.ts";
 import { Bus, type BusMessage } from "../../src/server/threads/bus.ts";
-import { withoutDisk } from "../../src/server/threads/inline-threads.ts";
 import { ServerThread } from "../../src/server/threads/server-thread.ts";
 import {
   newLockCounters,
@@ -204,9 +203,7 @@ class Worker {
       threads: shared.threads,
       waiting: systemWaiting,
       counters,
-      makePersistence: withoutDisk,
-      makeScripts: () => ({}) as never,
-      makeReplication: withoutReplication,
+      ...ROOMS,
     });
   }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { START_MS, type TestClient, TestServer } from "../../server/test-server.ts";
+import { REDIS_VERSION, VERSION } from "../../version.ts";
 
 function titles(client: TestClient, call: string): string[] {
   return [...client.text(call).matchAll(/^# (\w+)$/gm)].map((found) => found[1] ?? "");
@@ -80,8 +81,8 @@ test("the server", () => {
   server.advance(90_061_000);
   const info = client.info("server");
   const expected = {
-    redis_version: "7.4.2",
-    zerohop_version: "1.2.3",
+    redis_version: REDIS_VERSION,
+    zerohop_version: VERSION,
     redis_mode: "standalone",
     process_id: "4711",
     tcp_port: "6379",

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { TestServer } from "../../server/test-server.ts";
 
-/** There is no disk in a test server: nothing can be saved. */
 describe("SHUTDOWN", () => {
   test("has no reply, closes, and ends the process", () => {
     for (const options of ["", " NOSAVE", " now", " FORCE NOSAVE NOW", " SAVE FORCE"]) {
@@ -22,6 +21,7 @@ describe("SHUTDOWN", () => {
       assert.equal(client.say(`SHUTDOWN ${options}`), "-ERR syntax error\r\n", options);
     }
     assert.equal(client.say("SHUTDOWN ABORT"), "-ERR No shutdown in progress.\r\n");
+    server.host.disk.isFull = true;
     assert.equal(client.say("SHUTDOWN SAVE"), "");
     server.host.settle();
     assert.equal(client.link.sent, "-ERR Errors trying to SHUTDOWN. Check logs.\r\n");

@@ -7,10 +7,10 @@
 import { StoreError } from "../../api/errors.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/disk.ts";
-import { lockFolderSync } from "../../env/folder-lock-sync.ts";
 import { MemoryDisk } from "../../env/memory-disk.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
+import { LockedError, lockFilesSync } from "../../node/bootstrap.ts";
 import { planMember } from "../../node/member.ts";
 import { OwnedWorld } from "../../node/owned-world.ts";
 import { ROOMS } from "../../node/rooms.ts";
@@ -107,12 +107,14 @@ export class StoreNode {
   lockDir(joins: boolean): void {
     const { config } = this.handle.server.context;
     if (config.text("dbfilename") === "" && !config.flag("appendonly")) return;
-    const dir = toPath(config.dir);
-    const lock = lockFolderSync(dir, joins);
-    if (lock.kind === "held") this.releases.push(lock.release);
-    else if (lock.kind === "used") {
+    try {
+      const locks = lockFilesSync(config, { ownsDir: true, joins });
+      this.releases.push(() => locks.release());
+    } catch (error) {
+      if (!(error instanceof LockedError)) throw error;
+      const user = `a store of process ${error.processId}`;
       const way = "close it, share it with open({ handle }), or use another dir";
-      throw new StoreError(`DATA ${dir} is in use by a store of process ${lock.processId}: ${way}`);
+      throw new StoreError(`DATA ${toPath(config.dir)} is in use by ${user}: ${way}`);
     }
   }
 

@@ -1,6 +1,6 @@
 /**
  * The shared memory of a server and what each thread builds on it. Real threads get `SharedState`
- * as it is, by structured clone; the inline host uses the same object.
+ * as it is, by structured clone; a node in one thread uses the same object.
  */
 
 import { VALUE_TYPES } from "../../commands/value-types.ts";

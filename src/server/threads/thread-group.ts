@@ -14,7 +14,7 @@ import { Topology, type TopologyNode } from "../../topology/slot-map.ts";
 import { Bus, type BusMessage } from "./bus.ts";
 import { Decider } from "./decider.ts";
 import { ServerThread } from "./server-thread.ts";
-import { makeSharedState, newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
+import { newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
 import type { Rooms, ThreadHost } from "./thread-parts.ts";
 
 export type GroupOptions = {
@@ -26,11 +26,7 @@ export type GroupOptions = {
   facts: ServerFacts;
   /** Owner nodes; null without shard owners. */
   nodes: readonly TopologyNode[] | null;
-  checked: boolean;
-  clientRows: number;
-  /** Sizes other than those of a server: of the slow log, and of the ring of each mailbox. */
-  slowLogBytes?: number;
-  ringBytes?: number;
+  shared: SharedState;
 };
 
 export type GroupHost = Pick<
@@ -57,18 +53,8 @@ export class ThreadGroup {
   constructor(options: GroupOptions, host: GroupHost) {
     this.options = options;
     this.host = host;
-    const { memoryChunk, shards, threads } = options.config;
-    this.shared = makeSharedState({
-      ...options,
-      threads,
-      shards,
-      commands: options.commands.list.length,
-      owners: options.nodes?.length ?? 0,
-      chunkBytes: memoryChunk,
-      memoryLimit: 0,
-      isShortLived: true,
-      unixMs: options.clock.unixMs,
-    });
+    this.shared = options.shared;
+    const { threads } = this.shared;
     const control = new Int32Array(this.shared.control);
     this.decider = new Decider(this.shared, {
       publish: (entry) => {

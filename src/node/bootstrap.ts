@@ -1,0 +1,198 @@
+/**
+ * Where a node starts. The executable, the embedded store, the test kit and the simulator all take
+ * these steps, and add only threads and I/O:
+ *
+ *   1. `lockFiles` or `lockFilesSync` keeps other nodes away from its files.
+ *   2. `bootstrap` normalizes the configuration, sets the identity and allocates shared state.
+ *   3. `planMember` reads the files of its cluster or quorum membership.
+ *   4. The host binds its ports and starts its threads, the first of which loads the dataset.
+ */
+import type { ServerFacts } from "../commands/session.ts";
+import type { Config } from "../config/config.ts";
+import type { ConfigHost } from "../config/host.ts";
+import { toPath } from "../env/config-host.ts";
+import { type FolderLock, lockFolder, lockPlace } from "../env/folder-lock.ts";
+import { lockFolderSync } from "../env/folder-lock-sync.ts";
+import type { ProcessFacts } from "../env/process-facts.ts";
+import type { World } from "../env/world.ts";
+import { newHistoryId } from "../replication/history.ts";
+import {
+  makeSharedState,
+  type SharedOptions,
+  type SharedState,
+} from "../server/threads/shared-state.ts";
+import { loadOrMakeNodeId } from "../topology/identity-file.ts";
+import { REDIS_VERSION, VERSION } from "../version.ts";
+
+/** The node must not start. The message is one line for the user. */
+export class StartError extends Error {}
+
+/** Another node uses the same files. */
+export class LockedError extends StartError {
+  readonly processId: string;
+
+  constructor(message: string, processId: string) {
+    super(message);
+    this.processId = processId;
+  }
+}
+
+export type NodeHost = {
+  readonly world: Pick<World, "clock" | "random">;
+  readonly process: ProcessFacts;
+  /** Where the identity file is kept. Without it, each start has a new identity. */
+  readonly identityFiles?: ConfigHost;
+  readonly tables: Omit<SharedOptions, "chunkBytes" | "shards" | "unixMs">;
+};
+
+/** What is known only once the host has bound its ports. */
+export type HostFacts = Partial<Pick<ServerFacts, "oomScoreBefore" | "ownerPorts" | "tcpPort">> &
+  Pick<ServerFacts, "acceptMode">;
+
+export type Bootstrapped = {
+  readonly shared: SharedState;
+  readonly nodeId: string;
+  facts(host: HostFacts): ServerFacts;
+};
+
+/** Throws a StartError, or a RangeError if the system has no memory for the tables. */
+export function bootstrap(config: Config, host: NodeHost): Bootstrapped {
+  const { clock, random } = host.world;
+  // As in Redis: a cluster has one database, and CONFIG GET says so.
+  if (config.flag("cluster-enabled")) config.apply([{ name: "databases", text: "1" }]);
+  const runId = newHistoryId(random);
+  const nodeId = nodeIdOf(config, host);
+  const startedMs = clock.unixMs;
+  const shared = makeSharedState({
+    ...host.tables,
+    shards: config.shards,
+    chunkBytes: config.memoryChunk,
+    unixMs: startedMs,
+  });
+  const facts = (known: HostFacts): ServerFacts => ({
+    version: VERSION,
+    redisVersion: REDIS_VERSION,
+    runId,
+    nodeId,
+    startedMs,
+    archBits: 64,
+    tcpPort: 0,
+    ownerPorts: [],
+    oomScoreBefore: null,
+    ...host.process,
+    ...known,
+  });
+  return { shared, nodeId, facts };
+}
+
+function keepsIdentity(config: Config): boolean {
+  return config.owners > 0 || config.text("quorum-peers") !== "";
+}
+
+function nodeIdOf(config: Config, { identityFiles, world }: NodeHost): string {
+  const newId = (): string => newHistoryId(world.random);
+  if (identityFiles === undefined || !keepsIdentity(config)) return newId();
+  const id = loadOrMakeNodeId(identityFiles, config.dir, newId);
+  if (!id.ok) throw new StartError(id.error);
+  return id.nodeId;
+}
+
+type WantedLock = {
+  readonly folder: string;
+  /** Tells the locks of one folder apart. Earlier releases use the same names. */
+  readonly name: string;
+  refusal(processId: string): string;
+  warning(error: string): string;
+};
+
+const DIR_LOCK = "zerohop";
+
+function dirLock(config: Config, mode: string, name: string): WantedLock {
+  return {
+    folder: toPath(config.dir),
+    name,
+    refusal: (processId) =>
+      `Sorry, the directory ${config.dir} is already used by a different server with ${mode} ` +
+      `(process ${processId}). Please make sure that different servers use different directories (dir).`,
+    warning: (error) =>
+      `dir ${config.dir} cannot be locked: ${error}. No other server with ${mode} may use it.`,
+  };
+}
+
+function clusterFileLock(config: Config): WantedLock {
+  const path = config.text("cluster-config-file");
+  return {
+    ...lockPlace(toPath(config.host.resolvePath(config.dir, path))),
+    refusal: () =>
+      `Sorry, the cluster configuration file ${path} is already used by a different Redis Cluster ` +
+      "node. Please make sure that different nodes use different cluster configuration files.",
+    warning: (error) => `${path} cannot be locked: ${error}. No other node may use it.`,
+  };
+}
+
+function locksOf(config: Config, ownsDir: boolean): WantedLock[] {
+  const locks: WantedLock[] = [];
+  // Two servers with one identity would be one node with two addresses.
+  if (keepsIdentity(config)) {
+    locks.push(dirLock(config, config.owners > 0 ? "shard-owners" : "quorum-peers", DIR_LOCK));
+  } else if (ownsDir) locks.push(dirLock(config, "files", DIR_LOCK));
+  if (config.flag("cluster-enabled")) locks.push(clusterFileLock(config));
+  // A rewrite by one server would remove the file that the other one still appends to.
+  if (config.flag("appendonly")) {
+    const file = `${config.text("appenddirname")}.${config.text("appendfilename")}`;
+    const name = file === "appendonlydir.appendonly.aof" ? DIR_LOCK : toPath(file);
+    if (locks.every((lock) => lock.name !== name)) locks.push(dirLock(config, "appendonly", name));
+  }
+  return locks;
+}
+
+/** The locks that a node holds until it ends. */
+export class FileLocks {
+  /** One for each lock that the system cannot provide. */
+  readonly warnings: string[] = [];
+  private readonly releases: (() => void)[] = [];
+
+  /** Throws a LockedError, with nothing left held, if another node has the lock. */
+  add(wanted: WantedLock, lock: FolderLock): void {
+    if (lock.kind === "held") this.releases.push(lock.release);
+    else if (lock.kind === "impossible") this.warnings.push(wanted.warning(lock.error));
+    else {
+      this.release();
+      throw new LockedError(wanted.refusal(lock.processId), lock.processId);
+    }
+  }
+
+  release(): void {
+    for (const release of this.releases.splice(0)) release();
+  }
+}
+
+/** Of several nodes that start at the same moment, exactly one gets the locks. */
+export function lockFiles(config: Config): Promise<FileLocks> {
+  const locks = new FileLocks();
+  return locksOf(config, false).reduce(
+    (before, wanted) =>
+      before
+        .then(() => lockFolder(wanted.folder, wanted.name))
+        .then((lock) => {
+          locks.add(wanted, lock);
+          return locks;
+        }),
+    Promise.resolve(locks),
+  );
+}
+
+/**
+ * Like `lockFiles`, for a node inside an application; at most one gets the locks. With `ownsDir` it
+ * locks its directory whatever files it keeps. With `joins` it shares locks that its store holds.
+ */
+export function lockFilesSync(
+  config: Config,
+  { ownsDir = false, joins = false }: { ownsDir?: boolean; joins?: boolean } = {},
+): FileLocks {
+  const locks = new FileLocks();
+  for (const wanted of locksOf(config, ownsDir)) {
+    locks.add(wanted, lockFolderSync(wanted.folder, wanted.name, joins));
+  }
+  return locks;
+}

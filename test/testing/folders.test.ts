@@ -1,0 +1,39 @@
+/** One folder of files has one node, however the nodes were started. */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { open } from "../../src/entries/index.ts";
+import { startServer } from "../../src/entries/testing.ts";
+import { executable } from "../support/build.ts";
+import { runProgram } from "../support/servers.ts";
+
+test("a kit server's append-only file is refused to a kit server, a store and a process", async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), "zerohop-folders-"));
+  t.after(() => rmSync(dir, { recursive: true, force: true }));
+  const options = { dir, appendonly: true };
+  const first = await startServer(options);
+  try {
+    first.store!.set("k", "v");
+    await assert.rejects(
+      startServer(options).then((second) => second.stop()),
+      { code: "DATA", message: /already used/ },
+    );
+    assert.throws(() => open(options), { code: "DATA", message: /in use/ });
+    const words = [await executable(), "--dir", dir, "--appendonly", "yes", "--port", "auto"];
+    assert.match((await runProgram(process.execPath, words)).stderr, /already used/);
+    await first.restart();
+    assert.equal(first.store!.get("k"), "v");
+  } finally {
+    await first.stop();
+  }
+
+  const store = open(options);
+  await assert.rejects(
+    startServer(options).then((second) => second.stop()),
+    { code: "DATA" },
+  );
+  assert.equal(store.get("k"), "v");
+  await store.close();
+});
