@@ -95,6 +95,7 @@ export function secured(network: Network, config: Config, directive: TlsSwitch, 
   const failed = (reason: string): void =>
     log("warning", `Error opening a TLS connection: ${reason}`);
   return {
+    ...network,
     listen: (place, accepted) =>
       network.listen(place, (link) =>
         config.flag(directive) ? acceptTls(config, log, link, accepted, "yes") : accepted(link),

@@ -13,7 +13,8 @@ import {
   listenTcp,
   listenUnix,
 } from "../env/sockets/listen.ts";
-import { type AcceptedHandle, SocketLink } from "../env/sockets/socket-link.ts";
+import { linkOf, type StartableLink } from "../env/sockets/net-link.ts";
+import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import { systemTimers } from "../env/system.ts";
 import { UNIX_PATH_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
@@ -26,7 +27,7 @@ const DRAIN_MS = 1000;
 
 /** What a session writes to: a socket whose callbacks go through `guarded`. */
 class GuardedLink implements Link {
-  readonly socket: SocketLink;
+  readonly socket: StartableLink;
   readonly remote: string;
   readonly local: string;
   readonly descriptor: number;
@@ -37,7 +38,7 @@ class GuardedLink implements Link {
   private readonly lent: Map<number, () => void> = new Map();
   private lentLast = 0;
 
-  constructor(thread: StoreThread, socket: SocketLink, gone: (link: GuardedLink) => void) {
+  constructor(thread: StoreThread, socket: StartableLink, gone: (link: GuardedLink) => void) {
     this.thread = thread;
     this.socket = socket;
     this.remote = socket.remote;
@@ -94,6 +95,10 @@ class GuardedLink implements Link {
 
   unsent(): number {
     return this.socket.unsent();
+  }
+
+  inTransit(): number {
+    return this.socket.inTransit?.() ?? 0;
   }
 
   pause(): void {
@@ -194,7 +199,7 @@ export class Listener implements Ending {
     const { server } = thread;
     const { config } = server.context;
     const isUnix = place.path !== "";
-    const socket = new SocketLink(handle, isUnix ? place.path : null, config.tcpKeepalive);
+    const socket = linkOf(handle, isUnix ? place.path : null, config.tcpKeepalive);
     const link = new GuardedLink(thread, socket, (gone) => this.gone(gone));
     let session: ClientSession | null = null;
     const isSound = thread.guarded(() => {

@@ -7,6 +7,7 @@ import { kindOf } from "../api/options.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
 import { memoryLimit } from "../env/cgroup.ts";
+import { canBroadcast } from "../env/channel.ts";
 import { entropy } from "../env/entropy.ts";
 import { isChecked, processFacts } from "../env/process-facts.ts";
 import { hasAddresses, makeSharedBuffer, SystemClock, systemWaiting } from "../env/system.ts";
@@ -66,6 +67,8 @@ function given(options: object, handle: unknown): WholeHandle {
   if (other !== undefined) {
     throw new StoreError(`OPTION ${other}: a store that is open has its options already`);
   }
+  if (!canBroadcast)
+    throw new StoreError("OPTION handle: only Node can share a store between handles");
   if (handle.zerohop !== VERSION) {
     const versions = `${handle.zerohop}, and this thread has ${VERSION}`;
     throw new StoreError(`OPTION handle: the store was made by version ${versions}`);

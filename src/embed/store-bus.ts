@@ -2,7 +2,7 @@
  * One handle's end of the store's channel: what the threads of a server have in common, and what a
  * handle that came late asks of the others. Messages keep their order within each kind.
  */
-import type { StoreChannel } from "../env/store-channel.ts";
+import type { ThreadChannel } from "../env/channel.ts";
 import { Bus, type BusMessage } from "../server/threads/bus.ts";
 import type { StoreState } from "./handle.ts";
 
@@ -15,11 +15,11 @@ export type StoreMessage =
 export class StoreBus {
   /** Chunks and the control log. */
   readonly common: Bus;
-  private readonly channel: StoreChannel<StoreMessage>;
+  private readonly channel: ThreadChannel<StoreMessage>;
   /** While this handle joins: what others gave that it asked. */
   private states: StoreState[] | null = [];
 
-  constructor(channel: StoreChannel<StoreMessage>) {
+  constructor(channel: ThreadChannel<StoreMessage>) {
     this.channel = channel;
     this.common = new Bus({
       post: (message) => channel.post(message),

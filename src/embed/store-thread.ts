@@ -9,7 +9,7 @@ import type { Args } from "../base/args.ts";
 import { forgetScratchRanges } from "../base/byte-range.ts";
 import type { Session } from "../commands/session.ts";
 import type { CommandTable } from "../commands/table.ts";
-import { openChannel } from "../env/store-channel.ts";
+import { openChannel } from "../env/channel.ts";
 import { block, collectGarbage, soon, systemWaiting } from "../env/system.ts";
 import { hasEnded, nodeThread, onWorkerEnd, ownThread } from "../env/thread-life.ts";
 import type { Devices } from "../env/world.ts";

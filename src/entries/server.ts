@@ -19,6 +19,7 @@ import { writeLog, writeLogPicture } from "../env/log.ts";
 import { systemOomScore } from "../env/oom-score.ts";
 import { isChecked, processFacts } from "../env/process-facts.ts";
 import { addressSpaceLeft, openFilesMax } from "../env/process-limits.ts";
+import { deniesThreads } from "../env/runtime.ts";
 import {
   isDaemon,
   notifyReady,
@@ -26,7 +27,7 @@ import {
   serviceManager,
   startDaemon,
 } from "../env/service-manager.ts";
-import { connectionsRefusal } from "../env/sockets/stream-binding.ts";
+import { hasFastPath, ioSettingError } from "../env/sockets/io-path.ts";
 import { makeSharedBuffer, SystemClock, systemRandom, systemWaiting } from "../env/system.ts";
 import { systemWorld } from "../env/world.ts";
 import {
@@ -83,7 +84,9 @@ async function loadConfig(
   };
   const loaded = load(source, (from, to) => names.rename(from, to));
   if (loaded.kind === "error") fail(loaded.message);
-  if (connectionsRefusal !== null) fail(`zerohop: ${connectionsRefusal}`);
+  if (deniesThreads()) fail("zerohop: Node's --permission denies threads: add --allow-worker");
+  const ioError = ioSettingError();
+  if (ioError !== null) fail(`zerohop: ${ioError}`);
   const { config } = loaded;
   // A service manager watches the process that it started.
   if (config.flag("daemonize") && !isDaemon && serviceManager(config.text("supervised")) === "no") {
@@ -169,6 +172,10 @@ function heapLimit(threads: number): number {
   return Math.floor(Math.max(rest, limit * HEAP_SHARE_LEAST));
 }
 
+function threadsOf(config: Config): number {
+  return hasFastPath() ? config.threads : 1;
+}
+
 /** Locks the node's files, and allocates the memory that threads share beside the heap. */
 async function startNode(config: Config, clientRows: number): Promise<Bootstrapped> {
   try {
@@ -180,11 +187,11 @@ async function startNode(config: Config, clientRows: number): Promise<Bootstrapp
       process: processFacts(),
       identityFiles: config.host,
       tables: {
-        threads: config.threads,
+        threads: threadsOf(config),
         commands: COMMAND_NAMES.length,
         clientRows,
         owners: config.owners,
-        memoryLimit: heapLimit(config.threads),
+        memoryLimit: heapLimit(threadsOf(config)),
         random: entropy,
         checked: isChecked(),
       },
@@ -265,7 +272,7 @@ function warnOfUnkeptFiles(config: Config): void {
 function clientPlaces(config: Config): { most: number; warning: string } {
   const files = openFilesMax();
   const admin = config.adminPort === 0 ? 0 : HTTP_CONNECTIONS_MAX;
-  const own = DESCRIPTORS_OWN + DESCRIPTORS_PER_THREAD * config.threads + config.owners + admin;
+  const own = DESCRIPTORS_OWN + DESCRIPTORS_PER_THREAD * threadsOf(config) + config.owners + admin;
   const most = files - own;
   if (most < 1) {
     failStarting(config, `the system allows ${files} open files, and ${own + 1} are needed`);
@@ -338,7 +345,7 @@ const V8_FLAGS = [
 function logStart(supervisor: Supervisor, config: Config, warnings: readonly string[]): void {
   supervisor.log(
     "notice",
-    `ZeroHop ${VERSION} (Redis ${REDIS_VERSION}), ${config.threads} threads, ${config.shards} shards`,
+    `ZeroHop ${VERSION} (Redis ${REDIS_VERSION}), ${threadsOf(config)} threads, ${config.shards} shards`,
   );
   for (const warning of warnings) if (warning !== "") supervisor.log("warning", warning);
   if (config.text("requirepass") !== "" && config.text("aclfile") !== "") {
@@ -348,6 +355,7 @@ function logStart(supervisor: Supervisor, config: Config, warnings: readonly str
         "default a password or turns it off, clients connect without one.",
     );
   }
+  if (!hasFastPath()) supervisor.log("notice", "Using the portable I/O path, with one thread.");
   logMode(config);
   supervisor.log("notice", "Server initialized");
   const memoryWarning = maxmemoryWarning(config);
@@ -386,6 +394,7 @@ async function main(): Promise<void> {
     threadUrl: bundle("thread.cjs"),
     renames: names.renames(),
     reusePort: sharedPort(),
+    isPortable: !hasFastPath(),
     facts: (tcpPort, ownerPorts, acceptMode) =>
       facts({ tcpPort, ownerPorts, acceptMode, oomScoreBefore }),
     nodes(ownerPorts) {

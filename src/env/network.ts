@@ -7,8 +7,10 @@ import { clearTimeout, setImmediate, setTimeout } from "node:timers";
 import { getSystemErrorName } from "node:util";
 import { PORT_MAX } from "../limits.ts";
 import type { Link, LinkHandler } from "./env.ts";
-import { listenAt } from "./sockets/listen.ts";
-import { type AcceptedHandle, SocketLink } from "./sockets/socket-link.ts";
+import { hasFastPath } from "./sockets/io-path.ts";
+import { type Listener, listenAt, listenTcp, type TcpPlace } from "./sockets/listen.ts";
+import { connectNet, linkOf } from "./sockets/net-link.ts";
+import type { AcceptedHandle } from "./sockets/socket-link.ts";
 import { binding } from "./sockets/stream-binding.ts";
 
 export type Place = { readonly host: string; readonly port: number };
@@ -21,6 +23,12 @@ export type Listening = {
 };
 
 export type Network = {
+  /**
+   * Present where binding takes time: then each `listen` must be preceded by this, with the same
+   * place. Rejects with the system's error. Closing the result gives up a port that `listen` has
+   * not taken, and does nothing afterwards.
+   */
+  reserve?(place: Place): Promise<{ close(): void }>;
   /**
    * Takes connections; `accepted` returns who hears what comes in, or null to close the link. The
    * host is an address in numbers. Throws the system's error.
@@ -61,21 +69,58 @@ const NEXT_ADDRESS_MS = 250;
 export function systemNetwork(keepAliveSeconds: number, holds = true): Network {
   const start = (handle: AcceptedHandle, handlerOf: (link: Link) => LinkHandler | null): void => {
     if (!holds) handle.unref();
-    const link = new SocketLink(handle, null, keepAliveSeconds);
+    const link = linkOf(handle, null, keepAliveSeconds);
     link.handler = handlerOf(link);
     if (link.handler === null) link.destroy();
     else link.start();
   };
+  return hasFastPath() ? fastNetwork(start, holds) : portableNetwork(start, holds);
+}
+
+type Start = (handle: AcceptedHandle, handlerOf: (link: Link) => LinkHandler | null) => void;
+
+function tcpPlace({ host, port }: Place): TcpPlace {
+  return { host, port, backlog: BACKLOG, ipv6Only: host.includes(":"), reusePort: false };
+}
+
+function portableNetwork(start: Start, holds: boolean): Network {
+  type Reserved = { place: Place; listener: Listener; accepted: Parameters<Start>[1] };
+  const reserved = new Set<Reserved>();
   return {
-    listen({ host, port }, accepted) {
-      const place = {
-        host,
-        port,
-        backlog: BACKLOG,
-        ipv6Only: host.includes(":"),
-        reusePort: false,
-      };
-      const listener = listenAt(place, (handle) => start(handle, accepted));
+    async reserve(place) {
+      const listener = await listenTcp(tcpPlace(place), (handle) => start(handle, entry.accepted));
+      const entry: Reserved = { place, listener, accepted: () => null };
+      if (!holds) listener.handle.unref();
+      reserved.add(entry);
+      return { close: () => void (reserved.delete(entry) && listener.close()) };
+    },
+    listen(place, accepted) {
+      const entry = [...reserved].find(
+        (each) => each.place.host === place.host && each.place.port === place.port,
+      );
+      if (entry === undefined)
+        return listenAt(tcpPlace(place), (handle) => start(handle, accepted));
+      reserved.delete(entry);
+      entry.accepted = accepted;
+      return entry.listener;
+    },
+    connect(place, opened) {
+      if (place.port !== (place.port & PORT_MAX)) {
+        const failure = setTimeout(() => opened(null, false), 0);
+        return () => clearTimeout(failure);
+      }
+      return connectNet(place, (handle, isRefused) => {
+        if (handle === null) opened(null, isRefused);
+        else start(handle, (link) => opened(link, false));
+      });
+    },
+  };
+}
+
+function fastNetwork(start: Start, holds: boolean): Network {
+  return {
+    listen(place, accepted) {
+      const listener = listenAt(tcpPlace(place), (handle) => start(handle, accepted));
       if (!holds) listener.handle.unref();
       return listener;
     },

@@ -101,7 +101,7 @@ function release(child: ChildProcess): void {
   child.unref();
   for (const stream of [child.stdin, child.stdout, child.stderr]) {
     stream?.removeAllListeners("data");
-    (stream as unknown as { unref(): void } | null)?.unref();
+    (stream as unknown as { unref?(): void } | null)?.unref?.();
   }
   child.stdout?.resume();
   child.stderr?.resume();

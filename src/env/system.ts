@@ -115,14 +115,14 @@ export function collectGarbage(): void {
   collect();
 }
 
-type LoopMetrics = { uvMetricsInfo: { loopCount: number } };
+type LoopMetrics = { uvMetricsInfo?: { loopCount: number } };
 
 /** Of this thread's event loop. A test runner may have replaced the global `performance`. */
 export function loopUse(): LoopUse {
-  // Since Node 20.18; its types do not know it yet.
+  // Since Node 20.18; its types do not know it yet, and other runtimes lack it.
   const { uvMetricsInfo } = ownPerformance.nodeTiming as unknown as LoopMetrics;
   return {
-    cycles: uvMetricsInfo.loopCount,
+    cycles: uvMetricsInfo?.loopCount ?? 0,
     activeMs: ownPerformance.eventLoopUtilization().active,
   };
 }

@@ -23,7 +23,7 @@ import { ThreadGroup } from "../server/threads/thread-group.ts";
 import type { TopologyNode } from "../topology/slot-map.ts";
 import type { Bootstrapped } from "./bootstrap.ts";
 import { bootstrap } from "./bootstrap.ts";
-import { planMember } from "./member.ts";
+import { busOf, planMember } from "./member.ts";
 import { OwnedWorld } from "./owned-world.ts";
 import { ROOMS } from "./rooms.ts";
 
@@ -102,7 +102,7 @@ export class InlineNode {
         return network.listen({ host, port }, accepted).port;
       } catch (error) {
         this.life.close();
-        throw new Error(`cannot listen on ${host}:${port}: ${errorText(error)}`, { cause: error });
+        throw cannotListen(host, port, error);
       }
     };
     // Only the first thread can serve a replica: nobody passes a connection on here.
@@ -159,6 +159,16 @@ export class InlineNode {
     this.life.close();
     this.options.ended();
   }
+}
+
+/** The ports that a node listens on, in the order in which it binds them; 0 for any free one. */
+export function portsOf(config: Config): number[] {
+  const bus = busOf(config);
+  return [Math.max(config.port, 0), ...(bus === null ? [] : [busPortOf(bus, config)])];
+}
+
+export function cannotListen(host: string, port: number, cause: unknown): Error {
+  return new Error(`cannot listen on ${host}:${port}: ${errorText(cause)}`, { cause });
 }
 
 /** Nobody can release a lock while this thread waits for it, so every wait times out at once. */

@@ -16,9 +16,18 @@ import { ReplicationFacts } from "../observe/replication-facts.ts";
 import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
 import { CLUSTER, QUORUM, SPREAD } from "../server/threads/cluster-port.ts";
-import type { MemberPlan } from "../server/threads/decider.ts";
+import type { BusPort, MemberPlan } from "../server/threads/decider.ts";
 
 type Log = (level: string, text: string) => void;
+
+const CLUSTER_BUS: BusPort = { portDirective: "cluster-port", portOffset: CLUSTER_PORT_OFFSET };
+const QUORUM_BUS: BusPort = { portDirective: "quorum-port", portOffset: QUORUM_PORT_OFFSET };
+
+/** Null for a server on its own. */
+export function busOf(config: Config): BusPort | null {
+  if (config.flag("cluster-enabled")) return CLUSTER_BUS;
+  return config.text("quorum-peers") === "" ? null : QUORUM_BUS;
+}
 
 /** Reads the member's files. Returns null for a server on its own, or why it must not start. */
 export function planMember(config: Config, world: World, log: Log): MemberPlan | string | null {
@@ -36,8 +45,7 @@ function planQuorum(config: Config, world: World, log: Log): MemberPlan | string
   const bind = config.get(["quorum-bind"])[1]!;
   return {
     network: world.network,
-    portDirective: "quorum-port",
-    portOffset: QUORUM_PORT_OFFSET,
+    ...QUORUM_BUS,
     bind: bind === "" ? config.bind : bind.split(" "),
     open({ answerer, shared, threads }) {
       const newId = (): string => newHistoryId(world.random);
@@ -83,8 +91,7 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
   if (typeof unfinished === "string") return unfinished;
   return {
     network: world.network,
-    portDirective: "cluster-port",
-    portOffset: CLUSTER_PORT_OFFSET,
+    ...CLUSTER_BUS,
     open({ answerer, place, shared, threads }) {
       const member = new ClusterMember({
         ...world,

@@ -55,7 +55,7 @@ export class HandoverSender {
       this.sender = sender;
       for (const send of this.early.splice(0)) send();
     });
-    this.journal.ask(PIPE, this.hub.path, () => {});
+    this.journal.ask(PIPE, this.hub.ticket, () => {});
   }
 }
 
@@ -76,12 +76,12 @@ export function receiveReplicas(
     if (handle === null) failed("too many open files");
     else received(handle, replica);
   };
-  answerer.on(PIPE, (path, answer, thread) => {
+  answerer.on(PIPE, (ticket, answer, thread) => {
     const arrived = (_kind: number, number: number, handle: AcceptedHandle | null): void => {
       handles.set(`${thread} ${number}`, handle);
       match(`${thread} ${number}`);
     };
-    receiveHandles(path, arrived, failed);
+    receiveHandles(ticket, arrived, failed);
     answer(null);
   });
   answerer.on(REPLICA, (replica, answer, thread) => {

@@ -22,7 +22,7 @@ import { realTime } from "../env/real-time.ts";
 import { atExit, block, holdProcess } from "../env/system.ts";
 import type { World } from "../env/world.ts";
 import { LockedError, lockFilesSync } from "../node/bootstrap.ts";
-import { InlineNode } from "../node/inline-node.ts";
+import { cannotListen, InlineNode, portsOf } from "../node/inline-node.ts";
 import { exchange, type Request, type Value } from "./exchange.ts";
 import { LiveTime } from "./machine/live-time.ts";
 import { MemoryNetwork } from "./machine/memory-network.ts";
@@ -89,6 +89,7 @@ export class LocalRunner implements Runner {
   private readonly site: LocalSite;
   private readonly dir: string;
   private readonly world: World;
+  private readonly outer: Network = systemNetwork(0, false);
   private readonly hasFiles: boolean;
   private unlock: () => void = () => {};
   private node: InlineNode | null = null;
@@ -119,7 +120,7 @@ export class LocalRunner implements Runner {
   private bothNetworks(): Network {
     const { network } = this.site;
     const inner = network.of(this);
-    const outer = systemNetwork(0, false);
+    const { outer } = this;
     return {
       connect: (place, opened) => (network.knows(place) ? inner : outer).connect(place, opened),
       listen(place, accepted) {
@@ -149,15 +150,26 @@ export class LocalRunner implements Runner {
     this.site.edgeMs = Math.max(EDGE_MS, 3 * config.number("cluster-node-timeout"));
     if (this.hasFiles) this.lock(config);
     const release = holdProcess();
+    const reserved: { close(): void }[] = [];
     try {
+      if (this.outer.reserve !== undefined) {
+        for (const port of portsOf(config)) reserved.push(await this.reserve(port));
+      }
       const problem = await new Promise<string | null>((ready) => this.boot(config, ready));
       if (problem !== null) throw new StoreError(`DATA ${problem}`);
     } catch (error) {
       this.ended();
       throw error;
     } finally {
+      for (const port of reserved) port.close();
       release();
     }
+  }
+
+  private reserve(port: number): Promise<{ close(): void }> {
+    return this.outer.reserve!({ host: HOST, port }).catch((error: unknown) => {
+      throw cannotListen(HOST, port, error);
+    });
   }
 
   private lock(config: Config): void {

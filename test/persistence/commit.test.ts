@@ -40,7 +40,7 @@ for (const appendfsync of ["everysec", "always"]) {
   for (const stuck of [0, 1]) {
     test(
       `${appendfsync}: writes pass a runaway script on thread ${stuck}`,
-      needsOurs(),
+      process.env["ZEROHOP_IO"] === "portable" ? { skip: "needs two threads" } : needsOurs(),
       async () => {
         const dir = temporaryFolder();
         const options = { appendonly: "yes", appendfsync, "busy-reply-threshold": 20 };

@@ -2,8 +2,10 @@
  * Handles on their way between threads: each arrives once, nothing of it is on disk, and one that
  * the system had no descriptor for is told of.
  */
+
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -11,7 +13,6 @@ import { test } from "node:test";
 import { HandleHub, type HandleSender, PASS_CONNECTION, receiveHandles } from "./handle-pipe.ts";
 import { listenTcp } from "./listen.ts";
 import type { AcceptedHandle } from "./socket-link.ts";
-import { binding } from "./stream-binding.ts";
 
 const PRLIMIT = "/usr/bin/prlimit";
 
@@ -20,12 +21,15 @@ const TEXT = { encoding: "utf8" } as const;
 type Arrival = { kind: number; owner: number; handle: AcceptedHandle | null };
 
 /** Both ends of a pipe, here in one thread. */
-function makePipe(arrived: (arrival: Arrival) => void): Promise<HandleSender> {
+function makePipe(
+  arrived: (arrival: Arrival) => void,
+  needsReceipts = false,
+): Promise<HandleSender> {
   return new Promise((resolve, reject) => {
-    const hub = new HandleHub(resolve);
+    const hub = new HandleHub(resolve, needsReceipts);
     const received = (kind: number, owner: number, handle: AcceptedHandle | null): void =>
       arrived({ kind, owner, handle });
-    receiveHandles(hub.path, received, (reason) => reject(new Error(reason)));
+    receiveHandles(hub.ticket, received, (reason) => reject(new Error(reason)));
   });
 }
 
@@ -77,7 +81,9 @@ test("a pipe has a name of its own and leaves nothing on disk", () => {
 test("a receiver whose hub is gone is told, and throws nothing", async () => {
   const hub = new HandleHub(() => {});
   hub.close();
-  const reason = await new Promise<string>((failed) => receiveHandles(hub.path, () => {}, failed));
+  const reason = await new Promise<string>((failed) =>
+    receiveHandles(hub.ticket, () => {}, failed),
+  );
   assert.match(reason, /^cannot connect to the acceptor: E[A-Z]+$/);
 });
 
@@ -137,9 +143,43 @@ test("one that there is no descriptor for is told of", needed, async () => {
   for (const { handle } of arrivals) handle?.close();
 });
 
-test("where sockets have no descriptors, a hub says that the system is not supported", (t) => {
-  const { prototype } = (binding("pipe_wrap") as { Pipe: { prototype: object } }).Pipe;
-  Object.defineProperty(prototype, "fd", { value: -1, configurable: true });
-  t.after(() => Reflect.deleteProperty(prototype, "fd"));
-  assert.throws(() => new HandleHub(() => {}).close(), /not supported.*WSL 2/);
+test("a peer without the token gets nothing, and does not take the thread's place", async () => {
+  let senders = 0;
+  let connected = (): void => {};
+  const hub = new HandleHub(() => {
+    senders++;
+    connected();
+  });
+  const [wrong, silent] = [connect(hub.path).resume(), connect(hub.path).resume()];
+  const silentClosed = once(silent, "close");
+  wrong.write("0".repeat(32));
+  await once(wrong, "close");
+  assert.equal(senders, 0);
+  await new Promise<void>((resolve) => {
+    connected = resolve;
+    receiveHandles(hub.ticket, () => {}, assert.fail);
+  });
+  await silentClosed;
+  assert.equal(senders, 1);
+});
+
+test("with receipts, a sender keeps each handle open until it has arrived", async () => {
+  const arrivals: Arrival[] = [];
+  const released: Arrival[] = [];
+  const sender = await makePipe((arrival) => arrivals.push(arrival), true);
+  const clients = await accept(3, (handles) => {
+    for (const [n, handle] of handles.entries()) {
+      sender.send(PASS_CONNECTION, n, handle, () => {
+        released.push(arrivals[n]!);
+        handle.close();
+      });
+    }
+  });
+  await arrivalOf(3, released);
+  for (const { handle } of arrivals) handle?.close();
+  for (const client of clients) client.destroy();
+  assert.deepEqual(
+    released.map((arrival) => arrival?.owner),
+    [0, 1, 2],
+  );
 });

@@ -3,7 +3,8 @@
  * processes: the receiver gets a descriptor of its own, so no two threads ever hold the same one.
  * Node offers this only between processes; its internal pipe handles do it within one as well.
  *
- * A message is 4 bytes with one handle: kind, owner + 1 (u16, 0 for the plain port), spare.
+ * A message is 4 bytes with one handle: kind, owner + 1 (u16, 0 for the plain port), and 1 if
+ * the sender waits for a receipt, which is one byte.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,18 +19,21 @@ export const PASS_UNIX_CONNECTION = 2;
 export const PASS_LISTENER = 3;
 export const PASS_TLS_CONNECTION = 4;
 
-const NO_DESCRIPTORS =
-  "this system is not supported, since its sockets have no file descriptors; " +
-  "on Windows, run the server in WSL 2 or a Linux container";
+const TOKEN_BYTES = 16;
+const TOKEN_CHARS = 2 * TOKEN_BYTES;
+const BACKLOG = 128;
+/** Some versions of macOS close a connection that its sender closes before it is received. */
+const NEEDS_RECEIPTS = process.platform !== "linux";
 
 type PipeHandle = AcceptedHandle & {
   open(fd: number): number;
   connect(request: object, path: string): number;
   readStart(): number;
+  readStop(): number;
   unref(): void;
   pendingHandle: AcceptedHandle | null;
   onread: (this: PipeHandle, data: ArrayBuffer | undefined) => void;
-  writeLatin1String(request: object, text: string, handle: AcceptedHandle): number;
+  writeLatin1String(request: object, text: string, handle?: AcceptedHandle): number;
 };
 
 type PipeBinding = {
@@ -43,23 +47,40 @@ export class HandleSender {
   private readonly pipe: PipeHandle;
   /** Keeps the descriptor that the pipe was opened on. */
   private readonly accepted: AcceptedHandle;
+  /** Sends that wait for their receipts, oldest first; null if none are asked for. */
+  private readonly unconfirmed: (() => void)[] | null;
 
-  constructor(accepted: AcceptedHandle) {
+  constructor(accepted: AcceptedHandle, needsReceipts: boolean) {
     const { Pipe, constants } = binding("pipe_wrap") as PipeBinding;
     this.accepted = accepted;
     this.pipe = new Pipe(constants.IPC);
     const status = this.pipe.open(accepted.fd ?? -1);
     if (status !== 0) throw new Error(`cannot open the pipe to a thread: ${status}`);
+    this.unconfirmed = needsReceipts ? [] : null;
+    if (!needsReceipts) return;
+    this.pipe.onread = (data) => {
+      // After the end of the pipe no receipt will come.
+      for (const done of this.unconfirmed!.splice(0, data?.byteLength ?? Infinity)) done();
+    };
+    this.pipe.readStart();
+    this.pipe.unref();
   }
 
   /** Sends a handle and then calls `done`, which must close it here. */
   send(kind: number, owner: number, handle: AcceptedHandle, done: () => void): void {
+    const { unconfirmed } = this;
     const request = newWriteRequest();
-    request.oncomplete = done;
+    request.oncomplete = unconfirmed === null ? done : () => {};
     request.handle = this.pipe;
-    const text = String.fromCharCode(kind, (owner + 1) & 0xff, (owner + 1) >> 8, 0);
+    const text = String.fromCharCode(
+      kind,
+      (owner + 1) & 0xff,
+      (owner + 1) >> 8,
+      unconfirmed === null ? 0 : 1,
+    );
     const status = this.pipe.writeLatin1String(request, text, handle);
-    if (status !== 0 || !lastWriteWasAsync()) done();
+    if (status === 0 && unconfirmed !== null) unconfirmed.push(done);
+    else if (status !== 0 || !lastWriteWasAsync()) done();
   }
 
   /** The descriptor of `accepted` ends with the process. */
@@ -69,34 +90,60 @@ export class HandleSender {
 }
 
 /**
- * Where one thread connects its receiving end. On Linux the name is in the abstract space and
- * needs no folder.
+ * Where one thread connects its receiving end. On Linux the name is in the abstract space, where
+ * any local user can connect, so a peer must first send a token that never leaves the process.
  */
 export class HandleHub {
   readonly path: string;
+  /** What `receiveHandles` needs: the token, then the path. */
+  readonly ticket: string;
   private readonly listener: ListeningHandle;
+  /** Peers that have not sent a whole token yet. */
+  private readonly strangers = new Set<PipeHandle>();
 
   /** Calls `connected` once. Throws the system's error. */
-  constructor(connected: (sender: HandleSender) => void) {
+  constructor(connected: (sender: HandleSender) => void, needsReceipts: boolean = NEEDS_RECEIPTS) {
+    const token = randomHex(TOKEN_BYTES);
     this.path = hubPath(`zerohop-${process.pid}-${randomHex(6)}`);
-    this.listener = listenPath(this.path, 1, (handle) => {
-      connected(new HandleSender(handle));
-      this.close();
-    });
-    if ((this.listener as { fd?: number }).fd === -1) {
-      this.close();
-      throw new Error(NO_DESCRIPTORS);
-    }
+    this.ticket = token + this.path;
+    this.listener = listenPath(this.path, BACKLOG, (handle) =>
+      this.authenticate(handle as PipeHandle, token, () => {
+        this.close();
+        connected(new HandleSender(handle, needsReceipts));
+      }),
+    );
+  }
+
+  private authenticate(peer: PipeHandle, token: string, passed: () => void): void {
+    let given = "";
+    this.strangers.add(peer);
+    peer.onread = (data) => {
+      if (data !== undefined) given += Buffer.from(data).toString("latin1");
+      if (data !== undefined && given.length < TOKEN_CHARS) return;
+      peer.readStop();
+      this.strangers.delete(peer);
+      if (given === token) passed();
+      else peer.close();
+    };
+    peer.readStart();
   }
 
   close(): void {
     this.listener.close();
+    for (const peer of this.strangers) peer.close();
+    this.strangers.clear();
   }
+}
+
+function writeText(pipe: PipeHandle, text: string): void {
+  const request = newWriteRequest();
+  request.oncomplete = () => {};
+  request.handle = pipe;
+  pipe.writeLatin1String(request, text);
 }
 
 function hubPath(name: string): string {
   if (process.platform === "linux") return `\0${name}`;
-  if (process.platform === "win32") return `\\\\.\\pipe\\${name}`;
   return join(tmpdir(), `${name}.sock`);
 }
 
@@ -106,7 +153,7 @@ function hubPath(name: string): string {
  * where the start has failed meanwhile.
  */
 export function receiveHandles(
-  path: string,
+  ticket: string,
   received: (kind: number, owner: number, handle: AcceptedHandle | null) => void,
   failed: (reason: string) => void,
 ): void {
@@ -119,6 +166,7 @@ export function receiveHandles(
     if (data === undefined) return;
     const bytes = new Uint8Array(data);
     const owner = ((bytes[1] ?? 0) | ((bytes[2] ?? 0) << 8)) - 1;
+    if (bytes[3] === 1) writeText(pipe, "+");
     received(bytes[0] ?? 0, owner, handle);
   };
   const connected = (status: number): void => {
@@ -126,11 +174,12 @@ export function receiveHandles(
       failed(`cannot connect to the acceptor: ${getSystemErrorName(status)}`);
       return;
     }
+    writeText(pipe, ticket.slice(0, TOKEN_CHARS));
     pipe.readStart();
     pipe.unref();
   };
   request.oncomplete = connected;
-  const status = pipe.connect(request, path);
+  const status = pipe.connect(request, ticket.slice(TOKEN_CHARS));
   if (status !== 0) connected(status);
 }
 

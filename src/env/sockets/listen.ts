@@ -3,11 +3,17 @@
  * server of Node's that listens in a process loads the modules for clusters of processes and for
  * names, which takes longer than everything that is bound at a start. They share nothing with other
  * processes of a cluster of Node's, and hold the process as any server does.
+ *
+ * On the portable I/O path they are servers of `node:net`.
  */
+
 import { chmodSync } from "node:fs";
+import type { Server } from "node:net";
 import { getSystemErrorName } from "node:util";
+import { hasFastPath } from "./io-path.ts";
+import { listenNet } from "./net-link.ts";
 import type { AcceptedHandle } from "./socket-link.ts";
-import { binding, connectionsRefusal } from "./stream-binding.ts";
+import { binding } from "./stream-binding.ts";
 import { makeWayForSocket } from "./unix-path.ts";
 
 export type ListeningHandle = AcceptedHandle & {
@@ -19,7 +25,7 @@ export type ListeningHandle = AcceptedHandle & {
 export type Accepted = (handle: AcceptedHandle) => void;
 
 export type Listener = {
-  readonly handle: ListeningHandle;
+  readonly handle: AcceptedHandle;
   /** As bound: in numbers, or the path. */
   readonly address: string;
   /** As bound; 0 for a unix socket. */
@@ -70,10 +76,13 @@ const PORT_MAX = 65_535;
 
 /** Rejects with the system's error. */
 export async function listenTcp(place: TcpPlace, accepted: Accepted): Promise<Listener> {
-  if (connectionsRefusal !== null) throw new Error(connectionsRefusal);
   const { port } = place;
   if (!Number.isInteger(port) || port < 0 || port > PORT_MAX) {
     throw new RangeError(`a port is a whole number up to ${PORT_MAX}`);
+  }
+  if (!hasFastPath()) {
+    const { backlog, host, ipv6Only } = place;
+    return listenerOf(await listenNet({ backlog, host, ipv6Only, port }, accepted), host);
   }
   const listener = listenOn(place.host, place, accepted);
   if (listener !== null) return listener;
@@ -83,8 +92,15 @@ export async function listenTcp(place: TcpPlace, accepted: Accepted): Promise<Li
   return found;
 }
 
+function listenerOf(server: Server, name: string): Listener {
+  const bound = server.address();
+  const { address = name, port = 0 } = typeof bound === "object" && bound !== null ? bound : {};
+  return { handle: server, address, port, close: () => void server.close() };
+}
+
 /** At an address in numbers. Throws the system's error. */
 export function listenAt(place: TcpPlace, accepted: Accepted): Listener {
+  if (!hasFastPath()) throw new Error("the portable I/O path cannot bind a port synchronously");
   const listener = listenOn(place.host, place, accepted);
   if (listener === null) throw new Error(`${place.host} is no address in numbers`);
   return listener;
@@ -115,12 +131,13 @@ function listenOn(address: string, place: TcpPlace, accepted: Accepted): Listene
 
 /** Takes the place of a socket that an earlier server has left. Rejects with the error. */
 export async function listenUnix(place: UnixPlace, accepted: Accepted): Promise<Listener> {
-  if (connectionsRefusal !== null) throw new Error(connectionsRefusal);
   const { path, backlog, permissions } = place;
   await makeWayForSocket(path);
-  const handle = listenPath(path, backlog, accepted);
+  const handle = hasFastPath()
+    ? listenPath(path, backlog, accepted)
+    : await listenNet({ backlog, path }, accepted);
   if (permissions !== 0) chmodSync(path, permissions);
-  return { handle, address: path, port: 0, close: () => handle.close() };
+  return { handle, address: path, port: 0, close: () => void handle.close() };
 }
 
 /** Throws the system's error. A name that starts with a zero byte is none of a file. */

@@ -102,8 +102,8 @@ export class SocketLink implements Link {
     this.socket = new Socket(options as ConstructorParameters<typeof Socket>[0]);
     const { socket } = this;
     if (path === null) {
-      this.remote = address(socket.remoteAddress, socket.remotePort);
-      this.local = address(socket.localAddress, socket.localPort);
+      this.remote = addressText(socket.remoteAddress, socket.remotePort);
+      this.local = addressText(socket.localAddress, socket.localPort);
       socket.setNoDelay(true);
       if (keepAliveSeconds > 0) socket.setKeepAlive(true, keepAliveSeconds * 1000);
     } else {
@@ -233,7 +233,7 @@ export class SocketLink implements Link {
   }
 }
 
-function address(host: string | undefined, port: number | undefined): string {
+export function addressText(host: string | undefined, port: number | undefined): string {
   const text = host ?? "?";
   return `${text.includes(":") ? `[${text}]` : text}:${port ?? 0}`;
 }

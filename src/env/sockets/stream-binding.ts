@@ -2,6 +2,7 @@
  * Node's own write requests, which it does not offer by another name. A write that the system takes
  * at once leaves the request untouched; whether it did is in a state array of the binding.
  */
+import { isNode } from "../runtime.ts";
 
 export type WriteRequest = {
   oncomplete: ((status: number) => void) | null;
@@ -24,12 +25,16 @@ export function binding(name: string): unknown {
   return internal.binding(name);
 }
 
-/** Under --permission Node denies its bindings. A store needs none as long as nobody connects. */
+/** Null where the runtime has no such binding, or denies it as Node does under --permission. */
 function streamBinding(): StreamBinding | null {
   try {
-    return binding("stream_wrap") as StreamBinding;
-  } catch (error) {
-    if ((error as { code?: string }).code !== "ERR_ACCESS_DENIED") throw error;
+    const found = isNode ? (binding("stream_wrap") as Partial<StreamBinding>) : {};
+    const isWhole =
+      found.WriteWrap !== undefined &&
+      found.streamBaseState !== undefined &&
+      found.kLastWriteWasAsync !== undefined;
+    return isWhole ? (found as StreamBinding) : null;
+  } catch {
     return null;
   }
 }
@@ -46,9 +51,7 @@ const NOTHING: StreamBinding = {
 const stream = streamBinding();
 const { WriteWrap, streamBaseState, kLastWriteWasAsync, kLastWriteErr } = stream ?? NOTHING;
 
-/** Why this process cannot have connections; null if it can. */
-export const connectionsRefusal: string | null =
-  stream === null ? "Node's --permission denies process.binding, which connections need" : null;
+export const hasStreamBinding: boolean = stream !== null;
 
 export function newWriteRequest(): WriteRequest {
   return new WriteWrap();

@@ -3,8 +3,10 @@
  * either direction before the peer's certificate has been checked. As in Redis, a certificate must
  * come from a trusted authority, and its names are not looked at.
  */
+
 import { Duplex } from "node:stream";
 import type { SecureContext, TLSSocket } from "node:tls";
+import { randomHex } from "../entropy.ts";
 import type { Link, LinkHandler } from "../env.ts";
 import { systemTimers } from "../system.ts";
 import { relayFrom } from "./relay.ts";
@@ -152,7 +154,8 @@ class TlsLink implements Link {
   }
 
   inTransit(): number {
-    return this.below.pending() > 0 || this.socket.destroyed ? 0 : this.pending();
+    const isFull = this.below.pending() > (this.below.inTransit?.() ?? 0);
+    return isFull || this.socket.destroyed ? 0 : this.pending();
   }
 
   pause(): void {
@@ -165,8 +168,8 @@ class TlsLink implements Link {
 
   giveAway(): string {
     this.isRelayed = true;
-    const { handler, name } = relayFrom(this, () => this.socket.destroy());
-    this.handler = handler;
+    const name = `zerohop relay ${randomHex(12)}`;
+    this.handler = relayFrom(this, name, () => this.socket.destroy());
     return name;
   }
 

@@ -52,6 +52,8 @@ export type AcceptorParts = {
   readonly shared: SharedState;
   readonly reusePort: boolean;
   adopt(thread: number, adoption: Adoption): void;
+  /** On the portable I/O path, takes every connection in place of the pipes. */
+  readonly relay: Connected | null;
   /** Has all threads close their listeners of the plain port. */
   closePlainOfThreads(): Promise<void>;
 };
@@ -64,6 +66,7 @@ export class Acceptor {
   private readonly stats: Stats;
   private readonly control: Int32Array;
   private bound: Bound[] = [];
+  private isOpen = false;
   private senders: readonly HandleSender[] = [];
   /** Connections passed to each thread. */
   private readonly passed: number[];
@@ -93,6 +96,7 @@ export class Acceptor {
   /** The pipes to all threads are there. */
   open(senders: readonly HandleSender[]): void {
     this.senders = senders;
+    this.isOpen = true;
     for (const [purpose, handle] of this.early.splice(0)) this.pass(purpose, handle);
     this.share(this.bound);
   }
@@ -104,6 +108,7 @@ export class Acceptor {
   /** A unix socket is not shared: the system removes its path with the first handle that closes. */
   private share(listeners: readonly Bound[]): void {
     const { senders } = this;
+    if (this.parts.relay !== null) return;
     const perAddress = new Map<string, number>();
     for (const { isTls, isUnix, listener, owner } of listeners) {
       if (isUnix || isTls || (owner < 0 && senders.length > 1 && !this.parts.reusePort)) continue;
@@ -115,8 +120,12 @@ export class Acceptor {
 
   private pass(purpose: Purpose, handle: AcceptedHandle, lastRun = 0, waits = 0): void {
     const { control, senders } = this;
-    if (senders.length === 0) {
+    if (!this.isOpen) {
       this.early.push([purpose, handle]);
+      return;
+    }
+    if (this.parts.relay !== null) {
+      this.parts.relay(purpose, handle);
       return;
     }
     const { isTls, isUnix, owner } = purpose;

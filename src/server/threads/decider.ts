@@ -29,19 +29,22 @@ export type MemberSeat = {
   readonly answerer: Answerer;
 };
 
-/** A member whose files are read and whose ports are not bound yet. */
-export type MemberPlan = {
-  readonly network: Network;
+export type BusPort = {
   /** The directive that names the bus port. If it is 0, the bus is `portOffset` above `port`. */
   readonly portDirective: DirectiveName;
   readonly portOffset: number;
+};
+
+/** A member whose files are read and whose ports are not bound yet. */
+export type MemberPlan = BusPort & {
+  readonly network: Network;
   /** Addresses of the bus port, if not those of `bind`. */
   readonly bind?: readonly string[];
   open(seat: MemberSeat): Member;
 };
 
 /** Beside a port that the system chooses, it chooses that of the bus too: 0. */
-export function busPortOf(plan: MemberPlan, config: Config): number {
+export function busPortOf(plan: BusPort, config: Config): number {
   const port = config.flag("tls-cluster") ? config.number("tls-port") : config.port;
   return config.number(plan.portDirective) || (port > 0 ? port + plan.portOffset : 0);
 }

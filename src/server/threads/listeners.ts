@@ -243,7 +243,10 @@ async function bindBus({ config, bus }: BindAll): Promise<number> {
     bus.portDirective,
     busPortOf(bus, config),
     bus.bind ?? config.bind,
-    async (host, chosen) => bus.network.listen({ host, port: chosen }, bus.accept),
+    async (host, port) => {
+      await bus.network.reserve?.({ host, port });
+      return bus.network.listen({ host, port }, bus.accept);
+    },
   );
   return first!.port;
 }

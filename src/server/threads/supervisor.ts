@@ -4,16 +4,12 @@
  */
 
 import type { Server } from "node:net";
-import {
-  BroadcastChannel,
-  type MessagePort,
-  receiveMessageOnPort,
-  Worker,
-} from "node:worker_threads";
+import { Worker } from "node:worker_threads";
 import type { Renames } from "../../commands/renames.ts";
 import type { EndOptions } from "../../commands/server/host.ts";
 import type { ServerFacts } from "../../commands/session.ts";
 import type { Change, Config } from "../../config/config.ts";
+import { openChannel, openPorts, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
 import { errorText } from "../../env/config-host.ts";
 import { writeLog } from "../../env/log.ts";
 import { publishReady } from "../../env/service-manager.ts";
@@ -36,8 +32,10 @@ import { LISTEN } from "./asks.ts";
 import type { BusMessage } from "./bus.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import { Decider, type MemberPlan } from "./decider.ts";
+import type { Connected } from "./listeners.ts";
 import { bindAll } from "./listeners.ts";
 import { processTitle } from "./process-title.ts";
+import { relayClient } from "./relayed-clients.ts";
 import { newLockCounters, type SharedState } from "./shared-state.ts";
 import { Standing } from "./standing.ts";
 import { Watchdog } from "./watchdog.ts";
@@ -71,6 +69,8 @@ export type Plan = {
   renames: Renames;
   /** Node's own sharing of a port among threads. */
   reusePort: boolean;
+  /** The portable I/O path, which has one thread. */
+  isPortable: boolean;
   facts(tcpPort: number, ownerPorts: number[], acceptMode: string): ServerFacts;
   /** Owner nodes by their ports, null without owners. Fills the slots. */
   nodes(ownerPorts: number[]): TopologyNode[] | null;
@@ -91,7 +91,9 @@ export class Supervisor {
   private readonly threads: Worker[] = [];
   private readonly acceptor: Acceptor;
   private readonly channelName: string;
-  private readonly channel: BroadcastChannel;
+  private readonly channel: ThreadChannel<BusMessage>;
+  /** On the portable I/O path, the ends of the channels to the one thread. */
+  private readonly ports: { bus: ThreadPort; clients: ThreadPort } | null = null;
   private readonly watchdog: Watchdog;
   private readonly standing: Standing = new Standing();
   private isEnding = false;
@@ -116,15 +118,27 @@ export class Supervisor {
   constructor(plan: Plan) {
     this.plan = plan;
     this.config = plan.config;
+    this.channelName = `zerohop ${process.pid} ${plan.facts(0, [], "").runId}`;
+    let channel: string | ThreadPort = this.channelName;
+    let relay: Connected | null = null;
+    if (plan.isPortable) {
+      const [[ownBus, bus], [ownClients, clients]] = [openPorts(), openPorts()];
+      this.ports = { bus, clients };
+      channel = ownBus;
+      relay = (purpose, handle) => {
+        // The connection must see the TLS settings of every CONFIG SET that has been answered.
+        this.drainChannel();
+        relayClient(this.config, ownClients, purpose, handle);
+      };
+    }
+    this.channel = openChannel(channel, (message) => this.busMessage(message));
     this.acceptor = new Acceptor({
       ...plan,
+      relay,
       adopt: (thread, adoption) =>
         this.order(this.threads[thread]!, { kind: "adopt", ...adoption }),
       closePlainOfThreads: () => this.closePlainOfThreads(),
     });
-    this.channelName = `zerohop ${process.pid} ${plan.facts(0, [], "").runId}`;
-    this.channel = new BroadcastChannel(this.channelName);
-    this.channel.onmessage = (event) => this.busMessage((event as { data: BusMessage }).data);
     this.decider = new Decider(plan.shared, {
       publish: (entry) => this.publish(entry),
       askFirst: (question) => this.order(this.threads[0]!, { kind: "question", question }),
@@ -190,7 +204,7 @@ export class Supervisor {
     const control = new Int32Array(this.plan.shared.control);
     const counters = newLockCounters();
     while (!acquire(control, H_CONTROL_LOCK, this.threads.length, systemWaiting, 1, counters));
-    this.channel.postMessage({ to: "control", entry } satisfies BusMessage);
+    this.channel.post({ to: "control", entry });
     Atomics.add(control, H_CONTROL_SERIAL, 1);
     release(control, H_CONTROL_LOCK);
   }
@@ -199,15 +213,16 @@ export class Supervisor {
     const { shared, chunks, threadUrl, config } = this.plan;
     const connections: Promise<HandleSender>[] = [];
     for (let thread = 0; thread < shared.threads; thread++) {
-      connections.push(new Promise((resolve) => this.openHub(thread, resolve)));
+      const { ports } = this;
+      if (ports === null) connections.push(new Promise((resolve) => this.openHub(thread, resolve)));
       const start: ThreadStart = {
         shared,
         chunks,
-        channel: this.channelName,
+        channel: ports?.bus ?? this.channelName,
         thread,
         config: config.changes(),
         configFile: config.file,
-        handlePath: this.hubs[thread]!.path,
+        clients: ports?.clients ?? this.hubs[thread]!.ticket,
         renames: this.plan.renames,
       };
       const resourceLimits = {
@@ -215,7 +230,8 @@ export class Supervisor {
         maxYoungGenerationSizeMb: THREAD_YOUNG_MB,
         stackSizeMb: THREAD_STACK_MB,
       };
-      const worker = new Worker(threadUrl, { workerData: start, resourceLimits });
+      const transferList = Object.values(ports ?? {});
+      const worker = new Worker(threadUrl, { workerData: start, resourceLimits, transferList });
       this.threads.push(worker);
       this.watchWorker(worker, thread);
     }
@@ -259,7 +275,8 @@ export class Supervisor {
     const ownerPorts = this.acceptor.ownerPorts();
     const plain = this.acceptor.plain.port;
     const several = this.threads.length > 1;
-    const acceptMode = several ? (plan.reusePort ? "reuseport" : "acceptor") : "single";
+    const fastMode = several ? (plan.reusePort ? "reuseport" : "acceptor") : "single";
+    const acceptMode = plan.isPortable ? "portable" : fastMode;
     const changes: Change[] = plain === 0 ? [] : shownPort("port", plain);
     if (ownerPorts.length > 0) changes.push(...shownPort("shard-owners-port", ownerPorts[0] ?? 0));
     if (this.adminPort > 0) changes.push(...shownPort("admin-port", this.adminPort));
@@ -325,12 +342,12 @@ export class Supervisor {
 
   /** Looks into the channel too: a chunk may be there before its event. */
   private nextChunk(): ChunkMessage | null {
-    const port = this.channel as unknown as MessagePort;
-    for (;;) {
-      const received = receiveMessageOnPort(port);
-      if (received === undefined) return this.chunkMessages.shift() ?? null;
-      this.take(received.message as BusMessage);
-    }
+    this.drainChannel();
+    return this.chunkMessages.shift() ?? null;
+  }
+
+  private drainChannel(): void {
+    for (let next = this.channel.take(); next !== null; next = this.channel.take()) this.take(next);
   }
 
   private busMessage(message: BusMessage): void {

@@ -8,7 +8,6 @@
 
 import { writeSync } from "node:fs";
 import {
-  BroadcastChannel,
   type MessagePort,
   parentPort,
   receiveMessageOnPort,
@@ -22,6 +21,7 @@ import type { ServerFacts } from "../../commands/session.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { type Change, Config } from "../../config/config.ts";
 import { acceptTls } from "../../config/tls.ts";
+import { openChannel, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
 import { systemConfigHost } from "../../env/config-host.ts";
 import type { Link, LoopUse } from "../../env/env.ts";
 import { writeLog } from "../../env/log.ts";
@@ -35,6 +35,7 @@ import {
   receiveHandles,
 } from "../../env/sockets/handle-pipe.ts";
 import { type ListeningHandle, takeConnections } from "../../env/sockets/listen.ts";
+import { RelayedLink } from "../../env/sockets/relay.ts";
 import { type AcceptedHandle, SocketLink } from "../../env/sockets/socket-link.ts";
 import {
   block,
@@ -60,6 +61,7 @@ import type { Adoption } from "./acceptor.ts";
 import type { Answer, Question } from "./asks.ts";
 import { Bus, type BusMessage } from "./bus.ts";
 import { flightRecord } from "./flight-recorder.ts";
+import type { RelayedClient } from "./relayed-clients.ts";
 import { ServerThread } from "./server-thread.ts";
 import { newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
 import type { Rooms, ThreadHost } from "./thread-parts.ts";
@@ -69,11 +71,12 @@ const LEAVE_MS = 5;
 export type ThreadStart = {
   shared: SharedState;
   chunks: { version: number; chunks: ChunkMessage[] };
-  channel: string;
+  channel: string | ThreadPort;
   thread: number;
   config: Change[];
   configFile: string;
-  handlePath: string;
+  /** Where connections come from: the ticket of a hub, or a port on the portable I/O path. */
+  clients: string | ThreadPort;
   renames: Renames;
 };
 
@@ -115,8 +118,6 @@ export type ToSupervisor =
 
 type OwnListener = { listener: ListeningHandle; isPlain: boolean };
 
-type Early = { kind: number; owner: number; handle: AcceptedHandle | null };
-
 /** Runs the thread that this worker was started for. */
 export function runThread(commandsOf: (renames: Renames) => CommandTable, rooms: Rooms): void {
   const start = workerData as ThreadStart;
@@ -136,13 +137,14 @@ class WorkerThread implements ThreadHost {
   private readonly port: MessagePort;
   private readonly commands: CommandTable;
   private readonly rooms: Rooms;
-  private readonly channel: BroadcastChannel;
+  private readonly channel: ThreadChannel<BusMessage>;
+  private readonly relayed: ThreadChannel<RelayedClient> | null = null;
   private readonly bus: Bus;
   private readonly bells: Int32Array;
   private readonly control: Int32Array;
   private readonly config: Config;
   private readonly counters = newLockCounters();
-  private readonly early: Early[] = [];
+  private readonly early: (() => void)[] = [];
   private listeners: OwnListener[] = [];
   private isCollecting = false;
   private server: ServerThread | null = null;
@@ -159,23 +161,18 @@ class WorkerThread implements ThreadHost {
     this.config.apply(start.config);
     this.devices = systemWorld(this.config.tcpKeepalive);
     this.config.file = start.configFile;
-    const channel = new BroadcastChannel(start.channel);
-    (channel as unknown as { unref(): void }).unref();
-    this.channel = channel;
-    this.bus = new Bus({
-      post: (message) => channel.postMessage(message),
-      take: () => {
-        const received = receiveMessageOnPort(channel as unknown as MessagePort);
-        return received === undefined ? null : (received.message as BusMessage);
-      },
-    });
     // While the thread is idle its event loop takes messages off the channel before anybody asks.
-    channel.onmessage = (event) => this.bus.accept((event as { data: BusMessage }).data);
-    receiveHandles(
-      start.handlePath,
-      (kind, owner, handle) => this.received(kind, owner, handle),
-      (reason) => this.post({ kind: "failed", reason }),
-    );
+    this.channel = openChannel(start.channel, (message) => this.bus.accept(message));
+    this.bus = new Bus(this.channel);
+    if (typeof start.clients === "string") {
+      receiveHandles(
+        start.clients,
+        (kind, owner, handle) => this.received(kind, owner, handle),
+        (reason) => this.post({ kind: "failed", reason }),
+      );
+    } else {
+      this.relayed = openChannel(start.clients, (client) => this.connectRelayed(client));
+    }
   }
 
   serve(message: ThreadServe): void {
@@ -218,7 +215,7 @@ class WorkerThread implements ThreadHost {
     server.begin(message.isLoading, (problem) => this.post({ kind: "loaded", problem }));
     this.keepHouse(server);
     this.listenForBell();
-    for (const { kind, owner, handle } of this.early.splice(0)) this.received(kind, owner, handle);
+    for (const connect of this.early.splice(0)) connect();
     this.post({ kind: "serving" });
   }
 
@@ -245,7 +242,7 @@ class WorkerThread implements ThreadHost {
   private received(kind: number, owner: number, handle: AcceptedHandle | null): void {
     const { server } = this;
     if (server === null) {
-      this.early.push({ kind, owner, handle });
+      this.early.push(() => this.received(kind, owner, handle));
       return;
     }
     if (handle === null) {
@@ -288,7 +285,23 @@ class WorkerThread implements ThreadHost {
     if (link.handler !== null) link.start();
   }
 
+  private connectRelayed(client: RelayedClient): void {
+    if (this.server === null) {
+      this.early.push(() => this.connectRelayed(client));
+      return;
+    }
+    const link = new RelayedLink(client.port, client.remote, client.local, client.isTls);
+    link.handler = this.server.connect(link, client.owner, client.isUnix);
+    if (link.handler !== null) link.start();
+  }
+
   acceptNow(): void {
+    const { relayed } = this;
+    if (relayed !== null) {
+      for (let next = relayed.take(); next !== null; next = relayed.take())
+        this.connectRelayed(next);
+      return;
+    }
     for (;;) {
       const next = receiveMessageOnPort(this.port);
       if (next === undefined) return;

@@ -1,0 +1,43 @@
+/**
+ * Chooses between the two I/O paths. The fast one works on Node's internal handles and passes
+ * descriptors between threads. The portable one uses `node:net` alone.
+ */
+import { binding, hasStreamBinding } from "./stream-binding.ts";
+
+type Probe = {
+  bind(address: string, port: number, flags: number): number;
+  close(): void;
+  fd: number;
+};
+type TcpBinding = { TCP: new (type: number) => Probe; constants: { SERVER: number } };
+
+let isFast: boolean | undefined;
+
+/** The first call probes the runtime. `ZEROHOP_IO=portable` forces the portable path. */
+export function hasFastPath(): boolean {
+  isFast ??= process.env["ZEROHOP_IO"] !== "portable" && hasStreamBinding && hasDescriptors();
+  return isFast;
+}
+
+/** What is wrong with `ZEROHOP_IO`, or null. */
+export function ioSettingError(): string | null {
+  const value = process.env["ZEROHOP_IO"] || "auto";
+  return value === "auto" || value === "portable"
+    ? null
+    : "environment ZEROHOP_IO: must be auto or portable";
+}
+
+function hasDescriptors(): boolean {
+  if (process.platform === "win32") return false;
+  try {
+    binding("pipe_wrap");
+    const { TCP, constants } = binding("tcp_wrap") as TcpBinding;
+    const probe = new TCP(constants.SERVER);
+    // A socket that cannot be bound has no descriptor on any system, so it proves nothing.
+    const lacksOne = probe.bind("127.0.0.1", 0, 0) === 0 && !(probe.fd >= 0);
+    probe.close();
+    return !lacksOne;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,173 @@
+/** Links and listeners of the portable I/O path, on the public API of `node:net`. */
+import { connect, createServer, type ListenOptions, type Server, type Socket } from "node:net";
+import { clearTimeout, setTimeout } from "node:timers";
+import type { Link, LinkHandler } from "../env.ts";
+import { isNode } from "../runtime.ts";
+import { type AcceptedHandle, addressText, SocketLink } from "./socket-link.ts";
+
+/**
+ * Node finishes a write at once if the socket has room. Other runtimes report it later, so there a
+ * socket counts as full only when a write has been pending for this long.
+ */
+const FULL_AFTER_MS = 20;
+
+/** A link that reads nothing until it has its handler and is started. */
+export type StartableLink = Link & { handler: LinkHandler | null; start(): void };
+
+/** A connection that has no link yet. */
+export class NetHandle implements AcceptedHandle {
+  readonly socket: Socket;
+
+  constructor(socket: Socket) {
+    this.socket = socket;
+    // A lost connection is reported by "close" too.
+    socket.on("error", () => {});
+  }
+
+  close(): void {
+    this.socket.destroy();
+  }
+
+  unref(): void {
+    this.socket.unref();
+  }
+}
+
+/** The link for a connection of either I/O path. `path` is the unix socket's own, null for TCP. */
+export function linkOf(
+  handle: AcceptedHandle,
+  path: string | null,
+  keepAliveSeconds: number,
+): StartableLink {
+  return handle instanceof NetHandle
+    ? new NetLink(handle.socket, path, keepAliveSeconds)
+    : new SocketLink(handle, path, keepAliveSeconds);
+}
+
+/** Rejects with the system's error. */
+export function listenNet(
+  options: ListenOptions,
+  accepted: (handle: NetHandle) => void,
+): Promise<Server> {
+  return new Promise((resolve, reject) => {
+    const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (socket) =>
+      accepted(new NetHandle(socket)),
+    );
+    // Later errors are connections that could not be accepted.
+    server.on("error", reject);
+    server.listen({ ...options, exclusive: true }, () => resolve(server));
+  });
+}
+
+/** Tries every address of a name. It is a refusal only if all refuse. Returns what gives up. */
+export function connectNet(
+  place: { host: string; port: number },
+  done: (handle: NetHandle | null, isRefused: boolean) => void,
+): () => void {
+  const { host, port } = place;
+  const socket = connect({ host, port, allowHalfOpen: true, autoSelectFamily: true });
+  const handle = new NetHandle(socket);
+  let isPending = true;
+  const settle = (result: NetHandle | null, isRefused: boolean): void => {
+    if (!isPending) return;
+    isPending = false;
+    done(result, isRefused);
+  };
+  socket.once("connect", () => settle(handle, false));
+  socket.once("error", (error) => {
+    const errors: NodeJS.ErrnoException[] = (error as AggregateError).errors ?? [error];
+    settle(
+      null,
+      errors.every(({ code }) => code === "ECONNREFUSED"),
+    );
+  });
+  return () => {
+    if (isPending) socket.destroy();
+    isPending = false;
+  };
+}
+
+class NetLink implements Link {
+  readonly remote: string;
+  readonly local: string;
+  readonly descriptor: number = -1;
+  handler: LinkHandler | null = null;
+  private readonly socket: Socket;
+  private isFull = false;
+  private fullTimer: NodeJS.Timeout | undefined;
+
+  constructor(socket: Socket, path: string | null, keepAliveSeconds: number) {
+    this.socket = socket;
+    this.remote =
+      path === null ? addressText(socket.remoteAddress, socket.remotePort) : `${path}:0`;
+    this.local = path === null ? addressText(socket.localAddress, socket.localPort) : `${path}:0`;
+    if (path === null) {
+      socket.setNoDelay(true);
+      if (keepAliveSeconds > 0) socket.setKeepAlive(true, keepAliveSeconds * 1000);
+    }
+    socket.pause();
+    socket.on("data", (chunk: Buffer) => {
+      // Handlers expect a plain array at the start of its buffer.
+      this.handler?.onData(new Uint8Array(chunk), chunk.length);
+    });
+    socket.on("end", () => this.handler?.onEnd());
+    socket.on("close", () => {
+      clearTimeout(this.fullTimer);
+      this.handler?.onClose();
+    });
+  }
+
+  start(): void {
+    this.socket.resume();
+  }
+
+  write(source: Uint8Array, start: number, end: number): boolean {
+    if (!this.socket.writable) return true;
+    this.socket.write(Buffer.from(source.subarray(start, end)), this.written);
+    if (this.pending() === 0) return true;
+    if (isNode) this.isFull = true;
+    else this.fullTimer ??= setTimeout(() => (this.isFull = true), FULL_AFTER_MS).unref();
+    return false;
+  }
+
+  private readonly written = (error?: Error | null): void => {
+    if (error || this.socket.destroyed || this.pending() > 0) return;
+    clearTimeout(this.fullTimer);
+    this.fullTimer = undefined;
+    this.isFull = false;
+    this.handler?.onDrain();
+  };
+
+  writeShared(chunk: Uint8Array, done: () => void): void {
+    this.write(chunk, 0, chunk.length);
+    done();
+  }
+
+  pending(): number {
+    return this.socket.writableLength;
+  }
+
+  unsent(): number {
+    return this.pending();
+  }
+
+  inTransit(): number {
+    return this.isFull || this.socket.destroyed ? 0 : this.pending();
+  }
+
+  pause(): void {
+    this.socket.pause();
+  }
+
+  resume(): void {
+    this.socket.resume();
+  }
+
+  end(): void {
+    this.socket.end(() => this.socket.destroy());
+  }
+
+  destroy(): void {
+    this.socket.destroy();
+  }
+}

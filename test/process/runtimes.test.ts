@@ -1,0 +1,62 @@
+/** The store, the kit and the server on Bun and Deno, where those are on the PATH. */
+
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { test } from "node:test";
+import { executable } from "../support/build.ts";
+import { isLong } from "../support/environment.ts";
+import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { runProgram } from "../support/servers.ts";
+
+const PROGRAM = `
+  const [dist, dir] = process.argv.slice(2);
+  const { open } = require(dist + "/index.cjs");
+  const { ClusterClient } = require(dist + "/client.cjs");
+  const { startCluster, startServer } = require(dist + "/testing.cjs");
+  async function using({ host, port }, run) {
+    const client = await ClusterClient.connect(host, port);
+    console.log(await run(client));
+    client.close();
+  }
+  async function main() {
+    const store = open({ dir, appendonly: true });
+    store.set("k", "store");
+    await using(await store.listen(), (client) => client.get("k"));
+    await store.close();
+
+    const cluster = await startCluster({ replicas: 1 });
+    await using(cluster.seeds[0], (client) => client.runScript("return 'kit'", ["k"]));
+    await cluster.stop();
+
+    const server = await startServer({ process: true, dir, appendonly: true });
+    const replica = await startServer({ process: true });
+    await using(replica, (client) => client.callAny("REPLICAOF", server.host, server.port));
+    await using(server, (client) => client.append("k", "x".repeat(5e6)));
+    await using(server, (client) => client.callAny("WAIT", 1, 15000));
+    await replica.stop();
+    await server.restart();
+    await using(server, async (client) => (await client.get("k")).length);
+    await server.stop();
+  }
+  main();`;
+
+for (const [runtime, ...words] of [["bun"], ["deno", "run", "-A"]] as const) {
+  const isWanted = isLong && spawnSync(runtime, ["--version"]).status === 0;
+  const options = isWanted ? {} : { skip: `needs ZEROHOP_LONG=1 and ${runtime}` };
+  test(`store, kit and server run on ${runtime}`, options, async (t) => {
+    const dir = temporaryFolder();
+    t.after(() => removeFolder(dir));
+    const program = join(dir, "program.cjs");
+    writeFileSync(program, PROGRAM);
+    const { code, stdout, stderr } = await runProgram(runtime, [
+      ...words,
+      program,
+      dirname(await executable()),
+      dir,
+    ]);
+    assert.equal(code, 0, stderr);
+    assert.equal(stdout, "store\nkit\nOK\n5000005\n1\n5000005\n");
+  });
+}
