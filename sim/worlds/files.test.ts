@@ -1,6 +1,7 @@
 /** Stories in which the files must hold a whole dataset, whatever the operator does. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { checkHeaps } from "../nodes/checks.ts";
 import type { Directives } from "../nodes/server.ts";
 import { figure, pair } from "./pair.ts";
 
@@ -268,4 +269,15 @@ test("a snapshot that FLUSHALL overtakes does not bring the keys back", () => {
   assert.equal(figure(primary, "rdb_last_bgsave_status"), "ok");
   restart(primary);
   assert.equal(primary.ask("DBSIZE"), "0");
+});
+
+test("a snapshot that ends within a value leaves no memory behind", () => {
+  const { primary } = pair();
+  primary.ask("FLUSHALL");
+  primary.ask("RPUSH", "list", ...Array.from({ length: 100 }, () => "x".repeat(200)));
+  assert.equal(primary.ask("SAVE"), "OK");
+  const file = primary.disk.files.get("/data/dump.rdb")!;
+  file.truncate(file.size - 1000);
+  assert.match(String(primary.ask("DEBUG", "RELOAD", "NOSAVE")), /^-ERR/);
+  checkHeaps([primary]);
 });

@@ -21,8 +21,9 @@ export class FileFeed {
   private readonly file: InputFile;
   private readonly taker: FileTaker;
   private readonly done: Done;
-  private buffer: Uint8Array = new Uint8Array(2 * PIECE_BYTES);
-  private view: DataView = new DataView(this.buffer.buffer);
+  private readonly pieceBytes: number;
+  private buffer: Uint8Array;
+  private view: DataView;
   /** Bytes at the start of the buffer that were read and not taken yet. */
   private length = 0;
   private isReading = false;
@@ -32,6 +33,9 @@ export class FileFeed {
     this.file = file;
     this.taker = taker;
     this.done = done;
+    this.pieceBytes = file.size > 0 ? Math.min(file.size, PIECE_BYTES) : PIECE_BYTES;
+    this.buffer = new Uint8Array(2 * this.pieceBytes);
+    this.view = new DataView(this.buffer.buffer);
     this.next();
   }
 
@@ -48,8 +52,8 @@ export class FileFeed {
   }
 
   private read(): void {
-    if (this.length + PIECE_BYTES > this.buffer.length) this.grow();
-    const room = this.buffer.subarray(this.length, this.length + PIECE_BYTES);
+    if (this.length + this.pieceBytes > this.buffer.length) this.grow();
+    const room = this.buffer.subarray(this.length, this.length + this.pieceBytes);
     this.file.read(room, (bytes, error) => {
       if (error !== null) {
         this.end(error);

@@ -164,6 +164,10 @@ export class RdbTaker implements FileTaker {
   }
 
   ended(): string {
+    this.locked(
+      () => this.loader.release(),
+      () => {},
+    );
     return "it ends too early";
   }
 }

@@ -223,3 +223,16 @@ test("whatever fails, there are never two writers, and soon one when all is well
   });
   assert.ok(elections > 2 * seeds, `only ${elections} elections`);
 });
+
+test("a primary that meets another of its own epoch stops writing until the next election", () => {
+  const world = elected(1, 3, FAST);
+  const writer = world.writer()!;
+  const { epoch } = writer.election!;
+  const other = world.members.find((member) => member !== writer)!;
+  writer.receive(other.id, { verb: "ANNOUNCE", epoch, sentMs: 0, position: writer.position });
+  assert.equal(world.writer(), undefined);
+  assert.ok(
+    world.runUntil(world.nowMs + 10 * FAST.downAfterMs, () => world.writer() !== undefined),
+  );
+  assert.ok(world.writer()!.election!.epoch > epoch);
+});

@@ -224,10 +224,12 @@ export class Election {
       mayStand: true,
     });
     if (message.epoch < this.epoch) return;
-    assert(
-      message.epoch > this.epoch || this.phase !== "leading",
-      `${from} and this member are both primary in epoch ${message.epoch}`,
-    );
+    if (message.epoch === this.epoch && this.phase === "leading") {
+      // A member that has lost its file has voted twice. The next election settles it.
+      this.lastReason = `${from} claims the same epoch`;
+      this.yieldTo(null);
+      return;
+    }
     if (message.epoch > this.epoch) {
       this.epoch = message.epoch;
       this.votedFor = "";

@@ -49,7 +49,8 @@ export function parseMessage(
   let isValid = true;
   const number = (): number => {
     const word = words[at++] ?? "";
-    isValid &&= /^-?\d{1,16}$/.test(word);
+    // With more digits, counting on from an epoch would not be exact.
+    isValid &&= /^-?\d{1,15}$/.test(word);
     return Number(word);
   };
   const seat = number();

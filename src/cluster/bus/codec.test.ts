@@ -194,3 +194,10 @@ test("a message of any kind with a body that is too short does not throw", () =>
     }
   }
 });
+
+test("a node that replicates itself, or an epoch that cannot be counted on from, is refused", () => {
+  for (const change of [{ replicaOf: ID }, { currentEpoch: 2 ** 53 - 1 }]) {
+    const message = encode({ header: { ...HEADER, ...change }, body: { kind: "mfstart" } });
+    assert.equal(decode(message), null);
+  }
+});

@@ -53,6 +53,8 @@ const EXTENSION_FORGOTTEN = 2;
 const EXTENSION_SHARD_ID = 3;
 
 const ID = /^[a-z0-9]{40}$/;
+/** Far enough below 2^53 that counting on from it stays exact. */
+const EPOCH_MAX: number = 2 ** 52;
 const NOTHING = new Uint8Array(0);
 /** What CLUSTER NODES and nodes.conf could not hold in one field. */
 const UNFIT = /[^\x21-\x7e]|[,"'\\=]/;
@@ -88,6 +90,7 @@ export function decode(bytes: Uint8Array): Packet | null {
   const sender = text(bytes, 40, ID_BYTES);
   const replicaOf = text(bytes, 2128, ID_BYTES);
   if (!ID.test(sender) || (replicaOf !== "" && !ID.test(replicaOf))) return null;
+  if (replicaOf === sender) return null;
   const header: Header = {
     sender,
     flags: view.getUint16(2250),
@@ -103,9 +106,9 @@ export function decode(bytes: Uint8Array): Packet | null {
     isDown: bytes[2252] !== 0,
     messageFlags: bytes[2253]! | (bytes[2255]! << 16),
   };
-  const isExact = [header.currentEpoch, header.configEpoch, header.offset].every(
-    Number.isSafeInteger,
-  );
+  const isExact =
+    Math.max(header.currentEpoch, header.configEpoch) <= EPOCH_MAX &&
+    Number.isSafeInteger(header.offset);
   const body = isExact ? decodeBody(bytes, view, header) : null;
   return body === null ? null : { header, body };
 }
@@ -134,7 +137,7 @@ function decodeBody(bytes: Uint8Array, view: DataView, header: Header): Body | n
       if (rest !== 8 + ID_BYTES + SLOTS_BYTES) return null;
       const id = text(bytes, HEADER_BYTES + 8, ID_BYTES);
       const configEpoch = readU64(view, HEADER_BYTES);
-      if (!ID.test(id) || !Number.isSafeInteger(configEpoch)) return null;
+      if (!ID.test(id) || configEpoch > EPOCH_MAX) return null;
       return { kind, id, configEpoch, slots: bytes.subarray(HEADER_BYTES + 8 + ID_BYTES) };
     }
     case "auth-req":
