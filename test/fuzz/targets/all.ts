@@ -1,0 +1,16 @@
+import type { Target } from "../target.ts";
+import { aof, rdb } from "./files.ts";
+import { bus, quorum } from "./members.ts";
+import { commands, resp } from "./requests.ts";
+import { config, lua } from "./texts.ts";
+
+export const TARGETS: Readonly<Record<string, Target>> = {
+  resp,
+  commands,
+  bus,
+  quorum,
+  rdb,
+  aof,
+  config,
+  lua,
+};
