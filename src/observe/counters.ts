@@ -7,85 +7,11 @@
  * belongs to one thread, so a row still has one writer.
  */
 
-/** What a thread counts up and down as its sessions come, change and go. */
-export const SESSION_GAUGES = [
-  "connections_current",
-  "blocked_clients",
-  "clients_in_timeout_table",
-  "pubsub_clients",
-  "watching_clients",
-  "tracking_clients",
-  "tracking_keys",
-  "tracking_items",
-  "tracking_prefixes",
-] as const;
+import { COUNTER_NAMES, COUNTERS, type CounterName } from "./counter-table.ts";
 
-const NAMES = [
-  "keyspace_hits",
-  "keyspace_misses",
-  "expired_keys",
-  "expired_subkeys",
-  "evicted_keys",
-  "evicted_scripts",
-  "eviction_exceeded_ms",
-  "eviction_slice_max_usec",
-  "eviction_slice_max_keys",
-  "eviction_slice_max_visits",
-  "eviction_slice_max_bytes",
-  "memory_waits",
-  "dirty",
-  "commands_processed",
-  "connections_received",
-  /** As connections_received, but CONFIG RESETSTAT leaves it: the acceptor counts with it. */
-  "connections_arrived",
-  "connections_rejected",
-  "net_input_bytes",
-  "net_output_bytes",
-  "net_repl_input_bytes",
-  "net_repl_output_bytes",
-  "sync_full",
-  "sync_partial_ok",
-  "sync_partial_err",
-  "unexpected_errors",
-  "reads_processed",
-  "writes_processed",
-  "error_replies",
-  "lazyfreed_objects",
-  "keyed_commands_local",
-  "keyed_commands_forwarded",
-  "lock_acquisitions",
-  "lock_contended",
-  "lock_wait_usec",
-  "lock_hold_max_usec",
-  "mailbox_messages",
-  "parked_sessions",
-  "acl_denied_command",
-  "acl_denied_key",
-  "acl_denied_channel",
-  "evicted_clients",
-  "output_limit_disconnections",
-  "query_limit_disconnections",
-  "recent_input_buffer_max",
-  "recent_output_buffer_max",
-  "js_heap_used",
-  "expire_cycles",
-  "expire_cycle_usec",
-  "expired_time_cap_reached",
-  "protocol_errors",
-  "work_bytes_copied_max",
-  "work_entries_moved_max",
-  "work_elements_visited_max",
-  "ops_per_sec",
-  "input_bytes_per_sec",
-  "output_bytes_per_sec",
-  "eventloop_cycles",
-  "eventloop_usec",
-  "eventloop_cron_usec",
-  "eventloop_usec_max",
-  "eventloop_commands_max",
-  "eventloop_cycles_per_sec",
-  "eventloop_usec_per_sec",
-] as const;
+export const SESSION_GAUGES: readonly CounterName[] = COUNTER_NAMES.filter(
+  (name) => COUNTERS[name].kind === "sessions",
+);
 
 /** First words of error replies that are counted apart, in the order of INFO; OTHER is the rest. */
 export const ERROR_CODES = [
@@ -119,35 +45,18 @@ export const ERROR_CODES = [
 
 type ErrorCode = (typeof ERROR_CODES)[number];
 
-export type StatName =
-  | (typeof NAMES)[number]
-  | (typeof SESSION_GAUGES)[number]
-  | `errorstat_${ErrorCode}`;
+export type StatName = CounterName | `errorstat_${ErrorCode}`;
 
 export function errorStat(code: ErrorCode): StatName {
   return `errorstat_${code}`;
 }
 
-export const STAT_NAMES: readonly StatName[] = [
-  ...NAMES,
-  ...SESSION_GAUGES,
-  ...ERROR_CODES.map(errorStat),
-];
+export const STAT_NAMES: readonly StatName[] = [...COUNTER_NAMES, ...ERROR_CODES.map(errorStat)];
 
 /** What is a state and not a count: CONFIG RESETSTAT leaves it alone. */
-export const GAUGES: ReadonlySet<StatName> = new Set<StatName>([
-  "dirty",
-  "connections_arrived",
-  ...SESSION_GAUGES,
-  "recent_input_buffer_max",
-  "recent_output_buffer_max",
-  "js_heap_used",
-  "ops_per_sec",
-  "input_bytes_per_sec",
-  "output_bytes_per_sec",
-  "eventloop_cycles_per_sec",
-  "eventloop_usec_per_sec",
-]);
+export const GAUGES: ReadonlySet<StatName> = new Set(
+  COUNTER_NAMES.filter((name) => COUNTERS[name].kind !== undefined),
+);
 
 const INDEX = new Map<string, number>(STAT_NAMES.map((name, i) => [name, i]));
 /** Doubles per row, a multiple of a cache line so that threads do not share one. */
