@@ -1,123 +1,44 @@
-/**
- * A small RESP2 client for the bench's own questions: INFO, DBSIZE, CONFIG, PING.
- *
- * Requests are answered in order; an error reply rejects. Not for load: see `generator.ts`.
- */
+/** The bench's own questions to a server: INFO, DBSIZE, CONFIG, PING. Load is in `generator.ts`. */
 
-import { connect, type Socket } from "node:net";
-import { requestText } from "../src/protocol/test-request.ts";
+import { Connection } from "../src/client/connection.ts";
+import type { ServerReply } from "../src/client/reply-reader.ts";
+import { checked } from "../src/client/reply-values.ts";
+import { requestBytes } from "../src/protocol/request.ts";
 import { figure, MissingFigure } from "./stats.ts";
 
+/** Text has one character for each byte. */
 export type Reply = string | number | null | Reply[];
 
-class ReplyError extends Error {}
-
-interface Parsed {
-  readonly reply: Reply | ReplyError;
-  readonly end: number;
-}
-
-/** One reply out of `text` from `start`, or undefined while it is not complete. */
-function parseReply(text: string, start: number): Parsed | undefined {
-  const lineEnd = text.indexOf("\r\n", start);
-  if (lineEnd < 0) return undefined;
-  const line = text.slice(start + 1, lineEnd);
-  const next = lineEnd + 2;
-  switch (text[start]) {
-    case "+":
-      return { reply: line, end: next };
-    case "-":
-      return { reply: new ReplyError(line), end: next };
-    case ":":
-      return { reply: Number(line), end: next };
-    case "$": {
-      const length = Number(line);
-      if (length < 0) return { reply: null, end: next };
-      if (text.length < next + length + 2) return undefined;
-      return { reply: text.slice(next, next + length), end: next + length + 2 };
-    }
-    case "*": {
-      const items: Reply[] = [];
-      let position = next;
-      for (let i = 0; i < Number(line); i++) {
-        const item = parseReply(text, position);
-        if (item === undefined) return undefined;
-        items.push(item.reply instanceof ReplyError ? item.reply.message : item.reply);
-        position = item.end;
-      }
-      return { reply: items, end: position };
-    }
-    default:
-      throw new Error(`not a RESP2 reply: ${JSON.stringify(text.slice(start, start + 40))}`);
-  }
+function replyOf(reply: ServerReply): Reply {
+  if (reply.mark === "nil") return null;
+  if ("items" in reply) return reply.items.map(replyOf);
+  const text = reply.bytes.toString("latin1");
+  return reply.mark === ":" ? Number(text) : text;
 }
 
 export function encode(args: readonly string[]): Buffer {
-  return Buffer.from(requestText(args), "latin1");
-}
-
-interface Waiter {
-  resolve(reply: Reply): void;
-  reject(error: Error): void;
+  return Buffer.from(requestBytes(args));
 }
 
 export class Control {
-  readonly #socket: Socket;
-  readonly #waiters: Waiter[];
-  #buffered: string;
-  #ended: Error | undefined;
+  readonly #connection: Connection;
 
-  constructor(socket: Socket) {
-    this.#socket = socket;
-    this.#waiters = [];
-    this.#buffered = "";
-    this.#ended = undefined;
-    socket.setEncoding("latin1");
-    socket.on("data", (chunk: Buffer | string) => this.#receive(chunk as string));
-    socket.on("error", (error) => this.#end(error));
-    socket.on("close", () => this.#end(new Error("the server closed the connection")));
+  private constructor(connection: Connection) {
+    this.#connection = connection;
   }
 
-  static connect(port: number, host = "127.0.0.1"): Promise<Control> {
-    return new Promise((resolve, reject) => {
-      const socket = connect({ port, host, noDelay: true });
-      socket.once("error", reject);
-      socket.once("connect", () => {
-        socket.off("error", reject);
-        resolve(new Control(socket));
-      });
-    });
+  static async connect(port: number, host = "127.0.0.1"): Promise<Control> {
+    return new Control(await Connection.open({ host, port }));
   }
 
-  call(...args: readonly string[]): Promise<Reply> {
-    return new Promise((resolve, reject) => {
-      if (this.#ended !== undefined) return reject(this.#ended);
-      this.#waiters.push({ resolve, reject });
-      this.#socket.write(encode(args));
-    });
+  /** An error reply rejects. */
+  async call(...args: readonly string[]): Promise<Reply> {
+    const words = args.map((word) => Buffer.from(word, "latin1"));
+    return replyOf(checked(await this.#connection.request(words, Infinity)));
   }
 
   close(): void {
-    this.#socket.destroy();
-  }
-
-  #receive(chunk: string): void {
-    this.#buffered += chunk;
-    let position = 0;
-    for (;;) {
-      const parsed = parseReply(this.#buffered, position);
-      if (parsed === undefined) break;
-      position = parsed.end;
-      const waiter = this.#waiters.shift();
-      if (parsed.reply instanceof ReplyError) waiter?.reject(parsed.reply);
-      else waiter?.resolve(parsed.reply);
-    }
-    this.#buffered = this.#buffered.slice(position);
-  }
-
-  #end(error: Error): void {
-    this.#ended ??= error;
-    for (const waiter of this.#waiters.splice(0)) waiter.reject(this.#ended);
+    this.#connection.close();
   }
 }
 

@@ -5,6 +5,8 @@
  * `UsageError`, which the entries print and turn into exit code 2.
  */
 
+import { scanArguments } from "../src/env/arguments.ts";
+
 export class UsageError extends Error {
   constructor(message: string) {
     super(message);
@@ -131,6 +133,8 @@ const READERS: Readonly<Record<string, (name: string, text: string) => Change>> 
   "--generator": (name, text) => ({ generator: parseChoice(name, text, GENERATORS) }),
 };
 
+const VALUE_NAMES = Object.keys(READERS).map((name) => name.slice(2));
+
 const FLAGS: Readonly<Record<string, Change>> = {
   "--pin": { pin: true },
   "--no-pin": { pin: false },
@@ -146,21 +150,15 @@ export const OPTION_HELP: readonly string[] = [
 /** Reads `--name value` and `--name=value`; later options win over earlier ones. */
 export function parseOptions(args: readonly string[], base: Options): Options {
   const options: Change & Options = { ...base };
-  for (let i = 0; i < args.length; i++) {
-    const argument = args[i]!;
-    const equals = argument.indexOf("=");
-    const name = equals < 0 ? argument : argument.slice(0, equals);
-    const flag = FLAGS[name];
+  for (const { name: bare, value, word } of scanArguments(args, VALUE_NAMES)) {
+    const name = `--${bare}`;
+    const [flag, reader] = [FLAGS[name], READERS[name]];
     if (flag !== undefined) {
-      if (equals >= 0) throw new UsageError(`${name} takes no value`);
+      if (value !== undefined) throw new UsageError(`${name} takes no value`);
       Object.assign(options, flag);
-      continue;
-    }
-    const reader = READERS[name];
-    if (reader === undefined) throw new UsageError(`unknown option '${argument}'`);
-    const text = equals < 0 ? args[++i] : argument.slice(equals + 1);
-    if (text === undefined || text === "") throw new UsageError(`${name} needs a value`);
-    Object.assign(options, reader(name, text));
+    } else if (reader === undefined) throw new UsageError(`unknown option '${word}'`);
+    else if (!value) throw new UsageError(`${name} needs a value`);
+    else Object.assign(options, reader(name, value));
   }
   if (options.generator === "redis-benchmark" && options.commands.includes("MIX")) {
     throw new UsageError("--commands mix needs --generator own");

@@ -5,16 +5,17 @@
  * they print `Ready to accept connections`. Whatever was started is killed when the bench ends,
  * by its process id, also when the bench itself is interrupted; its folder goes with it.
  */
-import { type ChildProcess, spawn } from "node:child_process";
+
+import type { ChildProcess } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { launch } from "../src/env/launch.ts";
 import { type Options, type Subject, UsageError } from "./options.ts";
 
-const READY = "Ready to accept connections";
 const START_TIMEOUT_MS = 60_000;
 const START_ATTEMPTS = 5;
 const STOP_TIMEOUT_MS = 10_000;
@@ -134,36 +135,14 @@ async function stopChild(child: ChildProcess): Promise<void> {
   clearTimeout(timer);
 }
 
-/** Resolves once the ready line is out; rejects with the server's own last words. */
-function waitForReady(child: ChildProcess, command: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    let log = "";
-    const fail = (why: string): void => {
-      clearTimeout(timer);
-      reject(new Error(`${command}: ${why}\n${log.slice(-2000)}`));
-    };
-    const timer = setTimeout(() => fail("not ready in time"), START_TIMEOUT_MS);
-    const read = (chunk: string): void => {
-      log = (log + chunk).slice(-8000);
-      if (!log.includes(READY)) return;
-      clearTimeout(timer);
-      resolve();
-    };
-    child.stdout?.setEncoding("utf8").on("data", read);
-    child.stderr?.setEncoding("utf8").on("data", read);
-    child.once("error", (error) => fail(error.message));
-    child.once("exit", (code, signal) => fail(`ended at start (${code ?? signal})`));
-  });
-}
-
 async function startOnce(plan: ServerPlan): Promise<RunningServer> {
   const port = await freePort(plan.morePorts);
   const folder = mkdtempSync(join(tmpdir(), "zerohop-bench-"));
   folders.add(folder);
   const command = serverCommand(plan, port, folder);
-  const child = spawn(command[0]!, command.slice(1), {
-    stdio: ["ignore", "pipe", "pipe"],
+  const { child, ready } = launch(command[0]!, command.slice(1), {
     cwd: folder,
+    limitMs: START_TIMEOUT_MS,
   });
   trackChild(child);
   const stop = async (): Promise<void> => {
@@ -172,7 +151,7 @@ async function startOnce(plan: ServerPlan): Promise<RunningServer> {
     folders.delete(folder);
   };
   try {
-    await waitForReady(child, command.join(" "));
+    await ready;
   } catch (error) {
     await stop();
     throw error;

@@ -1,8 +1,10 @@
 /** A server in a process of its own, for as long as this process lives. */
-import { type ChildProcess, spawn } from "node:child_process";
+
+import type { ChildProcess } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { launch } from "./launch.ts";
 import { READY_CHANNEL } from "./service-manager.ts";
 import { atExit } from "./system.ts";
 
@@ -23,7 +25,6 @@ const LEASH = `import { isMainThread } from "node:worker_threads";
   import { writeSync } from "node:fs";
   subscribe("${READY_CHANNEL}", (at) => writeSync(1, "Ready to accept connections " + at + "\\n"));
   if (isMainThread) process.stdin.once("end", () => process.kill(process.pid)).resume();`;
-const READY = /Ready to accept connections (.*)\n/;
 
 /** The folder of a server: a named one, or for null a new one that ends with this process. */
 export class ServerFolder {
@@ -56,19 +57,16 @@ export async function startServerProcess(
   onEnd: () => void,
 ): Promise<ServerProcess> {
   const leash = ["--import", `data:text/javascript,${encodeURIComponent(LEASH)}`];
-  const child = spawn(process.execPath, [...leash, program, ...words], {
-    stdio: ["pipe", "pipe", "pipe"],
+  const { child, ready } = launch(process.execPath, [...leash, program, ...words], {
+    hasInput: true,
   });
   const ended = new Promise<void>((resolve) => {
-    // A stopped process would not see the end of its input.
-    const forget = atExit(() => child.kill("SIGKILL"));
     child.once("exit", () => {
-      forget();
       onEnd();
       resolve();
     });
   });
-  const listeners = await readyLine(child);
+  const listeners = await ready;
   release(child);
   return {
     listeners,
@@ -81,28 +79,10 @@ export async function startServerProcess(
   };
 }
 
-function readyLine(child: ChildProcess): Promise<string> {
-  return new Promise((resolve, reject) => {
-    let printed = "";
-    const read = (text: Buffer): void => {
-      printed += text.toString("utf8");
-      const ready = READY.exec(printed);
-      if (ready !== null) resolve(ready[1]!);
-    };
-    child.stdout?.on("data", read);
-    child.stderr?.on("data", read);
-    child.once("error", reject);
-    child.once("close", () => reject(new Error(`the server did not start: ${printed.trim()}`)));
-  });
-}
-
 /** Lets this process end while the server runs. Its output is read on, so that it never waits. */
 function release(child: ChildProcess): void {
   child.unref();
   for (const stream of [child.stdin, child.stdout, child.stderr]) {
-    stream?.removeAllListeners("data");
     (stream as unknown as { unref?(): void } | null)?.unref?.();
   }
-  child.stdout?.resume();
-  child.stderr?.resume();
 }

@@ -1,8 +1,10 @@
 /**
  * The command line of `zerohop cluster VERB` and `zerohop console`, and the flags that they share.
  */
+
 import { nearest } from "../base/nearest.ts";
 import type { Access } from "../client/peers.ts";
+import { scanArguments } from "../env/arguments.ts";
 import type { Terminal } from "../env/terminal.ts";
 
 /** A request that was turned down before anything changed. */
@@ -27,22 +29,22 @@ export class Flags {
 
   constructor(program: string, words: readonly string[], known: readonly string[]) {
     this.#program = program;
-    for (let i = 0; i < words.length; i++) {
-      const [, name, attached] = /^--?([^=]+)(?:=(.*))?$/.exec(words[i]!) ?? [];
+    const valueNames = known.filter((name) => name.endsWith("=")).map((name) => name.slice(0, -1));
+    for (const { name, value: given, word } of scanArguments(words, valueNames)) {
       if (name === undefined) {
-        this.words.push(words[i]!);
+        this.words.push(word);
       } else if (known.includes(`${name}=`)) {
-        const value = attached ?? words[++i] ?? this.refuse(`--${name} needs a value.`);
+        const value = given ?? this.refuse(`--${name} needs a value.`);
         this.#values.set(name, [...this.all(name), value]);
       } else if (known.includes(name)) {
-        if (attached !== undefined) this.refuse(`--${name} takes no value.`);
+        if (given !== undefined) this.refuse(`--${name} takes no value.`);
         this.#values.set(name, []);
       } else {
         const near = nearest(
           name,
           known.map((each) => each.replace("=", "")),
         );
-        this.refuse(`unknown option ${words[i]}.${near ? ` Did you mean --${near}?` : ""}`);
+        this.refuse(`unknown option ${word}.${near ? ` Did you mean --${near}?` : ""}`);
       }
     }
   }

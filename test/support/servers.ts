@@ -4,11 +4,13 @@
  * its own, which goes when it stops. A server that ends without having been told to fails the test
  * that owns it, with the end of its log.
  */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { after } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
+import { launch as launchServer } from "../../src/env/launch.ts";
 import { executable } from "./build.ts";
 import { requireTool, subjectRedis } from "./environment.ts";
 import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "./ports.ts";
@@ -25,7 +27,6 @@ export type RunResult = Exit & { stdout: string; stderr: string };
 const START_LIMIT_MS = 60_000;
 const STOP_LIMIT_MS = 60_000;
 const RUN_LIMIT_MS = 180_000;
-const READY = /[Rr]eady to accept connections(.*)/;
 
 /** Directives of ours that a redis-server in our place would not know. */
 const OURS_ONLY = ["threads", "shards", "memory-chunk"];
@@ -49,7 +50,7 @@ export class Server {
   /** What the ready line said: tcp, owners, unix. */
   readonly listeners: ReadonlyMap<string, string>;
   readonly address: Address;
-  readonly #output: string[];
+  readonly #output: readonly string[];
   readonly #ownsFolder: boolean;
   readonly #clients: RespClient[] = [];
   #exit: Exit | undefined;
@@ -154,7 +155,7 @@ type Started = {
   folder: string;
   ownsFolder: boolean;
   listeners: Map<string, string>;
-  output: string[];
+  output: readonly string[];
   exited: Promise<Exit>;
 };
 
@@ -276,42 +277,21 @@ async function startProcess(
 ): Promise<Started> {
   const ownsFolder = !("dir" in options);
   const folder = ownsFolder ? temporaryFolder() : String(options["dir"]);
-  const child = spawn(program, [...before, ...commandLine({ dir: folder, ...options })], {
+  const words = [...before, ...commandLine({ dir: folder, ...options })];
+  const { child, exited, output, ready } = launchServer(program, words, {
     cwd: folder,
     env: { ...process.env, ...environment },
-    stdio: ["ignore", "pipe", "pipe"],
+    keepsOutput: true,
+    limitMs: START_LIMIT_MS,
   });
   running.add(child);
-  const output: string[] = [];
-  const ready = deferred<Map<string, string>>();
-  const exit = deferred<Exit>();
-  const onOutput = (chunk: Buffer): void => {
-    output.push(chunk.toString("utf8"));
-    const line = READY.exec(output.join(""));
-    if (line !== null && output.join("").includes("\n", line.index)) {
-      ready.resolve(parseListeners(line[1] ?? ""));
-    }
-  };
-  child.stdout.on("data", onOutput);
-  child.stderr.on("data", (chunk: Buffer) => output.push(chunk.toString("utf8")));
-  child.on("error", (error) => ready.reject(error));
-  child.on("close", (code, signal) => {
-    running.delete(child);
-    exit.resolve({ code, signal });
-    ready.reject(new Error(`${program} ended at start, code ${code}:\n${output.join("")}`));
-  });
-  const started = ready.promise.then(
-    (listeners) => ({ child, folder, ownsFolder, listeners, output, exited: exit.promise }),
-    (error: Error) => {
-      if (ownsFolder) removeFolder(folder);
-      throw error;
-    },
-  );
-  if (!(await within(started, START_LIMIT_MS))) {
-    child.kill("SIGKILL");
-    throw new Error(`${program}: no ready line in ${START_LIMIT_MS} ms:\n${output.join("")}`);
+  void exited.then(() => running.delete(child));
+  try {
+    return { child, folder, ownsFolder, listeners: parseListeners(await ready), output, exited };
+  } catch (error) {
+    if (ownsFolder) removeFolder(folder);
+    throw error;
   }
-  return started;
 }
 
 function parseListeners(rest: string): Map<string, string> {
