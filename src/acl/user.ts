@@ -1,9 +1,9 @@
 /** A user: whether and how it may log in, and what it may do then. */
 import type { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
-import { sha256Hex } from "../base/sha256.ts";
 import type { CommandCatalog, CommandFacts } from "../commands/catalog.ts";
 import type { KeyList } from "../commands/key-specs.ts";
+import { sha256Hex } from "../env/sha256.ts";
 import { type Denial, gotFurther, Selector } from "./selector.ts";
 
 const BAD_HASH =

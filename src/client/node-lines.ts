@@ -1,6 +1,7 @@
 /** Reads the reply of CLUSTER NODES. */
+
+import { parseRange, type SlotRange } from "../base/slot-ranges.ts";
 import { normalAddress } from "./addresses.ts";
-import { parseRange, type Range } from "./slot-ranges.ts";
 
 export type NodeLine = {
   readonly id: string;
@@ -11,7 +12,7 @@ export type NodeLine = {
   /** Null for a primary. */
   readonly primaryId: string | null;
   readonly epoch: number;
-  readonly ranges: readonly Range[];
+  readonly ranges: readonly SlotRange[];
   /** Half-moved slots, each with the id of the other end. Only a node's own line has them. */
   readonly migrating: ReadonlyMap<number, string>;
   readonly importing: ReadonlyMap<number, string>;

@@ -13,7 +13,7 @@
  * another program may have appended to the file.
  */
 import { latin1Bytes } from "../base/bytes.ts";
-import { sha256Hex } from "../base/sha256.ts";
+import { sha256Hex } from "../env/sha256.ts";
 
 export const NOTES_FACT = "zerohop-position";
 

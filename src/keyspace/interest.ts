@@ -23,7 +23,6 @@ import { eachRecord } from "../structures/table-walks.ts";
 
 /** Bits of S_INTEREST. */
 export const INTEREST_KEYS = 1;
-export const INTEREST_TRACKED = 4;
 
 export const I_VERSION = 0;
 export const I_WATCHERS = 1;

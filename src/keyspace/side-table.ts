@@ -15,9 +15,6 @@ import { MEMBER } from "../structures/record.ts";
 import { eachRecord } from "../structures/table-walks.ts";
 import type { StoreContext } from "./context.ts";
 
-export const SIDE_CHANNELS = 0;
-export const SIDE_PATTERNS = 1;
-export const SIDE_SHARD_CHANNELS = 2;
 /** Scripts of SCRIPT LOAD. */
 export const SIDE_SCRIPTS = 3;
 export const SIDE_LIBRARIES = 4;

@@ -165,8 +165,6 @@ export const RECORDER_ENTRIES = 4;
  * 1, 0xffff several).
  */
 export const S_INTEREST = 15;
-/** Sequence of the shard's last journal entry; only written with `appendfsync always`. */
-export const S_LOGGED = 16;
 /** Root of the table of keys as they were when the snapshot under way began; see kept-values.ts. */
 export const S_KEPT = 17;
 /** Large values that wait to be taken apart, linked by their first words. */

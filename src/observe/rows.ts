@@ -12,10 +12,6 @@ export function threadRows(workers: number): number {
   return workers + 1;
 }
 
-export function journalRow(workers: number): number {
-  return workers;
-}
-
 export function ownerRow(workers: number, owner: number): number {
   return workers + 1 + owner;
 }

@@ -8,10 +8,10 @@
  * Terms are the settings that leases and majorities rest on: members whose terms differ stay apart.
  */
 import { latin1, latin1Bytes } from "../base/bytes.ts";
-import { hmacSha256Hex, sha256Hex } from "../base/sha256.ts";
 import type { ListedMember, Roster } from "../config/roster.ts";
 import type { Clock, Link, LinkHandler } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
+import { hmacSha256Hex, sha256Hex } from "../env/sha256.ts";
 import { QUORUM_LINKS_MAX, QUORUM_UNSENT_BYTES_MAX } from "../limits.ts";
 import { requestBytes } from "../protocol/request.ts";
 import type { SeatMessage } from "./message.ts";

@@ -3,13 +3,13 @@
  * files, the other members and the threads.
  */
 import { latin1Bytes } from "../base/bytes.ts";
-import { sha256Hex } from "../base/sha256.ts";
 import type { QuorumAnswer, QuorumOrder, Shown } from "../commands/quorum/host.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster, rosterOf } from "../config/roster.ts";
 import type { Disk } from "../env/disk.ts";
 import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
+import { sha256Hex } from "../env/sha256.ts";
 import { SEAT_DATA } from "../replication/seats/seat-data.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
 import { type ElectionFacts, LEASE_DOUBLES, PRIMARY_SEAT } from "../topology/seat-map.ts";

@@ -4,9 +4,9 @@
  * PSYNC while it has something to send.
  */
 
-import { latin1Bytes } from "../base/bytes.ts";
 import type { WantedPart } from "../commands/server/replication-host.ts";
 import type { Config } from "../config/config.ts";
+import { requestBytes } from "../protocol/request.ts";
 
 export type Introduction = {
   /** See `loginWords`. */
@@ -32,11 +32,6 @@ export type Agreement =
 type Check = (line: string) => string | null;
 
 type Step = { readonly words: readonly string[]; readonly check: Check };
-
-export function requestOf(words: readonly string[]): Uint8Array {
-  const parts = words.map((word) => `$${word.length}\r\n${word}\r\n`);
-  return latin1Bytes(`*${words.length}\r\n${parts.join("")}`);
-}
 
 /** Redis: who wants a password says so to PING, and is there. */
 function isThere(line: string): string | null {
@@ -93,7 +88,7 @@ export class Handshake {
 
   /** The first request. */
   begin(): Uint8Array {
-    return requestOf(this.steps[0]!.words);
+    return requestBytes(this.steps[0]!.words);
   }
 
   /** Takes an answer; returns the next request, or what was agreed upon. */
@@ -103,9 +98,9 @@ export class Handshake {
     const reason = step.check(line);
     if (reason !== null) return { kind: "failed", reason };
     const next = this.steps[0];
-    if (next !== undefined) return requestOf(next.words);
+    if (next !== undefined) return requestBytes(next.words);
     const { id, isFailover, offset } = this.has;
-    return requestOf(["PSYNC", id, String(offset + 1), ...(isFailover ? ["FAILOVER"] : [])]);
+    return requestBytes(["PSYNC", id, String(offset + 1), ...(isFailover ? ["FAILOVER"] : [])]);
   }
 
   private agree(line: string): Agreement {

@@ -2,10 +2,12 @@
  * One connection to a primary, from the first word on: the handshake, the snapshot, the stream.
  * What is received goes to the host; once it is lost, or given up, it is over.
  */
+
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { OutputFile } from "../env/disk.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
-import { type Agreement, Handshake, type Introduction, requestOf } from "./handshake.ts";
+import { requestBytes } from "../protocol/request.ts";
+import { type Agreement, Handshake, type Introduction } from "./handshake.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 
 const LF = 10;
@@ -132,7 +134,7 @@ export class Upstream implements LinkHandler {
     const words = ["REPLCONF", "ACK", String(applied)];
     if (synced >= 0) words.push("FACK", String(synced));
     if (wantsHeartbeats) words.push("zerohop-heartbeat", "yes");
-    if (this.stage === "stream") this.send(requestOf(words));
+    if (this.stage === "stream") this.send(requestBytes(words));
   }
 
   /** While the snapshot is loaded, the primary hears that somebody is there. */

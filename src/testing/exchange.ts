@@ -4,6 +4,7 @@ import { StoreError } from "../api/errors.ts";
 import { ReplyReader, type ServerReply } from "../client/reply-reader.ts";
 import type { Network, Place } from "../env/network.ts";
 import { realTime } from "../env/real-time.ts";
+import { requestBytes } from "../protocol/request.ts";
 
 /** Text is binary in requests and replies: one character for each byte. */
 export type Request = readonly (string | number)[];
@@ -12,12 +13,7 @@ export type Value = string | null | Value[];
 const ANSWER_MS = 60_000;
 
 export function encodeRequests(requests: readonly Request[]): Buffer {
-  let text = "";
-  for (const words of requests) {
-    text += `*${words.length}\r\n`;
-    for (const word of words) text += `$${String(word).length}\r\n${word}\r\n`;
-  }
-  return Buffer.from(text, "latin1");
+  return Buffer.concat(requests.map((words) => requestBytes(words.map(String))));
 }
 
 export function valueOf(reply: ServerReply): Value {

@@ -4,6 +4,7 @@
  */
 
 import { latin1Bytes } from "../../base/bytes.ts";
+import { formatRanges, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
 import type {
   ClusterAnswer,
   ClusterOrder,
@@ -20,7 +21,6 @@ import { loginWords } from "../../replication/handshake.ts";
 import { Peers } from "../../server/peers.ts";
 import type { ClusterThreads } from "../../server/threads/cluster-port.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
-import { formatRanges, type SlotRange, slotsIn } from "../../topology/slot-ranges.ts";
 import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";
 import { ImportTask } from "./import-task.ts";

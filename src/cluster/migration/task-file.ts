@@ -1,10 +1,11 @@
 /** `migrations.meta`: the task that goes on after a restart. */
+
+import { formatRanges, parseRanges } from "../../base/slot-ranges.ts";
 import type { Move } from "../../commands/cluster/host.ts";
 import type { Config } from "../../config/config.ts";
 import type { Disk, Done } from "../../env/disk.ts";
 import { saveFile } from "../../env/save-file.ts";
 import { metaText, metaValues } from "../../topology/meta-text.ts";
-import { formatRanges, parseRanges } from "../../topology/slot-ranges.ts";
 
 /** Nodes that share a folder have files of different names. */
 function pathOf(config: Config): string {

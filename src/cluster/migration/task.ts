@@ -12,10 +12,11 @@
  * destination for the OUTCOME, also after a restart, or waits until a majority calls it failed.
  * NOTE tells the destination's replicas of keys that they must drop if they take over too early.
  */
+
+import { formatRanges, slotsIn } from "../../base/slot-ranges.ts";
 import type { Move, SyncStep, TaskFigures } from "../../commands/cluster/host.ts";
 import type { Config } from "../../config/config.ts";
 import type { ClusterThreads } from "../../server/threads/cluster-port.ts";
-import { formatRanges, slotsIn } from "../../topology/slot-ranges.ts";
 import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";
 

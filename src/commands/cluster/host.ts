@@ -1,5 +1,5 @@
 /** What CLUSTER asks of the main thread, where the node of a Redis Cluster decides. */
-import type { SlotRange } from "../../topology/slot-ranges.ts";
+import type { SlotRange } from "../../base/slot-ranges.ts";
 
 /** One attempt of the task `id` to move slots from one node to another. */
 export type Move = {

@@ -2,9 +2,9 @@
  * CLUSTER MIGRATION, and CLUSTER SYNCSLOTS, which the two nodes of a migration say to each other.
  */
 import type { Args } from "../../base/args.ts";
+import { mergeRanges, parseRanges, type SlotRange } from "../../base/slot-ranges.ts";
 import { SLOTS } from "../../limits.ts";
 import { INVALID_SLOT, SYNTAX_ERROR, wrongArity } from "../../protocol/errors.ts";
-import { mergeRanges, parseRanges, type SlotRange } from "../../topology/slot-ranges.ts";
 import { block, int, multiple, oneOf, str, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { type MigrationOrder, SYNC_STEPS } from "./host.ts";

@@ -11,9 +11,9 @@
  */
 
 import { equalBytes, latin1Bytes } from "../../base/bytes.ts";
+import { isSlotRange, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
 import type { Position } from "../../commands/server/replication-host.ts";
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
-import { isSlotRange, type SlotRange, slotsIn } from "../../topology/slot-ranges.ts";
 
 export type Filter =
   | { readonly kind: "slots"; readonly ranges: readonly SlotRange[] }

@@ -1,9 +1,10 @@
 /** The keys of a slot migration, on the thread that keeps the journal. The main thread leads it. */
+
+import type { SlotRange } from "../../base/slot-ranges.ts";
 import type { Place } from "../../env/network.ts";
 import type { FileParts } from "../../journal/file-parts.ts";
 import { H_FLUSHES } from "../../memory/layout.ts";
 import type { Answerer, Topic } from "../../server/threads/asks.ts";
-import type { SlotRange } from "../../topology/slot-ranges.ts";
 import type { Durability } from "../durability.ts";
 import type { Copies } from "./copies.ts";
 import type { Position } from "./filter.ts";

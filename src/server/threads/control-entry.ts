@@ -1,10 +1,10 @@
 /** What the control log carries: changes of what is not keys, which every thread applies. */
 
+import type { SlotRange } from "../../base/slot-ranges.ts";
 import type { ReplicationView } from "../../commands/server/replication-host.ts";
 import type { Change } from "../../config/config.ts";
 import type { ClusterRow } from "../../topology/cluster-map.ts";
 import type { SeatsView } from "../../topology/seat-map.ts";
-import type { SlotRange } from "../../topology/slot-ranges.ts";
 
 export type ControlEntry =
   | { kind: "config"; changes: Change[] }

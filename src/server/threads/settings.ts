@@ -4,6 +4,7 @@
  */
 
 import type { Users } from "../../acl/users.ts";
+import { slotsIn } from "../../base/slot-ranges.ts";
 import type { SettingsHost } from "../../commands/server/host.ts";
 import { NO_ID, type ReplicationView } from "../../commands/server/replication-host.ts";
 import type { Change } from "../../config/config.ts";
@@ -16,7 +17,6 @@ import { QUERY_BYTES_MAX } from "../../limits.ts";
 import { GAUGES, STAT_NAMES } from "../../observe/counters.ts";
 import type { Channels } from "../../pubsub/channels.ts";
 import { KeyEvents } from "../../pubsub/key-events.ts";
-import { slotsIn } from "../../topology/slot-ranges.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { AGING, BUSY, LOADING, NO_REPLICAS, READONLY, STALE } from "../dispatch/gate.ts";

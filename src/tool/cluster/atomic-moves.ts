@@ -2,10 +2,11 @@
  * Lets the servers move slots by themselves, in one step for clients: CLUSTER MIGRATION of Redis
  * 8.4 and ZeroHop, CLUSTER MIGRATESLOTS of Valkey 9. Each product speaks only to its own kind.
  */
+
+import { parseSlots, rangesOf } from "../../base/slot-ranges.ts";
 import { type Member, productOf } from "../../client/cluster-view.ts";
 import type { Peers, Request } from "../../client/peers.ts";
 import { fieldsOf, itemsOf } from "../../client/reply-values.ts";
-import { parseSlots, rangesOf } from "../../client/slot-ranges.ts";
 import { sleep } from "../../env/client-time.ts";
 import { type Context, order, Stopped, until } from "./job.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Random } from "../../base/random.ts";
-import { rangesOf, slotsIn } from "../../client/slot-ranges.ts";
+import { rangesOf, slotsIn } from "../../base/slot-ranges.ts";
 import { SLOTS } from "../../limits.ts";
 import { sum } from "../wording.ts";
 import { balance, type Carrier } from "./balance.ts";

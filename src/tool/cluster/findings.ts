@@ -1,4 +1,6 @@
 /** What is wrong with a cluster, why, and which command mends it. Pure functions of a view. */
+
+import { slotsText } from "../../base/slot-ranges.ts";
 import {
   type Dispute,
   figure,
@@ -13,7 +15,6 @@ import {
 } from "../../client/cluster-view.ts";
 import type { NodeLine } from "../../client/node-lines.ts";
 import { pairsOf } from "../../client/reply-values.ts";
-import { slotsText } from "../../client/slot-ranges.ts";
 import { counted, size } from "../wording.ts";
 import { hostOf } from "./placement.ts";
 import type { Finding } from "./plan.ts";

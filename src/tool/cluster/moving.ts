@@ -1,6 +1,7 @@
 /** Turns a list of moves into a step that runs them batch by batch, and reports how far it is. */
+
+import { slotsText } from "../../base/slot-ranges.ts";
 import { figure, type Member } from "../../client/cluster-view.ts";
-import { slotsText } from "../../client/slot-ranges.ts";
 import { nowMs, sleep } from "../../env/client-time.ts";
 import { Refusal } from "../flags.ts";
 import { counted, size, sum } from "../wording.ts";

@@ -2,9 +2,10 @@
  * `backup`: a snapshot of each primary, then a manifest. The manifest gets its name last, and only
  * if the files read back whole and no slot has changed hands meanwhile.
  */
+
+import { slotsText } from "../../../base/slot-ranges.ts";
 import { isUp, keyCount, type Member, type View } from "../../../client/cluster-view.ts";
 import { slotOf } from "../../../client/routing/directory.ts";
-import { slotsText } from "../../../client/slot-ranges.ts";
 import { BackupFolder } from "../../../env/backup-folder.ts";
 import { unixMs } from "../../../env/client-time.ts";
 import { type Flags, Refusal } from "../../flags.ts";

@@ -1,5 +1,5 @@
 /** Which files make a backup: our `backup.json`, or the `nodes.json` of redis-cli. */
-import { parseSlots } from "../../../client/slot-ranges.ts";
+import { parseSlots } from "../../../base/slot-ranges.ts";
 import type { BackupFolder } from "../../../env/backup-folder.ts";
 import { SLOTS } from "../../../limits.ts";
 import { Refusal } from "../../flags.ts";

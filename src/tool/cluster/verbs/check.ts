@@ -1,4 +1,6 @@
 /** `check`: a table of the nodes, and the findings. */
+
+import { slotsText } from "../../../base/slot-ranges.ts";
 import {
   figure,
   isPrimary,
@@ -7,7 +9,6 @@ import {
   type View,
 } from "../../../client/cluster-view.ts";
 import { fieldsOf, itemsOf } from "../../../client/reply-values.ts";
-import { slotsText } from "../../../client/slot-ranges.ts";
 import { calmView } from "../agreement.ts";
 import { findingsOf, stateOf } from "../findings.ts";
 import type { Context } from "../job.ts";

@@ -3,6 +3,8 @@
  * next one finds: links between nodes, dead primaries, owners of slots, then keys. One job is one
  * stage, and the caller plans again until nothing is left.
  */
+
+import { rangesOf, type SlotRange, slotsIn } from "../../../base/slot-ranges.ts";
 import {
   isLoading,
   isUp,
@@ -13,7 +15,6 @@ import {
   type View,
 } from "../../../client/cluster-view.ts";
 import type { Request } from "../../../client/peers.ts";
-import { type Range, rangesOf, slotsIn } from "../../../client/slot-ranges.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { counted } from "../../wording.ts";
 import {
@@ -139,7 +140,7 @@ async function chooseOwners({ peers }: Context, view: View): Promise<Map<Member,
 }
 
 /** The request for those of `slots` that are in `ranges`, or none. */
-function deleteSlots(slots: readonly number[], ranges: readonly Range[]): Request[] {
+function deleteSlots(slots: readonly number[], ranges: readonly SlotRange[]): Request[] {
   const assigned = new Set(slotsIn(ranges));
   const doomed = rangesOf(slots.filter((slot) => assigned.has(slot)));
   return doomed.length === 0 ? [] : [["CLUSTER", "DELSLOTSRANGE", ...doomed.flat()]];

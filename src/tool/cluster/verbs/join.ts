@@ -1,4 +1,6 @@
 /** `create` and `add`: the verbs that let empty nodes in. */
+
+import { type SlotRange, slotsIn } from "../../../base/slot-ranges.ts";
 import { isLoopbackHost, normalAddress, parseAddress } from "../../../client/addresses.ts";
 import {
   askMember,
@@ -9,7 +11,6 @@ import {
   readView,
 } from "../../../client/cluster-view.ts";
 import { bytesOf, itemsOf, stringOf } from "../../../client/reply-values.ts";
-import { type Range, slotsIn } from "../../../client/slot-ranges.ts";
 import { ipOf } from "../../../env/sockets/client-socket.ts";
 import { SLOTS } from "../../../limits.ts";
 import { type Flags, Refusal } from "../../flags.ts";
@@ -54,7 +55,7 @@ async function refuseUsed(
   context: Context,
   node: Member,
   family: readonly Member[],
-  planned?: Range,
+  planned?: SlotRange,
 ): Promise<void> {
   const reset = `Reset it: ${cliFor(node)} cluster reset`;
   const foreign = node.sees.find((line) => !family.some(({ id }) => id === line.id));
@@ -157,7 +158,7 @@ export async function create(context: Context, flags: Flags): Promise<Job> {
   const following: Step[] = [];
   for (const [i, shard] of shards.entries()) {
     const primary = shard[0]!;
-    const range: Range = [
+    const range: SlotRange = [
       Math.round((i * SLOTS) / count),
       Math.round(((i + 1) * SLOTS) / count) - 1,
     ];

@@ -1,4 +1,6 @@
 /** `reshard` and `rebalance`: the verbs that only move slots. */
+
+import { parseSlots, slotsText } from "../../../base/slot-ranges.ts";
 import {
   isPrimary,
   livePrimaries,
@@ -6,7 +8,6 @@ import {
   memberById,
   type View,
 } from "../../../client/cluster-view.ts";
-import { parseSlots, slotsText } from "../../../client/slot-ranges.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { counted, sum } from "../../wording.ts";
 import { readyToMove, refuseSilent } from "../agreement.ts";

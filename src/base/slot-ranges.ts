@@ -19,13 +19,7 @@ export function slotsIn(ranges: readonly SlotRange[]): number[] {
 
 /** The fewest ranges with the same slots, in ascending order. */
 export function mergeRanges(ranges: readonly SlotRange[]): SlotRange[] {
-  const merged: [number, number][] = [];
-  for (const slot of slotsIn(ranges)) {
-    const last = merged.at(-1);
-    if (last?.[1] === slot - 1) last[1] = slot;
-    else merged.push([slot, slot]);
-  }
-  return merged;
+  return rangesOf(slotsIn(ranges));
 }
 
 /** "1-6 20-20". */
@@ -40,4 +34,31 @@ export function parseRanges(text: string): SlotRange[] | null {
     return [Number(first), Number(last)];
   });
   return ranges.every(isSlotRange) ? ranges : null;
+}
+
+export function rangesOf(slots: readonly number[]): SlotRange[] {
+  const ranges: [number, number][] = [];
+  for (const slot of slots.toSorted((a, b) => a - b)) {
+    const last = ranges.at(-1);
+    if (last !== undefined && slot <= last[1] + 1) last[1] = slot;
+    else ranges.push([slot, slot]);
+  }
+  return ranges;
+}
+
+/** "0-99,7000", with at most `max` ranges. */
+export function slotsText(slots: readonly number[], max: number = Infinity): string {
+  const parts = rangesOf(slots).map(([a, b]) => (a === b ? `${a}` : `${a}-${b}`));
+  return parts.slice(0, max).join(",") + (parts.length > max ? ",..." : "");
+}
+
+export function parseRange(text: string): SlotRange | null {
+  const [, a, b = a] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
+  return Number(a) <= Number(b) && Number(b) < SLOTS ? [Number(a), Number(b)] : null;
+}
+
+/** Commas or blanks separate the ranges. Returns null if the text is anything else. */
+export function parseSlots(text: string): number[] | null {
+  const ranges = text.split(/[, ]/).map(parseRange);
+  return ranges.every((range) => range !== null) ? slotsIn(ranges) : null;
 }
