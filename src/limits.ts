@@ -215,3 +215,6 @@ export const SLOW_LOG_ARGUMENTS_MAX = 32;
 export const SLOW_LOG_ARGUMENT_BYTES_MAX = 128;
 /** Samples of each event that LATENCY HISTORY shows. */
 export const LATENCY_SAMPLES = 160;
+
+/** The greatest epoch that a member accepts: counting on from it stays exact. */
+export const EPOCH_MAX: number = 2 ** 52;

@@ -2,7 +2,7 @@
  * The quorum port speaks RESP arrays of bulk strings: the verb, the number of a seat, then the
  * fields that `FIELDS` lists for the verb. A position takes two words.
  */
-import { QUORUM_MESSAGE_BYTES_MAX } from "../limits.ts";
+import { EPOCH_MAX, QUORUM_MESSAGE_BYTES_MAX } from "../limits.ts";
 import type { Position, SeatMessage } from "./message.ts";
 
 type Kind = "number" | "flag" | "text" | "position";
@@ -49,8 +49,7 @@ export function parseMessage(
   let isValid = true;
   const number = (): number => {
     const word = words[at++] ?? "";
-    // With more digits, counting on from an epoch would not be exact.
-    isValid &&= /^-?\d{1,15}$/.test(word);
+    isValid &&= /^-?\d{1,16}$/.test(word);
     return Number(word);
   };
   const seat = number();
@@ -60,6 +59,7 @@ export function parseMessage(
     else if (kind === "text") message[name] = words[at++];
     else message[name] = kind === "flag" ? number() !== 0 : number();
   }
+  isValid &&= Math.abs(Number(message["epoch"] ?? 0)) <= EPOCH_MAX;
   return isValid && at === words.length ? { seat, message: message as SeatMessage } : null;
 }
 

@@ -22,7 +22,7 @@
  * Types of extensions above 3 mean different things to Redis and to Valkey. Nobody here sends them.
  */
 import { latin1, latin1Bytes, writeLatin1 } from "../../base/bytes.ts";
-import { BUS_MESSAGE_BYTES_MAX, SLOTS } from "../../limits.ts";
+import { BUS_MESSAGE_BYTES_MAX, EPOCH_MAX, SLOTS } from "../../limits.ts";
 import {
   type Body,
   type Extensions,
@@ -53,8 +53,6 @@ const EXTENSION_FORGOTTEN = 2;
 const EXTENSION_SHARD_ID = 3;
 
 const ID = /^[a-z0-9]{40}$/;
-/** Far enough below 2^53 that counting on from it stays exact. */
-const EPOCH_MAX: number = 2 ** 52;
 const NOTHING = new Uint8Array(0);
 /** What CLUSTER NODES and nodes.conf could not hold in one field. */
 const UNFIT = /[^\x21-\x7e]|[,"'\\=]/;
