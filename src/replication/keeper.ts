@@ -48,6 +48,8 @@ export const RESTORED: Topic<null, { readonly isRanked: boolean; readonly isEmpt
 };
 /** See `ReplicationHost.settle`; null undoes it. */
 export const SETTLE: Topic<number | null, Position | null> = { name: "settle" };
+/** How often a shutdown checks that the replicas it waits for are still there. */
+const DRAIN_LOOK_MS = 50;
 
 export class Keeper {
   readonly primary: Primary;
@@ -299,10 +301,28 @@ export class Keeper {
   /** For a shutdown: syncs the file, and gives the replicas this long to catch up. */
   private drain(waitMs: number, done: () => void): void {
     const { after, context } = this.parts;
-    const replicas = context.replication.replicas.filter(({ state }) => state === "online").length;
+    const online = (): number =>
+      context.replication.replicas.filter(({ state }) => state === "online").length;
+    const replicas = online();
     this.persistence.syncLog(() => {
-      if (replicas === 0 || waitMs === 0) done();
-      else after(waitMs, this.waiters.waitHere(replicas, done));
+      if (replicas === 0 || waitMs === 0) {
+        done();
+        return;
+      }
+      let leftMs = waitMs;
+      const end = this.waiters.waitHere(replicas, () => {
+        const restMs = leftMs;
+        leftMs = 0;
+        // A replica that has gone will not answer.
+        if (restMs > 0 && online() < replicas) this.drain(restMs, done);
+        else done();
+      });
+      const look = (): void => {
+        leftMs -= DRAIN_LOOK_MS;
+        if (leftMs <= 0 || online() < replicas) end();
+        else after(DRAIN_LOOK_MS, look);
+      };
+      after(DRAIN_LOOK_MS, look);
     });
   }
 
