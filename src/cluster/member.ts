@@ -11,10 +11,16 @@ import type { ReplicationFacts } from "../observe/replication-facts.ts";
 import { FOLLOW, RESTORED } from "../replication/keeper.ts";
 import { LAG_NOTICE } from "../replication/lag-notice.ts";
 import { OFFSET } from "../replication/waits.ts";
-import type { ClusterPlace, ClusterPort, Spread } from "../server/threads/cluster-port.ts";
+import {
+  type ClusterPlace,
+  type ClusterPort,
+  IS_ENDING,
+  type Spread,
+} from "../server/threads/cluster-port.ts";
 import { clientPort } from "../topology/cluster-map.ts";
 import { answerTo } from "./answers.ts";
 import { ClusterBus } from "./bus/bus.ts";
+import { handOver, takeOver } from "./hand-over.ts";
 import { type MigrationParts, Migrations } from "./migration/migrations.ts";
 import { settingsOf } from "./settings.ts";
 import { SlotRows } from "./slot-rows.ts";
@@ -164,6 +170,20 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     for (const { channel, message, isSharded } of messages) {
       this.state.publish(channel, message, isSharded);
     }
+  }
+
+  get isPrimary(): boolean {
+    return this.view.myself.isVoter;
+  }
+
+  handOver(limitMs: number, done: (failure: string | null) => void): void {
+    handOver(this.state, this.parts.timers, limitMs, done);
+  }
+
+  askedToTakeOver(primary: ClusterNode): void {
+    this.parts.threads.ask(IS_ENDING, null, (isEnding) => {
+      if (!isEnding) takeOver(this.state, primary);
+    });
   }
 
   newId(): string {

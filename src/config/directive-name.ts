@@ -167,6 +167,7 @@ export type DirectiveName =
   | "quorum-down-after-ms"
   | "quorum-election-timeout-ms"
   | "quorum-heartbeat-ms"
+  | "quorum-name"
   | "quorum-node-id"
   | "quorum-peers"
   | "quorum-port"

@@ -232,18 +232,21 @@ export function oneOf(
 export function someOf(
   words: readonly string[],
   conflict: { of: readonly string[]; error: string },
+  /** Taken too, but left out of the error, which is Redis's. */
+  more: readonly string[] = [],
 ): ValueType {
   const none = words[0]!;
+  const all = [...words, ...more];
   return {
-    label: `one or several of ${words.join(", ")}`,
+    label: `one or several of ${all.join(", ")}`,
     several: true,
     parse(given) {
       const named = given.map(lowerText);
-      if (named.length === 0 || !named.every((word) => words.includes(word))) {
+      if (named.length === 0 || !named.every((word) => all.includes(word))) {
         return notOneOf(words);
       }
       if (conflict.of.every((word) => named.includes(word))) return bad(conflict.error);
-      const kept = words.filter((word) => word !== none && named.includes(word));
+      const kept = all.filter((word) => word !== none && named.includes(word));
       return good(kept.length === 0 ? none : kept.join(" "));
     },
     rewrite: plainLine,

@@ -13,7 +13,7 @@ export type ServerProcess = {
   readonly listeners: string;
   signal(signal: "SIGSTOP" | "SIGCONT"): void;
   /** Sends a signal. Resolves when the process has ended. */
-  end(signal: "SIGTERM" | "SIGKILL"): Promise<void>;
+  end(signal: "SIGINT" | "SIGKILL"): Promise<void>;
 };
 
 /**

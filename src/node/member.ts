@@ -15,8 +15,9 @@ import { EVENT_RING, keepingEvents, NoteRing } from "../observe/note-ring.ts";
 import { ReplicationFacts } from "../observe/replication-facts.ts";
 import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
-import { CLUSTER, QUORUM, SPREAD } from "../server/threads/cluster-port.ts";
+import { CLUSTER, HAND_OVER, QUORUM, SPREAD } from "../server/threads/cluster-port.ts";
 import type { BusPort, MemberPlan } from "../server/threads/decider.ts";
+import { handOverBeforeShutdown } from "./hand-over.ts";
 
 type Log = (level: string, text: string) => void;
 
@@ -57,6 +58,9 @@ function planQuorum(config: Config, world: World, log: Log): MemberPlan | string
         newId,
         log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock),
       });
+      answerer.on(HAND_OVER, (_, done) =>
+        handOverBeforeShutdown(member, config, world.timers, log, () => done(null)),
+      );
       answerer.on(QUORUM, (order, done) => member.ask(order, done));
       return member;
     },
@@ -104,6 +108,9 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
         newId: () => newHistoryId(world.random),
         log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock),
       });
+      answerer.on(HAND_OVER, (_, done) =>
+        handOverBeforeShutdown(member, config, world.timers, log, () => done(null)),
+      );
       answerer.on(CLUSTER, (order, done) => member.ask(order, done));
       answerer.on(SPREAD, (messages, done) => {
         member.publish(messages);

@@ -7,13 +7,15 @@ export type { Position };
 export const NO_ANSWER = -1;
 /** No answer, and the sender stands in if it has the most data. Older members take it for none. */
 export const WOULD_STAND_IN = -2;
+/** No answer, and a Sentinel client was sent to the receiver. Older members take it for none. */
+export const SENTINEL_CLIENT = -3;
 
 export type ElectionMessage =
   /** Each heartbeat interval, from who is not the primary; and at once in answer to an ANNOUNCE. */
   | {
       readonly verb: "HB";
       readonly epoch: number;
-      /** `sentMs` of the ANNOUNCE that this answers; else NO_ANSWER or WOULD_STAND_IN. */
+      /** `sentMs` of the ANNOUNCE that this answers; else one of the negative constants. */
       readonly answers: number;
       readonly position: Position;
       /** May become the primary. */

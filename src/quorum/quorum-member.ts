@@ -15,9 +15,11 @@ import type { ClusterThreads } from "../server/threads/cluster-port.ts";
 import { type ElectionFacts, LEASE_DOUBLES, PRIMARY_SEAT } from "../topology/seat-map.ts";
 import { Assignment, contradiction, type SavedMove } from "./assignment.ts";
 import type { ElectionSettings } from "./election.ts";
+import { handOver } from "./hand-over.ts";
 import { Mesh } from "./mesh.ts";
 import { type SavedSeat, Seat } from "./seat.ts";
 import { SeatFile } from "./seat-file.ts";
+import { Sentinel } from "./sentinel.ts";
 import { Transfers } from "./transfers.ts";
 
 export type QuorumFiles = {
@@ -27,7 +29,7 @@ export type QuorumFiles = {
 
 export type QuorumParts = {
   readonly config: Config;
-  readonly threads: Pick<ClusterThreads, "publish" | "ask">;
+  readonly threads: Pick<ClusterThreads, "publish" | "ask" | "deliver">;
   readonly files: QuorumFiles;
   readonly network: Network;
   readonly timers: Timers;
@@ -81,6 +83,7 @@ export class QuorumMember {
   private readonly settings: ElectionSettings;
   private readonly mesh: Mesh;
   private readonly transfers: Transfers;
+  private readonly sentinel: Sentinel;
   private readonly leases: Float64Array;
   private readonly stopTicks: () => void;
   /** What the threads were told last, for each seat. */
@@ -108,17 +111,23 @@ export class QuorumMember {
       terms: termsOf(roster, this.settings),
       silenceMs: this.settings.downAfterMs,
       heard: (from, seat, message) => {
+        this.sentinel.heard(message);
         this.seats[seat]!.heard(from, message);
         this.show(seat);
       },
     });
     this.seats = roster.seats.map((_, seat) => this.openSeat(seat));
+    const absence = (id: string): string | null => this.absence(id);
+    this.sentinel = new Sentinel({ ...parts, roster, seat: this.seats[PRIMARY_SEAT]!, absence });
     this.transfers = new Transfers({
       ...parts,
       roster,
       seats: this.seats,
-      absence: (id) => this.absence(id),
-      showFailover: (failover) => threads.publish({ kind: "replication", changes: { failover } }),
+      absence,
+      showFailover: (failover) => {
+        if (failover === "no-failover") this.sentinel.resumesWrites();
+        threads.publish({ kind: "replication", changes: { failover } });
+      },
     });
     for (const warning of warningsOf(roster, secret)) log("warning", `Quorum: ${warning}`);
     this.stopTicks = timers.every(this.settings.heartbeatMs, () => this.tick());
@@ -136,12 +145,29 @@ export class QuorumMember {
     else if (order.kind === "forget") transfers.forget(order.prefix, done);
     else if (order.kind === "abort") done(transfers.abort(order.prefix));
     else if (order.kind === "moves") done({ maps: transfers.list() });
+    else if (order.kind === "sentinel") done({ maps: this.sentinel.describe(order.about) });
     else if (order.kind === "members")
       done({ maps: roster.members.map((one) => this.describe(one)) });
     else {
       const error = transfers.failOver(order.order);
       done(error === null ? null : { error });
     }
+  }
+
+  /** A default scope changes hands only by MOVE-SCOPE. */
+  get isPrimary(): boolean {
+    const seat = this.seats[PRIMARY_SEAT]!;
+    return seat.isHeld && seat.parts.listed.writer === "";
+  }
+
+  handOver(limitMs: number, done: (failure: string | null) => void): void {
+    const { parts, roster, seats, transfers } = this;
+    handOver(
+      transfers,
+      { ...parts, roster, seats, absence: (id) => this.absence(id) },
+      limitMs,
+      done,
+    );
   }
 
   /** Leaves the quorum: no more writes here, and the others see this member fall silent. */
@@ -172,7 +198,9 @@ export class QuorumMember {
       order: (order, done) => {
         if (this.isStopped) return;
         threads.ask(SEAT_DATA, { seat, order }, (holding) => {
-          if (!this.isStopped) done(holding);
+          if (this.isStopped) return;
+          if (seat === PRIMARY_SEAT && order.kind === "follow") this.sentinel.demoted();
+          done(holding);
         });
       },
       show: () => this.show(seat),
@@ -197,6 +225,7 @@ export class QuorumMember {
     const rows = seats.map(({ row }) => row);
     for (const [index, row] of rows.entries()) this.shown[index] = JSON.stringify([row, election]);
     this.parts.threads.publish({ kind: "seats", view: { rows, election, leases } });
+    this.sentinel.announce();
   }
 
   private electionFacts(): ElectionFacts {

@@ -76,7 +76,7 @@ class ProcessRunner implements Runner {
 
   async stop(): Promise<void> {
     this.resume();
-    await this.server?.end(this.folder.isKept ? "SIGTERM" : "SIGKILL");
+    await this.server?.end(this.folder.isKept ? "SIGINT" : "SIGKILL");
     this.folder.drop();
   }
 }

@@ -19,7 +19,7 @@ export type Runner = {
   pause(): void;
   resume(): void;
   kill(): Promise<void>;
-  /** Ends the server as SIGTERM does, and drops its files unless the test has named their folder. */
+  /** Ends the server as SHUTDOWN does, and drops its files unless the test has named their folder. */
   stop(): Promise<void>;
 };
 

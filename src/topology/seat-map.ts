@@ -5,6 +5,7 @@
  */
 
 import { equalBytes, latin1Bytes } from "../base/bytes.ts";
+import { sha1Hex } from "../base/sha1.ts";
 import { hostAndPort, type Roster } from "../config/roster.ts";
 import type { Clock } from "../env/env.ts";
 import { SCOPES_MAX } from "../limits.ts";
@@ -47,6 +48,11 @@ const SEATS_MAX = SCOPES_MAX + 1;
 const READONLY = "READONLY You can't write against a read only replica.";
 const PRIMARY_FENCED = "NOREPLICAS primary lost quorum; writes fenced";
 const WRITER_FENCED = "NOREPLICAS scope writer lost quorum; writes fenced";
+
+/** A member's name in the form of a Sentinel's id: 40 hexadecimal digits. */
+export function sentinelId(id: string): string {
+  return sha1Hex(latin1Bytes(id));
+}
 
 export class SeatMap {
   readonly roster: Roster;

@@ -43,7 +43,7 @@ export const OURS: readonly string[] = [
   ...["repl-reconnect-min-ms", "repl-reconnect-max-ms"],
   ...["quorum-node-id", "quorum-peers", "quorum-port", "quorum-bind", "quorum-secret"],
   ...["quorum-heartbeat-ms", "quorum-down-after-ms", "quorum-election-timeout-ms", "tls-quorum"],
-  ...["scopes", "scope-quiesce-ms", "scope-follow"],
+  ...["quorum-name", "scopes", "scope-quiesce-ms", "scope-follow"],
 ];
 
 /** Names that 7.0.15 shows for a pattern and 7.2 shows only when they are named. */

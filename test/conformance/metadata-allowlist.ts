@@ -240,8 +240,15 @@ export const ALLOWED: readonly Allowed[] = [
   },
 ];
 
-/** Commands and containers that no Redis has. */
-const OUR_COMMANDS: readonly string[] = ["events", "move-scope", "quorum", "repl", "scope"];
+/** Commands and containers that no Redis data server has. */
+const OUR_COMMANDS: readonly string[] = [
+  "events",
+  "move-scope",
+  "quorum",
+  "repl",
+  "scope",
+  "sentinel",
+];
 
 /** Commands that redis-server 7.0.15 does not have. */
 const NEWER: ReadonlyMap<string, string> = new Map([

@@ -354,6 +354,7 @@ export class ClusterState {
         break;
       case "mfstart":
         if (myself.isPrimary && header.replicaOf === myself.id) this.manual.pauseFor(sender);
+        else if (sender === myself.primary) this.#host.askedToTakeOver?.(sender);
         break;
     }
   }

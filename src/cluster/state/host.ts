@@ -70,6 +70,8 @@ export type ClusterHost = {
    */
   pauseWrites(forMs: number, paused: () => void): void;
   resumeWrites(): void;
+  /** This node's primary is about to shut down. */
+  askedToTakeOver?(primary: ClusterNode): void;
   /** A message that was published on another node. The views are valid during the call. */
   deliver(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void;
 };

@@ -2,8 +2,10 @@
 import { type GroupedCommand, group } from "../spec.ts";
 import { QUORUM_SUBCOMMANDS } from "./quorum.ts";
 import { SCOPE_COMMANDS } from "./scope.ts";
+import { SENTINEL_SUBCOMMANDS } from "./sentinel.ts";
 
 export const QUORUM_COMMANDS: readonly GroupedCommand[] = group("cluster", [
   ...QUORUM_SUBCOMMANDS,
   ...SCOPE_COMMANDS,
+  ...SENTINEL_SUBCOMMANDS,
 ]);

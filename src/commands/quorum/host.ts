@@ -15,6 +15,8 @@ export type QuorumOrder =
   | MoveOrder
   | { readonly kind: "members" }
   | { readonly kind: "moves" }
+  /** Answered with one map for each. A query for the primary announces a Sentinel client. */
+  | { readonly kind: "sentinel"; readonly about: "primary" | "replicas" | "sentinels" }
   | { readonly kind: "abort"; readonly prefix: string }
   | { readonly kind: "forget"; readonly prefix: string }
   /** A null order aborts. */

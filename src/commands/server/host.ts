@@ -49,6 +49,8 @@ export type ProcessHost = {
    * before. Calls `done` when that is so; with an error nothing has changed.
    */
   listenOn(place: ListenPlace, done: (error: ListenError | null) => void): void;
+  /** In a cluster or a quorum: calls back when a replica has taken over, or none can. */
+  handOver(done: () => void): void;
   /** Ends the process once what is under way has been answered. */
   shutdown(): void;
   /** Blocks this thread alone, as DEBUG SLEEP does. */

@@ -20,6 +20,7 @@ describe("SHUTDOWN", () => {
     for (const options of ["FOO", "SAVE NOSAVE", "ABORT NOW", "ABORT SAVE", "NOW FOO"]) {
       assert.equal(client.say(`SHUTDOWN ${options}`), "-ERR syntax error\r\n", options);
     }
+    assert.match(client.say("SHUTDOWN FAILOVER"), /^-ERR .* only supported in cluster mode/);
     assert.equal(client.say("SHUTDOWN ABORT"), "-ERR No shutdown in progress.\r\n");
     server.host.disk.isFull = true;
     assert.equal(client.say("SHUTDOWN SAVE"), "");

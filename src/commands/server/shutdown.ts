@@ -8,9 +8,9 @@ import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import type { EndOptions } from "./host.ts";
 
-const SHUTDOWN_WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT"] as const;
+const SHUTDOWN_WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT", "FAILOVER"] as const;
 
-type Shutdown = EndOptions & { readonly aborts: boolean };
+type Shutdown = EndOptions & { readonly aborts: boolean; readonly handsOver: boolean };
 
 /** What the arguments of SHUTDOWN ask for, or null with the error written. */
 function parseShutdownOrReply(args: Args, reply: Reply): Shutdown | null {
@@ -29,7 +29,13 @@ function parseShutdownOrReply(args: Args, reply: Reply): Shutdown | null {
     return null;
   }
   const saves = said.has("SAVE") ? "save" : said.has("NOSAVE") ? "nosave" : "as-configured";
-  return { saves, forces: said.has("FORCE"), isNow: said.has("NOW"), aborts };
+  return {
+    saves,
+    forces: said.has("FORCE"),
+    isNow: said.has("NOW"),
+    aborts,
+    handsOver: said.has("FAILOVER"),
+  };
 }
 
 /** A shutdown has no reply: the connection closes. */
@@ -46,6 +52,7 @@ export const SHUTDOWN: CommandSpec = {
     opt(since("7.0.0", token("ABORT"))),
   ],
   history: [["7.0.0", "Takes `NOW`, `FORCE` and `ABORT`."]],
+  differs: "Takes `FAILOVER`, as Valkey does: a primary of a cluster or quorum hands over first.",
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
     const shutdown = parseShutdownOrReply(args, reply);
@@ -57,7 +64,12 @@ export const SHUTDOWN: CommandSpec = {
       } else reply.error("ERR No shutdown in progress.");
       return;
     }
-    const { persistence, process, running } = session.server.services;
+    const { cluster, seats, services } = session.server;
+    const { persistence, process, running } = services;
+    if (shutdown.handsOver && cluster === null && seats === null) {
+      reply.error("ERR SHUTDOWN FAILOVER is only supported in cluster mode.");
+      return;
+    }
     // Half of what a script does must not be saved.
     const busy = running.refusal();
     if (busy !== null) {
@@ -66,15 +78,18 @@ export const SHUTDOWN: CommandSpec = {
       return;
     }
     const answer = session.hold();
-    persistence.prepareEnd(shutdown, (error) =>
-      answer((late) => {
-        if (error === null) {
-          session.closeAfterReply();
-          process.shutdown();
-        } else {
-          late.error("ERR Errors trying to SHUTDOWN. Check logs.");
-        }
-      }),
-    );
+    const end = (): void =>
+      persistence.prepareEnd(shutdown, (error) =>
+        answer((late) => {
+          if (error === null) {
+            session.closeAfterReply();
+            process.shutdown();
+          } else {
+            late.error("ERR Errors trying to SHUTDOWN. Check logs.");
+          }
+        }),
+      );
+    if (shutdown.handsOver) process.handOver(end);
+    else end();
   },
 };

@@ -306,6 +306,13 @@ export const QUORUM: readonly DirectiveSpec[] = [
     summary: "Secret that members prove to each other.",
   },
   {
+    name: "quorum-name",
+    type: text(),
+    default: "mymaster",
+    set: "fixed",
+    summary: "Name under which Sentinel clients ask the members for the primary.",
+  },
+  {
     name: "quorum-heartbeat-ms",
     type: integer(20, 10000),
     default: "200",

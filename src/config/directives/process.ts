@@ -13,10 +13,14 @@ import {
 } from "../value-types.ts";
 
 const allowed = oneOf(["no", "yes", "local"]);
-const signalChoices = someOf(["default", "save", "nosave", "now", "force"], {
-  of: ["save", "nosave"],
-  error: "shutdown options SAVE and NOSAVE can't be used simultaneously",
-});
+const signalChoices = someOf(
+  ["default", "save", "nosave", "now", "force"],
+  {
+    of: ["save", "nosave"],
+    error: "shutdown options SAVE and NOSAVE can't be used simultaneously",
+  },
+  ["failover"],
+);
 export const PROCESS: readonly DirectiveSpec[] = [
   {
     name: "dir",
@@ -125,19 +129,19 @@ export const PROCESS: readonly DirectiveSpec[] = [
     name: "shutdown-timeout",
     type: integer(0, INT_MAX),
     default: "10",
-    summary: "Seconds that a shutdown waits for replicas.",
+    summary: "Seconds that a shutdown waits for replicas; a hand-over gets at most 5.",
   },
   {
     name: "shutdown-on-sigint",
     type: signalChoices,
     default: "default",
-    summary: "How SIGINT ends the server.",
+    summary: "How SIGINT ends the server. With `failover`, a primary hands over first.",
   },
   {
     name: "shutdown-on-sigterm",
     type: signalChoices,
     default: "default",
-    summary: "How SIGTERM ends the server.",
+    summary: "How SIGTERM ends the server. Without `now`, a primary hands over first.",
   },
   {
     name: "enable-protected-configs",

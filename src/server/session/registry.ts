@@ -15,6 +15,7 @@ import {
 import type { Link } from "../../env/env.ts";
 import { MAIL_KILL, MAIL_PUSH, MAIL_SERVED, MAIL_UNBLOCK } from "../../memory/mail-kinds.ts";
 import type { Mailboxes } from "../../memory/mailbox.ts";
+import { CLASS_NORMAL } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { threadRows } from "../../observe/rows.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
@@ -437,6 +438,12 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     if (!this.isInTurn) this.sendPushed();
     for (const session of this.sessions.values()) session.end();
     if (!this.isInTurn) this.held.commit();
+  }
+
+  /** As `end`, but subscribers, replication links and the embedding program stay. */
+  closeOrdinary(): void {
+    for (const session of this.sessions.values())
+      if (session.kind === CLASS_NORMAL && session.user !== APPLICATION) session.end();
   }
 
   /** Once a minute, so that it fills no log. */

@@ -23,6 +23,11 @@ export const SPREAD: Topic<readonly Spread[], null> = { name: "spread" };
 /** To the first thread: returns how many keys it was about. */
 export const JOB: Topic<ShardJob, number> = { name: "job" };
 
+/** To main, before a shutdown: answered when a replica has taken over, or none can. */
+export const HAND_OVER: Topic<null, null> = { name: "hand-over" };
+/** To the first thread: whether a shutdown is under way. */
+export const IS_ENDING: Topic<null, boolean> = { name: "is-ending" };
+
 /** The node, as the supervisor sees it. */
 export type ClusterPort = {
   ask(order: ClusterOrder, done: (answer: ClusterAnswer) => void): void;

@@ -36,6 +36,8 @@ export type ControlEntry =
   | { kind: "cluster"; nodes: readonly ClusterRow[] }
   /** Who writes what among the members of a quorum. */
   | { kind: "seats"; view: SeatsView }
+  /** This member is no longer the primary, and its clients are to look for the new one. */
+  | { kind: "close-clients" }
   /** Slots that this shard had, and another has now. */
   | { kind: "slots-left"; slots: readonly number[] }
   /** So many sessions of a thread run MONITOR. */

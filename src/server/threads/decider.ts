@@ -10,7 +10,7 @@ import type { Link, LinkHandler } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
 import { H_SERVED_UNTIL } from "../../memory/layout.ts";
 import { type Answer, Answerer, Asker, type Question } from "./asks.ts";
-import { type ClusterPlace, type ClusterThreads, JOB, SPREAD } from "./cluster-port.ts";
+import { type ClusterPlace, type ClusterThreads, HAND_OVER, JOB, SPREAD } from "./cluster-port.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { SharedState } from "./shared-state.ts";
 
@@ -75,6 +75,12 @@ export class Decider {
   asked(thread: number, question: Question, send: (answer: Answer) => void): void {
     if (this.early === null) this.answerer.asked(thread, question, send);
     else this.early.push(() => this.asked(thread, question, send));
+  }
+
+  /** Calls back when a replica has taken this server's place, or none can. */
+  handOver(done: () => void): void {
+    if (this.member === null) done();
+    else this.answerer.asked(-1, { number: 0, topic: HAND_OVER.name, question: null }, done);
   }
 
   /** Refuses a connection to the bus until the member exists: the other side tries again. */

@@ -31,7 +31,7 @@ import { Monitors } from "../session/monitors.ts";
 import { Pause } from "../session/pause.ts";
 import { SessionRegistry } from "../session/registry.ts";
 import { Answerer, Asker, askByMail, LISTEN } from "./asks.ts";
-import { CLUSTER, JOB, QUORUM, SPREAD, type Spread } from "./cluster-port.ts";
+import { CLUSTER, HAND_OVER, IS_ENDING, JOB, QUORUM, SPREAD, type Spread } from "./cluster-port.ts";
 import { ControlLog } from "./control-log.ts";
 import { Housekeeper } from "./housekeeper.ts";
 import { Housekeeping } from "./housekeeping.ts";
@@ -216,6 +216,7 @@ export class ServerThread {
       soon,
       after: (ms, run) => this.host.after(ms, run),
     });
+    this.answerer.on(IS_ENDING, (_, done) => done(this.context.isFrozen));
     this.answerer.on(JOB, (job, done) => jobs.run(job, done));
     this.answerer.on(SPREAD, (messages, done) => {
       for (const { channel, message, isSharded } of messages) {
@@ -266,6 +267,7 @@ export class ServerThread {
       settings: this.settings,
       process: {
         listenOn: (place, done) => main.ask(LISTEN, place, done),
+        handOver: (done) => main.ask(HAND_OVER, null, done),
         shutdown: () => host.shutdown(),
         sleep: (ms) => host.sleep(ms),
         isThread: (other) => host.isThread(other),

@@ -113,6 +113,9 @@ export class ThreadSettings implements SettingsHost {
       case "failover-pause":
         this.pauseChanged(entry);
         return;
+      case "close-clients":
+        registry.closeOrdinary();
+        return;
       case "cluster":
         context.cluster?.setNodes(entry.nodes);
         return;

@@ -6,7 +6,6 @@
 import type { Server } from "node:net";
 import { Worker } from "node:worker_threads";
 import type { Renames } from "../../commands/renames.ts";
-import type { EndOptions } from "../../commands/server/host.ts";
 import type { ServerFacts } from "../../commands/session.ts";
 import type { Change, Config } from "../../config/config.ts";
 import { openChannel, openPorts, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
@@ -22,6 +21,7 @@ import {
   systemWaiting,
 } from "../../env/system.ts";
 import { THREAD_CODE_MB, THREAD_STACK_MB, THREAD_YOUNG_MB } from "../../limits.ts";
+import { ringBell } from "../../memory/doorbell.ts";
 import { H_CONTROL_LOCK, H_CONTROL_SERIAL } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
@@ -32,6 +32,7 @@ import { LISTEN } from "./asks.ts";
 import type { BusMessage } from "./bus.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import { Decider, type MemberPlan } from "./decider.ts";
+import { EndSignals } from "./end-signals.ts";
 import type { Connected } from "./listeners.ts";
 import { bindAll } from "./listeners.ts";
 import { processTitle } from "./process-title.ts";
@@ -94,6 +95,7 @@ export class Supervisor {
   private readonly channel: ThreadChannel<BusMessage>;
   /** On the portable I/O path, the ends of the channels to the one thread. */
   private readonly ports: { bus: ThreadPort; clients: ThreadPort } | null = null;
+  private readonly signals: EndSignals;
   private readonly watchdog: Watchdog;
   private readonly standing: Standing = new Standing();
   private isEnding = false;
@@ -143,6 +145,7 @@ export class Supervisor {
       publish: (entry) => this.publish(entry),
       askFirst: (question) => this.order(this.threads[0]!, { kind: "question", question }),
     });
+    this.signals = new EndSignals(this.config, (done) => this.decider.handOver(done));
     this.decider.answerer.on(LISTEN, (place, done) => this.acceptor.move(place, done));
     this.watchdog = new Watchdog(new Int32Array(plan.shared.control), (text) =>
       this.log("warning", text),
@@ -207,6 +210,9 @@ export class Supervisor {
     this.channel.post({ to: "control", entry });
     Atomics.add(control, H_CONTROL_SERIAL, 1);
     release(control, H_CONTROL_LOCK);
+    // Clients may be waiting for the entry, and an idle thread would see it only at its next tick.
+    const bells = new Int32Array(this.plan.shared.bells);
+    for (let thread = 0; thread < this.threads.length; thread++) ringBell(bells, thread);
   }
 
   private startWorkers(): Promise<HandleSender[]> {
@@ -394,12 +400,9 @@ export class Supervisor {
       this.end(`Received ${signal} before it was ready`);
       return;
     }
-    const words = this.config
-      .text(signal === "SIGINT" ? "shutdown-on-sigint" : "shutdown-on-sigterm")
-      .split(" ");
-    const saves = words.find((word) => word === "save" || word === "nosave") ?? "as-configured";
-    const options = { saves, forces: words.includes("force") } as EndOptions;
-    this.order(first, { kind: "prepare-end", options, reason: `Received ${signal}` });
+    this.signals.received(signal, (options) =>
+      this.order(first, { kind: "prepare-end", options, reason: `Received ${signal}` }),
+    );
   }
 
   /** Ends the process once what is under way has been answered. */

@@ -12,7 +12,7 @@ import type { ControlEntry } from "./control-entry.ts";
 import type { ControlChannel } from "./control-log.ts";
 
 export type ThreadHost = ControlChannel<ControlEntry> &
-  Omit<ProcessHost, "listenOn"> & {
+  Omit<ProcessHost, "listenOn" | "handOver"> & {
     /** Passes a question to main, whose answer goes to `ServerThread.main`. */
     askMain(question: Question): void;
     /** Makes another thread look at its parked sessions, its clients and its mail. */

@@ -1,0 +1,79 @@
+/**
+ * A primary that is about to shut down has a replica run CLUSTER FAILOVER. It asks by sending that
+ * replica MFSTART, which nodes of Redis and of earlier releases ignore in this direction.
+ */
+import type { Timers } from "../env/env.ts";
+import { MESSAGE_FINAL, MESSAGE_LOADING } from "./bus/packet.ts";
+import type { ClusterState } from "./state/cluster-state.ts";
+import type { ClusterNode } from "./state/node.ts";
+import type { View } from "./state/view.ts";
+
+const POLL_MS = 5;
+/** A replica that has not begun by then has declined. An election that takes longer is repeated. */
+const ANSWER_MS = 1000;
+
+function isReachable(node: ClusterNode): boolean {
+  return node.outbound !== null && node.isWorking;
+}
+
+/** The best first. What a replica said last may be old, so it decides itself whether it is fit. */
+function candidates({ myself }: View): ClusterNode[] {
+  const isBehind = (node: ClusterNode): number =>
+    Number(node.says(MESSAGE_FINAL | MESSAGE_LOADING));
+  return myself.replicas
+    .filter((node) => node.isContender && node.isZeroHop)
+    .sort((a, b) => isBehind(a) - isBehind(b) || b.offset - a.offset);
+}
+
+function hasMajority({ myself, nodes, quorum }: View): boolean {
+  const voters = nodes.all.filter((node) => node.isVoter && (node === myself || isReachable(node)));
+  return voters.length >= quorum;
+}
+
+/** Calls `done` with null once this node is a replica, or with the reason why it gives up. */
+export function handOver(
+  { view, voice }: ClusterState,
+  timers: Timers,
+  limitMs: number,
+  done: (failure: string | null) => void,
+): void {
+  const waiting = candidates(view);
+  const endMs = view.nowMs + limitMs;
+  let asked: ClusterNode | undefined;
+  let dueMs = 0;
+  const step = (): string | null => {
+    if (view.nowMs > endMs) return "it took too long";
+    if (!hasMajority(view)) return "no majority of the primaries is there to vote";
+    const isAlive = asked !== undefined && isReachable(asked);
+    if (isAlive && view.nowMs < dueMs) return null;
+    // Replicas of several shards that stand in one epoch can split the votes.
+    if (!isAlive || !view.isPaused) asked = waiting.shift();
+    if (asked === undefined) return "no replica is ready";
+    dueMs = view.nowMs + ANSWER_MS + view.host.random.below(ANSWER_MS / 4);
+    voice.tell(asked, { kind: "mfstart" });
+    return null;
+  };
+  const poll = (): void => {
+    const failure = view.myself.isReplica ? null : step();
+    if (view.myself.isReplica || failure !== null) done(failure);
+    else timers.after(POLL_MS, poll);
+  };
+  poll();
+}
+
+/** On a replica whose primary has asked. */
+export function takeOver(state: ClusterState, primary: ClusterNode): void {
+  const { host, myself, settings } = state.view;
+  const isFit = host.isReplicating() && host.dataState() !== "loading";
+  if (!isFit || settings.replicaNoFailover || myself.primary !== primary) return;
+  host.log("notice", "The primary is shutting down, and asks this node to take over");
+  state.order(
+    (operations) => {
+      const refusal = operations.failover("default");
+      // Drops the votes of an earlier attempt.
+      state.election.step();
+      return refusal;
+    },
+    (error) => error !== null && host.log("warning", `Taking over: ${error}`),
+  );
+}

@@ -1,0 +1,123 @@
+/** SENTINEL: the queries by which clients find the primary of a quorum. */
+import type { Reply } from "../../protocol/reply.ts";
+import { sentinelId } from "../../topology/seat-map.ts";
+import { str } from "../grammar.ts";
+import { helpCommand } from "../help.ts";
+import type { CommandSpec } from "../spec.ts";
+import { inQuorum, replyAnswer, replyShown, SINCE } from "./ask-member.ts";
+import type { Shown } from "./host.ts";
+
+type Query = {
+  /** Other spellings follow the first. */
+  readonly names: readonly string[];
+  readonly summary: string;
+  readonly about: "primary" | "replicas" | "sentinels";
+  /** The answer to a name other than `quorum-name`; null if the query takes no name. */
+  readonly unknown: ((reply: Reply) => void) | null;
+  write(reply: Reply, maps: readonly Shown[]): void;
+};
+
+const noSuchName = (reply: Reply): void => reply.error("ERR No such master with that name");
+const writeAll: Query["write"] = (reply, maps) => replyAnswer(reply, { maps });
+
+const QUERIES: readonly Query[] = [
+  {
+    names: ["GET-MASTER-ADDR-BY-NAME", "GET-PRIMARY-ADDR-BY-NAME"],
+    summary: "Returns the host and port of the primary, or null while this member knows none.",
+    about: "primary",
+    unknown: (reply) => reply.nilArray(),
+    write(reply, [primary]) {
+      if (primary!["flags"] !== "master") {
+        reply.nilArray();
+        return;
+      }
+      reply.array(2);
+      reply.text(String(primary!["ip"]));
+      reply.text(String(primary!["port"]));
+    },
+  },
+  {
+    names: ["MASTER", "PRIMARY"],
+    summary: "Describes the primary.",
+    about: "primary",
+    unknown: noSuchName,
+    write: (reply, [primary]) => replyShown(reply, primary!),
+  },
+  {
+    names: ["MASTERS", "PRIMARIES"],
+    summary: "Describes the primary, in a list of one.",
+    about: "primary",
+    unknown: null,
+    write: writeAll,
+  },
+  {
+    names: ["REPLICAS", "SLAVES"],
+    summary: "Describes the members other than the primary.",
+    about: "replicas",
+    unknown: noSuchName,
+    write: writeAll,
+  },
+  {
+    names: ["SENTINELS"],
+    summary: "Describes the other members, which answer these queries too.",
+    about: "sentinels",
+    unknown: noSuchName,
+    write: writeAll,
+  },
+];
+
+function subcommands({ about, names, summary, unknown, write }: Query): CommandSpec[] {
+  const run = inQuorum((_seats, reply, args, session) => {
+    const { config, services } = session.server;
+    if (unknown !== null && args.text(2) !== config.text("quorum-name")) {
+      unknown(reply);
+      return;
+    }
+    const resume = session.hold();
+    services.quorum.ask({ kind: "sentinel", about }, (answer) =>
+      resume((late) => write(late, (answer as { maps: readonly Shown[] }).maps)),
+    );
+  });
+  return names.map((name) => ({
+    name: `SENTINEL ${name}`,
+    since: SINCE,
+    complexity: "O(N) where N is the number of members",
+    summary,
+    flags: ["noscript", "loading", "stale", "no_multi"],
+    ...(unknown !== null && { args: [str("name")] }),
+    tips: ["nondeterministic_output"],
+    locks: "none",
+    run,
+  }));
+}
+
+const MYID = "Returns the id under which the others list this member.";
+
+export const SENTINEL_SUBCOMMANDS: readonly CommandSpec[] = [
+  {
+    name: "SENTINEL",
+    since: SINCE,
+    complexity: "That of the subcommand.",
+    summary: "A container for the queries of Sentinel clients, answered by members of a quorum.",
+    flags: [],
+    locks: "container",
+  },
+  ...QUERIES.flatMap(subcommands),
+  {
+    name: "SENTINEL MYID",
+    since: SINCE,
+    complexity: "O(1)",
+    summary: MYID,
+    flags: ["loading", "stale"],
+    locks: "none",
+    run: inQuorum(({ roster }, reply) => reply.text(sentinelId(roster.self.id))),
+  },
+  helpCommand("SENTINEL", { since: SINCE }, [
+    ...QUERIES.flatMap(({ names, summary, unknown }) => [
+      `${names.join(" | ")}${unknown === null ? "" : " <name>"}`,
+      `    ${summary}`,
+    ]),
+    "MYID",
+    `    ${MYID}`,
+  ]),
+];
