@@ -21,6 +21,12 @@ const isCi = process.env["CI"] === "true";
 export const subjectRedis: string | undefined = process.env["ZEROHOP_TEST_SUBJECT"];
 
 export type Tool =
+  | "docker-compose"
+  | "hadolint"
+  | "ip"
+  | "kubernetes-validate"
+  | "prometheus"
+  | "systemd-analyze"
   | "prlimit"
   | "openssl"
   | "redis-server"
