@@ -27,6 +27,13 @@ function isClusterUp({ control, source }: Figures): boolean {
   return source.clock.monotonicMs() < new Float64Array(control.buffer)[H_SERVED_UNTIL / 2]!;
 }
 
+/** "syncing" on a replica that has never had the data of its primary, else null. */
+export function lacksFirstSync({ replicationFacts, source }: Figures): string | null {
+  const { primary } = source.standing.replication;
+  const hasCopy = primary === null || primary.state === "connected";
+  return hasCopy || replicationFacts.get("has_primary_data") !== 0 ? null : "syncing";
+}
+
 /** Why the server has no current data to serve, or null. */
 export function lacksData(figures: Figures): string | null {
   const { nodes, replication } = figures.source.standing;

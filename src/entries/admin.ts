@@ -6,7 +6,7 @@
 import { type FigureSource, Figures } from "../admin/figures.ts";
 import { type Format, MetricsPage } from "../admin/metrics-page.ts";
 import { answer } from "../admin/routes.ts";
-import { lacksData } from "../admin/standing-metrics.ts";
+import { lacksData, lacksFirstSync } from "../admin/standing-metrics.ts";
 import type { Config } from "../config/config.ts";
 import type { AdminVisit } from "../console/site.ts";
 import { errorText, toPath } from "../env/config-host.ts";
@@ -60,7 +60,7 @@ export function openAdmin(world: AdminWorld): AdminPort {
         ? null
         : askConsole({ request, ...wayIn(config), mayWrite: mode === "write" });
     },
-    notReady: () => world.notReady(),
+    notReady: () => world.notReady() ?? lacksFirstSync(figures),
     lacksData: () => lacksData(figures),
     async metrics(format: Format): Promise<{ contentType: string; text: string }> {
       const page = pageOf(format);

@@ -107,7 +107,13 @@ describe("a server", () => {
     const primary = await owned(t, startServer({ replDisklessSyncDelay: 600 }));
     await redis.replicaof(primary.host, primary.port);
     while ((await get("/readyz/data")) === "ok\n") await redis.ping();
-    assert.deepEqual([await get("/readyz"), await get("/readyz/data")], ["ok\n", "syncing\n"]);
+    assert.deepEqual([await get("/readyz"), await get("/readyz/data")], ["syncing\n", "syncing\n"]);
+    const other = await owned(t, startServer({ replDisklessSyncDelay: 0 }));
+    await redis.replicaof(other.host, other.port);
+    while ((await get("/readyz/data")) !== "ok\n") await redis.ping();
+    await other.kill();
+    while ((await get("/readyz/data")) === "ok\n") await redis.ping();
+    assert.equal(await get("/readyz"), "ok\n", "a replica that has a copy stays ready");
   });
 
   test("a restart finds what was saved, and nothing else", async (t) => {
