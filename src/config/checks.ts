@@ -100,11 +100,13 @@ function quorum(config: Config): string | null {
 
 function ownerPorts(config: Config): string | null {
   const { owners, ownersPort, ownersAnnouncePort } = config;
-  if (owners === 0) return null;
-  if (ownersPort === 0) return "shard-owners-port is needed when port is 0";
+  const hasTls = config.number("shard-owners-tls-port") !== 0;
+  if (owners === 0) return hasTls ? "shard-owners-tls-port needs shard-owners" : null;
+  if (ownersPort === 0 && !hasTls) return "shard-owners-port is needed when port is 0";
   for (const [directive, first] of [
     ["shard-owners-port", ownersPort],
     ["shard-owners-announce-port", ownersAnnouncePort],
+    ["shard-owners-announce-tls-port", config.number("shard-owners-announce-tls-port")],
   ] as const) {
     const last = first + owners - 1;
     if (first > 0 && last > PORT_MAX) {

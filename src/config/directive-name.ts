@@ -224,6 +224,7 @@ export type DirectiveName =
   | "set-proc-title"
   | "shard-owners"
   | "shard-owners-announce-port"
+  | "shard-owners-announce-tls-port"
   | "shard-owners-cross-slot"
   | "shard-owners-keyspace"
   | "shard-owners-port"

@@ -24,7 +24,8 @@ function load(config: Config, changes: readonly Change[]): TlsContexts | string 
   const path = (name: DirectiveName): string =>
     text(name) && config.host.resolvePath(config.dir, text(name));
   const isBetweenServers = BETWEEN_SERVERS.some((name) => text(name) === "yes");
-  if (!isBetweenServers && text("tls-port") === "0") return null;
+  const isForClients = text("tls-port") !== "0" || text("shard-owners-tls-port") !== "0";
+  if (!isBetweenServers && !isForClients) return null;
   const missing = (["tls-cert-file", "tls-key-file"] as const).find((name) => text(name) === "");
   if (missing !== undefined) return `No ${missing} configured!`;
   const caFile = path("tls-ca-cert-file");

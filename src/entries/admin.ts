@@ -37,7 +37,10 @@ function wayIn(config: Config): Pick<AdminVisit, "seed" | "tls"> {
   const files = [config.text("tls-ca-cert-file"), config.text("tls-cert-file")];
   const trusted = files.filter(Boolean).map((name) => toPath(resolve(name)));
   const wantsCertificate = config.text("tls-auth-clients") === "yes";
-  return { seed: `${host}:${shown("tls-port")}`, tls: { trusted, wantsCertificate } };
+  return {
+    seed: `${host}:${shown("tls-port") || shown("shard-owners-tls-port")}`,
+    tls: { trusted, wantsCertificate },
+  };
 }
 
 export function openAdmin(world: AdminWorld): AdminPort {

@@ -1,7 +1,7 @@
 /**
  * Processes that have the same shard owners and replicate each other: owner i of a replica is a
  * replica of owner i of its primary. They tell each other "<first port> <owners> <node id>" by
- * `REPLCONF zerohop-owners`.
+ * `REPLCONF zerohop-owners`. The first TLS port follows if there is one.
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import { sha1Hex } from "../base/sha1.ts";
@@ -11,6 +11,8 @@ import { PORT_MAX } from "../limits.ts";
 export type OwnerSite = {
   readonly host: string;
   readonly firstPort: number;
+  /** 0 for none. Without plain ports it is `firstPort` too. */
+  readonly firstTlsPort: number;
   readonly ids: readonly string[];
 };
 
@@ -26,8 +28,15 @@ export function ownerId(nodeId: string, index: number): string {
 
 /** Null unless the process has announced exactly this many owners. */
 export function siteOf(host: string, announced: string, owners: number): OwnerSite | null {
-  const [, port, count, nodeId = ""] = /^(\d+) (\d+) ([0-9a-f]{40})$/.exec(announced) ?? [];
-  const firstPort = Number(port);
-  if (Number(count) !== owners || firstPort + owners - 1 > PORT_MAX) return null;
-  return { host, firstPort, ids: Array.from({ length: owners }, (_, i) => ownerId(nodeId, i)) };
+  const [, port, count, nodeId = "", tls = 0] =
+    /^(\d+) (\d+) ([0-9a-f]{40})(?: (\d+))?$/.exec(announced) ?? [];
+  const [firstPort, firstTlsPort] = [Number(port), Number(tls)];
+  if (Number(count) !== owners || Math.max(firstPort, firstTlsPort) + owners - 1 > PORT_MAX)
+    return null;
+  return {
+    host,
+    firstPort,
+    firstTlsPort,
+    ids: Array.from({ length: owners }, (_, i) => ownerId(nodeId, i)),
+  };
 }

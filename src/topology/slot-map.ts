@@ -10,7 +10,7 @@
 import type { Config, EndpointType } from "../config/config.ts";
 import { CLUSTERDOWN, CLUSTERDOWN_UNBOUND, moved } from "../protocol/errors.ts";
 import { EncodedReplies } from "./encoded-replies.ts";
-import type { Sites } from "./owner-sites.ts";
+import type { OwnerSite, Sites } from "./owner-sites.ts";
 import { ROUTE_CHANNEL, ROUTE_WRITES } from "./route-bits.ts";
 
 export const SLOT_NOBODY = 0;
@@ -97,7 +97,9 @@ export class Topology {
   /** What this process tells a primary or a replica of its owners. */
   get announcement(): string {
     const first = this.nodes[0]!;
-    return `${this.announcedPort(first)} ${this.nodes.length} ${first.id}`;
+    const { firstPort, firstTlsPort } = this.ownPorts;
+    const words = [firstPort, this.nodes.length, first.id];
+    return (firstTlsPort === 0 ? words : [...words, firstTlsPort]).join(" ");
   }
 
   explain(viewer: Viewer, slot: number, row: number, routing: number): string | null {
@@ -108,10 +110,10 @@ export class Topology {
     if (primary !== null) {
       const mayRead = viewer.readonlyMode || (routing & ROUTE_CHANNEL) !== 0;
       const isServed = node.index === viewer.node && mayRead && (routing & ROUTE_WRITES) === 0;
-      return isServed ? null : moved(slot, primary.host, primary.firstPort + node.index);
+      return isServed ? null : moved(slot, primary.host, this.portFor(viewer, node, primary));
     }
     if (node.index === viewer.node) return null;
-    return moved(slot, this.endpoint(viewer) ?? "", this.announcedPort(node));
+    return moved(slot, this.endpoint(viewer) ?? "", this.portFor(viewer, node, null));
   }
 
   /** The node that CLUSTER calls myself: that of the viewer's port, else the first one. */
@@ -127,9 +129,19 @@ export class Topology {
     );
   }
 
-  announcedPort(node: TopologyNode): number {
-    const first = this.config.ownersAnnouncePort;
-    return first === 0 ? node.port : first + node.index;
+  /** As announced. */
+  get ownPorts(): Pick<OwnerSite, "firstPort" | "firstTlsPort"> {
+    const { config } = this;
+    const [bound, boundTls] = [this.nodes[0]!.port, config.number("shard-owners-tls-port")];
+    const firstTlsPort = boundTls && (config.number("shard-owners-announce-tls-port") || boundTls);
+    const firstPort = bound === boundTls ? firstTlsPort : config.ownersAnnouncePort || bound;
+    return { firstPort, firstTlsPort };
+  }
+
+  /** The port of an owner of `site`, or with null of this process, that suits the viewer. */
+  portFor({ isSecure }: Viewer, node: TopologyNode, site: OwnerSite | null): number {
+    const { firstPort, firstTlsPort } = site ?? this.ownPorts;
+    return (isSecure && firstTlsPort !== 0 ? firstTlsPort : firstPort) + node.index;
   }
 
   /** Address by IP: announced, else bound, else where the viewer came in. */

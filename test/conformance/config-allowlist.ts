@@ -37,6 +37,7 @@ export const OURS: readonly string[] = [
     "shard-owners-keyspace",
     "script-busy-scope",
     "shard-owners-tls-port",
+    "shard-owners-announce-tls-port",
     "snapshot-copy-limit",
   ],
   ...["replica-max-staleness-ms", "replica-name"],

@@ -5,12 +5,12 @@ import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import tls from "node:tls";
-import { Redis } from "ioredis";
+import { Cluster, Redis } from "ioredis";
 import { openReplica } from "../../src/entries/index.ts";
 import { ask, clusterTool, startNode, untilAll } from "../cluster/nodes.ts";
 import { planTrio } from "../quorum/members.ts";
 import { needs, requireTool } from "../support/environment.ts";
-import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
+import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "../support/ports.ts";
 import {
   type Options,
   runProgram,
@@ -18,6 +18,7 @@ import {
   startRedis,
   startZeroHop,
 } from "../support/servers.ts";
+import { done } from "../tool/driver.ts";
 
 const folder = temporaryFolder();
 const path = (name: string): string => join(folder, name);
@@ -84,7 +85,15 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
   before(() => {
     for (const name of ["ca", "stranger"]) makeCertificate(name);
     for (const name of ["first", "second", "live"])
-      makeCertificate(name, "-CA", "ca.crt", "-CAkey", "ca.key");
+      makeCertificate(
+        name,
+        "-CA",
+        "ca.crt",
+        "-CAkey",
+        "ca.key",
+        "-addext",
+        "subjectAltName=IP:127.0.0.1",
+      );
   });
 
   test("lets in whom tls-auth-clients says, and runs nothing of others", async () => {
@@ -270,5 +279,54 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
     );
     assert.equal(await ask(nodes[2]!, "GET 06S"), "moved");
     for (const node of nodes) await node.stop();
+  });
+
+  test("shard owners send a TLS client to TLS ports, also those of their primary", async (t) => {
+    const start = async (more: Options): Promise<[Server, number]> => {
+      const block = await reservePortBlock(2);
+      const own = { "shard-owners": 2, "shard-owners-tls-port": block.first, threads: 2 };
+      const options = { ...(await directives()), ...own, "repl-diskless-sync-delay": 0, ...more };
+      await block.release();
+      const server = await startZeroHop(options);
+      t.after(() => server.end("SIGKILL"));
+      return [server, block.first];
+    };
+    const securely = async (port: number, line: string): Promise<string> => {
+      const words = [...CLI_TLS, "-p", `${port}`, ...line.split(" ")];
+      return (await runProgram(requireTool("redis-cli"), words)).stdout.trim().replace(/\n+/g, " ");
+    };
+    const [primary, first] = await start({});
+    const [plain, nextPlain] = primary.ownerPorts;
+    assert.match(await ask(primary, "CLUSTER NODES"), new RegExp(`:${nextPlain}@0`));
+    assert.match(await securely(first, "CLUSTER NODES"), new RegExp(`:${first + 1}@0`));
+    assert.match(
+      await securely(first, "CLUSTER SHARDS"),
+      new RegExp(` port ${plain} tls-port ${first} `),
+    );
+    const moved = await (await primary.connectTo(plain!)).call("GET", "a");
+    assert.equal(String(moved.raw), `-MOVED 15495 127.0.0.1:${nextPlain}\r\n`);
+    assert.equal(await ask(primary, `CONFIG SET tls-port ${await freePort()}`), "OK");
+    const client = new Cluster([{ host: "127.0.0.1", port: first }], {
+      redisOptions: { tls: clientOptions("first") },
+    });
+    t.after(() => client.disconnect());
+    assert.deepEqual([await client.set("a", 1), await client.set("b", 2)], ["OK", "OK"]);
+    const login = `--ca ${path("ca.crt")} --cert ${path("first.crt")} --key ${path("first.key")}`;
+    assert.match(await done(`backup ${first} ${path("backup")} ${login}`), /holds 2 keys/);
+    await ask(primary, "FLUSHALL");
+    await done(`restore ${first} ${path("backup")} ${login}`);
+    assert.equal(await client.get("a"), "1");
+
+    const [, own] = await start({ port: 0, replicaof: ["127.0.0.1", primary.port] });
+    await untilAll(
+      [primary],
+      async () => (await securely(own, "SET a 1")) === `MOVED 15495 127.0.0.1:${first + 1}`,
+    );
+    await untilAll([primary], async () =>
+      (await securely(first, "CLUSTER SLOTS")).includes(` ${own + 1} `),
+    );
+    assert.doesNotMatch(await securely(own, "CLUSTER SHARDS"), new RegExp(` port ${own} `));
+    await ask(primary, "CONFIG SET shard-owners-announce-tls-port 17001");
+    assert.equal(await securely(first, "GET a"), "MOVED 15495 127.0.0.1:17002");
   });
 });

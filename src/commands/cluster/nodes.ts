@@ -35,7 +35,7 @@ export const CLUSTER: CommandSpec = {
 };
 
 function runSlots(topology: Topology, session: Session, _args: Args, reply: Reply): void {
-  const key = `slots ${reply.proto} ${topology.ip(session)}`;
+  const key = `slots ${reply.proto} ${session.isSecure} ${topology.ip(session)}`;
   topology.encoded.put(reply, topology.generation, key, () => {
     writeSlots(topology, session, reply);
   });
@@ -76,7 +76,7 @@ export const CLUSTER_SHARDS: CommandSpec = {
 };
 
 function runNodes(topology: Topology, session: Session, _args: Args, reply: Reply): void {
-  const key = `nodes ${reply.proto} ${topology.ip(session)} ${topology.nodeOf(session).index}`;
+  const key = `nodes ${reply.proto} ${session.isSecure} ${topology.ip(session)} ${topology.nodeOf(session).index}`;
   topology.encoded.put(reply, topology.generation, key, () => {
     reply.verbatim(nodesText(topology, session), "txt");
   });

@@ -7,23 +7,37 @@ import { SLOTS } from "../../limits.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { Topology, TopologyNode } from "../../topology/slot-map.ts";
 import { replyShown } from "../quorum/ask-member.ts";
+import type { Shown } from "../quorum/host.ts";
 import type { Session } from "../session.ts";
 
 /** An owner of this process, or the one with the same slots in a primary or replica. */
 type Copy = {
   readonly id: string;
+  /** For the session that asks. */
   readonly port: number;
+  readonly allPorts: Shown;
   readonly ip: string;
   readonly hostname: string;
   readonly endpoint: string | null;
 };
+
+function portsOf(
+  { firstPort, firstTlsPort }: Topology["ownPorts"],
+  { index }: TopologyNode,
+): Shown {
+  return {
+    ...(firstPort !== firstTlsPort && { port: firstPort + index }),
+    ...(firstTlsPort !== 0 && { "tls-port": firstTlsPort + index }),
+  };
+}
 
 /** The primary first. */
 export function copiesOf(topology: Topology, session: Session, node: TopologyNode): Copy[] {
   const { primary, replicas } = topology.sites;
   return [primary, ...replicas].map((site) => ({
     id: site?.ids[node.index] ?? node.id,
-    port: site === null ? topology.announcedPort(node) : site.firstPort + node.index,
+    port: topology.portFor(session, node, site),
+    allPorts: portsOf(site ?? topology.ownPorts, node),
     ip: site?.host ?? topology.ip(session),
     hostname: site === null ? topology.hostname() : "",
     endpoint: site?.host ?? topology.endpoint(session),
@@ -65,10 +79,10 @@ export function writeShards(topology: Topology, session: Session, reply: Reply):
     reply.integer(node.lastSlot);
     reply.text("nodes");
     reply.array(copies.length);
-    for (const [i, { endpoint, hostname, id, ip, port }] of copies.entries()) {
+    for (const [i, { allPorts, endpoint, hostname, id, ip }] of copies.entries()) {
       replyShown(reply, {
         id,
-        port,
+        ...allPorts,
         ip,
         endpoint: endpoint ?? "",
         ...(hostname !== "" && { hostname }),

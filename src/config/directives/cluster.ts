@@ -263,8 +263,13 @@ export const OWNERS: readonly DirectiveSpec[] = [
     type: integer(0, PORT_MAX),
     default: "0",
     set: "fixed",
-    support: "default",
-    summary: "TLS port of the first owner; 0 listens on none.",
+    summary: "TLS port of the first owner, the others follow; 0 listens on none.",
+  },
+  {
+    name: "shard-owners-announce-tls-port",
+    type: integer(0, PORT_MAX),
+    default: "0",
+    summary: "TLS port of the first owner as shown to clients; 0 is the real one.",
   },
 ];
 

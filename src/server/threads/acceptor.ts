@@ -87,9 +87,11 @@ export class Acceptor {
     this.plain = { port: bound.find(isPlain)?.listener.port ?? 0, bind: this.parts.config.bind };
   }
 
+  /** The plain ones; without any, those for TLS. */
   ownerPorts(): number[] {
     const ports: number[] = [];
-    for (const { owner, listener } of this.bound) if (owner >= 0) ports[owner] = listener.port;
+    for (const { isTls, owner, listener } of this.bound)
+      if (owner >= 0 && !(isTls && owner in ports)) ports[owner] = listener.port;
     return ports;
   }
 
@@ -175,7 +177,7 @@ export class Acceptor {
   private async moveBoth(place: ListenPlace): Promise<ListenError | null> {
     const before = {
       ...this.plain,
-      tlsPort: this.bound.find(({ isTls }) => isTls)?.listener.port ?? 0,
+      tlsPort: this.bound.find(isTlsPort)?.listener.port ?? 0,
     };
     const error = await this.movePlain(place);
     if (error !== null || (place.bind === null && place.tlsPort === before.tlsPort)) return error;
@@ -231,7 +233,7 @@ export class Acceptor {
       reusePort: false,
       connected: this.connected,
     };
-    this.closeWhere(({ isTls }) => isTls);
+    this.closeWhere(isTlsPort);
     return this.attempt(async () => void this.bound.push(...(await bindTls(plan, port))));
   }
 
@@ -256,6 +258,10 @@ export class Acceptor {
     closeAll(this.bound.filter(isMeant));
     this.bound = this.bound.filter((bound) => !isMeant(bound));
   }
+}
+
+function isTlsPort({ owner, isTls }: Bound): boolean {
+  return owner < 0 && isTls;
 }
 
 function isPlain({ owner, isTls, isUnix }: Bound): boolean {

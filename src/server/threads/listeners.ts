@@ -110,7 +110,7 @@ async function bindClientPort(
   port: number,
   owner: number,
 ): Promise<Bound[]> {
-  const purpose: Purpose = { owner, isUnix: false, isTls: directive === "tls-port" };
+  const purpose: Purpose = { owner, isUnix: false, isTls: directive.endsWith("tls-port") };
   const { reusePort, connected } = plan;
   const backlog = plan.config.tcpBacklog;
   const listeners = await bindPort(directive, port, plan.bind, (host, chosen) => {
@@ -128,11 +128,16 @@ export function closeAll(bound: readonly Bound[]): void {
   for (const { listener } of bound) listener.close();
 }
 
-async function bindOwners(plan: BindPlan, first: number, count: number): Promise<Bound[]> {
+async function bindOwners(
+  plan: BindPlan,
+  first: number,
+  count: number,
+  directive = "shard-owners-port",
+): Promise<Bound[]> {
   const bound: Bound[] = [];
   for (let i = 0; i < count; i++) {
     try {
-      bound.push(...(await bindClientPort(plan, "shard-owners-port", first + i, i)));
+      bound.push(...(await bindClientPort(plan, directive, first + i, i)));
     } catch (error) {
       closeAll(bound);
       throw error;
@@ -215,7 +220,7 @@ async function bindClients(wanted: BindAll, bound: Bound[]): Promise<void> {
     const port = config.port === AUTO_PORT ? 0 : config.port;
     bound.push(...(await bindPlain({ ...alone, reusePort, port, threads })));
   }
-  if (config.owners > 0) {
+  if (config.owners > 0 && config.ownersPort !== 0) {
     const auto = config.ownersPort === AUTO_PORT;
     bound.push(
       ...(auto
@@ -223,6 +228,9 @@ async function bindClients(wanted: BindAll, bound: Bound[]): Promise<void> {
         : await bindOwners(alone, config.ownersPort, config.owners)),
     );
   }
+  const firstTls = config.number("shard-owners-tls-port");
+  if (firstTls !== 0)
+    bound.push(...(await bindOwners(alone, firstTls, config.owners, "shard-owners-tls-port")));
   bound.push(...(await bindTls(alone, config.number("tls-port"))));
   if (config.unixsocket !== "") bound.push(await bindUnix(config, connected));
 }

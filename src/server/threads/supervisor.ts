@@ -284,7 +284,8 @@ export class Supervisor {
     const fastMode = several ? (plan.reusePort ? "reuseport" : "acceptor") : "single";
     const acceptMode = plan.isPortable ? "portable" : fastMode;
     const changes: Change[] = plain === 0 ? [] : shownPort("port", plain);
-    if (ownerPorts.length > 0) changes.push(...shownPort("shard-owners-port", ownerPorts[0] ?? 0));
+    if (ownerPorts.length > 0 && this.config.ownersPort !== 0)
+      changes.push(...shownPort("shard-owners-port", ownerPorts[0] ?? 0));
     if (this.adminPort > 0) changes.push(...shownPort("admin-port", this.adminPort));
     this.nodes = plan.nodes(ownerPorts);
     const message: ThreadServe = {
@@ -317,7 +318,11 @@ export class Supervisor {
     if (this.acceptor.plain.port !== 0) parts.push(`tcp=${shown}:${this.acceptor.plain.port}`);
     const tlsPort = this.config.number("tls-port");
     if (tlsPort !== 0) parts.push(`tls=${shown}:${tlsPort}`);
-    if (ownerPorts.length > 0) parts.push(`owners=${shown}:${ownerPorts[0]}-${ownerPorts.at(-1)}`);
+    const block = (first: number): string => `${shown}:${first}-${first + ownerPorts.length - 1}`;
+    const ownersTls = this.config.number("shard-owners-tls-port");
+    if (ownerPorts.length > 0 && ownerPorts[0] !== ownersTls)
+      parts.push(`owners=${block(ownerPorts[0]!)}`);
+    if (ownersTls !== 0) parts.push(`tlsowners=${block(ownersTls)}`);
     if (this.config.unixsocket !== "") parts.push(`unix=${this.config.unixsocket}`);
     const admin = this.adminHost.includes(":") ? `[${this.adminHost}]` : this.adminHost;
     if (this.adminPort > 0) parts.push(`admin=${admin}:${this.adminPort}`);
