@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { createInterface } from "node:readline";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { Redis } from "ioredis";
 import { createSentinel } from "redis";
 import { until } from "../replication/support.ts";
@@ -30,6 +30,50 @@ const hasRedisPy = isLong && spawnSync("python3", ["-c", "import redis"]).status
 
 async function primaryOf(members: readonly Member[]): Promise<Member> {
   return (await writerFirst([...members]))[0]!;
+}
+
+/** Returns a function by which each client writes once, and finds its earlier writes. */
+async function startClients(
+  t: TestContext,
+  members: readonly Member[],
+): Promise<() => Promise<void>> {
+  const sentinels = members.map(({ port }) => ({ host: "127.0.0.1", port }));
+  const ioredis = new Redis({
+    name,
+    sentinels,
+    password,
+    sentinelPassword: password,
+    maxRetriesPerRequest: null,
+  });
+  const nodeRedis = createSentinel({
+    name,
+    sentinelRootNodes: sentinels,
+    nodeClientOptions: { password },
+    sentinelClientOptions: { password },
+    maxCommandRediscovers: 60,
+  });
+  // Both report each lost connection, and connect again by themselves.
+  for (const client of [ioredis, nodeRedis]) client.on("error", () => {});
+  t.after(() => Promise.all([ioredis.disconnect(), nodeRedis.destroy()]));
+  await nodeRedis.connect();
+  const writers: (() => Promise<unknown>)[] = [
+    () => ioredis.incr("ioredis"),
+    () => nodeRedis.incr("node-redis"),
+  ];
+  if (hasRedisPy) {
+    const python = spawn("python3", ["-c", REDIS_PY, ...sentinels.map(({ port }) => `${port}`)]);
+    t.after(() => python.kill("SIGKILL"));
+    const lines = createInterface(python.stdout)[Symbol.asyncIterator]();
+    writers.push(async () => python.stdin.write("\n") && Number((await lines.next()).value));
+  } else t.diagnostic("redis-py takes part in the long form, if python3 has it");
+  let count = 0;
+  return async (): Promise<void> => {
+    count++;
+    assert.deepEqual(
+      await Promise.all(writers.map((write) => write())),
+      writers.map(() => count),
+    );
+  };
 }
 
 test("queries, events and clients through three changes of the primary", needsOurs(), async (t) => {
@@ -60,43 +104,7 @@ test("queries, events and clients through three changes of the primary", needsOu
     await member.say(`AUTH ${password}`);
   };
   for (const member of trio) await member.say(`CONFIG SET requirepass ${password}`);
-  const sentinels = [c, b, a].map(({ port }) => ({ host: "127.0.0.1", port }));
-  const ioredis = new Redis({
-    name,
-    sentinels,
-    password,
-    sentinelPassword: password,
-    maxRetriesPerRequest: null,
-  });
-  const nodeRedis = createSentinel({
-    name,
-    sentinelRootNodes: sentinels,
-    nodeClientOptions: { password },
-    sentinelClientOptions: { password },
-    maxCommandRediscovers: 60,
-  });
-  // Both report each lost connection, and connect again by themselves.
-  for (const client of [ioredis, nodeRedis]) client.on("error", () => {});
-  t.after(() => Promise.all([ioredis.disconnect(), nodeRedis.destroy()]));
-  await nodeRedis.connect();
-  const writers: (() => Promise<unknown>)[] = [
-    () => ioredis.incr("ioredis"),
-    () => nodeRedis.incr("node-redis"),
-  ];
-  if (hasRedisPy) {
-    const python = spawn("python3", ["-c", REDIS_PY, ...sentinels.map(({ port }) => `${port}`)]);
-    t.after(() => python.kill("SIGKILL"));
-    const lines = createInterface(python.stdout)[Symbol.asyncIterator]();
-    writers.push(async () => python.stdin.write("\n") && Number((await lines.next()).value));
-  } else t.diagnostic("redis-py takes part in the long form, if python3 has it");
-  let count = 0;
-  const allWrite = async (): Promise<void> => {
-    count++;
-    assert.deepEqual(
-      await Promise.all(writers.map((write) => write())),
-      writers.map(() => count),
-    );
-  };
+  const allWrite = await startClients(t, [c, b, a]);
   await allWrite();
 
   await t.test("FAILOVER: the old primary stays up as a replica", async () => {

@@ -36,7 +36,7 @@ export type ControlEntry =
   | { kind: "cluster"; nodes: readonly ClusterRow[] }
   /** Who writes what among the members of a quorum. */
   | { kind: "seats"; view: SeatsView }
-  /** This member is no longer the primary, and its clients are to look for the new one. */
+  /** This member has lost the primary's role, and its clients are to look for the new one. */
   | { kind: "close-clients" }
   /** Slots that this shard had, and another has now. */
   | { kind: "slots-left"; slots: readonly number[] }

@@ -120,8 +120,7 @@ export class ThreadSettings implements SettingsHost {
         context.cluster?.setNodes(entry.nodes);
         return;
       case "slots-left":
-        for (const slot of entry.slots) context.slotUsec[slot] = 0;
-        this.parts.channels.leaveSlots(new Set(entry.slots));
+        this.slotsLeft(entry.slots);
         return;
       case "slots-move":
         this.slotsMove(entry);
@@ -172,6 +171,11 @@ export class ThreadSettings implements SettingsHost {
     updateOwnerRoles(context);
     if (isDemoted) host.soon(() => registry.blocked.dismissAll());
     this.careChanged();
+  }
+
+  private slotsLeft(slots: readonly number[]): void {
+    for (const slot of slots) this.parts.context.slotUsec[slot] = 0;
+    this.parts.channels.leaveSlots(new Set(slots));
   }
 
   private slotsMove({ isArriving, isHeld, ranges }: ControlEntry & { kind: "slots-move" }): void {
