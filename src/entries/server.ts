@@ -19,7 +19,7 @@ import { writeLog, writeLogPicture } from "../env/log.ts";
 import { systemOomScore } from "../env/oom-score.ts";
 import { isChecked, processFacts } from "../env/process-facts.ts";
 import { addressSpaceLeft, openFilesMax } from "../env/process-limits.ts";
-import { deniesThreads } from "../env/runtime.ts";
+import { isDenied } from "../env/runtime.ts";
 import {
   isDaemon,
   notifyReady,
@@ -84,7 +84,7 @@ async function loadConfig(
   };
   const loaded = load(source, (from, to) => names.rename(from, to));
   if (loaded.kind === "error") fail(loaded.message);
-  if (deniesThreads()) fail("zerohop: Node's --permission denies threads: add --allow-worker");
+  if (isDenied("worker")) fail("zerohop: Node's --permission denies threads: add --allow-worker");
   const ioError = ioSettingError();
   if (ioError !== null) fail(`zerohop: ${ioError}`);
   const { config } = loaded;

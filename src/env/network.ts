@@ -7,6 +7,7 @@ import { clearTimeout, setImmediate, setTimeout } from "node:timers";
 import { getSystemErrorName } from "node:util";
 import { PORT_MAX } from "../limits.ts";
 import type { Link, LinkHandler } from "./env.ts";
+import { isDenied } from "./runtime.ts";
 import { hasFastPath } from "./sockets/io-path.ts";
 import { type Listener, listenAt, listenTcp, type TcpPlace } from "./sockets/listen.ts";
 import { connectNet, linkOf } from "./sockets/net-link.ts";
@@ -105,7 +106,7 @@ function portableNetwork(start: Start, holds: boolean): Network {
       return entry.listener;
     },
     connect(place, opened) {
-      if (place.port !== (place.port & PORT_MAX)) {
+      if (place.port !== (place.port & PORT_MAX) || isDenied("net")) {
         const failure = setTimeout(() => opened(null, false), 0);
         return () => clearTimeout(failure);
       }

@@ -2,8 +2,12 @@
 export const isNode: boolean =
   process.versions["bun"] === undefined && process.versions["deno"] === undefined;
 
-/** Node's --permission has not been given --allow-worker. */
-export function deniesThreads(): boolean {
+/** Whether Node's --permission denies this. Older versions do not restrict the network. */
+export function isDenied(scope: "net" | "worker"): boolean {
   const { permission } = process as { permission?: { has(scope: string): boolean } };
-  return isNode && permission?.has("worker") === false;
+  return (
+    isNode &&
+    permission?.has(scope) === false &&
+    process.allowedNodeEnvironmentFlags.has(`--allow-${scope}`)
+  );
 }

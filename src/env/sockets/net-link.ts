@@ -2,7 +2,7 @@
 import { connect, createServer, type ListenOptions, type Server, type Socket } from "node:net";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { Link, LinkHandler } from "../env.ts";
-import { isNode } from "../runtime.ts";
+import { isDenied, isNode } from "../runtime.ts";
 import { type AcceptedHandle, addressText, SocketLink } from "./socket-link.ts";
 
 /**
@@ -50,6 +50,8 @@ export function listenNet(
   accepted: (handle: NetHandle) => void,
 ): Promise<Server> {
   return new Promise((resolve, reject) => {
+    // Node would throw its refusal where nobody can catch it.
+    if (isDenied("net")) throw new Error("Node's --permission denies the network: add --allow-net");
     const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (socket) =>
       accepted(new NetHandle(socket)),
     );
