@@ -75,6 +75,13 @@ export class Console extends TakingLink {
   }
 }
 
+/** A machine other than the usual one. It stays down until it is started. */
+export type CustomMachine = {
+  readonly host: string;
+  readonly checked: boolean;
+  monotonicMs(): number;
+};
+
 export class SimServer {
   readonly name: string;
   readonly host: string;
@@ -87,25 +94,33 @@ export class SimServer {
   stoppedAtMs: number | null = null;
   directives: Directives;
   /** What other threads do while one is within DEBUG SLEEP. */
-  duringSleep: () => void = () => {};
+  duringSleep: (ms: number) => void = () => {};
   /** Called when its process ends. */
   onDown: (isPowerCut: boolean) => void = () => {};
   /** Its last process has ended by SHUTDOWN. */
   hasExited = false;
   starts = 0;
+  node: InlineNode | null = null;
   private readonly stage: Stage;
-  private node: InlineNode | null = null;
+  private readonly machine: CustomMachine | undefined;
   private console: Console | null = null;
   private powerOn: () => void = () => {};
 
-  constructor(stage: Stage, number: number, directives: Directives, threads?: number) {
+  constructor(
+    stage: Stage,
+    number: number,
+    directives: Directives,
+    threads?: number,
+    machine?: CustomMachine,
+  ) {
+    this.machine = machine;
     this.stage = stage;
-    this.name = `n${number}`;
-    this.host = `10.0.0.${number}`;
+    this.name = machine?.host ?? `n${number}`;
+    this.host = machine?.host ?? `10.0.0.${number}`;
     this.disk = new FaultyDisk(stage.random);
     this.threads = threads ?? stage.random.pick([1, 1, 2]);
     this.directives = directives;
-    this.start();
+    if (machine === undefined) this.start();
   }
 
   get unixMs(): number {
@@ -120,7 +135,7 @@ export class SimServer {
       refresh() {
         clock.unixMs = unixMs();
       },
-      monotonicMs: () => time.nowMs,
+      monotonicMs: this.machine?.monotonicMs ?? (() => time.nowMs),
       unixUsec: () => unixMs() * 1000,
     };
     return {
@@ -154,9 +169,9 @@ export class SimServer {
       commands: COMMANDS,
       world: this.world(),
       process: PROCESS,
-      checked: true,
+      checked: this.machine?.checked ?? true,
       log: (_level, text) => stage.note(`${name}: ${text}`),
-      sleep: () => this.duringSleep(),
+      sleep: (ms) => this.duringSleep(ms),
       ready: (problem) => this.loaded(problem),
       ended: () => {
         this.hasExited = true;

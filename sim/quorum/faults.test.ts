@@ -45,7 +45,7 @@ function strike(group: Group, traffic: Traffic): void {
   if (box.state === "down") restart(box);
   else if (box.state !== "running") box.wake(() => traffic.round());
   else if (fault === "stopped" || fault === "asleep") box.suspend(fault);
-  else if (fault === "full") box.disk.isFull = !box.disk.isFull;
+  else if (fault === "full") box.disk.state = box.disk.state === "full" ? "sound" : "full";
   else if (fault === "kill") box.kill();
   else if (fault === "restart") restart(box);
   else {
@@ -58,7 +58,7 @@ function strike(group: Group, traffic: Traffic): void {
 
 function restart(box: Box): void {
   box.kill();
-  box.disk.isFull = false;
+  box.disk.state = "sound";
   box.start();
 }
 
@@ -79,7 +79,7 @@ const storm: Run = (group, traffic) => {
   const slowestMs = random.pick([1, 10, 60]);
   group.network.delayMs = () => 0.1 + slowestMs * random.float() ** 4;
   for (let i = 0; i < 20; i++) {
-    if (random.chance(0.3)) group.mendNetwork();
+    if (random.chance(0.3)) group.repairNetwork();
     if (random.chance(0.3)) handOver(group, traffic);
     else strike(group, traffic);
     // The next fault comes during a hand-over, during the vote, or after both.

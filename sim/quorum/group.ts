@@ -1,39 +1,30 @@
 /** Whole servers that form a quorum, on a virtual clock, network and disk. */
 
-import assert from "node:assert/strict";
-import { Random } from "../../src/base/random.ts";
-import { serverCommands } from "../../src/commands/all.ts";
-import { Config } from "../../src/config/config.ts";
-import { testConfigHost } from "../../src/config/test-host.ts";
-import type { Clock, LinkHandler } from "../../src/env/env.ts";
-import { MemoryDisk, type MemoryFile } from "../../src/env/memory-disk.ts";
-import { processFacts } from "../../src/env/process-facts.ts";
+import type { Random } from "../../src/base/random.ts";
+import type { LinkHandler } from "../../src/env/env.ts";
 import { collectGarbage } from "../../src/env/system.ts";
 import { TakingLink } from "../../src/env/test-link.ts";
-import { InlineNode } from "../../src/node/inline-node.ts";
+import type { InlineNode } from "../../src/node/inline-node.ts";
 import { requestBytes } from "../../src/protocol/request.ts";
-import { MemoryNetwork } from "../../src/testing/machine/memory-network.ts";
-import { Scheduler } from "../../src/testing/machine/scheduler.ts";
+import type { MemoryNetwork } from "../../src/testing/machine/memory-network.ts";
+import type { Scheduler } from "../../src/testing/machine/scheduler.ts";
+import type { FaultyDisk } from "../nodes/disk.ts";
+import { PORT, SimServer } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
 
 export type Directives = Record<string, string>;
 
 export const DOWN_AFTER_MS = 500;
 const COMMON: Directives = {
-  port: "6379",
-  threads: "1",
-  shards: "4",
-  databases: "2",
   maxclients: "64",
   "memory-chunk": String(16 << 20),
   save: "",
-  "protected-mode": "no",
-  "enable-debug-command": "yes",
-  "repl-diskless-sync-delay": "0",
+  "repl-ping-replica-period": "10",
+  "repl-timeout": "60",
   "quorum-heartbeat-ms": "50",
   "quorum-down-after-ms": String(DOWN_AFTER_MS),
   "quorum-election-timeout-ms": "300",
 };
-const commands = serverCommands();
 
 /** A connection without a network: a command runs at the very moment at which it is sent. */
 export class Caller extends TakingLink {
@@ -76,69 +67,54 @@ export class Caller extends TakingLink {
   }
 }
 
-class FillingDisk extends MemoryDisk {
-  isFull = false;
-
-  protected override append(file: MemoryFile, bytes: Uint8Array): string | null {
-    return this.isFull ? "No space left on device" : super.append(file, bytes);
-  }
-}
-
 export class Box {
   /** Also the member's id. */
   readonly host: string;
   readonly directives: Directives = {};
-  readonly disk: FillingDisk = new FillingDisk();
   state: "down" | "running" | "stopped" | "asleep" = "down";
-  node!: InlineNode;
+  private readonly server: SimServer;
   private readonly group: Group;
-  private readonly rate: number;
   private sleptMs = 0;
   private stoppedMs = 0;
 
   constructor(group: Group, host: string) {
+    const { random, time } = group.stage;
+    const rate = 0.98 + random.below(41) / 1000;
+    const monotonicMs = (): number => (time.nowMs - this.sleptMs) * rate;
     this.group = group;
     this.host = host;
-    this.rate = 0.98 + group.random.below(41) / 1000;
+    this.server = new SimServer(group.stage, 0, {}, 1, { host, monotonicMs, checked: false });
+    // DEBUG SLEEP stands for a process that is stopped in the middle of a turn.
+    this.server.duringSleep = (ms) => void (time.nowMs += ms);
+  }
+
+  get disk(): FaultyDisk {
+    return this.server.disk;
+  }
+
+  get node(): InlineNode {
+    return this.server.node!;
   }
 
   start(): void {
-    const { disk, group, host } = this;
-    const { network, random, scheduler } = group;
-    const config = new Config(testConfigHost(1));
-    const peers = group.boxes.map((box) => `${box.host}@${box.host}:6379`).join();
-    const all = { ...COMMON, "quorum-node-id": host, "quorum-peers": peers, ...this.directives };
-    config.apply(Object.entries(all).map(([name, text]) => ({ name, text })));
-    this.node = new InlineNode({
-      ...{ commands, config, host, process: processFacts(), checked: false },
-      world: {
-        network: network.of(this),
-        disk: disk.view((run) => void scheduler.after(random.below(4), run)),
-        lockedDisk: disk.view((run) => run()),
-        clock: this.newClock(),
-        random,
-        timers: scheduler.timers,
-        soon: (run) => void scheduler.after(0.01, run),
-      },
-      log: (_level, text) => group.note(`${host}: ${text}`),
-      // DEBUG SLEEP stands for a process that is stopped in the middle of a turn.
-      sleep: (ms) => void (scheduler.nowMs += ms),
-      ready: (problem) => assert.equal(problem, null),
-      ended: () => {},
-    });
+    const { group, host, server } = this;
+    const peers = group.boxes.map((box) => `${box.host}@${box.host}:${PORT}`).join();
+    const membership = { "quorum-node-id": host, "quorum-peers": peers };
+    server.directives = { ...COMMON, ...membership, ...this.directives };
+    server.start();
     this.state = "running";
   }
 
-  /** A power cut: files lose what was not synced. */
+  /** Its connections close as after a crash, and its files lose what was not synced. */
   kill(): void {
-    this.node.life.close();
+    this.server.kill(true);
     for (const file of this.disk.files.values()) file.truncate(file.synced);
     this.state = "down";
   }
 
   /** The monotonic clock of a machine that is asleep stands still. */
   suspend(state: "stopped" | "asleep"): void {
-    this.node.life.pause();
+    this.server.pause();
     this.state = state;
     this.stoppedMs = this.group.scheduler.nowMs;
   }
@@ -148,7 +124,7 @@ export class Box {
     if (this.state === "asleep") this.sleptMs += this.group.scheduler.nowMs - this.stoppedMs;
     this.state = "running";
     first();
-    this.node.life.resume();
+    this.server.resume();
   }
 
   /** The immediate reply on a connection of its own; a command that would wait is dropped. */
@@ -158,33 +134,24 @@ export class Box {
     caller.close();
     return reply;
   }
-
-  private newClock(): Clock {
-    const { scheduler } = this.group;
-    const wallMs = (): number => 1.8e12 + scheduler.nowMs;
-    return {
-      unixMs: 0,
-      refresh() {
-        this.unixMs = Math.floor(wallMs());
-      },
-      monotonicMs: () => (scheduler.nowMs - this.sleptMs) * this.rate,
-      unixUsec: () => Math.floor(wallMs() * 1000),
-    };
-  }
 }
 
 export class Group {
-  readonly scheduler: Scheduler = new Scheduler();
-  readonly network: MemoryNetwork = new MemoryNetwork(this.scheduler);
+  readonly stage: Stage;
+  readonly scheduler: Scheduler;
+  readonly network: MemoryNetwork;
   readonly random: Random;
   readonly boxes: readonly Box[];
-  readonly events: string[] = [];
-  private readonly cuts = new Set<string>();
+  /** Each ends one cut. */
+  private readonly repairs: (() => void)[] = [];
 
   constructor(seed: number, ids: readonly string[], directives: Directives = {}) {
     // V8 does not count the shared memory of dead nodes, so it would not collect them in time.
     if (process.memoryUsage.rss() > 2 ** 30) collectGarbage();
-    this.random = new Random(seed);
+    this.stage = new Stage(`quorum ${seed}`);
+    this.scheduler = this.stage.time;
+    this.network = this.stage.network;
+    this.random = this.stage.random;
     this.boxes = ids.map((id) => new Box(this, id));
     for (const box of this.boxes) Object.assign(box.directives, directives);
     this.network.delayMs = () => 0.1 + this.random.float();
@@ -195,18 +162,16 @@ export class Group {
   }
 
   note(event: string): void {
-    this.events.push(`${Math.round(this.scheduler.nowMs)} ${event}`);
+    this.stage.note(event);
   }
 
   /** Nothing passes from one to the other; the other direction stays as it is. */
   cut(from: string, to: string): void {
-    this.cuts.add(`${from} ${to}`);
-    this.network.cut((a, b) => this.cuts.has(`${a.host} ${b.host}`));
+    this.repairs.push(this.stage.cut((a, b) => a.host === from && b.host === to));
   }
 
-  mendNetwork(): void {
-    this.cuts.clear();
-    this.network.cut(() => false);
+  repairNetwork(): void {
+    for (const repair of this.repairs.splice(0)) repair();
   }
 
   /** Runs a test, and adds the last events to its failure. */
@@ -214,7 +179,9 @@ export class Group {
     try {
       run();
     } catch (error) {
-      throw new Error(`${name}: ${(error as Error).stack}\n${this.events.slice(-50).join("\n")}`);
+      throw new Error(
+        `${name}: ${(error as Error).stack}\n${this.stage.events.slice(-50).join("\n")}`,
+      );
     }
   }
 }

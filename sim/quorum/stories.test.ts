@@ -28,10 +28,10 @@ const STEPS: Record<string, (box: Box, words: string[], group: Group) => unknown
   stop: (box) => box.suspend("stopped"),
   sleep: (box) => box.suspend("asleep"),
   wake: (box) => box.wake(),
-  fill: (box) => (box.disk.isFull = true),
-  clear: (box) => (box.disk.isFull = false),
+  fill: (box) => (box.disk.state = "full"),
+  clear: (box) => (box.disk.state = "sound"),
   cut: (box, [others], group) => [...others!].map((to) => group.cut(box.host, to)),
-  damage: (box, [name]) => (box.disk.files.get(name!)!.bytes[12]! ^= 1),
+  damage: (box, [name]) => (box.disk.files.get(`/data/${name}`)!.bytes[12]! ^= 1),
 };
 
 class Story {
@@ -45,10 +45,14 @@ class Story {
     const boxes = group.boxes.filter(({ host }) => whom.includes(host));
     if (verb === "find") {
       const files = [...boxes[0]!.disk.files];
-      return files.flatMap(([name, { bytes }]) => (bytes.includes(words[0]!) ? [name] : [])).join();
+      return files
+        .flatMap(([name, { bytes }]) =>
+          bytes.includes(words[0]!) ? [name.slice("/data/".length)] : [],
+        )
+        .join();
     }
     if (verb === "tick") group.scheduler.run(Number(whom));
-    else if (verb === "mend") group.mendNetwork();
+    else if (verb === "mend") group.repairNetwork();
     else if (verb === "equal") {
       const digests = new Set(boxes.map((box) => box.say("DEBUG DIGEST")));
       assert.match([...digests].join(), /^\+\w{40}$/);

@@ -72,9 +72,9 @@ export class Traffic {
   settle(): void {
     const { group } = this;
     group.note("all is mended");
-    group.mendNetwork();
+    group.repairNetwork();
     for (const box of group.boxes) {
-      box.disk.isFull = false;
+      box.disk.state = "sound";
       if (box.state === "down") box.start();
       else box.wake(() => this.round());
     }
