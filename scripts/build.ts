@@ -143,9 +143,11 @@ const FOR_BROWSERS = {
 async function bundle(entry: Entry): Promise<void> {
   const executable = entry.bin !== undefined;
   const isCommonJs = entry.commonJs !== undefined;
+  const isSetup = entry.setupPath !== undefined;
   const result = await build({
     absWorkingDir: root,
     banner: { js: banner(entry) },
+    footer: isSetup && isCommonJs ? { js: "module.exports = module.exports.setup;" } : {},
     bundle: true,
     // CommonJS has no import.meta.
     define: isCommonJs ? { "import.meta.dirname": "__dirname" } : {},
@@ -160,7 +162,7 @@ async function bundle(entry: Entry): Promise<void> {
     plugins: [
       computedModule(names),
       nodeModules,
-      ...(entry.commonJs === "door" ? [throughEngine] : []),
+      ...(entry.commonJs === "door" || isSetup ? [throughEngine] : []),
     ],
     target: "node20.19",
     ...(entry.browser === true && FOR_BROWSERS),

@@ -28,6 +28,11 @@ export type Entry = {
   readonly browser?: boolean;
   /** Subpath users import, when this can be imported. */
   readonly subpath?: string;
+  /**
+   * Subpath of a test runner's setup file, which has no types and takes the kit from the engine. As
+   * CommonJS its whole export is its function `setup`.
+   */
+  readonly setupPath?: string;
 };
 
 const ENTRIES: readonly Entry[] = [
@@ -44,6 +49,8 @@ const ENTRIES: readonly Entry[] = [
   { name: "index", source: "src/entries/index.ts", commonJs: "door", subpath: "." },
   { name: "client", source: "src/entries/client.ts", commonJs: "whole", subpath: "./client" },
   { name: "testing", source: "src/entries/testing.ts", commonJs: "door", subpath: "./testing" },
+  { name: "jest", source: "src/entries/jest.ts", commonJs: "door", setupPath: "./jest" },
+  { name: "vitest", source: "src/entries/vitest.ts", setupPath: "./vitest" },
 ];
 
 /** The part of package.json that is looked at here. */
@@ -72,6 +79,8 @@ function expectedExports(entries: readonly Entry[]): Record<string, unknown> {
         default: `./dist/${entry.name}.cjs`,
       };
     }
+    if (entry.setupPath !== undefined)
+      exports[entry.setupPath] = `./dist/${entry.name}.${entry.commonJs ? "cjs" : "js"}`;
   }
   exports["./package.json"] = "./package.json";
   return exports;

@@ -8,9 +8,11 @@ import { ROOMS } from "../node/rooms.ts";
 import { runThread } from "../server/threads/worker.ts";
 import { startCluster } from "../testing/cluster.ts";
 import { runLocalCluster } from "../testing/cluster-command.ts";
+import { globalServer, startGlobalServer } from "../testing/global-server.ts";
 import { startServer } from "../testing/server.ts";
 
 export {
+  globalServer,
   openReplicaStore,
   openStore,
   ROOMS,
@@ -20,5 +22,6 @@ export {
   StoreError,
   serverCommands,
   startCluster,
+  startGlobalServer,
   startServer,
 };

@@ -1,6 +1,10 @@
 /** `zerohop/testing`: servers and clusters for tests. */
 /// <reference types="node" preserve="true" />
 import { startCluster as startNodes } from "../testing/cluster.ts";
+import {
+  globalServer as current,
+  startGlobalServer as startGlobal,
+} from "../testing/global-server.ts";
 import { startServer as start } from "../testing/server.ts";
 import type {
   Address,
@@ -26,6 +30,19 @@ export function startServer(options: ServerOptions = {}): Promise<TestServer> {
 /** Like `startServer`, for a cluster. It resolves when all nodes serve and replicas are in step. */
 export function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
   return startNodes(options, `${import.meta.dirname}/main.js`);
+}
+
+/**
+ * For a test runner's setup file: starts a server, in place of the last one that this started, and
+ * sets `REDIS_URL`, `REDIS_HOST` and `REDIS_PORT`. `zerohop/jest` and `zerohop/vitest` call it.
+ */
+export function startGlobalServer(options: ServerOptions = {}): Promise<TestServer> {
+  return startGlobal(options, `${import.meta.dirname}/main.js`);
+}
+
+/** The server that the setup file has started for this test file. */
+export function globalServer(): TestServer {
+  return current();
 }
 
 export type {

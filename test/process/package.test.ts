@@ -48,7 +48,8 @@ async function checkFace(folder: string, tarball: string): Promise<void> {
   const strict = "--strict --noEmit --module node16 --types node use.mts use.cts".split(" ");
   for (const [tool = "", ...words] of [
     ["publint", "run", tarball, "--strict"],
-    ["attw", tarball, "--no-definitely-typed"],
+    // A runner's configuration names the setup files; no program imports them.
+    ["attw", tarball, "--no-definitely-typed", "--exclude-entrypoints", "jest", "vitest"],
     ["tsc", ...strict, "--typeRoots", path.join(tools, "@types")],
   ]) {
     const run = await runProgram(path.join(tools, ".bin", tool), words, { folder });

@@ -16,7 +16,7 @@ export const repositoryRoot: string = findRoot(path.dirname(fileURLToPath(import
 
 export const isLong: boolean = process.env["ZEROHOP_LONG"] === "1";
 
-const isCi = process.env["CI"] === "true";
+export const isCi: boolean = process.env["CI"] === "true";
 
 export const subjectRedis: string | undefined = process.env["ZEROHOP_TEST_SUBJECT"];
 

@@ -1,0 +1,19 @@
+/** Test runners give each file new globals and a new module cache. */
+
+/** An object that all files of one worker share: Node's own modules are loaded only once. */
+export const workerShared: object = process.getBuiltinModule("node:vm");
+
+/** Sets variables in the current file's `process.env`. */
+export function setEnvironment(variables: Readonly<Record<string, string>>): void {
+  Object.assign(process.env, variables);
+}
+
+/** Jest's jsdom environment removes globals that Redis clients need. */
+export function restoreNodeGlobals(): void {
+  const { clearImmediate, setImmediate } = process.getBuiltinModule("node:timers");
+  const { TextDecoder, TextEncoder } = process.getBuiltinModule("node:util");
+  const globals = { clearImmediate, setImmediate, TextDecoder, TextEncoder };
+  for (const [name, value] of Object.entries(globals)) {
+    if (!(name in globalThis)) Object.assign(globalThis, { [name]: value });
+  }
+}

@@ -1,0 +1,125 @@
+/** The setup files for Jest and Vitest, in a project that has only the package and a config. */
+import assert from "node:assert/strict";
+import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { after, before, test } from "node:test";
+import { wholePackage } from "../support/build.ts";
+import { isCi, repositoryRoot } from "../support/environment.ts";
+import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { runProgram } from "../support/servers.ts";
+
+const folder = temporaryFolder();
+const MODULES = path.join(repositoryRoot, "node_modules");
+const JSDOM = ["jest-environment-jsdom", "jsdom"];
+const NEEDS =
+  isCi || existsSync(path.join(MODULES, "jsdom"))
+    ? {}
+    : { skip: "needs npm install --no-save jest-environment-jsdom" };
+
+before(async () => {
+  await wholePackage();
+  const modules = path.join(folder, "node_modules");
+  mkdirSync(modules);
+  for (const name of ["dist", "package.json"]) {
+    const to = path.join(modules, "zerohop", name);
+    cpSync(path.join(repositoryRoot, name), to, { recursive: true });
+  }
+  for (const name of ["bullmq", "ioredis", "vitest", ...JSDOM])
+    symlinkSync(path.join(MODULES, name), path.join(modules, name));
+});
+
+after(() => removeFolder(folder));
+
+/** Two such files run in one worker, one after the other. */
+const CLEAN = `import { Redis } from "ioredis";
+import { globalServer } from "zerohop/testing";
+const redis = new Redis(process.env.REDIS_URL);
+afterAll(() => redis.quit());
+it("has a clean server", async () => {
+  expect(await redis.incr("files")).toBe(1);
+  expect(globalServer().store.get("files")).toBe("1");
+  expect(process.env.REDIS_PORT).toBe(String(globalServer().port));
+  await globalServer().restore();
+  expect(await redis.incr("files")).toBe(1);
+});`;
+
+const DELAYED = `/**
+ * @RUNNER-environment jsdom
+ * @jest-environment-options {"customExportConditions": ["node"]}
+ */
+import { Queue, Worker } from "bullmq";
+import { Cluster } from "ioredis";
+import { startCluster } from "zerohop/testing";
+let cluster, connection;
+beforeAll(async () => {
+  cluster = await startCluster();
+  connection = new Cluster(cluster.seeds, { slotsRefreshTimeout: 60_000 });
+});
+beforeEach(async () => {
+  await cluster.restore();
+  TIMERS.useFakeTimers({ advanceTimers: true, shouldAdvanceTime: true });
+});
+afterEach(() => TIMERS.useRealTimers());
+afterAll(async () => {
+  connection.disconnect();
+  await cluster.stop();
+});
+it.each([1, 2])("runs a job that is delayed by an hour, round %i", async () => {
+  expect(typeof document).toBe("object");
+  const queue = new Queue("{mail}", { connection });
+  const job = await queue.add("remind", {}, { delay: 3_600_000 });
+  expect(job.id).toBe("1");
+  const worker = new Worker("{mail}", async () => "sent", { connection });
+  const completed = new Promise((resolve) => worker.on("completed", (_, result) => resolve(result)));
+  await worker.waitUntilReady();
+  expect(await job.getState()).toBe("delayed");
+  TIMERS.setSystemTime(Date.now() + 3_600_000);
+  await cluster.advance(10_000);
+  expect(await completed).toBe("sent");
+  await worker.close();
+  await queue.close();
+});`;
+
+async function run(
+  runner: string,
+  end: string,
+  convert: (text: string) => string,
+  words: string[],
+) {
+  for (const [name, text] of Object.entries({ one: CLEAN, two: CLEAN, delayed: DELAYED })) {
+    const source = convert(text.replace("RUNNER", runner));
+    writeFileSync(path.join(folder, `${name}.${runner}.test.${end}`), source);
+  }
+  const environment = { NO_COLOR: "1", NODE_OPTIONS: "" };
+  const done = await runProgram(process.execPath, [...words, `.${runner}.`], {
+    folder,
+    environment,
+    limitMs: 400_000,
+  });
+  assert.equal(done.code, 0, done.stdout + done.stderr);
+  assert.match(done.stdout + done.stderr, /Tests:? +4 passed/);
+}
+
+test("one line of Jest's configuration gives each file a clean server", NEEDS, async () => {
+  writeFileSync(
+    path.join(folder, "package.json"),
+    JSON.stringify({ jest: { setupFiles: ["zerohop/jest"], transform: {} } }),
+  );
+  const toCommonJs = (text: string): string =>
+    text.replace(/import (.*) from (.*);/g, "const $1 = require($2);").replaceAll("TIMERS", "jest");
+  const options = ["--runInBand", "--testTimeout=200000", "--cacheDirectory=cache"];
+  await run("jest", "cjs", toCommonJs, [`${MODULES}/jest/bin/jest.js`, ...options]);
+});
+
+test("one line of Vitest's configuration gives each file a clean server", NEEDS, async () => {
+  const settings = { setupFiles: ["zerohop/vitest"], globals: true, hookTimeout: 200_000 };
+  writeFileSync(
+    path.join(folder, "vitest.config.mjs"),
+    `export default ${JSON.stringify({ test: settings })};`,
+  );
+  const options = ["run", "--maxWorkers=1", "--testTimeout=200000"];
+  await run("vitest", "mjs", (text) => text.replaceAll("TIMERS", "vi"), [
+    `${MODULES}/vitest/vitest.mjs`,
+    ...options,
+  ]);
+});
