@@ -128,11 +128,25 @@ export async function keyPage(
   return { keys, next: at < nodes.length ? `${at} ${cursor}` : null };
 }
 
-function rowsOf(reply: ServerReply | undefined, width: number): string[][] {
-  const texts = itemsOf(reply).map((item) => shown(bytesOf(item)));
-  return Array.from({ length: texts.length / width }, (_, i) =>
-    texts.slice(i * width, (i + 1) * width),
+function rowsOf(reply: ServerReply | undefined, width: number): Buffer[][] {
+  const items = itemsOf(reply).map(bytesOf);
+  return Array.from({ length: items.length / width }, (_, i) =>
+    items.slice(i * width, (i + 1) * width),
   );
+}
+
+/** A value can be edited if the page shows it exactly, and a text area would keep it so. */
+function partOf(name: Buffer, value: Buffer, most: number): string | null {
+  const isExact = Buffer.from(shown(value, most)).equals(value) && !value.includes("\r");
+  return isExact ? name.toString("base64") : null;
+}
+
+/** Rows of two texts are a name and its value. */
+function contentOf(rows: readonly Buffer[][]): Pick<ValuePage, "rows" | "parts"> {
+  return {
+    rows: rows.map((row) => row.map((bytes) => shown(bytes))),
+    parts: rows.map(([name, value]) => (value ? partOf(name!, value, SHOWN_BYTES) : null)),
+  };
 }
 
 export async function valuePage(
@@ -146,41 +160,40 @@ export async function valuePage(
   const type = stringOf(await ask("TYPE"));
   const what = type === "none" ? "This key is gone." : await describeKey(peers, address, key, type);
   const at = Number(cursor);
-  const page = (rows: string[][], next = String(at + PAGE)): ValuePage => ({
+  const page = (rows: Buffer[][]): ValuePage => ({
     what,
-    rows,
-    next: rows.length < PAGE ? null : next,
+    ...contentOf(rows),
+    next: rows.length < PAGE ? null : String(at + PAGE),
   });
-  if (type === "list")
-    return page(
-      rowsOf(await ask("LRANGE", at, at + PAGE - 1), 1).map((row, i) => [String(at + i), ...row]),
-    );
+  if (type === "list") {
+    const rows = rowsOf(await ask("LRANGE", at, at + PAGE - 1), 1);
+    return page(rows.map((row, i) => [Buffer.from(String(at + i)), ...row]));
+  }
   if (type === "zset") return page(rowsOf(await ask("ZRANGE", at, at + PAGE - 1, "WITHSCORES"), 2));
   if (type === "stream") {
     const entries = itemsOf(await ask("XRANGE", `(${cursor}`, "+", "COUNT", PAGE)).map(itemsOf);
     const rows = entries.map(([id, fields]) => [
       stringOf(id),
-      rowsOf(fields, 2)
-        .map((pair) => pair.join(": "))
+      contentOf(rowsOf(fields, 2))
+        .rows.map((pair) => pair.join(": "))
         .join("\n"),
     ]);
-    return page(rows, rows.at(-1)?.[0]);
+    const next = rows.length < PAGE ? null : rows.at(-1)![0]!;
+    return { what, rows, parts: rows.map(() => null), next };
   }
   if (type === "hash" || type === "set") {
     const [next, items] = itemsOf(
       await ask(type === "set" ? "SSCAN" : "HSCAN", cursor, "COUNT", PAGE),
     );
-    return {
-      what,
-      rows: rowsOf(items, type === "set" ? 1 : 2),
-      next: stringOf(next) === "0" ? null : stringOf(next),
-    };
+    const content = contentOf(rowsOf(items, type === "set" ? 1 : 2));
+    return { what, ...content, next: stringOf(next) === "0" ? null : stringOf(next) };
   }
   if (type !== "string") return page([]);
   const bytes = bytesOf(await ask("GETRANGE", at, at + STRING_PAGE_BYTES));
   return {
     what,
     rows: [[shown(bytes, STRING_PAGE_BYTES)]],
+    parts: [at === 0 ? partOf(Buffer.alloc(0), bytes, STRING_PAGE_BYTES) : null],
     next: bytes.length > STRING_PAGE_BYTES ? String(at + STRING_PAGE_BYTES) : null,
   };
 }

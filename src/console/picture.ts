@@ -108,8 +108,16 @@ export type KeyPage = {
 export type ValuePage = {
   readonly what: string;
   readonly rows: readonly (readonly string[])[];
+  /** For each row, the field, index or member that names it, in base64; null if it is read-only. */
+  readonly parts: readonly (string | null)[];
   readonly next: string | null;
 };
+
+/** An edit replaces the last text of a row, which must still be `old`. */
+export type KeyChange =
+  | { readonly kind: "edit"; readonly part: string; readonly old: string; readonly text: string }
+  | { readonly kind: "expire"; readonly seconds: string }
+  | { readonly kind: "delete" };
 
 /** Each is a POST to `/console/<name>`: its body, and its answer. */
 export type Api = {
@@ -117,6 +125,7 @@ export type Api = {
   view: [{ after?: number }, Picture & { mayWrite: boolean; running: Running | null }];
   keys: [{ pattern: string; cursor: string }, KeyPage];
   value: [{ node: string; id: string; cursor: string }, ValuePage];
+  change: [{ node: string; id: string } & KeyChange, null];
   /** `node` is an id, "key" for the node of the first key, or "all" for all primaries. */
   command: [{ node: string; line: string; confirmed: string }, { node: string; text: string }[]];
   /** `words` are those of `zerohop cluster`. */

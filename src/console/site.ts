@@ -17,9 +17,11 @@ import type { Words } from "../tool/cli/cli.ts";
 import { planOf } from "../tool/cluster/job.ts";
 import { Refusal } from "../tool/flags.ts";
 import { checkWrite, memberNamed, Operation, type Rights, runCommand } from "./actions.ts";
+import { CLIENT_NAME } from "./feed/chronicle.ts";
 import { entrances } from "./feed/survey.ts";
 import { KEYS_HIDDEN, reasonOf, Watcher } from "./feed/watcher.ts";
 import { keyPage, keySources, valuePage } from "./key-browser.ts";
+import { changeKey, changeOf } from "./key-editor.ts";
 import { Denial, STATUS } from "./picture.ts";
 
 type Visit = Rights & { readonly request: HttpRequest };
@@ -40,6 +42,8 @@ const PAGE = `<!doctype html>
 </html>
 `;
 const PATIENCE_MS = 20_000;
+/** The name keeps the console's own calls out of the slow calls that it shows. */
+const GREETING = ["CLIENT", "SETNAME", CLIENT_NAME];
 const LOGINS_MAX = 8;
 
 function answerOf(status: number, type: string, text: string): HttpAnswer {
@@ -106,7 +110,7 @@ export class Site {
       if (method !== "POST" || login === undefined)
         throw new Denial(STATUS.forbidden, "This needs POST and the header X-ZeroHop-Login.");
       const [username, password] = login.split(":").map(decodeURIComponent);
-      peers = new Peers({ ...access(), username, password }, PATIENCE_MS);
+      peers = new Peers({ ...access(), username, password }, PATIENCE_MS, [GREETING]);
       const watcher = await this.#watcherFor(peers, visit.seed, login);
       return answerOf(
         200,
@@ -173,6 +177,7 @@ export class Site {
         running: this.#job?.operation.running ?? null,
       };
     if (watcher.hidesKeys) throw new Denial(STATUS.forbidden, KEYS_HIDDEN);
+    const key = Buffer.from(text("id"), "base64");
     switch (name) {
       case "keys":
         return keyPage(
@@ -182,12 +187,10 @@ export class Site {
           text("cursor"),
         );
       case "value":
-        return valuePage(
-          peers,
-          memberNamed(view, text("node")).address,
-          Buffer.from(text("id"), "base64"),
-          text("cursor"),
-        );
+        return valuePage(peers, memberNamed(view, text("node")).address, key, text("cursor"));
+      case "change":
+        checkWrite(visit, null);
+        return changeKey(peers, memberNamed(view, text("node")).address, key, changeOf(text));
       case "command":
         return runCommand(peers, view, visit, this.#syntax, {
           node: text("node"),

@@ -118,6 +118,34 @@ describe("the console", needs("chromium"), () => {
     await page.getByText("(integer) 300").waitFor();
   });
 
+  test("JSON is indented, and a key is edited, expired and deleted", async (t) => {
+    const writable = await startConsole(cluster.seeds[0]!.port, "--allow-writes");
+    t.after(writable.stop);
+    const store = cluster.primaryOf("doc").store!;
+    store.set("doc", '{"id":12345678901234567890,"tags":["a,b"],"none":{}}');
+    const page = await visit(t, writable.url);
+    await page.getByText("Keys", { exact: true }).first().click();
+    await page.getByLabel("Pattern").fill("doc");
+    await button(page, "Find").click();
+    await button(page, "doc").click();
+    assert.equal(
+      await page.locator(".value pre").textContent(),
+      '{\n  "id": 12345678901234567890,\n  "tags": [\n    "a,b"\n  ],\n  "none": {}\n}',
+    );
+    await button(page, "Edit").click();
+    await page.getByLabel("New value").fill("two\nlines");
+    await button(page, "Save").click();
+    await page.locator(".value").getByText("lines").waitFor();
+    assert.equal(store.get("doc"), "two\nlines");
+    await page.getByLabel("Seconds to live").fill("7000");
+    await button(page, "Set expiry").click();
+    await panel(page, "Keys").getByText(/^in /).waitFor();
+    await button(page, "Delete").click();
+    await button(page, "Delete for good").click();
+    await page.getByText("Choose a key.").waitFor();
+    assert.equal(store.get("doc"), null);
+  });
+
   test("a moved slot changes its colour, and a rebalance from the page evens it out", async (t) => {
     const writable = await startConsole(cluster.seeds[0]!.port, "--allow-writes");
     t.after(writable.stop);

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { get } from "node:http";
 import { type TestContext, test } from "node:test";
 import { gzipSync } from "node:zlib";
-import type { Api } from "../../src/console/picture.ts";
+import { type Api, STATUS } from "../../src/console/picture.ts";
 import { startServer } from "../../src/entries/testing.ts";
 import { eventually } from "../client/load.ts";
 import { ask, startNode } from "../cluster/nodes.ts";
@@ -144,6 +144,34 @@ test("keys and values of every type come page by page", async (t) => {
     if (name === "\\xff") assert.deepEqual(rows, ["\\x00a"]);
     else assert.equal(new Set(rows).size, 700, name);
   }
+});
+
+test("an edit keeps expiries, and needs the right to write and the value that was seen", async (t) => {
+  const { server, store, url: readOnly } = await single(t);
+  const { url, stop } = await startConsole(server.port, "--allow-writes");
+  t.after(stop);
+  const { post, status } = visitor(url);
+  for (const line of ["set s 1 ex 900", "hset h f 1", "hexpire h 900 fields 1 f", "rpush l 1"])
+    store.call(...(line.split(" ") as [string]));
+  store.call("zadd", "z", 1, "m");
+  const { keys } = await post("keys", { pattern: "*", cursor: "0" });
+  for (const { node, id } of keys) {
+    const [part] = (await post("value", { node, id, cursor: "0" })).parts;
+    const edit = { node, id, kind: "edit", part, old: "1", text: "2" };
+    assert.equal(await visitor(readOnly).status("change", edit), 403);
+    assert.equal(await status("change", edit), 200);
+    assert.equal(await status("change", { ...edit, text: "3" }), STATUS.refused);
+    assert.equal((await post("value", { node, id, cursor: "0" })).rows[0]!.at(-1), "2");
+  }
+  assert.equal(keys.length, 4);
+  assert.ok(Number(store.call("ttl", "s")) > 0);
+  assert.ok(Number(store.call("httl", "h", "fields", 1, "f")) > 0);
+  const { node, id } = keys.find(({ name }) => name === "s")!;
+  assert.equal(await status("change", { node, id, kind: "expire", seconds: "0" }), 400);
+  await post("change", { node, id, kind: "expire", seconds: "" });
+  assert.equal(store.call("ttl", "s"), -1);
+  store.set("s", Buffer.from([255]));
+  assert.deepEqual((await post("value", { node, id, cursor: "0" })).parts, [null]);
 });
 
 test("a primary is found from its replica", async (t) => {

@@ -27,6 +27,8 @@ import type { Happening } from "../picture.ts";
 const ENTRIES_MAX = 60;
 /** Moves between two nodes with less than this between them are one entry. */
 const SAME_MOVE_MS = 30_000;
+/** Longer than between two looks at the slots. */
+const RUNNING_MS = 7000;
 /** A failover's story begins no earlier than this before its end. */
 const STORY_MS = 300_000;
 const STEPS_MAX = 6;
@@ -106,6 +108,13 @@ export class Chronicle {
         : { key: `${way} ${unixMs()}`, slots: 0 };
     this.#moves.set(way, { key, slots: slots + 1, lastMs: unixMs() });
     this.add(`${counted(slots + 1, "slot")} moved`, way, key);
+  }
+
+  /** Moves that have ended slots in the last seconds. */
+  recentMoves(): { title: string; detail: string }[] {
+    return [...this.#moves]
+      .filter(([, { lastMs, slots }]) => slots > 1 && unixMs() - lastMs < RUNNING_MS)
+      .map(([title, { slots }]) => ({ title, detail: `${counted(slots, "slot")} so far` }));
   }
 
   async readSettings(peers: Peers, node: Member): Promise<void> {

@@ -4,7 +4,7 @@ import type { Peers } from "../../client/peers.ts";
 import { SLOTS } from "../../limits.ts";
 import { type Loads, readLoads, slotFiller } from "../../tool/cluster/slot-loads.ts";
 import { amount, duration, size, sum } from "../../tool/wording.ts";
-import { literal } from "../key-browser.ts";
+import { literal, shown } from "../key-browser.ts";
 import { type Picture, SLOTS_PER_CELL, type SlotPicture } from "../picture.ts";
 
 type By = keyof SlotPicture["heat"];
@@ -62,7 +62,7 @@ function skewFinding(
     ];
   }
   const { kind, name } = filler;
-  const why = `The ${kind} ${name} puts ${WORDED[by](column[slot]!)} into slot ${slot}. No move of slots can spread one ${kind}.`;
+  const why = `The ${kind} ${shown(Buffer.from(name))} puts ${WORDED[by](column[slot]!)} into slot ${slot}. No move of slots can spread one ${kind}.`;
   return [
     { level: "warning", what, why, pattern: kind === "tag" ? `*${literal(name)}*` : literal(name) },
   ];
@@ -126,7 +126,7 @@ export class SlotHeat {
       if (!filler?.name) continue;
       next.heat[by] = {
         cells,
-        peak: { slot, label: `${filler.name}, ${WORDED[by](column[slot]!)}` },
+        peak: { slot, label: `${shown(Buffer.from(filler.name))}, ${WORDED[by](column[slot]!)}` },
       };
       if (filler.kind === "key") next.suspects.push(Buffer.from(filler.name));
     }

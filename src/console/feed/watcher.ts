@@ -65,8 +65,11 @@ type Tracked = {
 
 function kindOf(view: View): string {
   const live = view.members.find(isUp);
-  const primaries = view.members.filter(isPrimary).length;
-  const replicas = counted(view.members.length - primaries, "replica");
+  const members = live === undefined ? view.members : view.members.filter(isUp);
+  const primaries = members.filter(isPrimary).length;
+  const down = view.members.length - members.length;
+  const replicas =
+    counted(members.length - primaries, "replica") + (down > 0 ? `, ${down} down` : "");
   const product = live === undefined ? "Redis" : productOf(live);
   if (isCluster(view) && live?.busPort === 0)
     return `${product} · ${counted(primaries, "shard owner")}`;
@@ -324,6 +327,8 @@ export class Watcher {
     const open = openSlots(view).flatMap(({ slots, owner, to }) =>
       to ? { slots, fromId: owner!.id, toId: to.id } : [],
     );
+    // A reshard is a row of short moves, and a look seldom meets one of them.
+    if (tasks.length + open.length === 0) return this.chronicle.recentMoves();
     return [...tasks, ...open].map(({ slots, fromId, toId }) => {
       for (const slot of slots) moving.set(slot, toId);
       return {

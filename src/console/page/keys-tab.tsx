@@ -1,11 +1,12 @@
 /** Prefixes, keys and one value, each a page at a time. */
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { counted, duration, size } from "../../tool/wording.ts";
-import type { KeyPage } from "../picture.ts";
 import { Button, Card, Form, type Panel, seenShare, Table, tint } from "./parts.tsx";
 import { post, type Seen, usePages } from "./requests.ts";
+import { type Key, Value } from "./value-card.tsx";
 
-type Key = KeyPage["keys"][number];
+/** A search goes on by itself until it has found this many keys. */
+const KEYS_WANTED = 100;
 
 function KeyList({
   seen,
@@ -22,6 +23,9 @@ function KeyList({
   const keys = [
     ...new Map(pages.flatMap((page) => page.keys).map((key) => [key.id, key])).values(),
   ];
+  useEffect(() => {
+    if (keys.length < KEYS_WANTED) more?.();
+  }, [pages.length]);
   return (
     <>
       <Table class="keys" heads={{ Key: "", Type: "wide", Expires: "n wide", Size: "n" }}>
@@ -54,33 +58,15 @@ function KeyList({
   );
 }
 
-function Value({ seen, of: { id, name, node } }: { seen: Seen; of: Key }) {
-  const { pages, error, more } = usePages((cursor) => post("value", { node, id, cursor }));
-  return (
-    <>
-      <pre class="sunk">{name}</pre>
-      <p class="missing">
-        {error || pages[0]?.what} · {seen.nodes.find((each) => each.id === node)?.name}
-      </p>
-      {pages
-        .flatMap(({ rows }) => rows)
-        .map((row, i) => (
-          <div key={i} class="value">
-            {row.map((text, j) => (
-              <pre key={j}>{text}</pre>
-            ))}
-          </div>
-        ))}
-      {more && <Button onClick={more}>More</Button>}
-    </>
-  );
-}
-
 export function KeysTab({ seen, showKeys, pattern }: Panel & { pattern: string }) {
   const [chosen, choose] = useState<Key | null>(null);
   const [searches, setSearches] = useState(0);
   const search = (field: (name: string) => string): void => {
     showKeys(field("pattern"));
+    setSearches(searches + 1);
+  };
+  const changed = (isGone: boolean): void => {
+    if (isGone) choose(null);
     setSearches(searches + 1);
   };
   return (
@@ -122,7 +108,7 @@ export function KeysTab({ seen, showKeys, pattern }: Panel & { pattern: string }
       </Card>
       <Card title="Value">
         {chosen ? (
-          <Value key={`${searches} ${chosen.id}`} seen={seen} of={chosen} />
+          <Value key={`${searches} ${chosen.id}`} seen={seen} of={chosen} changed={changed} />
         ) : (
           <p class="soft">Choose a key.</p>
         )}

@@ -38,12 +38,14 @@ export function usePages<Page extends { next: string | null }>(
     if (isLoading.current || cursor === null) return;
     isLoading.current = true;
     setError("");
-    void load(cursor)
-      .then(
-        (page) => setPages([...pages, page]),
-        ({ message }) => setError(message),
-      )
-      .finally(() => (isLoading.current = false));
+    const end = (show: () => void): void => {
+      isLoading.current = false;
+      show();
+    };
+    void load(cursor).then(
+      (page) => end(() => setPages([...pages, page])),
+      ({ message }) => end(() => setError(message)),
+    );
   };
   useEffect(more, []);
   return { pages, error, more: pages.length > 0 && cursor !== null ? more : null };

@@ -1,0 +1,84 @@
+/** One key's value, a page at a time, and the changes that a console which may write offers. */
+import { useState } from "preact/hooks";
+import type { KeyChange, KeyPage } from "../picture.ts";
+import { indented } from "./json-text.ts";
+import { Button, Form } from "./parts.tsx";
+import { post, type Seen, usePages } from "./requests.ts";
+
+export type Key = KeyPage["keys"][number];
+type Change = (change: KeyChange) => void;
+
+/** `part` is null for a row that cannot be edited. */
+function Row(props: { row: readonly string[]; part: string | null; change: Change }) {
+  const { row, part, change } = props;
+  const [isEditing, setEditing] = useState(false);
+  const old = row.at(-1)!;
+  if (isEditing && part !== null) {
+    return (
+      <Form
+        class="ask"
+        onSend={(field) => change({ kind: "edit", part, old, text: field("text") })}
+      >
+        <textarea name="text" aria-label="New value" rows={6} defaultValue={old} />
+        <button type="submit" class="button">
+          Save
+        </button>
+        <Button onClick={() => setEditing(false)}>Cancel</Button>
+      </Form>
+    );
+  }
+  return (
+    <div class="value">
+      {row.map((text, j) => (
+        <pre key={j}>{indented(text)}</pre>
+      ))}
+      {part !== null && <Button onClick={() => setEditing(true)}>Edit</Button>}
+    </div>
+  );
+}
+
+function KeyTools({ change }: { change: Change }) {
+  const [isAsking, setAsking] = useState(false);
+  return (
+    <Form class="ask" onSend={(field) => change({ kind: "expire", seconds: field("seconds") })}>
+      <input name="seconds" aria-label="Seconds to live" placeholder="Seconds; empty for never" />
+      <button type="submit" class="button">
+        Set expiry
+      </button>
+      {isAsking ? (
+        <Button onClick={() => change({ kind: "delete" })}>Delete for good</Button>
+      ) : (
+        <Button onClick={() => setAsking(true)}>Delete</Button>
+      )}
+    </Form>
+  );
+}
+
+export function Value(props: { seen: Seen; of: Key; changed(isGone: boolean): void }) {
+  const { seen, changed } = props;
+  const { id, name, node } = props.of;
+  const { pages, error, more } = usePages((cursor) => post("value", { node, id, cursor }));
+  const [refusal, setRefusal] = useState("");
+  const change: Change = (what) =>
+    void post("change", { node, id, ...what }).then(
+      () => changed(what.kind === "delete"),
+      ({ message }) => setRefusal(message),
+    );
+  const parts = pages.flatMap((page) => page.parts);
+  return (
+    <>
+      <pre class="sunk">{name}</pre>
+      <p class="missing">
+        {error || pages[0]?.what} · {seen.nodes.find((each) => each.id === node)?.name}
+      </p>
+      {seen.mayWrite && <KeyTools change={change} />}
+      {refusal && <p role="alert">{refusal}</p>}
+      {pages
+        .flatMap(({ rows }) => rows)
+        .map((row, i) => (
+          <Row key={i} row={row} part={seen.mayWrite ? parts[i]! : null} change={change} />
+        ))}
+      {more && <Button onClick={more}>More</Button>}
+    </>
+  );
+}
