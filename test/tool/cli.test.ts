@@ -225,6 +225,20 @@ describe("zerohop cli with a cluster", needsOurs(), () => {
     const url = `redis://:p%3Aw@127.0.0.1:${owners.ports[1]}`;
     assert.equal((await ours(["-c", "--no-auth-warning", "-u", url, "get", "a"])).stdout, "1\n");
   });
+
+  test("-c --scan lists the keys of all primaries", async () => {
+    const words = ["-p", String(owners.ports[0]), "-c"];
+    await ours(words, "set a 1\nset b 2\nset c 3\n", "p:w");
+    const { stdout } = await ours([...words, "--scan"], "", "p:w");
+    assert.deepEqual(stdout.trim().split("\n").sort(), ["a", "b", "c"]);
+  });
+
+  test("help explains a command, and ZEROHOP_PASSWORD logs in", async () => {
+    const words = [await executable(), "cli", "-p", String(owners.ports[0]), "help", "hset"];
+    const environment = { ZEROHOP_PASSWORD: "p:w" };
+    const { stdout } = await runProgram(process.execPath, words, { environment });
+    assert.match(stdout, /HSET key field value \[field value \.\.\.\]\n +summary: \w/);
+  });
 });
 
 test("-c follows MISDIRECTED, except in a transaction", async (t) => {

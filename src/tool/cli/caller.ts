@@ -100,6 +100,11 @@ export class Caller {
     if (name === "reset") this.db = 0;
   }
 
+  moveTo(place: Place): void {
+    if (place !== this.place) this.close();
+    this.place = place;
+  }
+
   close(): void {
     this.connection?.close();
     this.connection = null;

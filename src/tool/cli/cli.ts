@@ -4,6 +4,7 @@ import type { ServerReply } from "../../client/reply-reader.ts";
 import type { Terminal } from "../../env/terminal.ts";
 import { VERSION } from "../../version.ts";
 import { Caller } from "./caller.ts";
+import { commandHelp } from "./command-help.ts";
 import { type Format, type Quote, show, textOf } from "./format.ts";
 import { HELP } from "./help.ts";
 import { bigKeys, scan } from "./keys.ts";
@@ -25,7 +26,8 @@ function bytes(text: string): Buffer {
 
 export async function runCli(terminal: Terminal, words: Words): Promise<void> {
   try {
-    const options = readOptions(terminal.words, terminal.variable("REDISCLI_AUTH") ?? "");
+    const password = terminal.variable("REDISCLI_AUTH") ?? terminal.variable("ZEROHOP_PASSWORD");
+    const options = readOptions(terminal.words, password ?? "");
     terminal.exit(await new Cli(terminal, words, options).run());
   } catch (error) {
     const hint = error instanceof UsageError ? "; see zerohop cli --help" : "";
@@ -120,6 +122,10 @@ class Cli {
     const { terminal, caller, options } = this;
     const name = command.map((word) => word.toString("latin1").toLowerCase());
     if (ENDLESS.has(name[0]!)) return this.listen(command);
+    if (name[0] === "help" && name.length > 1) {
+      terminal.print(await commandHelp(caller, name.slice(1)));
+      return 0;
+    }
     const reply = await caller.call(command);
     const error = errorOf(reply);
     if (error !== null && options.failsOnError) {

@@ -52,6 +52,7 @@ const WITH_VALUE: Readonly<Record<string, Setter>> = {
   "--user": (options, value) => (options.user = value),
   "-u": takeUrl,
   "--cacert": (options, value) => (options.tlsFiles.ca = value),
+  "--ca": (options, value) => (options.tlsFiles.ca = value),
   "--cert": (options, value) => (options.tlsFiles.cert = value),
   "--key": (options, value) => (options.tlsFiles.key = value),
   "-n": (options, value) => (options.db = number(value)),

@@ -64,6 +64,14 @@ async function logIn(
     return peers;
   } catch (error) {
     peers.close();
+    const { message } = error as Error;
+    if (/closed the connection|ECONNRESET|certificate required/.test(message)) {
+      const hint =
+        peers.access.tls === undefined
+          ? "If the port speaks TLS, add --tls."
+          : "If it wants a client certificate, add --cert and --key.";
+      throw new Error(`${message}. ${hint}`, { cause: error });
+    }
     if (!(error instanceof ReplyError)) throw error;
     if (error.code === "LOADING")
       throw new Refusal(`${seed} is loading its data.`, "Wait for it, or name another node.");
