@@ -23,6 +23,10 @@ import type {
  * Starts a server on a free port of 127.0.0.1: in this thread, or with `process: true` in a process
  * of its own. It ends with `stop()`, at the end of an `await using`, or with this process.
  */
+export function startServer(
+  options?: ServerOptions & { process?: false | undefined },
+): Promise<TestServer & { readonly store: TestStore }>;
+export function startServer(options: ServerOptions | undefined): Promise<TestServer>;
 export function startServer(options: ServerOptions = {}): Promise<TestServer> {
   return start(options, `${import.meta.dirname}/main.js`);
 }

@@ -44,11 +44,16 @@ function isText(value: unknown): value is Text {
   return typeof value === "string" || ArrayBuffer.isView(value);
 }
 
+function isNumber(value: unknown): boolean {
+  return typeof value === "bigint" || Number.isFinite(value);
+}
+
 function requestFor(key: string, value: unknown): Request {
-  const request = (command: string, words: unknown[]): Request => {
+  const request = (command: string, values: unknown[]): Request => {
+    const words = values.map((one) => (isNumber(one) ? String(one) : one));
     if (words.every(isText)) return [command, ...[key, ...words].map(binary)];
     throw new StoreError(
-      `OPTION data: ${key} must be text, or an array, a Set or an object of text`,
+      `OPTION data: ${key} must be text or a number, or an array, a Set or an object of those`,
     );
   };
   if (isText(value) || typeof value !== "object" || value === null) return request("SET", [value]);

@@ -19,7 +19,9 @@ export interface Address {
 export type Snapshot = Uint8Array;
 
 /** A snapshot, or keys with their values: strings, lists, sets and hashes. */
-export type Data = Snapshot | Record<string, Text | Text[] | Set<Text> | Record<string, Text>>;
+export type Data = Snapshot | Record<string, Item | Item[] | Set<Item> | Record<string, Item>>;
+
+type Item = Text | number | bigint;
 
 /** Every directive of redis.conf in camelCase, and the kit's own options. */
 export interface ServerOptions extends StoreOptions {

@@ -81,6 +81,15 @@ describe("startServer", needsOurs(), () => {
     assert.equal(printed, "2 writes\nclosed\n");
   });
 
+  test("data takes numbers, as the store does", async () => {
+    const server = await kit.startServer({ data: { n: 5, list: [1.5, 2n] } });
+    assert.deepEqual(
+      [server.store?.get("n"), server.store?.lrange("list", 0, -1)],
+      ["5", ["1.5", "2"]],
+    );
+    await server.stop();
+  });
+
   test("a faked Date reaches the server", async () => {
     const server = await kit.startServer();
     const redis = new Redis(server);
