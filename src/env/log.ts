@@ -30,12 +30,18 @@ function printable(text: string): string {
 }
 
 /** Appends one line, with control characters escaped. */
-export function writeLog(settings: LogSettings, level: string, text: string): void {
+export function writeLog(
+  settings: LogSettings,
+  level: string,
+  text: string,
+  isReplica = false,
+): void {
   const rank = LEVELS.indexOf(level as LogLevel);
   if (rank < LEVELS.indexOf(settings.logLevel)) return;
+  const role = isReplica ? "S" : "M";
   append(
     settings,
-    `${process.pid}:M ${timestamp(new Date())} ${MARKS[rank] ?? "*"} ${printable(text)}\n`,
+    `${process.pid}:${role} ${timestamp(new Date())} ${MARKS[rank] ?? "*"} ${printable(text)}\n`,
   );
 }
 

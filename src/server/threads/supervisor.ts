@@ -439,7 +439,7 @@ export class Supervisor {
   }
 
   log(level: "debug" | "verbose" | "notice" | "warning", text: string): void {
-    writeLog(this.config, level, text);
+    writeLog(this.config, level, text, this.standing.replication.primary !== null);
   }
 }
 

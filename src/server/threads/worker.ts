@@ -358,7 +358,7 @@ class WorkerThread implements ThreadHost {
   }
 
   log(level: string, text: string): void {
-    writeLog(this.config, level, text);
+    writeLog(this.config, level, text, Boolean(this.server?.context.replication.primary));
   }
 
   obey(order: ThreadOrder): void {
