@@ -66,7 +66,7 @@ async function fetchAll(
       writer.write(bytes);
       meter.add(bytes.length, 0);
     };
-    await download(context.peers, node.address, write, isCancelled).finally(writer.close);
+    await download(context.peers, node, write, isCancelled).finally(writer.close);
   };
   await Promise.all(
     sources.map((source) =>

@@ -1,5 +1,6 @@
 /** Fetches a snapshot from a server, as a replica does. */
 import { parseAddress } from "../../../client/addresses.ts";
+import type { Member } from "../../../client/cluster-view.ts";
 import type { Peers } from "../../../client/peers.ts";
 import { repeat } from "../../../env/client-time.ts";
 import { openSocket } from "../../../env/sockets/client-socket.ts";
@@ -60,7 +61,7 @@ function encode(words: readonly string[]): string {
 /** Resolves when `write` has had all of it, or as soon as `isCancelled`. */
 export async function download(
   peers: Peers,
-  address: string,
+  { address, info }: Member,
   write: (bytes: Buffer) => void,
   isCancelled: () => boolean,
 ): Promise<void> {
@@ -68,6 +69,9 @@ export async function download(
   const socket = await openSocket(parseAddress(peers.mapped(address)), tls, CONNECT_MS);
   const login = username ? [username, password ?? ""] : password ? [password] : [];
   const requests = [["REPLCONF", "capa", "eof"], ["REPLCONF", "rdb-only", "1"], ["SYNC"]];
+  // Without a version, Valkey writes an old format, and fails if it has hash fields with a TTL.
+  const valkey = info["valkey_version"];
+  if (Number.parseInt(valkey ?? "", 10) >= 9) requests.unshift(["REPLCONF", "version", valkey!]);
   if (login.length > 0) requests.unshift(["AUTH", ...login]);
   const reply = new SyncReply(write);
   let stopTicks = (): void => {};
