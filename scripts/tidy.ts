@@ -9,6 +9,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, posix } from "node:path";
 import { type Manifest, manifestProblems, presentEntries } from "./entries.ts";
+import { checkInheritance } from "./tidy-inheritance.ts";
 import { checkRooms } from "./tidy-rooms.ts";
 import { checkClientInput, checkSource } from "./tidy-source.ts";
 import { checkMarkdown, checkText } from "./tidy-text.ts";
@@ -67,6 +68,8 @@ const files = listFiles();
 const known: ReadonlySet<string> = new Set(files);
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as Manifest;
 const problems = files.flatMap((path) => check(path, known));
+const sources = files.filter((path) => /\.tsx?$/.test(path));
+problems.push(...checkInheritance(new Map(sources.map((path) => [path, read(path)]))));
 for (const problem of manifestProblems(manifest, presentEntries(root))) {
   problems.push(`package.json:1: ${problem}`);
 }

@@ -2,7 +2,13 @@
  * Arguments that name a key of which only the record is known, for what housekeeping does to it.
  */
 import { Args } from "../base/args.ts";
-import type { Records } from "./records.ts";
+
+/** Where a database says that the key of a record is. */
+type Records = {
+  bytesOf(p: number): Uint8Array;
+  keyAt(p: number): number;
+  keyLength(p: number): number;
+};
 
 const INITIAL_BYTES = 256;
 const KEY = 1;

@@ -1,6 +1,7 @@
 /**
- * Makes and changes records: room for a value, expiry, and blocks that hang on a record. What it
- * works on is what the table found last.
+ * How one database stores its records: reading a record by its pointer, the table of each slot with
+ * its counts, and making and changing records. The byte layout is in structures/record.ts. The
+ * caller holds the lock of the shard. A change works on what the table found last.
  *
  * Out of memory is a return value, and everything is then as it was: a record is allocated before
  * anything is changed.
@@ -9,7 +10,15 @@
 import type { Args } from "../base/args.ts";
 import { assert } from "../base/assert.ts";
 import { copyBytes, copyLong, moveBytes } from "../base/bytes.ts";
-import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
+import { SLOTS } from "../limits.ts";
+import type { Heap } from "../memory/heap.ts";
+import {
+  CHUNK_SHIFT,
+  DATABASE_ROW_WORDS,
+  DATABASES_AT,
+  DB_ROOTS,
+  UNIT_MASK,
+} from "../memory/layout.ts";
 import { blockSize } from "../memory/size-classes.ts";
 import {
   EXPIRY_BYTES,
@@ -25,12 +34,26 @@ import {
   recordUnits,
   STRING_BIG,
   STRING_BYTES,
+  STRING_LAST,
   TYPE_MASK,
 } from "../structures/record.ts";
 import { NO_EXPIRY } from "../structures/segment.ts";
 import { BIG_BLOCK_LOOSE, releaseBig } from "./big-string.ts";
+import type { StoreContext } from "./context.ts";
+import { ACCESS_MASK } from "./eviction/last-use.ts";
 import { settleValue, unitsOfValue, V_KIND, valueWord } from "./large-value.ts";
-import { SlotTables } from "./slot-tables.ts";
+import {
+  C_ELEMENTS,
+  C_EXPIRES,
+  C_KEYS,
+  COUNTER_WORDS,
+  freeRoots,
+  makeRoots,
+  ROOT_COUNTERS_AT,
+  ROOT_UNITS_AT,
+} from "./roots.ts";
+
+const NO_CELLS = new Int32Array(0);
 
 /** Longest value of a short record. */
 const SHORT_VALUE_MAX = 0xffff;
@@ -42,7 +65,263 @@ export const KEEP_EXPIRY = -1;
 /** Expiry argument of `write`: the record has none afterwards. */
 export const NO_EXPIRY_MS = 0;
 
-export abstract class RecordWriter extends SlotTables {
+export abstract class RecordWriter {
+  /** The heap's views, by chunk. */
+  protected readonly i32: Int32Array[];
+  protected readonly u8: Uint8Array[];
+  protected readonly view: DataView[];
+  protected readonly heap: Heap;
+  readonly store: StoreContext;
+  readonly index: number;
+  /** Slots that the running session's port stands for in CLUSTER: its owner's, or all, or none. */
+  ownFirst = 0;
+  ownLast = -1;
+  /** Slots that keyspace commands of the running session may see: all, or its owner's. */
+  scopeFirst = 0;
+  scopeLast: number = SLOTS - 1;
+  private rootsPointer = 0;
+  /** View and first word of the roots block; meaningless while the pointer is 0. */
+  protected cells: Int32Array = NO_CELLS;
+  protected base = 0;
+  /** The word of the control memory that points to the roots. */
+  row: number;
+
+  constructor(store: StoreContext, index: number) {
+    const { heap } = store;
+    this.heap = heap;
+    this.i32 = heap.i32;
+    this.u8 = heap.u8;
+    this.view = heap.view;
+    this.store = store;
+    this.index = index;
+    this.row = DATABASES_AT + index * DATABASE_ROW_WORDS + DB_ROOTS;
+  }
+
+  /** Kind (with flags), key length and value length of a short record, as one word. */
+  head(p: number): number {
+    return this.i32[p >>> CHUNK_SHIFT]![(p & UNIT_MASK) << 1]!;
+  }
+
+  /** Type and encoding of a record. */
+  kindOf(p: number): number {
+    return this.head(p) & TYPE_MASK;
+  }
+
+  /** What the record remembers of its use: 24 bits, see access.ts. */
+  accessOf(p: number): number {
+    const m = this.i32[p >>> CHUNK_SHIFT]!;
+    return m[((p & UNIT_MASK) << 1) + 1]! & ACCESS_MASK;
+  }
+
+  setAccess(p: number, access: number): void {
+    const m = this.i32[p >>> CHUNK_SHIFT]!;
+    const at = ((p & UNIT_MASK) << 1) + 1;
+    m[at] = (m[at]! & ~ACCESS_MASK) | access;
+  }
+
+  /** Unix milliseconds at which the record expires, 0 if never. */
+  expiryOf(p: number): number {
+    const kind = this.head(p);
+    if ((kind & FLAG_EXPIRY) === 0) return 0;
+    const at = ((p & UNIT_MASK) << 3) + HEADER_BYTES + (kind & FLAG_LONG ? LONG_BYTES : 0);
+    return this.view[p >>> CHUNK_SHIFT]!.getFloat64(at, true);
+  }
+
+  keyLength(p: number): number {
+    const head = this.head(p);
+    if ((head & FLAG_LONG) === 0) return (head >>> 8) & 0xff;
+    const at = ((p & UNIT_MASK) << 3) + HEADER_BYTES;
+    return this.view[p >>> CHUNK_SHIFT]!.getUint32(at, true);
+  }
+
+  /** Byte of the chunk at which the key starts. */
+  keyAt(p: number): number {
+    return ((p & UNIT_MASK) << 3) + keyOffset(this.head(p));
+  }
+
+  valueLength(p: number): number {
+    const head = this.head(p);
+    if ((head & FLAG_LONG) === 0) return head >>> 16;
+    const at = ((p & UNIT_MASK) << 3) + HEADER_BYTES + 4;
+    return this.view[p >>> CHUNK_SHIFT]!.getUint32(at, true);
+  }
+
+  /** Byte of the chunk at which the value area starts. */
+  valueAt(p: number): number {
+    return this.keyAt(p) + this.keyLength(p);
+  }
+
+  /** The chunk's bytes that the record lies in. */
+  bytesOf(p: number): Uint8Array {
+    return this.u8[p >>> CHUNK_SHIFT]!;
+  }
+
+  viewOf(p: number): DataView {
+    return this.view[p >>> CHUNK_SHIFT]!;
+  }
+
+  /** Block of a big string, or head of a large value. */
+  blockOf(p: number): number {
+    return this.viewOf(p).getInt32(this.valueAt(p), true);
+  }
+
+  /** Bytes of the value area: of the string itself, or of the pointer to its block. */
+  protected areaBytes(p: number): number {
+    return this.kindOf(p) === STRING_BIG ? POINTER_BYTES : this.valueLength(p);
+  }
+
+  /** Units of the record's own block. Small values may have room to spare in theirs. */
+  protected unitsOf(p: number): number {
+    if (this.kindOf(p) > STRING_LAST) return this.heap.blockUnits(p);
+    return recordUnits(this.head(p) & 0xff, this.keyLength(p), this.areaBytes(p));
+  }
+
+  /** Bytes that a record costs, its blocks at class size. */
+  bytesUsed(p: number): number {
+    const { heap } = this;
+    return (heap.blockUnits(p) + this.unitsBehind(p)) * 8;
+  }
+
+  /** Units of what hangs on a record. */
+  unitsBehind(p: number): number {
+    const kind = this.kindOf(p);
+    if (kind === STRING_BIG) return this.heap.blockUnits(this.blockOf(p));
+    return isLarge(kind) ? unitsOfValue(this.heap, this.blockOf(p)) : 0;
+  }
+
+  /** True if the database has roots; sets `cells` and `base` to them. */
+  protected attach(): boolean {
+    const pointer = this.store.control[this.row]!;
+    // The view is compared too: roots may come again at the same place of a chunk made anew.
+    const cells = this.i32[pointer >>> CHUNK_SHIFT]!;
+    if (pointer !== this.rootsPointer || cells !== this.cells) this.attachTo(pointer);
+    return pointer !== 0;
+  }
+
+  private attachTo(pointer: number): void {
+    const { heap } = this.store;
+    // Another thread may have made the roots, and their chunk, since this one took its lock.
+    heap.pool.sync();
+    this.rootsPointer = pointer;
+    this.cells = heap.i32[pointer >>> CHUNK_SHIFT]!;
+    this.base = (pointer & UNIT_MASK) << 1;
+  }
+
+  /** Lets go of the view of the roots; it is taken again when needed. */
+  forgetViews(): void {
+    this.rootsPointer = 0;
+    this.cells = NO_CELLS;
+  }
+
+  protected addRoots(): boolean {
+    const { heap, control, shards } = this.store;
+    const block = makeRoots(heap, shards);
+    if (block === 0) return false;
+    // Another thread may make the first key of another shard at this moment.
+    if (Atomics.compareExchange(control, this.row, 0, block) !== 0) freeRoots(heap, block);
+    return this.attach();
+  }
+
+  /** True once the database had a key since it was last flushed. */
+  isMade(): boolean {
+    return this.attach();
+  }
+
+  /** Root of a slot's table. */
+  rootOf(slot: number): number {
+    return this.attach() ? this.cells[this.base + slot]! : 0;
+  }
+
+  protected count(shard: number, keys: number, expires: number): void {
+    const at = this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS;
+    this.cells[at + C_KEYS] = this.cells[at + C_KEYS]! + keys;
+    this.cells[at + C_EXPIRES] = this.cells[at + C_EXPIRES]! + expires;
+  }
+
+  /** The slot holds so many units more. */
+  addUnits(slot: number, units: number): void {
+    if (units === 0) return;
+    const at = this.base + ROOT_UNITS_AT + slot;
+    this.cells[at] = this.cells[at]! + units;
+  }
+
+  /** Keys of a shard, expired ones that nobody met included. */
+  shardKeys(shard: number): number {
+    if (!this.attach()) return 0;
+    return this.cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_KEYS]!;
+  }
+
+  hasKeys(): boolean {
+    for (let shard = 0; shard < this.store.shards; shard++) {
+      if (this.shardKeys(shard) > 0) return true;
+    }
+    return false;
+  }
+
+  shardExpires(shard: number): number {
+    if (!this.attach()) return 0;
+    return this.cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_EXPIRES]!;
+  }
+
+  /** Whether elements of values in a shard expire: see roots.ts. */
+  elementExpiry(shard: number): number {
+    if (!this.attach()) return 0;
+    return this.cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_ELEMENTS]!;
+  }
+
+  setElementExpiry(shard: number, state: number): void {
+    this.cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_ELEMENTS] = state;
+  }
+
+  /** Bytes of all records of a slot. */
+  slotBytes(slot: number): number {
+    if (!this.attach()) return 0;
+    return (this.cells[this.base + ROOT_UNITS_AT + slot]! >>> 0) * 8;
+  }
+
+  /** Bytes of the records in slots `first` to `last`, both included. */
+  slotRangeBytes(first: number, last: number): number {
+    if (!this.attach()) return 0;
+    const { cells } = this;
+    const end = this.base + ROOT_UNITS_AT + last;
+    let units = 0;
+    for (let at = this.base + ROOT_UNITS_AT + first; at <= end; at++) {
+      units += cells[at]! >>> 0;
+    }
+    return units * 8;
+  }
+
+  /** Takes all keys out of the database. All shards are locked. Returns the block of roots. */
+  detachRoots(): number {
+    return Atomics.exchange(this.store.control, this.row, 0);
+  }
+
+  /** Exchanges the keys of two databases. All shards are locked. */
+  swapWith(other: RecordWriter): void {
+    const { control } = this.store;
+    const roots = control[this.row]!;
+    control[this.row] = control[other.row]!;
+    control[other.row] = roots;
+  }
+
+  /** View and index of a slot's root, for walks that change tables. The database has roots. */
+  cell(slot: number): { cells: Int32Array; cell: number } {
+    this.attach();
+    return { cells: this.cells, cell: this.base + slot };
+  }
+
+  /** Empties one slot's table into the hands of the caller: returns its root. */
+  detachSlot(slot: number): number {
+    if (!this.attach()) return 0;
+    const root = this.cells[this.base + slot]!;
+    if (root === 0) return 0;
+    const { table } = this.store;
+    this.count(this.store.shardOf(slot), -table.count(root), -table.expires(root));
+    this.cells[this.base + slot] = 0;
+    this.cells[this.base + ROOT_UNITS_AT + slot] = 0;
+    return root;
+  }
+
   /**
    * Makes the record of key `i` hold `valueLength` bytes of `kind`, in place where it fits, and
    * returns it with the value area not yet written; 0 when memory is out, with nothing changed.
