@@ -200,6 +200,9 @@ export const RDB_VERSION_DEFAULT = 10;
 export const RDB_VERSION_MAX = 12;
 /** The latest that is read: Redis 8.8's, without the kinds of value that Redis 7.4 lacks. */
 export const RDB_VERSION_READ_MAX = 14;
+/** For how long a stream may keep an idempotent ID, and how many of one producer. */
+export const STREAM_TOKEN_SECONDS_MAX = 86_400;
+export const STREAM_TOKENS_MAX = 10_000;
 
 // What is remembered of slow commands.
 

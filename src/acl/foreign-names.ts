@@ -13,7 +13,6 @@ const NAMES = `
   client|capa client|import-source clusterscan cluster|cancelslotmigrations cluster|flushslot
   cluster|getslotmigrations cluster|migrateslots commandlog commandlog|get commandlog|help
   commandlog|len commandlog|reset hotkeys|start hotkeys|stop script|show trimslots
-  increx xcfgset xidmprecord xnack
 `;
 
 export const FOREIGN_NAMES: ReadonlySet<string> = new Set(splitOnWhitespace(NAMES));

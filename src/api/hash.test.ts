@@ -77,5 +77,5 @@ test("fields have times of their own", (t) => {
   assert.equal(store.hsetex("h", { c: "4" }, { KEEPTTL: true }), true);
   assert.deepEqual(store.httl("h", "c"), [60]);
   assert.deepEqual(store.hgetdel("h", "c", "none"), ["4", null]);
-  assert.throws(() => store.hsetex("h", { a: "1" }, { NX: true } as never), /unknown option NX/);
+  assert.throws(() => store.hsetex("h", { a: "1" }, { GT: true } as never), /unknown option GT/);
 });

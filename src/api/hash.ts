@@ -24,7 +24,7 @@ import { countedWords, type Text, type Word } from "./words.ts";
 
 const GETEX_OPTIONS = optionKinds(EXPIRY, ["PERSIST"]);
 const GETEX_EXAMPLE = "hgetex(key, fields, { EX: 60 })";
-const SETEX_OPTIONS = optionKinds(EXPIRY, ["KEEPTTL", "FNX", "FXX"]);
+const SETEX_OPTIONS = optionKinds(EXPIRY, ["KEEPTTL", "FNX", "FXX", "NX", "XX"]);
 const SETEX_EXAMPLE = "hsetex(key, { field: value }, { EX: 60 })";
 
 export type HsetexOptions = ExpiryOptions & {
@@ -34,6 +34,10 @@ export type HsetexOptions = ExpiryOptions & {
   FNX?: boolean | undefined;
   /** Only if all of the fields are there. */
   FXX?: boolean | undefined;
+  /** Only if there is no such key. */
+  NX?: boolean | undefined;
+  /** Only if there is such a key. */
+  XX?: boolean | undefined;
 };
 
 /** A field with its value. */
@@ -169,7 +173,7 @@ export interface HashMethods {
 
   hgetexBuffer(key: Text, fields: readonly Text[], options?: GetexOptions): (Buffer | null)[];
 
-  /** Sets fields with a time for all; false if FNX or FXX did not hold. */
+  /** Sets fields with a time for all; false if a condition did not hold. */
   hsetex(key: Text, fields: Pairs, options?: HsetexOptions): boolean;
 }
 
@@ -220,6 +224,8 @@ export const HASH_CODECS: Codecs<HashMethods> = {
     (key, fields, options = {}) => {
       checkOptions(options, SETEX_OPTIONS, SETEX_EXAMPLE);
       const words: Word[] = [key];
+      if (options.NX === true) words.push("NX");
+      if (options.XX === true) words.push("XX");
       if (options.FNX === true) words.push("FNX");
       if (options.FXX === true) words.push("FXX");
       if (options.KEEPTTL === true) words.push("KEEPTTL");

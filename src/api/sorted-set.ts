@@ -54,7 +54,7 @@ export type CombineOptions = {
   /** What the scores of each key are multiplied by. */
   WEIGHTS?: readonly number[] | undefined;
   /** What becomes of the scores of one member; their sum if not said. */
-  AGGREGATE?: "SUM" | "MIN" | "MAX" | undefined;
+  AGGREGATE?: "SUM" | "MIN" | "MAX" | "COUNT" | undefined;
 };
 
 export type WithScores = { WITHSCORES: true };

@@ -18,7 +18,8 @@ import {
 import type { Text, Word } from "./words.ts";
 
 const CREATE_OPTIONS = optionKinds(["ENTRIESREAD"], ["MKSTREAM"]);
-const READ_OPTIONS = optionKinds(["COUNT"], ["NOACK"]);
+const READ_OPTIONS = optionKinds(["COUNT", "CLAIM"], ["NOACK"]);
+const NACK_OPTIONS = optionKinds(["RETRYCOUNT"], ["FORCE"]);
 const PENDING_OPTIONS = optionKinds(["START", "END", "COUNT", "IDLE", "CONSUMER"], []);
 const CLAIM_OPTIONS = optionKinds(["IDLE", "TIME", "RETRYCOUNT", "LASTID"], ["FORCE"]);
 const PENDING_COUNT = 100;
@@ -33,7 +34,14 @@ export type XgroupCreateOptions = {
 export type XreadgroupOptions = CountOption & {
   /** What is read counts as acknowledged. */
   NOACK?: boolean | undefined;
+  /** First take the entries that were released, or are idle for so many milliseconds. */
+  CLAIM?: number | undefined;
 };
+
+/** The number of deliveries goes down by one, stays, or becomes the largest there is. */
+export type NackMode = "SILENT" | "FAIL" | "FATAL";
+
+export type XnackOptions = Pick<XclaimOptions, "RETRYCOUNT" | "FORCE">;
 
 export type XpendingOptions = CountOption & {
   /** The first and the last ID, all if not said. */
@@ -147,6 +155,15 @@ export interface StreamGroupMethods {
   /** Acknowledges entries and deletes them. As `xdelex`, with -1 for one that is not pending. */
   xackdel(key: Text, group: Text, policy: DeletePolicy, ...ids: string[]): number[];
 
+  /** Releases pending entries, so that any consumer can claim them at once; how many. */
+  xnack(
+    key: Text,
+    group: Text,
+    mode: NackMode,
+    ids: readonly string[],
+    options?: XnackOptions,
+  ): number;
+
   /** How many entries consumers have not acknowledged. */
   xpending(key: Text, group: Text): PendingSummary;
 
@@ -239,6 +256,10 @@ export const STREAM_GROUP_CODECS: Codecs<StreamGroupMethods> = {
     ids.length,
     ...ids,
   ]),
+  xnack: asText("XNACK", (key, group, mode, ids, options = {}) => {
+    checkOptions(options, NACK_OPTIONS, 'xnack(key, group, "FAIL", ["5-1"], { FORCE: true })');
+    return [key, group, mode, "IDS", ids.length, ...ids, ...claimWords(options)];
+  }),
   xpending: asText(
     "XPENDING",
     (key, group) => [key, group],
@@ -255,7 +276,12 @@ export const STREAM_GROUP_CODECS: Codecs<StreamGroupMethods> = {
     }),
   ),
   xpendingRange: asText("XPENDING", pendingWords, (entries: [string, string, number, number][]) =>
-    entries.map(([id, consumer, idleMs, deliveries]) => ({ id, consumer, idleMs, deliveries })),
+    entries.map(([id, consumer, idleMs, deliveries]) => ({
+      id,
+      consumer,
+      idleMs,
+      deliveries: Number(deliveries),
+    })),
   ),
   xclaim: asText(
     "XCLAIM",
@@ -356,6 +382,7 @@ function readGroupWords(
   checkOptions(options, READ_OPTIONS, 'xreadgroup(group, consumer, { key: ">" }, { COUNT: 10 })');
   const words: Word[] = ["GROUP", group, consumer];
   if (options.COUNT !== undefined) words.push("COUNT", options.COUNT);
+  if (options.CLAIM !== undefined) words.push("CLAIM", options.CLAIM);
   if (options.NOACK === true) words.push("NOACK");
   return [...words, ...streamWords(ids)];
 }

@@ -140,3 +140,29 @@ describe("groups", () => {
     assert.equal(store.xgroupDestroy("s", "g"), false);
   });
 });
+
+test("idempotent adds, released entries and bounded counters have methods", () => {
+  const id = store.xadd("i", { a: "1" }, { IDMP: ["p", "x"] });
+  assert.equal(store.xadd("i", { a: "2" }, { IDMP: ["p", "x"] }), id);
+  assert.equal(store.xcfgset("i", { DURATION: 5 }), "OK");
+  assert.equal(
+    store.xadd("i", { a: "2" }, { IDMPAUTO: "p" }),
+    store.xadd("i", { a: "2" }, { IDMPAUTO: "p" }),
+  );
+  fill();
+  store.xgroupCreate("s", "g", "0");
+  store.xreadgroup("g", "c", { s: ">" });
+  assert.equal(store.xtrim("s", { MAXLEN: 0, POLICY: "ACKED" }), 0);
+  assert.equal(store.xnack("s", "g", "FAIL", ["2-0"], { RETRYCOUNT: 7 }), 1);
+  const claimed = store.xreadgroup("g", "d", { s: ">" }, { CLAIM: 1e9 }).get("s")!;
+  assert.deepEqual(
+    claimed.map(({ id, deliveries }) => [id, deliveries]),
+    [["2-0", 7]],
+  );
+  assert.deepEqual(store.increx("n", { BY: 5, UBOUND: 3, SATURATE: true, EX: 60 }), {
+    value: 3,
+    applied: 3,
+  });
+  assert.deepEqual(store.increxFloat("n", { BY: 0.5 }), { value: 3.5, applied: 0.5 });
+  assert.equal(store.hsetex("h", { a: "1" }, { XX: true }), false);
+});

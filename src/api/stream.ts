@@ -8,9 +8,10 @@ import { checkOptions, optionKinds } from "./options.ts";
 import { type Pairs, pairWords } from "./string.ts";
 import type { Text, Word } from "./words.ts";
 
-const TRIM = ["MAXLEN", "MINID", "LIMIT"] as const;
+const TRIM = ["MAXLEN", "MINID", "LIMIT", "POLICY"] as const;
 const TRIM_OPTIONS = optionKinds(TRIM, ["APPROXIMATE"]);
-const ADD_OPTIONS = optionKinds([...TRIM, "ID"], ["APPROXIMATE", "NOMKSTREAM"]);
+const ADD_OPTIONS = optionKinds([...TRIM, "ID", "IDMP", "IDMPAUTO"], ["APPROXIMATE", "NOMKSTREAM"]);
+const CFGSET_OPTIONS = optionKinds(["DURATION", "MAXSIZE"], []);
 const COUNT_OPTION = optionKinds(["COUNT"], []);
 const RANGE_EXAMPLE = 'xrange(key, "-", "+", { COUNT: 10 })';
 const SETID_OPTIONS = optionKinds(["ENTRIESADDED", "MAXDELETEDID"], []);
@@ -28,6 +29,8 @@ export type TrimOptions = {
   APPROXIMATE?: boolean | undefined;
   /** With APPROXIMATE: most entries that go. */
   LIMIT?: number | undefined;
+  /** What becomes of entries that groups still refer to; KEEPREF by default. */
+  POLICY?: DeletePolicy | undefined;
 };
 
 export type XaddOptions = TrimOptions & {
@@ -37,10 +40,27 @@ export type XaddOptions = TrimOptions & {
   ID?: string | undefined;
   /** Only if there is such a stream. */
   NOMKSTREAM?: boolean | undefined;
+  /** A repeated call with the same pair adds nothing and returns the first entry's ID. */
+  IDMP?: readonly [producer: Text, idempotentId: Text] | undefined;
+  /** As IDMP for this producer, with a hash of the fields as the idempotent ID. */
+  IDMPAUTO?: Text | undefined;
+};
+
+export type XcfgsetOptions = {
+  /** Seconds for which an idempotent ID is kept. */
+  DURATION?: number | undefined;
+  /** Most idempotent IDs that are kept of one producer. */
+  MAXSIZE?: number | undefined;
 };
 
 /** An entry; `fields` are null where it was deleted, which only a consumer hears of. */
-export type StreamEntry<Fields> = { id: string; fields: Fields };
+export type StreamEntry<Fields> = {
+  id: string;
+  fields: Fields;
+  /** Only from `xreadgroup` with CLAIM: the time since its last delivery, and those so far. */
+  idleMs?: number;
+  deliveries?: number;
+};
 
 export type TextFields = Record<string, string>;
 export type BufferFields = Map<Buffer, Buffer>;
@@ -54,13 +74,25 @@ export type CountOption = {
 export type StreamIds = Pairs;
 
 /** What an entry is in a reply. */
-export type RawEntry = [id: string | Buffer, texts: (string | Buffer)[] | null];
+export type RawEntry = [
+  id: string | Buffer,
+  texts: (string | Buffer)[] | null,
+  idleMs?: number,
+  deliveries?: number | bigint,
+];
 
 /** @internal What XREAD and XREADGROUP reply. */
 export type RawStreams = Map<string | Buffer, RawEntry[]> | null;
 
-function entryOf<Fields>([id, texts]: RawEntry, asBuffers: boolean): StreamEntry<Fields> {
-  return { id: String(id), fields: (texts === null ? null : fieldsOf(texts, asBuffers)) as Fields };
+function entryOf<Fields>(
+  [id, texts, idleMs, deliveries]: RawEntry,
+  asBuffers: boolean,
+): StreamEntry<Fields> {
+  const entry = {
+    id: String(id),
+    fields: (texts === null ? null : fieldsOf(texts, asBuffers)) as Fields,
+  };
+  return idleMs === undefined ? entry : { ...entry, idleMs, deliveries: Number(deliveries) };
 }
 
 function fieldsOf(texts: readonly (string | Buffer)[], asBuffers: boolean): unknown {
@@ -99,12 +131,13 @@ export function countWords(options: CountOption, example: string): Word[] {
   return options.COUNT === undefined ? [] : ["COUNT", options.COUNT];
 }
 
-function trimWords({ APPROXIMATE, LIMIT, MAXLEN, MINID }: TrimOptions): Word[] {
+function trimWords({ APPROXIMATE, LIMIT, MAXLEN, MINID, POLICY }: TrimOptions): Word[] {
   const words: Word[] = [];
   const sign = APPROXIMATE === true ? "~" : "=";
   if (MAXLEN !== undefined) words.push("MAXLEN", sign, MAXLEN);
   if (MINID !== undefined) words.push("MINID", sign, MINID);
   if (LIMIT !== undefined) words.push("LIMIT", LIMIT);
+  if (POLICY !== undefined) words.push(POLICY);
   return words;
 }
 
@@ -160,6 +193,9 @@ export interface StreamMethods {
   /** Removes the first entries; how many. */
   xtrim(key: Text, options: TrimOptions): number;
 
+  /** Sets the limits of idempotent `xadd`. A change forgets the IDs so far. */
+  xcfgset(key: Text, options: XcfgsetOptions): "OK";
+
   /** Says which ID was the last one. */
   xsetid(
     key: Text,
@@ -173,6 +209,12 @@ export const STREAM_CODECS: Codecs<StreamMethods> = {
     checkOptions(options, ADD_OPTIONS, "xadd(key, { field: value }, { MAXLEN: 1000 })");
     const words = [key, ...trimWords(options)];
     if (options.NOMKSTREAM === true) words.push("NOMKSTREAM");
+    const { IDMP, IDMPAUTO } = options;
+    if (IDMP !== undefined && (!Array.isArray(IDMP) || IDMP.length !== 2)) {
+      throw new TypeError("option IDMP is a pair: [producer, idempotentId]");
+    }
+    if (IDMP !== undefined) words.push("IDMP", ...IDMP);
+    if (IDMPAUTO !== undefined) words.push("IDMPAUTO", IDMPAUTO);
     words.push(options.ID ?? "*", ...pairWords(fields));
     return words;
   }),
@@ -226,6 +268,13 @@ export const STREAM_CODECS: Codecs<StreamMethods> = {
   xtrim: asText("XTRIM", (key, options) => {
     checkOptions(options, TRIM_OPTIONS, "xtrim(key, { MAXLEN: 1000 })");
     return [key, ...trimWords(options)];
+  }),
+  xcfgset: asText("XCFGSET", (key, options) => {
+    checkOptions(options, CFGSET_OPTIONS, "xcfgset(key, { DURATION: 300 })");
+    const words: Word[] = [key];
+    if (options.DURATION !== undefined) words.push("IDMP-DURATION", options.DURATION);
+    if (options.MAXSIZE !== undefined) words.push("IDMP-MAXSIZE", options.MAXSIZE);
+    return words;
   }),
   xsetid: asText("XSETID", (key, lastId, options = {}) => {
     checkOptions(options, SETID_OPTIONS, 'xsetid(key, "5-0", { ENTRIESADDED: 9 })');

@@ -14,6 +14,10 @@ const MSETEX_OPTIONS = optionKinds(EXPIRY, ["KEEPTTL", "NX", "XX"]);
 const SET_OPTIONS = optionKinds([...EXPIRY, ...COMPARISONS], ["KEEPTTL", "NX", "XX", "GET"]);
 const SET_EXAMPLE = "set(key, value, { EX: 60 })";
 const GETEX_OPTIONS = optionKinds(EXPIRY, ["PERSIST"]);
+const INCREX_OPTIONS = optionKinds(
+  [...EXPIRY, "BY", "LBOUND", "UBOUND"],
+  ["SATURATE", "PERSIST", "ENX"],
+);
 const GETEX_EXAMPLE = "getex(key, { EX: 60 })";
 
 /** At most one of these. */
@@ -65,6 +69,20 @@ export type GetexOptions = ExpiryOptions & {
   /** Take the expiry away. */
   PERSIST?: boolean | undefined;
 };
+
+export type IncrexOptions<N> = GetexOptions & {
+  /** The increment, 1 by default. */
+  BY?: N | undefined;
+  /** A result beyond a bound changes nothing, unless SATURATE caps it there. */
+  LBOUND?: N | undefined;
+  UBOUND?: N | undefined;
+  SATURATE?: boolean | undefined;
+  /** Set the expiry only if the key has none. */
+  ENX?: boolean | undefined;
+};
+
+/** The value after INCREX, and the increment that was applied. */
+export type Incremented<N> = { value: N; applied: N };
 
 /** What `mset` takes: an object, a Map, or any list of pairs. */
 export type Pairs = Readonly<Record<string, Text>> | Iterable<readonly [Text, Text]>;
@@ -147,6 +165,12 @@ export interface StringMethods {
   /** The new value as Redis writes it, up to 17 digits behind the point. */
   incrbyfloat(key: Text, increment: number | string): string;
 
+  /** Adds to a whole number within bounds and sets its expiry, as a rate limiter does. */
+  increx(key: Text, options?: IncrexOptions<number | bigint>): Incremented<number | bigint>;
+
+  /** As `increx`, for a decimal number. */
+  increxFloat(key: Text, options?: IncrexOptions<number | string>): Incremented<number>;
+
   /** Bytes of the value then. */
   append(key: Text, value: Text): number;
 
@@ -226,6 +250,16 @@ export const STRING_CODECS: Codecs<StringMethods> = {
   incrby: asText("INCRBY", (key, increment) => [key, increment]),
   decrby: asText("DECRBY", (key, decrement) => [key, decrement]),
   incrbyfloat: asText("INCRBYFLOAT", (key, increment) => [key, increment]),
+  increx: asText(
+    "INCREX",
+    (key, options = {}) => increxWords(key, "BYINT", options),
+    incremented<number | bigint>,
+  ),
+  increxFloat: asText(
+    "INCREX",
+    (key, options = {}) => increxWords(key, "BYFLOAT", options),
+    incremented<number>,
+  ),
   append: asText("APPEND", (key, value) => [key, value]),
   strlen: asText("STRLEN", (key) => [key]),
   getrange: asText("GETRANGE", (key, start, end) => [key, start, end]),
@@ -247,6 +281,21 @@ function setWords(key: Text, value: Text, options: SetOptions): Word[] {
   addComparison(words, options);
   addExpiry(words, options);
   return words;
+}
+
+function increxWords(key: Text, by: string, options: IncrexOptions<Word>): Word[] {
+  checkOptions(options, INCREX_OPTIONS, "increx(key, { UBOUND: 100, EX: 60, ENX: true })");
+  const words: Word[] = [key, by, options.BY ?? 1];
+  if (options.LBOUND !== undefined) words.push("LBOUND", options.LBOUND);
+  if (options.UBOUND !== undefined) words.push("UBOUND", options.UBOUND);
+  for (const flag of ["SATURATE", "PERSIST", "ENX"] as const)
+    if (options[flag] === true) words.push(flag);
+  addExpiry(words, options);
+  return words;
+}
+
+function incremented<N>([value, applied]: [N, N]): Incremented<N> {
+  return { value, applied };
 }
 
 function addComparison(words: Word[], options: CompareOptions): void {

@@ -1,4 +1,5 @@
-/** XXH3 with 64 bits, the default secret and seed 0, as the xxHash specification defines it. */
+/** XXH3 with 64 and 128 bits, the default secret and seed 0, as the xxHash specification has it. */
+import { assert } from "./assert.ts";
 
 const SECRET_BYTES = 192;
 const secret = new DataView(
@@ -43,7 +44,8 @@ const wrap = (n: bigint): bigint => BigInt.asUintN(64, n);
 const u32 = (view: DataView, at: number): bigint => BigInt(view.getUint32(at, true));
 const u64 = (view: DataView, at: number): bigint => view.getBigUint64(at, true);
 const xorShift = (n: bigint, bits: bigint): bigint => n ^ (n >> bits);
-const rotateLeft = (n: bigint, bits: bigint): bigint => wrap(n << bits) | (n >> (64n - bits));
+export const rotateLeft = (n: bigint, bits: bigint): bigint =>
+  wrap(n << bits) | (n >> (64n - bits));
 
 /** The two halves of the 128-bit product, combined by XOR. */
 function fold(a: bigint, b: bigint): bigint {
@@ -88,10 +90,13 @@ function hashShort(input: DataView): bigint {
   return avalanche(BigInt(length) + swapped + high + fold(low, high));
 }
 
+function mix16(input: DataView, at: number, key: number): bigint {
+  return fold(u64(input, at) ^ u64(secret, key), u64(input, at + 8) ^ u64(secret, key + 8));
+}
+
 function hashMedium(input: DataView): bigint {
   const length = input.byteLength;
-  const mix = (at: number, key: number): bigint =>
-    fold(u64(input, at) ^ u64(secret, key), u64(input, at + 8) ^ u64(secret, key + 8));
+  const mix = (at: number, key: number): bigint => mix16(input, at, key);
   let sum = BigInt(length) * PRIME64_1;
   if (length <= 128) {
     for (let i = 0; 32 * i < length; i++) {
@@ -106,6 +111,10 @@ function hashMedium(input: DataView): bigint {
 }
 
 function hashLong(input: DataView): bigint {
+  return merge(lanesOf(input), 11, BigInt(input.byteLength) * PRIME64_1);
+}
+
+function lanesOf(input: DataView): BigUint64Array {
   const length = input.byteLength;
   const lanes = BigUint64Array.from(FIRST_LANES);
   const stripes = Math.floor((length - 1) / STRIPE_BYTES);
@@ -119,9 +128,14 @@ function hashLong(input: DataView): bigint {
     }
   }
   accumulate(lanes, input, length - STRIPE_BYTES, SECRET_BYTES - STRIPE_BYTES - 7, 1);
-  let sum = BigInt(length) * PRIME64_1;
+  return lanes;
+}
+
+function merge(lanes: BigUint64Array, key: number, first: bigint): bigint {
+  let sum = first;
   for (let i = 0; i < 8; i += 2) {
-    sum += fold(lanes[i]! ^ u64(secret, 11 + 8 * i), lanes[i + 1]! ^ u64(secret, 19 + 8 * i));
+    const at = key + 8 * i;
+    sum += fold(lanes[i]! ^ u64(secret, at), lanes[i + 1]! ^ u64(secret, at + 8));
   }
   return avalanche(sum);
 }
@@ -150,4 +164,59 @@ function accumulate(
     }
     lanes[lane]! += BigInt(low) + (BigInt(middle) << 16n) + (BigInt(high) << 32n);
   }
+}
+
+type Halves = [low: bigint, high: bigint];
+
+/** The 128-bit hash of 4 bytes or more. */
+export function xxh128(input: DataView): Halves {
+  const length = input.byteLength;
+  assert(length >= 4, "the input of XXH128 is too short");
+  if (length <= 16) return length <= 8 ? wideOfWords(input) : wideOfLongs(input);
+  if (length <= 240) return wideMedium(input);
+  const lanes = lanesOf(input);
+  const size = BigInt(length);
+  return [merge(lanes, 11, size * PRIME64_1), merge(lanes, 117, ~(size * PRIME64_2))];
+}
+
+function wideOfWords(input: DataView): Halves {
+  const length = input.byteLength;
+  const n = (u32(input, 0) | (u32(input, length - 4) << 32n)) ^ u64(secret, 16) ^ u64(secret, 24);
+  const product = n * (PRIME64_1 + BigInt(4 * length));
+  const high = wrap((product >> 64n) + (product << 1n));
+  const low = wrap(product) ^ (high >> 3n);
+  return [xorShift(wrap(xorShift(low, 35n) * PRIME_MX2), 28n), avalanche(high)];
+}
+
+function wideOfLongs(input: DataView): Halves {
+  const length = input.byteLength;
+  const last = u64(input, length - 8);
+  const product = (u64(input, 0) ^ last ^ u64(secret, 32) ^ u64(secret, 40)) * PRIME64_1;
+  const keyed = last ^ u64(secret, 48) ^ u64(secret, 56);
+  const high = wrap((product >> 64n) + keyed + BigInt.asUintN(32, keyed) * (PRIME32_2 - 1n));
+  const bytes = new DataView(new ArrayBuffer(8));
+  bytes.setBigUint64(0, high);
+  const mixed = (wrap(product + (BigInt(length - 1) << 54n)) ^ u64(bytes, 0)) * PRIME64_2;
+  return [avalanche(mixed), avalanche((mixed >> 64n) + high * PRIME64_2)];
+}
+
+function wideMedium(input: DataView): Halves {
+  const length = input.byteLength;
+  let low = BigInt(length) * PRIME64_1;
+  let high = 0n;
+  const mix = (a: number, b: number, key: number): void => {
+    low = wrap((low + mix16(input, a, key)) ^ (u64(input, b) + u64(input, b + 8)));
+    high = wrap((high + mix16(input, b, key + 16)) ^ (u64(input, a) + u64(input, a + 8)));
+  };
+  if (length <= 128) {
+    for (let i = (length - 1) >> 5; i >= 0; i--) mix(16 * i, length - 16 * (i + 1), 32 * i);
+  } else {
+    for (let i = 0; i < 4; i++) mix(32 * i, 32 * i + 16, 32 * i);
+    low = avalanche(low);
+    high = avalanche(high);
+    for (let i = 4; i < length >> 5; i++) mix(32 * i, 32 * i + 16, 32 * (i - 4) + 3);
+    mix(length - 16, length - 32, 103);
+  }
+  const weighted = low * PRIME64_1 + high * PRIME64_4 + BigInt(length) * PRIME64_2;
+  return [avalanche(low + high), wrap(-avalanche(weighted))];
 }

@@ -132,6 +132,8 @@ export type Block = {
   timedOut(reply: Reply): void;
   /** The error that ends the wait because it cannot succeed any more, or null. */
   failure?(): string | null;
+  /** Called ten times a second while it waits. */
+  readonly poll?: (() => void) | undefined;
   /** The wait is over, in whatever way. */
   ended?(): void;
 };

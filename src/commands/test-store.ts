@@ -105,7 +105,7 @@ export class TestStore {
     this.store.listener = {
       changed: (_db, event, source, start, end, also) => {
         // Redis sends these only to who asks for them by name.
-        if (event === "new" || event === "keymiss") return;
+        if (["new", "keymiss", "overwritten", "type_changed"].includes(event)) return;
         const key = latin1(source, start, end);
         this.events.push(`${event} ${key}`);
         if (also !== "") this.events.push(`${also} ${key}`);

@@ -8,6 +8,7 @@
 import type { Args } from "../base/args.ts";
 import { parseDouble } from "../base/double.ts";
 import type { Database } from "../keyspace/database.ts";
+import { isKeyHeld } from "../keyspace/held.ts";
 import { I_FIRST } from "../keyspace/interest.ts";
 import type { WaitingClient } from "../keyspace/waiters.ts";
 import { OOM } from "../protocol/errors.ts";
@@ -27,6 +28,8 @@ export type Wait = {
   readonly forMs: number;
   /** The words to wait with, where these mean something else later; else the request's. */
   readonly args?: Args;
+  /** For a wait that time alone can end: true if the record has something for the client by now. */
+  readonly isDue?: ((db: Database, p: number) => boolean) | undefined;
 };
 
 export type WaitingSpec = {
@@ -112,6 +115,7 @@ function join(
     return;
   }
   const { isWrite } = WAITING[place]!;
+  const { isDue } = wait;
   const routing = ROUTE_ASKING | (isWrite ? ROUTE_WRITES : 0);
   const words: string[] = [];
   for (let i = 0; i < args.count; i++) words.push(args.text(i));
@@ -122,9 +126,26 @@ function join(
       return isWrite ? movedScope(server, names) : null;
     },
     forMs: wait.forMs,
+    poll: isDue && (() => wakeIfDue(server, db, names, isDue)),
     timedOut: (to) => to.nilArray(),
     ended: () => leave(server, db.index, names, client),
   });
+}
+
+function wakeIfDue(
+  server: Server,
+  db: Database,
+  keys: readonly Args[],
+  isDue: NonNullable<Wait["isDue"]>,
+): void {
+  const { store } = server;
+  for (const key of keys) {
+    server.services.shards.serveShard(store.shardOf(key.slot[1]!), () => {
+      if (store.hasStaleSettings || isKeyHeld(db, key, 1)) return;
+      const p = db.find(key, 1);
+      if (p !== 0 && isDue(db, p)) db.wake(key, 1);
+    });
+  }
 }
 
 /** The redirection for a key whose scope another member owns by now, or null. */

@@ -111,25 +111,27 @@ export const oomScores: ValueType = {
   rewrite: plainLine,
 };
 
-/** What "A" stands for, in the order CONFIG GET shows; K, E and m come after. */
-const EVENT_CLASSES = "g$lshzxetd";
+/** What "A" stands for, in the order CONFIG GET shows; the others come after. */
+const EVENT_CLASSES = "g$lshzxetda";
 
 /** CONFIG GET's form of event classes, or null if a character is none. */
 export function eventClasses(text: string): string | null {
-  if (!/^[Ag$lshzxeKEtmdn]*$/.test(text)) return null;
+  if (!/^[Ag$lshzxeKEtmdnoca]*$/.test(text)) return null;
   const has = (class_: string): boolean => text.includes(class_);
   const all = has("A") || [...EVENT_CLASSES].every(has);
-  const named = [...`${EVENT_CLASSES}n`].filter(has).join("");
-  return (all ? "A" : named) + [..."KEm"].filter(has).join("");
+  const named = [...EVENT_CLASSES].filter(has).join("");
+  return (all ? "A" : named) + [..."nocKEm"].filter(has).join("");
 }
 
 export const keyspaceEvents: ValueType = {
-  label: "classes of events: any of Ag$lshzxeKEtmdn",
+  label: "classes of events: any of Ag$lshzxeKEtmdnoca",
   several: false,
   parse([word = ""]) {
     const classes = eventClasses(word);
     if (classes !== null) return good(classes);
-    return bad("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+    const isOfSubkeys = eventClasses(word.replace(/[STIV]/g, "")) !== null;
+    if (isOfSubkeys) return bad("the classes S, T, I and V are not supported yet");
+    return bad("Invalid event class character. Use 'Ag$lshzxeKEtmdnocaSTIV'.");
   },
   rewrite(name, text) {
     return [{ line: `${name} ${quote(text)}`, force: text !== "" }];

@@ -12,6 +12,8 @@ export function readThresholds(config: Config, into: Thresholds): void {
   into.zsetValue = config.number("zset-max-listpack-value");
   into.listSize = config.number("list-max-listpack-size");
   into.streamBytes = config.number("stream-node-max-bytes");
+  into.streamTokenSeconds = config.number("stream-idmp-duration");
+  into.streamTokens = config.number("stream-idmp-maxsize");
   into.streamEntries = config.number("stream-node-max-entries");
   into.hllSparseBytes = config.number("hll-sparse-max-bytes");
 }

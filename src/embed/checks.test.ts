@@ -419,10 +419,12 @@ test("every option that is taken has a type", () => {
 /** As above. */
 const POLICIES: Record<EvictionPolicy, true> = {
   "allkeys-lfu": true,
+  "allkeys-lrm": true,
   "allkeys-lru": true,
   "allkeys-random": true,
   noeviction: true,
   "volatile-lfu": true,
+  "volatile-lrm": true,
   "volatile-lru": true,
   "volatile-random": true,
   "volatile-ttl": true,

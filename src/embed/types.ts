@@ -5,9 +5,11 @@ export type EvictionPolicy =
   | "noeviction"
   | "allkeys-lru"
   | "allkeys-lfu"
+  | "allkeys-lrm"
   | "allkeys-random"
   | "volatile-lru"
   | "volatile-lfu"
+  | "volatile-lrm"
   | "volatile-random"
   | "volatile-ttl";
 

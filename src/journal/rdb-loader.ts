@@ -116,7 +116,7 @@ export class RdbLoader {
       this.problem =
         outcome === LOAD_NO_MEMORY
           ? "there is no memory for it"
-          : `it has a value that makes no sense, or needs a later Redis than 7.4: ${JSON.stringify(args.head(KEY, SHOWN_BYTES))}`;
+          : `it has a value that makes no sense: ${JSON.stringify(args.head(KEY, SHOWN_BYTES))}`;
       return false;
     }
     file.took(file.reader.at);

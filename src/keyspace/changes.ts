@@ -12,6 +12,10 @@ import { RecordWriter } from "./record-writer.ts";
 
 export const DIRTY: number = statIndex("dirty");
 
+/** Events of a whole new value, by whether Redis sends "overwritten" before or after them. */
+const OVERWRITES_FIRST = /^set$|(?<!^re)store$/;
+const OVERWRITES_LAST: ReadonlySet<string> = new Set(["rename_to", "copy_to", "restore"]);
+
 export abstract class Changes extends RecordWriter {
   private readonly key: ViewedRange = scratchViewedRange();
 
@@ -90,8 +94,13 @@ export abstract class Changes extends RecordWriter {
     }
     const { listener } = store;
     if (listener === null || event === "") return;
+    if (OVERWRITES_FIRST.test(event)) this.tellOverwrite(args, i);
     listener.changed(this.index, event, args.source(i), args.start[i]!, args.end[i]!, also);
+    if (OVERWRITES_LAST.has(event)) this.tellOverwrite(args, i);
   }
+
+  /** Sends "overwritten" and "type_changed" if the key in argument `i` had a value before. */
+  protected abstract tellOverwrite(args: Args, i: number): void;
 
   /**
    * So many keys are about to change that nobody names one by one: all in the scope. With `other`,

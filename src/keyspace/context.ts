@@ -142,8 +142,11 @@ export class StoreContext {
   /** Records remember a counter of uses instead of the time of the last one. */
   isLfu = false;
   readonly lfu: LfuSettings = { logFactor: 10, decayMinutes: 1 };
-  /** Small integers count as shared: Redis keeps no time or counter of use for each then. */
-  sharesIntegers = true;
+  /** False where only writes count as a use: the LRM policies. */
+  readsTouch = true;
+  /** While there is a listener: the argument last looked up for a write, and the type it had. */
+  writtenArgument = 0;
+  writtenType = "";
   /** Commands of the running session leave their mark in the keys they use: no CLIENT NO-TOUCH. */
   touches = true;
   /** Clients are paused: see `hidesExpired`. */
@@ -168,6 +171,8 @@ export class StoreContext {
   /** How DUMP writes: `rdbcompression` and `rdb-write-version`. */
   rdbCompression = true;
   rdbWriteVersion: number = RDB_VERSION_DEFAULT;
+  /** `rdb-format` is "redis7". */
+  padsListpacks = true;
   listener: ChangeListener | null = null;
   /** Hears what clients write to a replica; null on a primary. */
   ownKeys: OwnWrites | null = null;

@@ -1,18 +1,27 @@
 /** Writes a key with its value as an RDB file has them. The key's shard is locked. */
-import { writeKey } from "../rdb/file.ts";
+import { RDB_VERSION_MAX } from "../limits.ts";
+import { versionOfType, writeKey } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import { type Database, SAVED } from "./database.ts";
+
+/** Prepares a writer for a value, and returns the value's RDB type. */
+export function beginValue(db: Database, p: number, to: RdbWriter): number {
+  const rdbType = db.typeOf(p).rdbType!(db, p);
+  to.padsListpacks = db.store.padsListpacks && versionOfType(rdbType) <= RDB_VERSION_MAX;
+  return rdbType;
+}
 
 /** All that is in front of the value. */
 export function saveKeyHead(db: Database, p: number, to: RdbWriter): void {
   const start = db.keyAt(p);
-  const rdbType = db.typeOf(p).rdbType!(db, p);
+  const rdbType = beginValue(db, p, to);
   writeKey(to, db.expiryOf(p), rdbType, db.bytesOf(p), start, start + db.keyLength(p));
 }
 
 /** What is left of the value behind `from`, which is what `ValueType.save` returned last, or 0. */
 export function saveRest(db: Database, p: number, to: RdbWriter, from: number): void {
   const type = db.typeOf(p);
+  beginValue(db, p, to);
   for (let at = from; at !== SAVED; ) at = type.save!(db, p, to, at);
 }
 

@@ -22,6 +22,9 @@ export type Thresholds = {
   listSize: number;
   streamBytes: number;
   streamEntries: number;
+  /** `stream-idmp-duration` and `stream-idmp-maxsize`. */
+  streamTokenSeconds: number;
+  streamTokens: number;
   hllSparseBytes: number;
 };
 
@@ -37,6 +40,8 @@ export function defaultThresholds(): Thresholds {
     listSize: -2,
     streamBytes: 4096,
     streamEntries: 100,
+    streamTokenSeconds: 100,
+    streamTokens: 100,
     hllSparseBytes: 3000,
   };
 }

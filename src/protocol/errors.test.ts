@@ -15,10 +15,7 @@ function words(...all: readonly string[]): Words {
 }
 
 test("an unknown command shows its arguments", () => {
-  assert.equal(
-    unknownCommand(words("foo")),
-    "ERR unknown command 'foo', with args beginning with: ",
-  );
+  assert.equal(unknownCommand(words("foo")), "ERR unknown command 'foo'");
   assert.equal(
     unknownCommand(words("Foo", "a b", "c")),
     "ERR unknown command 'Foo', with args beginning with: 'a b' 'c' ",

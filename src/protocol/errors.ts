@@ -55,7 +55,8 @@ export function unknownCommand(args: Words): string {
     shown += `'${cString(args.head(i, TEXT_SHOWN_MAX - shown.length))}' `;
   }
   const name = cString(args.head(0, TEXT_SHOWN_MAX));
-  return oneLine(`ERR unknown command '${name}', with args beginning with: ${shown}`);
+  const rest = args.count > 1 ? `, with args beginning with: ${shown}` : "";
+  return oneLine(`ERR unknown command '${name}'${rest}`);
 }
 
 /** `container` and `sub` as the client wrote them. */

@@ -30,6 +30,15 @@ const SORTED_SET = 5;
 const LIST = 18;
 const STREAM = 19;
 const STREAM_WITH_ACTIVITY = 21;
+const STREAM_WITH_PRODUCERS = 26;
+const STREAM_WITH_RELEASED = 27;
+const STREAMS: readonly number[] = [
+  STREAM,
+  STREAM_WITH_ACTIVITY,
+  STREAM_WITH_PRODUCERS,
+  STREAM_WITH_RELEASED,
+];
+const TIMED_HASH_OF_VALKEY = 22;
 const TIMED_HASH = 24;
 const TIMED_PACKED_HASH = 25;
 const PLAIN_NODE = 1;
@@ -148,9 +157,9 @@ export class Rebuilder {
     } else if (type === SET) yield* this.elements("SADD", 1, readMember);
     else if (type === HASH) yield* this.elements("HSET", 2, readField);
     else if (type === SORTED_SET) yield* this.elements("ZADD", 2, readScored);
-    else if (type === TIMED_HASH) yield* this.timedFields();
+    else if (type === TIMED_HASH || type === TIMED_HASH_OF_VALKEY) yield* this.timedFields(type);
     else if (type === LIST) yield* this.listNodes();
-    else if (type === STREAM || type === STREAM_WITH_ACTIVITY) yield* this.stream(type);
+    else if (STREAMS.includes(type)) yield* this.stream(type);
     else yield* this.packed(type);
   }
 
@@ -172,17 +181,19 @@ export class Rebuilder {
     }
   }
 
-  private *timedFields(): Parsing {
-    const earliestMs = yield* this.read(time);
+  private *timedFields(type: number): Parsing {
+    const isOfValkey = type === TIMED_HASH_OF_VALKEY;
+    const earliestMs = isOfValkey ? 0 : yield* this.read(time);
     for (let left = yield* this.read(count); left > 0; left--) {
-      const later = yield* this.read(count);
+      const later = isOfValkey ? 0 : yield* this.read(count);
       const name = copyOf(yield* this.read(text));
       const value = yield* this.read(text);
       this.aboutKey("HSET", 2).word(name, 0, name.length);
       put(this.commands, value);
-      if (later === 0) continue;
+      const ms = isOfValkey ? yield* this.read(time) : later && earliestMs + later - 1;
+      if (ms <= 0) continue;
       const words = this.aboutKey("HPEXPIREAT", 4);
-      words.integer(earliestMs + later - 1);
+      words.integer(ms);
       words.text("FIELDS");
       words.integer(1);
       words.word(name, 0, name.length);
@@ -287,7 +298,22 @@ export class Rebuilder {
         yield* this.read((from) => from.string() && from.raw(consumerTimes));
         yield* this.read((from) => from.raw(from.count() * ID_BYTES));
       }
+      if (type === STREAM_WITH_RELEASED)
+        yield* this.read((from) => from.raw(from.count() * ID_BYTES));
     }
+    if (type >= STREAM_WITH_PRODUCERS) yield* this.skipProducers();
+  }
+
+  private *skipProducers(): Parsing {
+    yield* this.read(counts(2));
+    for (let producers = yield* this.read(count); producers > 0; producers--) {
+      yield* this.read(text);
+      for (let tokens = yield* this.read(count); tokens > 0; tokens--) {
+        yield* this.read(text);
+        yield* this.read(counts(2));
+      }
+    }
+    yield* this.read(counts(2));
   }
 }
 

@@ -26,6 +26,8 @@ const EVENTS: Readonly<Record<string, string>> = {
   e: "evicted",
   m: "keymiss",
   n: "new",
+  o: "overwritten",
+  c: "type_changed",
 };
 
 const CLASS_OF: ReadonlyMap<string, string> = new Map(

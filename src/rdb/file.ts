@@ -31,17 +31,21 @@ const END = 255;
 /** The characters of a module's name, which its 64-bit id has in groups of 6 bits. */
 const MODULE_LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 const MODULE_VALUE_TYPES: readonly number[] = [6, 7];
+const ARRAY = 28;
 const CHECK_SUM_SINCE = 5;
 const HEAD_BYTES = 9;
 
 /** The first version whose files have values of an RDB type; 0 for the old types. */
 export function versionOfType(rdbType: number): number {
+  if (rdbType > 26) return 14;
+  if (rdbType > 25) return 13;
   if (rdbType > 21) return 12;
   return rdbType > 19 ? 11 : 0;
 }
 
 export function writeFileHead(to: RdbWriter, version: number): void {
-  const head = latin1Bytes(`REDIS${String(version).padStart(4, "0")}`);
+  const [name, digits] = version === VALKEY_VERSION ? ["VALKEY", 3] : ["REDIS", 4];
+  const head = latin1Bytes(name + String(version).padStart(digits, "0"));
   to.raw(head, 0, head.length);
 }
 
@@ -209,6 +213,8 @@ export class RdbFileReader {
       default:
         if (code > 200) return this.fail(`it has a part of a kind that is not known (${code})`);
         this.rdbType = typeInVersion(code, this.version);
+        if (this.rdbType === ARRAY)
+          return this.fail("it has an array, and arrays are not supported");
         if (reader.string()) this.key = this.copy();
         if (!MODULE_VALUE_TYPES.includes(code)) return this.found("key");
         this.name = this.moduleName();

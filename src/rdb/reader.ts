@@ -7,11 +7,13 @@
  *   "bad"     No bytes behind these would help.
  *   "full"    There is no memory for a string that was compressed.
  */
+
 import type { ViewedRange } from "../base/byte-range.ts";
 import { equalBytes, writeDecimal } from "../base/bytes.ts";
 import { parseDouble } from "../base/double.ts";
 import { int64 } from "../base/int64.ts";
 import { RDB_VERSION_READ_MAX } from "../limits.ts";
+import { withBackLengths } from "./back-lengths.ts";
 import { type Crc64, crc64, writeCrc64 } from "./crc64.ts";
 import { lzfDecompress } from "./lzf.ts";
 import {
@@ -205,6 +207,14 @@ export class RdbReader implements ViewedRange {
     if (this.view.getUint32(start, true) !== length) return this.fail("bad");
     const count = this.view.getUint16(start + 4, true);
     this.elements = count === LISTPACK_UNCOUNTED ? -1 : count;
+    const pack = source.subarray(start, end);
+    const padded = withBackLengths(pack, true);
+    if (padded !== pack) {
+      this.source = padded;
+      this.view = new DataView(padded.buffer);
+      this.start = 0;
+      this.end = padded.length;
+    }
     this.start += LISTPACK_HEADER_BYTES;
     this.end--;
     return true;
@@ -233,12 +243,18 @@ const SUM_BYTES = 8;
 export const VALKEY_VERSION = 80;
 /** From this type on, Redis and Valkey use the same numbers for different things. */
 const FIRST_DIVERGED_TYPE = 22;
+/** Valkey has no types of these numbers, and we may write them in its format. */
+const NEWER_STREAM_TYPES: readonly number[] = [26, 27];
 /** Added to those of Valkey. */
 export const VALKEY_TYPES = 256;
 
 /** The type that the first byte of a value stands for in a file or payload of this version. */
 export function typeInVersion(code: number, version: number): number {
-  return version === VALKEY_VERSION && code >= FIRST_DIVERGED_TYPE ? VALKEY_TYPES + code : code;
+  return version === VALKEY_VERSION &&
+    code >= FIRST_DIVERGED_TYPE &&
+    !NEWER_STREAM_TYPES.includes(code)
+    ? VALKEY_TYPES + code
+    : code;
 }
 
 /** Of the payload that ends at `end`. */

@@ -5,9 +5,11 @@
  *
  * Without memory for more, `isFull` is true, and nothing is written until `clear`.
  */
+
 import { copyLong } from "../base/bytes.ts";
 import { formatInt64, INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../base/int64.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
+import { withBackLengths } from "./back-lengths.ts";
 import { type Crc64, crc64, writeCrc64 } from "./crc64.ts";
 import { lzfCompress } from "./lzf.ts";
 import {
@@ -43,6 +45,8 @@ export class RdbWriter {
   isFull = false;
   /** `rdbcompression`. */
   isCompressing = true;
+  /** Listpacks get the form of Redis 7.0; see back-lengths.ts. */
+  padsListpacks = true;
   private view: DataView = new DataView(this.bytes.buffer);
   private readonly sum: Crc64 = { hi: 0, lo: 0 };
   /** Up to here the bytes are in `sum`. */
@@ -200,7 +204,8 @@ export class RdbWriter {
     pack[5] = counted >> 8;
     fill(pack, LISTPACK_HEADER_BYTES);
     pack[length - 1] = LISTPACK_END;
-    this.string(pack, 0, length);
+    const written = this.padsListpacks ? null : withBackLengths(pack.subarray(0, length), false);
+    this.string(written ?? pack, 0, written?.length ?? length);
   }
 
   /** A string that is an intset of these integers, of `width` bytes each. */

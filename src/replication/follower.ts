@@ -15,10 +15,13 @@ import { type Agreement, loginWords } from "./handshake.ts";
 import { showPrimary } from "./primary-row.ts";
 import { SnapshotLoader } from "./snapshot-loader.ts";
 import { StreamApplier } from "./stream-applier.ts";
+import { unsupportedIn } from "./unsupported.ts";
 import { Upstream, type UpstreamHost } from "./upstream.ts";
 
 const REPL_INPUT = statIndex("net_repl_input_bytes");
 const SECOND_MS = 1000;
+const BACK_OFF_MIN_MS = 10_000;
+const BACK_OFF_MAX_MS = 600_000;
 /** Bytes that wait to be run, beyond which the primary has to keep them. */
 const WAITING_MOST: number = 32 << 20;
 
@@ -73,6 +76,8 @@ export class Follower implements UpstreamHost {
    * rest of its transaction each time: only a full sync helps.
    */
   private isAstray = false;
+  /** What the primary has that is not supported, and how long to wait after it was met. */
+  private obstacle: { readonly name: string; readonly waitMs: number } | null = null;
 
   constructor(parts: FileParts, host: FollowerHost) {
     this.parts = parts;
@@ -102,6 +107,7 @@ export class Follower implements UpstreamHost {
 
   begin(place: Place): void {
     this.place = place;
+    this.obstacle = null;
     this.waitMs = 0;
     this.triedMs = Number.NEGATIVE_INFINITY;
     this.setState("connect");
@@ -140,7 +146,12 @@ export class Follower implements UpstreamHost {
     facts.set("primary_is_up", state === "connected" ? 1 : 0);
     if (state === "connected") facts.set("primary_down_since", 0);
     else if (wasUp) facts.set("primary_down_since", store.clock.unixMs);
-    settings.changeReplication({ primary: { ...this.place!, state } satisfies ShownPrimary });
+    const shown = {
+      ...this.place!,
+      state,
+      ...(this.obstacle && { unsupported: this.obstacle.name }),
+    };
+    settings.changeReplication({ primary: shown satisfies ShownPrimary });
   }
 
   private close(): void {
@@ -219,7 +230,19 @@ export class Follower implements UpstreamHost {
     this.waitMs = wasUp ? least : Math.min(Math.max(2 * this.waitMs, least), most);
     // A full sync is dear to the primary, and the next such command may be near.
     if (this.isAstray) this.waitMs = most;
+    const unsupported = unsupportedIn(reason);
+    if (unsupported !== null) this.backOff(unsupported);
     this.setState("connect");
+  }
+
+  /** Each attempt costs the primary a full sync, and fails until an operator removes the cause. */
+  private backOff(name: string): void {
+    const doubled = 2 * (this.obstacle?.waitMs ?? 0);
+    this.waitMs = Math.min(Math.max(doubled, BACK_OFF_MIN_MS), BACK_OFF_MAX_MS);
+    this.triedMs = this.nowMs;
+    this.obstacle = { name, waitMs: this.waitMs };
+    const next = `Next attempt in ${this.waitMs / SECOND_MS} seconds`;
+    this.parts.context.log("warning", `Not supported, but used by the primary: ${name}. ${next}`);
   }
 
   heard(): void {
@@ -258,6 +281,7 @@ export class Follower implements UpstreamHost {
     this.heard();
     this.setSource({ id: this.parts.context.replication.id, place: this.placeKey });
     this.parts.context.replicationFacts.set("is_replacing", 0);
+    this.obstacle = null;
     this.setState("connected");
     this.waitMs = 0;
     this.applier!.begin(database);

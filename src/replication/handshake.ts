@@ -67,6 +67,8 @@ function stepsOf({ address, login, name, owners, port }: Introduction): Step[] {
   if (address !== "") steps.push({ words: ["REPLCONF", "ip-address", address], check: anything });
   if (name !== "") steps.push({ words: ["REPLCONF", "zerohop-name", name], check: anything });
   steps.push({ words: ["REPLCONF", "capa", "eof", "capa", "psync2"], check: anything });
+  // Valkey sends hash fields with an expiry only to a replica that can read its format 80.
+  steps.push({ words: ["REPLCONF", "version", "9.0.0"], check: anything });
   if (owners !== null) {
     const check: Check = (line) => {
       owners.heard(line.startsWith("+OK ") ? line.slice(4) : "");

@@ -52,7 +52,7 @@ export class SnapshotLoader {
     this.host = host;
     const way = config.text("repl-diskless-load");
     const isBeside = way === "swapdb";
-    const isDiskless = isBeside || (way === "on-empty-db" && this.isEmpty);
+    const isDiskless = isBeside || way === "flushdb" || (way === "on-empty-db" && this.isEmpty);
     this.path = isDiskless ? null : parts.pathOf(`temp-${facts.processId}.received`);
     this.staged = isBeside ? store.databases.map((db) => db.staged()) : [];
     // Redis serves only data of the same history meanwhile. A member of a quorum must stay able to

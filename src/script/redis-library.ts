@@ -110,7 +110,7 @@ export class RedisCalls {
           return NOTHING;
         },
       },
-      constants: { ...CONSTANTS, ...versionOf(context.facts.redisVersion) },
+      constants: { ...CONSTANTS, ...versionOf(context.config.text("reported-redis-version")) },
     };
   }
 

@@ -53,7 +53,7 @@ export class Registration {
       this.register(values);
       return [];
     };
-    const constants = { ...CONSTANTS, ...versionOf(context.facts.redisVersion) };
+    const constants = { ...CONSTANTS, ...versionOf(context.config.text("reported-redis-version")) };
     const any = { log: logFunction(context), register_function: register };
     const redis = libraryTable({ any, constants });
     refuseUnknown(redis);

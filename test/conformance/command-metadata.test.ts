@@ -10,25 +10,34 @@ import { deriveKeySpecs, plainRangeOf } from "../../src/commands/key-specs.ts";
 import { describedCommands } from "../support/described-commands.ts";
 import { needs } from "../support/environment.ts";
 import type { RespClient } from "../support/resp.ts";
-import { type Server, startRedis } from "../support/servers.ts";
+import { type Server, startReference, startValkey } from "../support/servers.ts";
 import { compareCommand, type Difference, type Plain, plainReply } from "./metadata.ts";
-import { ALLOWED, allows, isBeyondOracle } from "./metadata-allowlist.ts";
+import { ALLOWED, allows, isBeyondOracle, isOfValkey } from "./metadata-allowlist.ts";
 
 type PlainMap = { [name: string]: Plain };
 
-describe("command metadata against redis-server", needs("redis-server"), () => {
+describe("command metadata against redis-server", needs("redis-8", "valkey-9"), () => {
   let redis: Server;
   let client: RespClient;
   let info: Map<string, Plain[]>;
   let docs: PlainMap;
+  let valkeyInfo: Map<string, Plain[]>;
+  let valkeyDocs: PlainMap;
 
   before(async () => {
-    redis = await startRedis();
+    redis = await startReference();
     client = await redis.connect();
     await client.call("HELLO", 3);
     const all = plainReply((await client.call("COMMAND")).reply) as Plain[][];
     info = new Map(all.flatMap(withSubcommands).map((one) => [one[0] as string, one]));
     docs = allDocs(plainReply((await client.call("COMMAND", "DOCS")).reply) as PlainMap);
+    const valkey = await startValkey();
+    const other = await valkey.connect();
+    await other.call("HELLO", 3);
+    const its = plainReply((await other.call("COMMAND")).reply) as Plain[][];
+    valkeyInfo = new Map(its.flatMap(withSubcommands).map((one) => [one[0] as string, one]));
+    valkeyDocs = allDocs(plainReply((await other.call("COMMAND", "DOCS")).reply) as PlainMap);
+    await valkey.stop();
   });
 
   after(async () => {
@@ -38,11 +47,12 @@ describe("command metadata against redis-server", needs("redis-server"), () => {
   test("every difference has a reason, and every reason a difference", async () => {
     const differences: Difference[] = [];
     for (const command of (await describedCommands()).list) {
-      const theirs = info.get(command.name);
+      const [infos, texts] = isOfValkey(command.name) ? [valkeyInfo, valkeyDocs] : [info, docs];
+      const theirs = infos.get(command.name);
       if (theirs === undefined) {
         assert.ok(isBeyondOracle(command.name), `redis-server does not have ${command.name}`);
       } else {
-        differences.push(...compareCommand(command, theirs, docs[command.name] as Plain));
+        differences.push(...compareCommand(command, theirs, texts[command.name] as Plain));
       }
     }
     const open = differences.filter((one) => !ALLOWED.some((line) => allows(line, one)));
@@ -71,8 +81,8 @@ describe("command metadata against redis-server", needs("redis-server"), () => {
       if (!isContainer && arity !== one[1]) misses.push(name);
     }
     // The docs of these list no arguments or fewer, or ask for more than the arity does.
-    const undocumented = ["command|getkeys", "command|getkeysandflags", "debug", "psync"];
-    const looser = ["client|kill", "geohash", "geopos", "pfmerge", "quit", "replconf"];
+    const undocumented = ["debug", "psync"];
+    const looser = ["client|kill", "cluster|migration", "hotkeys|start", "quit", "replconf"];
     assert.deepEqual(misses.sort(), [...undocumented, ...looser].sort());
   });
 
@@ -84,7 +94,10 @@ describe("command metadata against redis-server", needs("redis-server"), () => {
     }
     // Channels, keys that other arguments name, two keys in one spec, a key that may be empty.
     const channels = ["spublish", "ssubscribe", "sunsubscribe"];
-    assert.deepEqual(misses.sort(), ["lcs", "migrate", "sort", "sort_ro", ...channels].sort());
+    assert.deepEqual(
+      misses.sort(),
+      ["lcs", "migrate", "msetex", "sort", "sort_ro", ...channels].sort(),
+    );
   });
 });
 

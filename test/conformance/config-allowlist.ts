@@ -1,35 +1,23 @@
 /**
- * Where our configuration and that of redis-server 7.0.15 differ, and why. A line that no
+ * Where our configuration and that of the reference differ, and why. A line that no
  * difference needs fails the test.
  */
 
-/** Names of Redis 7.2 and 7.4. */
-export const NEWER_NAMES: readonly string[] = [
-  "cluster-slot-migration-write-pause-timeout",
-  // Valkey
+/** Names that Redis 8.8 does not show: those of Valkey, and one of older servers. */
+export const OTHER_NAMES: readonly string[] = [
   "commandlog-execution-slower-than",
   "commandlog-slow-execution-max-len",
   "primaryauth",
   "primaryuser",
-  // 7.2
-  "cluster-announce-human-nodename",
-  "locale-collate",
-  "set-max-listpack-entries",
-  "set-max-listpack-value",
-  // 7.4
-  "aof-rewrite-cpulist",
-  "bgsave-cpulist",
-  "bio-cpulist",
-  "hide-user-data-from-log",
-  "max-new-connections-per-cycle",
-  "max-new-tls-connections-per-cycle",
-  "server-cpulist",
+  "io-threads-do-reads",
 ];
 
 /** Names of our own. */
 export const OURS: readonly string[] = [
   "failover-on-crash",
   "admin-bind",
+  "rdb-format",
+  "reported-redis-version",
   ...["threads", "shards", "memory-chunk", "admin-port", "admin-console", "rdb-write-version"],
   ...["shard-owners", "shard-owners-port", "shard-owners-announce-port"],
   ...[
@@ -46,9 +34,6 @@ export const OURS: readonly string[] = [
   ...["quorum-heartbeat-ms", "quorum-down-after-ms", "quorum-election-timeout-ms", "tls-quorum"],
   ...["quorum-name", "scopes", "scope-quiesce-ms", "scope-follow"],
 ];
-
-/** Names that 7.0.15 shows for a pattern and 7.2 shows only when they are named. */
-export const SHOWN_BY_OLDER: readonly string[] = ["aof-disable-auto-gc"];
 
 /** Directives whose value is another one without anything said, with the reason. */
 export const DEFAULTS: { readonly [name: string]: string } = {
@@ -76,6 +61,9 @@ export const UNPROBED: { readonly [name: string]: string } = {
   activedefrag: "depends on how redis-server was built",
   appendonly: "starts the log",
   bind: "closes the connection",
+  "locale-collate": "depends on the locales of the system",
+  "cluster-announce-human-nodename": "takes what Redis 7.2 took, so that older files load",
+  "cluster-announce-ip": "takes what Redis 7.2 took, so that older files load",
   maxclients: "depends on the system's limit of open files",
   "maxmemory-clients": "disconnects the client that sets it",
   "oom-score-adj": "needs rights",
@@ -84,12 +72,4 @@ export const UNPROBED: { readonly [name: string]: string } = {
   "tls-port": "needs certificates",
   "tls-cluster": "needs certificates",
   "tls-replication": "needs certificates",
-};
-
-/** Endings of our errors that 7.0.15 does not have, with the version they are from. */
-export const LATER_ERRORS: { readonly [name: string]: string } = {
-  // 7.2: a level more.
-  loglevel: "debug, verbose, notice, warning, nothing",
-  // 7.4: a bound, since more overflowed the stack.
-  "maxmemory-samples": "argument must be between 1 and 64 inclusive",
 };

@@ -6,33 +6,27 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { Config } from "../../src/config/config.ts";
+import { NEWER } from "../../src/config/directives/newer.ts";
 import { load } from "../../src/config/load.ts";
 import { splitWords } from "../../src/config/quoting.ts";
-import { findDirective } from "../../src/config/table.ts";
 import { FakeSource } from "../support/config-source.ts";
 import { needs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
 import { type Reply, textsOf } from "../support/resp-parser.ts";
-import { type Server, startRedis } from "../support/servers.ts";
-import {
-  DEFAULTS,
-  LATER_ERRORS,
-  NEWER_NAMES,
-  OURS,
-  PROBES,
-  SHOWN_BY_OLDER,
-  UNPROBED,
-} from "./config-allowlist.ts";
+import { type Server, startReference } from "../support/servers.ts";
+import { DEFAULTS, OTHER_NAMES, OURS, PROBES, UNPROBED } from "./config-allowlist.ts";
 
+/** Known only so that files load; patterns do not show them. */
+const WITHOUT_FEATURE: ReadonlySet<string> = new Set(NEWER.map(({ name }) => name));
 const NOT_SUPPORTED = /not supported yet$/;
 
-describe("configuration against redis-server", needs("redis-server"), () => {
+describe("configuration against redis-server", needs("redis-8"), () => {
   let redis: Server;
   let client: RespClient;
 
   before(async () => {
-    redis = await startRedis();
+    redis = await startReference();
     client = await redis.connect();
   });
 
@@ -55,11 +49,13 @@ describe("configuration against redis-server", needs("redis-server"), () => {
     const redisValues = await theirPairs("*");
     const ourValues = new Map(pairs(new Config(new FakeSource()).get(["*"])));
     const unknown = [...redisValues.keys()].filter((name) => !ourValues.has(name));
-    assert.deepEqual(unknown.sort(), [...SHOWN_BY_OLDER].sort());
-    for (const name of unknown) assert.notEqual(findDirective(name), undefined, name);
+    assert.deepEqual(
+      unknown.filter((name) => !WITHOUT_FEATURE.has(name)),
+      [],
+    );
 
     const extra = [...ourValues.keys()].filter((name) => !redisValues.has(name));
-    assert.deepEqual(extra.sort(), [...NEWER_NAMES, ...OURS].sort());
+    assert.deepEqual(extra.sort(), [...OTHER_NAMES, ...OURS].sort());
 
     const different: { [name: string]: string } = {};
     for (const [name, value] of redisValues) {
@@ -73,9 +69,9 @@ describe("configuration against redis-server", needs("redis-server"), () => {
   });
 
   test("CONFIG SET of every directive with every kind of value", async () => {
-    const used = new Set<string>();
+    const differences = new Map<string, string>();
     for (const name of (await theirPairs("*")).keys()) {
-      if (name in UNPROBED) continue;
+      if (name in UNPROBED || WITHOUT_FEATURE.has(name)) continue;
       const [, standard = ""] = pairs(new Config(new FakeSource()).get([name]))[0] ?? [];
       for (const probe of PROBES) {
         const config = new Config(new FakeSource());
@@ -88,21 +84,14 @@ describe("configuration against redis-server", needs("redis-server"), () => {
         ]);
         const reply = shown(set!.reply);
         const where = `CONFIG SET ${name} ${JSON.stringify(probe)}: ${reply}`;
-        if (reply !== "OK") {
-          const later = LATER_ERRORS[name];
-          if (later !== undefined && !result.ok && result.error.endsWith(later)) used.add(name);
-          else assert.deepEqual(result, { ok: false, error: reply }, where);
-        } else if (result.ok) {
-          config.apply(result.changes);
-          assert.equal(config.get([name])[1], textsOf(got!.reply)[1], where);
-        } else {
-          const later = LATER_ERRORS[name];
-          if (later !== undefined && result.error.endsWith(later)) used.add(name);
-          else assert.match(result.error, NOT_SUPPORTED, where);
-        }
+        if (result.ok) config.apply(result.changes);
+        const own = result.ok ? config.get([name])[1] : result.error;
+        const wanted = reply === "OK" ? textsOf(got!.reply)[1] : reply;
+        const isRefused = reply === "OK" && !result.ok && NOT_SUPPORTED.test(result.error);
+        if (own !== wanted && !isRefused) differences.set(name, `${where}, but here ${own}`);
       }
     }
-    assert.deepEqual([...used].sort(), Object.keys(LATER_ERRORS).sort());
+    assert.deepEqual([...differences.values()], []);
   });
 
   test("CONFIG SET of several, in any order and case", async () => {
@@ -190,7 +179,7 @@ describe("configuration against redis-server", needs("redis-server"), () => {
   });
 });
 
-describe("configuration files against redis-server", needs("redis-server"), () => {
+describe("configuration files against redis-server", needs("redis-8"), () => {
   test("the same command line gives the same values", async () => {
     const options = {
       timeout: 5,
@@ -203,7 +192,7 @@ describe("configuration files against redis-server", needs("redis-server"), () =
       hz: 5000,
       unixsocketperm: "0755",
     };
-    const redis = await startRedis(options);
+    const redis = await startReference(options);
     const client = await redis.connect();
     const argv = ["--bind", "127.0.0.1", "--port", `${redis.port}`, "--save", ""];
     for (const [name, value] of Object.entries(options)) {

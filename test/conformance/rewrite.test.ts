@@ -90,9 +90,9 @@ async function rewrittenBy(program: string, before: readonly string[]): Promise<
   }
 }
 
-describe("CONFIG REWRITE", needs("redis-server"), () => {
+describe("CONFIG REWRITE", needs("redis-8"), () => {
   test("leaves the file that redis-server leaves", async () => {
-    const theirs = await rewrittenBy(requireTool("redis-server"), []);
+    const theirs = await rewrittenBy(requireTool("redis-8"), []);
     const ours = await rewrittenBy(process.execPath, [await executable()]);
     assert.deepEqual(ours, theirs);
     assert.ok((theirs[1]?.length ?? 0) > 8);

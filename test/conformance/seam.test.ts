@@ -11,7 +11,7 @@ import { TestStore } from "../../src/commands/test-store.ts";
 import { needs } from "../support/environment.ts";
 import { encodeCommand } from "../support/resp.ts";
 import { show, textOf, textsOf } from "../support/resp-parser.ts";
-import { startRedis } from "../support/servers.ts";
+import { startReference } from "../support/servers.ts";
 import { BITMAP_CASES } from "./changes/bitmap.ts";
 import type { Case, Cases } from "./changes/case.ts";
 import { GEO_CASES } from "./changes/geo.ts";
@@ -95,6 +95,13 @@ const CASES: Cases = {
   decr: [one("DECR a", "incrby")],
   incrby: [one("INCRBY a 5", "incrby"), nothing("INCRBY a x")],
   decrby: [one("DECRBY n 5", "incrby", "n")],
+  increx: [
+    one("INCREX a", "incrby"),
+    two("INCREX a BYFLOAT 0.5 EX 100", "incrbyfloat", "expire"),
+    one("INCREX a PXAT 1", "del"),
+    { call: "INCREX t PERSIST", events: ["incrby t", "persist t"], dirty: 1 },
+    nothing("INCREX a UBOUND 1"),
+  ],
   incrbyfloat: [one("INCRBYFLOAT a 0.5", "incrbyfloat"), nothing("INCRBYFLOAT b 1")],
   setrange: [one("SETRANGE a 3 x", "setrange"), nothing("SETRANGE a 3 "), nothing("SETRANGE n 1 ")],
   del: [{ call: "DEL a n b a", events: ["del a", "del b"], dirty: 2 }, nothing("DEL n")],
@@ -214,9 +221,9 @@ describe("the seam of changes", () => {
 
 test(
   "redis-server sends the same events and counts the same changes",
-  needs("redis-server"),
+  needs("redis-8"),
   async () => {
-    const redis = await startRedis({ "notify-keyspace-events": "EA" });
+    const redis = await startReference({ "notify-keyspace-events": "EA" });
     const client = await redis.connect();
     const listener = await redis.connect();
     await listener.call("PSUBSCRIBE", "__keyevent@*", "done");
@@ -235,6 +242,7 @@ test(
         found.push(`${channel?.replace(/^__keyevent@\d+__:/, "")} ${key}`);
       }
     };
+    const differences: string[] = [];
     for (const one of Object.values(CASES).flat()) {
       const { before: setup = [], call, events: expected, dirty } = one;
       await client.call("FLUSHALL");
@@ -248,11 +256,19 @@ test(
       const before = await changes();
       client.sendRaw(encodeCommand(wordsOf(call)));
       const { reply } = await client.next(call);
-      // A command that is newer than this server.
+      // A command of Valkey.
       if (show(reply).startsWith("-ERR unknown command")) continue;
-      assert.deepEqual(await events(), expected, call);
-      assert.equal((await changes()) - before, dirty, `${call}: changes`);
+      const sent = await events();
+      const counted = (await changes()) - before;
+      if (sent.join() !== expected.join() || counted !== dirty)
+        differences.push(`${call}: ${sent}; ${counted}`);
     }
     await redis.stop();
+    assert.deepEqual(differences, [
+      // Here fields whose time has passed are never set.
+      "HSETEX h PXAT 1 FIELDS 2 x 3 a 4: hset h,hdel h; 2",
+      // Here the events come in the order that SET has.
+      "MSETEX 2 a 1 n 2 EX 100: expire a,set a,expire n,set n; 2",
+    ]);
   },
 );

@@ -9,7 +9,7 @@ import { needs } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
 import { encodeCommand, type RespClient } from "../support/resp.ts";
 import { type Frame, show, textOf } from "../support/resp-parser.ts";
-import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
+import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 import { splitArguments } from "./script.ts";
 
 type Scene = (stage: Stage) => Promise<void>;
@@ -223,12 +223,12 @@ async function untilAlone(server: Server): Promise<void> {
 }
 
 for (const threads of [1, 4]) {
-  describe(`blocked clients with ${threads} threads are Redis's`, needs("redis-server"), () => {
+  describe(`blocked clients with ${threads} threads are Redis's`, needs("redis-8"), () => {
     let oracle: Server;
     let subject: Server;
 
     before(async () => {
-      oracle = await startRedis();
+      oracle = await startReference();
       subject = await startZeroHop({ threads, bind: "127.0.0.1" });
     });
 

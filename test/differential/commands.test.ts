@@ -2,11 +2,12 @@
  * Every case of the corpora, to us and to a redis-server, bytes compared: with one thread and with
  * four, in RESP2 and RESP3, command by command, in one pipeline and over several connections.
  */
+
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { unhandledCommands } from "../support/described-commands.ts";
 import { needs, subjectRedis } from "../support/environment.ts";
-import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
+import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 import { unusedRows } from "./allowlist.ts";
 import { rules } from "./compare.ts";
 import { BITMAP } from "./corpus/bitmap.ts";
@@ -22,6 +23,7 @@ import { HASH_EXTENDED } from "./corpus/hash-extended.ts";
 import { HYPERLOGLOG } from "./corpus/hyperloglog.ts";
 import { KEYS } from "./corpus/keys.ts";
 import { LIST } from "./corpus/list.ts";
+import { NEWER_FORMS } from "./corpus/newer-forms.ts";
 import { OBSERVE } from "./corpus/observe.ts";
 import { SCRIPTING } from "./corpus/scripting.ts";
 import { SERVER } from "./corpus/server.ts";
@@ -56,6 +58,7 @@ const TYPES: typeof CORPORA = [
   ["set", SET],
   ["sorted-set", SORTED_SET],
   ["stream", STREAM],
+  ["newer-forms", NEWER_FORMS],
   ["geo", GEO],
   ["bitmap", BITMAP],
   ["hyperloglog", HYPERLOGLOG],
@@ -82,7 +85,7 @@ test("every row of the allowlist and every rule has a case", () => {
   );
 });
 
-/** With these no value has a small encoding. redis-server 7.0 does not know all of them. */
+/** With these no value has a small encoding. */
 const LARGE: readonly (readonly [string, number])[] = [
   ["hash-max-listpack-entries", 0],
   ["hll-sparse-max-bytes", 0],
@@ -109,12 +112,12 @@ const FORMS = [
 ];
 
 for (const { form, threads, corpora, isLarge } of FORMS) {
-  describe(`replies with ${form} are Redis's`, needs("redis-server"), () => {
+  describe(`replies with ${form} are Redis's`, needs("redis-8"), () => {
     let oracle: Server;
     let subject: Server;
 
     before(async () => {
-      oracle = await startRedis({ "enable-debug-command": "yes" });
+      oracle = await startReference({ "enable-debug-command": "yes" });
       subject = await startZeroHop({
         threads,
         bind: "127.0.0.1",

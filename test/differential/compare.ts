@@ -3,7 +3,9 @@
  * reply cannot be equal by its nature, with the reason and what is compared instead; the list of
  * version differences is in `allowlist.ts`.
  */
+
 import { isBeyondOracle } from "../conformance/metadata-allowlist.ts";
+import { FOOTER_BYTES } from "../support/payload.ts";
 import { itemsOf, type Reply, show, textOf } from "../support/resp-parser.ts";
 
 /** When a command was at work at the earliest and at the latest, in unix milliseconds. */
@@ -66,12 +68,12 @@ export const rules: readonly Rule[] = [
   },
   {
     command: /^HELLO\b/,
-    reason: "names the version, which is ours, and the connection's id",
+    reason: "names the version and the modules, which are ours, and the connection's id",
     same: byText((reply) => hello(reply)),
   },
   {
     command: /^CLIENT (LIST|INFO)\b/,
-    reason: "ids, addresses, ages, buffers and fields newer than 7.0 differ; the case's own count",
+    reason: "ids, addresses, ages, buffers and totals differ; the case's own count",
     same: (oracle, ours) =>
       withError(oracle.reply, ours.reply, () => same(clients(oracle), clients(ours))),
   },
@@ -102,7 +104,7 @@ export const rules: readonly Rule[] = [
   },
   {
     command: /^(SMEMBERS|SINTER|SUNION|SDIFF) /,
-    reason: "the order is that of each server's hash table; sets have others only since 7.2",
+    reason: "the order is that of each server's hash table",
     same: byText((reply) => itemsOf(reply).map(show).sort()),
   },
   {
@@ -120,6 +122,47 @@ export const rules: readonly Rule[] = [
     same: byText((reply) => [textOf(reply).replace(/^\d{13,}-\d+$/, "ID")]),
   },
   {
+    command: /^XREADGROUP .* CLAIM /,
+    reason: "idle times are measurements",
+    same: byText((reply) => [show(reply).replace(/\] :\d+ :/g, "] :n :")]),
+  },
+  {
+    command: /^HP?(TTL|EXPIRETIME) /,
+    reason: "the clock runs on between the two calls",
+    same: (oracle, ours) =>
+      withError(oracle.reply, ours.reply, () => {
+        const [theirs, own] = [itemsOf(oracle.reply), itemsOf(ours.reply)];
+        const isNear = (reply: Reply, i: number): boolean =>
+          bySpans(1, apartMs)({ ...oracle, reply }, { ...ours, reply: own[i]! });
+        return theirs.length === own.length && theirs.every(isNear);
+      }),
+  },
+  {
+    command: /^XPENDING /,
+    reason: "idle times are measurements",
+    same: byText((reply) => [show(reply).replace(/ :\d+( :\d+\])/g, " :n$1")]),
+  },
+  {
+    command: /^XINFO (CONSUMERS|STREAM \S+ FULL)/,
+    reason: "times are measurements",
+    same: byText((reply) => [show(reply).replace(/("idle"|"inactive") :\d+|:\d{13}\b/g, "$1 :n")]),
+  },
+  {
+    command: /^DUMP /,
+    reason: "we write the oldest version that has the value; the sum covers the version",
+    same: byText((reply) => [textOf(reply).slice(0, -FOOTER_BYTES)]),
+  },
+  {
+    command: /^OBJECT ENCODING /,
+    reason: "which short strings Redis embeds depends on the key and on its allocator",
+    same: (oracle, ours) => show(oracle.reply) === '$"raw"' && show(ours.reply) === '$"embstr"',
+  },
+  {
+    command: /^ROLE$/,
+    reason: "Redis counts an offset before it has a replica",
+    same: byText((reply) => [show(reply).replace(/:\d+/, ":n")]),
+  },
+  {
     command: /^SSCAN /,
     reason: "the order is each server's own; a small set comes in one page",
     same: byText(sortedPage),
@@ -131,11 +174,11 @@ export const rules: readonly Rule[] = [
   },
   {
     command: /^MEMORY STATS$/,
-    reason: "sizes are each server's own; 7.4 has more of them: all of 7.0 must be there",
+    reason: "sizes are each server's own: each of ours must be among those of Redis",
     same: (oracle, ours) =>
       withError(oracle.reply, ours.reply, () => {
-        const names = new Set(memoryStats(ours.reply));
-        return memoryStats(oracle.reply).every((name) => names.has(name));
+        const names = new Set(memoryStats(oracle.reply));
+        return memoryStats(ours.reply).every((name) => names.has(name));
       }),
   },
   {
@@ -234,11 +277,10 @@ export const rules: readonly Rule[] = [
   },
   {
     command: /^INFO KEYSPACE$/,
-    reason: "avg_ttl is an estimate, subexpiry is newer than 7.0",
+    reason: "avg_ttl is an estimate",
     same: byText((reply) =>
       textOf(reply)
         .replace(/avg_ttl=\d+/g, "avg_ttl=n")
-        .replace(/,subexpiry=\d+/g, "")
         .split("\r\n"),
     ),
   },
@@ -377,13 +419,9 @@ function isLarge(reply: Reply): boolean {
   return items.length > 128 || items.some(isLarge);
 }
 
-/** Names with the marks of their values; 7.4 has no table from slots to keys. */
+/** Names with the marks of their values. */
 function memoryStats(reply: Reply): string[] {
-  return pairs(reply).map((pair) =>
-    pair
-      .replace(/ \$"overhead.hashtable.slot-to-keys" :0/, "")
-      .replace(/[-\d.]+(e[-+]\d+)?|inf|nan/g, "n"),
-  );
+  return pairs(reply).map((pair) => pair.replace(/[-\d.]+(e[-+]\d+)?|inf|nan/g, "n"));
 }
 
 /** A command's name and number of calls, of its pair in LATENCY HISTOGRAM. */
@@ -394,7 +432,7 @@ function callsOf(pair: string): string {
 function hello(reply: Reply): string[] {
   return [
     reply.mark,
-    ...pairs(reply).map((pair) => pair.replace(/^(\$"(?:version|id)") .*/, "$1 n")),
+    ...pairs(reply).map((pair) => pair.replace(/^(\$"(?:version|id|modules)") .*/, "$1 n")),
   ];
 }
 

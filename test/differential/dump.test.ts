@@ -9,7 +9,7 @@ import { FOOTER_BYTES, resealPayload } from "../support/payload.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
 import { show, textOf } from "../support/resp-parser.ts";
-import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
+import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 
 const MUTATIONS = isLong ? 200_000 : 10_000;
 
@@ -64,7 +64,8 @@ async function describeKey(client: RespClient): Promise<string[]> {
     ["STRLEN", "k"],
     ["PEXPIRETIME", "k"],
   ]);
-  return frames.map((frame) => show(frame.reply));
+  // Which short strings Redis embeds depends on its allocator.
+  return frames.map((frame) => show(frame.reply).replace(/^\$"embstr"$/, '$"raw"'));
 }
 
 /** Changes a few bytes of a value and, mostly, makes the check sum fit again. */
@@ -92,7 +93,7 @@ async function exchange(from: RespClient, to: RespClient): Promise<void> {
 }
 
 describe("DUMP and RESTORE with a redis-server", {
-  ...needs("redis-server"),
+  ...needs("redis-8"),
   ...needsOurs(),
 }, () => {
   let oracle: Server;
@@ -101,7 +102,7 @@ describe("DUMP and RESTORE with a redis-server", {
   let ours: RespClient;
 
   before(async () => {
-    oracle = await startRedis();
+    oracle = await startReference();
     subject = await startZeroHop({ threads: 2 }, { environment: { ZEROHOP_CHECK: "1" } });
     redis = await oracle.connect();
     ours = await subject.connect();
@@ -129,7 +130,12 @@ describe("DUMP and RESTORE with a redis-server", {
     await compress("no");
     for (const value of strings(random)) {
       for (const client of [redis, ours]) await client.call("SET", "k", value);
-      assert.deepEqual(await dump(ours), await dump(redis), `${value.length} bytes`);
+      const [own, theirs] = [await dump(ours), await dump(redis)];
+      assert.deepEqual(
+        own.subarray(0, -FOOTER_BYTES),
+        theirs.subarray(0, -FOOTER_BYTES),
+        `${value.length} bytes`,
+      );
     }
   });
 

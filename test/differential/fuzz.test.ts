@@ -7,7 +7,7 @@ import { after, before, describe, test } from "node:test";
 import { isLong, needs, subjectRedis } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { show, textsOf } from "../support/resp-parser.ts";
-import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
+import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 import { compareKeyspaces, type Pair, runBatch, shrink } from "./fuzz.ts";
 import { fuzzedCommands, unusedRows } from "./fuzz-commands.ts";
 import { CallMaker, type CommandSyntax, readGrammar } from "./grammar.ts";
@@ -24,14 +24,14 @@ const SETTINGS = [
 ];
 
 for (const threads of [1, 4]) {
-  describe(`random commands with ${threads} threads`, needs("redis-server"), () => {
+  describe(`random commands with ${threads} threads`, needs("redis-8"), () => {
     let oracle: Server;
     let subject: Server;
     let data: CommandSyntax[];
     let others: CommandSyntax[];
 
     before(async () => {
-      oracle = await startRedis({ "enable-debug-command": "yes" });
+      oracle = await startReference({ "enable-debug-command": "yes" });
       // Our side checks every dereference, and the whole heap after each round.
       subject = await startZeroHop(
         { threads, "enable-debug-command": "yes" },
@@ -83,6 +83,11 @@ for (const threads of [1, 4]) {
   });
 }
 
+/** Redis 8.8 sends two replies to SET with GET and a digest of the wrong length. */
+function hasOneReply(call: readonly string[]): boolean {
+  return !/^SET (?=.* IFD(EQ|NE) )(?=.* GET\b)/is.test(call.join(" "));
+}
+
 async function playRound(
   pairs: readonly Pair[],
   protocol: number,
@@ -98,7 +103,9 @@ async function playRound(
   const history: string[][] = [["HELLO", String(protocol)]];
   let turn = 0;
   while (history.length < COMMANDS_PER_ROUND) {
-    const batch = Array.from({ length: random.between(1, 100) }, () => maker.next());
+    const batch = Array.from({ length: random.between(1, 100) }, () => maker.next()).filter(
+      hasOneReply,
+    );
     history.push(...batch);
     const difference = await runBatch(pairs[turn++ % pairs.length]!, batch);
     if (difference !== undefined) {

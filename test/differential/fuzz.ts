@@ -45,7 +45,6 @@ function isSame(command: readonly string[], redis: Reply, ours: Reply): boolean 
     const unit = ms === "P" ? 1 : 1000;
     return sameExpiry(integerOf(redis) * unit, integerOf(ours) * unit);
   }
-  if (line.startsWith("OBJECT ENCODING ") && sinceSeven(show(ours)) === show(redis)) return true;
   const rest = { addresses: [], spans: [] };
   if (ruleFor(line)?.same({ reply: redis, ...rest }, { reply: ours, ...rest }) === true) {
     return true;
@@ -85,11 +84,6 @@ export async function compareKeyspaces(pair: Pair, databases: number): Promise<s
   return found;
 }
 
-/** Lists of Redis 7.0 are quicklists, however short they are. */
-function sinceSeven(encoding: string): string {
-  return encoding === '$"listpack"' ? '$"quicklist"' : encoding;
-}
-
 type KeyState = { text: string; pttl: number };
 
 async function describeDatabase(
@@ -107,7 +101,8 @@ async function describeDatabase(
       ["DEBUG", "DIGEST-VALUE", key],
       ["PTTL", key],
     ]);
-    const texts = frames.map((frame) => sinceSeven(show(frame.reply)));
+    const texts = frames.map((frame) => show(frame.reply));
+    if (texts[1] === '$"embstr"') texts[1] = '$"raw"';
     const pttl = integerOf((frames[4] as { reply: Reply }).reply);
     keys.set(key, { text: texts.slice(0, 4).join(" "), pttl });
   }

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { needs } from "../support/environment.ts";
 import { deferred, encodeCommand, type RespClient } from "../support/resp.ts";
-import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
+import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 import { MONITORED, OWN_COMMANDS } from "./corpus/monitor.ts";
 import { splitArguments } from "./script.ts";
 
@@ -58,7 +58,9 @@ async function observed(
   await monitor.call("HELLO", protocol);
   const stream = new Stream(monitor);
   await monitor.call("MONITOR");
-  await worker.pipeline([...lines.map(splitArguments), ["ECHO", END]]);
+  // The replies are not counted: Redis 8.8 leaves a failed login in a pipeline unanswered.
+  worker.socket.removeAllListeners("data");
+  worker.sendRaw(Buffer.concat([...lines.map(splitArguments), ["ECHO", END]].map(encodeCommand)));
   const text = await stream.until(new RegExp(`"ECHO" "${END}"\r\n$`));
   const names = new Map([
     [portOf(monitor), "monitor"],
@@ -85,12 +87,12 @@ async function alone(
 }
 
 for (const threads of [1, 4]) {
-  describe(`MONITOR with ${threads} threads is Redis's`, needs("redis-server"), () => {
+  describe(`MONITOR with ${threads} threads is Redis's`, needs("redis-8"), () => {
     let oracle: Server;
     let subject: Server;
 
     before(async () => {
-      oracle = await startRedis({ "enable-debug-command": "yes" });
+      oracle = await startReference({ "enable-debug-command": "yes" });
       subject = await startZeroHop({ threads, bind: "127.0.0.1", "enable-debug-command": "yes" });
     });
 

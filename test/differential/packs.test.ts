@@ -16,7 +16,7 @@ import { needs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
 import { show, textOf, textsOf } from "../support/resp-parser.ts";
-import { type Server, startRedis } from "../support/servers.ts";
+import { type Server, startReference } from "../support/servers.ts";
 
 const HASH_ZIPMAP = 9;
 const LIST_ZIPLIST = 10;
@@ -69,12 +69,12 @@ function decode(row: RdbReader): string[] {
   return found;
 }
 
-describe("small encodings and a redis-server", needs("redis-server"), () => {
+describe("small encodings and a redis-server", needs("redis-8"), () => {
   let server: Server;
   let redis: RespClient;
 
   before(async () => {
-    server = await startRedis({
+    server = await startReference({
       "hash-max-listpack-entries": 1000,
       "hash-max-listpack-value": 100_000,
       "zset-max-listpack-entries": 1000,
@@ -107,6 +107,7 @@ describe("small encodings and a redis-server", needs("redis-server"), () => {
 
   const begin = (type: number): RdbWriter => {
     const writer = new RdbWriter();
+    writer.padsListpacks = false;
     writer.byte(type);
     return writer;
   };
@@ -129,7 +130,7 @@ describe("small encodings and a redis-server", needs("redis-server"), () => {
     });
   });
 
-  test("its listpacks are ours byte for byte", async () => {
+  test("its listpacks are read as ours, byte for byte", async () => {
     const reader = new RdbReader();
     await run(352, async (random) => {
       const pairs = randomPairs(random).flat();

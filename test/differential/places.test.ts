@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { isLong, needs, needsOurs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { show } from "../support/resp-parser.ts";
-import { startRedis, startZeroHop } from "../support/servers.ts";
+import { startReference, startZeroHop } from "../support/servers.ts";
 
 const ROUNDS = isLong ? 400 : 20;
 const SEARCHES = 50;
@@ -51,8 +51,8 @@ function anySearch(random: Random, [longitude, latitude]: Place): string[] {
   return [...words, ...random.pick([[], ["WITHDIST"], ["WITHCOORD", "WITHHASH"]])];
 }
 
-test("places are found as in Redis", { ...needs("redis-server"), ...needsOurs() }, async () => {
-  const oracle = await startRedis();
+test("places are found as in Redis", { ...needs("redis-8"), ...needsOurs() }, async () => {
+  const oracle = await startReference();
   const subject = await startZeroHop({ threads: 1 });
   const clients = [await oracle.connect(), await subject.connect()];
   const seed = testSeed(431);

@@ -7,17 +7,17 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { needs } from "../support/environment.ts";
 import { converse, converseInParts, encodeCommand, type RespClient } from "../support/resp.ts";
-import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
+import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 import { CUT_CONVERSATIONS, ODD_CONVERSATIONS } from "./corpus/protocol.ts";
 
 for (const threads of [1, 4]) {
-  describe(`the wire with ${threads} threads is Redis's`, needs("redis-server"), () => {
+  describe(`the wire with ${threads} threads is Redis's`, needs("redis-8"), () => {
     let oracle: Server;
     let subject: Server;
     const clients: RespClient[] = [];
 
     before(async () => {
-      oracle = await startRedis({ "enable-debug-command": "yes" });
+      oracle = await startReference({ "enable-debug-command": "yes" });
       subject = await startZeroHop({ threads, "enable-debug-command": "yes" });
       clients.push(await oracle.connect(), await subject.connect());
     });

@@ -69,18 +69,6 @@ test("equal bytes agree and any other byte is found, in every mode", async () =>
   }
 });
 
-test("an answer of a newer version counts instead of redis-server's", async () => {
-  const ours = "*2\r\n$1\r\na\r\n:17\r\n";
-  const judge = (answer: string): Promise<number> =>
-    compare(`GET k\n7.4> ${answer}`, "*0\r\n", ours);
-  assert.equal(await judge('*[$"a" :17]'), 0);
-  assert.equal(await judge('*[$"a" :n]'), 0);
-  assert.equal(await judge('*[$"a"\n...> :17]'), 0);
-  assert.equal(await judge('*[$"a" :1]'), 1);
-  assert.equal(await judge('*[$"b" :n]'), 1);
-  assert.equal(await judge("*[]"), 1);
-});
-
 test("closing and silence are outcomes that must agree too", async () => {
   assert.equal(await compare("QUIT", "close", "close"), 0);
   assert.equal(await compare("QUIT", "+OK\r\n", "close"), 2);
@@ -168,13 +156,13 @@ test("large hashes have no order, small ones have", () => {
   assert.equal(check(`*2\r\n$1\r\na\r\n${long}`, `*2\r\n${long}$1\r\na\r\n`), true);
 });
 
-test("the allowlist wants the newer reply and not just another one", () => {
-  const [one] = parseCorpus("judged", "CLIENT SETINFO FOO bar");
+test("the allowlist wants the reply that it names and not just another one", () => {
+  const [one] = parseCorpus("judged", "DEBUG STRINGMATCH-LEN a a");
   const step = one?.steps[0];
   assert.ok(step);
   const say = (raw: string): boolean => allowed(step, parseReply(Buffer.from(raw)));
-  assert.equal(say("-ERR Unrecognized option 'FOO'\r\n"), true);
-  assert.equal(say("-ERR Unrecognized option 'BAR'\r\n"), false);
+  assert.equal(say(":1\r\n"), true);
+  assert.equal(say(":2\r\n"), false);
   assert.equal(say("+OK\r\n"), false);
 });
 
@@ -186,9 +174,6 @@ test("the notation of the corpora", () => {
     "",
   ]);
   assert.throws(() => splitArguments('GET "a'));
-  assert.throws(() => parseCorpus("t", "7.4> +OK"), /an answer to nothing/);
-  const [answered] = parseCorpus("t", "GET a\n7.4> $nil\n7.4 RESP3> _");
-  assert.deepEqual(answered?.steps[0]?.newer, { 2: "$nil", 3: "_" });
   const cases = parseCorpus("t", "# One.\nGET a\n2> GET b\n\nSET a 1\nGET a\n\n");
   assert.deepEqual(
     cases.map((one) => [one.name, one.steps.map((step) => step.connection), isStateless(one)]),

@@ -6,12 +6,11 @@
  *   spread    each command on the next of three connections; only stateless cases
  */
 import type net from "node:net";
-import { subjectRedis } from "../support/environment.ts";
 import { type Address, encodeCommand, RespClient } from "../support/resp.ts";
 import type { Frame, Reply } from "../support/resp-parser.ts";
 import { integerOf, show } from "../support/resp-parser.ts";
 import { allowed } from "./allowlist.ts";
-import { ruleFor, type Side, type Span, sameWords } from "./compare.ts";
+import { ruleFor, type Side, type Span } from "./compare.ts";
 import { type Case, commandLine, connectionCount, isStateless, type Step } from "./script.ts";
 
 export type Protocol = 2 | 3;
@@ -175,7 +174,9 @@ export class Differential {
   static modes(one: Case): Mode[] {
     const hasVariables = one.steps.some((step) => /<(id|addr|laddr):\d>/.test(step.line));
     const modes: Mode[] = ["step"];
-    if (connectionCount(one) === 1 && !hasVariables) modes.push("pipeline");
+    // Redis 8.8 leaves a failed login unanswered if other replies wait to be sent.
+    const failsLogin = one.steps.some((step) => /\bAUTH (nobody|user) /i.test(step.line));
+    if (connectionCount(one) === 1 && !hasVariables && !failsLogin) modes.push("pipeline");
     if (isStateless(one)) modes.push("spread");
     return modes;
   }
@@ -207,13 +208,6 @@ export class Differential {
   ): Omit<Mismatch, "where" | "title"> | undefined {
     const redis = redisTimed.at(-1)?.outcome ?? "silent";
     const ours = oursTimed.at(-1)?.outcome ?? "silent";
-    const newer = step.newer?.[this.#protocol];
-    if (newer !== undefined) {
-      const shown = typeof ours === "object" ? show(ours.reply) : "";
-      if (isAnswer(newer, shown) || (this.#isLarge && sameWords(newer, shown))) return undefined;
-      if (subjectRedis === undefined)
-        return { line: step.line, ours: describe(ours), redis: newer };
-    }
     if (redis === ours) return undefined;
     if (typeof redis === "object" && typeof ours === "object") {
       if (redis.raw.equals(ours.raw)) return undefined;
@@ -227,13 +221,6 @@ export class Differential {
     }
     return { line: step.line, ours: describe(ours), redis: describe(redis) };
   }
-}
-
-/** `:n` in the wanted answer stands for any number. */
-function isAnswer(wanted: string, shown: string): boolean {
-  if (!/:n\b/.test(wanted)) return wanted === shown;
-  const parts = wanted.split(/:n\b/).map((part) => part.replace(/[^\w ]/g, "\\$&"));
-  return new RegExp(`^${parts.join(":\\d+")}$`).test(shown);
 }
 
 function sideOf(lane: Lane, reply: Reply, timedOnes: readonly Timed[]): Side {

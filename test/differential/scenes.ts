@@ -11,7 +11,7 @@ import { needs } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
 import { encodeCommand, type RespClient } from "../support/resp.ts";
 import { show, textOf } from "../support/resp-parser.ts";
-import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
+import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 import { splitArguments } from "./script.ts";
 
 export type Scene = readonly [name: string, script: string];
@@ -60,11 +60,11 @@ export function testScenes(
   protocols: readonly number[] = [2, 3],
 ): void {
   for (const threads of [1, 4]) {
-    describe(`${about} with ${threads} threads`, needs("redis-server"), () => {
+    describe(`${about} with ${threads} threads`, needs("redis-8"), () => {
       let oracle: Server;
       let subject: Server;
       before(async () => {
-        oracle = await startRedis();
+        oracle = await startReference();
         subject = await startZeroHop({ threads });
       });
       after(async () => {

@@ -7,20 +7,12 @@
  *   2> GET k                                 on the case's second connection
  *   CLIENT KILL ID <id:2>                    the id of the second connection, per server
  *   CLIENT KILL <addr:2>                     its address as the server sees it
- *   OBJECT ENCODING s
- *   7.4> $"listpack"                         what Redis 7.4 answers, where redis-server 7.0 does not
- *   7.4 RESP3> _                             in RESP3, where that is written otherwise
- *   ...> and more                            the answer above goes on
- *
- * An answer is written as `show` prints it, with `:n` for any number that the clock decides.
  */
 
 export type Step = {
   connection: number;
   args: string[];
   line: string;
-  /** Our reply in RESP2 and in RESP3, where it is not that of redis-server. */
-  newer?: { 2: string; 3: string };
 };
 
 export type Case = { name: string; steps: Step[] };
@@ -41,10 +33,10 @@ const CONNECTION_COMMANDS = new Set([
 
 export function parseCorpus(title: string, text: string): Case[] {
   const cases: Case[] = [];
-  for (const paragraph of text.replaceAll("\n...> ", " ").split(/\n[ \t]*\n/)) {
+  for (const paragraph of text.split(/\n[ \t]*\n/)) {
     const lines = paragraph.split("\n").map((line) => line.trim());
     const comments = lines.filter((line) => line.startsWith("#")).map((line) => line.slice(2));
-    const steps = parseSteps(lines.filter((line) => line !== "" && !line.startsWith("#")));
+    const steps = lines.filter((line) => line !== "" && !line.startsWith("#")).map(parseStep);
     if (steps.length === 0) continue;
     const name = comments.length > 0 ? comments.join(" ") : steps[0]!.line;
     cases.push({ name: `${title}: ${name}`, steps });
@@ -71,19 +63,6 @@ export function commandLine(step: Step): string {
 
 function commandName(step: Step): string {
   return (step.args[0] ?? "").toUpperCase();
-}
-
-function parseSteps(lines: readonly string[]): Step[] {
-  const steps: Step[] = [];
-  for (const line of lines) {
-    const [, isThree, answer] = /^\d\.\d( RESP3)?> (.*)$/.exec(line) ?? [];
-    const step = steps.at(-1);
-    if (answer === undefined) steps.push(parseStep(line));
-    else if (step === undefined) throw new Error(`an answer to nothing: ${line}`);
-    else if (isThree === undefined) step.newer = { 2: answer, 3: answer };
-    else step.newer = { 2: step.newer?.[2] ?? "", 3: answer };
-  }
-  return steps;
 }
 
 function parseStep(line: string): Step {

@@ -5,7 +5,8 @@
  *   ZEROHOP_LONG=1        also the cases that take minutes or gigabytes
  *   ZEROHOP_TEST_MAIN     an executable bundle to test instead of building dist/main.js
  *   ZEROHOP_TEST_SUBJECT  a redis-server binary in our place: the suites judge themselves
- *   ZEROHOP_TEST_ORACLE   the redis-server to compare with, default the one on PATH
+ *   ZEROHOP_TEST_ORACLE   an older redis-server for interop, default the one on PATH
+ *   REDIS8, VALKEY9       the folders with the programs of the references, Redis 8.8 and Valkey 9.1
  *   ZEROHOP_TEST_SEED     the seed of every seeded test, as printed by a failure
  */
 import { accessSync, constants, existsSync } from "node:fs";
@@ -30,15 +31,27 @@ export type Tool =
   | "prlimit"
   | "openssl"
   | "redis-server"
+  | "redis-8"
+  | "valkey-9"
   | "redis-cli"
   | "redis-benchmark"
   | "chromium";
 
+const REFERENCES: { readonly [tool in Tool]?: readonly [variable: string, program: string] } = {
+  "redis-8": ["REDIS8", "redis-server"],
+  "valkey-9": ["VALKEY9", "valkey-server"],
+};
+
+function notFound(tool: Tool): string {
+  return `${tool} not found on ${REFERENCES[tool]?.[0] ?? "PATH"}`;
+}
+
 export function toolPath(tool: Tool): string | undefined {
   const oracle = process.env["ZEROHOP_TEST_ORACLE"];
   if (tool === "redis-server" && oracle !== undefined) return oracle;
-  for (const folder of (process.env["PATH"] ?? "").split(path.delimiter)) {
-    const candidate = path.join(folder, tool);
+  const [variable, program] = REFERENCES[tool] ?? ["PATH", tool];
+  for (const folder of process.env[variable]?.split(path.delimiter) ?? []) {
+    const candidate = path.join(folder, program);
     try {
       accessSync(candidate, constants.X_OK);
       return candidate;
@@ -53,7 +66,7 @@ export function toolPath(tool: Tool): string | undefined {
 export function needs(...tools: Tool[]): { skip?: string } {
   const missing = tools.filter((tool) => toolPath(tool) === undefined);
   if (missing.length === 0 || isCi) return {};
-  return { skip: `${missing.join(", ")} not found on PATH` };
+  return { skip: missing.map(notFound).join(", ") };
 }
 
 /** Options for a test that only makes sense for our own server. */
@@ -68,7 +81,7 @@ export function needsLong(): { skip?: string } {
 
 export function requireTool(tool: Tool): string {
   const found = toolPath(tool);
-  if (found === undefined) throw new Error(`${tool} is not on PATH`);
+  if (found === undefined) throw new Error(notFound(tool));
   return found;
 }
 

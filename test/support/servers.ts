@@ -208,6 +208,16 @@ export async function startRedis(options: Options = {}, binary?: string): Promis
   }
 }
 
+/** Starts Redis 8.8, whose behaviour is ours. */
+export function startReference(options: Options = {}): Promise<Server> {
+  return startRedis(options, requireTool("redis-8"));
+}
+
+/** Starts Valkey 9.1, the reference for what only Valkey has. */
+export function startValkey(options: Options = {}): Promise<Server> {
+  return startRedis(options, requireTool("valkey-9"));
+}
+
 /** Runs our server in the expectation that it ends by itself. */
 export async function runZeroHop(
   args: readonly string[],

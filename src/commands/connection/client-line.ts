@@ -1,5 +1,5 @@
 /**
- * One client as CLIENT LIST and CLIENT INFO show it: the fields of Redis 7.4 in its order. The
+ * One client as CLIENT LIST and CLIENT INFO show it: the fields of Redis in its order. The
  * buffers for replies belong to the thread, so no client has one of its own (rbs, rbp, obl).
  */
 
@@ -87,5 +87,6 @@ export function clientLine(server: Server, client: ClientRow): string {
     `resp=${client.proto}`,
     `lib-name=${client.libName}`,
     `lib-ver=${client.libVersion}`,
+    `io-thread=${client.thread}`,
   ].join(" ");
 }

@@ -91,6 +91,9 @@ export const CLIENT_LIST: CommandSpec = {
     ["6.2.0", "Shows `argv-mem`, `tot-mem`, `laddr` and `redir`, and can select clients by `ID`."],
     ["7.0.0", "Shows `resp`, `multi-mem`, `rbs` and `rbp`."],
     ["7.0.3", "Shows `ssub`."],
+    ["7.2.0", "Shows `lib-name` and `lib-ver`."],
+    ["7.4.0", "Shows `watch`."],
+    ["8.0.0", "Shows `io-thread`."],
   ],
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {

@@ -161,7 +161,7 @@ export const HELLO: CommandSpec = {
     reply.text("server");
     reply.text("redis");
     reply.text("version");
-    reply.text(session.server.facts.redisVersion);
+    reply.text(session.server.config.text("reported-redis-version"));
     reply.text("proto");
     reply.integer(hello.proto);
     reply.text("id");

@@ -40,7 +40,7 @@ export type ScanOptions = {
   glob: Glob | null;
   /** SCAN only. */
   type: string | null;
-  /** HSCAN only. */
+  /** NOVALUES of HSCAN, NOSCORES of ZSCAN. */
   hasNoValues: boolean;
 };
 
@@ -63,6 +63,8 @@ export function scanOptions(args: Args, from: number, command: ScanCommand): Sca
       options.type = cString(args.lower(++i));
     } else if (args.is(i, "NOVALUES")) {
       if (command !== "HSCAN") return "ERR NOVALUES option can only be used in HSCAN";
+      options.hasNoValues = true;
+    } else if (command === "ZSCAN" && args.is(i, "NOSCORES")) {
       options.hasNoValues = true;
     } else {
       return SYNTAX_ERROR;

@@ -12,6 +12,7 @@ import { type Database, SAVED } from "../../keyspace/database.ts";
 import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
 import { LOAD_BAD, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { beginValue } from "../../keyspace/save-key.ts";
 import { EXPIRY_MS_MAX } from "../../limits.ts";
 import { BUSYKEY, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -50,7 +51,7 @@ function replyPayload(reply: Reply): void {
 /** Writes what DUMP answers for a record into `writer`. */
 function writePayload(db: Database, p: number): void {
   const type = db.typeOf(p);
-  const rdbType = type.rdbType!(db, p);
+  const rdbType = beginValue(db, p, writer);
   const version = Math.max(db.store.rdbWriteVersion, versionOfType(rdbType));
   writer.clear();
   writer.isCompressing = db.store.rdbCompression;

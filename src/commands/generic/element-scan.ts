@@ -27,6 +27,7 @@ export function elementScan({ isOwnOrReply, name, replyPage, summary }: ElementS
       opt(token("MATCH", pattern("pattern"))),
       opt(token("COUNT", int("count"))),
       ...(isHash ? [opt(token("NOVALUES"))] : []),
+      ...(name === "ZSCAN" ? [opt(token("NOSCORES"))] : []),
     ],
     tips: ["nondeterministic_output"],
     differs:

@@ -3,9 +3,11 @@
  * under the key's own name, which is safe because clients go there only once the key is gone here.
  * Until it is whole it has a short life, so that half a value does not outlive a crash for long.
  */
+
 import type { Args } from "../../base/args.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
 import { heldVersion } from "../../keyspace/held.ts";
+import { beginValue } from "../../keyspace/save-key.ts";
 import { BUSYKEY } from "../../protocol/errors.ts";
 import { Rebuilder } from "../../protocol/rebuild.ts";
 import { requestBytes } from "../../protocol/request.ts";
@@ -111,7 +113,8 @@ export class Pieces {
     const { args, db } = this.plan;
     const { writer } = this;
     const type = db.typeOf(p);
-    if (!this.hasCopy) writeKey(writer, 0, type.rdbType!(db, p), args.buffer, 0, args.length(1));
+    if (!this.hasCopy)
+      writeKey(writer, 0, beginValue(db, p, writer), args.buffer, 0, args.length(1));
     this.hasCopy = true;
     if (this.cursor !== SAVED) this.cursor = type.save!(db, p, writer, this.cursor);
     this.rebuilder.push(writer.bytes.subarray(0, writer.length));

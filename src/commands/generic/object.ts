@@ -1,6 +1,4 @@
 /** OBJECT and its subcommands: what is known of a single key's value. */
-import type { Database } from "../../keyspace/database.ts";
-import { STRING_INT32 } from "../../structures/record.ts";
 import { key } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { CommandSpec } from "../spec.ts";
@@ -12,15 +10,6 @@ const SWITCHING =
 const NOT_LFU =
   "ERR An LFU maxmemory policy is not selected, access frequency not tracked. " + SWITCHING;
 const NOT_LRU = "ERR An LFU maxmemory policy is selected, idle time not tracked. " + SWITCHING;
-/** Redis shares the objects of the integers below this, and says so by the largest count. */
-const SHARED_INTEGERS = 10000;
-const SHARED_COUNT = 2147483647;
-
-export function referenceCount(db: Database, p: number): number {
-  if (db.kindOf(p) !== STRING_INT32 || !db.store.sharesIntegers) return 1;
-  const value = db.viewOf(p).getInt32(db.valueAt(p), true);
-  return value >= 0 && value < SHARED_INTEGERS ? SHARED_COUNT : 1;
-}
 
 export const OBJECT: CommandSpec = {
   name: "OBJECT",
@@ -52,18 +41,15 @@ export const OBJECT_REFCOUNT: CommandSpec = {
   name: "OBJECT REFCOUNT",
   since: "2.2.3",
   complexity: "O(1)",
-  summary: "Reports the reference count that Redis would have for a value.",
+  summary: "Reports the reference count of a value, which is 1.",
   flags: ["readonly"],
   args: [key(["RO"])],
   tips: ["nondeterministic_output"],
-  differs:
-    "A copy of a small integer counts as shared too, and a change of `maxmemory-policy` holds for " +
-    "integers that are there already.",
   locks: "keys",
   run(db, args, reply) {
     const p = db.peek(args, KEY);
     if (p === 0) reply.nil();
-    else reply.integer(referenceCount(db, p));
+    else reply.integer(1);
   },
 };
 
@@ -109,5 +95,5 @@ export const OBJECT_HELP: CommandSpec = helpCommand("OBJECT", { since: "6.2.0" }
   "IDLETIME <key>",
   "    Tells how many seconds ago a key was last used.",
   "REFCOUNT <key>",
-  "    Reports the reference count that Redis would have for a value.",
+  "    Reports the reference count of a value, which is 1.",
 ]);

@@ -19,27 +19,9 @@ const NOT_NUMBERS = "ERR One or more scores can't be converted into double";
 /** Key of an element that has nothing to be compared by: less than that of any text. */
 const WITHOUT = -1;
 
-const SPACE = 32;
-const TAB = 9;
-const RETURN = 13;
-
-/**
- * The number that a text spells, as C's strtod reads it: NaN if it spells none. Blanks in front and
- * what follows a zero byte do not count, and an empty text is 0.
- */
+/** NaN if the text spells no number. */
 function numberOf({ source, start, end }: Texts): number {
-  const value = parseDouble(source, start, end);
-  if (value !== undefined) return value;
-  const zero = source.subarray(start, end).indexOf(0);
-  const stop = zero < 0 ? end : start + zero;
-  if (stop === start) return 0;
-  let at = start;
-  while (at < stop && isBlank(source[at]!)) at++;
-  return parseDouble(source, at, stop) ?? Number.NaN;
-}
-
-function isBlank(byte: number): boolean {
-  return byte === SPACE || (byte >= TAB && byte <= RETURN);
+  return parseDouble(source, start, end) ?? Number.NaN;
 }
 
 /** What elements are sorted by first, and the order of those for which that is equal. */

@@ -18,10 +18,8 @@ const member = new Member();
 /** Answers with `place`. */
 export function replyPlace(reply: Reply): void {
   reply.array(2);
-  // 17 digits behind the point, without zeros at the end.
-  for (const degrees of [place.longitude, place.latitude]) {
-    reply.doubleText(degrees.toFixed(17).replace(/\.?0+$/, ""));
-  }
+  reply.double(place.longitude);
+  reply.double(place.latitude);
 }
 
 export class Matches {

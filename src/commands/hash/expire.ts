@@ -8,9 +8,12 @@ import type { CommandSpec } from "../spec.ts";
 import { TimeChanges } from "./changes.ts";
 import { isPast } from "./field-expiry.ts";
 import {
+  expireOptionsOrReply,
   FIELDS,
+  type FieldOptions,
   fieldsOrReply,
   NOT_POSITIVE,
+  options,
   type TimeUnit,
   timeOrReply,
 } from "./field-options.ts";
@@ -18,8 +21,6 @@ import { hashToWrite, NO_HASH } from "./lookup.ts";
 import { allowTimes, fieldTime, findArgument, removeField, setFieldTime } from "./value.ts";
 
 const CONDITION = opt(oneOf("condition", token("NX"), token("XX"), token("GT"), token("LT")));
-const CONDITIONS = ["NX", "XX", "GT", "LT"] as const;
-type Condition = (typeof CONDITIONS)[number] | undefined;
 
 // What is answered for a field.
 const NO_FIELD = -2;
@@ -31,11 +32,11 @@ const REMOVED = 2;
 const changes = new TimeChanges();
 
 /** Redis: no time is later than any. */
-function isMet(condition: Condition, before: number, ms: number): boolean {
+function isMet(condition: FieldOptions["condition"], before: number, ms: number): boolean {
   if (condition === "NX") return before === 0;
   if (condition === "XX") return before !== 0;
   if (condition === "GT") return before !== 0 && ms > before;
-  return condition === undefined || before === 0 || ms < before;
+  return condition === "" || before === 0 || ms < before;
 }
 
 function expire(db: Database, args: Args, unit: TimeUnit, name: string, reply: Reply): void {
@@ -43,17 +44,14 @@ function expire(db: Database, args: Args, unit: TimeUnit, name: string, reply: R
   if (found === NO_HASH) return;
   const ms = timeOrReply(db, args, 2, unit, name, reply);
   if (ms < 0) return;
-  const condition = CONDITIONS.find((word) => args.is(3, word));
-  const at = condition === undefined ? 3 : 4;
-  const wrongNumber = "ERR Parameter `numFields` should be greater than 0";
-  const first = fieldsOrReply(args, at, wrongNumber, reply);
-  if (first === 0) return;
+  if (!expireOptionsOrReply(args, reply)) return;
+  const { condition, end, first } = options;
   let p = found === 0 ? 0 : allowTimes(db, args, found);
   let isFull = found !== 0 && p === 0;
   const mark = reply.length;
-  reply.array(args.count - first);
+  reply.array(end - first);
   changes.begin();
-  for (let i = first; i < args.count && !isFull; i++) {
+  for (let i = first; i < end && !isFull; i++) {
     const field = findArgument(db, args, p, i);
     if (field === 0) {
       reply.integer(NO_FIELD);

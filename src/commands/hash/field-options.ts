@@ -4,7 +4,7 @@ import { cString } from "../../base/bytes.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { ARGUMENT_SHOWN_BYTES_MAX } from "../../limits.ts";
-import { invalidExpire, wrongArity } from "../../protocol/errors.ts";
+import { invalidExpire, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int64OrReply } from "../generic/integer-arguments.ts";
 import { type Argument, block, int, multiple, str, token } from "../grammar.ts";
@@ -21,6 +21,7 @@ const FIELDS_MAX = 0x7fffffff;
 /** What most commands answer if the number of fields is none. */
 export const NOT_POSITIVE = "ERR Number of fields must be a positive integer";
 const NO_FIELDS = "ERR Mandatory argument FIELDS is missing or not at the right position";
+const MISSING_FIELDS = "ERR missing FIELDS argument";
 const WRONG_COUNT = "ERR The `numfields` parameter must match the number of arguments";
 
 /** What a time is given in, by the name of its option. */
@@ -71,75 +72,123 @@ export function timeOrReply(
   return -1;
 }
 
-/** What was read last of HGETEX or HSETEX. */
+export const CONDITIONS = ["NX", "XX", "GT", "LT"] as const;
+
+/** What was read last of HEXPIRE and its like, HGETEX or HSETEX. Options come in any order. */
 export type FieldOptions = {
-  /** Argument with the first field. */
+  /** The arguments with the fields, `end` excluded. */
   first: number;
+  end: number;
   /** Unix milliseconds that the fields get; -1: none was given. */
   ms: number;
   /** PERSIST of HGETEX, KEEPTTL of HSETEX. */
   keeps: boolean;
-  condition: "" | "FNX" | "FXX";
+  condition: "" | "FNX" | "FXX" | (typeof CONDITIONS)[number];
+  /** Whether the key of HSETEX must be missing or there. */
+  keyCondition: "" | "NX" | "XX";
 };
 
-export const options: FieldOptions = { first: 0, ms: -1, keeps: false, condition: "" };
+export const options: FieldOptions = {
+  first: 0,
+  end: 0,
+  ms: -1,
+  keeps: false,
+  condition: "",
+  keyCondition: "",
+};
 
 function failed(reply: Reply, text: string): false {
   reply.error(text);
   return false;
 }
 
-/** Reads the arguments of HGETEX into `options`; false if they were answered with an error. */
-export function getOptionsOrReply(db: Database, args: Args, reply: Reply): boolean {
-  const unit = UNITS.find((word) => args.is(2, word));
-  options.keeps = args.is(2, "PERSIST");
-  options.ms = unit === undefined ? -1 : timeOrReply(db, args, 3, unit, "hgetex", reply);
-  if (unit !== undefined && options.ms < 0) return false;
-  const at = unit !== undefined ? 4 : options.keeps ? 3 : 2;
-  options.first = fieldsOrReply(args, at, NOT_POSITIVE, reply);
-  return options.first !== 0;
-}
-
-/** As `getOptionsOrReply`, of HSETEX. */
-export function setOptionsOrReply(db: Database, args: Args, reply: Reply): boolean {
+function reset(): void {
+  options.first = 0;
   options.ms = -1;
   options.keeps = false;
   options.condition = "";
+  options.keyCondition = "";
+}
+
+function unknown(args: Args, i: number): string {
+  return `ERR unknown argument: ${cString(args.head(i, ARGUMENT_SHOWN_BYTES_MAX))}`;
+}
+
+/** Reads the list that begins with FIELDS in argument `i`, of `width` words for each field. */
+function listOrReply(
+  args: Args,
+  i: number,
+  width: number,
+  wrongNumber: string,
+  reply: Reply,
+): boolean {
+  if (options.first !== 0) return failed(reply, "ERR FIELDS keyword specified multiple times");
+  if (i + 2 >= args.count)
+    return failed(reply, "ERR FIELDS requires at least numfields and one field argument");
+  const count = args.integer(i + 1) ?? 0;
+  if (count < 1 || count > FIELDS_MAX) return failed(reply, wrongNumber);
+  options.first = i + 2;
+  options.end = options.first + width * count;
+  return options.end <= args.count || failed(reply, "ERR wrong number of arguments");
+}
+
+/** Reads the arguments of HEXPIRE behind the time into `options`; false if it has answered. */
+export function expireOptionsOrReply(args: Args, reply: Reply): boolean {
+  reset();
+  let hasSeveral = false;
+  for (let i = 3; i < args.count; i++) {
+    const condition = CONDITIONS.find((word) => args.is(i, word));
+    if (args.is(i, "FIELDS")) {
+      const wrongNumber = "ERR Parameter `numFields` should be greater than 0";
+      if (!listOrReply(args, i, 1, wrongNumber, reply)) return false;
+      i = options.end - 1;
+    } else if (condition === undefined) {
+      return failed(reply, unknown(args, i));
+    } else {
+      hasSeveral ||= options.condition !== "" && options.condition !== condition;
+      options.condition = condition;
+    }
+  }
+  if (options.first === 0) return failed(reply, MISSING_FIELDS);
+  return !hasSeveral || failed(reply, "ERR Multiple condition flags specified");
+}
+
+/** As `expireOptionsOrReply`, of HGETEX or HSETEX. */
+export function timedOptionsOrReply(
+  db: Database,
+  args: Args,
+  name: "hgetex" | "hsetex",
+  reply: Reply,
+): boolean {
+  reset();
+  const isSet = name === "hsetex";
+  const keeping = isSet ? "KEEPTTL" : "PERSIST";
   for (let i = 2; i < args.count; i++) {
     const unit = UNITS.find((word) => args.is(i, word));
-    const condition = (["FNX", "FXX"] as const).find((word) => args.is(i, word));
     if (args.is(i, "FIELDS")) {
-      return pairsOrReply(args, i + 1, reply);
-    } else if (condition !== undefined) {
-      if (options.condition !== "") {
+      if (!listOrReply(args, i, isSet ? 2 : 1, "ERR invalid number of fields", reply)) return false;
+      i = options.end - 1;
+    } else if (isSet && (args.is(i, "NX") || args.is(i, "XX"))) {
+      if (options.keyCondition !== "") return failed(reply, SYNTAX_ERROR);
+      options.keyCondition = args.is(i, "NX") ? "NX" : "XX";
+    } else if (isSet && (args.is(i, "FNX") || args.is(i, "FXX"))) {
+      if (options.condition !== "")
         return failed(reply, "ERR Only one of FXX or FNX arguments can be specified");
-      }
-      options.condition = condition;
-    } else if (unit === undefined && !args.is(i, "KEEPTTL")) {
+      options.condition = args.is(i, "FNX") ? "FNX" : "FXX";
+    } else if (unit === undefined && !args.is(i, keeping)) {
+      return failed(reply, unknown(args, i));
+    } else if (options.ms >= 0 || options.keeps) {
       return failed(
         reply,
-        `ERR unknown argument: ${cString(args.head(i, ARGUMENT_SHOWN_BYTES_MAX))}`,
+        `ERR Only one of EX, PX, EXAT, PXAT or ${keeping} arguments can be specified`,
       );
-    } else if (options.ms >= 0 || options.keeps) {
-      const words = "EX, PX, EXAT, PXAT or KEEPTTL";
-      return failed(reply, `ERR Only one of ${words} arguments can be specified`);
     } else if (unit === undefined) {
       options.keeps = true;
     } else {
       if (++i === args.count) return failed(reply, "ERR missing expire time");
-      options.ms = timeOrReply(db, args, i, unit, "hsetex", reply);
+      options.ms = timeOrReply(db, args, i, unit, name, reply);
       if (options.ms < 0) return false;
     }
   }
-  return failed(reply, "ERR missing FIELDS argument");
-}
-
-/** Fields with values, which take all arguments behind their number, in argument `i`. */
-function pairsOrReply(args: Args, i: number, reply: Reply): boolean {
-  const count = i < args.count ? args.integer(i) : 0;
-  if (count === null || count < 1 || count > FIELDS_MAX) {
-    return failed(reply, "ERR invalid number of fields");
-  }
-  options.first = i + 1;
-  return 2 * count === args.count - options.first || failed(reply, wrongArity("hsetex"));
+  return options.first !== 0 || failed(reply, MISSING_FIELDS);
 }

@@ -10,10 +10,9 @@ import { liveField, met } from "./field-expiry.ts";
 import {
   FIELDS,
   fieldsOrReply,
-  getOptionsOrReply,
   NOT_POSITIVE,
   options,
-  setOptionsOrReply,
+  timedOptionsOrReply,
 } from "./field-options.ts";
 import { hashToWrite, NO_HASH } from "./lookup.ts";
 import { KEY } from "./packed-hash.ts";
@@ -62,7 +61,7 @@ export const HGETDEL: CommandSpec = {
 
 function getWithTime(db: Database, args: Args, reply: Reply): void {
   let p = hashToWrite(db, args, reply);
-  if (p === NO_HASH || !getOptionsOrReply(db, args, reply)) return;
+  if (p === NO_HASH || !timedOptionsOrReply(db, args, "hgetex", reply)) return;
   const { first, ms, keeps: isPersisting } = options;
   const isChanging = ms >= 0 || isPersisting;
   if (ms > 0 && p !== 0) {
@@ -75,8 +74,8 @@ function getWithTime(db: Database, args: Args, reply: Reply): void {
   changes.begin();
   let isFull = false;
   const mark = reply.length;
-  reply.array(args.count - first);
-  for (let i = first; i < args.count && !isFull; i++) {
+  reply.array(options.end - first);
+  for (let i = first; i < options.end && !isFull; i++) {
     const field = liveField(db, args, p, i);
     p = met.hash;
     if (field === 0) {
@@ -128,10 +127,11 @@ export const HGETEX: CommandSpec = {
 
 /** True if the condition of HSETEX holds for all fields. `met.hash` is the hash afterwards. */
 function isConditionMet(db: Database, args: Args, found: number): boolean {
-  const { first, condition } = options;
+  const { first, condition, keyCondition } = options;
   met.hash = found;
+  if (keyCondition === (found === 0 ? "XX" : "NX")) return false;
   if (condition === "") return true;
-  for (let i = first; i < args.count; i += 2) {
+  for (let i = first; i < options.end; i += 2) {
     const isThere = liveField(db, args, met.hash, i) !== 0;
     if (isThere !== (condition === "FXX")) return false;
   }
@@ -139,7 +139,7 @@ function isConditionMet(db: Database, args: Args, found: number): boolean {
 }
 
 function setWithTime(db: Database, args: Args, reply: Reply): void {
-  if (!setOptionsOrReply(db, args, reply)) return;
+  if (!timedOptionsOrReply(db, args, "hsetex", reply)) return;
   const found = hashToWrite(db, args, reply);
   if (found === NO_HASH) return;
   if (!isConditionMet(db, args, found)) {
@@ -154,7 +154,7 @@ function setWithTime(db: Database, args: Args, reply: Reply): void {
 function removeFields(db: Database, args: Args, found: number, reply: Reply): void {
   let p = found;
   changes.begin();
-  for (let i = options.first; i < args.count && p !== 0; i += 2) {
+  for (let i = options.first; i < options.end && p !== 0; i += 2) {
     const field = findArgument(db, args, p, i);
     if (field === 0) continue;
     p = removeField(db, args, p, field);
@@ -170,7 +170,7 @@ function setFields(db: Database, args: Args, found: number, reply: Reply): void 
   let p = ms > 0 && found !== 0 ? allowTimes(db, args, found) : found;
   const isFull = p === 0 && found !== 0;
   let i = first;
-  for (; i < args.count && !isFull; i += 2) {
+  for (; i < options.end && !isFull; i += 2) {
     // A time that has passed is not kept: the field goes first.
     if (keeps) liveField(db, args, p, i);
     if (keeps) p = met.hash;
@@ -184,7 +184,7 @@ function setFields(db: Database, args: Args, found: number, reply: Reply): void 
     db.changed("hset", args, KEY, ms > 0 ? "hexpire" : "");
     db.changedMore((i - first) / 2 - 1);
   }
-  if (i === args.count) reply.integer(1);
+  if (i === options.end) reply.integer(1);
   else reply.error(OOM);
 }
 
@@ -196,6 +196,7 @@ export const HSETEX: CommandSpec = {
   flags: ["write", "denyoom", "fast"],
   args: [
     key(["RW", "update"]),
+    opt(oneOf("key-condition", token("NX"), token("XX"))),
     opt(oneOf("condition", token("FNX"), token("FXX"))),
     opt(
       oneOf(

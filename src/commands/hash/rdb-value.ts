@@ -10,7 +10,7 @@
  *       unix milliseconds
  *   22 of Valkey  count, then name, value and i64 unix milliseconds by turns; -1 is no time
  *
- * The types 4 and 16 are written, and with times 24 and 25.
+ * The types 4 and 16 are written, and with times 24 and 25, or Valkey's 22.
  */
 import { fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
 import { dropEntry, linkEntry, readEntry, takeText } from "../../keyspace/big-entry.ts";
@@ -26,7 +26,7 @@ import {
 } from "../../keyspace/loaded-value.ts";
 import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
 import { OldElements } from "../../rdb/old-encodings.ts";
-import { type RdbReader, VALKEY_TYPES } from "../../rdb/reader.ts";
+import { type RdbReader, VALKEY_TYPES, VALKEY_VERSION } from "../../rdb/reader.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import {
   Entry,
@@ -73,8 +73,9 @@ const TIME_MS_MAX: number = 2 ** 48 - 1;
 export function hashRdbType(db: Database, p: number): number {
   const kind = db.kindOf(p);
   if (kind === HASH_PACK) return TYPE_LISTPACK;
-  if (kind === HASH_PACK_TIMED) return TYPE_TIMED_LISTPACK;
-  return hasTimes(db, p) ? TYPE_TIMED : TYPE_PAIRS;
+  if (kind === HASH && !hasTimes(db, p)) return TYPE_PAIRS;
+  if (db.store.rdbWriteVersion === VALKEY_VERSION) return TYPE_TIMED_VALKEY - VALKEY_TYPES;
+  return kind === HASH ? TYPE_TIMED : TYPE_TIMED_LISTPACK;
 }
 
 function hasTimes(db: Database, p: number): boolean {
@@ -87,6 +88,7 @@ export function saveHash(db: Database, p: number, to: RdbWriter, from: number): 
   const kind = db.kindOf(p);
   const earliest = earliestField(db, p);
   const isTimed = kind === HASH_PACK_TIMED || (kind === HASH && hasTimes(db, p));
+  if (isTimed && db.store.rdbWriteVersion === VALKEY_VERSION) return saveForValkey(db, p, to, from);
   if (from === 0 && isTimed) {
     fromNumber(earliest);
     to.int64(int64.hi, int64.lo);
@@ -109,6 +111,37 @@ export function saveHash(db: Database, p: number, to: RdbWriter, from: number): 
     to.string(source, start, end);
   });
   return next >= HASH_END ? SAVED : next;
+}
+
+function saveForValkey(db: Database, p: number, to: RdbWriter, from: number): number {
+  const saveTime = (ms: number): void => {
+    fromNumber(ms === 0 ? -1 : ms);
+    to.int64(int64.hi, int64.lo);
+  };
+  if (from === 0) to.count(hashLength(db, p));
+  if (db.kindOf(p) === HASH) {
+    const { elements, heap } = db.store;
+    const root = valueWord(heap, db.blockOf(p), V_TABLE);
+    const next = scanTable(elements.table, root, from, SAVED_AT_ONCE, (field) => {
+      to.string(elements.bytesOf(field), elements.nameAt(field), elements.valueAt(field));
+      const { source, start, end } = valueText(db, p, field);
+      to.string(source, start, end);
+      saveTime(elements.expiryOf(field));
+    });
+    return next >= HASH_END ? SAVED : next;
+  }
+  const bytes = db.bytesOf(p);
+  const end = db.valueAt(p) + db.valueLength(p);
+  for (let at = db.valueAt(p) + FIRST_ENTRY, n = 0; at < end; at = entryEnd(bytes, at), n++) {
+    if (n % 3 === 2) {
+      entryInteger(bytes, at);
+      saveTime(int64ToNumber(int64.hi, int64.lo));
+    } else {
+      text.read(bytes, db.viewOf(p), at);
+      to.string(text.source, text.start, text.end);
+    }
+  }
+  return SAVED;
 }
 
 const old = new OldElements();

@@ -9,6 +9,7 @@
  * The last one is written: with one listpack if OBJECT ENCODING says so, else with one for each
  * block. All are read.
  */
+
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { dropEntry, takeText } from "../../keyspace/big-entry.ts";
 import { bigStart } from "../../keyspace/big-string.ts";
@@ -23,15 +24,19 @@ import {
 } from "../../keyspace/loaded-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
+import { isDisputedText } from "../../rdb/back-lengths.ts";
 import { OldElements } from "../../rdb/old-encodings.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import {
   EntryText,
   entryEnd,
+  isIntegerEntry,
   isReference,
   referenceLength,
   referencePointer,
+  textLength,
+  textStart,
 } from "../../structures/entry.ts";
 import { countEntries } from "../../structures/entry-check.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";
@@ -61,8 +66,7 @@ export function saveList(db: Database, p: number, to: RdbWriter, from: number): 
     // Redis keeps what is one listpack as one.
     gatherElements(db, p);
     to.count(1);
-    to.count(LISTPACK);
-    to.listpack(entry.bytes, 0, entry.length, length);
+    saveEntries(entry.bytes, 0, entry.length, length, to);
     return SAVED;
   }
   const end = Math.min(length, from + STEP_ELEMENTS);
@@ -75,12 +79,26 @@ export function saveList(db: Database, p: number, to: RdbWriter, from: number): 
   return index < length ? index : SAVED;
 }
 
+function saveEntries(
+  source: Uint8Array,
+  start: number,
+  end: number,
+  count: number,
+  to: RdbWriter,
+): void {
+  const length = count === 1 && !isIntegerEntry(source, start) ? textLength(source, start) : 0;
+  // Every server reads a plain node.
+  const isPlain = isDisputedText(length);
+  to.count(isPlain ? TEXT : LISTPACK);
+  if (isPlain) to.string(source, textStart(source, start), textStart(source, start) + length);
+  else to.listpack(source, start, end, count);
+}
+
 /** Writes a block. */
 function saveRun(db: Database, to: RdbWriter): void {
   const { count, end, source, start } = run;
   if (!isReference(source, start)) {
-    to.count(LISTPACK);
-    to.listpack(source, start, end, count);
+    saveEntries(source, start, end, count, to);
     return;
   }
   const block = referencePointer(source, start);

@@ -14,7 +14,6 @@ import { NO_SUCH_KEY, OOM, unknownSubcommandOrArity } from "../../protocol/error
 import type { Reply } from "../../protocol/reply.ts";
 import { eachRecord, eachSegment, segmentFacts } from "../../structures/table-walks.ts";
 import { countOrReply, int64OrReply } from "../generic/integer-arguments.ts";
-import { referenceCount } from "../generic/object.ts";
 import { isNumber, isString, readInteger, setString, stringLength } from "../string/value.ts";
 import type { DebugSubcommand } from "./debug-subcommand.ts";
 
@@ -48,7 +47,7 @@ function replyObject(db: Database, args: Args, reply: Reply): void {
     return;
   }
   reply.simple(
-    `Value at:0x${((p >>> 0) * UNIT_BYTES).toString(16)} refcount:${referenceCount(db, p)} ` +
+    `Value at:0x${((p >>> 0) * UNIT_BYTES).toString(16)} refcount:1 ` +
       `encoding:${db.typeOf(p).encoding(db, p)} serializedlength:${serializedLength(db, p)} ` +
       `lru:${db.accessOf(p)} lru_seconds_idle:${db.idleSeconds(p)}`,
   );

@@ -40,7 +40,7 @@ describe("DEBUG", () => {
     const lru = Math.floor(server.clock.unixMs / 1000 - 5) & 0xffffff;
     const rest = (encoding: string, length: number): string =>
       `encoding:${encoding} serializedlength:${length} lru:${lru} lru_seconds_idle:5\r\n`;
-    assert.equal(shown("i"), `+Value at:p refcount:2147483647 ${rest("int", 2)}`);
+    assert.equal(shown("i"), `+Value at:p refcount:1 ${rest("int", 2)}`);
     assert.equal(shown("j"), `+Value at:p refcount:1 ${rest("int", 5)}`);
     assert.equal(shown("s"), `+Value at:p refcount:1 ${rest("embstr", 4)}`);
     assert.equal(shown("r"), `+Value at:p refcount:1 ${rest("raw", 2)}`);

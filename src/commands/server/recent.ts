@@ -86,7 +86,7 @@ export const HOTKEYS_COMMANDS: readonly CommandSpec[] = [
     complexity: "O(1)",
     summary: "Returns the keys with the most calls and the most time.",
     flags: ["admin", "noscript"],
-    tips: ["nondeterministic_output"],
+    tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
     differs:
       `Always on, so there is no START or STOP. It samples the first key of one call in ${SAMPLE_EVERY} and sums ` +
       `the last ${KEY_SAMPLE_RING.cells} samples of the last minute. It adds by-calls, counts no network bytes, ` +
@@ -109,7 +109,7 @@ export const HOTKEYS_COMMANDS: readonly CommandSpec[] = [
       ranking(reply, "by-calls", samples, () => 1);
     },
   },
-  helpCommand("HOTKEYS", { since: "8.6.0" }, [
+  helpCommand("HOTKEYS", { since: "8.6.1" }, [
     "GET",
     "    Return the hottest keys among the sampled calls of the last minute.",
     "RESET",
@@ -120,6 +120,7 @@ export const HOTKEYS_COMMANDS: readonly CommandSpec[] = [
     since: "8.6.0",
     complexity: "O(1)",
     summary: "Forgets the sampled calls.",
+    tips: ["request_policy:special"],
     flags: ["admin", "noscript"],
     locks: "none",
     run({ server }, _args, reply) {

@@ -60,6 +60,8 @@ export type ShownPrimary = {
   readonly host: string;
   readonly port: number;
   readonly state: UpstreamState;
+  /** What the primary uses that is not supported here. */
+  readonly unsupported?: string;
 };
 
 export type FailoverState = "no-failover" | "waiting-for-sync" | "failover-in-progress";

@@ -8,7 +8,7 @@ import type { Database } from "../../keyspace/database.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { countOrReply, int64OrReply } from "../generic/integer-arguments.ts";
-import { int, key, multiple, oneOf, opt, token } from "../grammar.ts";
+import { int, key, multiple, oneOf, opt, since, token } from "../grammar.ts";
 import { isSetOrReply } from "../set/value.ts";
 import type { CommandSpec } from "../spec.ts";
 import { type Ranking, replyRanking, storeOrReply } from "./ranking.ts";
@@ -17,11 +17,14 @@ import { isSortedSet } from "./value.ts";
 
 const NOT_A_WEIGHT = "ERR weight value is not a float";
 const NEGATIVE_LIMIT = "ERR LIMIT can't be negative";
-const AGGREGATES: readonly Aggregate[] = ["SUM", "MIN", "MAX"];
+const AGGREGATES: readonly Aggregate[] = ["SUM", "MIN", "MAX", "COUNT"];
 
 const WEIGHTS = opt(multiple(token("WEIGHTS", int("weight"))));
 const AGGREGATE = opt(
-  token("AGGREGATE", oneOf("aggregate", token("SUM"), token("MIN"), token("MAX"))),
+  token(
+    "AGGREGATE",
+    oneOf("aggregate", token("SUM"), token("MIN"), token("MAX"), since("8.8.0", token("COUNT"))),
+  ),
 );
 
 /** The keys behind their number in argument `i`; null once it has answered. */
@@ -167,6 +170,7 @@ export const ZINTER: CommandSpec = {
     AGGREGATE,
     opt(token("WITHSCORES")),
   ],
+  history: [["8.8.0", "`AGGREGATE` can be `COUNT`."]],
   locks: "keys",
   run(db, args, reply) {
     replyCombined(db, args, "zinter", intersect, reply);
@@ -211,6 +215,7 @@ export const ZINTERSTORE: CommandSpec = {
     WEIGHTS,
     AGGREGATE,
   ],
+  history: [["8.8.0", "`AGGREGATE` can be `COUNT`."]],
   locks: "keys",
   run(db, args, reply) {
     storeCombined(db, args, "zinterstore", intersect, reply);
@@ -230,6 +235,7 @@ export const ZUNION: CommandSpec = {
     AGGREGATE,
     opt(token("WITHSCORES")),
   ],
+  history: [["8.8.0", "`AGGREGATE` can be `COUNT`."]],
   locks: "keys",
   run(db, args, reply) {
     replyCombined(db, args, "zunion", unite, reply);
@@ -249,6 +255,7 @@ export const ZUNIONSTORE: CommandSpec = {
     WEIGHTS,
     AGGREGATE,
   ],
+  history: [["8.8.0", "`AGGREGATE` can be `COUNT`."]],
   locks: "keys",
   run(db, args, reply) {
     storeCombined(db, args, "zunionstore", unite, reply);

@@ -16,7 +16,12 @@ const members = new RankedMembers();
 const member = new Member();
 
 /** Small sorted sets come whole, whatever the cursor is. */
-function replySmall(db: Database, p: number, { glob }: ScanOptions, reply: Reply): void {
+function replySmall(
+  db: Database,
+  p: number,
+  { glob, hasNoValues }: ScanOptions,
+  reply: Reply,
+): void {
   reply.array(2);
   reply.text("0");
   const mark = reply.beginArray();
@@ -26,8 +31,8 @@ function replySmall(db: Database, p: number, { glob }: ScanOptions, reply: Reply
     member.toText();
     if (glob !== null && !glob.matches(member.source, member.start, member.end)) continue;
     member.reply(reply);
-    reply.text(formatDouble(members.score()));
-    count += 2;
+    if (!hasNoValues) reply.text(formatDouble(members.score()));
+    count += hasNoValues ? 1 : 2;
   }
   reply.endArray(mark, count);
 }
@@ -47,11 +52,12 @@ function replyPage(
   const page = scanElements(store, db.blockOf(p), cursor, options);
   reply.array(2);
   reply.text(String(page.cursor));
-  reply.array(2 * page.count);
+  reply.array(options.hasNoValues ? page.count : 2 * page.count);
   for (let i = 0; i < page.count; i++) {
     const element = page.elements[i]!;
     loadMember(db, 0, element, member);
     member.reply(reply);
+    if (options.hasNoValues) continue;
     // Redis writes scores of large sorted sets otherwise here than everywhere else.
     reply.text(formatPrecise(store.elements.scoreOf(element)));
   }

@@ -15,7 +15,7 @@ import { findMember, isSortedSet, scoreAt, sortedSetSize } from "./value.ts";
 
 /** A set or sorted set, 0 for a key that is not there, and what its scores are multiplied by. */
 export type Source = { readonly p: number; weight: number };
-export type Aggregate = "SUM" | "MIN" | "MAX";
+export type Aggregate = "SUM" | "MIN" | "MAX" | "COUNT";
 
 const member = new Member();
 const ranked = new RankedMembers();
@@ -49,8 +49,12 @@ function orZero(score: number): number {
   return Number.isNaN(score) ? 0 : score;
 }
 
+function weighted(aggregate: Aggregate, score: number, weight: number): number {
+  return aggregate === "COUNT" ? weight : score * weight;
+}
+
 function aggregated(aggregate: Aggregate, score: number, other: number): number {
-  if (aggregate === "SUM") return orZero(score + other);
+  if (aggregate === "SUM" || aggregate === "COUNT") return orZero(score + other);
   return (aggregate === "MIN" ? other < score : other > score) ? other : score;
 }
 
@@ -65,7 +69,7 @@ export function unite(db: Database, sources: readonly Source[], aggregate: Aggre
     const isFirst = union.count === 0;
     const members = membersOf(db, p);
     while (members.next(member)) {
-      const score = orZero(members.score() * weight);
+      const score = orZero(weighted(aggregate, members.score(), weight));
       const number = isFirst ? -1 : union.find(member);
       if (number < 0) union.add(member, score);
       else union.setScore(number, aggregated(aggregate, union.scoreOf(number), score));
@@ -87,11 +91,11 @@ function eachCommon(
   const members = membersOf(db, smallest.p);
   while (members.next(member)) {
     const own = members.score();
-    let score = orZero(own * smallest.weight);
+    let score = orZero(weighted(aggregate, own, smallest.weight));
     const isCommon = others.every(({ p, weight }) => {
       const other = p === smallest.p ? own : scoreIn(db, p, member);
       if (Number.isNaN(other)) return false;
-      score = aggregated(aggregate, score, other * weight);
+      score = aggregated(aggregate, score, weighted(aggregate, other, weight));
       return true;
     });
     if (isCommon && !visit(score)) return;

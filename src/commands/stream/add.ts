@@ -1,4 +1,5 @@
 /** XADD. */
+
 import type { Args } from "../../base/args.ts";
 import { fromNumber, int64 } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
@@ -11,6 +12,18 @@ import { block, key, multiple, oneOf, opt, since, str, token } from "../grammar.
 import type { CommandSpec } from "../spec.ts";
 import { replyId } from "./entries.ts";
 import { isCharacter, newIdOrReply } from "./id-argument.ts";
+import { tokenOfFields } from "./idempotence.ts";
+import {
+  DUPLICATES,
+  figureOf,
+  recall,
+  remember,
+  reserve,
+  setFigure,
+  stateOf,
+  sweep,
+  type TokenName,
+} from "./producers.ts";
 import { POLICY } from "./references.ts";
 import { TRIM, TrimOptions, tellLength, trim } from "./trim.ts";
 import {
@@ -25,6 +38,7 @@ import {
 const ZERO_ID = "ERR The ID specified in XADD must be greater than 0-0";
 const SMALL_ID = "ERR The ID specified in XADD is equal or smaller than the target stream top item";
 const LAST_ID = "ERR The stream has exhausted the last possible ID, unable to add more items";
+const NOT_AUTOMATIC = "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs";
 
 const STAR = 42;
 
@@ -64,6 +78,10 @@ function add(db: Database, args: Args, reply: Reply): void {
     if (isAsking === null) return;
     wanted = isAsking ? "sequence" : "nothing";
   }
+  if (options.producerAt !== 0 && wanted !== "all" && !db.store.isApplying) {
+    reply.error(NOT_AUTOMATIC);
+    return;
+  }
   if (!options.limitOrReply(true, thresholds, reply)) return;
   const from = idAt + 1;
   if (args.count - from < 2 || (args.count - from) % 2 === 1) {
@@ -82,6 +100,12 @@ function add(db: Database, args: Args, reply: Reply): void {
   }
   last.toFirst();
   if (p !== 0) readId(heap, db.blockOf(p), V_LAST_ID, last);
+  const name = tokenNameOf(args, from);
+  if (name !== null && p !== 0 && isDuplicate(db, db.blockOf(p), name, wanted)) {
+    countDuplicate(db, args, db.blockOf(p), from, name);
+    replyId(id, reply);
+    return;
+  }
   if (last.isLast()) {
     reply.error(LAST_ID);
     return;
@@ -92,7 +116,7 @@ function add(db: Database, args: Args, reply: Reply): void {
   }
   // A new stream has no groups, so that there are no references to follow.
   if (p === 0 && options.policy !== undefined) options.policy = "KEEPREF";
-  const trimmed = addEntry(db, args, p, from);
+  const trimmed = addEntry(db, args, p, from, name);
   if (trimmed < 0) {
     reply.error(OOM);
     return;
@@ -102,18 +126,56 @@ function add(db: Database, args: Args, reply: Reply): void {
     !options.followsReferences &&
     (wanted !== "nothing" || options.isRough || options.policy !== undefined)
   )
-    tellAdd(db, args, from);
+    tellAdd(db, args, from, name);
   db.changed("xadd", args, 1, trimmed > 0 ? "xtrim" : "");
 }
 
+function tokenNameOf(args: Args, from: number): TokenName | null {
+  const { producerAt, tokenAt } = options;
+  if (producerAt === 0) return null;
+  const token = tokenAt === 0 ? tokenOfFields(args, from) : args.range(tokenAt);
+  return { producer: args.range(producerAt), token };
+}
+
+/** True if the token has made an entry before, whose ID is `id` then. */
+function isDuplicate(db: Database, head: number, name: TokenName, wanted: Wanted): boolean {
+  if (!db.store.isApplying) return recall(db, head, name, id);
+  // The primary has decided. Redis logs a duplicate with *, and we with the old entry's ID.
+  if (wanted === "all") id.copy(last);
+  return id.compare(last) <= 0;
+}
+
+/** It is logged for the counter, and so that its reply waits for the first entry's commit. */
+function countDuplicate(
+  db: Database,
+  args: Args,
+  head: number,
+  from: number,
+  name: TokenName,
+): void {
+  if (stateOf(db, head) === 0) return;
+  setFigure(db, head, DUPLICATES, figureOf(db, head, DUPLICATES) + 1);
+  options.strategy = "none";
+  tellAdd(db, args, from, name);
+  db.changedBeside("", args, 1);
+}
+
 /** Tells the journal which ID the entry got, and how many entries were left. */
-function tellAdd(db: Database, args: Args, from: number): void {
+function tellAdd(db: Database, args: Args, from: number, name: TokenName | null): void {
   const { effects, heap } = db.store;
   if (effects === null) return;
   const hasTrimmed = options.strategy !== "none" && !options.followsReferences;
-  const words = effects.command("XADD", 3 + (hasTrimmed ? 3 : 0) + args.count - from);
+  const words = effects.command(
+    "XADD",
+    3 + (hasTrimmed ? 3 : 0) + (name === null ? 0 : 3) + args.count - from,
+  );
   words.word(args.source(1), args.start[1]!, args.end[1]!);
   if (hasTrimmed) tellLength(words, streamLength(heap, db.blockOf(db.find(args, 1))));
+  if (name !== null) {
+    words.text("IDMP");
+    for (const { source, start, end } of [name.producer, name.token])
+      words.word(source, start, end);
+  }
   words.word(idText, 0, id.format(idText, 0));
   for (let i = from; i < args.count; i++) words.word(args.source(i), args.start[i]!, args.end[i]!);
 }
@@ -122,16 +184,25 @@ function tellAdd(db: Database, args: Args, from: number): void {
  * Adds the entry `id` to the stream of record `p`, or to a new one, and trims it. Returns how many
  * entries went; -1 when memory is out, with nothing changed.
  */
-function addEntry(db: Database, args: Args, p: number, from: number): number {
+function addEntry(
+  db: Database,
+  args: Args,
+  p: number,
+  from: number,
+  name: TokenName | null,
+): number {
   const { heap } = db.store;
   const slot = args.slot[1]!;
   const shard = db.store.shardOf(slot);
   const head = p === 0 ? makeStream(heap, shard) : db.blockOf(p);
   if (head === 0) return -1;
   const before = heap.balance;
-  const isAdded = appendEntry(db, shard, head, id, args, from);
+  sweep(db, shard, head);
+  const hasRoom = name === null || reserve(db, shard, head, name) !== 0;
+  const isAdded = hasRoom && appendEntry(db, shard, head, id, args, from);
+  if (isAdded && name !== null) remember(db, shard, head, name, id);
   // Such trimming tells its own steps, which may delete this entry.
-  if (isAdded && options.followsReferences) tellAdd(db, args, from);
+  if (isAdded && options.followsReferences) tellAdd(db, args, from, name);
   const trimmed = isAdded ? trim(db, args, head, options) : -1;
   if (p !== 0) {
     db.settle(slot, head, before);
@@ -154,7 +225,17 @@ export const XADD: CommandSpec = {
       notes: "Trimming may remove entries",
     }),
     opt(since("6.2.0", token("NOMKSTREAM"))),
-    since("8.2.0", POLICY),
+    POLICY,
+    opt(
+      since(
+        "8.6.0",
+        oneOf(
+          "idmp",
+          token("IDMPAUTO", str("pid")),
+          token("IDMP", block("idmp", str("pid"), str("iid"))),
+        ),
+      ),
+    ),
     opt(TRIM),
     oneOf("id-selector", token("*", "auto-id"), str("id")),
     multiple(block("data", str("field"), str("value"))),
@@ -163,6 +244,7 @@ export const XADD: CommandSpec = {
   history: [
     ["6.2.0", "Takes `NOMKSTREAM`, and trims by `MINID` and with `LIMIT`."],
     ["7.0.0", "An ID written as `<ms>-*` gets its sequence number from the server."],
+    ["8.2.0", "Takes `KEEPREF`, `DELREF` or `ACKED`."],
   ],
   locks: "keys",
   run: add,

@@ -1,4 +1,5 @@
 /** The stream commands. */
+
 import { type GroupedCommand, group } from "../spec.ts";
 import { XACK } from "./acknowledge.ts";
 import { XADD } from "./add.ts";
@@ -14,9 +15,11 @@ import {
   XGROUP_HELP,
   XGROUP_SETID,
 } from "./group.ts";
+import { XCFGSET, XIDMPRECORD } from "./idempotence.ts";
 import { XINFO, XINFO_CONSUMERS, XINFO_GROUPS, XINFO_HELP, XINFO_STREAM } from "./info.ts";
 import { XPENDING } from "./pending.ts";
 import { XLEN, XRANGE, XREVRANGE } from "./read.ts";
+import { XNACK } from "./release.ts";
 import { XDEL, XSETID, XTRIM } from "./write.ts";
 
 export const STREAM_COMMANDS: readonly GroupedCommand[] = group("stream", [
@@ -24,6 +27,7 @@ export const STREAM_COMMANDS: readonly GroupedCommand[] = group("stream", [
   XACKDEL,
   XADD,
   XAUTOCLAIM,
+  XCFGSET,
   XCLAIM,
   XDEL,
   XDELEX,
@@ -34,12 +38,14 @@ export const STREAM_COMMANDS: readonly GroupedCommand[] = group("stream", [
   XGROUP_DESTROY,
   XGROUP_HELP,
   XGROUP_SETID,
+  XIDMPRECORD,
   XINFO,
   XINFO_CONSUMERS,
   XINFO_GROUPS,
   XINFO_HELP,
   XINFO_STREAM,
   XLEN,
+  XNACK,
   XPENDING,
   XRANGE,
   XREAD,

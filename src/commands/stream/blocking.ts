@@ -1,15 +1,21 @@
 /** XREAD and XREADGROUP, which may wait for entries. */
+
 import { Args } from "../../base/args.ts";
+import { V_TREE, valueWord } from "../../keyspace/large-value.ts";
 import { STREAM } from "../../structures/record.ts";
 import { ID_CHARS_MAX } from "../../structures/stream-id.ts";
 import { block, int, key, multiple, opt, str, token } from "../grammar.ts";
 import type { CommandMeta, CommandSpec } from "../spec.ts";
-import { waitingCommand } from "../waiting.ts";
+import { type Wait, waitingCommand } from "../waiting.ts";
+import { findIdle } from "./deliver.ts";
+import { IdList } from "./group-effects.ts";
+import { findGroup, V_BY_TIME } from "./groups.ts";
 import { findReadKeys, newReadRequest, readRequestOrReply } from "./read-request.ts";
 import { lookedBehind, readOrReply } from "./read-streams.ts";
 
 /** Of the call that was read last. */
 const request = newReadRequest();
+const idle = new IdList();
 
 /**
  * The words of a request that found nothing, with the IDs that it looked behind: $ would mean
@@ -40,6 +46,21 @@ function withRealIds(args: Args): Args {
   return words;
 }
 
+/** The test whether a stream has an entry to claim in the group that argument 1 names. */
+function hasIdle(name: Args, idleMs: number): Wait["isDue"] {
+  return (db, p) => {
+    const head = db.kindOf(p) === STREAM ? db.blockOf(p) : 0;
+    const group = head === 0 ? 0 : findGroup(db, head, name, 1);
+    if (group === 0) return false;
+    const { heap } = db.store;
+    // Serving builds the index.
+    if (valueWord(heap, group, V_BY_TIME) === 0) return valueWord(heap, group, V_TREE) !== 0;
+    idle.clear();
+    findIdle(db, head, group, idleMs, 1, idle);
+    return idle.count > 0;
+  };
+}
+
 function readingCommand(meta: CommandMeta, isGroup: boolean): CommandSpec {
   const blocking = waitingCommand(meta, {
     // The request was read, and there is nothing for it.
@@ -48,6 +69,7 @@ function readingCommand(meta: CommandMeta, isGroup: boolean): CommandSpec {
       keys: request.keys,
       forMs: request.blockMs,
       args: isGroup ? args : withRealIds(args),
+      isDue: request.claimMs < 0 ? undefined : hasIdle(args.keep(request.group), request.claimMs),
     }),
     take: (db, args, firstKey, keys, reply) =>
       !readRequestOrReply(args, isGroup, db.store.now, reply, request) ||
@@ -96,6 +118,7 @@ export const XREADGROUP: CommandSpec = readingCommand(
       token("GROUP", block("group-block", str("group"), str("consumer"))),
       opt(token("COUNT", int("count"))),
       opt(token("BLOCK", int("milliseconds"))),
+      opt(token("CLAIM", int("min-idle-time"))),
       opt(token("NOACK")),
       token("STREAMS", block("streams", multiple(key(["RO", "access"])), multiple(str("id")))),
     ],

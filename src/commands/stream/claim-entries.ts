@@ -11,10 +11,10 @@ import { IdList, type Names, tellClaim } from "./group-effects.ts";
 import { findGroup, noGroupOrKey, setActive } from "./groups.ts";
 import {
   addPending,
-  deliveredAt,
   deliveriesOf,
   findPending,
   givePending,
+  isIdle,
   removePending,
   setDelivery,
 } from "./pending-entries.ts";
@@ -82,17 +82,17 @@ export function claim(
     return "deleted";
   }
   if (pending !== 0) {
-    if (Math.max(0, now - deliveredAt(heap, pending)) < terms.idleMs) return "left";
-    if (!givePending(db, shard, pending, consumer)) return "full";
+    if (!isIdle(heap, pending, now, terms.idleMs)) return "left";
+    if (!givePending(db, shard, group, pending, consumer)) return "full";
   } else {
     if (!terms.isForced) return "left";
     pending = addPending(db, shard, head, group, consumer, id);
     if (pending === 0) return "full";
-    setDelivery(heap, pending, now, 1);
+    setDelivery(db, shard, group, pending, now, 1);
   }
   const before = deliveriesOf(heap, pending);
   const times = terms.deliveries >= 0 ? terms.deliveries : before + (terms.isQuiet ? 0 : 1);
-  setDelivery(heap, pending, terms.unixMs, times);
+  setDelivery(db, shard, group, pending, terms.unixMs, times);
   setActive(db, consumer, now);
   claimed.add(id);
   return "claimed";

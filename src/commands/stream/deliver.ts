@@ -1,8 +1,11 @@
 /** Entries for a consumer: new ones, and those that it got before and has not acknowledged. */
+
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { valueWord } from "../../keyspace/large-value.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { StreamId } from "../../structures/stream-id.ts";
+import { replyWhole } from "../generic/integer-arguments.ts";
 import { replyId, StreamEntries } from "./entries.ts";
 import { IdList, type Names, tellClaim, tellConsumer, tellProgress } from "./group-effects.ts";
 import {
@@ -12,13 +15,17 @@ import {
   setActive,
   setEntriesRead,
   setSeen,
+  V_BY_TIME,
   V_DELIVERED,
 } from "./groups.ts";
 import {
   addPending,
+  deliveredAt,
   deliveriesOf,
   findPending,
   givePending,
+  indexByTime,
+  isIdle,
   pendingBehind,
   pendingFrom,
   setDelivery,
@@ -31,6 +38,7 @@ const from = new StreamId();
 const last = new StreamId();
 last.toLast();
 const ids = new IdList();
+const idle = new IdList();
 
 /**
  * The consumer that an argument names, who is asking for something; it is made if it is not there.
@@ -71,9 +79,9 @@ function give(
 ): boolean {
   let pending = findPending(db, group, id);
   if (pending === 0) pending = addPending(db, shard, head, group, consumer, id);
-  else if (!givePending(db, shard, pending, consumer)) return false;
+  else if (!givePending(db, shard, group, pending, consumer)) return false;
   if (pending === 0) return false;
-  setDelivery(db.store.heap, pending, db.store.stampMs, 1);
+  setDelivery(db, shard, group, pending, db.store.stampMs, 1);
   return true;
 }
 
@@ -82,6 +90,8 @@ export type Wish = {
   count: number;
   /** They need no acknowledgement. */
   noAck: boolean;
+  /** Pending entries that are idle for so long come before new ones; -1: none do. */
+  claimMs: number;
   /** Entries behind this ID that the consumer got before; null: new ones. */
   after: StreamId | null;
 };
@@ -105,31 +115,83 @@ export function deliver(
   const consumer = askingConsumer(db, args, names, head, group);
   let outcome: ReturnType<typeof deliver> = consumer === 0 ? "full" : "served";
   ids.clear();
+  idle.clear();
   if (wish.after === null && consumer !== 0) {
-    readId(heap, group, V_DELIVERED, from);
-    if (!toNew(db, head)) outcome = "nothing";
+    const mayClaim = wish.claimMs >= 0;
+    if (mayClaim && !indexByTime(db, db.store.shardOf(slot), group)) outcome = "full";
+    else if (mayClaim) findIdle(db, head, group, wish.claimMs, wish.count, idle);
+    if (outcome === "served" && idle.count === 0 && !toNew(db, head, group)) outcome = "nothing";
   }
   if (outcome === "served") {
     if (reply.proto !== 3) reply.array(2);
     reply.bulk(args.source(names.key), args.start[names.key]!, args.end[names.key]!);
     if (wish.after !== null)
-      replyOld(db, args, names, head, consumer, wish.after, wish.count, reply);
+      replyOld(db, args, names, head, group, consumer, wish.after, wish.count, reply);
     else if (!replyNew(db, args, names, head, group, consumer, wish, reply)) outcome = "full";
   }
   db.settle(slot, head, before);
   return outcome;
 }
 
-/** Goes to the first entry behind `from`; false if there is none. */
-function toNew(db: Database, head: number): boolean {
+/** Goes to the first entry that the group has not got; false if there is none. */
+function toNew(db: Database, head: number, group: number): boolean {
+  readId(db.store.heap, group, V_DELIVERED, from);
   if (!from.increment()) return false;
   entries.begin(db, head, from, last);
   return entries.next();
 }
 
+/** Lists up to `count` idle entries, all if that is 0, by the group's index: the oldest first. */
+export function findIdle(
+  db: Database,
+  head: number,
+  group: number,
+  idleMs: number,
+  count: number,
+  into: IdList,
+): void {
+  const { heap, idTree, stampMs } = db.store;
+  const root = valueWord(heap, group, V_BY_TIME);
+  for (let n = 0; n < idTree.total(root) && (count === 0 || into.count < count); n++) {
+    idTree.seek(root, n);
+    const pending = idTree.item();
+    if (!isIdle(heap, pending, stampMs, idleMs)) return;
+    from.readItem(heap, pending);
+    entries.begin(db, head, from, from);
+    if (entries.next()) into.add(from);
+  }
+}
+
+/** Gives the entries of `idle` to a consumer, as far as memory lasts. Returns how many. */
+function replyIdle(
+  db: Database,
+  shard: number,
+  head: number,
+  group: number,
+  consumer: number,
+  reply: Reply,
+): number {
+  const { heap, stampMs: now } = db.store;
+  for (let n = 0; n < idle.count; n++) {
+    idle.read(n, from);
+    const pending = findPending(db, group, from);
+    const idleMs = Math.max(now - deliveredAt(heap, pending), 0);
+    const deliveries = deliveriesOf(heap, pending);
+    if (!givePending(db, shard, group, pending, consumer)) return n;
+    setDelivery(db, shard, group, pending, now, deliveries + 1);
+    entries.begin(db, head, from, from);
+    entries.next();
+    entries.reply(reply, 2);
+    replyWhole(reply, idleMs);
+    replyWhole(reply, deliveries);
+  }
+  return idle.count;
+}
+
 /**
- * Answers with entries that the group has not got yet; the walk is at the first one. When memory is
- * out it ends there, and returns false if there is no entry then.
+ * Answers with the entries of `idle`, then with those that the group has not got yet. Without idle
+ * ones the walk is at the first new one. When memory is out it ends there, and returns false if
+ * there is no entry then.
  */
 function replyNew(
   db: Database,
@@ -138,27 +200,34 @@ function replyNew(
   head: number,
   group: number,
   consumer: number,
-  { count, noAck }: Wish,
+  { claimMs, count, noAck }: Wish,
   reply: Reply,
 ): boolean {
   const { heap, stampMs: now } = db.store;
   const shard = db.store.shardOf(args.slot[names.key]!);
   const { id } = entries;
   const mark = reply.beginArray();
-  let replied = 0;
-  do {
-    if (!noAck && !give(db, shard, head, group, consumer, id)) break;
+  const wanted = idle.count;
+  idle.count = replyIdle(db, shard, head, group, consumer, reply);
+  let replied = idle.count;
+  let hasMore = wanted === 0 || (replied === wanted && replied !== count && toNew(db, head, group));
+  while (hasMore && (noAck || give(db, shard, head, group, consumer, id))) {
     setEntriesRead(heap, group, readWith(db, head, group, id));
     writeId(heap, group, V_DELIVERED, id);
-    entries.reply(reply);
+    entries.reply(reply, claimMs < 0 ? 0 : 2);
+    if (claimMs >= 0) {
+      reply.integer(0);
+      reply.integer(0);
+    }
     if (!noAck) ids.add(id);
-    replied++;
-  } while (replied !== count && entries.next());
+    hasMore = ++replied !== count && entries.next();
+  }
   reply.endArray(mark, replied);
   if (replied === 0) return false;
-  if (!noAck) setActive(db, consumer, now);
+  if (idle.count + ids.count > 0) setActive(db, consumer, now);
+  tellClaim(db, args, names, idle, now, -1, true);
   tellClaim(db, args, names, ids, now, 1, true);
-  tellProgress(db, args, names, group);
+  if (replied > idle.count) tellProgress(db, args, names, group);
   db.changedBeside("", args, names.key);
   return true;
 }
@@ -172,6 +241,7 @@ function replyOld(
   args: Args,
   names: Names,
   head: number,
+  group: number,
   consumer: number,
   after: StreamId,
   count: number,
@@ -188,7 +258,14 @@ function replyOld(
     entries.begin(db, head, from, from);
     if (entries.next()) {
       entries.reply(reply);
-      setDelivery(heap, pending, now, deliveriesOf(heap, pending) + 1);
+      setDelivery(
+        db,
+        db.store.shardOf(args.slot[names.key]!),
+        group,
+        pending,
+        now,
+        deliveriesOf(heap, pending) + 1,
+      );
       ids.add(from);
     } else {
       reply.array(2);

@@ -218,11 +218,11 @@ export class StreamEntries implements ViewedRange {
   }
 
   /** Answers with the entry: its ID, then names and values by turns. Once for each. */
-  reply(reply: Reply): void {
+  reply(reply: Reply, more = 0): void {
     const { source, view } = this;
     const { heap } = this.db!.store;
     const texts = 2 * this.fields;
-    reply.array(2);
+    reply.array(2 + more);
     replyId(this.id, reply);
     reply.array(texts);
     for (let n = texts; n > 0; n--) replyEntry(heap, source, view, this.nextText(), reply);

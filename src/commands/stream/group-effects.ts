@@ -2,11 +2,13 @@
  * What the journal is told of consumers that got entries: the entries by their IDs, with times that
  * do not depend on when it is done again. Everything by XCLAIM and XGROUP, as Redis does.
  */
+
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { CommandWriter } from "../../keyspace/effects.ts";
 import { ID_CHARS_MAX, ID_WORDS, StreamId } from "../../structures/stream-id.ts";
 import { entriesRead, V_DELIVERED } from "./groups.ts";
+import { DELIVERIES_MAX } from "./pending-entries.ts";
 import { readId } from "./value.ts";
 
 /** What is kept of a list from one command to the next. */
@@ -80,7 +82,8 @@ export function tellClaim(
   words.integer(unixMs);
   if (deliveries >= 0) {
     words.text("RETRYCOUNT");
-    words.integer(deliveries);
+    if (Number.isSafeInteger(deliveries)) words.integer(deliveries);
+    else words.text(String(BigInt(deliveries) - (deliveries >= DELIVERIES_MAX ? 1n : 0n)));
   }
   words.text("FORCE");
   if (isQuiet) words.text("JUSTID");

@@ -4,6 +4,7 @@
  *
  *    3  table of its consumers                 6  entries that it has read, a double; -1: unknown
  *    4  tree of all pending entries            8  ID that was delivered last, four words
+ *   12  tree of released entries              13  index of pending entries by time, 0: not built
  *
  * A consumer is an element too. Its value, unaligned:
  *
@@ -30,7 +31,9 @@ import { addParts, doubleAt, setDoubleAt } from "./value.ts";
 
 /** Where a group has the ID that was delivered last; `readId` and `writeId` take it. */
 export const V_DELIVERED = 8;
-const GROUP_UNITS = 6;
+export const V_RELEASED = 12;
+export const V_BY_TIME = 13;
+const GROUP_UNITS = 7;
 const CONSUMER_TREE = 0;
 const CONSUMER_SEEN = 4;
 const CONSUMER_ACTIVE = 12;
@@ -92,7 +95,12 @@ export function findNamed(db: Database, head: number, args: Args, i: number): nu
   return elements.find(root, args.source(i), args.viewOf(i), args.start[i]!, args.end[i]!);
 }
 
+/** The name is empty for 0, the consumer of a released entry. */
 export function replyName(db: Database, element: number, reply: Reply): void {
+  if (element === 0) {
+    reply.text("");
+    return;
+  }
   const { elements } = db.store;
   const length = elements.nameLength(element);
   reply.bulkFrom(
@@ -165,4 +173,12 @@ export function setActive(db: Database, consumer: number, unixMs: number): void 
   const { elements } = db.store;
   const at = elements.valueAt(consumer) + CONSUMER_ACTIVE;
   elements.viewOf(consumer).setFloat64(at, unixMs, true);
+}
+
+/** Means the name of an element of another table, which is not there yet. */
+export function seekName(db: Database, element: number): void {
+  const { elements } = db.store;
+  const start = elements.nameAt(element);
+  const end = start + elements.nameLength(element);
+  elements.seek(elements.bytesOf(element), elements.viewOf(element), start, end);
 }

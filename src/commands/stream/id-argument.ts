@@ -11,6 +11,9 @@ const INVALID_END = "ERR invalid end ID for the interval";
 
 /** Longest text that is read. */
 const CHARS_MAX = 127;
+const TAB = 9;
+const RETURN = 13;
+const SPACE = 32;
 const MINUS = 45;
 const PLUS = 43;
 const STAR = 42;
@@ -22,6 +25,13 @@ export function isCharacter(args: Args, i: number, code: number): boolean {
   const source = args.source(i);
   const length = args.end[i]! - start;
   return length > 0 && source[start] === code && (length === 1 || source[start + 1] === 0);
+}
+
+/** Like strtoull, it skips blanks in front. A primary passes such an ID on as it was sent. */
+function parsePart(source: Uint8Array, start: number, end: number): boolean {
+  let at = start;
+  while (at < end && (source[at] === SPACE || (source[at]! >= TAB && source[at]! <= RETURN))) at++;
+  return parseUint64(source, at, end);
 }
 
 /** What an ID without a sequence number means. */
@@ -48,7 +58,7 @@ function parseId(
   for (; end < limit && source[end] !== 0; end++) {
     if (source[end] === MINUS && middle < 0) middle = end;
   }
-  if (!parseUint64(source, start, middle < 0 ? end : middle)) return null;
+  if (!parsePart(source, start, middle < 0 ? end : middle)) return null;
   const { hi, lo } = int64;
   if (middle < 0) {
     const sequence = missing === "last" ? -1 : 0;
@@ -59,7 +69,7 @@ function parseId(
     id.set(hi, lo, 0, 0);
     return true;
   }
-  if (!parseUint64(source, middle + 1, end)) return null;
+  if (!parsePart(source, middle + 1, end)) return null;
   id.set(hi, lo, int64.hi, int64.lo);
   return false;
 }

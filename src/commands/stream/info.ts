@@ -1,4 +1,5 @@
 /** XINFO. */
+
 import type { Args } from "../../base/args.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
@@ -23,8 +24,10 @@ import {
   seenAt,
   UNKNOWN,
   V_DELIVERED,
+  V_RELEASED,
 } from "./groups.ts";
 import { consumerOf, deliveredAt, deliveriesOf } from "./pending-entries.ts";
+import { ADDED, countLive, DUPLICATES, DURATION, figureOf, MAX_SIZE } from "./producers.ts";
 import { lagOf } from "./progress.ts";
 import { radixNodes } from "./radix-nodes.ts";
 import { replyEntries } from "./read-streams.ts";
@@ -120,7 +123,7 @@ function replyGroups(db: Database, head: number, reply: Reply): void {
   }
 }
 
-/** The seven pairs that XINFO STREAM begins with. */
+/** The 13 pairs that XINFO STREAM begins with. */
 function replyCounters(db: Database, head: number, reply: Reply): void {
   const { heap } = db.store;
   reply.text("length");
@@ -137,10 +140,22 @@ function replyCounters(db: Database, head: number, reply: Reply): void {
   replyWhole(reply, entriesAdded(heap, head));
   reply.text("recorded-first-entry-id");
   replyIdAt(db, head, V_FIRST_ID, reply);
+  const { producers, tokens } = countLive(db, head);
+  for (const [name, value] of [
+    ["idmp-duration", figureOf(db, head, DURATION)],
+    ["idmp-maxsize", figureOf(db, head, MAX_SIZE)],
+    ["pids-tracked", producers],
+    ["iids-tracked", tokens],
+    ["iids-added", figureOf(db, head, ADDED)],
+    ["iids-duplicates", figureOf(db, head, DUPLICATES)],
+  ] as const) {
+    reply.text(name);
+    replyWhole(reply, value);
+  }
 }
 
 function replyStream(db: Database, head: number, reply: Reply): void {
-  reply.map(10);
+  reply.map(16);
   replyCounters(db, head, reply);
   reply.text("groups");
   reply.integer(countNamed(db, head));
@@ -178,7 +193,7 @@ function replyPending(
 
 function replyFullStream(db: Database, head: number, count: number, reply: Reply): void {
   const { elements, heap, idTree } = db.store;
-  reply.map(9);
+  reply.map(15);
   replyCounters(db, head, reply);
   reply.text("entries");
   entries.begin(db, head, first, last);
@@ -190,12 +205,14 @@ function replyFullStream(db: Database, head: number, count: number, reply: Reply
   for (const element of groups) {
     const group = elements.pointerOf(element);
     const root = valueWord(heap, group, V_TREE);
-    reply.map(7);
+    reply.map(8);
     reply.text("name");
     replyName(db, element, reply);
     replyProgress(db, head, group, reply);
     reply.text("pel-count");
     reply.integer(idTree.total(root));
+    reply.text("nacked-count");
+    reply.integer(idTree.total(valueWord(heap, group, V_RELEASED)));
     reply.text("pending");
     replyPending(db, root, count, true, reply);
     reply.text("consumers");
@@ -288,6 +305,8 @@ export const XINFO_STREAM: CommandSpec = {
       "7.2.0",
       "Shows `active-time`. `seen-time` is the time of the last attempt, successful or not.",
     ],
+    ["8.6.0", "Shows the limits and counters of idempotent XADD."],
+    ["8.8.0", "Shows `nacked-count`."],
   ],
   locks: "keys",
   run(db, args, reply) {

@@ -1,7 +1,11 @@
 /**
  * Pending entries: those that a consumer of a group got and has not acknowledged. Each is a PENDING
  * element (see structures/element.ts) in the tree of the group, which owns it, and in that of the
- * consumer.
+ * consumer. One that XNACK has released has no consumer and is in the group's tree of released
+ * entries. In place of a time it has a negative rank, which is its key there.
+ *
+ * XREADGROUP CLAIM builds an index of a group's entries by time or rank. It is kept up to date from
+ * then on, or dropped if there is no memory for that.
  *
  * What needs memory returns 0 or false when there is none, and has changed nothing. Callers tell
  * `Database.settle` of the change.
@@ -19,8 +23,12 @@ import {
 } from "../../structures/element.ts";
 import { PROBE } from "../../structures/order-tree.ts";
 import { compareToItem, ITEM_ID, itemKey, type StreamId } from "../../structures/stream-id.ts";
-import { consumerTree, setConsumerTree } from "./groups.ts";
+import { consumerTree, setConsumerTree, V_BY_TIME, V_RELEASED } from "./groups.ts";
 import { addParts, doubleAt, setDoubleAt } from "./value.ts";
+
+/** Stands for the largest int64, which no double holds. Adding 1 leaves it as it is. */
+export const DELIVERIES_MAX: number = 2 ** 63;
+const FIRST_RANK: number = -(2 ** 52);
 
 export function consumerOf(heap: Heap, pending: number): number {
   return heap.i32[pending >>> CHUNK_SHIFT]![((pending & UNIT_MASK) << 1) + PENDING_CONSUMER]!;
@@ -31,9 +39,19 @@ function setConsumer(heap: Heap, pending: number, consumer: number): void {
   heap.i32[pending >>> CHUNK_SHIFT]![at + PENDING_CONSUMER] = consumer;
 }
 
-/** When a pending entry was delivered last, in unix milliseconds. */
-export function deliveredAt(heap: Heap, pending: number): number {
+function timeOrRank(heap: Heap, pending: number): number {
   return doubleAt(heap, pending, PENDING_TIME);
+}
+
+/** When a pending entry was delivered last, in unix milliseconds; 0 if it is released. */
+export function deliveredAt(heap: Heap, pending: number): number {
+  return Math.max(timeOrRank(heap, pending), 0);
+}
+
+/** True if the entry is released, or was delivered at least so long ago. */
+export function isIdle(heap: Heap, pending: number, nowMs: number, idleMs: number): boolean {
+  const time = timeOrRank(heap, pending);
+  return time < 0 || Math.max(nowMs - time, 0) >= idleMs;
 }
 
 export function deliveriesOf(heap: Heap, pending: number): number {
@@ -41,9 +59,74 @@ export function deliveriesOf(heap: Heap, pending: number): number {
 }
 
 /** Notes when and how often an entry was delivered. */
-export function setDelivery(heap: Heap, pending: number, unixMs: number, times: number): void {
+export function setDelivery(
+  db: Database,
+  shard: number,
+  group: number,
+  pending: number,
+  unixMs: number,
+  times: number,
+): void {
+  const { heap } = db.store;
+  takeFrom(db, shard, group, V_BY_TIME, pending);
   setDoubleAt(heap, pending, PENDING_TIME, unixMs);
   setDoubleAt(heap, pending, PENDING_DELIVERIES, times);
+  if (valueWord(heap, group, V_BY_TIME) !== 0) addToIndex(db, shard, group, pending);
+}
+
+/** Takes an entry out of a tree that is ordered by time or rank, if it is there. */
+function takeFrom(db: Database, shard: number, group: number, word: number, pending: number): void {
+  const { heap, idTree } = db.store;
+  const root = valueWord(heap, group, word);
+  const key = timeOrRank(heap, pending);
+  if (root === 0 || idTree.find(root, key, pending) !== pending || idTree.key() !== key) return;
+  setValueWord(heap, group, word, idTree.remove(shard, root));
+}
+
+/** False when memory is out; the index is dropped then. */
+function addToIndex(db: Database, shard: number, group: number, pending: number): boolean {
+  const { heap, idTree } = db.store;
+  const old = valueWord(heap, group, V_BY_TIME);
+  const root = idTree.insert(shard, old, timeOrRank(heap, pending), pending);
+  if (root === 0) idTree.free(shard, old, Number.MAX_SAFE_INTEGER, () => {});
+  setValueWord(heap, group, V_BY_TIME, root);
+  return root !== 0;
+}
+
+/** Builds the index by time unless the group has it. False when memory is out. */
+export function indexByTime(db: Database, shard: number, group: number): boolean {
+  const { heap, idTree } = db.store;
+  if (valueWord(heap, group, V_BY_TIME) !== 0) return true;
+  const root = valueWord(heap, group, V_TREE);
+  for (let p = idTree.first(root); p !== 0; p = pendingBehind(db, root, p)) {
+    if (!addToIndex(db, shard, group, p)) return false;
+  }
+  return true;
+}
+
+/** Takes an entry from its consumer and queues it last among the released ones. */
+export function releasePending(
+  db: Database,
+  shard: number,
+  group: number,
+  pending: number,
+  times: number,
+): boolean {
+  const { heap, idTree } = db.store;
+  const old = valueWord(heap, group, V_RELEASED);
+  const last = idTree.last(old);
+  if (last === pending) {
+    setDoubleAt(heap, pending, PENDING_DELIVERIES, times);
+    return true;
+  }
+  const rank = last === 0 ? FIRST_RANK : timeOrRank(heap, last) + 1;
+  const root = idTree.insert(shard, old, rank, pending);
+  if (root === 0) return false;
+  setValueWord(heap, group, V_RELEASED, root);
+  takeFromHolder(db, shard, group, pending);
+  setConsumer(heap, pending, 0);
+  setDelivery(db, shard, group, pending, rank, times);
+  return true;
 }
 
 /** The pending entry of a group with an ID, 0 if there is none. */
@@ -70,7 +153,7 @@ export function pendingBehind(db: Database, root: number, pending: number): numb
 }
 
 /**
- * Makes an entry that is not pending so, for a consumer, without a time and count of deliveries.
+ * Makes an entry that is not pending so, for a consumer, with a time and deliveries of 0.
  * Returns it.
  */
 export function addPending(
@@ -82,7 +165,7 @@ export function addPending(
   id: StreamId,
 ): number {
   const pending = addUnowned(db, shard, head, group, id);
-  if (pending === 0 || givePending(db, shard, pending, consumer)) return pending;
+  if (pending === 0 || givePending(db, shard, group, pending, consumer)) return pending;
   removePending(db, shard, head, group, pending);
   return 0;
 }
@@ -100,6 +183,8 @@ export function addUnowned(
   if (pending === 0) return 0;
   id.write(heap.i32[pending >>> CHUNK_SHIFT]!, ((pending & UNIT_MASK) << 1) + ITEM_ID);
   setConsumer(heap, pending, 0);
+  setDoubleAt(heap, pending, PENDING_TIME, 0);
+  setDoubleAt(heap, pending, PENDING_DELIVERIES, 0);
   const root = idTree.insert(shard, valueWord(heap, group, V_TREE), id.key, pending);
   if (root === 0) {
     heap.free(shard, pending);
@@ -110,10 +195,11 @@ export function addUnowned(
   return pending;
 }
 
-/** Gives a pending entry to a consumer, who may have it already. */
+/** Gives a pending entry to a consumer, who may have it already. `setDelivery` must follow. */
 export function givePending(
   db: Database,
   shard: number,
+  group: number,
   pending: number,
   consumer: number,
 ): boolean {
@@ -122,15 +208,19 @@ export function givePending(
   const root = idTree.insert(shard, consumerTree(db, consumer), itemKey(heap, pending), pending);
   if (root === 0) return false;
   setConsumerTree(db, consumer, root);
-  takeFromConsumer(db, shard, pending);
+  takeFromHolder(db, shard, group, pending);
   setConsumer(heap, pending, consumer);
   return true;
 }
 
-function takeFromConsumer(db: Database, shard: number, pending: number): void {
+/** Takes an entry out of the tree of its consumer, or of released entries. */
+function takeFromHolder(db: Database, shard: number, group: number, pending: number): void {
   const { heap, idTree } = db.store;
   const consumer = consumerOf(heap, pending);
-  if (consumer === 0) return;
+  if (consumer === 0) {
+    takeFrom(db, shard, group, V_RELEASED, pending);
+    return;
+  }
   const root = consumerTree(db, consumer);
   idTree.find(root, itemKey(heap, pending), pending);
   setConsumerTree(db, consumer, idTree.remove(shard, root));
@@ -145,7 +235,8 @@ export function removePending(
   pending: number,
 ): void {
   const { heap, idTree } = db.store;
-  takeFromConsumer(db, shard, pending);
+  takeFromHolder(db, shard, group, pending);
+  takeFrom(db, shard, group, V_BY_TIME, pending);
   const root = valueWord(heap, group, V_TREE);
   idTree.find(root, itemKey(heap, pending), pending);
   setValueWord(heap, group, V_TREE, idTree.remove(shard, root));

@@ -82,11 +82,12 @@ function replyPending(db: Database, root: number, { idleMs, count }: Filter, rep
     id.readItem(heap, pending);
     if (id.compare(to) > 0) break;
     const idle = now - deliveredAt(heap, pending);
-    if (idleMs !== 0 && idle < idleMs) continue;
+    const consumer = consumerOf(heap, pending);
+    if (idleMs !== 0 && idle < idleMs && consumer !== 0) continue;
     reply.array(4);
     replyId(id, reply);
-    replyName(db, consumerOf(heap, pending), reply);
-    replyWhole(reply, Math.max(idle, 0));
+    replyName(db, consumer, reply);
+    replyWhole(reply, consumer === 0 ? -1 : Math.max(idle, 0));
     replyWhole(reply, deliveriesOf(heap, pending));
     replied++;
   }

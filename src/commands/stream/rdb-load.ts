@@ -1,4 +1,5 @@
 /** Streams from RDB files and DUMP payloads; rdb-save.ts draws them. */
+
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
@@ -9,6 +10,7 @@ import {
   type LoadedValue,
   loadFailure,
 } from "../../keyspace/loaded-value.ts";
+import { STREAM_TOKEN_SECONDS_MAX, STREAM_TOKENS_MAX } from "../../limits.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import { STREAM } from "../../structures/record.ts";
 import { compareToItem, StreamId } from "../../structures/stream-id.ts";
@@ -23,14 +25,30 @@ import {
   setSeen,
   UNKNOWN,
   V_DELIVERED,
+  V_RELEASED,
 } from "./groups.ts";
 import {
   addUnowned,
   consumerOf,
+  deliveriesOf,
   findPending,
   givePending,
+  releasePending,
   setDelivery,
 } from "./pending-entries.ts";
+import {
+  ADDED,
+  addProducer,
+  addToken,
+  DUPLICATES,
+  DURATION,
+  figureOf,
+  findProducer,
+  findToken,
+  MAX_SIZE,
+  needState,
+  setFigure,
+} from "./producers.ts";
 import { countUpTo } from "./progress.ts";
 import {
   ID_BYTES,
@@ -75,16 +93,71 @@ function readTime(from: RdbReader): number {
   return from.int64() ? int64ToNumber(int64.hi, int64.lo) : Number.NaN;
 }
 
-/** Only XADD's options IDMP and IDMPAUTO of Redis 8.6 would look at these. */
-function skipProducers(from: RdbReader): boolean {
-  if (!from.uint64() || !from.uint64()) return false;
-  for (let producers = from.count(); producers > 0; producers--) {
-    if (!from.string()) return false;
-    for (let tokens = from.count(); tokens > 0; tokens--) {
-      if (!from.string() || !readId(from, id)) return false;
-    }
+/** What is still to come of a stream's producers. `step` is as that of `Loading`. */
+class ProducersLoading {
+  isOver = false;
+  private readonly head: number;
+  /** -1 before their number. */
+  private producers = -1;
+  /** Of the producer that was read last. */
+  private tokens = 0;
+  private producer = 0;
+
+  constructor(head: number) {
+    this.head = head;
   }
-  return from.uint64() && from.uint64();
+
+  step(db: Database, shard: number, from: RdbReader): number {
+    if (this.producers < 0) return this.readLimits(db, shard, from);
+    if (this.tokens > 0) return this.readToken(db, shard, from);
+    if (this.producers > 0) return this.readProducer(db, shard, from);
+    const [added, duplicates] = [from.count(), from.count()];
+    if (duplicates < 0) return loadFailure(from);
+    this.isOver = true;
+    if (added + duplicates === 0) return LOADED;
+    if (!needState(db, shard, this.head)) return LOAD_NO_MEMORY;
+    setFigure(db, this.head, ADDED, added);
+    setFigure(db, this.head, DUPLICATES, duplicates);
+    return LOADED;
+  }
+
+  private readLimits(db: Database, shard: number, from: RdbReader): number {
+    const { head } = this;
+    const [seconds, size, producers] = [from.count(), from.count(), from.count()];
+    if (producers < 0) return loadFailure(from);
+    if (seconds < 1 || seconds > STREAM_TOKEN_SECONDS_MAX) return LOAD_BAD;
+    if (size < 1 || size > STREAM_TOKENS_MAX) return LOAD_BAD;
+    this.producers = producers;
+    // Redis always writes this part. Older servers can read one without the state.
+    const isUsual =
+      seconds === figureOf(db, head, DURATION) && size === figureOf(db, head, MAX_SIZE);
+    if (isUsual && producers === 0) return LOADED;
+    if (!needState(db, shard, head)) return LOAD_NO_MEMORY;
+    setFigure(db, head, DURATION, seconds);
+    setFigure(db, head, MAX_SIZE, size);
+    return LOADED;
+  }
+
+  private readProducer(db: Database, shard: number, from: RdbReader): number {
+    if (!from.string()) return loadFailure(from);
+    const isNew = findProducer(db, this.head, from) === 0;
+    const tokens = from.count();
+    if (tokens < 0) return loadFailure(from);
+    if (!isNew || tokens > STREAM_TOKENS_MAX) return LOAD_BAD;
+    this.producer = addProducer(db, shard, this.head);
+    this.tokens = tokens;
+    this.producers--;
+    return this.producer === 0 ? LOAD_NO_MEMORY : LOADED;
+  }
+
+  private readToken(db: Database, shard: number, from: RdbReader): number {
+    if (!from.string()) return loadFailure(from);
+    const isNew = findToken(db, this.producer, from) === 0;
+    if (!readId(from, id)) return loadFailure(from);
+    if (!isNew) return LOAD_BAD;
+    this.tokens--;
+    return addToken(db, shard, this.head, this.producer, id) === 0 ? LOAD_NO_MEMORY : LOADED;
+  }
 }
 
 /**
@@ -104,9 +177,9 @@ class Loading {
   private owned = 0;
   /** Pending entries of the group that no consumer has yet. */
   private unowned = 0;
-  /** The count of the group's released entries is still to come; so are the producers. */
-  private lacksReleased = false;
-  private lacksProducers: boolean;
+  /** Released entries of the group, -1 before their number. */
+  private released = 0;
+  private readonly producers: ProducersLoading | null;
   private group = 0;
   private consumer = 0;
   /** The last entry so far. */
@@ -116,16 +189,16 @@ class Loading {
     this.type = type;
     this.head = head;
     this.blocks = blocks;
-    this.lacksProducers = type >= RDB_STREAM_PRODUCERS;
+    this.producers = type >= RDB_STREAM_PRODUCERS ? new ProducersLoading(head) : null;
   }
 
   get isOver(): boolean {
     const { consumers, groups, hasCounters, owned, pending } = this;
-    if (this.lacksProducers) return false;
+    if (this.producers !== null) return this.producers.isOver;
     return hasCounters && groups === 0 && pending === 0 && consumers === 0 && owned === 0;
   }
 
-  /** Every pending entry must be a consumer's. */
+  /** Every pending entry must be a consumer's, or released. */
   get isSound(): boolean {
     return this.unowned === 0;
   }
@@ -144,16 +217,30 @@ class Loading {
   }
 
   private readBehindGroup(db: Database, shard: number, from: RdbReader): number {
-    if (this.lacksReleased) {
-      const released = from.count();
-      if (released < 0) return loadFailure(from);
-      this.lacksReleased = false;
-      return released === 0 ? LOADED : LOAD_BAD;
+    if (this.released > 0) return this.readReleased(db, shard, from);
+    if (this.released < 0) {
+      this.released = from.count();
+      return this.released < 0 ? loadFailure(from) : LOADED;
     }
-    if (this.groups > 0) return this.readGroup(db, shard, from);
-    if (!skipProducers(from)) return loadFailure(from);
-    this.lacksProducers = false;
-    return LOADED;
+    return this.groups > 0
+      ? this.readGroup(db, shard, from)
+      : this.producers!.step(db, shard, from);
+  }
+
+  private readReleased(db: Database, shard: number, from: RdbReader): number {
+    const { heap, idTree } = db.store;
+    const { group } = this;
+    if (!from.raw(ID_BYTES)) return loadFailure(from);
+    takeRawId(from, id);
+    const pending = findPending(db, group, id);
+    if (pending === 0 || consumerOf(heap, pending) !== 0) return LOAD_BAD;
+    const before = idTree.total(valueWord(heap, group, V_RELEASED));
+    if (!releasePending(db, shard, group, pending, deliveriesOf(heap, pending)))
+      return LOAD_NO_MEMORY;
+    this.released--;
+    this.unowned--;
+    // An ID that is listed twice adds nothing.
+    return idTree.total(valueWord(heap, group, V_RELEASED)) > before ? LOADED : LOAD_BAD;
   }
 
   private readEntries(db: Database, shard: number, from: RdbReader): number {
@@ -234,7 +321,7 @@ class Loading {
     this.group = group;
     this.pending = pending;
     this.consumers = -1;
-    this.lacksReleased = type >= RDB_STREAM_RELEASED;
+    this.released = type >= RDB_STREAM_RELEASED ? -1 : 0;
     return LOADED;
   }
 
@@ -247,7 +334,7 @@ class Loading {
     if (findPending(db, this.group, id) !== 0) return LOAD_BAD;
     const pending = addUnowned(db, shard, this.head, this.group, id);
     if (pending === 0) return LOAD_NO_MEMORY;
-    setDelivery(db.store.heap, pending, unixMs, deliveries);
+    setDelivery(db, shard, this.group, pending, Math.max(unixMs, 0), deliveries);
     this.pending--;
     this.unowned++;
     return LOADED;
@@ -277,7 +364,7 @@ class Loading {
     takeRawId(from, id);
     const pending = findPending(db, this.group, id);
     if (pending === 0 || consumerOf(heap, pending) !== 0) return LOAD_BAD;
-    if (!givePending(db, shard, pending, this.consumer)) return LOAD_NO_MEMORY;
+    if (!givePending(db, shard, this.group, pending, this.consumer)) return LOAD_NO_MEMORY;
     this.owned--;
     this.unowned--;
     return LOADED;

@@ -18,8 +18,9 @@
  *     name, count of its tokens; of each the token and an ID
  *   two counters of idempotent XADD                                                from 26
  *
- * Only 19 is written, or 21 where the version of the file has it. A number is a length, an ID two
- * of them unless it says otherwise.
+ * 19 is written, or 21 where the version of the file has it; 26 and 27 only for a stream that needs
+ * them, since older servers cannot read those. A number is a length, an ID two of them unless it
+ * says otherwise.
  */
 
 import { copyLong } from "../../base/bytes.ts";
@@ -52,8 +53,20 @@ import {
   seenAt,
   UNKNOWN,
   V_DELIVERED,
+  V_RELEASED,
 } from "./groups.ts";
-import { deliveredAt, deliveriesOf } from "./pending-entries.ts";
+import { DELIVERIES_MAX, deliveredAt, deliveriesOf } from "./pending-entries.ts";
+import {
+  ADDED,
+  DUPLICATES,
+  DURATION,
+  eachProducer,
+  eachToken,
+  figureOf,
+  MAX_SIZE,
+  readTokenId,
+  stateOf,
+} from "./producers.ts";
 import {
   blockAt,
   countBlocks,
@@ -82,7 +95,15 @@ const id = new StreamId();
 const idBytes = new Uint8Array(ID_BYTES);
 const idView = new DataView(idBytes.buffer);
 
-export function streamRdbType(db: Database): number {
+export function streamRdbType(db: Database, p: number): number {
+  const { elements, heap } = db.store;
+  const head = db.blockOf(p);
+  let hasReleased = false;
+  eachNamed(db, head, (element) => {
+    hasReleased ||= valueWord(heap, elements.pointerOf(element), V_RELEASED) !== 0;
+  });
+  if (hasReleased) return RDB_STREAM_RELEASED;
+  if (stateOf(db, head) !== 0) return RDB_STREAM_PRODUCERS;
   return db.store.rdbWriteVersion < ACTIVE_VERSION ? RDB_STREAM_COUNTED : RDB_STREAM_ACTIVE;
 }
 
@@ -120,7 +141,7 @@ class Step {
 /** See `ValueAsRdb.save`. `from` is the number of parts that were written. */
 export function saveStream(db: Database, p: number, to: RdbWriter, from: number): number {
   const head = db.blockOf(p);
-  const hasActive = streamRdbType(db) === RDB_STREAM_ACTIVE;
+  const type = streamRdbType(db, p);
   const step = new Step(from);
   const blocks = countBlocks(db, head);
   if (from === 0) to.count(blocks);
@@ -129,8 +150,9 @@ export function saveStream(db: Database, p: number, to: RdbWriter, from: number)
   }
   if (step.take(1)) saveCounters(db, head, to);
   eachNamed(db, head, (element) => {
-    if (!step.isOver) saveGroup(db, element, hasActive, step, to);
+    if (!step.isOver) saveGroup(db, element, type, step, to);
   });
+  if (type >= RDB_STREAM_PRODUCERS) saveProducers(db, head, step, to);
   return step.isOver ? step.next : SAVED;
 }
 
@@ -210,13 +232,7 @@ function saveCounters(db: Database, head: number, to: RdbWriter): void {
   to.count(countNamed(db, head));
 }
 
-function saveGroup(
-  db: Database,
-  element: number,
-  hasActive: boolean,
-  step: Step,
-  to: RdbWriter,
-): void {
+function saveGroup(db: Database, element: number, type: number, step: Step, to: RdbWriter): void {
   const { elements, heap, idTree } = db.store;
   const group = elements.pointerOf(element);
   const root = valueWord(heap, group, V_TREE);
@@ -237,11 +253,38 @@ function saveGroup(
     if (step.take(1)) {
       saveName(db, consumer, to);
       saveTime(seenAt(db, consumer), to);
-      if (hasActive) saveTime(activeAt(db, consumer), to);
+      if (type >= RDB_STREAM_ACTIVE) saveTime(activeAt(db, consumer), to);
       to.count(ownCount);
     }
     if (step.take(ownCount)) savePending(db, own, step, false, to);
   });
+  if (type < RDB_STREAM_RELEASED) return;
+  const released = valueWord(heap, group, V_RELEASED);
+  if (step.take(1)) to.count(idTree.total(released));
+  if (step.take(idTree.total(released))) savePending(db, released, step, false, to);
+}
+
+function saveProducers(db: Database, head: number, step: Step, to: RdbWriter): void {
+  const state = stateOf(db, head);
+  if (step.take(1)) {
+    to.count(figureOf(db, head, DURATION));
+    to.count(figureOf(db, head, MAX_SIZE));
+    to.count(state === 0 ? 0 : countNamed(db, state));
+  }
+  eachProducer(db, head, (producer) => {
+    if (!step.take(1)) return;
+    saveName(db, producer, to);
+    to.count(countNamed(db, db.store.elements.pointerOf(producer)));
+    eachToken(db, producer, (token) => {
+      saveName(db, token, to);
+      readTokenId(db, token, id);
+      to.uint64(id.msHi, id.msLo);
+      to.uint64(id.seqHi, id.seqLo);
+    });
+  });
+  if (!step.take(1)) return;
+  to.count(figureOf(db, head, ADDED));
+  to.count(figureOf(db, head, DUPLICATES));
 }
 
 function saveName(db: Database, element: number, to: RdbWriter): void {
@@ -267,7 +310,9 @@ function savePending(
     to.raw(idBytes, 0, ID_BYTES);
     if (hasDelivery) {
       saveTime(deliveredAt(heap, pending), to);
-      to.count(deliveriesOf(heap, pending));
+      const deliveries = deliveriesOf(heap, pending);
+      if (deliveries >= DELIVERIES_MAX) to.uint64(0x7fffffff, -1);
+      else to.count(deliveries);
     }
     pending = idTree.next();
   }

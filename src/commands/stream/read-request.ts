@@ -17,6 +17,8 @@ export type ReadRequest = {
   /** How long to wait for some in ms, 0 for ever; -1: not at all. */
   blockMs: number;
   noAck: boolean;
+  /** The idle time of CLAIM; -1 without it. */
+  claimMs: number;
   /** Argument with the name of the group, in front of the consumer's; 0 for XREAD. */
   group: number;
   /** Argument with the first key. Behind the keys there are as many IDs. */
@@ -26,7 +28,7 @@ export type ReadRequest = {
 
 /** One to be read into, again and again. */
 export function newReadRequest(): ReadRequest {
-  return { count: 0, blockMs: -1, noAck: false, group: 0, firstKey: 0, keys: 0 };
+  return { count: 0, blockMs: -1, noAck: false, claimMs: -1, group: 0, firstKey: 0, keys: 0 };
 }
 
 /** The word STREAMS may also be the name of a group or of a key. */
@@ -37,7 +39,7 @@ export function findReadKeys(args: Args, base: number, out: KeyList): void {
       if (more % 2 === 0) for (let k = 1; k <= more / 2; k++) out.push(i + k, KEY_RO | KEY_ACCESS);
       return;
     }
-    if (more > 0 && (args.is(i, "COUNT") || args.is(i, "BLOCK"))) i++;
+    if (more > 0 && (args.is(i, "COUNT") || args.is(i, "BLOCK") || args.is(i, "CLAIM"))) i++;
     else if (more > 1 && args.is(i, "GROUP")) i += 2;
     else if (!args.is(i, "NOACK")) return;
   }
@@ -47,11 +49,20 @@ function onlyInGroup(option: string): string {
   return `ERR The ${option} option is only supported by XREADGROUP. You called XREAD instead.`;
 }
 
-function unbalanced(command: string, symbol: string): string {
+function unbalanced(command: string, ids: string): string {
   return (
-    `ERR Unbalanced '${command}' list of streams: for each stream key an ID or '${symbol}' ` +
+    `ERR Unbalanced '${command}' list of streams: for each stream key ${ids} ` +
     "must be specified."
   );
+}
+
+/** The argument of CLAIM; -1 if it is wrong, which has been answered. */
+function idleOrReply(args: Args, i: number, isGroup: boolean, reply: Reply): number {
+  if (!isGroup) reply.error(onlyInGroup("CLAIM"));
+  else if (!args.int64(i)) reply.error("ERR min-idle-time is not an integer or out of range");
+  else if (int64.hi < 0) reply.error("ERR min-idle-time must be a positive integer");
+  else return int64ToNumber(int64.hi, int64.lo);
+  return -1;
 }
 
 /** Reads all arguments up to the keys; false if they are wrong, which has been answered. */
@@ -65,6 +76,7 @@ export function readRequestOrReply(
   into.count = 0;
   into.blockMs = -1;
   into.noAck = false;
+  into.claimMs = -1;
   into.group = 0;
   let i = 1;
   for (; ; i++) {
@@ -77,6 +89,9 @@ export function readRequestOrReply(
       const blockMs = timeoutOrReply(nowMs, args, ++i, reply);
       if (blockMs === null) return false;
       into.blockMs = blockMs;
+    } else if (more > 0 && args.is(i, "CLAIM")) {
+      into.claimMs = idleOrReply(args, ++i, isGroup, reply);
+      if (into.claimMs < 0) return false;
     } else if (more > 1 && args.is(i, "GROUP")) {
       if (!isGroup) {
         reply.error(onlyInGroup("GROUP"));
@@ -98,7 +113,11 @@ export function readRequestOrReply(
   into.firstKey = i + 1;
   into.keys = (args.count - into.firstKey) / 2;
   if (!Number.isInteger(into.keys)) {
-    reply.error(isGroup ? unbalanced("xreadgroup", ">") : unbalanced("xread", "$"));
+    reply.error(
+      isGroup
+        ? unbalanced("xreadgroup", "an ID or '>'")
+        : unbalanced("xread", "an ID, '+', or '$'"),
+    );
     return false;
   }
   if (!isGroup || into.group !== 0) return true;

@@ -44,7 +44,7 @@ type Source = {
 };
 
 const sources: Source[] = [];
-const wish: Wish = { count: 0, noAck: false, after: null };
+const wish: Wish = { count: 0, noAck: false, claimMs: -1, after: null };
 const names: Names = { key: 0, group: 0, consumer: 0 };
 const entries = new StreamEntries();
 const from = new StreamId();
@@ -127,10 +127,11 @@ function readForGroup(
   { after, group, head, isNew }: Source,
   args: Args,
   i: number,
-  { count, group: name, noAck }: ReadRequest,
+  { claimMs, count, group: name, noAck }: ReadRequest,
   reply: Reply,
 ): Outcome {
   wish.count = count;
+  wish.claimMs = claimMs;
   wish.noAck = noAck;
   wish.after = isNew ? null : after;
   names.key = i;

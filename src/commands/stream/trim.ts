@@ -50,6 +50,9 @@ export class TrimOptions {
   /** XADD makes no stream. */
   isOnlyOld = false;
   policy: Policy | undefined = undefined;
+  /** XADD's argument with the producer, or 0; and with its token, 0 for IDMPAUTO. */
+  producerAt = 0;
+  tokenAt = 0;
 
   /** Entries go one by one, since groups may refer to them. */
   get followsReferences(): boolean {
@@ -66,6 +69,8 @@ export class TrimOptions {
     this.limit = -1;
     this.isOnlyOld = false;
     this.policy = undefined;
+    this.producerAt = 0;
+    this.tokenAt = 0;
     let i = 2;
     for (; i < args.count; i++) {
       const hasMore = i + 1 < args.count;
@@ -84,6 +89,10 @@ export class TrimOptions {
         this.isOnlyOld = true;
       } else if (this.policy === undefined && policyAt(args, i) !== undefined) {
         this.policy = policyAt(args, i);
+      } else if (isAdd && hasMore && args.is(i, "IDMPAUTO")) {
+        i = this.readProducer(args, i + 1, 0, reply);
+      } else if (isAdd && i + 2 < args.count && args.is(i, "IDMP")) {
+        i = this.readProducer(args, i + 1, i + 2, reply);
       } else if (isAdd) {
         break;
       } else {
@@ -117,6 +126,21 @@ export class TrimOptions {
       if (!isAdd) return NO_STRATEGY;
     }
     return this.limit >= 0 && !this.isRough ? LIMIT_EXACT : "";
+  }
+
+  /** Returns the last argument of the option, -1 if it is wrong. */
+  private readProducer(args: Args, producerAt: number, tokenAt: number, reply: Reply): number {
+    const requires = tokenAt === 0 ? "IDMPAUTO requires" : "IDMP requires";
+    let problem = "";
+    if (this.producerAt !== 0) problem = "IDMP/IDMPAUTO specified multiple times";
+    else if (args.length(producerAt) === 0) problem = `${requires} a non-empty producer ID`;
+    else if (tokenAt !== 0 && args.length(tokenAt) === 0)
+      problem = `${requires} a non-empty idempotent ID`;
+    this.producerAt = producerAt;
+    this.tokenAt = tokenAt;
+    if (problem === "") return tokenAt || producerAt;
+    reply.error(`${SYNTAX_ERROR}, ${problem}`);
+    return -1;
   }
 
   /** Returns the last argument of the option, -1 if it is wrong. */

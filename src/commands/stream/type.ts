@@ -5,6 +5,7 @@ import { STREAM } from "../../structures/record.ts";
 import { ID_CHARS_MAX, StreamId } from "../../structures/stream-id.ts";
 import { duplicateBlock, eachTextBlock, freeBlock } from "./block.ts";
 import { StreamEntries } from "./entries.ts";
+import { copyProducers, eachProducerBlock, freeProducers } from "./producers.ts";
 import { loadStream } from "./rdb-load.ts";
 import {
   RDB_STREAM,
@@ -79,7 +80,7 @@ export const STREAM_TYPE: ValueType = {
       block = blockBehind(db, from, block);
     }
     copyCounters(heap, from, head);
-    isDone = isDone && copyGroups(db, from, shard, head);
+    isDone = isDone && copyGroups(db, from, shard, head) && copyProducers(db, from, shard, head);
     settleValue(heap, head, before);
     if (isDone) return head;
     db.dropUnlinked(shard, head);
@@ -95,6 +96,7 @@ export const STREAM_TYPE: ValueType = {
     const root = idTree.free(shard, valueWord(heap, head, V_TREE), most, release);
     setValueWord(heap, head, V_TREE, root);
     if (done < most && lastBlock(heap, head) !== 0) release(takeLastBlock(heap, head));
+    if (done < most) done += freeProducers(db, shard, head, most - done);
     return done < most ? done + freeGroups(db, shard, head, most - done) : done;
   },
   eachBlock(db, head, visit) {
@@ -111,5 +113,6 @@ export const STREAM_TYPE: ValueType = {
     });
     if (lastBlock(heap, head) !== 0) visitBlock(lastBlock(heap, head));
     eachGroupBlock(db, head, visit);
+    eachProducerBlock(db, head, visit);
   },
 };

@@ -4,7 +4,7 @@
  *
  *    6  last block, 0 in an empty stream      16  ID of the first entry, four words
  *    7  entries                               20  entries ever added, a double
- *    8  last ID, four words
+ *    8  last ID, four words                   22  producers (producers.ts), 0 for none
  *   12  greatest ID that was deleted, four words
  *
  * The last block is in the head only; those in front of it are in the tree, by their IDs. So adding
@@ -40,7 +40,8 @@ export const V_MAX_DELETED = 12;
 /** 0-0 in an empty stream. Whoever removes entries calls `renewFirstId`. */
 export const V_FIRST_ID = 16;
 const V_ADDED = 20;
-const STREAM_UNITS = 11;
+export const V_PRODUCERS = 22;
+const STREAM_UNITS = 12;
 
 /** True if there is no key or its value is a stream. False if not, which has been answered. */
 export function isStreamOrReply(db: Database, p: number, reply: Reply): boolean {

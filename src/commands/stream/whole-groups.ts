@@ -10,22 +10,28 @@ import {
   consumerTree,
   eachNamed,
   entriesRead,
+  seekName,
   seenAt,
   setActive,
   setConsumerTree,
   setEntriesRead,
   setSeen,
+  V_BY_TIME,
   V_DELIVERED,
+  V_RELEASED,
 } from "./groups.ts";
 import {
   addPending,
+  addUnowned,
   deliveredAt,
   deliveriesOf,
+  releasePending,
   removePending,
   setDelivery,
 } from "./pending-entries.ts";
 import { addParts, readId, writeId } from "./value.ts";
 
+const SIDE_TREES: readonly number[] = [V_RELEASED, V_BY_TIME];
 const id = new StreamId();
 
 /** Removes a consumer that was found last. Returns how many pending entries it had. */
@@ -69,8 +75,13 @@ function freeGroup(db: Database, shard: number, group: number, most: number): nu
   });
   setValueWord(heap, group, V_TREE, root);
   if (done === most) return most;
-  // What the trees of consumers point to is gone.
+  // What the other trees point to is gone.
   let passed = 0;
+  for (const word of SIDE_TREES) {
+    if (passed === most) break;
+    const rest = idTree.free(shard, valueWord(heap, group, word), most - passed, () => passed++);
+    setValueWord(heap, group, word, rest);
+  }
   eachNamed(db, group, (consumer) => {
     if (passed === most) return;
     const rest = idTree.free(shard, consumerTree(db, consumer), most - passed, () => passed++);
@@ -105,6 +116,7 @@ export function eachGroupBlock(db: Database, head: number, visit: (block: number
       if (!nodes.isLeaf(node)) return;
       for (let i = 0; i < nodes.count(node); i++) visit(nodes.item(node, i));
     });
+    for (const word of SIDE_TREES) idTree.eachNode(valueWord(heap, group, word), visit);
     eachNamed(db, group, (consumer) => idTree.eachNode(consumerTree(db, consumer), visit));
   });
 }
@@ -123,6 +135,7 @@ export function copyGroups(db: Database, from: number, shard: number, to: number
     readId(heap, old, V_DELIVERED, id);
     writeId(heap, group, V_DELIVERED, id);
     setEntriesRead(heap, group, entriesRead(heap, old));
+    isDone = copyReleased(db, old, shard, to, group);
     eachNamed(db, old, (consumer) => {
       isDone = isDone && copyConsumer(db, consumer, shard, to, group);
     });
@@ -130,12 +143,24 @@ export function copyGroups(db: Database, from: number, shard: number, to: number
   return isDone;
 }
 
-/** Means the name of an element of another table, which is not there yet. */
-function seekName(db: Database, element: number): void {
-  const { elements } = db.store;
-  const start = elements.nameAt(element);
-  const end = start + elements.nameLength(element);
-  elements.seek(elements.bytesOf(element), elements.viewOf(element), start, end);
+function copyReleased(
+  db: Database,
+  from: number,
+  shard: number,
+  head: number,
+  group: number,
+): boolean {
+  const { heap, idTree } = db.store;
+  const root = valueWord(heap, from, V_RELEASED);
+  for (let i = 0; i < idTree.total(root); i++) {
+    idTree.seek(root, i);
+    const old = idTree.item();
+    id.readItem(heap, old);
+    const pending = addUnowned(db, shard, head, group, id);
+    if (pending === 0) return false;
+    if (!releasePending(db, shard, group, pending, deliveriesOf(heap, old))) return false;
+  }
+  return true;
 }
 
 function copyConsumer(
@@ -160,7 +185,7 @@ function copyConsumer(
     id.readItem(heap, old);
     const pending = addPending(db, shard, head, group, consumer, id);
     if (pending === 0) return false;
-    setDelivery(heap, pending, deliveredAt(heap, old), deliveriesOf(heap, old));
+    setDelivery(db, shard, group, pending, deliveredAt(heap, old), deliveriesOf(heap, old));
   }
   return true;
 }

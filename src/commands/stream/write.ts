@@ -186,9 +186,12 @@ export const XTRIM: CommandSpec = {
   complexity: "O(N) for N entries dropped; whole blocks go in one step.",
   summary: "Drops the oldest entries of a stream, by length or by ID.",
   flags: ["write"],
-  args: [key(["RW", "delete"]), TRIM, since("8.2.0", POLICY)],
+  args: [key(["RW", "delete"]), { ...TRIM, parts: [...TRIM.parts!, POLICY] }],
   tips: ["nondeterministic_output"],
-  history: [["6.2.0", "Trims by `MINID` and with `LIMIT`."]],
+  history: [
+    ["6.2.0", "Trims by `MINID` and with `LIMIT`."],
+    ["8.2.0", "Takes `KEEPREF`, `DELREF` or `ACKED`."],
+  ],
   locks: "keys",
   run: trimKey,
 };

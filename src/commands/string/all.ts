@@ -1,6 +1,8 @@
 /** The string commands. */
+
 import { type GroupedCommand, group } from "../spec.ts";
 import { APPEND, SETRANGE } from "./append.ts";
+import { INCREX } from "./bounded-counter.ts";
 import { DELEX, DELIFEQ, DIGEST } from "./compare.ts";
 import { DECR, DECRBY, INCR, INCRBY, INCRBYFLOAT } from "./counters.ts";
 import { GET, GETDEL, GETEX, GETRANGE, GETSET, MGET, STRLEN, SUBSTR } from "./get.ts";
@@ -22,6 +24,7 @@ export const STRING_COMMANDS: readonly GroupedCommand[] = group("string", [
   INCR,
   INCRBY,
   INCRBYFLOAT,
+  INCREX,
   LCS,
   MGET,
   MSET,

@@ -159,7 +159,7 @@ export const INCRBYFLOAT: CommandSpec = {
   },
 };
 
-function floatOf(db: Database, p: number): LongDouble | undefined {
+export function floatOf(db: Database, p: number): LongDouble | undefined {
   readString(db, p);
   return parseFloatText(found.source, found.start, found.end);
 }

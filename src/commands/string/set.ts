@@ -79,6 +79,7 @@ export const SET: CommandSpec = {
     ["6.0.0", "Takes `KEEPTTL`."],
     ["6.2.0", "Takes `GET`, `EXAT` and `PXAT`."],
     ["7.0.0", "`NX` can be combined with `GET`."],
+    ["8.4.0", "Takes `IFEQ`, `IFNE`, `IFDEQ` and `IFDNE`."],
   ],
   findKeys: findKeyOfSet,
   locks: "keys",
@@ -110,7 +111,7 @@ function setWithOptions(db: Database, args: Args, reply: Reply): void {
   const old = isGet ? db.findRead(args, 1) : db.findWrite(args, 1);
   if (isGet && !getOrReply(db, old, reply)) return;
   // Redis looks the key up once more to set it, which counts as a use.
-  if (isGet && old !== 0) db.touch(old);
+  if (isGet) db.noteWrite(1, old);
   const isExcluded = (flags & (old === 0 ? XX : NX)) !== 0;
   const verdict = !isExcluded && (comparedAt === 0 || passes(db, old, flags, args, comparedAt));
   if (typeof verdict === "string") {
@@ -250,8 +251,9 @@ export const MSETNX: CommandSpec = {
 function setPairsWithOptions(db: Database, args: Args, reply: Reply): void {
   const pairs = args.integer(1) ?? 0;
   const end = 2 + 2 * pairs;
-  if (pairs < 1 || end > args.count) {
-    reply.error(pairs < 1 ? "ERR invalid numkeys value" : "ERR wrong number of key-value pairs");
+  const isInvalid = pairs < 1 || pairs > 0x7fffffff;
+  if (isInvalid || end > args.count) {
+    reply.error(isInvalid ? "ERR invalid numkeys value" : "ERR wrong number of key-value pairs");
     return;
   }
   if (!parseOptionsOrReply(args, end, true, reply)) return;

@@ -1,5 +1,11 @@
 /** Directives about memory, databases, expiry, eviction, encodings and measuring. */
-import { DATABASES_MAX, HZ_MAX, HZ_MIN } from "../../limits.ts";
+import {
+  DATABASES_MAX,
+  HZ_MAX,
+  HZ_MIN,
+  STREAM_TOKEN_SECONDS_MAX,
+  STREAM_TOKENS_MAX,
+} from "../../limits.ts";
 import type { DirectiveSpec } from "../directive.ts";
 import { keyspaceEvents, percentiles } from "../special-types.ts";
 import {
@@ -30,15 +36,18 @@ export const MEMORY: readonly DirectiveSpec[] = [
       "volatile-lfu",
       "volatile-random",
       "volatile-ttl",
+      "volatile-lrm",
       "allkeys-lru",
       "allkeys-lfu",
       "allkeys-random",
+      "allkeys-lrm",
       "noeviction",
     ]),
     default: "noeviction",
     summary:
       "What is evicted when maxmemory is reached: of allkeys or of volatile, those with an expiry, " +
-      "the least recently (lru) or least frequently (lfu) used, the nearest to expire (ttl), or any.",
+      "the least recently (lru) or least frequently (lfu) used, the least recently modified " +
+      "(lrm), the nearest to expire (ttl), or any.",
   },
   {
     name: "maxmemory-samples",
@@ -299,6 +308,20 @@ export const ENCODING: readonly DirectiveSpec[] = [
     type: integer(0, INT64_MAX),
     default: "100",
     summary: "Entries of a stream's node; 0 is no bound.",
+  },
+  {
+    name: "stream-idmp-duration",
+    type: integer(1, STREAM_TOKEN_SECONDS_MAX),
+    default: "100",
+    summary: "Seconds for which a stream keeps an idempotent ID of XADD, unless XCFGSET sets them.",
+    differs: "A stream takes the value when it first uses idempotent IDs, not when it is created.",
+  },
+  {
+    name: "stream-idmp-maxsize",
+    type: integer(1, STREAM_TOKENS_MAX),
+    default: "100",
+    summary: "Idempotent IDs that a stream keeps of each producer, unless XCFGSET sets the number.",
+    differs: "A stream takes the value when it first uses idempotent IDs, not when it is created.",
   },
 ];
 

@@ -36,8 +36,6 @@ const WITHOUT_EFFECT: readonly Row[] = [
   ["replica-full-sync-buffer-limit", bytes, "0"],
   ["slowlog-entry-max-argc", number, "32"],
   ["slowlog-entry-max-string-len", bytes, "128"],
-  ["stream-idmp-duration", number, "100"],
-  ["stream-idmp-maxsize", number, "100"],
   ["vset-force-single-threaded-execution", yesNo, "no"],
   // Both
   ["cluster-slot-stats-enabled", words, "no"],

@@ -39,6 +39,16 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     differs: "Ours.",
   },
   {
+    name: "rdb-format",
+    type: oneOf(["redis7", "redis8", "valkey9"]),
+    default: "redis7",
+    set: "fixed",
+    summary:
+      "The server for which snapshots and DUMP payloads are written, where they disagree: on hash " +
+      "fields with an expiry, and on stream values of 16,378 or 2,097,146 bytes. All forms are read.",
+    differs: "Ours.",
+  },
+  {
     name: "rdbcompression",
     type: yesNo,
     default: "yes",

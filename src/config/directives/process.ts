@@ -1,4 +1,5 @@
 /** Directives about the process: files, logs, signals, what it may be asked to do. */
+import { REDIS_VERSION } from "../../version.ts";
 import type { DirectiveSpec } from "../directive.ts";
 import { directory, oomScores, titleTemplateError } from "../special-types.ts";
 import {
@@ -42,6 +43,18 @@ export const PROCESS: readonly DirectiveSpec[] = [
     default: "",
     set: "fixed",
     summary: "File for the log; an empty text is standard output.",
+  },
+  {
+    name: "reported-redis-version",
+    type: text({
+      check: (value) =>
+        /^\d{1,2}\.\d{1,2}\.\d{1,2}$/.test(value) ? null : "must be a version such as 8.8.0",
+    }),
+    default: REDIS_VERSION,
+    set: "fixed",
+    summary:
+      "The version of Redis that INFO, HELLO and scripts show, for clients that choose features by it.",
+    differs: "Ours.",
   },
   {
     name: "loglevel",

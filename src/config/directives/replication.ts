@@ -214,10 +214,11 @@ export const REPLICATION: readonly DirectiveSpec[] = [
   },
   {
     name: "repl-diskless-load",
-    type: oneOf(["disabled", "on-empty-db", "swapdb"]),
+    type: oneOf(["disabled", "on-empty-db", "swapdb", "flushdb"]),
     default: "disabled",
     summary:
-      "Loads the master's snapshot from the socket: if there is no data to lose, or beside the old data, which takes memory for both.",
+      "Loads the master's snapshot from the socket: if there is no data to lose, beside the old data, " +
+      "which takes memory for both, or after deleting the old data.",
   },
   {
     name: "propagation-error-behavior",

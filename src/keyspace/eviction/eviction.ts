@@ -53,7 +53,11 @@ export type EvictionPolicy = {
 export function evictionPolicy(name: string): EvictionPolicy {
   const [keys, by] = name.split("-");
   if (by === undefined) return { by: "none", isVolatile: false };
-  return { by: by as EvictionPolicy["by"], isVolatile: keys === "volatile" };
+  // LRM differs from LRU only in what counts as a use.
+  return {
+    by: (by === "lrm" ? "lru" : by) as EvictionPolicy["by"],
+    isVolatile: keys === "volatile",
+  };
 }
 
 export class Eviction {

@@ -300,6 +300,15 @@ export class Dispatcher extends LockedCalls {
     monitors.ran(session);
   }
 
+  serveShard(shard: number, run: () => void): void {
+    // Serving may write.
+    if (this.pause.isOn || this.context.isFrozen) return;
+    this.withShard(shard, () => {
+      run();
+      this.serving.run(shard);
+    });
+  }
+
   readClock(): void {
     this.sinceClock = 0;
     this.context.store.clock.refresh();

@@ -61,7 +61,7 @@ export type LockedParts = {
   readonly running: RunningScript;
 };
 
-export class LockedCalls implements ShardsHost {
+export class LockedCalls implements Omit<ShardsHost, "serveShard"> {
   /** Last command that was run or refused; -1 for an unknown one. */
   lastCommand = -1;
   protected readonly context: ThreadContext;

@@ -166,7 +166,7 @@ export class MemoryGate {
       config.number("lfu-log-factor"),
       config.number("lfu-decay-time"),
     );
-    this.store.sharesIntegers = maxmemory === 0 || (policy.by !== "lru" && policy.by !== "lfu");
+    this.store.readsTouch = !config.maxmemoryPolicy.endsWith("-lrm");
     this.timeLimitMs = evictionTimeMs(config.number("maxmemory-eviction-tenacity"));
     this.limit = maxmemory === 0 ? Number.POSITIVE_INFINITY : maxmemory;
     this.band = maxmemory / BAND;

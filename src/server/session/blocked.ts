@@ -17,6 +17,7 @@ import type { ThreadContext } from "../context.ts";
 
 /** The longest time that a timer takes. */
 const TIMER_MS_MAX = 0x7fffffff;
+const POLL_MS = 100;
 const UNBLOCKED = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
 const BLOCKED = statIndex("blocked_clients");
@@ -42,6 +43,7 @@ type Entry = {
   readonly block: Block;
   readonly endMs: number;
   cancelTimer: () => void;
+  cancelPoll?: () => void;
   failure?: string | null;
   isDismissed?: true;
   isServed?: true;
@@ -86,6 +88,15 @@ export class BlockedSessions {
       this.arm(session, entry);
     }
     context.stats.add(BLOCKED, 1);
+    if (block.poll !== undefined) this.poll(entry);
+  }
+
+  private poll(entry: Entry): void {
+    entry.cancelPoll = this.host.after(POLL_MS, () => {
+      this.poll(entry);
+      this.host.readClock();
+      if (!entry.isServed) entry.block.poll?.();
+    });
   }
 
   /** It waits no more: it has its answer, or is over. Counts for the session's port. */
@@ -94,6 +105,7 @@ export class BlockedSessions {
     const entry = this.entries.get(session);
     if (entry === undefined) return;
     this.entries.delete(session);
+    entry.cancelPoll?.();
     entry.cancelTimer();
     context.clients.takeUnblock(session.row);
     if (entry.block.forMs > 0) context.stats.add(TIMED, -1);

@@ -4,7 +4,6 @@
  */
 
 import type { Users } from "../../acl/users.ts";
-import { slotsIn } from "../../base/slot-ranges.ts";
 import type { SettingsHost } from "../../commands/server/host.ts";
 import { NO_ID, type ReplicationView } from "../../commands/server/replication-host.ts";
 import type { Change } from "../../config/config.ts";
@@ -17,6 +16,7 @@ import { QUERY_BYTES_MAX } from "../../limits.ts";
 import { GAUGES, STAT_NAMES } from "../../observe/counters.ts";
 import type { Channels } from "../../pubsub/channels.ts";
 import { KeyEvents } from "../../pubsub/key-events.ts";
+import { VALKEY_VERSION } from "../../rdb/reader.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { AGING, BUSY, LOADING, NO_REPLICAS, READONLY, STALE } from "../dispatch/gate.ts";
@@ -206,8 +206,10 @@ export class ThreadSettings implements SettingsHost {
     const wanted = config.text("notify-keyspace-events");
     const isWanted = /[KE]/.test(wanted);
     store.listener = isWanted ? new KeyEvents(channels, wanted) : null;
+    store.padsListpacks = config.text("rdb-format") === "redis7";
     store.rdbCompression = config.rdbCompression;
-    store.rdbWriteVersion = config.rdbWriteVersion;
+    store.rdbWriteVersion =
+      config.text("rdb-format") === "valkey9" ? VALKEY_VERSION : config.rdbWriteVersion;
     dispatcher.configure(config);
     dispatcher.memory.configure(config);
     dispatcher.memory.admitsApplied = context.seats !== null;

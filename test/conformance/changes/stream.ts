@@ -57,6 +57,9 @@ export const STREAM_CASES: Cases = {
     of("XREADGROUP GROUP i c STREAMS s >", 0),
   ],
   xack: [of("XACK s g 1-1 2-1 3-1", 2), of("XACK s g 3-1", 0), of("XACK s i 1-1", 0)],
+  xnack: [of("XNACK s g FAIL IDS 3 1-1 2-1 3-1", 2), of("XNACK s g FAIL IDS 1 3-1", 0)],
+  xcfgset: [of("XCFGSET s IDMP-MAXSIZE 5", 1), of("XCFGSET s IDMP-MAXSIZE 100", 0)],
+  xidmprecord: [of("XIDMPRECORD s p i 1-1", 1), of("XIDMPRECORD s p i 9-1", 0)],
   xclaim: [
     of("XCLAIM s g c 0 1-1 2-1 3-1", 2),
     of("XCLAIM s g d 0 1-1", 2, NEW_CONSUMER),

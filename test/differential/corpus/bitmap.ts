@@ -55,10 +55,8 @@ BITCOUNT b 1 46 BIT
 BITCOUNT nokey
 BITCOUNT nokey 0 -1
 BITCOUNT nokey a b
-7.4> -ERR value is not an integer or out of range
 BITCOUNT b 0
 BITCOUNT nokey 0
-7.4> -ERR syntax error
 BITCOUNT b a 1
 BITCOUNT b 0 1 FOO
 BITCOUNT b 0 1 BIT x
@@ -233,7 +231,6 @@ SETBIT l abc 1
 GETBIT l 0
 BITCOUNT l
 BITCOUNT l a 1
-7.4> -ERR value is not an integer or out of range
 BITPOS l 0
 BITPOS l 2
 BITOP AND to l

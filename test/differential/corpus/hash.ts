@@ -211,9 +211,7 @@ HSCAN h 0 MATCH * COUNT 100
 HSCAN h 0 MATCH x*
 HSCAN h 5
 HSCAN h 0 NOVALUES
-7.4> *[$"0" *[$"a" $"b" $"ab"]]
 HSCAN h 0 MATCH a* NOVALUES COUNT 5
-7.4> *[$"0" *[$"a" $"ab"]]
 HSCAN h abc
 HSCAN h 0 COUNT 0
 HSCAN h 0 COUNT abc

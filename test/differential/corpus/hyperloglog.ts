@@ -63,7 +63,6 @@ PFDEBUG FOO h
 PFDEBUG ENCODING nokey
 PFDEBUG ENCODING
 PFSELFTEST
-7.4> +OK
 PFSELFTEST x
 
 # The cached number is made stale and fresh

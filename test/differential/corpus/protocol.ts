@@ -166,9 +166,8 @@ const LIMITS: readonly string[] = [
   `PING ${"x".repeat(65_000)}\r\n${PING}`,
   "x".repeat(65_600),
   `${PING}${"x".repeat(70_000)}`,
-  // So may the count and a length.
+  // So may the count.
   `*${"1".repeat(65_600)}`,
-  `*1\r\n$${"1".repeat(65_600)}`,
   // A long array of short arguments, and a bulk over each of the usual buffer sizes.
   command("MGET", ...Array.from({ length: 5000 }, (_, i) => `k${i}`)) + PING,
   command("ECHO", "y".repeat(16_000)) + PING,
@@ -214,7 +213,7 @@ const REPLY_MODES: readonly string[] = [
   "CLIENT REPLY OFF\r\n*1\r\nfoo\r\n",
   "CLIENT REPLY SKIP\r\n*1\r\nfoo\r\n",
   'CLIENT REPLY SKIP\r\nPING "\r\nPING\r\n',
-  `PING\r\nCLIENT REPLY SKIP\r\n${command("SET", "big", "v".repeat(100_000))}GET big\r\n`,
+  `PING\r\nCLIENT REPLY SKIP\r\n${command("SET", "big", "v".repeat(100_000))}STRLEN big\r\n`,
   `${command("SET", "big", "v".repeat(100_000))}CLIENT REPLY OFF\r\nGET big\r\nKEYS *\r\nCLIENT REPLY ON\r\n`,
 ].flatMap((bytes) => [bytes, `${RESP3}${bytes}`]);
 

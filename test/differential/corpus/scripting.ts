@@ -1,4 +1,3 @@
-const SET_REPL = "9504533b41060c143a92eb2f8878e77d33b6dc33";
 const CACHED = "098e0f0d1448c0a81dafe820f66d460eb09263da";
 
 /** EVAL and its like, SCRIPT. */
@@ -54,14 +53,9 @@ EVAL "return redis.call('CONFIG', 'GET', 'port')" 0
 
 # What waits does not wait in scripts
 EVAL "return redis.call('BLPOP', 'l', 0)" 0
-7.4> $nil
-7.4 RESP3> _
 EVAL "return redis.call('BLMOVE', 'l', 'm', 'LEFT', 'LEFT', 0)" 0
-7.4> $nil
-7.4 RESP3> _
 RPUSH l a
 EVAL "return redis.call('BLPOP', 'l', 0)" 0
-7.4> *[$"l" $"a"]
 
 # Errors of the script itself
 EVAL "return x" 0
@@ -89,14 +83,12 @@ EVAL "return redis.log(redis.LOG_DEBUG, 'x')" 0
 EVAL "return redis.log(redis.LOG_DEBUG)" 0
 EVAL "return redis.log('x', 'x')" 0
 EVAL "return redis.log(9, 'x')" 0
-7.4> -ERR Invalid log level. script: 0d2bb5cc8fe34dbfa499420ecaa69dc2e6c8130e, on @user_script:1.
 EVAL "return redis.replicate_commands()" 0
 EVAL "return redis.breakpoint()" 0
 EVAL "return redis.debug('x')" 0
 EVAL "return redis.set_repl(redis.REPL_ALL)" 0
 EVAL "return redis.set_repl(9)" 0
 EVAL "return redis.set_repl()" 0
-7.4> -ERR redis.set_repl() requires one argument. script: ${SET_REPL}, on @user_script:1.
 EVAL "return {redis.REPL_NONE, redis.REPL_AOF, redis.REPL_SLAVE, redis.REPL_REPLICA, redis.REPL_ALL}" 0
 EVAL "return redis.acl_check_cmd('GET', 'a')" 0
 EVAL "return redis.acl_check_cmd('NOSUCH', 'a')" 0

@@ -52,41 +52,28 @@ OBJECT ENCODING n
 SADD n 1 2 3
 SADD n 01
 OBJECT ENCODING n
-7.4> $"listpack"
 SISMEMBER n 1
 SISMEMBER n 01
 SMEMBERS n
-7.4> *[$"1" $"2" $"3" $"01"]
-7.4 RESP3> ~[$"1" $"2" $"3" $"01"]
 SREM n 01
 OBJECT ENCODING n
-7.4> $"listpack"
 SADD a +1
 OBJECT ENCODING a
-7.4> $"listpack"
 SADD b -0
 OBJECT ENCODING b
-7.4> $"listpack"
 SADD c 9223372036854775808
 OBJECT ENCODING c
-7.4> $"listpack"
 SADD d " 1"
 OBJECT ENCODING d
-7.4> $"listpack"
 SADD e ""
 OBJECT ENCODING e
-7.4> $"listpack"
 
 # SMEMBERS in the order of their making
 SADD s z y x a
 SMEMBERS s
-7.4> *[$"z" $"y" $"x" $"a"]
-7.4 RESP3> ~[$"z" $"y" $"x" $"a"]
 SREM s y
 SADD s y b
 SMEMBERS s
-7.4> *[$"z" $"x" $"a" $"y" $"b"]
-7.4 RESP3> ~[$"z" $"x" $"a" $"y" $"b"]
 SMEMBERS nokey
 SMEMBERS
 SMEMBERS s a
@@ -94,7 +81,6 @@ SMEMBERS s a
 # A long member
 SADD s xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx
 OBJECT ENCODING s
-7.4> $"listpack"
 SADD s xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx
 OBJECT ENCODING s
 SREM s xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx
@@ -168,8 +154,6 @@ SINTER a nokey
 SINTER nokey a
 SUNION a b
 SUNION a b c
-7.4> *[$"1" $"2" $"3" $"4" $"5" $"6" $"x"]
-7.4 RESP3> ~[$"1" $"2" $"3" $"4" $"5" $"6" $"x"]
 SUNION nokey a
 SUNION nokey
 SDIFF a b
@@ -194,7 +178,6 @@ SMEMBERS d
 SUNIONSTORE d a c
 SCARD d
 OBJECT ENCODING d
-7.4> $"listpack"
 SDIFFSTORE d a b
 SMEMBERS d
 SDIFFSTORE a a b
@@ -247,7 +230,6 @@ SSCAN n abc
 SSCAN n 0 COUNT 0
 SSCAN n 0 COUNT
 SSCAN n 0 NOVALUES
-7.4> -ERR NOVALUES option can only be used in HSCAN
 SSCAN n 0 TYPE set
 SSCAN n
 SSCAN

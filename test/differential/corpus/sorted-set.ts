@@ -56,22 +56,8 @@ ZADD z 0 a 0.1 c 1e3 d 1e17 e 1e21 f 1e-7 g 123456789012345678 h
 ZADD z 3.0 i 17179869184.5 j inf k -inf l +inf m 0x10 n 1.7976931348623157e308 o 5e-324 p
 ZADD z 9007199254740993 q -9007199254740993 r 0.30000000000000004 s 3.141592653589793 t
 ZRANGE z 0 -1 WITHSCORES
-7.4> *[$"l" $"-inf" $"r" $"-9007199254740992" $"a" $"0" $"p" $"5e-324" $"g" $"1e-7" $"c" $"0.1"
-...> $"s" $"0.30000000000000004" $"i" $"3" $"t" $"3.141592653589793" $"n" $"16" $"d" $"1000"
-...> $"j" $"17179869184.5" $"q" $"9007199254740992" $"e" $"100000000000000000" $"h"
-...> $"123456789012345680" $"f" $"1e+21" $"o" $"1.7976931348623157e+308" $"k" $"inf" $"m"
-...> $"inf"]
-7.4 RESP3> *[*[$"l" ,-inf] *[$"r" ,-9007199254740992] *[$"a" ,0] *[$"p" ,5e-324] *[$"g" ,1e-7]
-...> *[$"c" ,0.1] *[$"s" ,0.30000000000000004] *[$"i" ,3] *[$"t" ,3.141592653589793] *[$"n" ,16]
-...> *[$"d" ,1000] *[$"j" ,17179869184.5] *[$"q" ,9007199254740992] *[$"e" ,100000000000000000]
-...> *[$"h" ,123456789012345680] *[$"f" ,1e+21] *[$"o" ,1.7976931348623157e+308] *[$"k" ,inf]
-...> *[$"m" ,inf]]
 ZSCORE z c
-7.4> $"0.1"
-7.4 RESP3> ,0.1
 ZSCORE z e
-7.4> $"100000000000000000"
-7.4 RESP3> ,100000000000000000
 ZSCORE z f
 ZSCORE z k
 ZSCORE z n
@@ -101,8 +87,6 @@ ZREVRANK z 9
 # ZINCRBY, ZSCORE and ZMSCORE
 ZINCRBY z 1 a
 ZINCRBY z 0.1 a
-7.4> $"1.1"
-7.4 RESP3> ,1.1
 ZINCRBY z 0.2 a
 ZINCRBY z -5 b
 ZSCORE z a
@@ -138,19 +122,10 @@ ZREVRANK z c
 ZRANK z nothing
 ZRANK nokey a
 ZRANK z b WITHSCORE
-7.4> *[:1 $"2"]
-7.4 RESP3> *[:1 ,2]
 ZREVRANK z a withscore
-7.4> *[:2 $"1"]
-7.4 RESP3> *[:2 ,1]
 ZRANK z nothing WITHSCORE
-7.4> *nil
-7.4 RESP3> _
 ZRANK nokey a WITHSCORE
-7.4> *nil
-7.4 RESP3> _
 ZRANK z b WITHSCORES
-7.4> -ERR syntax error
 ZRANK z b WITHSCORE x
 ZRANK z
 
@@ -376,7 +351,6 @@ ZSCAN z 0 COUNT 1
 ZSCAN z 7
 ZSCAN z abc
 ZSCAN z 0 NOVALUES
-7.4> -ERR NOVALUES option can only be used in HSCAN
 ZSCAN z 0 COUNT 0
 ZSCAN z
 

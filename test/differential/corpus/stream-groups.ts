@@ -62,13 +62,8 @@ XREADGROUP GROUP nogroup c STREAMS s >
 XREADGROUP GROUP g c STREAMS nokey >
 XREADGROUP GROUP g c STREAMS s $
 XREADGROUP GROUP g c STREAMS s +
-7.4> -ERR The + ID is meaningless in the context of XREADGROUP: you want to read the history of
-...> this consumer by specifying a proper ID, or use the > ID to get new messages. The + ID
-...> would just return an empty result set.
 XREADGROUP GROUP g c STREAMS s abc
 XREADGROUP STREAMS s > x x x
-7.4> -ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be
-...> specified.
 XREADGROUP GROUP g c STREAMS s
 XREADGROUP
 
@@ -83,13 +78,9 @@ XREADGROUP GROUP g c COUNT 2 STREAMS s >
 XREADGROUP GROUP g d STREAMS s >
 XPENDING s g
 XPENDING s g - + 10
-7.4> *[*[$"1-1" $"c" :n :1] *[$"2-1" $"c" :n :1] *[$"3-1" $"d" :n :1]]
 XPENDING s g - + 1
-7.4> *[*[$"1-1" $"c" :n :1]]
 XPENDING s g (1-1 + 10
-7.4> *[*[$"2-1" $"c" :n :1] *[$"3-1" $"d" :n :1]]
 XPENDING s g - + 10 c
-7.4> *[*[$"1-1" $"c" :n :1] *[$"2-1" $"c" :n :1]]
 XPENDING s g - + 10 nobody
 XPENDING s g IDLE 100000 - + 10
 XPENDING s g - + 0
@@ -116,7 +107,6 @@ XCLAIM s g d 0 9-9 FORCE JUSTID
 XCLAIM s g e 0 3-1 IDLE 1000 RETRYCOUNT 7
 XCLAIM s g e 0 3-1 TIME 1000 LASTID 5-0 JUSTID
 XPENDING s g - + 10
-7.4> *[*[$"1-1" $"d" :n :2] *[$"2-1" $"d" :n :1] *[$"3-1" $"e" :n :7]]
 XDEL s 2-1
 XCLAIM s g f 0 2-1
 XPENDING s g
@@ -166,66 +156,10 @@ XREADGROUP GROUP g c COUNT 2 STREAMS s >
 XGROUP CREATECONSUMER s g d
 XINFO GROUPS s
 XINFO CONSUMERS s g
-7.4> *[*[$"name" $"c" $"pending" :2 $"idle" :n $"inactive" :n] *[$"name" $"d" $"pending" :0
-...> $"idle" :n $"inactive" :-1]]
-7.4 RESP3> *[%[$"name" $"c" $"pending" :2 $"idle" :n $"inactive" :n] %[$"name" $"d" $"pending"
-...> :0 $"idle" :n $"inactive" :-1]]
 XINFO CONSUMERS s h
 XINFO STREAM s FULL
-7.4> *[$"length" :3 $"radix-tree-keys" :1 $"radix-tree-nodes" :2 $"last-generated-id" $"3-1"
-...> $"max-deleted-entry-id" $"0-0" $"entries-added" :3 $"recorded-first-entry-id" $"1-1"
-...> $"entries" *[*[$"1-1" *[$"a" $"1"]] *[$"2-1" *[$"a" $"2" $"b" $"3"]] *[$"3-1" *[$"a"
-...> $"4"]]] $"groups" *[*[$"name" $"g" $"last-delivered-id" $"2-1" $"entries-read" :2 $"lag" :1
-...> $"pel-count" :2 $"pending" *[*[$"1-1" $"c" :n :1] *[$"2-1" $"c" :n :1]] $"consumers"
-...> *[*[$"name" $"c" $"seen-time" :n $"active-time" :n $"pel-count" :2 $"pending" *[*[$"1-1" :n
-...> :1] *[$"2-1" :n :1]]] *[$"name" $"d" $"seen-time" :n $"active-time" :-1 $"pel-count" :0
-...> $"pending" *[]]]] *[$"name" $"h" $"last-delivered-id" $"3-1" $"entries-read" $nil $"lag" :0
-...> $"pel-count" :0 $"pending" *[] $"consumers" *[]]]]
-7.4 RESP3> %[$"length" :3 $"radix-tree-keys" :1 $"radix-tree-nodes" :2 $"last-generated-id"
-...> $"3-1" $"max-deleted-entry-id" $"0-0" $"entries-added" :3 $"recorded-first-entry-id" $"1-1"
-...> $"entries" *[*[$"1-1" *[$"a" $"1"]] *[$"2-1" *[$"a" $"2" $"b" $"3"]] *[$"3-1" *[$"a"
-...> $"4"]]] $"groups" *[%[$"name" $"g" $"last-delivered-id" $"2-1" $"entries-read" :2 $"lag" :1
-...> $"pel-count" :2 $"pending" *[*[$"1-1" $"c" :n :1] *[$"2-1" $"c" :n :1]] $"consumers"
-...> *[%[$"name" $"c" $"seen-time" :n $"active-time" :n $"pel-count" :2 $"pending" *[*[$"1-1" :n
-...> :1] *[$"2-1" :n :1]]] %[$"name" $"d" $"seen-time" :n $"active-time" :-1 $"pel-count" :0
-...> $"pending" *[]]]] %[$"name" $"h" $"last-delivered-id" $"3-1" $"entries-read" _ $"lag" :0
-...> $"pel-count" :0 $"pending" *[] $"consumers" *[]]]]
 XINFO STREAM s FULL COUNT 1
-7.4> *[$"length" :3 $"radix-tree-keys" :1 $"radix-tree-nodes" :2 $"last-generated-id" $"3-1"
-...> $"max-deleted-entry-id" $"0-0" $"entries-added" :3 $"recorded-first-entry-id" $"1-1"
-...> $"entries" *[*[$"1-1" *[$"a" $"1"]]] $"groups" *[*[$"name" $"g" $"last-delivered-id" $"2-1"
-...> $"entries-read" :2 $"lag" :1 $"pel-count" :2 $"pending" *[*[$"1-1" $"c" :n :1]]
-...> $"consumers" *[*[$"name" $"c" $"seen-time" :n $"active-time" :n $"pel-count" :2 $"pending"
-...> *[*[$"1-1" :n :1]]] *[$"name" $"d" $"seen-time" :n $"active-time" :-1 $"pel-count" :0
-...> $"pending" *[]]]] *[$"name" $"h" $"last-delivered-id" $"3-1" $"entries-read" $nil $"lag" :0
-...> $"pel-count" :0 $"pending" *[] $"consumers" *[]]]]
-7.4 RESP3> %[$"length" :3 $"radix-tree-keys" :1 $"radix-tree-nodes" :2 $"last-generated-id"
-...> $"3-1" $"max-deleted-entry-id" $"0-0" $"entries-added" :3 $"recorded-first-entry-id" $"1-1"
-...> $"entries" *[*[$"1-1" *[$"a" $"1"]]] $"groups" *[%[$"name" $"g" $"last-delivered-id" $"2-1"
-...> $"entries-read" :2 $"lag" :1 $"pel-count" :2 $"pending" *[*[$"1-1" $"c" :n :1]]
-...> $"consumers" *[%[$"name" $"c" $"seen-time" :n $"active-time" :n $"pel-count" :2 $"pending"
-...> *[*[$"1-1" :n :1]]] %[$"name" $"d" $"seen-time" :n $"active-time" :-1 $"pel-count" :0
-...> $"pending" *[]]]] %[$"name" $"h" $"last-delivered-id" $"3-1" $"entries-read" _ $"lag" :0
-...> $"pel-count" :0 $"pending" *[] $"consumers" *[]]]]
 XINFO STREAM s FULL COUNT 0
-7.4> *[$"length" :3 $"radix-tree-keys" :1 $"radix-tree-nodes" :2 $"last-generated-id" $"3-1"
-...> $"max-deleted-entry-id" $"0-0" $"entries-added" :3 $"recorded-first-entry-id" $"1-1"
-...> $"entries" *[*[$"1-1" *[$"a" $"1"]] *[$"2-1" *[$"a" $"2" $"b" $"3"]] *[$"3-1" *[$"a"
-...> $"4"]]] $"groups" *[*[$"name" $"g" $"last-delivered-id" $"2-1" $"entries-read" :2 $"lag" :1
-...> $"pel-count" :2 $"pending" *[*[$"1-1" $"c" :n :1] *[$"2-1" $"c" :n :1]] $"consumers"
-...> *[*[$"name" $"c" $"seen-time" :n $"active-time" :n $"pel-count" :2 $"pending" *[*[$"1-1" :n
-...> :1] *[$"2-1" :n :1]]] *[$"name" $"d" $"seen-time" :n $"active-time" :-1 $"pel-count" :0
-...> $"pending" *[]]]] *[$"name" $"h" $"last-delivered-id" $"3-1" $"entries-read" $nil $"lag" :0
-...> $"pel-count" :0 $"pending" *[] $"consumers" *[]]]]
-7.4 RESP3> %[$"length" :3 $"radix-tree-keys" :1 $"radix-tree-nodes" :2 $"last-generated-id"
-...> $"3-1" $"max-deleted-entry-id" $"0-0" $"entries-added" :3 $"recorded-first-entry-id" $"1-1"
-...> $"entries" *[*[$"1-1" *[$"a" $"1"]] *[$"2-1" *[$"a" $"2" $"b" $"3"]] *[$"3-1" *[$"a"
-...> $"4"]]] $"groups" *[%[$"name" $"g" $"last-delivered-id" $"2-1" $"entries-read" :2 $"lag" :1
-...> $"pel-count" :2 $"pending" *[*[$"1-1" $"c" :n :1] *[$"2-1" $"c" :n :1]] $"consumers"
-...> *[%[$"name" $"c" $"seen-time" :n $"active-time" :n $"pel-count" :2 $"pending" *[*[$"1-1" :n
-...> :1] *[$"2-1" :n :1]]] %[$"name" $"d" $"seen-time" :n $"active-time" :-1 $"pel-count" :0
-...> $"pending" *[]]]] %[$"name" $"h" $"last-delivered-id" $"3-1" $"entries-read" _ $"lag" :0
-...> $"pel-count" :0 $"pending" *[] $"consumers" *[]]]]
 XDEL s 1-1
 XINFO STREAM s
 XINFO GROUPS s
@@ -244,10 +178,6 @@ XINFO HELP
 # No more entries are read than were added, as in Redis 8
 XGROUP CREATE s g 0 MKSTREAM ENTRIESREAD 9223372036854775807
 XINFO GROUPS s
-7.4> *[*[$"name" $"g" $"consumers" :0 $"pending" :0
-...> $"last-delivered-id" $"0-0" $"entries-read" :0 $"lag" :0]]
-7.4 RESP3> *[%[$"name" $"g" $"consumers" :0 $"pending" :0
-...> $"last-delivered-id" $"0-0" $"entries-read" :0 $"lag" :0]]
 
 # How far behind a group is
 XADD s 1-1 a 1
@@ -264,13 +194,5 @@ XDEL s 2-1
 XINFO GROUPS s
 XTRIM s MAXLEN 0
 XINFO GROUPS s
-7.4> *[*[$"name" $"g" $"consumers" :1 $"pending" :1
-...> $"last-delivered-id" $"1-1" $"entries-read" :1 $"lag" :0] *[$"name" $"h" $"consumers" :1 $"pending" :1
-...> $"last-delivered-id" $"3-1" $"entries-read" :3 $"lag" :0] *[$"name" $"i" $"consumers" :0 $"pending" :0
-...> $"last-delivered-id" $"2-1" $"entries-read" :2 $"lag" :0]]
-7.4 RESP3> *[%[$"name" $"g" $"consumers" :1 $"pending" :1
-...> $"last-delivered-id" $"1-1" $"entries-read" :1 $"lag" :0] %[$"name" $"h" $"consumers" :1 $"pending" :1
-...> $"last-delivered-id" $"3-1" $"entries-read" :3 $"lag" :0] %[$"name" $"i" $"consumers" :0 $"pending" :0
-...> $"last-delivered-id" $"2-1" $"entries-read" :2 $"lag" :0]]
 XINFO STREAM s
 `;

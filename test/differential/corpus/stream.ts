@@ -22,7 +22,6 @@ TYPE s
 OBJECT ENCODING s
 XADD s 5-18446744073709551615 a 1
 XADD s 5-* a 1
-7.4> -ERR The ID specified in XADD is equal or smaller than the target stream top item
 XADD s 18446744073709551615-18446744073709551615 a 1
 XADD s * a 1
 XADD s 18446744073709551615-* a 1
@@ -172,11 +171,7 @@ XREAD STREAMS s t 1-1 1-1
 XREAD STREAMS s 2-1
 XREAD STREAMS s $
 XREAD STREAMS s +
-7.4> *[*[$"s" *[*[$"2-1" *[$"a" $"2"]]]]]
-7.4 RESP3> %[$"s" *[*[$"2-1" *[$"a" $"2"]]]]
 XREAD STREAMS s t + +
-7.4> *[*[$"s" *[*[$"2-1" *[$"a" $"2"]]]] *[$"t" *[*[$"1-1" *[$"b" $"1"]]]]]
-7.4 RESP3> %[$"s" *[*[$"2-1" *[$"a" $"2"]]] $"t" *[*[$"1-1" *[$"b" $"1"]]]]
 XREAD STREAMS nokey 0
 XREAD BLOCK 1 STREAMS s $
 XREAD BLOCK 0 STREAMS s 0
@@ -186,7 +181,6 @@ XREAD COUNT abc STREAMS s 0
 XREAD BLOCK -1 STREAMS s 0
 XREAD BLOCK abc STREAMS s 0
 XREAD STREAMS s t 0
-7.4> -ERR Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified.
 XREAD STREAMS s
 XREAD STREAMS
 XREAD STREAMS s abc

@@ -41,6 +41,9 @@ function primaryLines(view: InfoView): string[] {
     ...(isUp
       ? []
       : [`master_link_down_since_seconds:${downSince === 0 ? -1 : secondsSince(downSince, view)}`]),
+    ...(primary.unsupported === undefined
+      ? []
+      : [`master_unsupported_feature:${primary.unsupported}`]),
     `slave_priority:${config.number("replica-priority")}`,
     `slave_read_only:${config.flag("replica-read-only") ? 1 : 0}`,
     `replica_announced:${config.flag("replica-announced") ? 1 : 0}`,
@@ -79,7 +82,8 @@ export const REPLICATION: Section = {
     ),
     family(
       "master_<figure>, slave_<figure>, replica_announced",
-      "On a replica: its primary, the link to it, and how far it has come.",
+      "On a replica: its primary, the link to it, and how far it has come. " +
+        "`master_unsupported_feature` names the array, vector set or module that stops it.",
       primaryLines,
     ),
     field("connected_slaves", "Replicas, those that are not level yet included.", ({ server }) =>

@@ -40,10 +40,8 @@ export const SERVER: Section = {
   inDefault: true,
   about: "The process, its version and its ports.",
   entries: [
-    field(
-      "redis_version",
-      "The Redis that this server answers as.",
-      ({ server }) => server.facts.redisVersion,
+    field("redis_version", "The Redis that this server answers as.", ({ server }) =>
+      server.config.text("reported-redis-version"),
     ),
     field("zerohop_version", "The version of ZeroHop.", ({ server }) => server.facts.version),
     ...idle("Of Redis's build; there is none.", {

@@ -1,0 +1,56 @@
+/**
+ * Behind each entry of a listpack is its size, 7 bits a byte. Where all those bits are set (texts
+ * of 16,378 or 2,097,146 bytes), Redis 7.0 puts a zero byte in front, as we do in memory. Redis 8.8
+ * and Valkey 9.1 do not, and neither kind of server reads the other's form.
+ */
+import { LISTPACK_END, LISTPACK_HEADER_BYTES } from "./packs.ts";
+
+const DISPUTED_SIZES: readonly number[] = [2 ** 14 - 1, 2 ** 21 - 1, 2 ** 28 - 1];
+const LONG_TEXT = 0xf0;
+const LONG_TEXT_HEAD_BYTES = 5;
+/** Of the integers that begin with 0xf1 to 0xf4. */
+const INTEGER_SIZES: readonly number[] = [3, 4, 5, 9];
+
+export function isDisputedText(length: number): boolean {
+  return DISPUTED_SIZES.includes(LONG_TEXT_HEAD_BYTES + length);
+}
+
+/** Of the entry at `at`, without the size behind it; NaN if no entry begins so. */
+function sizeAt(pack: Uint8Array, at: number): number {
+  const first = pack[at]!;
+  if (first < 0x80) return 1;
+  if (first < 0xc0) return 1 + (first & 0x3f);
+  if (first < 0xe0) return 2;
+  if (first < LONG_TEXT) return 2 + (((first & 0x0f) << 8) | pack[at + 1]!);
+  if (first > LONG_TEXT) return INTEGER_SIZES[first - LONG_TEXT - 1] ?? Number.NaN;
+  let length = 0;
+  for (let i = 4; i > 0; i--) length = length * 256 + pack[at + i]!;
+  return LONG_TEXT_HEAD_BYTES + length;
+}
+
+/** A whole listpack with those zero bytes, or without; the same object if nothing changes. */
+export function withBackLengths(pack: Uint8Array, isPadded: boolean): Uint8Array {
+  if (pack.length < DISPUTED_SIZES[0]!) return pack;
+  const places: number[] = [];
+  for (let at = LISTPACK_HEADER_BYTES; at < pack.length && pack[at] !== LISTPACK_END; ) {
+    const size = sizeAt(pack, at);
+    at += size;
+    if (DISPUTED_SIZES.includes(size) && at < pack.length) {
+      if ((pack[at] === 0) !== isPadded) places.push(at);
+      if (pack[at] === 0) at++;
+    }
+    at += Math.ceil((32 - Math.clz32(size)) / 7);
+  }
+  if (places.length === 0) return pack;
+  const other = new Uint8Array(pack.length + (isPadded ? places.length : -places.length));
+  let [from, to] = [0, 0];
+  for (const place of [...places, pack.length]) {
+    other.set(pack.subarray(from, place), to);
+    to += place - from + (isPadded ? 1 : 0);
+    from = place + (isPadded ? 0 : 1);
+  }
+  // The high bit is set in every byte of a size but the first.
+  for (const [n, place] of places.entries()) other[isPadded ? place + n + 1 : place - n]! ^= 0x80;
+  new DataView(other.buffer).setUint32(0, other.length, true);
+  return other;
+}

@@ -1,0 +1,14 @@
+/** What a primary may have that no retry gets past: arrays, vector sets and modules. */
+
+/** Names the feature for which a snapshot or a command of the stream has failed; else null. */
+export function unsupportedIn(reason: string): string | null {
+  const moduleType = /a value of the module type ([\w-]+)/.exec(reason)?.[1];
+  if (moduleType === "vectorset") return "vector sets";
+  if (moduleType !== undefined) return `the module type ${moduleType}`;
+  if (reason.includes("has an array")) return "arrays";
+  const command = /([\w.-]+): -ERR unknown command/.exec(reason)?.[1]?.toUpperCase();
+  if (command === undefined) return null;
+  if (/^AR[A-Z]+$/.test(command)) return `arrays (${command})`;
+  if (/^V[A-Z]+$/.test(command)) return `vector sets (${command})`;
+  return command.includes(".") ? `the module command ${command}` : null;
+}
