@@ -210,6 +210,8 @@ export const STREAM_TOKENS_MAX = 10_000;
 export const SLOW_LOG_BYTES: number = 16 * 1024 * 1024;
 // An application may have many embedded stores; the tables of each are a few MiB.
 export const STORE_SLOW_LOG_BYTES: number = 1024 * 1024;
+/** Of the log of large requests, and of that of large replies. */
+export const LARGE_LOG_BYTES: number = 256 * 1024;
 /** Of the ring of messages that each handle has. */
 export const STORE_RING_BYTES: number = 16 * 1024;
 /** Arguments of a logged command; the last one tells how many more there were. */

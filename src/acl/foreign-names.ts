@@ -10,9 +10,8 @@ const NAMES = `
   armset arnext arop arring arscan arseek arset
   vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
   @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
-  client|capa client|import-source clusterscan cluster|cancelslotmigrations cluster|flushslot
-  cluster|getslotmigrations cluster|migrateslots commandlog commandlog|get commandlog|help
-  commandlog|len commandlog|reset hotkeys|start hotkeys|stop script|show trimslots
+  client|import-source cluster|cancelslotmigrations cluster|flushslot cluster|getslotmigrations
+  cluster|migrateslots hotkeys|start hotkeys|stop trimslots
 `;
 
 export const FOREIGN_NAMES: ReadonlySet<string> = new Set(splitOnWhitespace(NAMES));

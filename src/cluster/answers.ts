@@ -99,6 +99,9 @@ function change(order: Change, to: Answering): void {
     case "replicate":
       to.count(null, (keys) => run(to, (node) => node.replicate(order.id, keys === 0)));
       return;
+    case "detach":
+      run({ ...to, settled: (then) => to.count(null, then) }, (node) => node.detach());
+      return;
     case "failover":
       run(to, (node) => node.failover(order.mode));
       return;

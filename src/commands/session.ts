@@ -57,6 +57,8 @@ export type Session = {
   isAsking: boolean;
   noTouch: boolean;
   noEvict: boolean;
+  /** CLIENT CAPA redirect was said. */
+  takesRedirects?: boolean;
   /** It is sent every command that is run: MONITOR. */
   readonly isMonitoring: boolean;
   /** The connection carries the stream to a replica. */
@@ -155,6 +157,8 @@ export type Server = {
   readonly latencyHistograms: LatencyHistograms;
   readonly latencyEvents: LatencyEvents;
   readonly slowLog: SlowLog;
+  readonly largeRequests: SlowLog;
+  readonly largeReplies: SlowLog;
   /** What users were refused; its entries have words of their own: see ACL LOG. */
   readonly aclLog: SlowLog;
   readonly events: NoteRing;

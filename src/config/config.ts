@@ -94,6 +94,8 @@ export class Config {
   dir = "";
   logfile = "";
   logLevel: LogLevel = "notice";
+  logFormat = "legacy";
+  logTimeFormat = "legacy";
   pidfile = "";
   debugCommand: Allowed = "no";
   protectedConfigs: Allowed = "no";
@@ -250,6 +252,8 @@ export class Config {
     this.#refreshTimes();
     this.dir = this.text("dir");
     this.logfile = this.text("logfile");
+    this.logFormat = this.text("log-format");
+    this.logTimeFormat = this.text("log-timestamp-format");
     this.logLevel = this.text("loglevel") as LogLevel;
     this.pidfile = this.text("pidfile");
     this.debugCommand = this.text("enable-debug-command") as Allowed;

@@ -229,10 +229,10 @@ describe("what is refused, with its place", () => {
     started({ argv: ["--slaveof", "no", "one"] });
     refused(withFile("loadmodule x.so"), "r.conf line 1: loadmodule: not supported yet");
     refused(
-      withFile("prot 1\nunixsocketgroup staff\nhz x"),
+      withFile("prot 1\ncluster-databases 16\nhz x"),
       'r.conf line 1: unknown directive "prot"; did you mean port?; ' +
         "r.conf line 3: hz: argument couldn't be parsed into an integer; " +
-        "r.conf line 2: unixsocketgroup: 'staff' is not supported yet",
+        "r.conf line 2: cluster-databases: '16' is not supported yet",
     );
   });
 
@@ -315,8 +315,7 @@ function warningsOf(source: FakeSource): readonly string[] {
 }
 
 test("directives without effect and foreign variables are warnings", () => {
-  const file =
-    "\xef\xbb\xbfactivedefrag yes\narray-slice-size 4096\nlog-format json\nprimaryauth pw";
+  const file = "\xef\xbb\xbfactivedefrag yes\narray-slice-size 4096\nhash-seed x\nprimaryauth pw";
   const env = {
     ZEROHOP_PORTT: "1",
     ZEROHOP_PASSWORD: "pw",
@@ -325,7 +324,7 @@ test("directives without effect and foreign variables are warnings", () => {
   };
   assert.deepEqual(warningsOf(new FakeSource(withFile(file, { env }))), [
     "environment ZEROHOP_PORTT: unknown directive; did you mean ZEROHOP_PORT?",
-    "these directives have no effect in ZeroHop: activedefrag, log-format",
+    "these directives have no effect in ZeroHop: activedefrag, hash-seed",
   ]);
   assert.equal(started(withFile(file)).text("masterauth"), "pw");
 });

@@ -93,12 +93,12 @@ test("classes of events", () => {
   const rows: [string, string | null][] = [
     ["", ""],
     ["KEA", "AKE"],
-    ["Kg$lshzxetd", "AK"],
+    ["Kg$lshzxetda", "AK"],
     ["mnlE", "lnEm"],
-    ["An", "A"],
+    ["An", "An"],
     ["KK", "K"],
     ["q", null],
-    ["a", null],
+    ["b", null],
   ];
   for (const [text, shown] of rows) assert.equal(eventClasses(text), shown, text);
 });

@@ -220,8 +220,8 @@ export function oneOf(
     label: words.join(", "),
     several: false,
     parse(given) {
-      const text = lowerText(given[0] ?? "");
-      if (given.length !== 1 || !words.includes(text)) return notOneOf(words);
+      const text = words.find((word) => lowerText(word) === lowerText(given[0] ?? ""));
+      if (given.length !== 1 || text === undefined) return notOneOf(words);
       return good(shownAs[text] ?? text);
     },
     rewrite: plainLine,

@@ -31,7 +31,17 @@ function buffers(): ConstructorParameters<typeof StoreLocks>[0] {
   const slowLog = new SharedArrayBuffer(1024);
   const latencyEvents = new SharedArrayBuffer(1024);
   const mailboxes = new SharedArrayBuffer(mailboxBytes(threadRows(THREADS), 64));
-  return { control, slowLog, latencyEvents, mailboxes, threads: THREADS };
+  const largeRequests = new SharedArrayBuffer(1024);
+  const largeReplies = new SharedArrayBuffer(1024);
+  return {
+    control,
+    slowLog,
+    largeRequests,
+    largeReplies,
+    latencyEvents,
+    mailboxes,
+    threads: THREADS,
+  };
 }
 
 class World implements Undertaker {
@@ -150,7 +160,7 @@ describe("a thread that ended in the middle of a call", () => {
   test("breaks the store if it has a lock, whichever", () => {
     const { places } = new World().locks;
     // Each of the 4 shards has a lock, and so have the channels that no shard has.
-    assert.equal(places.length, 4 + 5 + 2 + threadRows(THREADS));
+    assert.equal(places.length, 4 + 5 + 4 + threadRows(THREADS));
     for (const number of places.keys()) {
       const world = new World();
       const { words, line } = world.locks.places[number]!;

@@ -20,7 +20,13 @@ export type LockPlace = { readonly words: Int32Array; readonly line: number };
 
 type LockedBuffers = Pick<
   SharedState,
-  "control" | "slowLog" | "latencyEvents" | "mailboxes" | "threads"
+  | "control"
+  | "slowLog"
+  | "largeRequests"
+  | "largeReplies"
+  | "latencyEvents"
+  | "mailboxes"
+  | "threads"
 >;
 
 export class StoreLocks {
@@ -30,6 +36,8 @@ export class StoreLocks {
     this.places = [
       ...controlLocks(new Int32Array(shared.control)),
       { words: new Int32Array(shared.slowLog), line: 0 },
+      { words: new Int32Array(shared.largeRequests), line: 0 },
+      { words: new Int32Array(shared.largeReplies), line: 0 },
       { words: new Int32Array(shared.latencyEvents), line: 0 },
       ...mailboxLocks(new Int32Array(shared.mailboxes), shared.threads),
     ];

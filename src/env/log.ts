@@ -13,7 +13,12 @@ const LEVELS: readonly LogLevel[] = ["debug", "verbose", "notice", "warning", "n
 const MARKS = ".-*#";
 const MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
 
-export type LogSettings = { logfile: string; logLevel: LogLevel };
+export type LogSettings = {
+  logfile: string;
+  logLevel: LogLevel;
+  logFormat?: string;
+  logTimeFormat?: string;
+};
 
 /** A printable character of several bytes in UTF-8, or else a byte that a terminal would obey. */
 const WIDE_OR_CONTROL =
@@ -38,15 +43,20 @@ export function writeLog(
 ): void {
   const rank = LEVELS.indexOf(level as LogLevel);
   if (rank < LEVELS.indexOf(settings.logLevel)) return;
-  const role = isReplica ? "S" : "M";
-  append(
-    settings,
-    `${process.pid}:${role} ${timestamp(new Date())} ${MARKS[rank] ?? "*"} ${printable(text)}\n`,
-  );
+  const { pid } = process;
+  const time = timestamp(new Date(), settings.logTimeFormat);
+  const message = printable(text);
+  let line = `${pid}:${isReplica ? "S" : "M"} ${time} ${MARKS[rank] ?? "*"} ${message}`;
+  if (settings.logFormat === "json")
+    line = JSON.stringify({ pid, timestamp: time, level, message });
+  else if (settings.logFormat === "logfmt")
+    line = `pid=${pid} timestamp="${time}" level=${level} message=${JSON.stringify(message)}`;
+  append(settings, `${line}\n`);
 }
 
-/** Appends lines as they are, if the log takes notices. */
+/** Appends lines as they are, if the log takes notices and is not for a parser. */
 export function writeLogPicture(settings: LogSettings, lines: string): void {
+  if ((settings.logFormat ?? "legacy") !== "legacy") return;
   if (LEVELS.indexOf("notice") >= LEVELS.indexOf(settings.logLevel)) append(settings, lines);
 }
 
@@ -75,7 +85,9 @@ function writeAll(file: number, line: string): void {
   }
 }
 
-function timestamp(now: Date): string {
+function timestamp(now: Date, format: string | undefined): string {
+  if (format === "iso8601") return now.toISOString().replace("Z", "+00:00");
+  if (format === "milliseconds") return String(now.getTime());
   const two = (n: number): string => String(n).padStart(2, "0");
   const time = [now.getHours(), now.getMinutes(), now.getSeconds()].map(two).join(":");
   const ms = String(now.getMilliseconds()).padStart(3, "0");

@@ -114,9 +114,11 @@ export class SnapshotFile {
     let flushSaves: number | null = null;
     const isOvertaken = (): boolean =>
       flushSaves !== null && flushSaves !== files.get("flush_saves");
+    const cancels = files.get("save_cancels");
+    const isCancelled = (): boolean => context.isFrozen || files.get("save_cancels") !== cancels;
     const plan = {
       id,
-      isWanted: () => !isOvertaken() && (isFinal || !context.isFrozen),
+      isWanted: () => !isOvertaken() && (isFinal || !isCancelled()),
       path: this.path,
       isBase: false,
       begun(to: RdbWriter) {

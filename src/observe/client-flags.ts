@@ -16,3 +16,5 @@ export const FLAG_SUBSCRIBED: number = 1 << 9;
 export const FLAG_IN_MULTI: number = 1 << 10;
 export const FLAG_TRACKING: number = 1 << 11;
 export const FLAG_BROADCAST: number = 1 << 12;
+/** CLIENT CAPA redirect; shown as a field of its own. */
+export const FLAG_REDIRECTS: number = 1 << 13;

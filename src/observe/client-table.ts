@@ -13,7 +13,7 @@
  *   848 i32 block word: the ticket of its wait, then 2 bits; 0 if it is not blocked
  *   852 i32 the last ticket given in this row
  *   856 text: name of the user
- *   992 7 i32: see `ClientCounts`
+ *   992 7 i32: see `ClientCounts`   1024 3 f64: see `ClientTotals`
  *
  * A reader may see a row in the middle of a change; it checks the id before and after.
  */
@@ -21,7 +21,7 @@
 import { cString, latin1, writeLatin1 } from "../base/bytes.ts";
 import { FLAG_BLOCKED, FLAG_CLOSING, FLAG_NO_EVICT, FLAG_UNBLOCKED } from "./client-flags.ts";
 
-export const ROW_BYTES = 1024;
+export const ROW_BYTES = 1088;
 /** Bytes that a client takes at rest: its row, and what `npm run bench -- rest` finds beside it. */
 export const CLIENT_BYTES: number = ROW_BYTES + 12 * 1024;
 const HEADER_BYTES = 64;
@@ -63,6 +63,8 @@ const TICKET_AT = 852;
 const USER_AT = 856;
 const COUNTS_AT = 992;
 const COUNTS = 7;
+const TOTALS_AT = 1024;
+const TOTALS = 3;
 /** What counts more than this is shown as this. */
 const COUNT_MAX = 0x7fffffff;
 /** Longest text that fits each place. */
@@ -106,6 +108,8 @@ export type ClientCounts = [
   queuedBytes: number,
   redirect: number,
 ];
+
+export type ClientTotals = [bytesIn: number, bytesOut: number, commands: number];
 
 /** How much a client holds beside what every one does, and whether it may be evicted for that. */
 export type ClientSize = {
@@ -221,7 +225,7 @@ export class ClientTable {
     this.f64[(base + 16) >> 3] = client.createdMs;
     this.i32[(base + 56) >> 2] = client.owner;
     this.i32[(base + DESCRIPTOR_AT) >> 2] = client.descriptor;
-    this.u8.fill(0, base + COUNTS_AT, base + COUNTS_AT + 4 * COUNTS);
+    this.u8.fill(0, base + COUNTS_AT, base + ROW_BYTES);
     this.setState(client);
     this.setUse(client.row, client.createdMs, client.command, 0, 0, 0, 0);
     Atomics.store(this.i32, (base >> 2) + 1, ~client.id);
@@ -282,6 +286,12 @@ export class ClientTable {
   counts(row: number): ClientCounts {
     const at = this.word(row) + (COUNTS_AT >> 2);
     return this.i32.subarray(at, at + COUNTS) as unknown as ClientCounts;
+  }
+
+  /** A view of the row's totals. */
+  totals(row: number): ClientTotals {
+    const at = (this.word(row) >> 1) + (TOTALS_AT >> 3);
+    return this.f64.subarray(at, at + TOTALS) as unknown as ClientTotals;
   }
 
   /** Flags alone: what changes in the middle of a turn. */

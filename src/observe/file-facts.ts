@@ -29,6 +29,8 @@ const NAMES = [
   "saving_id",
   /** Snapshots that FLUSHALL has written. Each overtakes the one that is under way. */
   "flush_saves",
+  /** Calls of BGSAVE CANCEL. Each ends the snapshot that is under way. */
+  "save_cancels",
   /** 1 while a snapshot is taken for replicas. */
   "syncing",
   "saves",

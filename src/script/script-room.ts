@@ -154,6 +154,10 @@ class LuaRoom implements ScriptRoom {
     return this.scripts.has(sha);
   }
 
+  textOf(sha: string): string | null {
+    return this.scripts.textOf(sha);
+  }
+
   flush(): void {
     this.scripts.flush();
   }

@@ -168,6 +168,10 @@ export class SharedScripts {
     context.stats.add(EVICTED, 1);
   }
 
+  textOf(sha: string): string | null {
+    return this.use(sha, undefined);
+  }
+
   has(sha: string): boolean {
     const { tables } = this;
     tables.lock();

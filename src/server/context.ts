@@ -44,6 +44,8 @@ export type ContextParts = {
   readonly latencyHistograms: LatencyHistograms;
   readonly latencyEvents: LatencyEvents;
   readonly slowLog: SlowLog;
+  readonly largeRequests: SlowLog;
+  readonly largeReplies: SlowLog;
   readonly aclLog: SlowLog;
   readonly events: NoteRing;
   readonly keySamples: NoteRing;
@@ -70,6 +72,8 @@ export class ThreadContext implements Server {
   readonly latencyHistograms: LatencyHistograms;
   readonly latencyEvents: LatencyEvents;
   readonly slowLog: SlowLog;
+  readonly largeRequests: SlowLog;
+  readonly largeReplies: SlowLog;
   readonly aclLog: SlowLog;
   readonly events: NoteRing;
   readonly keySamples: NoteRing;
@@ -116,6 +120,8 @@ export class ThreadContext implements Server {
     this.latencyHistograms = parts.latencyHistograms;
     this.latencyEvents = parts.latencyEvents;
     this.slowLog = parts.slowLog;
+    this.largeRequests = parts.largeRequests;
+    this.largeReplies = parts.largeReplies;
     this.aclLog = parts.aclLog;
     this.events = parts.events;
     this.keySamples = parts.keySamples;

@@ -9,6 +9,14 @@ export const OTHER_NAMES: readonly string[] = [
   "commandlog-slow-execution-max-len",
   "primaryauth",
   "primaryuser",
+  "unixsocketgroup",
+  "commandlog-request-larger-than",
+  "commandlog-large-request-max-len",
+  "commandlog-reply-larger-than",
+  "commandlog-large-reply-max-len",
+  "availability-zone",
+  "log-format",
+  "log-timestamp-format",
   "io-threads-do-reads",
 ];
 

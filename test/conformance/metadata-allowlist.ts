@@ -36,6 +36,7 @@ export const ALLOWED: readonly Allowed[] = [
     path: "docs.arguments*",
     reason: "it has the options of Valkey too",
   },
+  { commands: ["cluster|replicate"], path: "info.arity", reason: "NO ONE of Valkey" },
   { commands: ["module|loadex"], path: "docs.arguments[2]*", reason: "no module can be loaded" },
   {
     commands: "count-failure-reports info keyslot links myid myshardid nodes replicas slaves"
@@ -63,7 +64,13 @@ const OUR_COMMANDS: readonly string[] = [
 ];
 
 /** Commands and containers that only Valkey has. */
-const VALKEY_COMMANDS: readonly string[] = ["delifeq"];
+const VALKEY_COMMANDS: readonly string[] = [
+  "client|capa",
+  "clusterscan",
+  "commandlog",
+  "delifeq",
+  "script|show",
+];
 
 function isAmong(names: readonly string[], name: string): boolean {
   return names.includes(name) || names.includes(name.split("|")[0]!);

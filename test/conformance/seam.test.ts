@@ -207,7 +207,7 @@ describe("the seam of changes", () => {
       if (locks === "container" || locks === "none" || locks === "queued") continue;
       if (locks === "script") continue;
       // These act on their session, and there is none here.
-      if (name === "CLIENT PAUSE" || name === "WATCH" || name.startsWith("FUNCTION")) continue;
+      if (/^(CLIENT PAUSE$|WATCH$|CLUSTERSCAN$|FUNCTION)/.test(name)) continue;
       for (const rest of ["", " a", " a b", " a 1 2", " a 0 -1"]) {
         const t = newStore();
         const before = t.store.stats.sum("dirty");

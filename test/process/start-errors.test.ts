@@ -94,9 +94,9 @@ describe("a start that cannot be", needsOurs(), () => {
   });
 
   test("what is not supported yet is refused by name", async () => {
-    const conf = file("redis.conf", "port auto\nimport-mode yes\nunixsocketgroup staff\n");
+    const conf = file("redis.conf", "port auto\nimport-mode yes\ncluster-databases 16\n");
     const places =
-      /redis\.conf line 2: import-mode: .* yet; \S+redis\.conf line 3: unixsocketgroup: /;
+      /redis\.conf line 2: import-mode: .* yet; \S+redis\.conf line 3: cluster-databases: /;
     assert.match(await refusal([conf]), places);
   });
 

@@ -171,6 +171,11 @@ export class Operations {
     return null;
   }
 
+  detach(): Refusal {
+    if (this.#view.myself.isReplica) this.#role.detach();
+    return null;
+  }
+
   failover(mode: "default" | "force" | "takeover"): Refusal {
     const { primary, isPrimary } = this.#view.myself;
     if (isPrimary) return "ERR You should send CLUSTER FAILOVER to a replica";

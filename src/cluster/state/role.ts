@@ -74,6 +74,17 @@ export class Role {
     this.#voice.announce();
   }
 
+  /** A replica becomes an empty primary of a shard of its own, and stays in the cluster. */
+  detach(): void {
+    const { myself, host } = this.#view;
+    this.#view.becamePrimary(myself);
+    host.follow(null);
+    host.empty();
+    this.#manual.end();
+    myself.shardId = host.newId();
+    this.#view.changed();
+  }
+
   /** Forgets the cluster. A replica loses its data too. */
   reset(isHard: boolean): void {
     const { myself, nodes, slots, host } = this.#view;

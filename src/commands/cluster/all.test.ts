@@ -114,6 +114,7 @@ test("arities are Redis's", () => {
   const arities = commands.list.map(({ name, arity }) => [name.replace("cluster|", ""), arity]);
   assert.deepEqual(Object.fromEntries(arities), {
     cluster: -2,
+    clusterscan: -2,
     slots: 2,
     shards: 2,
     nodes: 2,
@@ -140,7 +141,7 @@ test("arities are Redis's", () => {
     meet: -4,
     migration: -4,
     syncslots: -3,
-    replicate: 3,
+    replicate: -3,
     reset: -2,
     saveconfig: 2,
     "set-config-epoch": 3,

@@ -34,11 +34,13 @@ import {
   CLUSTER_SLAVES,
   CLUSTER_SLOTS,
 } from "./nodes.ts";
+import { CLUSTERSCAN } from "./scan.ts";
 import { CLUSTER_COUNTKEYSINSLOT, CLUSTER_GETKEYSINSLOT, CLUSTER_SLOT_STATS } from "./slots.ts";
 
 export const CLUSTER_COMMANDS: readonly GroupedCommand[] = group("cluster", [
   ASKING,
   CLUSTER,
+  CLUSTERSCAN,
   CLUSTER_ADDSLOTS,
   CLUSTER_ADDSLOTSRANGE,
   CLUSTER_BUMPEPOCH,

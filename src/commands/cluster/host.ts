@@ -55,6 +55,7 @@ export type ClusterOrder =
   | { readonly kind: "bump-epoch" }
   | { readonly kind: "set-config-epoch"; readonly epoch: number }
   | { readonly kind: "replicate"; readonly id: string }
+  | { readonly kind: "detach" }
   | { readonly kind: "failover"; readonly mode: "default" | "force" | "takeover" }
   | { readonly kind: "reset"; readonly isHard: boolean }
   | { readonly kind: "save-config" }

@@ -12,6 +12,7 @@ import {
   failover,
   meet,
   plain,
+  replicate,
   reset,
   setConfigEpoch,
   setSlot,
@@ -164,9 +165,10 @@ export const CLUSTER_REPLICATE: CommandSpec = {
   summary: "Makes this node follow the given primary.",
   flags: ["admin", "stale", "no_async_loading"],
   args: [str("node-id")],
-  differs: FIXED,
+  arity: -3,
+  differs: `${FIXED} Otherwise it also takes \`NO ONE\`, as Valkey does.`,
   locks: "none",
-  ...change(aboutNode("replicate"), anyCount),
+  ...change(replicate, (args) => (args.count > 4 ? wrongArity("cluster|replicate") : null)),
 };
 
 export const CLUSTER_RESET: CommandSpec = {

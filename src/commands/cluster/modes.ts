@@ -3,11 +3,14 @@ import type { CommandSpec, SessionCommand } from "../spec.ts";
 import { inAnyCluster } from "./with-topology.ts";
 
 function setReadonly(readonly: boolean): SessionCommand["run"] {
-  return inAnyCluster((session, _args, reply) => {
+  const set: SessionCommand["run"] = (session, _args, reply) => {
     session.readonlyMode = readonly;
     session.publish();
     reply.ok();
-  });
+  };
+  const setInCluster = inAnyCluster(set);
+  return (session, args, reply) =>
+    (session.takesRedirects ? set : setInCluster)(session, args, reply);
 }
 
 export const READONLY: CommandSpec = {

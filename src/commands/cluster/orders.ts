@@ -9,6 +9,8 @@ import {
   NOT_AN_INTEGER,
   oneLine,
   SYNTAX_ERROR,
+  TIMEOUT_NEGATIVE,
+  TIMEOUT_NOT_AN_INTEGER,
   unknownSubcommandOrArity,
   wrongArity,
 } from "../../protocol/errors.ts";
@@ -158,8 +160,14 @@ export function slotRanges(isAdded: boolean): (args: Args) => Parsed {
 export function setSlot(args: Args): Parsed {
   const slot = slotAt(args, 2);
   if (slot === null) return INVALID_SLOT;
-  if (args.count === 4 && args.is(3, "STABLE")) return { kind: "close-slot", slot };
-  if (args.count === 5) {
+  // Valkey waits so long for its replicas. Here they learn the owner by gossip, without a wait.
+  const isTimed = args.count > 5 && args.is(args.count - 2, "TIMEOUT");
+  const timeout = isTimed ? args.integer(args.count - 1) : 0;
+  if (timeout === null || timeout < 0)
+    return timeout === null ? TIMEOUT_NOT_AN_INTEGER : TIMEOUT_NEGATIVE;
+  const count = isTimed ? args.count - 2 : args.count;
+  if (count === 4 && args.is(3, "STABLE")) return { kind: "close-slot", slot };
+  if (count === 5) {
     const id = word(args, 4);
     if (args.is(3, "MIGRATING")) return { kind: "open-slot", slot, state: "migrating", id };
     if (args.is(3, "IMPORTING")) return { kind: "open-slot", slot, state: "importing", id };
@@ -187,9 +195,15 @@ export function reset(args: Args): Parsed {
   return isHard || isSoft ? { kind: "reset", isHard } : SYNTAX_ERROR;
 }
 
+export function replicate(args: Args): Parsed {
+  if (args.count === 3) return { kind: "replicate", id: word(args, 2) };
+  const isNoOne = args.count === 4 && args.is(2, "NO") && args.is(3, "ONE");
+  return isNoOne ? { kind: "detach" } : wrongArity("cluster|replicate");
+}
+
 /** Subcommands about the node that argument 2 names. */
 export function aboutNode(
-  kind: "forget" | "replicate" | "replicas" | "count-failure-reports",
+  kind: "forget" | "replicas" | "count-failure-reports",
 ): (args: Args) => Parsed {
   return (args) => ({ kind, id: word(args, 2) });
 }

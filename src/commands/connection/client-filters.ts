@@ -14,12 +14,15 @@ import {
   type ClientRow,
 } from "../../observe/client-table.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
-import type { Reply } from "../../protocol/reply.ts";
-import type { UsersHost } from "../server/host.ts";
+import type { Server } from "../session.ts";
+import { capabilityLetters, flagLetters } from "./client-line.ts";
+
+const INVALID_ID = "ERR Invalid client ID";
 
 const TYPES: readonly (readonly [name: string, kind: number])[] = [
   ["NORMAL", CLASS_NORMAL],
   ["MASTER", CLASS_MASTER],
+  ["PRIMARY", CLASS_MASTER],
   ["SLAVE", CLASS_REPLICA],
   ["REPLICA", CLASS_REPLICA],
   ["PUBSUB", CLASS_PUBSUB],
@@ -28,20 +31,34 @@ const TYPES: readonly (readonly [name: string, kind: number])[] = [
 /** Position of the first argument behind the two words of the command. */
 const REST = 2;
 
-export type KillFilter = {
-  /** 0: any. */
-  id: number;
-  /** A CLASS constant, or -1: any. */
-  kind: number;
-  /** As CLIENT LIST shows it. */
-  address: string | null;
-  localAddress: string | null;
-  /** Seconds that the client must have been connected for; 0: any. */
-  ageSeconds: number;
+type Test = (client: ClientRow) => boolean;
+
+/** A client must pass all tests. Of a repeated filter the last one counts, as in Redis. */
+export type ClientFilter = {
+  readonly tests: Map<string, Test>;
   skipsCaller: boolean;
-  /** Null: any. */
-  user: string | null;
+  /** Those that ID names, in their order. */
+  ids: number[] | null;
 };
+
+/** Filters on a text of the client's row. */
+const TEXTS: Readonly<Record<string, (client: ClientRow) => string>> = {
+  ADDR: (client) => client.remote,
+  LADDR: (client) => client.local,
+  NAME: (client) => client.name,
+  "LIB-NAME": (client) => client.libName,
+  "LIB-VER": (client) => client.libVersion,
+  IP: (client) => client.remote.replace(/^\[|\]?:\d+$/g, ""),
+};
+/** The filters that NOT- can invert. */
+const INVERTIBLE = [...Object.keys(TEXTS), "ID", "TYPE", "USER", "DB", "FLAGS", "CAPA"];
+const FILTERS = [
+  ...INVERTIBLE,
+  ...INVERTIBLE.map((name) => `NOT-${name}`),
+  "MAXAGE",
+  "IDLE",
+  "SKIPME",
+];
 
 function textOf(args: Args, i: number): string {
   return cString(args.head(i, ARGUMENT_SHOWN_BYTES_MAX));
@@ -53,103 +70,87 @@ function kindOf(args: Args, i: number): number {
   return -1;
 }
 
-function unknownType(args: Args, i: number): string {
-  return `ERR Unknown client type '${textOf(args, i)}'`;
-}
-
-/** The class that argument `i` names, or -1 with the error written. */
-export function kindOrReply(args: Args, i: number, reply: Reply): number {
-  const kind = kindOf(args, i);
-  if (kind < 0) reply.error(unknownType(args, i));
-  return kind;
-}
-
-/** The client ids from argument `first` on, or null with the error written. */
-export function idsOrReply(args: Args, first: number, reply: Reply): number[] | null {
-  const ids: number[] = [];
-  for (let i = first; i < args.count; i++) {
-    const id = args.integer(i);
-    if (id === null) {
-      reply.error("ERR Invalid client ID");
-      return null;
-    }
-    ids.push(id);
+/** The test of a filter whose value is argument `i`, or the error. `word` has its NOT-, if any. */
+function testOf(server: Server, word: string, args: Args, i: number): Test | string {
+  const name = word.replace("NOT-", "");
+  const text = name in TEXTS || name === "USER" ? args.text(i) : textOf(args, i);
+  if (name in TEXTS) return (client) => TEXTS[name]!(client) === cString(text);
+  if (name === "TYPE") {
+    const kind = kindOf(args, i);
+    return kind < 0 ? `ERR Unknown client type '${text}'` : (client) => client.kind === kind;
   }
+  if (name === "USER") {
+    const isKnown = server.services.users.names().includes(text);
+    return isKnown ? (client) => client.user === text : `ERR No such user '${textOf(args, i)}'`;
+  }
+  if (name === "FLAGS" || name === "CAPA") {
+    const known = name === "FLAGS" ? /^[OSMPxbtRBdcuAUreTIiEN]*$/ : /^r*$/;
+    const lettersOf = name === "FLAGS" ? flagLetters : capabilityLetters;
+    if (known.test(text))
+      return ({ flags, kind }) => [...text].every((one) => lettersOf(flags, kind).includes(one));
+    const where = word === name ? "provided" : word;
+    return `ERR Unknown ${name.toLowerCase()} found in the ${where} filter: ${text}`;
+  }
+  const n = args.integer(i);
+  if (n === null)
+    return `ERR ${name === "DB" ? word : name.toLowerCase()} is not an integer or out of range`;
+  if (name === "DB") {
+    const last = server.store.databases.length - 1;
+    return n < 0 || n > last
+      ? `ERR ${word} number should be between 0 and ${last}`
+      : (client) => client.db === n;
+  }
+  if (n <= 0) return `ERR ${name.toLowerCase()} should be greater than 0`;
+  const latestMs = server.store.clock.unixMs - 1000 * n;
+  return (client) => (name === "IDLE" ? client.lastMs : client.createdMs) <= latestMs;
+}
+
+/** The integers from argument `i` on, up to the first word that is none. */
+function idsFrom(args: Args, i: number): number[] {
+  const ids: number[] = [];
+  while (i + ids.length < args.count && args.integer(i + ids.length) !== null)
+    ids.push(args.integer(i + ids.length)!);
   return ids;
 }
 
-/** The filter of CLIENT KILL, or null with the error written. */
-export function killFilterOrReply(args: Args, users: UsersHost, reply: Reply): KillFilter | null {
-  const filter: KillFilter = {
-    id: 0,
-    kind: -1,
-    address: null,
-    localAddress: null,
-    ageSeconds: 0,
-    skipsCaller: true,
-    user: null,
-  };
-  if (args.count === REST + 1) {
+/** The filter of CLIENT KILL or CLIENT LIST, or the error. */
+export function filterOf(server: Server, args: Args, isKill: boolean): ClientFilter | string {
+  const filter: ClientFilter = { tests: new Map(), skipsCaller: isKill, ids: null };
+  if (isKill && args.count === REST + 1) {
     // The old form names one address, and the caller's own will do.
-    filter.address = textOf(args, REST);
-    filter.skipsCaller = false;
-    return filter;
+    filter.tests.set("ADDR", testOf(server, "ADDR", args, REST) as Test);
+    return { ...filter, skipsCaller: false };
   }
   for (let i = REST; i < args.count; i += 2) {
-    const error = i + 1 < args.count ? readOption(args, i, filter, users) : SYNTAX_ERROR;
-    if (error === null) continue;
-    reply.error(error);
-    return null;
+    const word = FILTERS.find((one) => args.is(i, one));
+    if (word === undefined) return filter.ids === null || isKill ? SYNTAX_ERROR : INVALID_ID;
+    if (i + 1 === args.count) return SYNTAX_ERROR;
+    if (word === "SKIPME") {
+      if (!args.is(i + 1, "YES") && !args.is(i + 1, "NO")) return SYNTAX_ERROR;
+      filter.skipsCaller = args.is(i + 1, "YES");
+      continue;
+    }
+    let test: Test | string;
+    if (word === "ID" || word === "NOT-ID") {
+      const ids = idsFrom(args, i + 1);
+      if (isKill && (ids.length === 0 || ids.some((id) => id < 1)))
+        return "ERR client-id should be greater than 0";
+      if (ids.length === 0) return INVALID_ID;
+      if (word === "ID") filter.ids = ids;
+      const all = new Set(ids);
+      test = (client) => all.has(client.id);
+      i += ids.length - 1;
+    } else {
+      test = testOf(server, word, args, i + 1);
+    }
+    if (typeof test === "string") return test;
+    const passes = test;
+    filter.tests.set(word, word.startsWith("NOT-") ? (client) => !passes(client) : passes);
   }
   return filter;
 }
 
-/** Reads the option at `i` and its value into the filter. Returns what is wrong, or null. */
-function readOption(args: Args, i: number, filter: KillFilter, users: UsersHost): string | null {
-  const at = i + 1;
-  if (args.is(i, "ID")) return readId(args, at, filter);
-  if (args.is(i, "MAXAGE")) return readAge(args, at, filter);
-  if (args.is(i, "TYPE")) {
-    filter.kind = kindOf(args, at);
-    if (filter.kind < 0) return unknownType(args, at);
-  } else if (args.is(i, "ADDR")) {
-    filter.address = textOf(args, at);
-  } else if (args.is(i, "LADDR")) {
-    filter.localAddress = textOf(args, at);
-  } else if (args.is(i, "USER")) {
-    filter.user = args.text(at);
-    if (!users.names().includes(filter.user)) return `ERR No such user '${textOf(args, at)}'`;
-  } else if (args.is(i, "SKIPME")) {
-    if (!args.is(at, "YES") && !args.is(at, "NO")) return SYNTAX_ERROR;
-    filter.skipsCaller = args.is(at, "YES");
-  } else {
-    return SYNTAX_ERROR;
-  }
-  return null;
-}
-
-function readId(args: Args, i: number, filter: KillFilter): string | null {
-  const id = args.integer(i);
-  if (id === null || id < 1) return "ERR client-id should be greater than 0";
-  filter.id = id;
-  return null;
-}
-
-function readAge(args: Args, i: number, filter: KillFilter): string | null {
-  const age = args.integer(i);
-  if (age === null) return "ERR maxage is not an integer or out of range";
-  if (age <= 0) return "ERR maxage should be greater than 0";
-  filter.ageSeconds = age;
-  return null;
-}
-
-/** True if the client is one to be killed, the caller not looked at. */
-export function isMeant(filter: KillFilter, client: ClientRow, nowMs: number): boolean {
-  if (filter.address !== null && filter.address !== client.remote) return false;
-  if (filter.localAddress !== null && filter.localAddress !== client.local) return false;
-  if (filter.user !== null && filter.user !== client.user) return false;
-  if (filter.kind >= 0 && client.kind !== filter.kind) return false;
-  if (filter.id !== 0 && filter.id !== client.id) return false;
-  const age = Math.floor((nowMs - client.createdMs) / 1000);
-  return filter.ageSeconds === 0 || age >= filter.ageSeconds;
+export function isMeant(filter: ClientFilter, client: ClientRow, callerId: number): boolean {
+  if (filter.skipsCaller && client.id === callerId) return false;
+  return [...filter.tests.values()].every((passes) => passes(client));
 }

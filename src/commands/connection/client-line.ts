@@ -13,6 +13,7 @@ import {
   FLAG_NO_TOUCH,
   FLAG_READING_PAUSED,
   FLAG_READONLY,
+  FLAG_REDIRECTS,
   FLAG_SUBSCRIBED,
   FLAG_TRACKING,
   FLAG_UNBLOCKED,
@@ -41,10 +42,14 @@ const FLAG_LETTERS: readonly (readonly [flag: number, letter: string])[] = [
   [FLAG_NO_TOUCH, "T"],
 ];
 
-function flagLetters(flags: number, kind: number): string {
+export function flagLetters(flags: number, kind: number): string {
   let letters = kind === CLASS_REPLICA ? "S" : kind === CLASS_MASTER ? "M" : "";
   for (const [flag, letter] of FLAG_LETTERS) if ((flags & flag) !== 0) letters += letter;
   return letters === "" ? "N" : letters;
+}
+
+export function capabilityLetters(flags: number): string {
+  return (flags & FLAG_REDIRECTS) === 0 ? "" : "r";
 }
 
 function events({ flags, outputBytes }: ClientRow): string {
@@ -63,6 +68,7 @@ export function clientLine(server: Server, client: ClientRow): string {
   const [sub, psub, ssub, queued, watches, queuedBytes, redirect] = server.clients.counts(
     client.row,
   );
+  const [bytesIn, bytesOut, commands] = server.clients.totals(client.row);
   return [
     `id=${client.id}`,
     `addr=${client.remote}`,
@@ -88,5 +94,7 @@ export function clientLine(server: Server, client: ClientRow): string {
     `lib-name=${client.libName}`,
     `lib-ver=${client.libVersion}`,
     `io-thread=${client.thread}`,
+    `tot-net-in=${bytesIn} tot-net-out=${bytesOut} tot-cmds=${commands}`,
+    `capa=${capabilityLetters(client.flags)}`,
   ].join(" ");
 }

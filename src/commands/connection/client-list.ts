@@ -4,7 +4,6 @@
  */
 import type { Args } from "../../base/args.ts";
 import type { ClientRow } from "../../observe/client-table.ts";
-import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import {
   deprecatedSince,
@@ -19,13 +18,7 @@ import {
 } from "../grammar.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
-import {
-  idsOrReply,
-  isMeant,
-  type KillFilter,
-  killFilterOrReply,
-  kindOrReply,
-} from "./client-filters.ts";
+import { type ClientFilter, filterOf, isMeant } from "./client-filters.ts";
 import { clientLine } from "./client-line.ts";
 
 /** Position of the first argument behind the two words of the command. */
@@ -95,6 +88,7 @@ export const CLIENT_LIST: CommandSpec = {
     ["7.4.0", "Shows `watch`."],
     ["8.0.0", "Shows `io-thread`."],
   ],
+  differs: "Takes all filters of CLIENT KILL, as Valkey does.",
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
     const clients = clientsAskedFor(session, args, reply);
@@ -107,20 +101,15 @@ export const CLIENT_LIST: CommandSpec = {
 
 /** The clients that the arguments of CLIENT LIST name, or null with the error written. */
 function clientsAskedFor(session: Session, args: Args, reply: Reply): ClientRow[] | null {
-  if (args.count === REST) return livingClients(session);
-  if (args.count === REST + 2 && args.is(REST, "TYPE")) {
-    const kind = kindOrReply(args, REST + 1, reply);
-    if (kind < 0) return null;
-    return livingClients(session).filter((client) => client.kind === kind);
+  const filter = filterOf(session.server, args, false);
+  if (typeof filter === "string") {
+    reply.error(filter);
+    return null;
   }
-  if (args.count > REST + 1 && args.is(REST, "ID")) {
-    const ids = idsOrReply(args, REST + 1, reply);
-    if (ids === null) return null;
-    const byId = new Map(livingClients(session).map((client) => [client.id, client]));
-    return ids.map((id) => byId.get(id)).filter((client) => client !== undefined);
-  }
-  reply.error(SYNTAX_ERROR);
-  return null;
+  const clients = livingClients(session).filter((client) => isMeant(filter, client, session.id));
+  if (filter.ids === null) return clients;
+  const byId = new Map(clients.map((client) => [client.id, client]));
+  return filter.ids.map((id) => byId.get(id)).filter((client) => client !== undefined);
 }
 
 export const CLIENT_KILL: CommandSpec = {
@@ -171,10 +160,16 @@ export const CLIENT_KILL: CommandSpec = {
     ["6.2.0", "Can select clients by `LADDR`."],
     ["7.4.0", "Can select clients by `MAXAGE`."],
   ],
+  differs:
+    "Takes the filters of Valkey too: several IDs, IDLE, NAME, LIB-NAME, LIB-VER, DB, IP, FLAGS " +
+    "and CAPA, and NOT- in front of any but MAXAGE, IDLE and SKIPME.",
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
-    const filter = killFilterOrReply(args, session.server.services.users, reply);
-    if (filter === null) return;
+    const filter = filterOf(session.server, args, true);
+    if (typeof filter === "string") {
+      reply.error(filter);
+      return;
+    }
     const killed = kill(session, filter);
     if (args.count > REST + 1) reply.integer(killed);
     else if (killed === 0) reply.error("ERR No such client");
@@ -183,13 +178,12 @@ export const CLIENT_KILL: CommandSpec = {
 };
 
 /** Kills the clients that the filter lets through. Returns how many. */
-function kill(session: Session, filter: KillFilter): number {
+function kill(session: Session, filter: ClientFilter): number {
   const { server } = session;
   let killed = 0;
   for (const client of livingClients(session)) {
-    if (!isMeant(filter, client, server.store.clock.unixMs)) continue;
+    if (!isMeant(filter, client, session.id)) continue;
     if (client.id === session.id) {
-      if (filter.skipsCaller) continue;
       session.closeAfterReply();
     } else {
       if (!server.clients.kill(client)) continue;

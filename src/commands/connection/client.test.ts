@@ -57,7 +57,7 @@ describe("what a client says about itself", () => {
       assert.equal(a.call("CLIENT", "SETINFO", "LIB-VER", name), "+OK\r\n");
       const line = a.text("CLIENT INFO");
       assert.ok(line.includes(` name=${shown} age=`), line);
-      assert.ok(line.endsWith(` lib-name=${shown} lib-ver=${shown} io-thread=0\n`), line);
+      assert.ok(line.includes(` lib-name=${shown} lib-ver=${shown} io-thread=`), line);
       const entry = a.say("SLOWLOG GET 1");
       assert.ok(entry.endsWith(`$${shown.length}\r\n${shown}\r\n`), entry);
     }
@@ -67,7 +67,7 @@ describe("what a client says about itself", () => {
     const { a } = pair();
     assert.equal(a.say("CLIENT SETINFO lib-name redis-py"), "+OK\r\n");
     assert.equal(a.say("CLIENT SETINFO LIB-VER 5.0"), "+OK\r\n");
-    assert.match(a.text("CLIENT INFO"), / lib-name=redis-py lib-ver=5\.0 io-thread=0\n$/);
+    assert.match(a.text("CLIENT INFO"), / lib-name=redis-py lib-ver=5\.0 io-thread=/);
     assert.equal(
       a.call("CLIENT", "SETINFO", "lib-name", "a b"),
       "-ERR lib-name cannot contain spaces, newlines or special characters.\r\n",
@@ -81,7 +81,7 @@ describe("what a client says about itself", () => {
       a.call("CLIENT", "SETINFO", "LIB-VER", "x".repeat(127)),
       "-ERR LIB-VER cannot be longer than 126 bytes\r\n",
     );
-    assert.match(a.text("CLIENT INFO"), / lib-name=redis-py lib-ver=5\.0 io-thread=0\n$/);
+    assert.match(a.text("CLIENT INFO"), / lib-name=redis-py lib-ver=5\.0 io-thread=/);
   });
 
   test("switches take ON and OFF", () => {
@@ -119,8 +119,9 @@ describe("CLIENT LIST and INFO", () => {
       a.text("CLIENT INFO"),
       `id=${a.session.id} addr=127.0.0.1:50000 laddr=127.0.0.1:6379 fd=7 name= age=61 idle=0 ` +
         "flags=N db=0 sub=0 psub=0 ssub=0 multi=-1 watch=0 qbuf=0 qbuf-free=0 argv-mem=10 " +
-        "multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=13322 events=r cmd=client|info " +
-        "user=default redir=-1 resp=2 lib-name= lib-ver= io-thread=0\n",
+        "multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=13386 events=r cmd=client|info " +
+        "user=default redir=-1 resp=2 lib-name= lib-ver= io-thread=0 " +
+        "tot-net-in=26 tot-net-out=0 tot-cmds=0 capa=\n",
     );
   });
 

@@ -4,7 +4,7 @@ import { cString } from "../../base/bytes.ts";
 import { ARGUMENT_SHOWN_BYTES_MAX } from "../../limits.ts";
 import { LIBRARY_BYTES_MAX, VERSION_BYTES_MAX } from "../../observe/client-table.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { oneOf, str, token } from "../grammar.ts";
+import { multiple, oneOf, str, token } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
@@ -25,6 +25,8 @@ const REST = 2;
 const HELP: readonly string[] = [
   "CACHING (YES|NO)",
   "    Opts the keys of the next command in to tracking, or out of it.",
+  "CAPA <option> [options...]",
+  "    Declares what this client can handle: REDIRECT.",
   "GETREDIR",
   "    Tells which client receives this connection's invalidation messages.",
   "GETNAME",
@@ -48,8 +50,10 @@ const HELP: readonly string[] = [
   "    * ID <client-id>",
   "    * MAXAGE <maxage>",
   "      Open for at least so many seconds.",
+  "    * IDLE <seconds>, NAME, LIB-NAME, LIB-VER, DB, IP, FLAGS, CAPA",
+  "      NOT- in front of a filter inverts it, except for MAXAGE, IDLE and SKIPME.",
   "LIST [options ...]",
-  "    Describes each connection on a line. It takes this filter:",
+  "    Describes each connection on a line. It takes the filters of KILL, such as:",
   "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)",
   "UNPAUSE",
   "    Ends a CLIENT PAUSE early.",
@@ -162,11 +166,30 @@ const CLIENT_SETINFO: CommandSpec = {
   },
 };
 
+const CLIENT_CAPA: CommandSpec = {
+  name: "CLIENT CAPA",
+  since: "8.0.0",
+  complexity: "O(1)",
+  summary:
+    "Declares what this client can handle. With redirect, a replica sends it to its primary.",
+  flags: ["noscript", "loading", "stale", "allow_busy"],
+  args: [multiple(str("capability"))],
+  locks: "none",
+  run(session: Session, args: Args, reply: Reply): void {
+    for (let i = REST; i < args.count; i++)
+      if (args.is(i, "REDIRECT")) session.takesRedirects = true;
+    session.careChanged();
+    session.publish();
+    reply.ok();
+  },
+};
+
 const CLIENT_HELP: CommandSpec = helpCommand("CLIENT", { since: "5.0.0" }, HELP);
 
 export const CLIENT_COMMANDS: readonly CommandSpec[] = [
   CLIENT,
   CLIENT_CACHING,
+  CLIENT_CAPA,
   CLIENT_GETNAME,
   CLIENT_GETREDIR,
   CLIENT_HELP,

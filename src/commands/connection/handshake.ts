@@ -157,7 +157,8 @@ export const HELLO: CommandSpec = {
     session.proto = hello.proto;
     reply.proto = hello.proto;
     session.publish();
-    reply.map(7);
+    const zone = session.server.config.text("availability-zone");
+    reply.map(zone === "" ? 7 : 8);
     reply.text("server");
     reply.text("redis");
     reply.text("version");
@@ -172,6 +173,9 @@ export const HELLO: CommandSpec = {
     reply.text(session.server.replication.primary === null ? "master" : "replica");
     reply.text("modules");
     reply.array(0);
+    if (zone === "") return;
+    reply.text("availability_zone");
+    reply.text(zone);
   },
 };
 

@@ -376,7 +376,7 @@ for (const shards of SHARD_COUNTS) {
       );
       assert.deepEqual(
         ["i", "j", "e", "x"].map((key) => t.call("OBJECT", "REFCOUNT", key)),
-        [integer(2147483647), integer(1), integer(1), NIL],
+        [integer(1), integer(1), integer(1), NIL],
       );
       assert.match(
         t.call("OBJECT", "FREQ", "i"),

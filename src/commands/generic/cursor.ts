@@ -2,13 +2,15 @@
  * Cursors and options of SCAN, HSCAN, SSCAN and ZSCAN, and pages of large hashes, sets and sorted
  * sets. There a cursor is the next hash, below 2^32; small values come whole, in one page.
  */
+
 import type { Args } from "../../base/args.ts";
 import { cString } from "../../base/bytes.ts";
 import { Glob } from "../../base/glob.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
 import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../protocol/errors.ts";
+import { SLOTS } from "../../limits.ts";
+import { INVALID_SLOT, NOT_AN_INTEGER, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import { HASH_END, scanTable } from "../../structures/table-walks.ts";
 
 const COUNT_DEFAULT = 10;
@@ -38,13 +40,15 @@ export type ScanOptions = {
   count: number;
   /** Null if all match. */
   glob: Glob | null;
-  /** SCAN only. */
+  /** SCAN and CLUSTERSCAN only. */
   type: string | null;
   /** NOVALUES of HSCAN, NOSCORES of ZSCAN. */
   hasNoValues: boolean;
+  /** CLUSTERSCAN only. */
+  slot?: number;
 };
 
-export type ScanCommand = "SCAN" | "HSCAN" | "SSCAN" | "ZSCAN";
+export type ScanCommand = "SCAN" | "HSCAN" | "SSCAN" | "ZSCAN" | "CLUSTERSCAN";
 
 /** The options from argument `from` on, or the text of the error. */
 export function scanOptions(args: Args, from: number, command: ScanCommand): ScanOptions | string {
@@ -59,8 +63,15 @@ export function scanOptions(args: Args, from: number, command: ScanCommand): Sca
       const glob = new Glob(args.take(++i));
       // Redis: "*" is no pattern at all, it lists the empty key too.
       options.glob = glob.isAll ? null : glob;
-    } else if (hasValue && command === "SCAN" && args.is(i, "TYPE")) {
+    } else if (
+      hasValue &&
+      (command === "SCAN" || command === "CLUSTERSCAN") &&
+      args.is(i, "TYPE")
+    ) {
       options.type = cString(args.lower(++i));
+    } else if (hasValue && command === "CLUSTERSCAN" && args.is(i, "SLOT")) {
+      options.slot = args.integer(++i) ?? -1;
+      if (options.slot < 0 || options.slot >= SLOTS) return INVALID_SLOT;
     } else if (args.is(i, "NOVALUES")) {
       if (command !== "HSCAN") return "ERR NOVALUES option can only be used in HSCAN";
       options.hasNoValues = true;

@@ -27,7 +27,7 @@ import { typeName } from "./type-name.ts";
 /** Most records that KEYS looks at under one lock, but for what the last range of hashes brings. */
 const KEYS_VISITS_MAX = 2048;
 /** One page: what it may still look at, what it found, and where it stands. */
-class Page {
+export class Page {
   readonly options: ScanOptions;
   readonly found: CopiedKeys = new CopiedKeys();
   /** Where the next page begins; past the scope at the end. */

@@ -11,11 +11,12 @@ import { Member } from "../set/member.ts";
 import { findMember, isSortedSetOrReply, scoreAt } from "../sorted-set/value.ts";
 import { LATITUDE_MAX, LONGITUDE_MAX, place, takePlace } from "./cell.ts";
 import { unitOrReply } from "./distance.ts";
-import type { Shape } from "./shape.ts";
+import { type Corner, centroidOf, type Shape } from "./shape.ts";
 
 const NOT_A_MEMBER = "ERR could not decode requested zset member";
 const NEGATIVE_RADIUS = "ERR radius cannot be negative";
 const NEGATIVE_BOX = "ERR height or width cannot be negative";
+const FEW_CORNERS = "ERR GEOSEARCH BYPOLYGON must have at least 3 vertices";
 const BAD_COUNT = "ERR COUNT must be > 0";
 const ANY_WITHOUT_COUNT = "ERR the ANY argument requires COUNT argument";
 
@@ -127,6 +128,25 @@ function boxOrReply(args: Args, i: number, search: Search, reply: Reply): boolea
   return unit !== 0;
 }
 
+/** Reads the number of corners and their places. Returns as `optionOrReply`. */
+function polygonOrReply(args: Args, i: number, search: Search, reply: Reply): number {
+  const count = args.integer(i);
+  if (count === null || count < 3 || i + 2 * count >= args.count) {
+    reply.error(count === null ? "ERR invalid number of vertices" : FEW_CORNERS);
+    return 0;
+  }
+  const corners: Corner[] = [];
+  while (corners.length < count) {
+    if (!placeOrReply(args, i + 1 + 2 * corners.length, reply)) return 0;
+    corners.push([place.longitude, place.latitude]);
+  }
+  search.shape.corners = corners;
+  [search.shape.longitude, search.shape.latitude] = centroidOf(corners);
+  search.hasCentre = true;
+  search.hasSize = true;
+  return i + 1 + 2 * count;
+}
+
 function takeSize(
   search: Search,
   isBox: boolean,
@@ -171,6 +191,9 @@ function shapeOrReply(
   }
   if (left > 2 && !hasSize && args.is(i, "BYBOX")) {
     return boxOrReply(args, i + 1, search, reply) ? i + 4 : 0;
+  }
+  if (left > 2 && !hasSize && !hasCentre && args.is(i, "BYPOLYGON")) {
+    return polygonOrReply(args, i + 1, search, reply);
   }
   if (isStore && args.is(i, "STOREDIST")) {
     search.storesDistance = true;

@@ -19,6 +19,8 @@ const BY = oneOf(
   block("circle", token("BYRADIUS", double("radius")), UNIT),
   block("box", token("BYBOX", double("width")), double("height"), UNIT),
 );
+const POLYGON =
+  "Takes `BYPOLYGON count longitude latitude ...` in place of centre and size, as Valkey does.";
 const ORDER = opt(oneOf("order", token("ASC"), token("DESC")));
 const COUNT = opt(block("count-block", token("COUNT", int("count")), opt(token("ANY"))));
 const COUNT_ANY_SINCE = opt(
@@ -179,6 +181,7 @@ export const GEOSEARCH: CommandSpec = {
   flags: ["readonly"],
   args: [key(["RO", "access"]), FROM, BY, ORDER, COUNT, ...WITH],
   history: [["7.0.0", "Units can be in upper case."]],
+  differs: POLYGON,
   locks: "keys",
   run(db, args, reply) {
     runSearch(db, args, { from: "options", key: 1 }, reply);
@@ -202,7 +205,7 @@ export const GEOSEARCHSTORE: CommandSpec = {
     opt(token("STOREDIST")),
   ],
   history: [["7.0.0", "Units can be in upper case."]],
-  differs: "A distance that STOREDIST makes a score may differ in its last digit.",
+  differs: `A distance that STOREDIST makes a score may differ in its last digit. ${POLYGON}`,
   locks: "keys",
   run(db, args, reply) {
     runSearch(db, args, { from: "options", key: 2, isStore: true }, reply);

@@ -1,4 +1,4 @@
-/** Circles and boxes on the ground, and the cells of the grid that cover them. */
+/** Circles, boxes and polygons on the ground, and the cells of the grid that cover them. */
 import {
   type Cell,
   cellOf,
@@ -25,11 +25,67 @@ export type Shape = {
   /** Radius, or half the width and height, in metres. */
   width: number;
   height: number;
+  /** Of a polygon, whose middle is the centroid of these. */
+  corners?: readonly Corner[];
 };
+
+export type Corner = readonly [longitude: number, latitude: number];
+
+/** The mean of the corners' directions from the centre of the earth. */
+export function centroidOf(corners: readonly Corner[]): Corner {
+  const radians = Math.PI / 180;
+  let [x, y, z] = [0, 0, 0];
+  for (const [longitude, latitude] of corners) {
+    x += Math.cos(latitude * radians) * Math.cos(longitude * radians);
+    y += Math.cos(latitude * radians) * Math.sin(longitude * radians);
+    z += Math.sin(latitude * radians);
+  }
+  return [Math.atan2(y, x) / radians, Math.atan2(z, Math.hypot(x, y)) / radians];
+}
+
+/** True if a line from `place` to the east crosses an odd number of edges. */
+function isInside(corners: readonly Corner[]): boolean {
+  const { longitude, latitude } = place;
+  let isOdd = false;
+  let [lastX, lastY] = corners.at(-1)!;
+  for (const [x, y] of corners) {
+    if (
+      y > latitude !== lastY > latitude &&
+      longitude < ((lastX - x) * (latitude - y)) / (lastY - y) + x
+    )
+      isOdd = !isOdd;
+    lastX = x;
+    lastY = y;
+  }
+  return isOdd;
+}
+
+/** The smallest cells of which two by two cover a polygon. */
+function cellsOfPolygon(corners: readonly Corner[]): Cell[] {
+  const edge = (axis: 0 | 1, pick: (a: number, b: number) => number): number =>
+    corners.reduce((found, corner) => pick(found, corner[axis]), corners[0]![axis]);
+  // The upper ends of both ranges belong to no cell.
+  const east = Math.min(edge(0, Math.max), LONGITUDE_MAX - 1e-9);
+  const north = Math.min(edge(1, Math.max), LATITUDE_MAX - 1e-9);
+  const [west, south] = [Math.min(edge(0, Math.min), east), Math.min(edge(1, Math.min), north)];
+  for (let step = STEP_MAX; ; step--) {
+    const [low, high] = [cellOf(west, south, step), cellOf(east, north, step)];
+    if (high.column - low.column > 1 || high.row - low.row > 1) continue;
+    const cells: Cell[] = [];
+    for (let row = low.row; row <= high.row; row++) {
+      for (let column = low.column; column <= high.column; column++)
+        cells.push({ step, column, row });
+    }
+    return cells;
+  }
+}
 
 /** Metres from the middle of a shape to `place`, -1 if that is outside. */
 export function distanceWithin(shape: Shape): number {
-  const { longitude, latitude, isBox, width, height } = shape;
+  const { longitude, latitude, isBox, width, height, corners } = shape;
+  if (corners !== undefined) {
+    return isInside(corners) ? distance(longitude, latitude, place.longitude, place.latitude) : -1;
+  }
   if (isBox) {
     if (latitudeDistance(place.latitude, latitude) > height) return -1;
     if (distance(place.longitude, place.latitude, longitude, place.latitude) > width) return -1;
@@ -105,6 +161,7 @@ function isCovered(cell: Cell, bounds: Bounds): boolean {
  * results which are not sorted.
  */
 export function cellsOf(shape: Shape): Cell[] {
+  if (shape.corners !== undefined) return cellsOfPolygon(shape.corners);
   const { longitude, latitude, isBox, width, height } = shape;
   const metres = isBox ? Math.sqrt(width * width + height * height) : width;
   const bounds = boundsOf(shape);

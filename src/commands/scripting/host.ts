@@ -13,6 +13,8 @@ export type ScriptsHost = {
   /** Keeps a script for EVALSHA until SCRIPT FLUSH. Its SHA-1, or the error. */
   load(text: string): { readonly sha: string } | { readonly error: string };
   has(sha: string): boolean;
+  /** Null if there is no such script. */
+  textOf(sha: string): string | null;
   flush(): void;
   counts(): ScriptCounts;
 };

@@ -3,6 +3,8 @@ import { multiple, oneOf, opt, since, str, token } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { CommandSpec } from "../spec.ts";
 
+const SHA_CHARS = 40;
+
 const HELP: readonly string[] = [
   "DEBUG (YES|SYNC|NO)",
   "    Chooses a debugging mode for scripts. ZeroHop has no debugger.",
@@ -14,6 +16,8 @@ const HELP: readonly string[] = [
   "    Stops the running script, unless it has written.",
   "LOAD <script>",
   "    Compiles and caches a script, and replies with its SHA-1.",
+  "SHOW <sha1>",
+  "    Reads the text of a cached script.",
 ];
 
 export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
@@ -103,6 +107,21 @@ export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
       const loaded = server.services.scripts.load(args.text(2));
       if ("error" in loaded) reply.error(loaded.error);
       else reply.text(loaded.sha);
+    },
+  },
+  {
+    name: "SCRIPT SHOW",
+    since: "8.0.0",
+    complexity: "O(1)",
+    summary: "Reads the text of a cached script.",
+    flags: ["noscript", "stale"],
+    args: [str("sha1")],
+    locks: "none",
+    run({ server }, args, reply) {
+      const text =
+        args.length(2) === SHA_CHARS ? server.services.scripts.textOf(args.lower(2)) : null;
+      if (text === null) reply.error("NOSCRIPT No matching script.");
+      else reply.text(text);
     },
   },
   helpCommand("SCRIPT", { since: "5.0.0" }, HELP),

@@ -3,7 +3,7 @@ import type { Args } from "../../base/args.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { opt, since, token } from "../grammar.ts";
-import type { Session } from "../session.ts";
+import type { Server, Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 
 const IN_PROGRESS = "ERR Background save already in progress";
@@ -31,6 +31,15 @@ export const SAVE: CommandSpec = {
   },
 };
 
+function cancelSave({ files }: Server, reply: Reply): void {
+  if (files.get("saving_since") === 0) {
+    reply.error("ERR Background saving is currently not in progress or scheduled");
+    return;
+  }
+  files.set("save_cancels", files.get("save_cancels") + 1);
+  reply.simple("Background saving cancelled");
+}
+
 export const BGSAVE: CommandSpec = {
   name: "BGSAVE",
   since: "1.0.0",
@@ -39,9 +48,12 @@ export const BGSAVE: CommandSpec = {
   flags: ["admin", "noscript", "no_async_loading"],
   args: [opt(since("3.2.2", token("SCHEDULE")))],
   history: [["3.2.2", "Takes `SCHEDULE`."]],
+  differs: "Takes `CANCEL`, as Valkey does, which ends the snapshot under way.",
   locks: "none",
   run({ server }: Session, args: Args, reply: Reply): void {
-    if (args.count > 2 || (args.count === 2 && !args.is(1, "SCHEDULE"))) {
+    if (args.count === 2 && args.is(1, "CANCEL")) {
+      cancelSave(server, reply);
+    } else if (args.count > 2 || (args.count === 2 && !args.is(1, "SCHEDULE"))) {
       reply.error(SYNTAX_ERROR);
     } else if (server.files.get("saving_since") !== 0) {
       reply.error(IN_PROGRESS);

@@ -1,12 +1,12 @@
-/** SLOWLOG: what the process remembers of calls that took long. */
+/** SLOWLOG and COMMANDLOG: what the process remembers of calls that were slow or large. */
 
 import type { Args } from "../../base/args.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
-import type { SlowEntry } from "../../observe/slow-log.ts";
+import type { SlowEntry, SlowLog } from "../../observe/slow-log.ts";
 import { unknownSubcommandOrArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int64OrReply } from "../generic/integer-arguments.ts";
-import { int, opt } from "../grammar.ts";
+import { int, oneOf, opt, token } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { Session } from "../session.ts";
 import type { CommandMeta, CommandSpec } from "../spec.ts";
@@ -111,7 +111,88 @@ const SLOWLOG_RESET: CommandSpec = {
   },
 };
 
+const TYPE = oneOf("type", token("SLOW"), token("LARGE-REQUEST"), token("LARGE-REPLY"));
+
+/** The log that the last argument names; null if none, which has been answered. */
+function logOrReply({ server }: Session, args: Args, reply: Reply): SlowLog | null {
+  const i = args.count - 1;
+  if (args.is(i, "SLOW")) return server.slowLog;
+  if (args.is(i, "LARGE-REQUEST")) return server.largeRequests;
+  if (args.is(i, "LARGE-REPLY")) return server.largeReplies;
+  reply.error("ERR type should be one of the following: slow, large-request, large-reply");
+  return null;
+}
+
+const COMMANDLOG_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "COMMANDLOG",
+    since: "8.1.0",
+    complexity: "That of the subcommand.",
+    summary: "Groups the subcommands of the logs of slow calls, large requests and large replies.",
+    flags: [],
+    locks: "container",
+  },
+  {
+    name: "COMMANDLOG GET",
+    since: "8.1.0",
+    complexity: "O(N) for N entries returned.",
+    summary: "Reads the newest entries of a log, with their microseconds or bytes.",
+    flags: FLAGS,
+    args: [int("count"), TYPE],
+    tips: ["request_policy:all_nodes", "nondeterministic_output"],
+    differs: "The reply of a call that has blocked is not measured.",
+    locks: "none",
+    run(session, args, reply) {
+      const count = countOrReply(args, reply);
+      const entries = Number.isNaN(count)
+        ? undefined
+        : logOrReply(session, args, reply)?.newest(count);
+      if (entries === undefined) return;
+      reply.array(entries.length);
+      for (const entry of entries) replyEntry(entry, reply);
+    },
+  },
+  helpCommand("COMMANDLOG", { since: "8.1.0" }, [
+    "GET <count> <type>",
+    "    Reads the newest <count> entries, all for -1, of SLOW, LARGE-REQUEST or LARGE-REPLY.",
+    "LEN <type>",
+    "    Counts the entries of a log.",
+    "RESET <type>",
+    "    Empties a log.",
+  ]),
+  {
+    name: "COMMANDLOG LEN",
+    since: "8.1.0",
+    complexity: "O(1)",
+    summary: "Counts the entries of a log.",
+    flags: FLAGS,
+    args: [TYPE],
+    tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
+    locks: "none",
+    run(session, args, reply) {
+      const log = logOrReply(session, args, reply);
+      if (log !== null) reply.integer(log.length);
+    },
+  },
+  {
+    name: "COMMANDLOG RESET",
+    since: "8.1.0",
+    complexity: "O(N) for N entries.",
+    summary: "Empties a log.",
+    flags: FLAGS,
+    args: [TYPE],
+    tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+    locks: "none",
+    run(session, args, reply) {
+      const log = logOrReply(session, args, reply);
+      log?.reset();
+      if (log !== null) reply.ok();
+    },
+  },
+];
+
 export const SLOWLOG_COMMANDS: readonly CommandSpec[] = [
+  ...COMMANDLOG_COMMANDS,
   SLOWLOG,
   SLOWLOG_GET,
   SLOWLOG_HELP,

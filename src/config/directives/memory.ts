@@ -327,6 +327,30 @@ export const ENCODING: readonly DirectiveSpec[] = [
 
 export const LATENCY: readonly DirectiveSpec[] = [
   {
+    name: "commandlog-request-larger-than",
+    type: integer(-1, INT64_MAX),
+    default: "1048576",
+    summary: "Bytes above which a request goes into COMMANDLOG; -1 turns that off.",
+  },
+  {
+    name: "commandlog-large-request-max-len",
+    type: integer(0, INT64_MAX),
+    default: "128",
+    summary: "Entries of the log of large requests, as far as 256 KiB hold them.",
+  },
+  {
+    name: "commandlog-reply-larger-than",
+    type: integer(-1, INT64_MAX),
+    default: "1048576",
+    summary: "Bytes above which a reply goes into COMMANDLOG; -1 turns that off.",
+  },
+  {
+    name: "commandlog-large-reply-max-len",
+    type: integer(0, INT64_MAX),
+    default: "128",
+    summary: "Entries of the log of large replies, as far as 256 KiB hold them.",
+  },
+  {
     name: "latency-monitor-threshold",
     type: integer(0, INT64_MAX),
     default: "0",

@@ -46,6 +46,13 @@ export const NETWORK: readonly DirectiveSpec[] = [
     summary: "Path of a unix socket to listen on.",
   },
   {
+    name: "unixsocketgroup",
+    type: optionalText,
+    default: "",
+    set: "fixed",
+    summary: "Group of the unix socket: a name in /etc/group, or a number.",
+  },
+  {
     name: "unixsocketperm",
     type: octal(0, 0o777),
     default: "0",
@@ -187,6 +194,15 @@ export const TLS: readonly DirectiveSpec[] = [
     type: yesNo,
     default: "no",
     summary: "TLS to the primary.",
+  },
+  {
+    name: "tls-auth-clients-user",
+    type: oneOf(["CN", "off"]),
+    default: "off",
+    summary:
+      "With CN, a client is logged in as the user that the common name of its certificate names, " +
+      "if that user exists and is on.",
+    differs: "Not on the portable I/O path, where such a client stays the default user.",
   },
   {
     name: "tls-auth-clients",

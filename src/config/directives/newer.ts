@@ -43,16 +43,11 @@ const WITHOUT_EFFECT: readonly Row[] = [
   ["prefetch-batch-max-size", number, "16"],
   // Valkey
   ["active-defrag-cycle-us", number, "500"],
-  ["availability-zone", optionalText, ""],
   ["cluster-blacklist-ttl", number, "60"],
   ["cluster-config-save-behavior", optionalText, "sync"],
   ["cluster-manual-failover-timeout", number, "5000"],
   ["cluster-message-gossip-perc", number, "10"],
   ["cluster-slot-migration-log-max-len", number, "1000"],
-  ["commandlog-large-reply-max-len", number, "128"],
-  ["commandlog-large-request-max-len", number, "128"],
-  ["commandlog-reply-larger-than", optionalText, "1048576"],
-  ["commandlog-request-larger-than", optionalText, "1048576"],
   ["debug-context", optionalText, ""],
   ["dual-channel-replication-enabled", yesNo, "no"],
   ["enable-debug-assert", yesNo, "no"],
@@ -60,8 +55,6 @@ const WITHOUT_EFFECT: readonly Row[] = [
   ["extended-redis-compatibility", yesNo, "no"],
   ["hash-seed", optionalText, ""],
   ["io-threads-always-active", yesNo, "no"],
-  ["log-format", optionalText, "legacy"],
-  ["log-timestamp-format", optionalText, "legacy"],
   ["lua-enable-insecure-api", yesNo, "no"],
   ["min-io-threads-avoid-copy-reply", number, "7"],
   ["min-string-size-avoid-copy-reply", bytes, "16384"],
@@ -84,9 +77,7 @@ const NOT_SUPPORTED: readonly Row[] = [
   ["cluster-databases", number, "1"],
   ["import-mode", yesNo, "no"],
   ["rdma-port", number, "0"],
-  ["tls-auth-clients-user", optionalText, "off"],
   ["tls-auto-reload-interval", number, "0"],
-  ["unixsocketgroup", optionalText, ""],
 ];
 
 function specsOf(rows: readonly Row[], support: "accepted" | "default"): DirectiveSpec[] {

@@ -57,6 +57,25 @@ export const PROCESS: readonly DirectiveSpec[] = [
     differs: "Ours.",
   },
   {
+    name: "availability-zone",
+    type: optionalText,
+    default: "",
+    summary:
+      "A name that INFO and HELLO show, for clients that prefer a replica in their own zone.",
+  },
+  {
+    name: "log-format",
+    type: oneOf(["legacy", "logfmt", "json"]),
+    default: "legacy",
+    summary: "Form of the lines of the log.",
+  },
+  {
+    name: "log-timestamp-format",
+    type: oneOf(["legacy", "iso8601", "milliseconds"]),
+    default: "legacy",
+    summary: "Form of the times in the log. iso8601 is in UTC.",
+  },
+  {
     name: "loglevel",
     type: oneOf(["debug", "verbose", "notice", "warning", "nothing"]),
     default: "notice",

@@ -7,7 +7,7 @@
  * On the portable I/O path they are servers of `node:net`.
  */
 
-import { chmodSync } from "node:fs";
+import { chmodSync, chownSync, readFileSync } from "node:fs";
 import type { Server } from "node:net";
 import { getSystemErrorName } from "node:util";
 import { hasFastPath } from "./io-path.ts";
@@ -51,6 +51,8 @@ export type UnixPlace = {
   readonly backlog: number;
   /** Of the socket; 0 leaves the system's. */
   readonly permissions: number;
+  /** A name in /etc/group or a number; the process's own if empty. */
+  readonly group?: string;
 };
 
 type SocketName = { address?: string; port?: number };
@@ -131,11 +133,13 @@ function listenOn(address: string, place: TcpPlace, accepted: Accepted): Listene
 
 /** Takes the place of a socket that an earlier server has left. Rejects with the error. */
 export async function listenUnix(place: UnixPlace, accepted: Accepted): Promise<Listener> {
-  const { path, backlog, permissions } = place;
+  const { path, backlog, permissions, group = "" } = place;
+  const groupId = group === "" ? -1 : groupIdOf(group);
   await makeWayForSocket(path);
   const handle = hasFastPath()
     ? listenPath(path, backlog, accepted)
     : await listenNet({ backlog, path }, accepted);
+  if (groupId >= 0) chownSync(path, -1, groupId);
   if (permissions !== 0) chmodSync(path, permissions);
   return { handle, address: path, port: 0, close: () => void handle.close() };
 }
@@ -162,4 +166,14 @@ export function takeConnections(listener: ListeningHandle, accepted: Accepted): 
   listener.onconnection = (status, handle) => {
     if (status === 0 && handle !== undefined) accepted(handle);
   };
+}
+
+function groupIdOf(group: string): number {
+  if (/^\d+$/.test(group)) return Number(group);
+  const rows = readFileSync("/etc/group", "latin1")
+    .split("\n")
+    .map((line) => line.split(":"));
+  const id = rows.find(([name]) => name === group)?.[2];
+  if (id === undefined) throw new Error(`there is no group ${group}`);
+  return Number(id);
 }

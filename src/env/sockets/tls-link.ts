@@ -140,6 +140,13 @@ class TlsLink implements Link {
     return true;
   }
 
+  peerName(): string | undefined {
+    const name: unknown = this.isTrusted
+      ? this.socket.getPeerCertificate()?.subject?.CN
+      : undefined;
+    return typeof name === "string" ? Buffer.from(name).toString("latin1") : undefined;
+  }
+
   writeShared(chunk: Uint8Array, done: () => void): void {
     this.write(chunk, 0, chunk.length);
     done();

@@ -5,7 +5,7 @@ import { spend } from "../budget.ts";
 import { fail } from "../errors.ts";
 import { parseNumber } from "../number-text.ts";
 import { LuaTable, type LuaValue } from "../table.ts";
-import { JSON_NULL, type JsonSettings } from "./json-settings.ts";
+import { ARRAY_MARK, JSON_NULL, type JsonSettings } from "./json-settings.ts";
 
 /** One character is its own kind; the names are those that messages show. */
 type Kind = "T_STRING" | "T_NUMBER" | "T_BOOLEAN" | "T_NULL" | "T_END" | "T_ERROR" | Symbol;
@@ -119,7 +119,9 @@ export class JsonReader {
       }
     }
     this.#depth--;
-    return LuaTable.of(list);
+    const table = LuaTable.of(list);
+    if (this.#settings.marksArrays) table.meta = LuaTable.record([ARRAY_MARK, true]);
+    return table;
   }
 
   #is(kind: Kind): boolean {

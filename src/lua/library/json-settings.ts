@@ -5,6 +5,8 @@ import { LuaObject } from "../table.ts";
 /** `cjson.null`: tables cannot hold nil. */
 export const JSON_NULL: LuaObject = new LuaObject("userdata");
 
+export const ARRAY_MARK = "__is_cjson_array";
+
 export interface JsonSettings {
   /** A table with holes becomes an object instead of an error. */
   convertSparse: boolean;
@@ -18,6 +20,8 @@ export interface JsonSettings {
   keepBuffer: boolean;
   invalidNumbers: "off" | "on" | "null";
   decodeInvalidNumbers: boolean;
+  /** Decoded arrays get a metatable with ARRAY_MARK: an empty one stays an array. */
+  marksArrays: boolean;
 }
 
 export function defaultSettings(): JsonSettings {
@@ -31,5 +35,6 @@ export function defaultSettings(): JsonSettings {
     keepBuffer: true,
     invalidNumbers: "off",
     decodeInvalidNumbers: true,
+    marksArrays: false,
   };
 }

@@ -6,7 +6,7 @@ import { fail } from "../errors.ts";
 import { typeOf } from "../metatable.ts";
 import { generalText, numberText } from "../number-text.ts";
 import { LuaTable, type LuaValue } from "../table.ts";
-import { JSON_NULL, type JsonSettings } from "./json-settings.ts";
+import { ARRAY_MARK, JSON_NULL, type JsonSettings } from "./json-settings.ts";
 
 /** That of `tostring`. */
 const LUA_PRECISION = 14;
@@ -63,8 +63,9 @@ export class JsonWriter {
     if (++this.#depth > encodeDepth) {
       fail(`Cannot serialise, excessive nesting (${this.#depth})`);
     }
-    const length = this.#arrayLength(table);
-    const text = length > 0 ? this.#array(table, length) : this.#object(table);
+    const isMarked = (table.meta?.get(ARRAY_MARK) ?? false) !== false;
+    const length = isMarked ? table.length : this.#arrayLength(table);
+    const text = isMarked || length > 0 ? this.#array(table, length) : this.#object(table);
     this.#depth--;
     return text;
   }

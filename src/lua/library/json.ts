@@ -12,7 +12,7 @@ import { libraryTable } from "./library.ts";
 const INT32_MAX = 0x7fffffff;
 
 type NumberSetting = "sparseRatio" | "sparseSafe" | "encodeDepth" | "decodeDepth" | "precision";
-type SwitchSetting = "convertSparse" | "keepBuffer" | "decodeInvalidNumbers";
+type SwitchSetting = "convertSparse" | "keepBuffer" | "decodeInvalidNumbers" | "marksArrays";
 
 /** The library with the settings that `settings` gives when a function is called. */
 export function jsonLibrary(settings: () => JsonSettings): LuaTable {
@@ -42,6 +42,7 @@ export function jsonLibrary(settings: () => JsonSettings): LuaTable {
         if (values.length !== 1) failArgument(1, "expected 1 argument");
         return new JsonWriter(settings()).write(values[0]);
       },
+      decode_array_with_array_mt: switchSetting("marksArrays"),
       decode_invalid_numbers: switchSetting("decodeInvalidNumbers"),
       decode_max_depth: numberSetting("decodeDepth", 1, INT32_MAX),
       encode_invalid_numbers(...values) {

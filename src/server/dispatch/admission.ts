@@ -179,7 +179,23 @@ export class Admission {
     // A call of the embedded store cannot wait for the end of a FAILOVER, and would be lost in it.
     const isUnheld = !session.isPausable && context.replication.failover !== "no-failover";
     if (isUnheld && (bits & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0) return FAILING_OVER;
-    return context.gate.refusal(command, bits) ?? seatRefusal(context, session, command, args);
+    return (
+      this.redirectToPrimary(session, command, bits) ??
+      context.gate.refusal(command, bits) ??
+      seatRefusal(context, session, command, args)
+    );
+  }
+
+  /** Outside a cluster, a replica sends a client with CLIENT CAPA redirect to its primary. */
+  private redirectToPrimary(
+    { node, readonlyMode, takesRedirects }: Session,
+    command: Command,
+    bits: number,
+  ): string | null {
+    const { primary } = this.parts.context.replication;
+    if (!takesRedirects || primary === null || node >= 0) return null;
+    const isRead = (command.flagBits & FLAG_READONLY) !== 0 && !readonlyMode;
+    return isRead || (bits & FLAG_WRITE) !== 0 ? `REDIRECT ${primary.host}:${primary.port}` : null;
   }
 
   private refuseUser(session: Session, command: Command, reply: Reply, text: string): void {

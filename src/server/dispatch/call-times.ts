@@ -14,6 +14,7 @@ import type { Config } from "../../config/config.ts";
 import { BIG_ARGUMENT_BYTES } from "../../limits.ts";
 import { SAMPLE_EVERY } from "../../observe/command-stats.ts";
 import type { LatencyEvent } from "../../observe/latency-events.ts";
+import type { SlowEntry } from "../../observe/slow-log.ts";
 import type { ThreadContext } from "../context.ts";
 
 /** Whoever wants to see calls as short as this wants all of them timed. */
@@ -27,6 +28,9 @@ export type SlowCaller = { readonly remote: string; readonly name: string };
 export class CallTimes {
   /** Of so many calls of a fast command one is timed. */
   sampleEvery: number = SAMPLE_EVERY;
+  /** Sizes above which COMMANDLOG takes a call. */
+  largeRequestBytes: number = Number.POSITIVE_INFINITY;
+  largeReplyBytes: number = Number.POSITIVE_INFINITY;
   /** Shortest calls that are looked at twice. */
   private noticedUsec = Number.POSITIVE_INFINITY;
   private slowUsec = Number.POSITIVE_INFINITY;
@@ -49,6 +53,9 @@ export class CallTimes {
     this.noticedUsec = Math.min(this.slowUsec, this.latencyMs * 1000);
     const timesAll = this.slowUsec < SAMPLED_USEC || latencyThresholdMs > 0;
     this.sampleEvery = timesAll ? 1 : SAMPLE_EVERY;
+    const limit = (bytes: number): number => (bytes < 0 ? Number.POSITIVE_INFINITY : bytes);
+    this.largeRequestBytes = limit(config.number("commandlog-request-larger-than"));
+    this.largeReplyBytes = limit(config.number("commandlog-reply-larger-than"));
     this.tracks = config.latencyTracking;
     return this.sampleEvery !== before[0] || this.tracks !== before[1];
   }
@@ -102,15 +109,42 @@ export class CallTimes {
 
   /** Logs a slow call. */
   log(session: SlowCaller, ms: number, words: readonly string[]): void {
-    const { context } = this;
-    const entry = {
-      unixSeconds: Math.floor(context.store.clock.unixMs / 1000),
-      usec: Math.floor(Math.max(0, ms * 1000)),
-      words,
-      address: session.remote,
-      clientName: cString(session.name),
-    };
-    context.slowLog.add(entry, context.config.slowlogLength);
+    const { config, slowLog } = this.context;
+    slowLog.add(
+      this.entryOf(session, Math.floor(Math.max(0, ms * 1000)), words),
+      config.slowlogLength,
+    );
+  }
+
+  /** Logs a call whose request or reply is large. Bytes take the place of microseconds. */
+  logLarge(
+    session: SlowCaller,
+    requestBytes: number,
+    replyBytes: number,
+    words: readonly string[],
+  ): void {
+    const { config, largeReplies, largeRequests } = this.context;
+    if (requestBytes > this.largeRequestBytes) {
+      largeRequests.add(
+        this.entryOf(session, requestBytes, words),
+        config.number("commandlog-large-request-max-len"),
+      );
+    }
+    if (replyBytes > this.largeReplyBytes) {
+      largeReplies.add(
+        this.entryOf(session, replyBytes, words),
+        config.number("commandlog-large-reply-max-len"),
+      );
+    }
+  }
+
+  private entryOf(
+    session: SlowCaller,
+    usec: number,
+    words: readonly string[],
+  ): Omit<SlowEntry, "id"> {
+    const unixSeconds = Math.floor(this.context.store.clock.unixMs / 1000);
+    return { unixSeconds, usec, words, address: session.remote, clientName: cString(session.name) };
   }
 
   /** Something else than a command took so long. */

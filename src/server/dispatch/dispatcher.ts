@@ -200,6 +200,22 @@ export class Dispatcher extends LockedCalls {
     return DONE;
   }
 
+  /** The request that ran last and its reply had so many bytes: COMMANDLOG takes large ones. */
+  measured(
+    session: Session,
+    args: Args,
+    bigHeads: readonly string[] | null,
+    requestBytes: number,
+    replyBytes: number,
+  ): void {
+    const { times } = this;
+    if (requestBytes <= times.largeRequestBytes && replyBytes <= times.largeReplyBytes) return;
+    const command = this.context.commands.resolve(args, 0);
+    // The words of an unknown or malformed call may hold a secret anywhere.
+    if (command === null || !command.takes(args.count)) return;
+    times.logLarge(session, requestBytes, replyBytes, shownWords(command, args, bigHeads));
+  }
+
   /** A command that has waited has its answer, with so many errors in it. */
   unblocked(session: Session, errors: number): void {
     const { command, ms, words } = session.progress as BlockedCall;

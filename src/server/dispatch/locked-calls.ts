@@ -351,9 +351,10 @@ export class LockedCalls implements Omit<ShardsHost, "serveShard"> {
     stats.add(errorStatIndex(reply.lastErrorCode), errors);
   }
 
-  /** Adds what the turn did to the statistics of the session that it ran for. */
-  count(): void {
+  /** Adds what the turn did to the statistics of the session that it ran for. Returns its calls. */
+  count(): number {
     const { stats } = this.context;
+    const { commandsRun } = this;
     stats.add(COMMANDS, this.commandsRun);
     stats.add(KEYED_LOCAL, this.keyedRun);
     stats.add(ACQUISITIONS, this.locks.taken);
@@ -363,6 +364,7 @@ export class LockedCalls implements Omit<ShardsHost, "serveShard"> {
     this.locks.taken = 0;
     this.memory.release();
     this.context.services.tracking.flush();
+    return commandsRun;
   }
 
   /** Shows the most that was done under one lock. */

@@ -15,6 +15,7 @@ import {
   FLAG_NO_TOUCH,
   FLAG_READING_PAUSED,
   FLAG_READONLY,
+  FLAG_REDIRECTS,
   FLAG_SUBSCRIBED,
   FLAG_TRACKING,
   FLAG_UNIX,
@@ -64,6 +65,7 @@ export class SessionRow {
       (session.transaction.isOpen ? FLAG_IN_MULTI : 0) |
       (session.tracking === null ? 0 : FLAG_TRACKING) |
       (session.tracking?.mode === "broadcast" ? FLAG_BROADCAST : 0) |
+      (session.takesRedirects ? FLAG_REDIRECTS : 0) |
       (session.noEvict ? FLAG_NO_EVICT : 0) |
       (session.noTouch ? FLAG_NO_TOUCH : 0) |
       (session.readonlyMode ? FLAG_READONLY : 0) |

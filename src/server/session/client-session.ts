@@ -89,6 +89,8 @@ export class ClientSession
     server.countFor(this.ownerPort);
     server.stats.add(NET_INPUT, length);
     server.stats.add(READS, 1);
+    this.totals[0] += length;
+    if (this.mayHaveCertificate) this.loginByCertificate();
     host.dispatcher.readClock();
     this.lastUseMs = server.store.clock.unixMs;
     if (this.phase !== "open") return;
@@ -127,7 +129,7 @@ export class ClientSession
     }
     host.parserLimits.unauthenticated = false;
     this.lastCommand = dispatcher.lastCommand;
-    dispatcher.count();
+    this.totals[2] += dispatcher.count();
     if (at < end && !this.isClosing) this.keep(chunk, at, end);
     // Before the reply: who has it may ask another thread what this client did.
     this.shown.publishUse();
@@ -230,6 +232,7 @@ export class ClientSession
       const before = reply.errors;
       write(reply);
       this.host.dispatcher.unblocked(this, reply.errors - before);
+      this.totals[2]++;
     });
   }
 
@@ -257,6 +260,7 @@ export class ClientSession
       const length = this.link.readNow?.(lookAhead) ?? 0;
       if (length <= 0) return length < 0;
       this.server.stats.add(NET_INPUT, length);
+      this.totals[0] += length;
       this.input.backlog.keep(lookAhead, 0, length);
       room -= length;
     }

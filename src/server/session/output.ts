@@ -9,7 +9,7 @@
 import type { OutputLimit } from "../../config/config.ts";
 import type { Link } from "../../env/env.ts";
 import { REPLY_BYTES_MAX } from "../../limits.ts";
-import { CLASS_PUBSUB, CLASS_REPLICA } from "../../observe/client-table.ts";
+import { CLASS_PUBSUB, CLASS_REPLICA, type ClientTotals } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
@@ -30,6 +30,7 @@ const OUTPUT_LIMIT = statIndex("output_limit_disconnections");
 export type OutputOwner = {
   readonly server: ThreadContext;
   readonly kind: number;
+  readonly totals: ClientTotals;
   /** Its replies are thrown away. */
   readonly isMuted: boolean;
   readonly phase: Phase;
@@ -117,6 +118,7 @@ export class SessionOutput implements HeldTarget {
     if (reply.length === 0) return this.isPaused;
     server.stats.add(NET_OUTPUT, reply.length + reply.sharedBytes);
     server.stats.add(WRITES, 1);
+    owner.totals[1] += reply.length + reply.sharedBytes;
     if (this.needsCommit || this.heldCount > 0) {
       this.holdReply(reply);
     } else if (reply.shared.length > 0) {
@@ -208,6 +210,7 @@ export class SessionOutput implements HeldTarget {
     const { stats } = owner.server;
     stats.add(NET_OUTPUT, end - start);
     stats.add(WRITES, 1);
+    owner.totals[1] += end - start;
     const isHeld = this.heldCount > 0;
     if (isHeld) {
       this.countHeld(end - start);

@@ -3,9 +3,11 @@
  * reads are read ahead, others scanned one by one. The parser has everything else: requests that
  * are cut, inline, long or malformed.
  */
+
 import { Args } from "../../base/args.ts";
 import type { Session } from "../../commands/session.ts";
 import { BIG_ARGUMENT_BYTES, QUERY_BYTES_MAX } from "../../limits.ts";
+import { headsOfBigs } from "../../observe/slow-log.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { COMPLETE, FAILED, NO_ROOM, OVER_LIMIT, type ParserLimits } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -88,6 +90,7 @@ export class RequestRunner {
         }
         if (after !== ODD) {
           const mark = reply.length;
+          const sent = mark + reply.sharedBytes;
           const outcome = dispatcher.execute(session, request, reply);
           if (outcome !== DONE) {
             if (outcome === AGAIN) continue;
@@ -95,6 +98,7 @@ export class RequestRunner {
             return at;
           }
           if (isAhead) next++;
+          dispatcher.measured(session, request, null, after - at, sizeOf(reply) - sent);
           at = after;
           if (session.hasAfterRequestWork && !session.requestDone(reply, mark)) return at;
           if (isLong(reply) && session.flush()) return at;
@@ -117,11 +121,12 @@ export class RequestRunner {
         return end;
       }
     }
-    const { transaction } = session;
-    if (transaction.isOpen && transaction.queuedBytes > limits.queryMax) {
-      session.overQueryLimit(chunk, start, end);
-    }
+    if (this.hasQueuedTooMuch(session)) session.overQueryLimit(chunk, start, end);
     return at;
+  }
+
+  private hasQueuedTooMuch({ transaction }: RequestSession): boolean {
+    return transaction.isOpen && transaction.queuedBytes > this.limits.queryMax;
   }
 
   /** Runs the request that the parser holds. False if the session cannot go on now. */
@@ -138,6 +143,8 @@ export class RequestRunner {
         breakTransaction(session);
         if (session.isAsking) endAsking(session, null);
       } else {
+        const bigHeads = headsOfBigs(args);
+        const sent = sizeOf(reply);
         const outcome = this.dispatcher.execute(session, args, reply, isLongRequest(args));
         if (outcome === AGAIN) return this.runParsed(session, reply);
         if (outcome !== DONE) {
@@ -145,6 +152,7 @@ export class RequestRunner {
           session.stopHere(outcome);
           return false;
         }
+        this.dispatcher.measured(session, args, bigHeads, requestBytes(args), sizeOf(reply) - sent);
       }
     }
     parser.finish();
@@ -153,8 +161,23 @@ export class RequestRunner {
   }
 }
 
+function sizeOf(reply: Reply): number {
+  return reply.length + reply.sharedBytes;
+}
+
+/** As an array of bulk strings. */
+function requestBytes(args: Args): number {
+  let bytes = 3 + digitsOf(args.count);
+  for (let i = 0; i < args.count; i++) bytes += 5 + digitsOf(args.length(i)) + args.length(i);
+  return bytes;
+}
+
+function digitsOf(n: number): number {
+  return n < 10 ? 1 : Math.floor(Math.log10(n)) + 1;
+}
+
 function isLong(reply: Reply): boolean {
-  return reply.length + reply.sharedBytes > WRITE_PIECE_BYTES;
+  return sizeOf(reply) > WRITE_PIECE_BYTES;
 }
 
 /** Of a request that the parser holds. */

@@ -6,7 +6,7 @@ import type { SessionUser } from "../../commands/server/host.ts";
 import type { ReplicaOptions } from "../../commands/server/replication-host.ts";
 import { Transaction } from "../../commands/transactions/transaction.ts";
 import type { Link } from "../../env/env.ts";
-import { CLASS_NORMAL } from "../../observe/client-table.ts";
+import { CLASS_NORMAL, type ClientTotals } from "../../observe/client-table.ts";
 import type { ThreadContext } from "../context.ts";
 import type { SessionStart } from "./session-host.ts";
 
@@ -22,6 +22,7 @@ export class SessionState {
   readonly isUnix: boolean;
   readonly isLocal: boolean;
   readonly isSecure: boolean;
+  protected mayHaveCertificate: boolean;
   db = 0;
   proto = 2;
   name = "";
@@ -31,6 +32,8 @@ export class SessionState {
   isAsking = false;
   noTouch = false;
   noEvict = false;
+  takesRedirects = false;
+  readonly totals: ClientTotals;
   /** One of the CLASS constants. */
   kind: number = CLASS_NORMAL;
   isMonitoring = false;
@@ -51,10 +54,12 @@ export class SessionState {
     this.server = context;
     this.id = start.id;
     this.row = start.row;
+    this.totals = context.clients.totals(start.row);
     this.ownerPort = start.ownerPort;
     this.node = context.cluster === null ? start.ownerPort : 0;
     this.isUnix = start.isUnix;
     this.isSecure = link.isSecure === true;
+    this.mayHaveCertificate = this.isSecure;
     this.remote = link.remote;
     this.local = link.local;
     this.isLocal = start.isUnix || isLoopback(link.remote);

@@ -155,6 +155,7 @@ export abstract class SessionStatus extends SessionState {
     this.isSpecial =
       !mayAll ||
       isTracking ||
+      this.takesRedirects ||
       this.isAsking ||
       transaction.isOpen ||
       !subscriptions.isEmpty ||
@@ -163,6 +164,15 @@ export abstract class SessionStatus extends SessionState {
     if (!this.isRunning) return;
     this.host.dispatcher.careFor(this.isSpecial);
     this.host.parserLimits.unauthenticated = mustLogIn(this);
+  }
+
+  /** With the first bytes over TLS, when the handshake is done: see `tls-auth-clients-user`. */
+  protected loginByCertificate(): void {
+    const { config, services } = this.server;
+    this.mayHaveCertificate = false;
+    const name = config.text("tls-auth-clients-user") === "CN" ? this.link.peerName?.() : undefined;
+    if (name === undefined || !services.users.facts(name)?.flags.includes("on")) return;
+    this.login(services.users.find(name)!);
   }
 
   login(user: SessionUser): void {

@@ -168,7 +168,12 @@ async function bindUnix(config: Config, connected: Connected): Promise<Bound> {
   const purpose: Purpose = { owner: -1, isUnix: true, isTls: false };
   const { tcpBacklog: backlog, unixsocketPerm: permissions } = config;
   try {
-    const place = { path: toPath(text), backlog, permissions };
+    const place = {
+      path: toPath(text),
+      backlog,
+      permissions,
+      group: config.text("unixsocketgroup"),
+    };
     const listener = await listenUnix(place, (handle) => connected(purpose, handle));
     return { ...purpose, listener };
   } catch (error) {

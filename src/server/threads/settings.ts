@@ -4,6 +4,7 @@
  */
 
 import type { Users } from "../../acl/users.ts";
+import { slotsIn } from "../../base/slot-ranges.ts";
 import type { SettingsHost } from "../../commands/server/host.ts";
 import { NO_ID, type ReplicationView } from "../../commands/server/replication-host.ts";
 import type { Change } from "../../config/config.ts";

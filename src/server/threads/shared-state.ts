@@ -10,7 +10,7 @@ const ACL_LOG_BYTES = 256 << 10;
 
 import type { Clock, RandomSource } from "../../env/env.ts";
 import { Store } from "../../keyspace/store.ts";
-import { SLOTS, SPAN_BYTES } from "../../limits.ts";
+import { LARGE_LOG_BYTES, SLOTS, SPAN_BYTES } from "../../limits.ts";
 import { BELL_WORDS } from "../../memory/doorbell.ts";
 import { Heap } from "../../memory/heap.ts";
 import {
@@ -47,6 +47,8 @@ export type SharedState = {
   latencyHistograms: SharedArrayBuffer;
   latencyEvents: SharedArrayBuffer;
   slowLog: SharedArrayBuffer;
+  largeRequests: SharedArrayBuffer;
+  largeReplies: SharedArrayBuffer;
   aclLog: SharedArrayBuffer;
   events: SharedArrayBuffer;
   keySamples: SharedArrayBuffer;
@@ -103,6 +105,8 @@ export function makeSharedState(options: SharedOptions): SharedState {
     ),
     latencyEvents: new SharedArrayBuffer(LATENCY_EVENT_BYTES),
     slowLog: new SharedArrayBuffer(slowLogBytes(options.slowLogBytes)),
+    largeRequests: new SharedArrayBuffer(slowLogBytes(LARGE_LOG_BYTES)),
+    largeReplies: new SharedArrayBuffer(slowLogBytes(LARGE_LOG_BYTES)),
     aclLog: new SharedArrayBuffer(slowLogBytes(ACL_LOG_BYTES)),
     events: new SharedArrayBuffer(noteRingBytes(EVENT_RING)),
     keySamples: new SharedArrayBuffer(noteRingBytes(KEY_SAMPLE_RING)),
@@ -159,6 +163,8 @@ export type ThreadView = {
   latencyHistograms: LatencyHistograms;
   latencyEvents: LatencyEvents;
   slowLog: SlowLog;
+  largeRequests: SlowLog;
+  largeReplies: SlowLog;
   aclLog: SlowLog;
   events: NoteRing;
   keySamples: NoteRing;
@@ -200,6 +206,8 @@ export function viewShared(
     latencyHistograms: new LatencyHistograms(shared.latencyHistograms),
     latencyEvents: new LatencyEvents(shared.latencyEvents, by),
     slowLog: new SlowLog(shared.slowLog, by),
+    largeRequests: new SlowLog(shared.largeRequests, by),
+    largeReplies: new SlowLog(shared.largeReplies, by),
     aclLog: new SlowLog(shared.aclLog, by),
     events: new NoteRing(shared.events, EVENT_RING),
     keySamples: new NoteRing(shared.keySamples, KEY_SAMPLE_RING),

@@ -84,6 +84,11 @@ XADD s " 1- 2" a 1
 XRANGE s " 1" +
 XRANGE s "1 " +
 
+# Decoded arrays that stay arrays.
+EVAL "local c = cjson.new() c.decode_array_with_array_mt(true) return c.encode(c.decode('[[],{},[1]]'))" 0
+EVAL "return {cjson.encode(cjson.decode('[]')), tostring(cjson.decode_array_with_array_mt())}" 0
+EVAL "return cjson.encode(setmetatable({1, 2, a = 3}, {__is_cjson_array = true}))" 0
+
 # XNACK and its modes.
 ${PENDING}
 XNACK s g FAIL IDS 2 3-1 9-9

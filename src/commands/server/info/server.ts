@@ -1,5 +1,6 @@
 /** The section Server: which process this is, and how it was started. */
 
+import { oneLine } from "../../../protocol/errors.ts";
 import { family, field, idle, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
 
@@ -98,6 +99,9 @@ export const SERVER: Section = {
       ({ server }) => server.config.file,
     ),
     ...idle("Every thread reads, runs and writes by itself.", { io_threads_active: 0 }),
+    field("availability_zone", "The directive `availability-zone`.", ({ server }) =>
+      oneLine(server.config.text("availability-zone")),
+    ),
     family("listener<i>", "One for each port and socket: its kind, addresses, port.", listeners),
     family(
       "shard_owners, owner, owner_slots",
