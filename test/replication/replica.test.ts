@@ -59,7 +59,7 @@ describe("a replica", { ...needsOurs(), ...needs("redis-server") }, () => {
     for (const words of [
       "LATER k",
       "SET k v IFLATER old",
-      "XADD s IDMP who token 1-1 f v",
+      "XADD s LATER who token 1-1 f v",
       "RENAME none k",
     ]) {
       const syncs = await figure(client, "sync_full");
