@@ -1,6 +1,6 @@
 /**
  * Checks what neither the compiler nor the linter does, over every file git knows or would add:
- * sizes, columns, words in comments, imports between rooms, machine paths, markdown, tests without
+ * sizes, columns, words in comments, imports between layers, machine paths, markdown, tests without
  * their source, and package.json against the entries. Prints `file:line: what is wrong: what to
  * do`.
  */
@@ -10,7 +10,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, posix } from "node:path";
 import { type Manifest, manifestProblems, presentEntries } from "./entries.ts";
 import { checkInheritance } from "./tidy-inheritance.ts";
-import { checkRooms } from "./tidy-rooms.ts";
+import { checkLayers } from "./tidy-layers.ts";
 import { checkClientInput, checkSource } from "./tidy-source.ts";
 import { checkMarkdown, checkText } from "./tidy-text.ts";
 
@@ -52,7 +52,7 @@ function check(path: string, files: ReadonlySet<string>): string[] {
   }
   const problems = checkText(content);
   if (/\.tsx?$/.test(path)) {
-    problems.push(...checkSource(content, exists), ...checkRooms(path, content));
+    problems.push(...checkSource(content, exists), ...checkLayers(path, content));
     problems.push(...checkClientInput(path, content));
   } else if (path.endsWith(".md")) {
     problems.push(...checkMarkdown(path, content, { exists, read }));

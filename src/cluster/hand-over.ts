@@ -32,7 +32,7 @@ function hasMajority({ myself, nodes, quorum }: View): boolean {
 
 /** Calls `done` with null once this node is a replica, or with the reason why it gives up. */
 export function handOver(
-  { view, voice }: ClusterState,
+  { view, busSender }: ClusterState,
   timers: Timers,
   limitMs: number,
   done: (failure: string | null) => void,
@@ -50,7 +50,7 @@ export function handOver(
     if (!isAlive || !view.isPaused) asked = waiting.shift();
     if (asked === undefined) return "no replica is ready";
     dueMs = view.nowMs + ANSWER_MS + view.host.random.below(ANSWER_MS / 4);
-    voice.tell(asked, { kind: "mfstart" });
+    busSender.tell(asked, { kind: "mfstart" });
     return null;
   };
   const poll = (): void => {

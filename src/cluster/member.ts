@@ -8,8 +8,8 @@ import type { Clock, Link, LinkHandler, RandomSource } from "../env/env.ts";
 import { saveFile } from "../env/save-file.ts";
 import { SLOTS } from "../limits.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
-import { FOLLOW, RESTORED } from "../replication/keeper.ts";
 import { LAG_NOTICE } from "../replication/lag-notice.ts";
+import { FOLLOW, RESTORED } from "../replication/replication-manager.ts";
 import { OFFSET } from "../replication/waits.ts";
 import {
   type ClusterPlace,

@@ -1,6 +1,6 @@
 /**
- * What handlers ask of the rooms above `commands`. Each group declares its own part in `host.ts`,
- * the room implements it, and the thread puts all together.
+ * What handlers ask of the layers above `commands`. Each group declares its own part in `host.ts`,
+ * the layer implements it, and the thread puts all together.
  *
  * A part never names `Session`, whose type leads here: it takes plain values and callbacks.
  */

@@ -184,7 +184,7 @@ export type Server = {
   readonly tcpPort: number;
   readonly replication: ReplicationView;
   readonly leftOvers: LeftOver[];
-  /** What other rooms do for handlers. */
+  /** What other layers do for handlers. */
   readonly services: Services;
   log(level: "debug" | "verbose" | "notice" | "warning", text: string): void;
 };

@@ -153,8 +153,8 @@ function movedScope({ seats }: Server, keys: readonly Args[]): string | null {
   if (seats === null) return null;
   for (const { buffer } of keys) {
     const seat = seats.seatOf(buffer, 0, buffer.length);
-    const { heir, owner, writer } = seats.view.rows[seat]!;
-    const isSettled = writer !== "" && owner !== "" && heir === "";
+    const { target, owner, writer } = seats.view.rows[seat]!;
+    const isSettled = writer !== "" && owner !== "" && target === "";
     if (isSettled && owner !== seats.roster.self.id) return seats.refusal(seat);
   }
   return null;

@@ -61,7 +61,7 @@ export function makeServer(handle: WholeHandle, parts: ServerParts): ServerThrea
     threads: handle.shared.threads,
     waiting,
     counters,
-    ...host.node.rooms,
+    ...host.node.subsystems,
   });
   for (const entry of state.settings) server.settings.apply(entry);
   server.context.controlLog.take();

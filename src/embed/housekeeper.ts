@@ -27,7 +27,7 @@ export type HouseholdHandle = {
   /** What listens for it. */
   readonly endings: ReadonlySet<unknown>;
   /** Gives back what ended threads had. */
-  bury(): void;
+  reap(): void;
   readonly node: { readonly tasks: HandleTasks };
   breakIfCutOff(): void;
   /** Runs what the event loop asks for. False if it could not be run. */
@@ -63,7 +63,7 @@ export class Housekeeper {
     const { server } = thread;
     thread.breakIfCutOff();
     const isAlive = thread.guarded(() => {
-      thread.bury();
+      thread.reap();
       this.takeLease();
       if (server.tick() && !this.isBehind) this.catchUpSoon();
       const now = server.context.store.clock.monotonicMs();

@@ -10,7 +10,7 @@
  *   8..31  blocks of big strings that it has pinned; what is more than there is room for would stay
  *          pinned if the thread ended, and with it what it takes
  *
- * A thread may end at any instruction. Whoever buries its handle first takes the row over, so that
+ * A thread may end at any instruction. Whoever reaps its handle first takes the row over, so that
  * no two do, and that of a burier who ends as well falls to the next.
  */
 import { HANDLES_MAX } from "../limits.ts";

@@ -18,13 +18,13 @@ const GONE = 2;
 /** How long a closer may take; after that it has ended. */
 const CLOSING_MS = 100;
 
-/** Takes a row, or throws. `bury` gives back those of ended threads. */
-export function enter(control: Int32Array, members: Members, bury: () => void): number {
+/** Takes a row, or throws. `reap` gives back those of ended threads. */
+export function enter(control: Int32Array, members: Members, reap: () => void): number {
   throwIfBroken(control);
   const thread = ownThread();
   let row = members.claim(thread, nodeThread);
   if (row < 0) {
-    bury();
+    reap();
     throwIfBroken(control);
     row = members.claim(thread, nodeThread);
   }

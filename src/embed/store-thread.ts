@@ -29,12 +29,11 @@ import { acquire, release } from "../memory/lock.ts";
 import { SESSION_GAUGES, statIndex } from "../observe/counters.ts";
 import type { Reply } from "../protocol/reply.ts";
 import { DONE } from "../server/dispatch/outcome.ts";
-import type { Question } from "../server/threads/asks.ts";
 import type { ControlEntry } from "../server/threads/control-entry.ts";
+import type { Question } from "../server/threads/rpc.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { newLockCounters } from "../server/threads/shared-state.ts";
 import type { ThreadHost } from "../server/threads/thread-parts.ts";
-import { BROKEN_BY_FAULT, breakStore, buryEnded, type Undertaker } from "./burial.ts";
 import type { CallHost } from "./call-host.ts";
 import { storeClosed } from "./closed-stores.ts";
 import { GuestHost } from "./guest-host.ts";
@@ -45,6 +44,7 @@ import { StoreLocks } from "./locks.ts";
 import { busyWord, Members } from "./members.ts";
 import { enter, leave } from "./membership.ts";
 import { StoreNode } from "./node/store-node.ts";
+import { BROKEN_BY_FAULT, breakStore, type Reaper, reapEnded } from "./reaper.ts";
 import { hearBell } from "./sessions/bell.ts";
 import { StoreBus, type StoreMessage } from "./store-bus.ts";
 import { StoreWaiting, throwIfBroken } from "./waiting.ts";
@@ -87,7 +87,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   private readonly bus: StoreBus;
   private readonly waiting: StoreWaiting;
   private readonly counters = newLockCounters();
-  private readonly undertaker: Undertaker;
+  private readonly reaper: Reaper;
   private readonly housekeeper: Housekeeper;
   private readonly forgetWorkers: () => void;
   private readonly busyAt: number;
@@ -109,16 +109,16 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     this.bells = new Int32Array(shared.bells);
     this.members = new Members(handle.members);
     this.locks = new StoreLocks(shared);
-    this.undertaker = this.makeUndertaker();
-    const bury = (): number => {
+    this.reaper = this.makeReaper();
+    const reap = (): number => {
       for (const other of openHere) {
         if (other !== this && other.about.channel === this.about.channel) other.breakIfCutOff();
       }
-      return buryEnded(this.undertaker);
+      return reapEnded(this.reaper);
     };
-    this.row = enter(this.control, this.members, bury);
+    this.row = enter(this.control, this.members, reap);
     this.busyAt = busyWord(this.row);
-    this.waiting = new StoreWaiting(this.control, this.locks, this.members, this.row, bury);
+    this.waiting = new StoreWaiting(this.control, this.locks, this.members, this.row, reap);
     this.bus = new StoreBus(
       openChannel<StoreMessage>(handle.channel, (message) => this.arrived(message)),
     );
@@ -147,7 +147,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     if (this.row === 0) this.node.answerOthers();
   }
 
-  private makeUndertaker(): Undertaker {
+  private makeReaper(): Reaper {
     return {
       control: this.control,
       locks: this.locks,
@@ -366,12 +366,12 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
 
   private workerEnded(worker: number): void {
     this.members.markEnded(worker);
-    this.guarded(() => this.bury());
+    this.guarded(() => this.reap());
   }
 
   /** Gives back what ended threads had. */
-  bury(): void {
-    buryEnded(this.undertaker);
+  reap(): void {
+    reapEnded(this.reaper);
     throwIfBroken(this.control);
   }
 

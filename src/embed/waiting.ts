@@ -7,9 +7,9 @@ import { StoreBroken } from "../api/errors.ts";
 import { systemWaiting } from "../env/system.ts";
 import { H_BROKEN } from "../memory/layout.ts";
 import type { Waiting } from "../memory/lock.ts";
-import { BROKEN_BY_END } from "./burial.ts";
 import type { StoreLocks } from "./locks.ts";
 import type { Members } from "./members.ts";
+import { BROKEN_BY_END } from "./reaper.ts";
 
 const SLICE_MS = 10;
 /** A lock is held for microseconds; after this, its owner may be gone. */
@@ -32,7 +32,7 @@ export class StoreWaiting implements Waiting {
   private readonly locks: StoreLocks;
   private readonly members: Members;
   private readonly row: number;
-  private readonly bury: () => void;
+  private readonly reap: () => void;
   /** When to look next; 0 while the call has not waited. */
   private lookAt = 0;
 
@@ -41,13 +41,13 @@ export class StoreWaiting implements Waiting {
     locks: StoreLocks,
     members: Members,
     row: number,
-    bury: () => void,
+    reap: () => void,
   ) {
     this.control = control;
     this.locks = locks;
     this.members = members;
     this.row = row;
-    this.bury = bury;
+    this.reap = reap;
   }
 
   /** A call begins. */
@@ -62,7 +62,7 @@ export class StoreWaiting implements Waiting {
     if (this.lookAt === 0) this.lookAt = now + LOOK_AFTER_MS;
     if (now < this.lookAt) return;
     this.lookAt = now + LOOK_AFTER_MS;
-    this.bury();
+    this.reap();
     throwIfBroken(this.control);
   }
 

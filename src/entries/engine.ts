@@ -4,7 +4,7 @@ import { StoreBroken, StoreError } from "../api/errors.ts";
 import { serverCommands } from "../commands/all.ts";
 import { openReplicaStore } from "../embed/node/open-replica.ts";
 import { openStore } from "../embed/open.ts";
-import { ROOMS } from "../node/rooms.ts";
+import { SUBSYSTEMS } from "../node/subsystems.ts";
 import { runThread } from "../server/threads/worker.ts";
 import { startCluster } from "../testing/cluster.ts";
 import { runLocalCluster } from "../testing/cluster-command.ts";
@@ -15,11 +15,11 @@ export {
   globalServer,
   openReplicaStore,
   openStore,
-  ROOMS,
   runLocalCluster,
   runThread,
   StoreBroken,
   StoreError,
+  SUBSYSTEMS,
   serverCommands,
   startCluster,
   startGlobalServer,

@@ -1,6 +1,6 @@
 /** The entry of a server thread. */
 import { serverCommands } from "../commands/all.ts";
-import { ROOMS } from "../node/rooms.ts";
+import { SUBSYSTEMS } from "../node/subsystems.ts";
 import { runThread } from "../server/threads/worker.ts";
 
-runThread(serverCommands, ROOMS);
+runThread(serverCommands, SUBSYSTEMS);

@@ -51,9 +51,9 @@ export function answerOnDemand<Question, Answer>(
 ): void {
   const port = parentPort;
   if (port === null) return;
-  const answerer = open();
+  const rpcServer = open();
   port.on("message", ([id, question]: [number, Question]) => {
-    void answerer.answer(question).then((answer) => port.postMessage([id, answer]));
+    void rpcServer.answer(question).then((answer) => port.postMessage([id, answer]));
   });
-  setInterval(() => answerer.isBusy() && port.postMessage([0]), BUSY_SIGN_MS);
+  setInterval(() => rpcServer.isBusy() && port.postMessage([0]), BUSY_SIGN_MS);
 }

@@ -14,8 +14,8 @@ import { LOG_FAILS } from "../server/dispatch/gate.ts";
 import { LogApplier } from "./apply.ts";
 import { ApplySession } from "./apply-session.ts";
 import { FileFeed } from "./file-feed.ts";
-import type { FileParts } from "./file-parts.ts";
 import type { Journal } from "./journal.ts";
+import type { JournalDeps } from "./journal-deps.ts";
 import { LogFiles } from "./log-files.ts";
 import { type LogEvent, type LogState, nextLogState } from "./log-state.ts";
 import { LogTaker } from "./log-taker.ts";
@@ -34,7 +34,7 @@ const RETRY_SECONDS = 5;
 
 export class AppendOnly {
   readonly files: LogFiles;
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly snapshot: SnapshotFile;
   /** Good bytes in the last part that was loaded, and bytes of the parts before it. */
   private lastBytes = 0;
@@ -47,7 +47,7 @@ export class AppendOnly {
   private stops = 0;
   private triedAt = 0;
 
-  constructor(parts: FileParts, snapshot: SnapshotFile) {
+  constructor(parts: JournalDeps, snapshot: SnapshotFile) {
     this.parts = parts;
     this.snapshot = snapshot;
     this.files = new LogFiles(parts.disk, parts.context.config);

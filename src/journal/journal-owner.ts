@@ -3,19 +3,19 @@
  * file or replication subscribes to it.
  */
 import type { Done } from "../env/disk.ts";
-import type { FileParts } from "./file-parts.ts";
 import type { Journal } from "./journal.ts";
+import type { JournalDeps } from "./journal-deps.ts";
 
 export type Subscriber = "file" | "replication";
 
 export class JournalOwner {
   /** Null while there is no subscriber, and on all other threads. */
   current: Journal | null = null;
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly make: () => Journal;
   private readonly subscribers: Set<Subscriber> = new Set();
 
-  constructor(parts: FileParts, make: () => Journal) {
+  constructor(parts: JournalDeps, make: () => Journal) {
     this.parts = parts;
     this.make = make;
   }

@@ -1,16 +1,16 @@
 /** `rdb-key-save-delay` and `key-load-delay`, with which tests make saving and loading slow. */
-import type { FileParts } from "./file-parts.ts";
+import type { JournalDeps } from "./journal-deps.ts";
 
 /** The longest pause, so that a changed directive or a cancelled job is noticed soon. */
 const PAUSE_MAX_MS = 10;
 
 export class KeyDelay {
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly directive: "rdb-key-save-delay" | "key-load-delay";
   /** Keys whose delay is over; may be a fraction. */
   private paid = 0;
 
-  constructor(parts: FileParts, directive: KeyDelay["directive"]) {
+  constructor(parts: JournalDeps, directive: KeyDelay["directive"]) {
     this.parts = parts;
     this.directive = directive;
   }

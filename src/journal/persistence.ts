@@ -9,8 +9,8 @@ import type { Done } from "../env/disk.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
 import { AppendOnly } from "./append-only.ts";
-import { atOnce, type FileParts, fileParts } from "./file-parts.ts";
 import { Journal } from "./journal.ts";
+import { atOnce, type JournalDeps, journalDeps } from "./journal-deps.ts";
 import { JournalOwner } from "./journal-owner.ts";
 import { NoteReader, PositionNotes } from "./position-notes.ts";
 import { Producer } from "./producer.ts";
@@ -30,14 +30,14 @@ export class FilePersistence implements Persistence {
   /** Set on the thread that keeps the journal. */
   locate: Locate | null = null;
   readonly journals: JournalOwner;
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly snapshot: SnapshotFile;
   private readonly appendOnly: AppendOnly;
   private readonly producer: Producer;
   private readonly shutdown: Shutdown;
 
   constructor(parts: PersistenceParts) {
-    this.parts = fileParts(parts);
+    this.parts = journalDeps(parts);
     this.snapshot = new SnapshotFile(this.parts);
     this.appendOnly = new AppendOnly(this.parts, this.snapshot);
     this.journals = new JournalOwner(this.parts, () => this.makeJournal());

@@ -4,7 +4,7 @@
  */
 import { JOURNAL_FULL } from "../server/dispatch/gate.ts";
 import { AcrossScopes } from "./across-scopes.ts";
-import type { FileParts } from "./file-parts.ts";
+import type { JournalDeps } from "./journal-deps.ts";
 import type { JournalOwner } from "./journal-owner.ts";
 import { JournalWriter } from "./journal-writer.ts";
 import { RingWriter } from "./ring.ts";
@@ -17,14 +17,14 @@ export class Producer {
   reader = 0;
   /** This thread has changes for which the ring had no room. */
   isFlushing = false;
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly journals: JournalOwner;
   /** It outlives `ring`, which may be attached again. */
   private writer: JournalWriter | null = null;
   /** The ends of this and earlier rings that have entries for which there was no room. */
   private readonly unflushed: Set<RingWriter> = new Set();
 
-  constructor(parts: FileParts, journals: JournalOwner) {
+  constructor(parts: JournalDeps, journals: JournalOwner) {
     this.parts = parts;
     this.journals = journals;
   }

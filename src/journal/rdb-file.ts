@@ -18,7 +18,7 @@ import { RdbWriter } from "../rdb/writer.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { Locked } from "../server/dispatch/barrier.ts";
 import type { FileTaker } from "./file-feed.ts";
-import { atOnce, type FileParts } from "./file-parts.ts";
+import { atOnce, type JournalDeps } from "./journal-deps.ts";
 import { KeyDelay } from "./key-delay.ts";
 import type { RdbLoader } from "./rdb-loader.ts";
 
@@ -125,10 +125,10 @@ export class RdbTaker implements FileTaker {
   /** Called once the head of the file has shown a version that can be loaded. */
   beforeKeys: ((goOn: () => void) => void) | null = null;
   private readonly locked: Locked;
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly delay: KeyDelay;
 
-  constructor(parts: FileParts, loader: RdbLoader, locked: Locked) {
+  constructor(parts: JournalDeps, loader: RdbLoader, locked: Locked) {
     this.loader = loader;
     this.locked = locked;
     this.parts = parts;

@@ -2,7 +2,7 @@
 import type { Done } from "../env/disk.ts";
 import { ALL_KEYS, type KeyChoice } from "../keyspace/key-choice.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
-import type { FileParts } from "./file-parts.ts";
+import type { JournalDeps } from "./journal-deps.ts";
 import { beginRdb, NewRdbFile, newRdbWriter } from "./rdb-file.ts";
 import { CANCELLED, SnapshotJob } from "./snapshot-job.ts";
 
@@ -24,11 +24,11 @@ export type SavePlan = {
   readonly done: Done;
 };
 
-export function temporaryOf({ context, pathOf }: FileParts, id: number): string {
+export function temporaryOf({ context, pathOf }: JournalDeps, id: number): string {
   return pathOf(`temp-${context.facts.processId}-${id}.rdb`);
 }
 
-export function saveSnapshot(parts: FileParts, plan: SavePlan): void {
+export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
   const { context, disk } = parts;
   const { choice = ALL_KEYS, done, isBase, isWanted, path } = plan;
   // Jobs wait for each other with their files open, so no two may share a name.

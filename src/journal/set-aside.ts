@@ -3,22 +3,22 @@
  * folder `discarded`, for an operator to recover. A failure to do so is logged and stops nothing.
  */
 import type { KeyChoice } from "../keyspace/key-choice.ts";
-import type { FileParts } from "./file-parts.ts";
+import type { JournalDeps } from "./journal-deps.ts";
 import { saveSnapshot } from "./save-job.ts";
 
 const FOLDER = "discarded";
 
-export function hasKeys({ context }: FileParts): boolean {
+export function hasKeys({ context }: JournalDeps): boolean {
   return context.store.databases.some((db) => db.hasKeys());
 }
 
-function report({ context }: FileParts, what: string, path: string, error: string | null): void {
+function report({ context }: JournalDeps, what: string, path: string, error: string | null): void {
   const outcome = error === null ? "set aside in" : `not set aside (${error}) in`;
   context.log("warning", `${what} may hold writes that the new primary lacks: ${outcome} ${path}`);
 }
 
 /** Gives the snapshot and the append-only files second names, which takes no time and no space. */
-export function setFilesAside(parts: FileParts): void {
+export function setFilesAside(parts: JournalDeps): void {
   const { context, disk, pathOf } = parts;
   const { config } = context;
   const snapshot = config.text("dbfilename");
@@ -42,7 +42,7 @@ export function setFilesAside(parts: FileParts): void {
 
 /** Saves the keys of one scope, which shares the files with the others. */
 export function setKeysAside(
-  parts: FileParts,
+  parts: JournalDeps,
   name: string,
   choice: KeyChoice,
   done: () => void,

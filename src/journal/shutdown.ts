@@ -5,7 +5,7 @@ import type { Done } from "../env/disk.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import { isScriptLate } from "../server/dispatch/running-script.ts";
 import type { AppendOnly } from "./append-only.ts";
-import type { FileParts } from "./file-parts.ts";
+import type { JournalDeps } from "./journal-deps.ts";
 import type { JournalOwner } from "./journal-owner.ts";
 import type { Producer } from "./producer.ts";
 import type { SnapshotFile } from "./snapshot-file.ts";
@@ -27,13 +27,13 @@ export type ShutdownParts = {
 };
 
 export class Shutdown {
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly appendOnly: AppendOnly;
   private readonly journals: JournalOwner;
   private readonly producer: Producer;
   private readonly snapshot: SnapshotFile;
 
-  constructor(parts: FileParts, { appendOnly, journals, producer, snapshot }: ShutdownParts) {
+  constructor(parts: JournalDeps, { appendOnly, journals, producer, snapshot }: ShutdownParts) {
     this.parts = parts;
     this.appendOnly = appendOnly;
     this.journals = journals;

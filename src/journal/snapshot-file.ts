@@ -5,7 +5,7 @@ import type { RdbWriter } from "../rdb/writer.ts";
 import type { Locked } from "../server/dispatch/barrier.ts";
 import { SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
 import { FileFeed } from "./file-feed.ts";
-import type { FileParts } from "./file-parts.ts";
+import type { JournalDeps } from "./journal-deps.ts";
 import { NOTES_FACT, NoteReader } from "./position-notes.ts";
 import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, RdbTaker } from "./rdb-file.ts";
 import { RdbLoader } from "./rdb-loader.ts";
@@ -39,11 +39,11 @@ export class SnapshotFile {
   /** Where the server was that wrote the loaded snapshot, if it said so. */
   position: Position | null = null;
   readonly notes: NoteReader = new NoteReader();
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   /** The last snapshot has failed, and writes are refused for that. */
   private isRefusing = false;
 
-  constructor(parts: FileParts) {
+  constructor(parts: JournalDeps) {
     this.parts = parts;
   }
 

@@ -9,7 +9,7 @@ import { SNAPSHOT_NONE } from "../keyspace/kept-values.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
 import { H_KEPT_WAITING, H_SNAPSHOT } from "../memory/layout.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
-import type { FileParts } from "./file-parts.ts";
+import type { JournalDeps } from "./journal-deps.ts";
 import { KeyDelay } from "./key-delay.ts";
 import { KEEPS_TOO_MUCH, Snapshot } from "./snapshot.ts";
 
@@ -52,7 +52,7 @@ export type SnapshotPlan = {
 };
 
 export class SnapshotJob {
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly plan: SnapshotPlan;
   private readonly snapshot: Snapshot;
   private readonly delay: KeyDelay;
@@ -61,7 +61,7 @@ export class SnapshotJob {
   /** When the flush that is under way began, or null. */
   private flushingSinceMs: number | null = null;
 
-  constructor(parts: FileParts, plan: SnapshotPlan) {
+  constructor(parts: JournalDeps, plan: SnapshotPlan) {
     this.parts = parts;
     this.plan = plan;
     this.snapshot = new Snapshot(parts.context.store, parts.locks, plan.choice);

@@ -70,11 +70,11 @@ test("it is somebody's at every moment, and given back unless it is taken", () =
   heap.pinned = words;
   const before = w.used;
   copy.want(block, LENGTH, LENGTH, LENGTH);
-  assert.deepEqual([...words], [block, 0], "who buries this thread finds the pin");
+  assert.deepEqual([...words], [block, 0], "who reaps this thread finds the pin");
   copy.make();
   const to = copy.block;
   const m = heap.i32[to >>> CHUNK_SHIFT]!;
-  assert.ok(isLoose(m, (to & UNIT_MASK) << 1), "who buries this thread finds the copy");
+  assert.ok(isLoose(m, (to & UNIT_MASK) << 1), "who reaps this thread finds the copy");
   assert.ok(w.used > before);
   copy.drop();
   copy.drop();

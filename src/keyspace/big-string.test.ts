@@ -94,7 +94,7 @@ test("a block that its record let go of lives until the last pin is taken off", 
   assert.equal(unitsUsed(heap), 0);
 });
 
-test("pins are written down, as far as there is room, for whoever buries their thread", () => {
+test("pins are written down, as far as there is room, for whoever reaps their thread", () => {
   const heap = oneHeap();
   const blocks = [1, 2, 3].map(() => makeBigBlock(heap, 100_000));
   const [a = 0, b = 0, c = 0] = blocks;
@@ -118,7 +118,7 @@ test("pins are written down, as far as there is room, for whoever buries their t
 });
 
 for (const call of ["sub", "freeLarge"] as const) {
-  test(`a thread that ends in unpin, as it enters ${call}, leaves nothing after its burial`, (t) => {
+  test(`a thread that ends in unpin, as it enters ${call}, leaves nothing once reaped`, (t) => {
     const heap = oneHeap();
     const block = makeBigBlock(heap, 100_000);
     heap.pinned = new Int32Array(1);

@@ -8,7 +8,7 @@ import { keySlot } from "../base/crc16.ts";
 import { H_FLUSHES, S_INTEREST, S_TRACKED, shardRow } from "../memory/layout.ts";
 import { statIndex } from "../observe/counters.ts";
 import { I_FIRST, INTEREST_KEYS } from "./interest.ts";
-import { RecordWriter } from "./record-writer.ts";
+import { RecordStorage } from "./record-storage.ts";
 
 export const DIRTY: number = statIndex("dirty");
 
@@ -16,7 +16,7 @@ export const DIRTY: number = statIndex("dirty");
 const OVERWRITES_FIRST = /^set$|(?<!^re)store$/;
 const OVERWRITES_LAST: ReadonlySet<string> = new Set(["rename_to", "copy_to", "restore"]);
 
-export abstract class Changes extends RecordWriter {
+export abstract class Changes extends RecordStorage {
   private readonly key: ViewedRange = scratchViewedRange();
 
   /**

@@ -14,9 +14,9 @@ import type { World } from "../env/world.ts";
 import { STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
 import type { Waiting } from "../memory/lock.ts";
 import { newHistoryId } from "../replication/history.ts";
-import { LISTEN } from "../server/threads/asks.ts";
 import type { ClusterPlace } from "../server/threads/cluster-port.ts";
-import { busPortOf, type MemberPlan } from "../server/threads/decider.ts";
+import { busPortOf, type MemberPlan } from "../server/threads/coordinator.ts";
+import { LISTEN } from "../server/threads/rpc.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import type { SharedState } from "../server/threads/shared-state.ts";
 import { ThreadGroup } from "../server/threads/thread-group.ts";
@@ -25,7 +25,7 @@ import type { Bootstrapped } from "./bootstrap.ts";
 import { bootstrap } from "./bootstrap.ts";
 import { busOf, planMember } from "./member.ts";
 import { OwnedWorld } from "./owned-world.ts";
-import { ROOMS } from "./rooms.ts";
+import { SUBSYSTEMS } from "./subsystems.ts";
 
 export type NodeOptions = {
   readonly commands: CommandTable;
@@ -59,7 +59,7 @@ export class InlineNode {
   /** Pauses, resumes and kills the node. */
   readonly life: OwnedWorld;
   private readonly options: NodeOptions;
-  private readonly decider: ThreadGroup["decider"];
+  private readonly coordinator: ThreadGroup["coordinator"];
 
   /** Throws, with nothing left open, if a port is taken or the member's file is damaged. */
   constructor(options: NodeOptions) {
@@ -73,13 +73,13 @@ export class InlineNode {
     this.shared = node.shared;
     const plan = planMember(config, world, log);
     if (typeof plan === "string") throw new Error(plan);
-    this.place = this.bind(plan, (link) => decider.accept(link));
+    this.place = this.bind(plan, (link) => coordinator.accept(link));
     config.apply([{ name: "port", text: String(this.place.port), shownOnly: true }]);
     config.clientsMax = config.maxclients;
-    const { decider, servers } = this.makeThreads(node, random);
+    const { coordinator, servers } = this.makeThreads(node, random);
     this.servers = servers;
-    this.decider = decider;
-    decider.answerer.on(LISTEN, ({ bind }, done) => {
+    this.coordinator = coordinator;
+    coordinator.rpcServer.on(LISTEN, ({ bind }, done) => {
       const reason = "A server without a process of its own stays where it listens.";
       // A stepped node has no port to move.
       done(options.stepped ? null : { directive: bind === null ? "port" : "bind", reason });
@@ -92,7 +92,7 @@ export class InlineNode {
       const turn = (): void => void world.timers.after(server.housekeeper.turn(), turn);
       if (options.stepped === undefined) turn();
     }
-    decider.open(plan, this.place);
+    coordinator.open(plan, this.place);
   }
 
   private bind(plan: MemberPlan | null, toBus: (link: Link) => LinkHandler | null): ClusterPlace {
@@ -144,12 +144,12 @@ export class InlineNode {
       {
         log,
         sleep,
-        rooms: ROOMS,
+        subsystems: SUBSYSTEMS,
         waiting: stepped?.waiting ?? noWaiting(this.options.stopwatchMs),
         devices: world,
         soon: world.soon,
         after: world.timers.after,
-        shutdown: () => world.soon(() => this.decider.whenSaved(() => this.end())),
+        shutdown: () => world.soon(() => this.coordinator.whenSaved(() => this.end())),
       },
     );
   }

@@ -16,7 +16,7 @@ import { ReplicationFacts } from "../observe/replication-facts.ts";
 import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
 import { CLUSTER, HAND_OVER, QUORUM, SPREAD } from "../server/threads/cluster-port.ts";
-import type { BusPort, MemberPlan } from "../server/threads/decider.ts";
+import type { BusPort, MemberPlan } from "../server/threads/coordinator.ts";
 import { handOverBeforeShutdown } from "./hand-over.ts";
 
 type Log = (level: string, text: string) => void;
@@ -48,7 +48,7 @@ function planQuorum(config: Config, world: World, log: Log): MemberPlan | string
     network: world.network,
     ...QUORUM_BUS,
     bind: bind === "" ? config.bind : bind.split(" "),
-    open({ answerer, shared, threads }) {
+    open({ rpcServer, shared, threads }) {
       const newId = (): string => newHistoryId(world.random);
       const member = new QuorumMember({
         ...world,
@@ -58,10 +58,10 @@ function planQuorum(config: Config, world: World, log: Log): MemberPlan | string
         newId,
         log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock),
       });
-      answerer.on(HAND_OVER, (_, done) =>
+      rpcServer.on(HAND_OVER, (_, done) =>
         handOverBeforeShutdown(member, config, world.timers, log, () => done(null)),
       );
-      answerer.on(QUORUM, (order, done) => member.ask(order, done));
+      rpcServer.on(QUORUM, (order, done) => member.ask(order, done));
       return member;
     },
   };
@@ -96,7 +96,7 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
   return {
     network: world.network,
     ...CLUSTER_BUS,
-    open({ answerer, place, shared, threads }) {
+    open({ rpcServer, place, shared, threads }) {
       const member = new ClusterMember({
         ...world,
         config,
@@ -108,11 +108,11 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
         newId: () => newHistoryId(world.random),
         log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock),
       });
-      answerer.on(HAND_OVER, (_, done) =>
+      rpcServer.on(HAND_OVER, (_, done) =>
         handOverBeforeShutdown(member, config, world.timers, log, () => done(null)),
       );
-      answerer.on(CLUSTER, (order, done) => member.ask(order, done));
-      answerer.on(SPREAD, (messages, done) => {
+      rpcServer.on(CLUSTER, (order, done) => member.ask(order, done));
+      rpcServer.on(SPREAD, (messages, done) => {
         member.publish(messages);
         done(null);
       });

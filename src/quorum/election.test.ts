@@ -50,16 +50,16 @@ test("the first name wins the first election although it stalls, but not if it h
   });
 });
 
-test("an heir takes over although its votes take longer than the election timeout", () => {
+test("a target takes over although its votes take longer than the election timeout", () => {
   const world = elected(1, 3, SLOW);
-  const [old, heir] = [world.writer()!, world.members[2]!];
+  const [old, target] = [world.writer()!, world.members[2]!];
   const lateMs = world.nowMs + SLOW.electionTimeoutMs + 1000;
   world.loses = (_from, _to, { verb }) => verb === "ACCEPT" && world.nowMs < lateMs;
   assert.ok(old.election!.resign());
-  heir.position = old.position;
-  heir.receive(old.id, { verb: "RESIGN", epoch: old.election!.epoch, position: heir.position });
+  target.position = old.position;
+  target.receive(old.id, { verb: "RESIGN", epoch: old.election!.epoch, position: target.position });
   assert.ok(world.runUntil(lateMs + SLOW.downAfterMs, () => world.writer() !== undefined));
-  assert.equal(world.writer()!.id, heir.id);
+  assert.equal(world.writer()!.id, target.id);
 });
 
 test("a member alone leads; without a majority nobody does", () => {

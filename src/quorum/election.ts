@@ -15,7 +15,7 @@
  * A primary that meets a higher epoch while its lease holds stands again, in a higher one still. So
  * a member that stood in vain comes back under the primary that there is.
  *
- * A primary that resigns drops its lease first, which releases the promises: its heir may be
+ * A primary that resigns drops its lease first, which releases the promises: its target may be
  * elected at once, but only in the very next epoch, in which nobody else can have been promised.
  */
 import { assert } from "../base/assert.ts";
@@ -64,7 +64,7 @@ export type ElectionHost = {
   leaseUntil(end: LeaseEnd): void;
 };
 
-export type Phase = "following" | "asking" | "standing" | "leading";
+export type Phase = "follower" | "preCandidate" | "candidate" | "leader";
 
 type Peer = {
   readonly heardMs: number;
@@ -78,7 +78,7 @@ type Peer = {
 export class Election {
   epoch: number;
   votedFor: string;
-  phase: Phase = "following";
+  phase: Phase = "follower";
   /** Empty: not known. */
   primary = "";
   /** Why the last vote could not be kept. */
@@ -98,8 +98,8 @@ export class Election {
   private phaseSinceMs = 0;
   private nextTryMs = 0;
   private isSaving = false;
-  /** The epoch in which this member stands as an heir. */
-  private heirEpoch = 0;
+  /** The epoch in which this member stands as a transfer target. */
+  private targetEpoch = 0;
   /** The highest epoch that any member is in: a candidate must be beyond it. */
   private highestEpoch: number;
 
@@ -119,15 +119,15 @@ export class Election {
   tick(): void {
     const now = this.host.clock.monotonicMs();
     if (this.diskError !== null && !this.isSaving) this.save(() => {});
-    if (this.phase === "leading") {
+    if (this.phase === "leader") {
       this.announce();
       return;
     }
     this.broadcast(this.heartbeat(this.host.mayStandIn() ? WOULD_STAND_IN : NO_ANSWER));
-    if (this.phase === "following") {
+    if (this.phase === "follower") {
       if (this.shouldStand(now)) this.ask("no primary");
     } else if (now - this.phaseSinceMs > this.timeoutMs) this.giveUp(now);
-    else if (this.isSettled()) this.canvass();
+    else if (this.isSettled()) this.requestVotes();
   }
 
   heard(from: string, message: ElectionMessage): void {
@@ -159,20 +159,20 @@ export class Election {
     }
   }
 
-  /** It stands as the heir of a primary that has resigned. */
+  /** It stands as the target of a primary that has resigned. */
   get isSucceeding(): boolean {
-    return this.phase === "standing" && this.epoch === this.heirEpoch;
+    return this.phase === "candidate" && this.epoch === this.targetEpoch;
   }
 
   /** This member is the primary, or has heard it within `downAfterMs`. */
   get hasPrimary(): boolean {
     const silenceMs = this.host.clock.monotonicMs() - this.primaryHeardMs;
     return (
-      this.phase === "leading" || (this.primary !== "" && silenceMs < this.settings.downAfterMs)
+      this.phase === "leader" || (this.primary !== "" && silenceMs < this.settings.downAfterMs)
     );
   }
 
-  /** An heir has one try, and nobody can win an ordinary election before `downAfterMs` anyway. */
+  /** A transfer target has one try; no ordinary election can be won before `downAfterMs`. */
   private get timeoutMs(): number {
     const { downAfterMs, electionTimeoutMs } = this.settings;
     return Math.max(electionTimeoutMs, this.isSucceeding ? downAfterMs : 0);
@@ -180,8 +180,8 @@ export class Election {
 
   /** Gives up for good what this member leads in this epoch. False if it leads nothing. */
   resign(): boolean {
-    if (this.phase !== "leading") return false;
-    // The heir gets as long as any primary before this member stands again.
+    if (this.phase !== "leader") return false;
+    // The target gets as long as any primary before this member stands again.
     this.primaryHeardMs = this.host.clock.monotonicMs();
     this.yieldTo(null);
     return true;
@@ -204,7 +204,7 @@ export class Election {
       isEligible,
       mayStand: isEligible || answers === WOULD_STAND_IN,
     });
-    if (this.phase !== "leading") return;
+    if (this.phase !== "leader") return;
     if (epoch > this.epoch) {
       if (!this.lease.holds()) this.yieldTo(null);
       else if (this.isSettled()) this.stand("a member is in a higher epoch");
@@ -224,7 +224,7 @@ export class Election {
       mayStand: true,
     });
     if (message.epoch < this.epoch) return;
-    if (message.epoch === this.epoch && this.phase === "leading") {
+    if (message.epoch === this.epoch && this.phase === "leader") {
       // A member that has lost its file has voted twice. The next election settles it.
       this.lastReason = `${from} claims the same epoch`;
       this.yieldTo(null);
@@ -235,18 +235,18 @@ export class Election {
       this.votedFor = "";
     }
     this.primaryHeardMs = now;
-    if (this.primary !== from || this.phase !== "following") this.yieldTo(from);
+    if (this.primary !== from || this.phase !== "follower") this.yieldTo(from);
     this.host.send(from, this.heartbeat(message.sentMs));
   }
 
   private heardResignation(epoch: number, position: Position): void {
     if (epoch !== this.highestEpoch || !this.isSettled()) return;
     if (comparePositions(this.host.position(), position) < 0) return;
-    this.heirEpoch = epoch + 1;
+    this.targetEpoch = epoch + 1;
     this.stand("planned hand-over");
   }
 
-  /** An heir comes without a position: the primary that resigned has judged its data. */
+  /** A transfer target sends no position: the primary that resigned has judged its data. */
   private heardOffer(from: string, epoch: number, position: Position | null): void {
     if (this.isSaving || epoch < this.epoch) return;
     const accept = { verb: "ACCEPT", epoch, isTrial: false } as const;
@@ -258,16 +258,16 @@ export class Election {
     if (position !== null && !this.mayVoteFor(from, position)) return;
     this.epoch = epoch;
     this.votedFor = from;
-    if (this.phase !== "following") this.yieldTo(null);
+    if (this.phase !== "follower") this.yieldTo(null);
     this.save(() => {
       if (this.epoch === epoch) this.host.send(from, accept);
     });
   }
 
   private heardAccept(from: string, epoch: number, isTrial: boolean): void {
-    if (this.phase === "asking") {
+    if (this.phase === "preCandidate") {
       if (!isTrial || epoch <= this.epoch) return;
-    } else if (this.phase !== "standing" || isTrial || epoch !== this.epoch) return;
+    } else if (this.phase !== "candidate" || isTrial || epoch !== this.epoch) return;
     this.accepted.add(from);
     this.count();
   }
@@ -331,9 +331,9 @@ export class Election {
 
   /** Finds out whether an election would be won, without disturbing a primary that others hear. */
   private ask(reason: string): void {
-    this.enter("asking");
+    this.enter("preCandidate");
     this.lastReason = reason;
-    this.canvass();
+    this.requestVotes();
     this.count();
   }
 
@@ -342,19 +342,19 @@ export class Election {
     this.epoch = this.highestEpoch + 1;
     this.highestEpoch = this.epoch;
     this.votedFor = this.settings.id;
-    this.enter("standing");
+    this.enter("candidate");
     this.lastReason = reason;
     const { epoch } = this;
     this.save(() => {
-      if (this.phase !== "standing" || this.epoch !== epoch) return;
-      this.canvass();
+      if (this.phase !== "candidate" || this.epoch !== epoch) return;
+      this.requestVotes();
       this.count();
     });
   }
 
-  private canvass(): void {
+  private requestVotes(): void {
     const position = this.host.position();
-    if (this.phase === "asking") {
+    if (this.phase === "preCandidate") {
       this.broadcast({ verb: "PREVOTE", epoch: this.highestEpoch + 1, position });
     } else if (this.isSucceeding) this.broadcast({ verb: "SUCCEED", epoch: this.epoch });
     else this.broadcast({ verb: "OFFER", epoch: this.epoch, position });
@@ -362,14 +362,14 @@ export class Election {
 
   private count(): void {
     if (this.accepted.size < this.majority) return;
-    if (this.phase === "asking") this.stand(this.lastReason);
+    if (this.phase === "preCandidate") this.stand(this.lastReason);
     else this.win();
   }
 
   private win(): void {
     const now = this.host.clock.monotonicMs();
     this.lastElectionMs = now - this.phaseSinceMs;
-    this.phase = "leading";
+    this.phase = "leader";
     this.primary = this.settings.id;
     this.host.lead(this.epoch);
     this.announce();
@@ -390,7 +390,7 @@ export class Election {
   }
 
   private yieldTo(primary: string | null): void {
-    this.phase = "following";
+    this.phase = "follower";
     this.primary = primary ?? "";
     this.lease.drop();
     this.host.follow(primary);

@@ -32,9 +32,9 @@ export type ElectionMessage =
   | { readonly verb: "PREVOTE"; readonly epoch: number; readonly position: Position }
   /** I stand in this epoch. */
   | { readonly verb: "OFFER"; readonly epoch: number; readonly position: Position }
-  /** To the heir: I have given up the lease of this epoch, and wrote nothing behind `position`. */
+  /** To the target: I have given up the lease of this epoch, and wrote nothing after `position`. */
   | { readonly verb: "RESIGN"; readonly epoch: number; readonly position: Position }
-  /** Like OFFER, from the heir of the primary of the epoch before. */
+  /** Like OFFER, from the target of the primary of the epoch before. */
   | { readonly verb: "SUCCEED"; readonly epoch: number }
   /** The answer to PREVOTE, OFFER and SUCCEED: yes. There is no answer for no. */
   | { readonly verb: "ACCEPT"; readonly epoch: number; readonly isTrial: boolean };

@@ -40,10 +40,10 @@ export type QuorumParts = {
 };
 
 const ROLES = {
-  leading: "primary",
-  following: "replica",
-  asking: "candidate",
-  standing: "candidate",
+  leader: "primary",
+  follower: "replica",
+  preCandidate: "candidate",
+  candidate: "candidate",
 } as const;
 
 /** What the member kept in `dir`, or why it must not start. */

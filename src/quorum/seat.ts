@@ -103,7 +103,7 @@ export class Seat implements ElectionHost {
     const { writer } = assignment;
     const owner = election.primary;
     const isArriving = election.isSucceeding || stage === "promoting" || stage === "promoted";
-    const heir = transfer?.heir || (isArriving ? settings.id : "");
+    const target = transfer?.target || (isArriving ? settings.id : "");
     let state: SeatRow["state"] =
       writer === "" || owner === "" || owner === writer ? "stable" : "fallback";
     if (transfer?.isRunning) {
@@ -112,13 +112,13 @@ export class Seat implements ElectionHost {
     }
     const { epoch } = election;
     const { fallback } = assignment;
-    const isOpen = stage === "open" && heir === "" && !this.isStandIn;
-    return { owner, writer, fallback, epoch, state, isOpen, heir };
+    const isOpen = stage === "open" && target === "" && !this.isStandIn;
+    return { owner, writer, fallback, epoch, state, isOpen, target };
   }
 
   tick(): void {
     this.spreadMove();
-    if (!this.isLoading || this.election.phase !== "following") this.election.tick();
+    if (!this.isLoading || this.election.phase !== "follower") this.election.tick();
     this.spreadOrigin();
     if (this.isLooking) return;
     this.isLooking = true;

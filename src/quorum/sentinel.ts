@@ -36,7 +36,7 @@ export class Sentinel {
 
   /** After a FAILOVER, the writes that have waited would be refused here. */
   resumesWrites(): void {
-    if (this.parts.seat.election.phase !== "leading") this.closeClients();
+    if (this.parts.seat.election.phase !== "leader") this.closeClients();
   }
 
   /** From now on INFO and ROLE turn away a client that looks for the primary. */

@@ -86,7 +86,7 @@ export class Transfer {
   }
 
   /** The target while writes are refused for its sake. FAILOVER pauses them instead. */
-  get heir(): string {
+  get target(): string {
     const { plan, state } = this;
     return this.isRunning && state !== "copying" && plan.kind !== "failover" ? plan.to : "";
   }

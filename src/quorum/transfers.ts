@@ -147,7 +147,7 @@ export class Transfers {
       return null;
     }
     if (seat.isMoving) return FAILOVER_ERRORS.running;
-    if (seat.election.phase !== "leading") return FAILOVER_ERRORS.replica;
+    if (seat.election.phase !== "leader") return FAILOVER_ERRORS.replica;
     if (!seat.isHeld) return FAILOVER_ERRORS.alone;
     const target = this.chooseTarget(seat, order);
     if (typeof target === "string") return target;

@@ -5,7 +5,7 @@
  */
 
 import type { Position, ShownPrimary, UpstreamState } from "../commands/server/replication-host.ts";
-import type { FileParts } from "../journal/file-parts.ts";
+import type { JournalDeps } from "../journal/journal-deps.ts";
 import { keyOf, type Source } from "../journal/position-notes.ts";
 import { hasKeys, setFilesAside } from "../journal/set-aside.ts";
 import type { StreamLog } from "../journal/stream-log.ts";
@@ -50,7 +50,7 @@ export type FollowerHost = {
 type Place = { readonly host: string; readonly port: number };
 
 export class Follower implements UpstreamHost {
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly host: FollowerHost;
   private place: Place | null = null;
   private state: UpstreamState = "connect";
@@ -75,11 +75,11 @@ export class Follower implements UpstreamHost {
    * A command of the stream could not run. To go on in front of it would fail again, and repeat the
    * rest of its transaction each time: only a full sync helps.
    */
-  private isAstray = false;
+  private hasDiverged = false;
   /** What the primary has that is not supported, and how long to wait after it was met. */
   private obstacle: { readonly name: string; readonly waitMs: number } | null = null;
 
-  constructor(parts: FileParts, host: FollowerHost) {
+  constructor(parts: JournalDeps, host: FollowerHost) {
     this.parts = parts;
     this.host = host;
   }
@@ -194,7 +194,7 @@ export class Follower implements UpstreamHost {
         offset: this.host.log().end,
         isFailover: this.host.switchover.isPromoting,
       };
-      if (this.isAstray && !has.isFailover) has.id = "?";
+      if (this.hasDiverged && !has.isFailover) has.id = "?";
       const tlsPort = config.flag("tls-replication") ? config.number("tls-port") : 0;
       const port = config.number("replica-announce-port") || tlsPort || context.tcpPort;
       this.upstream = new Upstream(
@@ -229,7 +229,7 @@ export class Follower implements UpstreamHost {
     const wasUp = this.state === "connected";
     this.waitMs = wasUp ? least : Math.min(Math.max(2 * this.waitMs, least), most);
     // A full sync is dear to the primary, and the next such command may be near.
-    if (this.isAstray) this.waitMs = most;
+    if (this.hasDiverged) this.waitMs = most;
     const unsupported = unsupportedIn(reason);
     if (unsupported !== null) this.backOff(unsupported);
     this.setState("connect");
@@ -270,7 +270,7 @@ export class Follower implements UpstreamHost {
 
   private makeApplier(): void {
     this.applier = new StreamApplier(this.parts, this.host.log(), this.lastDatabase, (reason) => {
-      this.isAstray = true;
+      this.hasDiverged = true;
       this.upstream?.fail(`The stream of the master cannot be run: ${reason}`);
     });
   }
@@ -332,7 +332,7 @@ export class Follower implements UpstreamHost {
           return;
         }
         this.lastDatabase = database;
-        this.isAstray = false;
+        this.hasDiverged = false;
         facts.set("is_emptied", 0);
         this.host.replaced(id, offset);
         log("notice", "MASTER <-> REPLICA sync: Finished with success");

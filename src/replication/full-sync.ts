@@ -8,8 +8,8 @@
  */
 
 import type { InputFile } from "../env/disk.ts";
-import type { FileParts } from "../journal/file-parts.ts";
 import type { Journal } from "../journal/journal.ts";
+import type { JournalDeps } from "../journal/journal-deps.ts";
 import { saveSnapshot } from "../journal/save-job.ts";
 import { KEEPS_TOO_MUCH } from "../journal/snapshot.ts";
 import { ALL_KEYS, keysOfSlots } from "../keyspace/key-choice.ts";
@@ -35,7 +35,7 @@ export type FullSyncHost = {
 type Wish = Pick<LivePlan, "choice" | "isWanted">;
 
 export class FullSync {
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly host: FullSyncHost;
   private readonly waiting: Set<Replica> = new Set();
   private firstMs = 0;
@@ -46,7 +46,7 @@ export class FullSync {
   /** The last snapshot ran out of memory for changed keys. A file may take the next one faster. */
   private wasTooSlow = false;
 
-  constructor(parts: FileParts, host: FullSyncHost) {
+  constructor(parts: JournalDeps, host: FullSyncHost) {
     this.parts = parts;
     this.host = host;
   }

@@ -11,7 +11,7 @@ import {
   receiveHandles,
 } from "../env/sockets/handle-pipe.ts";
 import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
-import type { Answerer, Asker, Topic } from "../server/threads/asks.ts";
+import type { RpcClient, RpcServer, Topic } from "../server/threads/rpc.ts";
 
 /** Numbers of connections that a pipe can carry. */
 const NUMBERS = 1 << 15;
@@ -30,13 +30,13 @@ const REPLICA: Topic<Numbered, null> = { name: "replica" };
 
 /** The end of any other thread. */
 export class HandoverSender {
-  private readonly journal: Asker;
+  private readonly journal: RpcClient;
   private sender: HandleSender | null = null;
   private hub: HandleHub | null = null;
   private readonly early: (() => void)[] = [];
   private sent = 0;
 
-  constructor(journal: Asker) {
+  constructor(journal: RpcClient) {
     this.journal = journal;
   }
 
@@ -61,7 +61,7 @@ export class HandoverSender {
 
 /** The end of the thread that keeps the journal. */
 export function receiveReplicas(
-  answerer: Answerer,
+  rpcServer: RpcServer,
   received: (handle: AcceptedHandle, replica: NewReplica) => void,
   failed: (reason: string) => void,
 ): void {
@@ -76,7 +76,7 @@ export function receiveReplicas(
     if (handle === null) failed("too many open files");
     else received(handle, replica);
   };
-  answerer.on(PIPE, (ticket, answer, thread) => {
+  rpcServer.on(PIPE, (ticket, answer, thread) => {
     const arrived = (_kind: number, number: number, handle: AcceptedHandle | null): void => {
       handles.set(`${thread} ${number}`, handle);
       match(`${thread} ${number}`);
@@ -84,7 +84,7 @@ export function receiveReplicas(
     receiveHandles(ticket, arrived, failed);
     answer(null);
   });
-  answerer.on(REPLICA, (replica, answer, thread) => {
+  rpcServer.on(REPLICA, (replica, answer, thread) => {
     replicas.set(`${thread} ${replica.number}`, replica);
     match(`${thread} ${replica.number}`);
     answer(null);

@@ -4,7 +4,7 @@
  * was full or the link had ended, it announces on the bus an offset which that replica lacks.
  */
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
-import type { Topic } from "../server/threads/asks.ts";
+import type { Topic } from "../server/threads/rpc.ts";
 import type { Replica } from "./replica.ts";
 
 /** Answered when writes wait for `announced_offset` to advance. Asking again says that it has. */

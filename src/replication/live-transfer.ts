@@ -3,7 +3,7 @@
  * the pace; the primary closes one that takes nothing for `repl-timeout`.
  */
 import type { Done } from "../env/disk.ts";
-import type { FileParts } from "../journal/file-parts.ts";
+import type { JournalDeps } from "../journal/journal-deps.ts";
 import { beginRdb, NO_MEMORY, newRdbWriter } from "../journal/rdb-file.ts";
 import { CANCELLED, SnapshotJob } from "../journal/snapshot-job.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
@@ -23,7 +23,7 @@ export type LivePlan = {
 };
 
 export class LiveTransfer implements Transfer {
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly plan: LivePlan;
   private readonly writer: RdbWriter;
   /** Empty until the replicas were told that the snapshot comes. */
@@ -32,7 +32,7 @@ export class LiveTransfer implements Transfer {
   private flushed: Done | null = null;
   private sentBytes = 0;
 
-  constructor(parts: FileParts, plan: LivePlan) {
+  constructor(parts: JournalDeps, plan: LivePlan) {
     this.parts = parts;
     this.plan = plan;
     this.writer = newRdbWriter(parts.context.store);

@@ -9,8 +9,8 @@ import {
   type ReplicaOptions,
   type WantedPart,
 } from "../commands/server/replication-host.ts";
-import type { FileParts } from "../journal/file-parts.ts";
 import type { Journal } from "../journal/journal.ts";
+import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { JournalOwner } from "../journal/journal-owner.ts";
 import { statIndex } from "../observe/counters.ts";
 import { REPLICAS_MAX } from "../observe/replication-facts.ts";
@@ -47,7 +47,7 @@ export class Primary {
   readonly replicas: Map<number, Replica> = new Map();
   readonly watcher: LogWatcher;
   readonly lagNotice: LagNotice;
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly host: PrimaryHost;
   private readonly fullSync: FullSync;
   private pingedMs = 0;
@@ -55,7 +55,7 @@ export class Primary {
   private aloneSinceMs = 0;
   private heartbeatsUntilMs = 0;
 
-  constructor(parts: FileParts, host: PrimaryHost) {
+  constructor(parts: JournalDeps, host: PrimaryHost) {
     this.parts = parts;
     this.host = host;
     this.watcher = new LogWatcher(parts.context.replicationFacts);

@@ -12,17 +12,24 @@ import type {
 } from "../commands/server/replication-host.ts";
 import { RelayedLink } from "../env/sockets/relay.ts";
 import { type AcceptedHandle, SocketLink } from "../env/sockets/socket-link.ts";
-import { fileParts } from "../journal/file-parts.ts";
+import { journalDeps } from "../journal/journal-deps.ts";
 import { FilePersistence } from "../journal/persistence.ts";
 import type { Replication, ReplicationParts } from "../server/replication.ts";
-import type { Topic } from "../server/threads/asks.ts";
+import type { Topic } from "../server/threads/rpc.ts";
 import { HandoverSender, type NewReplica } from "./handover.ts";
-import { FOLLOW, Keeper, RELOAD_LOG, SAVE, SETTLE, TOKEN } from "./keeper.ts";
+import {
+  FOLLOW,
+  RELOAD_LOG,
+  ReplicationManager,
+  SAVE,
+  SETTLE,
+  TOKEN,
+} from "./replication-manager.ts";
 import { FAIL_OVER } from "./switchover.ts";
 import { countFiles, countReplicas, Waits } from "./waits.ts";
 
 /** The thread that keeps the journal of a server. */
-const KEEPER = 0;
+const MANAGER_THREAD = 0;
 
 /** A replica whose link stays with the thread that accepted it. */
 const RELAYED: Topic<NewReplica & { name: string; remote: string; local: string }, null> = {
@@ -35,19 +42,19 @@ class ThreadReplication implements Replication {
   private readonly waits: Waits;
   private readonly handover: HandoverSender;
   /** Null on all threads but one. */
-  private readonly keeper: Keeper | null;
+  private readonly manager: ReplicationManager | null;
 
   constructor(parts: ReplicationParts) {
     const { context, journal } = parts;
     this.parts = parts;
     this.handover = new HandoverSender(journal);
-    this.keeper = context.thread === KEEPER ? makeKeeper(parts) : null;
-    this.waits = new Waits(context, journal, this.keeper?.waiters ?? null);
+    this.manager = context.thread === MANAGER_THREAD ? makeManager(parts) : null;
+    this.waits = new Waits(context, journal, this.manager?.waiters ?? null);
   }
 
   attach(id: number, wanted: WantedPart | null, options: ReplicaOptions): string | null {
     const client = this.parts.clients.sessions.get(id)!;
-    if (this.keeper !== null) return this.keeper.attach(client, wanted, options);
+    if (this.manager !== null) return this.manager.attach(client, wanted, options);
     const handle = client.giveAway();
     if (typeof handle === "string") {
       const { local, remote } = client;
@@ -62,12 +69,12 @@ class ThreadReplication implements Replication {
   }
 
   acknowledged(client: number, offset: number, synced: number): void {
-    this.keeper?.primary.acknowledged(client, offset, synced);
-    this.keeper?.copies.acknowledged(client, offset);
+    this.manager?.primary.acknowledged(client, offset, synced);
+    this.manager?.copies.acknowledged(client, offset);
   }
 
   acknowledge(): void {
-    this.keeper?.follower.acknowledge();
+    this.manager?.follower.acknowledge();
   }
 
   follow(host: string, port: number, done: () => void): void {
@@ -115,7 +122,7 @@ class ThreadReplication implements Replication {
   }
 
   wantHeartbeats(): void {
-    this.keeper?.primary.wantHeartbeats();
+    this.manager?.primary.wantHeartbeats();
   }
 
   levelNow(ofFiles: boolean): { files: number; replicas: number } {
@@ -134,26 +141,26 @@ class ThreadReplication implements Replication {
   }
 
   tick(): void {
-    this.keeper?.tick();
+    this.manager?.tick();
   }
 
   begin(): void {
-    this.keeper?.resume();
+    this.manager?.resume();
     const [host = "", port = ""] = this.parts.context.config.text("replicaof").split(" ");
-    if (host !== "") this.keeper?.follow({ host, port: Number(port) });
+    if (host !== "") this.manager?.follow({ host, port: Number(port) });
   }
 
   end(): void {}
 }
 
-function makeKeeper(parts: ReplicationParts): Keeper {
+function makeManager(parts: ReplicationParts): ReplicationManager {
   const { clients, context, persistence } = parts;
   if (!(persistence instanceof FilePersistence)) throw new Error("replication needs a journal");
   const connect = (handle: AcceptedHandle, replica: NewReplica): void => {
     const path = replica.path === "" ? null : replica.path;
     serve(new SocketLink(handle, path, context.config.tcpKeepalive), replica);
   };
-  parts.answerer.on(RELAYED, (replica, answer) => {
+  parts.rpcServer.on(RELAYED, (replica, answer) => {
     serve(new RelayedLink(replica.name, replica.remote, replica.local), replica);
     answer(null);
   });
@@ -162,11 +169,11 @@ function makeKeeper(parts: ReplicationParts): Keeper {
     link.handler = session;
     if (session === null) return;
     link.start();
-    const refusal = keeper.attach(session, replica.wanted, replica.options);
+    const refusal = manager.attach(session, replica.wanted, replica.options);
     if (refusal !== null) session.refuse(refusal);
   };
-  const keeper = new Keeper(parts, fileParts(parts), persistence, connect);
-  return keeper;
+  const manager = new ReplicationManager(parts, journalDeps(parts), persistence, connect);
+  return manager;
 }
 
 export function journalReplication(parts: ReplicationParts): Replication {

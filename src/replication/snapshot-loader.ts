@@ -10,7 +10,7 @@
  */
 import type { InputFile, OutputFile } from "../env/disk.ts";
 import { FileFeed } from "../journal/file-feed.ts";
-import type { FileParts } from "../journal/file-parts.ts";
+import type { JournalDeps } from "../journal/journal-deps.ts";
 import { emptyStore, loadLibrary, RdbTaker } from "../journal/rdb-file.ts";
 import { RdbLoader } from "../journal/rdb-loader.ts";
 import { DIRTY } from "../keyspace/changes.ts";
@@ -30,7 +30,7 @@ export type LoadHost = {
 export class SnapshotLoader {
   /** All bytes have come, so the primary has nothing to say until they are loaded. */
   isReceived = false;
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly host: LoadHost;
   /** Of the file that takes the snapshot first; null without one. */
   private readonly path: string | null;
@@ -46,7 +46,7 @@ export class SnapshotLoader {
   private awaitsMark = false;
 
   /** `id` names the history that the snapshot is of. */
-  constructor(parts: FileParts, id: string, host: LoadHost) {
+  constructor(parts: JournalDeps, id: string, host: LoadHost) {
     const { config, facts, replication, seats, store } = parts.context;
     this.parts = parts;
     this.host = host;

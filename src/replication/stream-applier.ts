@@ -4,7 +4,7 @@
  */
 import { LogApplier } from "../journal/apply.ts";
 import { ApplySession } from "../journal/apply-session.ts";
-import type { FileParts } from "../journal/file-parts.ts";
+import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { StreamLog } from "../journal/stream-log.ts";
 
 const BUDGET_MS = 5;
@@ -16,7 +16,7 @@ type Piece = { readonly bytes: Uint8Array; readonly view: DataView; run: number;
 export class StreamApplier {
   /** Received and not run yet. */
   waitingBytes = 0;
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly log: StreamLog;
   private readonly failed: (reason: string) => void;
   private readonly session: ApplySession;
@@ -29,7 +29,7 @@ export class StreamApplier {
   private state: "waiting" | "running" | "scheduled" | "idle" | "over" = "waiting";
 
   constructor(
-    parts: FileParts,
+    parts: JournalDeps,
     log: StreamLog,
     database: number,
     failed: (reason: string) => void,

@@ -6,8 +6,8 @@
 import { failoverRefusal, isAt } from "../commands/server/failover.ts";
 import type { FailoverOrder, FailoverState } from "../commands/server/replication-host.ts";
 import type { Place } from "../env/network.ts";
-import type { FileParts } from "../journal/file-parts.ts";
-import type { Topic } from "../server/threads/asks.ts";
+import type { JournalDeps } from "../journal/journal-deps.ts";
+import type { Topic } from "../server/threads/rpc.ts";
 
 /** A null order aborts. The answer is an error, or null. */
 export const FAIL_OVER: Topic<FailoverOrder | null, string | null> = { name: "fail-over" };
@@ -23,11 +23,11 @@ export type SwitchoverHost = {
 type Attempt = { readonly order: FailoverOrder; readonly endMs: number; offset: number };
 
 export class Switchover {
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly host: SwitchoverHost;
   private attempt: Attempt | null = null;
 
-  constructor(parts: FileParts, host: SwitchoverHost) {
+  constructor(parts: JournalDeps, host: SwitchoverHost) {
     this.parts = parts;
     this.host = host;
   }

@@ -6,7 +6,7 @@
 import type { ReplicaWait } from "../commands/server/replication-host.ts";
 import { REPLICAS_MAX } from "../observe/replication-facts.ts";
 import type { ThreadContext } from "../server/context.ts";
-import type { Answerer, Asker, Topic } from "../server/threads/asks.ts";
+import type { RpcClient, RpcServer, Topic } from "../server/threads/rpc.ts";
 
 /** What a client waits for: so many replicas, and so many files here. */
 export type Demand = {
@@ -55,12 +55,12 @@ function isReached(context: ThreadContext, { demand, offset }: Waiter): boolean 
 /** A client's end. */
 export class Waits {
   private readonly context: ThreadContext;
-  private readonly journal: Asker;
+  private readonly journal: RpcClient;
   /** Null unless this thread keeps the journal. */
   private readonly waiters: Waiters | null;
   private started = 0;
 
-  constructor(context: ThreadContext, journal: Asker, waiters: Waiters | null) {
+  constructor(context: ThreadContext, journal: RpcClient, waiters: Waiters | null) {
     this.context = context;
     this.journal = journal;
     this.waiters = waiters;
@@ -113,11 +113,11 @@ export class Waiters {
   /** How to end the waits of `waitHere` early. */
   private readonly own: Set<() => void> = new Set();
 
-  constructor(context: ThreadContext, answerer: Answerer, host: WaitersHost) {
+  constructor(context: ThreadContext, rpcServer: RpcServer, host: WaitersHost) {
     this.context = context;
     this.host = host;
-    answerer.on(OFFSET, (_, answer) => host.offset(answer));
-    answerer.on(REACHED, (demand, answer, thread) => {
+    rpcServer.on(OFFSET, (_, answer) => host.offset(answer));
+    rpcServer.on(REACHED, (demand, answer, thread) => {
       const key = `${thread} ${demand.number}`;
       const end = (): void => {
         remove();
@@ -127,7 +127,7 @@ export class Waiters {
       const remove = this.add({ demand, offset: -1, reached: end });
       this.asked.set(key, end);
     });
-    answerer.on(CANCEL, (number, answer, thread) => {
+    rpcServer.on(CANCEL, (number, answer, thread) => {
       this.asked.get(`${thread} ${number}`)?.();
       answer(null);
     });

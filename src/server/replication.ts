@@ -3,7 +3,7 @@ import type { ReplicationHost } from "../commands/server/replication-host.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Persistence, PersistenceParts } from "./persistence.ts";
 import type { StreamClient } from "./session/stream-client.ts";
-import type { Answerer, Asker } from "./threads/asks.ts";
+import type { RpcClient, RpcServer } from "./threads/rpc.ts";
 
 export type Replication = ReplicationHost & {
   /** Many times a second, on the thread that keeps the journal. */
@@ -28,8 +28,8 @@ export type ReplicationParts = PersistenceParts & {
   readonly persistence: Persistence;
   readonly clients: StreamClients;
   /** Questions to the thread that keeps the journal, and what this one answers. */
-  readonly journal: Asker;
-  readonly answerer: Answerer;
+  readonly journal: RpcClient;
+  readonly rpcServer: RpcServer;
 };
 
 export type MakeReplication = (parts: ReplicationParts) => Replication;

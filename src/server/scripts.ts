@@ -27,7 +27,7 @@ export type ScriptCaller = {
   setTelling(isTelling: boolean): void;
 };
 
-export type ScriptRoom = ScriptsHost & {
+export type ScriptEngine = ScriptsHost & {
   readonly functions: FunctionsHost;
   /** What a call of EVAL, FCALL and their like is to run; null with the error written. */
   find(command: Command, args: Args, reply: Reply): Script | null;
@@ -42,4 +42,4 @@ export type ScriptParts = {
   readonly tables: SideTables;
 };
 
-export type MakeScripts = (parts: ScriptParts) => ScriptRoom;
+export type MakeScripts = (parts: ScriptParts) => ScriptEngine;

@@ -26,7 +26,7 @@ export type SeatRow = {
   /** This member takes writes while its lease holds. */
   readonly isOpen: boolean;
   /** The member that is about to take writes; else empty. */
-  readonly heir: string;
+  readonly target: string;
 };
 
 /** The election of the primary, for INFO. */
@@ -70,7 +70,7 @@ export class SeatMap {
     this.roster = roster;
     this.clock = clock;
     this.prefixes = roster.seats.map(({ prefix }) => latin1Bytes(prefix));
-    const vacant = { owner: "", epoch: 0, state: "stable", isOpen: false, heir: "" } as const;
+    const vacant = { owner: "", epoch: 0, state: "stable", isOpen: false, target: "" } as const;
     this.view = {
       rows: roster.seats.map(({ fallback, writer }) => ({ ...vacant, fallback, writer })),
       election: { role: "replica", votedFor: "", alive: 1, lastElectionMs: 0, lastReason: "" },
@@ -145,12 +145,12 @@ export class SeatMap {
 
   /** The error for a write that this member may not take. */
   refusal(seat: number): string {
-    const { heir, isOpen, owner, writer } = this.view.rows[seat]!;
+    const { target, isOpen, owner, writer } = this.view.rows[seat]!;
     if (writer === "") return isOpen ? PRIMARY_FENCED : READONLY;
-    if (heir !== "") return `QUIESCED migrating to ${this.addressOf(heir)}`;
-    const target = owner || writer;
-    if (target === this.roster.self.id) return WRITER_FENCED;
-    return `MISDIRECTED writer is ${this.addressOf(target)}`;
+    if (target !== "") return `QUIESCED migrating to ${this.addressOf(target)}`;
+    const current = owner || writer;
+    if (current === this.roster.self.id) return WRITER_FENCED;
+    return `MISDIRECTED writer is ${this.addressOf(current)}`;
   }
 
   /**

@@ -23,7 +23,7 @@ import { BELL_WORDS, ringBell, takeBellBack } from "../../src/memory/doorbell.ts
 import { H_GARBAGE, LOCK_WORD, SHARD_ROW_WORDS, SHARDS_AT } from "../../src/memory/layout.ts";
 import { FREE, HELD } from "../../src/memory/lock.ts";
 import type { ChunkMessage } from "../../src/memory/pool.ts";
-import { ROOMS } from "../../src/node/rooms.ts";
+import { SUBSYSTEMS } from "../../src/node/subsystems.ts";
 import type { ClientSession } from "../../src/server/session/client-session.ts";
 import { Bus, type BusMessage } from "../../src/server/threads/bus.ts";
 import { ServerThread } from "../../src/server/threads/server-thread.ts";
@@ -203,7 +203,7 @@ class Worker {
       threads: shared.threads,
       waiting: systemWaiting,
       counters,
-      ...ROOMS,
+      ...SUBSYSTEMS,
     });
   }
 

@@ -7,10 +7,10 @@
  */
 import { SLOTS } from "../../limits.ts";
 import { type Header, MESSAGE_CRASH, MESSAGE_FORCEACK, NODE_FAIL } from "../bus/packet.ts";
+import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import { type ClusterNode, hasBit } from "./node.ts";
 import type { View } from "./view.ts";
-import type { Voice } from "./voice.ts";
 
 /** In node timeouts: how long votes are waited for, and between votes for two siblings. */
 export const VOTE_TIMEOUTS = 2;
@@ -21,13 +21,13 @@ type Request = { readonly header: Header; readonly atMs: number };
 
 export class Ballot {
   readonly #view: View;
-  readonly #voice: Voice;
+  readonly #busSender: BusSender;
   readonly #file: ConfigFile;
   readonly #unproven = new WeakMap<ClusterNode, Request>();
 
-  constructor(view: View, voice: Voice, file: ConfigFile) {
+  constructor(view: View, busSender: BusSender, file: ConfigFile) {
     this.#view = view;
-    this.#voice = voice;
+    this.#busSender = busSender;
     this.#file = file;
   }
 
@@ -50,7 +50,7 @@ export class Ballot {
       if (error !== null) return;
       view.host.log("notice", `This node votes for ${candidate.id} in epoch ${epoch}`);
       // The epoch may be another by now, and this vote is not for that.
-      this.#voice.tell(candidate, { kind: "auth-ack" }, { currentEpoch: epoch });
+      this.#busSender.tell(candidate, { kind: "auth-ack" }, { currentEpoch: epoch });
     });
   }
 

@@ -4,19 +4,19 @@
  */
 import { equalBytes } from "../../base/bytes.ts";
 import type { Body, Header } from "../bus/packet.ts";
+import type { BusSender } from "./bus-sender.ts";
 import { type ClusterNode, slotsBeyond } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
-import type { Voice } from "./voice.ts";
 
 export class Claims {
   readonly #view: View;
-  readonly #voice: Voice;
+  readonly #busSender: BusSender;
   readonly #role: Role;
 
-  constructor(view: View, voice: Voice, role: Role) {
+  constructor(view: View, busSender: BusSender, role: Role) {
     this.#view = view;
-    this.#voice = voice;
+    this.#busSender = busSender;
     this.#role = role;
   }
 
@@ -128,7 +128,12 @@ export class Claims {
     }
     for (const owner of owners) {
       const { id, configEpoch } = owner;
-      this.#voice.tell(sender, { kind: "update", id, configEpoch, slots: slots.claimsOf(owner) });
+      this.#busSender.tell(sender, {
+        kind: "update",
+        id,
+        configEpoch,
+        slots: slots.claimsOf(owner),
+      });
     }
   }
 

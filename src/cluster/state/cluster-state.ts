@@ -18,6 +18,7 @@ import {
   type PingBody,
 } from "../bus/packet.ts";
 import { Ballot } from "./ballot.ts";
+import { BusSender } from "./bus-sender.ts";
 import { Claims } from "./claims.ts";
 import { ConfigFile } from "./config-file.ts";
 import { Election } from "./election.ts";
@@ -33,13 +34,12 @@ import { Recovery } from "./recovery.ts";
 import { ReplicaMigration } from "./replica-migration.ts";
 import { Role } from "./role.ts";
 import type { View } from "./view.ts";
-import { Voice } from "./voice.ts";
 
 type OtherBody = Exclude<Body, PingBody>;
 
 export class ClusterState {
   readonly view: View;
-  readonly voice: Voice;
+  readonly busSender: BusSender;
   readonly file: ConfigFile;
   readonly failures: FailureDetector;
   readonly manual: ManualFailover;
@@ -64,22 +64,22 @@ export class ClusterState {
   constructor(view: View) {
     this.view = view;
     this.#host = view.host;
-    this.voice = new Voice(view);
+    this.busSender = new BusSender(view);
     this.file = new ConfigFile(view, () => {
       this.#settle();
       if (this.file.unsavedClaims === 0) for (const then of this.#whenClaimed.splice(0)) then();
     });
-    this.failures = new FailureDetector(view, this.voice);
-    this.manual = new ManualFailover(view, this.voice);
-    this.role = new Role(view, this.voice, this.file, this.manual);
-    this.election = new Election(view, this.voice, this.file, this.manual, this.role);
+    this.failures = new FailureDetector(view, this.busSender);
+    this.manual = new ManualFailover(view, this.busSender);
+    this.role = new Role(view, this.busSender, this.file, this.manual);
+    this.election = new Election(view, this.busSender, this.file, this.manual, this.role);
     this.operations = new Operations(view, this.role, this.manual, this.failures);
-    this.#ballot = new Ballot(view, this.voice, this.file);
-    this.#recovery = new Recovery(view, this.voice);
+    this.#ballot = new Ballot(view, this.busSender, this.file);
+    this.#recovery = new Recovery(view, this.busSender);
     this.#health = new Health(view);
-    this.#claims = new Claims(view, this.voice, this.role);
+    this.#claims = new Claims(view, this.busSender, this.role);
     this.#gossip = new Gossip(view, this.failures);
-    this.#pings = new Pings(view, this.voice, this.failures);
+    this.#pings = new Pings(view, this.busSender, this.failures);
     this.#migration = new ReplicaMigration(view, this.role);
     this.#lastTickMs = view.nowMs;
     this.#introduceMyself();
@@ -177,7 +177,7 @@ export class ClusterState {
   opened(node: ClusterNode, link: BusLink): void {
     link.node = node;
     node.outbound = link;
-    this.voice.ping(link, node.is(NODE_MEET) ? "meet" : "ping");
+    this.busSender.ping(link, node.is(NODE_MEET) ? "meet" : "ping");
     this.#settle();
   }
 
@@ -186,7 +186,7 @@ export class ClusterState {
     const { all, myself } = this.view.nodes;
     const kind = isSharded ? "publishshard" : "publish";
     const to = isSharded ? all.filter(({ shardId }) => shardId === myself.shardId) : all;
-    this.voice.broadcast({ kind, channel, message }, {}, to);
+    this.busSender.broadcast({ kind, channel, message }, {}, to);
   }
 
   /** The other end has closed a link, or the network has. */
@@ -224,7 +224,7 @@ export class ClusterState {
 
   /** An operator has named this node's own address. */
   #metMyself(link: BusLink, isQuestion: boolean): void {
-    if (link.isInbound && isQuestion) this.voice.ping(link, "pong");
+    if (link.isInbound && isQuestion) this.busSender.ping(link, "pong");
     else if (link.node?.is(NODE_HANDSHAKE)) this.view.remove(link.node);
   }
 
@@ -300,7 +300,7 @@ export class ClusterState {
     if (body.kind !== "pong") {
       this.#learnOwnAddress(link, body.kind);
       if (sender === null && body.kind === "meet") this.#metBy(link, header);
-      this.voice.ping(link, "pong");
+      this.busSender.ping(link, "pong");
     }
     if (sender === null) return;
     if (body.kind === "ping" && link.isInbound) this.#noteAddress(sender, link, header);
@@ -367,7 +367,7 @@ export class ClusterState {
     if (hasChanged) this.#health.evaluate();
     file.flush(hasChanged);
     const isHeld = file.unsavedClaims > 0;
-    if (hasChanged && !isHeld) this.voice.refresh();
+    if (hasChanged && !isHeld) this.busSender.refresh();
     // Slots that are lost are lost at once; those that are won are served once that is durable.
     const slots = view.slots.takeChanged(isHeld ? view.myself : null);
     if (!hasChanged && slots.length === 0 && view.isOk === this.#wasOk) return;

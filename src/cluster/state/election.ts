@@ -20,12 +20,12 @@ import {
   NODE_NOFAILOVER,
 } from "../bus/packet.ts";
 import { VOTE_TIMEOUTS } from "./ballot.ts";
+import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import type { ClusterNode } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
-import type { Voice } from "./voice.ts";
 
 /** Everybody must have heard that the primary has failed. */
 const DELAY_MS = 500;
@@ -57,7 +57,7 @@ export class Election {
   /** For the log and INFO. */
   obstacle: Obstacle = "none";
   readonly #view: View;
-  readonly #voice: Voice;
+  readonly #busSender: BusSender;
   readonly #file: ConfigFile;
   readonly #manual: ManualFailover;
   readonly #role: Role;
@@ -70,9 +70,15 @@ export class Election {
   readonly #votes = new Set<ClusterNode>();
   #cause: Cause = "silence";
 
-  constructor(view: View, voice: Voice, file: ConfigFile, manual: ManualFailover, role: Role) {
+  constructor(
+    view: View,
+    busSender: BusSender,
+    file: ConfigFile,
+    manual: ManualFailover,
+    role: Role,
+  ) {
     this.#view = view;
-    this.#voice = voice;
+    this.#busSender = busSender;
     this.#file = file;
     this.#manual = manual;
     this.#role = role;
@@ -184,7 +190,7 @@ export class Election {
     if (nowMs - this.#askedMs < ASK_AGAIN_MS) return;
     this.#askedMs = nowMs;
     for (const { outbound, pingSentMs } of siblings)
-      if (outbound !== null && pingSentMs === 0) this.#voice.ping(outbound, "ping");
+      if (outbound !== null && pingSentMs === 0) this.#busSender.ping(outbound, "ping");
   }
 
   /** Without a majority a silent primary is never even called failed. */
@@ -228,7 +234,7 @@ export class Election {
     this.#startMs =
       nowMs + { operator: 0, crash: this.#rank * CRASH_DELAY_MS, silence: delay }[this.#cause];
     // Siblings get to know this node's offset.
-    this.#voice.announce(this.#siblings(primary));
+    this.#busSender.announce(this.#siblings(primary));
   }
 
   /** Waits for siblings that have turned out to have more of the data. */
@@ -267,7 +273,7 @@ export class Election {
     view.changed();
     this.#file.persist((error) => {
       if (error !== null || this.#epoch !== epoch) return;
-      this.#voice.broadcast({ kind: "auth-req" }, { currentEpoch: epoch, messageFlags });
+      this.#busSender.broadcast({ kind: "auth-req" }, { currentEpoch: epoch, messageFlags });
     });
   }
 }

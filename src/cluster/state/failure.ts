@@ -4,9 +4,9 @@
  * everybody is told.
  */
 import { MESSAGE_LOADING, MESSAGE_YIELDING, NODE_FAIL, NODE_PFAIL } from "../bus/packet.ts";
+import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
-import type { Voice } from "./voice.ts";
 
 /** In node timeouts: how long a voter's word counts, and how long a failed primary stays failed. */
 const REPORT_TIMEOUTS = 2;
@@ -14,11 +14,11 @@ const UNDO_TIMEOUTS = 2;
 
 export class FailureDetector {
   readonly #view: View;
-  readonly #voice: Voice;
+  readonly #busSender: BusSender;
 
-  constructor(view: View, voice: Voice) {
+  constructor(view: View, busSender: BusSender) {
     this.#view = view;
-    this.#voice = voice;
+    this.#busSender = busSender;
   }
 
   /** Another node says whether it can reach `node`. Only voters count. */
@@ -61,10 +61,10 @@ export class FailureDetector {
   #failByMajority(node: ClusterNode): void {
     const view = this.#view;
     if (!node.is(NODE_PFAIL)) return;
-    const voices = this.countReports(node) + (view.myself.isVoter ? 1 : 0);
-    if (voices < view.quorum) return;
-    this.markFailed(node, `${voices} of ${view.voters} primaries cannot reach it`);
-    this.#voice.broadcast({ kind: "fail", id: node.id });
+    const reports = this.countReports(node) + (view.myself.isVoter ? 1 : 0);
+    if (reports < view.quorum) return;
+    this.markFailed(node, `${reports} of ${view.voters} primaries cannot reach it`);
+    this.#busSender.broadcast({ kind: "fail", id: node.id });
   }
 
   markFailed(node: ClusterNode, reason: string): void {

@@ -20,7 +20,7 @@ export function infoText(state: ClusterState, overflows: number, migrations = 0)
     `cluster_size:${view.voters}`,
     `cluster_current_epoch:${view.currentEpoch}`,
     `cluster_my_epoch:${myself.speaksFor.configEpoch}`,
-    ...messageLines("sent", state.voice.sent),
+    ...messageLines("sent", state.busSender.sent),
     ...messageLines("received", state.received),
     `total_cluster_links_buffer_limit_exceeded:${overflows}`,
   ];

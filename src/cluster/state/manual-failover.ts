@@ -5,9 +5,9 @@
  */
 import { CLUSTER_MANUAL_FAILOVER_MS, CLUSTER_PAUSE_MS } from "../../limits.ts";
 import { type Header, MESSAGE_PAUSED } from "../bus/packet.ts";
+import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
-import type { Voice } from "./voice.ts";
 
 type Phase =
   | "none"
@@ -20,7 +20,7 @@ type Phase =
 
 export class ManualFailover {
   readonly #view: View;
-  readonly #voice: Voice;
+  readonly #busSender: BusSender;
   #phase: Phase = "none";
   #endsMs = 0;
   /** On the replica: where the primary's stream ends; -1: not told yet. */
@@ -28,9 +28,9 @@ export class ManualFailover {
   /** On the primary: who wants to take over. */
   #replica: ClusterNode | null = null;
 
-  constructor(view: View, voice: Voice) {
+  constructor(view: View, busSender: BusSender) {
     this.#view = view;
-    this.#voice = voice;
+    this.#busSender = busSender;
   }
 
   /** On a replica: it may stand though its primary works. */
@@ -43,7 +43,7 @@ export class ManualFailover {
     this.end();
     this.#endsMs = this.#view.nowMs + CLUSTER_MANUAL_FAILOVER_MS;
     this.#phase = force ? "standing" : "catchingUp";
-    if (!force) this.#voice.tell(primary, { kind: "mfstart" });
+    if (!force) this.#busSender.tell(primary, { kind: "mfstart" });
   }
 
   /** On the primary: one of its replicas asks. */
@@ -92,7 +92,7 @@ export class ManualFailover {
     }
     this.progress();
     const link = this.#replica?.outbound;
-    if (this.#view.isPaused && link) this.#voice.ping(link, "ping");
+    if (this.#view.isPaused && link) this.#busSender.ping(link, "ping");
   }
 
   /** Done, given up, or overtaken by another change of roles. */

@@ -1,10 +1,10 @@
 /** Whom this node pings, and when it gives up waiting: for a connection, a handshake, an answer. */
 import { CLUSTER_HANDSHAKE_MS_MIN } from "../../limits.ts";
 import { NODE_HANDSHAKE } from "../bus/packet.ts";
+import type { BusSender } from "./bus-sender.ts";
 import type { FailureDetector } from "./failure.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
-import type { Voice } from "./voice.ts";
 
 /** Every so many ticks the node is pinged that was heard of longest ago, of some at random. */
 const RANDOM_PING_TICKS = 10;
@@ -12,14 +12,14 @@ const RANDOM_PING_CHOICE = 5;
 
 export class Pings {
   readonly #view: View;
-  readonly #voice: Voice;
+  readonly #busSender: BusSender;
   readonly #failures: FailureDetector;
   #ticks = 0;
   #toldOffset = 0;
 
-  constructor(view: View, voice: Voice, failures: FailureDetector) {
+  constructor(view: View, busSender: BusSender, failures: FailureDetector) {
     this.#view = view;
-    this.#voice = voice;
+    this.#busSender = busSender;
     this.#failures = failures;
   }
 
@@ -46,7 +46,7 @@ export class Pings {
     const { host, myself } = this.#view;
     const offset = host.replicationOffset();
     if (offset !== this.#toldOffset)
-      this.#voice.announce(myself.replicas.filter(({ isZeroHop }) => isZeroHop));
+      this.#busSender.announce(myself.replicas.filter(({ isZeroHop }) => isZeroHop));
     this.#toldOffset = offset;
     host.offsetAnnounced(offset);
   }
@@ -59,7 +59,7 @@ export class Pings {
       if (node.outbound === null || node.pingSentMs !== 0 || node.is(NODE_HANDSHAKE)) continue;
       if (oldest === null || node.pongMs < oldest.pongMs) oldest = node;
     }
-    if (oldest?.outbound) this.#voice.ping(oldest.outbound, "ping");
+    if (oldest?.outbound) this.#busSender.ping(oldest.outbound, "ping");
   }
 
   #pingIfDue(node: ClusterNode): void {
@@ -75,7 +75,7 @@ export class Pings {
       // Of voters every node needs their own word: see `Health`.
       const lastMs = node.isVoter ? node.confirmedMs : node.pongMs;
       const isDue = nowMs - lastMs > (settings.pingIntervalMs || halfMs);
-      if (isDue) this.#voice.ping(outbound, "ping");
+      if (isDue) this.#busSender.ping(outbound, "ping");
     } else if (
       nowMs - outbound.sinceMs > settings.nodeTimeoutMs &&
       nowMs - Math.max(pingSentMs, node.heardMs) > halfMs

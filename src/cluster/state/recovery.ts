@@ -4,21 +4,21 @@
  * declares itself failed, which makes replicas of any kind hold an election.
  */
 import { MESSAGE_LOADING, NODE_NOFAILOVER } from "../bus/packet.ts";
+import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
-import type { Voice } from "./voice.ts";
 
 /** In node timeouts: how long a replica of Redis, which may refuse to stand, is waited for. */
 const FOREIGN_TIMEOUTS = 4;
 
 export class Recovery {
   readonly #view: View;
-  readonly #voice: Voice;
+  readonly #busSender: BusSender;
   readonly #startedMs: number;
 
-  constructor(view: View, voice: Voice) {
+  constructor(view: View, busSender: BusSender) {
     this.#view = view;
-    this.#voice = voice;
+    this.#busSender = busSender;
     this.#startedMs = view.nowMs;
     if (!view.myself.isVoter || this.#peers.length === 0) this.#end();
   }
@@ -66,9 +66,9 @@ export class Recovery {
     if (view.recovery !== "yielding") {
       view.host.log("warning", `Replica ${replica.id} has data that this node lost: it takes over`);
       view.recovery = "yielding";
-      this.#voice.announce();
+      this.#busSender.announce();
     }
-    this.#voice.broadcast({ kind: "fail", id: view.myself.id });
+    this.#busSender.broadcast({ kind: "fail", id: view.myself.id });
   }
 
   #end(): void {

@@ -1,20 +1,20 @@
 /** This node's own changes of role. */
 import { assert } from "../../base/assert.ts";
+import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
-import type { Voice } from "./voice.ts";
 
 export class Role {
   readonly #view: View;
-  readonly #voice: Voice;
+  readonly #busSender: BusSender;
   readonly #file: ConfigFile;
   readonly #manual: ManualFailover;
 
-  constructor(view: View, voice: Voice, file: ConfigFile, manual: ManualFailover) {
+  constructor(view: View, busSender: BusSender, file: ConfigFile, manual: ManualFailover) {
     this.#view = view;
-    this.#voice = voice;
+    this.#busSender = busSender;
     this.#file = file;
     this.#manual = manual;
   }
@@ -70,8 +70,8 @@ export class Role {
 
   #announce(): void {
     if (this.#file.unsavedClaims > 0) return;
-    this.#voice.refresh();
-    this.#voice.announce();
+    this.#busSender.refresh();
+    this.#busSender.announce();
   }
 
   /** A replica becomes an empty primary of a shard of its own, and stays in the cluster. */

@@ -11,7 +11,7 @@ import { addInt64, fromNumber, int64, int64ToNumber } from "../../base/int64.ts"
 import { type Database, SAVED } from "../../keyspace/database.ts";
 import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
 import { LOAD_BAD, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import { beginValue } from "../../keyspace/save-key.ts";
 import { EXPIRY_MS_MAX } from "../../limits.ts";
 import { BUSYKEY, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";

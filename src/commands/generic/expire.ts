@@ -8,7 +8,7 @@
 import type { Args } from "../../base/args.ts";
 import { addInt64, fromNumber, int64, int64ToNumber, scaleInt64 } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import { EXPIRY_MS_MAX } from "../../limits.ts";
 import { invalidExpire, OOM, unsupportedOption } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

@@ -13,7 +13,7 @@ import { copyReference, entryBlock, linkEntry, unlinkBlock } from "../../keyspac
 import type { Database } from "../../keyspace/database.ts";
 import { addElement, beginElements, removeElement } from "../../keyspace/elements.ts";
 import { headAt, settleValue, V_COUNT, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
-import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { type Entry, EntryText, entryEnd, entryInteger } from "../../structures/entry.ts";
 import { FIELD, HASH_PACK_TIMED } from "../../structures/record.ts";

@@ -1,7 +1,7 @@
 /** HyperLogLogs as the strings of keys. */
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
+import { KEEP_EXPIRY } from "../../keyspace/record-storage.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { STRING_RAW } from "../../structures/record.ts";

@@ -4,7 +4,7 @@ import { assert } from "../../base/assert.ts";
 import { moveBytes } from "../../base/bytes.ts";
 import { entryBlock, passEntry, unlinkBlock } from "../../keyspace/big-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
+import { KEEP_EXPIRY } from "../../keyspace/record-storage.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { entryEnd, isReference } from "../../structures/entry.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";

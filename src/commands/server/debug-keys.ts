@@ -8,7 +8,7 @@ import { checkHeap } from "../../keyspace/check/heap-check.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { Digest } from "../../keyspace/digest.ts";
 import { NO_COMMAND } from "../../keyspace/effects.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import { CHUNK_BYTES_MAX, SLOTS, UNIT_BYTES } from "../../limits.ts";
 import { NO_SUCH_KEY, OOM, unknownSubcommandOrArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

@@ -114,7 +114,7 @@ export function newReplicationView(id: string): ReplicationView {
 export type WantedPart = {
   readonly id: string;
   readonly offset: number;
-  /** The asker was the primary until now, and the server that it asks takes its place. */
+  /** The caller was the primary until now, and the server that it asks takes its place. */
   readonly isFailover?: boolean;
 };
 

@@ -4,7 +4,7 @@ import type { Args } from "../../base/args.ts";
 import { fromNumber, int64 } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { settleValue } from "../../keyspace/large-value.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import { OOM, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ID_CHARS_MAX, StreamId } from "../../structures/stream-id.ts";

@@ -22,7 +22,7 @@ import {
   V_TREE,
   valueWord,
 } from "../../keyspace/large-value.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";

@@ -9,7 +9,7 @@ import {
   type LongDouble,
 } from "../../base/long-double.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import {
   NOT_A_FLOAT,
   NOT_AN_INTEGER,

@@ -15,7 +15,7 @@ import {
   parseLongDouble,
 } from "../../base/long-double.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
+import { KEEP_EXPIRY } from "../../keyspace/record-storage.ts";
 import {
   NAN_OR_INFINITY,
   NOT_A_FLOAT,

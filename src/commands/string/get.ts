@@ -7,7 +7,7 @@
 import type { Args } from "../../base/args.ts";
 import { compareInt64, int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import { NOT_AN_INTEGER, OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int, key, multiple, oneOf, opt, str, token, unixTime } from "../grammar.ts";

@@ -12,7 +12,7 @@ import { copyLong, copyShort } from "../../base/bytes.ts";
 import { bigCapacity, bigStart, isPinned, makeBigBlock } from "../../keyspace/big-string.ts";
 import { NO_MEMORY, PUT_OFF, WRITTEN } from "../../keyspace/big-string-copy.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
+import { KEEP_EXPIRY } from "../../keyspace/record-storage.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";

@@ -13,14 +13,14 @@ import { systemWorld, type World } from "../../env/world.ts";
 import { LockedError, lockFilesSync } from "../../node/bootstrap.ts";
 import { planMember } from "../../node/member.ts";
 import { OwnedWorld } from "../../node/owned-world.ts";
-import { ROOMS } from "../../node/rooms.ts";
+import { SUBSYSTEMS } from "../../node/subsystems.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { OFFSET } from "../../replication/waits.ts";
 import { LOG_FAILS } from "../../server/dispatch/gate.ts";
-import { type Answer, LISTEN, type Question, type Topic } from "../../server/threads/asks.ts";
-import { busPortOf, Decider } from "../../server/threads/decider.ts";
+import { busPortOf, Coordinator } from "../../server/threads/coordinator.ts";
+import { type Answer, LISTEN, type Question, type Topic } from "../../server/threads/rpc.ts";
 import type { SharedState } from "../../server/threads/shared-state.ts";
-import type { Rooms } from "../../server/threads/thread-parts.ts";
+import type { Subsystems } from "../../server/threads/thread-parts.ts";
 import type { CallHost } from "../call-host.ts";
 import { HandleTasks } from "./handle-tasks.ts";
 
@@ -50,10 +50,10 @@ export type NodeHandle = CallHost & {
 export class StoreNode {
   readonly tasks: HandleTasks = new HandleTasks();
   readonly world: World;
-  readonly rooms: Rooms;
+  readonly subsystems: Subsystems;
   private readonly handle: NodeHandle;
   private readonly life: OwnedWorld;
-  private readonly decider: Decider;
+  private readonly coordinator: Coordinator;
   private readonly releases: (() => void)[] = [];
   /** Holds the reply of a call while other work uses the thread's. */
   private spare: Reply | null = null;
@@ -66,22 +66,22 @@ export class StoreNode {
     const disk = deferredDisk(waitingDisk, soon);
     this.life = new OwnedWorld({ ...systemWorld(KEEP_ALIVE_SECONDS), disk, soon }, guarded);
     this.world = this.life.world;
-    this.rooms = {
-      ...ROOMS,
+    this.subsystems = {
+      ...SUBSYSTEMS,
       // Without a folder, a full sync must leave no file in the application's.
       makeReplication: (parts) => {
         const hasFolder = parts.context.config.text("dbfilename") !== "";
-        return ROOMS.makeReplication(
+        return SUBSYSTEMS.makeReplication(
           hasFolder ? parts : { ...parts, disk: new MemoryDisk().view(soon) },
         );
       },
     };
-    this.decider = new Decider(shared, {
+    this.coordinator = new Coordinator(shared, {
       publish: (entry) => handle.server.context.controlLog.publish(entry),
       askFirst: (question) =>
         soon(() =>
-          handle.server.answerer.asked(-1, question, (answer) =>
-            soon(() => this.decider.first.answered(answer)),
+          handle.server.rpcServer.asked(-1, question, (answer) =>
+            soon(() => this.coordinator.first.answered(answer)),
           ),
         ),
     });
@@ -97,8 +97,8 @@ export class StoreNode {
 
   /** For the handle in the first row, which gets the mail of the others. */
   answerOthers(): void {
-    this.handle.server.answerer.on(TO_MAIN, (question, done, thread) =>
-      this.decider.asked(thread, question, done),
+    this.handle.server.rpcServer.on(TO_MAIN, (question, done, thread) =>
+      this.coordinator.asked(thread, question, done),
     );
     this.handle.hearBell();
   }
@@ -120,7 +120,7 @@ export class StoreNode {
 
   /** For the handle that has made the store: loads the data and begins to talk to others. */
   begin(): void {
-    const { decider, handle, releases } = this;
+    const { coordinator, handle, releases } = this;
     const { context, persistence, replication } = handle.server;
     const { config } = context;
     const plan = planMember(config, this.world, () => {});
@@ -133,7 +133,7 @@ export class StoreNode {
     const place = { port: context.tcpPort, busPort: plan === null ? 0 : busPortOf(plan, config) };
     for (const host of plan?.bind ?? []) {
       try {
-        plan!.network.listen({ host, port: place.busPort }, (link) => decider.accept(link));
+        plan!.network.listen({ host, port: place.busPort }, (link) => coordinator.accept(link));
       } catch (error) {
         throw new StoreError(`LISTEN ${host}:${place.busPort}: ${errorText(error)}`, {
           cause: error,
@@ -142,7 +142,7 @@ export class StoreNode {
     }
     handle.work(() => {
       replication.begin();
-      decider.open(plan, place);
+      coordinator.open(plan, place);
     });
     if (config.text("replicaof") !== "") releases.push(holdProcess());
     if (config.flag("appendonly"))

@@ -37,7 +37,7 @@ export type HttpAnswer = {
   readonly allow?: string;
 };
 
-export type Answerer = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
+export type RpcServer = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
 
 const BODY_REFUSED: HttpAnswer = {
   status: 413,
@@ -62,7 +62,7 @@ export function refuseForeignHost(host: string): HttpAnswer | null {
 }
 
 /** A server that does not listen yet. `failed` hears of what goes wrong while it does. */
-export function makeHttpServer(answerer: Answerer, failed: (error: unknown) => void): Server {
+export function makeHttpServer(rpcServer: RpcServer, failed: (error: unknown) => void): Server {
   const server = createServer({
     maxHeaderSize: HTTP_HEADER_BYTES_MAX,
     headersTimeout: HTTP_REQUEST_MS,
@@ -84,7 +84,7 @@ export function makeHttpServer(answerer: Answerer, failed: (error: unknown) => v
     counts.set(request.socket, count);
     if (count > HTTP_CONNECTION_REQUESTS_MAX) return;
     if (count === HTTP_CONNECTION_REQUESTS_MAX) response.setHeader("Connection", "close");
-    void respond(request, response, answerer, failed);
+    void respond(request, response, rpcServer, failed);
   });
   return server;
 }
@@ -92,7 +92,7 @@ export function makeHttpServer(answerer: Answerer, failed: (error: unknown) => v
 async function respond(
   request: IncomingMessage,
   response: ServerResponse,
-  answerer: Answerer,
+  rpcServer: RpcServer,
   failed: (error: unknown) => void,
 ): Promise<void> {
   const login = request.headers["x-zerohop-login"] as string | undefined;
@@ -112,7 +112,7 @@ async function respond(
   try {
     const { host = "", accept = "" } = headers;
     const more = login === undefined ? {} : { login, body: await bodyOf(request) };
-    send(response, await answerer({ method, path, host, accept, ...more }));
+    send(response, await rpcServer({ method, path, host, accept, ...more }));
   } catch (error) {
     // A fault of ours in what is only looked at: the server goes on, the log has it.
     failed(error);

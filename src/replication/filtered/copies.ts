@@ -1,6 +1,7 @@
 /** Both ends of all filtered replicas of this server, on the thread that keeps the journal. */
-import type { FileParts } from "../../journal/file-parts.ts";
+
 import type { Journal } from "../../journal/journal.ts";
+import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { dropKeys } from "../../server/drop-keys.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
 import { Feed } from "./feed.ts";
@@ -12,13 +13,13 @@ export class Copies {
   refusal: (filter: Filter, name: string) => string | null = () => null;
   /** Called when a replica has said how far it is. */
   heard: () => void = () => {};
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly useJournal: () => Journal;
   private readonly feedsByClient: Map<number, Feed> = new Map();
   private replicas: FilteredReplica[] = [];
 
   /** `useJournal` starts the journal if need be, and renews the life of its backlog. */
-  constructor(parts: FileParts, useJournal: () => Journal) {
+  constructor(parts: JournalDeps, useJournal: () => Journal) {
     this.parts = parts;
     this.useJournal = useJournal;
   }

@@ -2,8 +2,8 @@
 import { assert } from "../../base/assert.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import type { Done } from "../../env/disk.ts";
-import type { FileParts } from "../../journal/file-parts.ts";
 import type { Journal } from "../../journal/journal.ts";
+import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { SnapshotJob } from "../../journal/snapshot-job.ts";
 import type { LogReader } from "../../journal/stream-log.ts";
 import { Rebuilder } from "../../protocol/rebuild.ts";
@@ -29,7 +29,7 @@ export class Feed implements LogReader {
   readonly filter: Filter;
   /** The replica has applied the log up to here; -1 while it has no whole copy. */
   acknowledged = -1;
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly journal: Journal;
   private readonly client: StreamClient;
   private readonly watch: OutputWatch = new OutputWatch();
@@ -43,7 +43,7 @@ export class Feed implements LogReader {
   heardMs: number;
   private saidMs = 0;
 
-  constructor(parts: FileParts, journal: Journal, client: StreamClient, wanted: Subscription) {
+  constructor(parts: JournalDeps, journal: Journal, client: StreamClient, wanted: Subscription) {
     this.parts = parts;
     this.journal = journal;
     this.client = client;

@@ -8,7 +8,7 @@
 import type { Place } from "../../env/network.ts";
 import { LogApplier } from "../../journal/apply.ts";
 import { ApplySession } from "../../journal/apply-session.ts";
-import type { FileParts } from "../../journal/file-parts.ts";
+import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import { dropKeys } from "../../server/drop-keys.ts";
 import { loginWords } from "../handshake.ts";
@@ -42,7 +42,7 @@ export class FilteredReplica {
   /** Keys and bytes of the last copy, so far. */
   keys = 0;
   bytes = 0;
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly plan: FollowPlan;
   private applier: LogApplier;
   private link: SourceLink | null = null;
@@ -59,7 +59,7 @@ export class FilteredReplica {
   private saidMs = 0;
   private waitMs = 0;
 
-  constructor(parts: FileParts, plan: FollowPlan) {
+  constructor(parts: JournalDeps, plan: FollowPlan) {
     this.parts = parts;
     this.plan = plan;
     this.position = plan.from;

@@ -2,9 +2,9 @@
 
 import type { SlotRange } from "../../base/slot-ranges.ts";
 import type { Place } from "../../env/network.ts";
-import type { FileParts } from "../../journal/file-parts.ts";
+import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { H_FLUSHES } from "../../memory/layout.ts";
-import type { Answerer, Topic } from "../../server/threads/asks.ts";
+import type { RpcServer, Topic } from "../../server/threads/rpc.ts";
 import type { Durability } from "../durability.ts";
 import type { Copies } from "./copies.ts";
 import type { Position } from "./filter.ts";
@@ -41,7 +41,7 @@ const NO_ROOM: ImportError = {
 };
 
 export class SlotImport {
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly copies: Copies;
   private readonly durability: Durability;
   private replica: FilteredReplica | null = null;
@@ -50,15 +50,15 @@ export class SlotImport {
   private error: ImportError | null = null;
   private flushes = 0;
 
-  constructor(parts: FileParts, copies: Copies, durability: Durability) {
+  constructor(parts: JournalDeps, copies: Copies, durability: Durability) {
     this.parts = parts;
     this.copies = copies;
     this.durability = durability;
   }
 
-  serve(answerer: Answerer): void {
-    answerer.on(HERE, (_, answer) => this.copies.here(answer));
-    answerer.on(IMPORT, (order, answer) => {
+  serve(rpcServer: RpcServer): void {
+    rpcServer.on(HERE, (_, answer) => this.copies.here(answer));
+    rpcServer.on(IMPORT, (order, answer) => {
       this.parts.context.controlLog.take();
       this.end({ code: "ERR", text: "the import was stopped" });
       if (order.kind === "stop") {

@@ -4,7 +4,7 @@
  * and closes their links before it follows anybody, so followed changes are never passed on.
  */
 import type { Place } from "../../env/network.ts";
-import type { FileParts } from "../../journal/file-parts.ts";
+import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
 import { hasKeys, setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";
@@ -19,7 +19,7 @@ const LINGER_MS = 250;
 const NOWHERE: LogPosition = { id: "", offset: -1, database: 0 };
 
 export type ScopeParts = {
-  readonly files: FileParts;
+  readonly files: JournalDeps;
   readonly copies: Copies;
   readonly self: string;
   readonly seat: number;

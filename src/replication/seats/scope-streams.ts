@@ -1,5 +1,5 @@
 /** The streams of all seats of a member with scopes, and what every thread must know of them. */
-import type { FileParts } from "../../journal/file-parts.ts";
+import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { SeatNote } from "../../journal/position-notes.ts";
 import { REPLICAS_MAX } from "../../observe/replication-facts.ts";
 import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
@@ -15,7 +15,7 @@ export type ScopesHost = {
 };
 
 export function openScopeStreams(
-  files: FileParts,
+  files: JournalDeps,
   seats: SeatMap,
   host: ScopesHost,
 ): ScopeStream[] {
@@ -59,7 +59,7 @@ export function openScopeStreams(
  * nothing counts, since the follower may have voted for a member that lacks the write.
  */
 function showAcknowledged(
-  { context }: FileParts,
+  { context }: JournalDeps,
   seats: SeatMap,
   streams: readonly ScopeStream[],
 ): void {

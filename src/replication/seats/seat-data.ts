@@ -3,10 +3,10 @@
  * elections decide, one order after another, and says how far each seat's data goes.
  */
 import type { Place } from "../../env/network.ts";
-import type { FileParts } from "../../journal/file-parts.ts";
+import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { SeatNote } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
-import type { Answerer, Topic } from "../../server/threads/asks.ts";
+import type { RpcServer, Topic } from "../../server/threads/rpc.ts";
 import type { Durability } from "../durability.ts";
 
 /**
@@ -77,7 +77,7 @@ type Task = { readonly order: DataOrder; readonly done: (holding: Holding) => vo
 
 const RETRY_MS = 5;
 
-function work(parts: FileParts, stream: SeatStream, queue: Task[]): void {
+function work(parts: JournalDeps, stream: SeatStream, queue: Task[]): void {
   const { controlLog, gate } = parts.context;
   const unlessLoading = (run: () => void): void => {
     if ((gate.reasons & LOADING) === 0) run();
@@ -94,13 +94,13 @@ function work(parts: FileParts, stream: SeatStream, queue: Task[]): void {
 }
 
 export function serveSeats(
-  parts: FileParts,
-  answerer: Answerer,
+  parts: JournalDeps,
+  rpcServer: RpcServer,
   streams: readonly SeatStream[],
   durability: Durability,
 ): void {
   const queues = streams.map((): Task[] => []);
-  answerer.on(SEAT_DATA, ({ seat, order }, answer) => {
+  rpcServer.on(SEAT_DATA, ({ seat, order }, answer) => {
     const done = (holding: Holding): void =>
       answer({ ...holding, isLoading: (parts.context.gate.reasons & LOADING) !== 0 });
     if (order.kind === "look") done(streams[seat]!.holding());

@@ -5,7 +5,7 @@
  * missing bytes, and such a member must not outvote one that has them.
  */
 import type { Place } from "../../env/network.ts";
-import type { FileParts } from "../../journal/file-parts.ts";
+import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
 import { hasKeys } from "../../journal/set-aside.ts";
 import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-data.ts";
@@ -24,14 +24,14 @@ export type WholeHost = {
 };
 
 export class WholeStream implements SeatStream {
-  private readonly parts: FileParts;
+  private readonly parts: JournalDeps;
   private readonly host: WholeHost;
   /** Of the last primary, which may be this member. */
   private origin: Origin | null = null;
   private note: SeatNote = { generation: 0, extent: "log" };
   private unranked: Holding["unranked"] = "none";
 
-  constructor(parts: FileParts, host: WholeHost) {
+  constructor(parts: JournalDeps, host: WholeHost) {
     this.parts = parts;
     this.host = host;
   }

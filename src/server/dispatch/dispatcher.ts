@@ -22,7 +22,7 @@ import type { Config } from "../../config/config.ts";
 import type { LockCounters } from "../../memory/lock.ts";
 import { headsOfBigs, slowLogWords } from "../../observe/slow-log.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import type { ScriptRoom } from "../scripts.ts";
+import type { ScriptEngine } from "../scripts.ts";
 import { Admission, breakTransaction, endAsking, PASSED } from "./admission.ts";
 import type { CallTimes, SlowCaller } from "./call-times.ts";
 import type { MonitorTap, PauseGate } from "./care.ts";
@@ -52,7 +52,7 @@ export type DispatcherParts = LockedParts & {
   readonly pause: PauseGate;
   readonly monitors: MonitorTap;
   readonly counters: LockCounters;
-  readonly scripts: ScriptRoom;
+  readonly scripts: ScriptEngine;
 };
 
 export class Dispatcher extends LockedCalls {
@@ -82,7 +82,7 @@ export class Dispatcher extends LockedCalls {
     this.monitors = parts.monitors;
     this.counters = parts.counters;
     this.times = parts.times;
-    const common = { ...parts, nested, serving, room: parts.scripts, host: this };
+    const common = { ...parts, nested, serving, engine: parts.scripts, host: this };
     this.exec = new Exec(common);
     this.scripts = new ScriptCalls(common);
     this.naming = new Naming(context, this);

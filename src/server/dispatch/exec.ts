@@ -32,7 +32,7 @@ import { H_HELD } from "../../memory/layout.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
-import type { ScriptRoom } from "../scripts.ts";
+import type { ScriptEngine } from "../scripts.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { isForKeys, lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
@@ -57,7 +57,7 @@ export type ExecParts = {
   readonly memory: MemoryGate;
   readonly nested: NestedCalls;
   readonly serving: Serving;
-  readonly room: ScriptRoom;
+  readonly engine: ScriptEngine;
   readonly host: ExecHost;
 };
 
@@ -71,7 +71,7 @@ export class Exec {
   /** Redis: a script that declares flags counts as a command with those. */
   flagBitsOfCall(command: Command, args: Args): number {
     const { flagBits, locks } = command;
-    const flags = locks === LOCKS_SCRIPT ? this.parts.room.flagsOf(command, args) : undefined;
+    const flags = locks === LOCKS_SCRIPT ? this.parts.engine.flagsOf(command, args) : undefined;
     if (flags === undefined) return flagBits;
     if (flags === null) return flagBits & ~FLAG_STALE;
     return (

@@ -18,7 +18,7 @@ const MUST_END = 16;
 /** Above these bits: 8 for the thread, then a count that tells one run from the next. */
 const THREAD_SHIFT = 8;
 const RUN_SHIFT = 16;
-const DESK_EVERY_MS = 20;
+const RESPOND_EVERY_MS = 20;
 const COMMIT_EVERY_MS = 1;
 
 export function isScriptLate(control: Int32Array): boolean {
@@ -154,7 +154,7 @@ export class RunningScript implements RunningHost {
 
   private isKilled(): boolean {
     const { clock } = this.parts.context.store;
-    if (clock.monotonicMs() - this.servedMs >= DESK_EVERY_MS) {
+    if (clock.monotonicMs() - this.servedMs >= RESPOND_EVERY_MS) {
       this.parts.serveOwn(this.refusal()!);
       this.servedMs = clock.monotonicMs();
     }

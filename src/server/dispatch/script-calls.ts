@@ -26,7 +26,7 @@ import { OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
-import type { Script, ScriptCaller, ScriptRoom } from "../scripts.ts";
+import type { Script, ScriptCaller, ScriptEngine } from "../scripts.ts";
 import { STALE } from "./gate.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
@@ -60,7 +60,7 @@ export type ScriptCallsParts = {
   readonly nested: NestedCalls;
   readonly serving: Serving;
   readonly running: RunningScript;
-  readonly room: ScriptRoom;
+  readonly engine: ScriptEngine;
   readonly host: ScriptCallsHost;
 };
 
@@ -83,14 +83,14 @@ export class ScriptCalls implements ScriptCaller {
   }
 
   run(session: Session, command: Command, args: Args, reply: Reply): number {
-    const { context, host, locks, memory, nested, room, serving } = this.parts;
+    const { context, host, locks, memory, nested, engine, serving } = this.parts;
     nested.findKeys(command, args);
     const redirect = nested.redirect(session, command, args);
     if (redirect !== null) {
       host.refuseNested(command, reply, redirect);
       return DONE;
     }
-    const script = room.find(command, args, reply);
+    const script = engine.find(command, args, reply);
     if (script === null) return DONE;
     const verdict = memory.admit(args.plainBytes());
     if (verdict === LATER) return PARKED;
@@ -129,10 +129,10 @@ export class ScriptCalls implements ScriptCaller {
 
   /** As `run`, for a script in EXEC, which has the locks. */
   runInExec(session: Session, command: Command, args: Args, reply: Reply): void {
-    const { nested, room } = this.parts;
+    const { nested, engine } = this.parts;
     nested.findKeys(command, args);
     const redirect = nested.redirect(session, command, args);
-    const script = redirect === null ? room.find(command, args, reply) : null;
+    const script = redirect === null ? engine.find(command, args, reply) : null;
     if (redirect !== null) reply.error(redirect);
     if (script !== null) this.runLocked(session, command, script, args, reply, false);
   }
@@ -145,7 +145,7 @@ export class ScriptCalls implements ScriptCaller {
     reply: Reply,
     isOutOfMemory: boolean,
   ): void {
-    const { context, host, nested, room, running } = this.parts;
+    const { context, host, nested, engine, running } = this.parts;
     const { flags } = script;
     const isReadCommand = (command.flagBits & FLAG_READONLY) !== 0;
     const refusal = this.refusalOf(flags, isReadCommand, isOutOfMemory);
@@ -168,7 +168,7 @@ export class ScriptCalls implements ScriptCaller {
     blockCopy.isOff = true;
     running.begin(script.name, script.isFunction, args);
     const { errors, length } = reply;
-    room.run(script, args, this, reply);
+    engine.run(script, args, this, reply);
     // An error of a command that ends the script is counted once, but both have failed.
     if (reply.errors === errors && reply.buffer[length] === MINUS)
       context.commandStats.failed(command.id);

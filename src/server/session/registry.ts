@@ -25,7 +25,7 @@ import { Ahead } from "../dispatch/ahead.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { logRefusal, refusalFor } from "../dispatch/permissions.ts";
 import { BlockedSessions } from "./blocked.ts";
-import { BusyDesk } from "./busy-desk.ts";
+import { BusyResponder } from "./busy-responder.ts";
 import { ClientMemory } from "./client-memory.ts";
 import { ClientSession } from "./client-session.ts";
 import { HeldReplies } from "./held-replies.ts";
@@ -93,7 +93,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   private readonly dueSessions: ClientSession[] = [];
   private readonly pushedSessions: ClientSession[] = [];
   private readonly unclaimed: Unclaimed;
-  private desk: BusyDesk | null = null;
+  private responder: BusyResponder | null = null;
   private isSending = false;
   private readonly mailboxes: Mailboxes;
   private warnedOfHttpMs = 0;
@@ -364,14 +364,14 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   /** A script of this thread is past its time. */
   serveWhileBusy(busy: string): void {
-    if (this.desk === null) {
-      this.desk = new BusyDesk();
+    if (this.responder === null) {
+      this.responder = new BusyResponder();
       this.host.soon(() => {
-        this.desk = null;
+        this.responder = null;
         for (const session of this.sessions.values()) session.resume();
       });
     }
-    for (const session of this.sessions.values()) this.desk.serve(session, busy);
+    for (const session of this.sessions.values()) this.responder.serve(session, busy);
   }
 
   beforeTurn(session: ClientSession): void {

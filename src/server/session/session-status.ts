@@ -109,7 +109,7 @@ export abstract class SessionStatus extends SessionState {
     return this.isRunning && command?.name.endsWith("subscribe") === true;
   }
 
-  /** Its next request can be read and answered outside of a turn: see busy-desk.ts. */
+  /** Its next request can be read and answered outside of a turn: see busy-responder.ts. */
   get isBetweenRequests(): boolean {
     const { input, waitsFor } = this;
     const isFree =

@@ -3,8 +3,8 @@
 import type { ClusterAnswer, ClusterOrder } from "../../commands/cluster/host.ts";
 import type { QuorumAnswer, QuorumOrder } from "../../commands/quorum/host.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
-import type { Topic } from "./asks.ts";
 import type { ControlEntry } from "./control-entry.ts";
+import type { Topic } from "./rpc.ts";
 import type { ShardJob } from "./shard-jobs.ts";
 
 /** A message to the clients of other nodes, or from one of them to those of this. */

@@ -14,7 +14,7 @@ import {
   OWNER_PORTS_TO,
   UNIX_PATH_BYTES_MAX,
 } from "../../limits.ts";
-import { busPortOf, type Member, type MemberPlan } from "./decider.ts";
+import { busPortOf, type Member, type MemberPlan } from "./coordinator.ts";
 
 /** What a listener is for: an owner's port, or -1. */
 export type Purpose = { readonly owner: number; readonly isUnix: boolean; readonly isTls: boolean };

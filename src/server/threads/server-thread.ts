@@ -30,7 +30,6 @@ import type { ClientSession } from "../session/client-session.ts";
 import { Monitors } from "../session/monitors.ts";
 import { Pause } from "../session/pause.ts";
 import { SessionRegistry } from "../session/registry.ts";
-import { Answerer, Asker, askByMail, LISTEN } from "./asks.ts";
 import { CLUSTER, HAND_OVER, IS_ENDING, JOB, QUORUM, SPREAD, type Spread } from "./cluster-port.ts";
 import { ControlLog } from "./control-log.ts";
 import { Housekeeper } from "./housekeeper.ts";
@@ -39,6 +38,7 @@ import { LoopMeter } from "./loop-meter.ts";
 import { openChannels, openTracking } from "./messaging.ts";
 import { Rates } from "./rates.ts";
 import { RecentMost } from "./recent-peaks.ts";
+import { askByMail, LISTEN, RpcClient, RpcServer } from "./rpc.ts";
 import { ThreadSettings } from "./settings.ts";
 import { ShardJobs } from "./shard-jobs.ts";
 import type { ThreadHost, ThreadParts } from "./thread-parts.ts";
@@ -57,10 +57,10 @@ export class ServerThread {
   readonly persistence: Persistence;
   readonly replication: Replication;
   /** Questions to main, and to the journal thread. */
-  readonly main: Asker;
-  readonly journal: Asker;
+  readonly main: RpcClient;
+  readonly journal: RpcClient;
   /** What other threads ask this one. */
-  readonly answerer: Answerer = new Answerer();
+  readonly rpcServer: RpcServer = new RpcServer();
   readonly housekeeper: Housekeeper;
   /** Messages on their way to other nodes of a cluster. */
   private readonly published: Spread[] = [];
@@ -82,8 +82,8 @@ export class ServerThread {
     });
     this.context = context;
     this.mailboxes = this.openMailboxes(parts);
-    this.main = new Asker((question) => host.askMain(question));
-    this.journal = askByMail(this.mailboxes, JOURNAL_THREAD, this.answerer);
+    this.main = new RpcClient((question) => host.askMain(question));
+    this.journal = askByMail(this.mailboxes, JOURNAL_THREAD, this.rpcServer);
     const monitors = new Monitors(context, this.mailboxes);
     const { clock } = context.store;
     const pause = new Pause({ nowMs: () => clock.monotonicMs(), ended: () => this.pauseEnded() });
@@ -125,7 +125,7 @@ export class ServerThread {
       persistence: this.persistence,
       clients: registry,
       journal: this.journal,
-      answerer: this.answerer,
+      rpcServer: this.rpcServer,
     });
     context.services = this.services({
       ...{ channels, memory, scripts, running, tracking, users },
@@ -216,9 +216,9 @@ export class ServerThread {
       soon,
       after: (ms, run) => this.host.after(ms, run),
     });
-    this.answerer.on(IS_ENDING, (_, done) => done(this.context.isFrozen));
-    this.answerer.on(JOB, (job, done) => jobs.run(job, done));
-    this.answerer.on(SPREAD, (messages, done) => {
+    this.rpcServer.on(IS_ENDING, (_, done) => done(this.context.isFrozen));
+    this.rpcServer.on(JOB, (job, done) => jobs.run(job, done));
+    this.rpcServer.on(SPREAD, (messages, done) => {
       for (const { channel, message, isSharded } of messages) {
         channels.send(isSharded ? SHARD_CHANNEL : CHANNEL, channel, message);
       }

@@ -28,15 +28,15 @@ import type { ChunkMessage } from "../../memory/pool.ts";
 import type { TopologyNode } from "../../topology/slot-map.ts";
 import { isScriptLate } from "../dispatch/running-script.ts";
 import { Acceptor } from "./acceptor.ts";
-import { LISTEN } from "./asks.ts";
 import type { BusMessage } from "./bus.ts";
 import type { ControlEntry } from "./control-entry.ts";
-import { Decider, type MemberPlan } from "./decider.ts";
+import { Coordinator, type MemberPlan } from "./coordinator.ts";
 import { EndSignals } from "./end-signals.ts";
 import type { Connected } from "./listeners.ts";
 import { bindAll } from "./listeners.ts";
 import { processTitle } from "./process-title.ts";
 import { relayClient } from "./relayed-clients.ts";
+import { LISTEN } from "./rpc.ts";
 import { newLockCounters, type SharedState } from "./shared-state.ts";
 import { Standing } from "./standing.ts";
 import { Watchdog } from "./watchdog.ts";
@@ -86,7 +86,7 @@ export type Plan = {
 };
 
 export class Supervisor {
-  private readonly decider: Decider;
+  private readonly coordinator: Coordinator;
   private readonly plan: Plan;
   private readonly config: Config;
   private readonly threads: Worker[] = [];
@@ -141,12 +141,12 @@ export class Supervisor {
         this.order(this.threads[thread]!, { kind: "adopt", ...adoption }),
       closePlainOfThreads: () => this.closePlainOfThreads(),
     });
-    this.decider = new Decider(plan.shared, {
+    this.coordinator = new Coordinator(plan.shared, {
       publish: (entry) => this.publish(entry),
       askFirst: (question) => this.order(this.threads[0]!, { kind: "question", question }),
     });
-    this.signals = new EndSignals(this.config, (done) => this.decider.handOver(done));
-    this.decider.answerer.on(LISTEN, (place, done) => this.acceptor.move(place, done));
+    this.signals = new EndSignals(this.config, (done) => this.coordinator.handOver(done));
+    this.coordinator.rpcServer.on(LISTEN, (place, done) => this.acceptor.move(place, done));
     this.watchdog = new Watchdog(new Int32Array(plan.shared.control), (text) =>
       this.log("warning", text),
     );
@@ -172,7 +172,10 @@ export class Supervisor {
     const serving = this.orderServing(isLoading);
     this.acceptor.open(pipes);
     await serving;
-    this.decider.open(this.plan.member, { port: this.acceptor.plain.port, busPort: this.busPort });
+    this.coordinator.open(this.plan.member, {
+      port: this.acceptor.plain.port,
+      busPort: this.busPort,
+    });
     const addresses = this.addresses(this.acceptor.ownerPorts());
     const problem = isLoading ? await loaded : null;
     // As in Redis: a server that cannot read its dataset must not begin with an empty one.
@@ -194,7 +197,7 @@ export class Supervisor {
       reusePort: plan.reusePort,
       connected: acceptor.connected,
       makeAdmin: this.admin?.makeServer ?? null,
-      bus: plan.member && { ...plan.member, accept: (link) => this.decider.accept(link) },
+      bus: plan.member && { ...plan.member, accept: (link) => this.coordinator.accept(link) },
     });
     acceptor.take(bound.clients);
     this.adminPort = bound.adminPort;
@@ -261,9 +264,9 @@ export class Supervisor {
       if (message.kind === "loaded") this.loaded(message.problem);
       if (message.kind === "shutdown") this.end("User requested shutdown...");
       if (message.kind === "closed" && ++this.closed === this.threads.length) this.allClosed();
-      if (message.kind === "answer") this.decider.first.answered(message.answer);
+      if (message.kind === "answer") this.coordinator.first.answered(message.answer);
       if (message.kind === "question") {
-        this.decider.asked(thread, message.question, (answer) =>
+        this.coordinator.asked(thread, message.question, (answer) =>
           this.order(worker, { kind: "answer", answer }),
         );
       }
@@ -271,7 +274,7 @@ export class Supervisor {
     worker.on("error", (error) => this.threadFailed(thread, errorText(error)));
     worker.on("exit", () => {
       if (!this.isEnding) this.threadFailed(thread, "it ended unexpectedly");
-      else if (++this.ended === this.threads.length) this.decider.whenSaved(() => this.exit());
+      else if (++this.ended === this.threads.length) this.coordinator.whenSaved(() => this.exit());
     });
   }
 

@@ -12,10 +12,10 @@ import type { Waiting } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
 import { Topology, type TopologyNode } from "../../topology/slot-map.ts";
 import { Bus, type BusMessage } from "./bus.ts";
-import { Decider } from "./decider.ts";
+import { Coordinator } from "./coordinator.ts";
 import { ServerThread } from "./server-thread.ts";
 import { newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
-import type { Rooms, ThreadHost } from "./thread-parts.ts";
+import type { Subsystems, ThreadHost } from "./thread-parts.ts";
 
 export type GroupOptions = {
   commands: CommandTable;
@@ -32,7 +32,7 @@ export type GroupOptions = {
 export type GroupHost = Pick<
   ThreadHost,
   "after" | "devices" | "log" | "shutdown" | "sleep" | "soon"
-> & { readonly rooms: Rooms; readonly waiting: Waiting };
+> & { readonly subsystems: Subsystems; readonly waiting: Waiting };
 
 const NO_USAGE: Usage = {
   userSeconds: 0,
@@ -45,7 +45,7 @@ const NO_USAGE: Usage = {
 export class ThreadGroup {
   readonly servers: ServerThread[] = [];
   readonly shared: SharedState;
-  readonly decider: Decider;
+  readonly coordinator: Coordinator;
   private readonly options: GroupOptions;
   private readonly host: GroupHost;
   private readonly inboxes: BusMessage[][] = [];
@@ -56,15 +56,15 @@ export class ThreadGroup {
     this.shared = options.shared;
     const { threads } = this.shared;
     const control = new Int32Array(this.shared.control);
-    this.decider = new Decider(this.shared, {
+    this.coordinator = new Coordinator(this.shared, {
       publish: (entry) => {
         this.post(null, { to: "control", entry });
         control[H_CONTROL_SERIAL]!++;
       },
       askFirst: (question) =>
         host.soon(() =>
-          this.servers[0]!.answerer.asked(-1, question, (answer) =>
-            host.soon(() => this.decider.first.answered(answer)),
+          this.servers[0]!.rpcServer.asked(-1, question, (answer) =>
+            host.soon(() => this.coordinator.first.answered(answer)),
           ),
         ),
     });
@@ -82,7 +82,7 @@ export class ThreadGroup {
   private makeServer(thread: number): ServerThread {
     const { options, shared } = this;
     const { clock, random } = options;
-    const { rooms, waiting } = this.host;
+    const { subsystems, waiting } = this.host;
     const inbox = this.inboxes[thread]!;
     const bus = new Bus({
       post: (message) => this.post(inbox, message),
@@ -103,7 +103,7 @@ export class ThreadGroup {
     const view = viewShared(shared, thread, config.databases, { clock, random, pool }, null);
     return new ServerThread({
       ...view,
-      ...rooms,
+      ...subsystems,
       host: this.threadHost(thread, bus),
       commands: options.commands,
       config,
@@ -118,7 +118,7 @@ export class ThreadGroup {
   }
 
   private threadHost(thread: number, bus: Bus): ThreadHost {
-    const { decider, host, servers } = this;
+    const { coordinator, host, servers } = this;
     return {
       ...host,
       ordered: (run) => run(),
@@ -128,7 +128,7 @@ export class ThreadGroup {
       isThread: () => true,
       askMain: (question) =>
         host.soon(() =>
-          decider.asked(thread, question, (answer) =>
+          coordinator.asked(thread, question, (answer) =>
             host.soon(() => servers[thread]!.main.answered(answer)),
           ),
         ),

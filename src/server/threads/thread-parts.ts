@@ -7,9 +7,9 @@ import type { ContextParts } from "../context.ts";
 import type { MakePersistence } from "../persistence.ts";
 import type { MakeReplication } from "../replication.ts";
 import type { MakeScripts } from "../scripts.ts";
-import type { Question } from "./asks.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { ControlChannel } from "./control-log.ts";
+import type { Question } from "./rpc.ts";
 
 export type ThreadHost = ControlChannel<ControlEntry> &
   Omit<ProcessHost, "listenOn" | "handOver"> & {
@@ -36,14 +36,14 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     readonly devices: Devices;
   };
 
-/** The rooms above this one, which `node/rooms.ts` lists. */
-export type Rooms = {
+/** The subsystems above this layer, which `node/subsystems.ts` lists. */
+export type Subsystems = {
   readonly makePersistence: MakePersistence;
   readonly makeReplication: MakeReplication;
   readonly makeScripts: MakeScripts;
 };
 
-export type ThreadParts = Rooms &
+export type ThreadParts = Subsystems &
   Omit<ContextParts, "controlLog" | "log"> & {
     readonly host: ThreadHost;
     readonly clientMemory: SharedArrayBuffer;

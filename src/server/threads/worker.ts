@@ -58,13 +58,13 @@ import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
 import { Topology, type TopologyNode } from "../../topology/slot-map.ts";
 import type { Adoption } from "./acceptor.ts";
-import type { Answer, Question } from "./asks.ts";
 import { Bus, type BusMessage } from "./bus.ts";
 import { flightRecord } from "./flight-recorder.ts";
 import type { RelayedClient } from "./relayed-clients.ts";
+import type { Answer, Question } from "./rpc.ts";
 import { ServerThread } from "./server-thread.ts";
 import { newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
-import type { Rooms, ThreadHost } from "./thread-parts.ts";
+import type { Subsystems, ThreadHost } from "./thread-parts.ts";
 
 const LEAVE_MS = 5;
 
@@ -119,10 +119,13 @@ export type ToSupervisor =
 type OwnListener = { listener: ListeningHandle; isPlain: boolean };
 
 /** Runs the thread that this worker was started for. */
-export function runThread(commandsOf: (renames: Renames) => CommandTable, rooms: Rooms): void {
+export function runThread(
+  commandsOf: (renames: Renames) => CommandTable,
+  subsystems: Subsystems,
+): void {
   const start = workerData as ThreadStart;
   const port = parentPort as MessagePort;
-  const worker = new WorkerThread(start, port, commandsOf(start.renames), rooms);
+  const worker = new WorkerThread(start, port, commandsOf(start.renames), subsystems);
   process.on("uncaughtException", (error) => worker.die(error));
   port.on("message", (message: ThreadServe | ThreadOrder) => {
     if (message.kind === "serve") worker.serve(message);
@@ -136,7 +139,7 @@ class WorkerThread implements ThreadHost {
   private readonly start: ThreadStart;
   private readonly port: MessagePort;
   private readonly commands: CommandTable;
-  private readonly rooms: Rooms;
+  private readonly subsystems: Subsystems;
   private readonly channel: ThreadChannel<BusMessage>;
   private readonly relayed: ThreadChannel<RelayedClient> | null = null;
   private readonly bus: Bus;
@@ -150,9 +153,14 @@ class WorkerThread implements ThreadHost {
   private server: ServerThread | null = null;
   private unixPath = "";
 
-  constructor(start: ThreadStart, port: MessagePort, commands: CommandTable, rooms: Rooms) {
+  constructor(
+    start: ThreadStart,
+    port: MessagePort,
+    commands: CommandTable,
+    subsystems: Subsystems,
+  ) {
     this.commands = commands;
-    this.rooms = rooms;
+    this.subsystems = subsystems;
     this.start = start;
     this.port = port;
     this.bells = new Int32Array(start.shared.bells);
@@ -209,7 +217,7 @@ class WorkerThread implements ThreadHost {
       threads: shared.threads,
       waiting: systemWaiting,
       counters: this.counters,
-      ...this.rooms,
+      ...this.subsystems,
     });
     const { server } = this;
     server.begin(message.isLoading, (problem) => this.post({ kind: "loaded", problem }));
@@ -375,7 +383,7 @@ class WorkerThread implements ThreadHost {
         this.prepareEnd(order.options, order.reason);
         return;
       case "question":
-        this.server?.answerer.asked(-1, order.question, (answer) =>
+        this.server?.rpcServer.asked(-1, order.question, (answer) =>
           this.post({ kind: "answer", answer }),
         );
         return;

@@ -82,14 +82,14 @@ const replaceDead: Stage = async (context, view, flags) => {
         `Wait for the node timeout, or name its address from here: --map ${node.address}=HOST:PORT`,
       );
     }
-    const [heir] = candidates(view, node);
+    const [target] = candidates(view, node);
     if (!hasMajority && !flags.has("force")) {
       throw new Refusal(
         `${dead.length} of ${voters.length} primaries do not answer; they may be serving clients elsewhere.`,
         `Start them. If they are gone for good: ${forced}`,
       );
     }
-    if (heir) return [promoteStep(context, heir, node, hasMajority ? "FORCE" : "TAKEOVER")];
+    if (target) return [promoteStep(context, target, node, hasMajority ? "FORCE" : "TAKEOVER")];
     if (flags.has("force")) return [];
     throw new Refusal(
       `${node.name} does not answer, and no replica has its ${counted(node.slots.length, "slot")}.`,

@@ -89,8 +89,8 @@ export async function failover(context: Context, flags: Flags): Promise<Job> {
   const steps = there
     .filter(({ slots }) => slots.length > 0)
     .map((primary) => {
-      const heir = candidates(view, primary).find((node) => !isThere(node));
-      if (heir !== undefined) return swapStep(context, view, heir);
+      const target = candidates(view, primary).find((node) => !isThere(node));
+      if (target !== undefined) return swapStep(context, view, target);
       throw new Refusal(
         `${primary.name} has no replica on another host.`,
         `Add one: zerohop cluster add ${view.seed} NEW --replica-of ${primary.name}`,

@@ -23,12 +23,12 @@ import { balancedMoves } from "./spread.ts";
 function adoptionSteps(
   context: Context,
   view: View,
-  heirs: readonly Member[],
+  targets: readonly Member[],
   leaving: ReadonlySet<Member>,
 ): Step[] {
   const kept = (primary: Member): Member[] =>
     replicasOf(view, primary).filter((node) => isUp(node) && !leaving.has(node));
-  const homes = heirs.map((primary) => ({ primary, count: kept(primary).length }));
+  const homes = targets.map((primary) => ({ primary, count: kept(primary).length }));
   return [...leaving].flatMap(kept).map((orphan) => {
     const home = homes.toSorted(
       (a, b) => closeness(a.primary, orphan) - closeness(b.primary, orphan) || a.count - b.count,
@@ -77,8 +77,8 @@ export async function remove(context: Context, flags: Flags): Promise<Job> {
     : { view: first, steps: [] as Step[] };
   const leaving = new Set(words.map((word) => pick(context, view, word)));
   const primaries = livePrimaries(view);
-  const heirs = primaries.filter((node) => !leaving.has(node));
-  if (heirs.length === 0)
+  const targets = primaries.filter((node) => !leaving.has(node));
+  if (targets.length === 0)
     throw new Refusal(
       "no primary would be left.",
       `Add one first: zerohop cluster add ${view.seed} NEW`,
@@ -97,7 +97,7 @@ export async function remove(context: Context, flags: Flags): Promise<Job> {
   );
   steps.push(
     ...planned.steps,
-    ...adoptionSteps(context, view, heirs, leaving),
+    ...adoptionSteps(context, view, targets, leaving),
     farewellStep(context, view, leaving),
   );
   for (const node of view.members.filter((each) => !isUp(each))) {

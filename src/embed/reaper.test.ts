@@ -15,9 +15,9 @@ import {
 import { FREE, GRANTED, HELD, STARVING, STARVING_CHANGES, tryAcquire } from "../memory/lock.ts";
 import { mailboxBytes } from "../memory/mailbox.ts";
 import { threadRows } from "../observe/rows.ts";
-import { BROKEN_BY_END, breakStore, buryEnded, type Undertaker } from "./burial.ts";
 import { StoreLocks } from "./locks.ts";
 import { busyWord, Members, membersBytes } from "./members.ts";
+import { BROKEN_BY_END, breakStore, type Reaper, reapEnded } from "./reaper.ts";
 
 const OWN = 100;
 const DEAD = 200;
@@ -44,7 +44,7 @@ function buffers(): ConstructorParameters<typeof StoreLocks>[0] {
   };
 }
 
-class World implements Undertaker {
+class World implements Reaper {
   readonly buffers: ReturnType<typeof buffers> = buffers();
   readonly control: Int32Array = new Int32Array(this.buffers.control);
   readonly locks: StoreLocks = new StoreLocks(this.buffers);
@@ -87,11 +87,11 @@ class World implements Undertaker {
     this.members.words[busyWord(this.dead)] = 1;
   }
 
-  bury(): number {
-    return buryEnded(this);
+  reap(): number {
+    return reapEnded(this);
   }
 
-  isBuried(): boolean {
+  isReaped(): boolean {
     return this.members.threadOf(this.dead) === 0 && this.control[H_BROKEN] === 0;
   }
 
@@ -101,14 +101,14 @@ class World implements Undertaker {
 }
 
 describe("a thread that ended between two calls", () => {
-  test("is buried by one of those who find it", () => {
+  test("is reaped by one of those who find it", () => {
     const world = new World();
     world.hasEnded = (thread) => {
       // Somebody else comes between the look and the taking over.
       assert.ok(world.members.takeOver(world.dead, thread, ALIVE, 3));
       return true;
     };
-    assert.equal(world.bury(), 0);
+    assert.equal(world.reap(), 0);
     assert.deepEqual(world.givenBack, []);
     assert.equal(world.members.threadOf(world.dead), ALIVE);
   });
@@ -116,12 +116,12 @@ describe("a thread that ended between two calls", () => {
   test("gives its row back, and the lease if it had it", () => {
     const world = new World();
     world.control[H_LEASE] = world.dead + 1;
-    assert.equal(world.bury(), 1);
-    assert.ok(world.isBuried());
+    assert.equal(world.reap(), 1);
+    assert.ok(world.isReaped());
     assert.deepEqual(world.givenBack, [world.dead]);
     assert.equal(world.control[H_LEASE], 0);
     assert.equal(world.members.threadOf(world.own), OWN);
-    assert.equal(world.bury(), 0);
+    assert.equal(world.reap(), 0);
   });
 
   test("is known by the mark of the thread that started it as well", () => {
@@ -129,17 +129,17 @@ describe("a thread that ended between two calls", () => {
     const row = world.members.claim(ALIVE, 5);
     world.members.markEnded(5);
     world.members.markEnded(77);
-    assert.equal(world.bury(), 2);
+    assert.equal(world.reap(), 2);
     assert.equal(world.members.threadOf(row), 0);
     // The next one in the same row is another thread.
     assert.equal(world.members.claim(ALIVE, 6), world.dead);
-    assert.equal(world.bury(), 0);
+    assert.equal(world.reap(), 0);
   });
 
   test("whose number this thread has got is known by the number that Node gave it", () => {
     const world = new World();
     const row = world.members.claim(OWN, 9);
-    assert.equal(world.bury(), 2);
+    assert.equal(world.reap(), 2);
     assert.equal(world.members.threadOf(row), 0);
     assert.equal(world.members.threadOf(world.own), OWN);
   });
@@ -147,12 +147,12 @@ describe("a thread that ended between two calls", () => {
   test("keeps its row until all is given back, but not for ever", () => {
     const world = new World();
     world.refusals = 3;
-    assert.equal(world.bury(), 1);
+    assert.equal(world.reap(), 1);
     assert.deepEqual(world.givenBack, [world.dead]);
     const endless = new World();
     endless.refusals = Number.POSITIVE_INFINITY;
-    assert.equal(endless.bury(), 1);
-    assert.ok(endless.isBuried());
+    assert.equal(endless.reap(), 1);
+    assert.ok(endless.isReaped());
   });
 });
 
@@ -167,7 +167,7 @@ describe("a thread that ended in the middle of a call", () => {
       assert.ok(tryAcquire(words, line, world.dead));
       assert.ok(world.locks.isHeldBy(world.dead));
       assert.equal(world.locks.numberOf(words, line), number);
-      world.bury();
+      world.reap();
       assert.ok(world.isBroken(), String(number));
       assert.equal(world.control[H_ATTENTION], 1);
     }
@@ -177,15 +177,15 @@ describe("a thread that ended in the middle of a call", () => {
     const world = new World();
     world.kill();
     tryAcquire(world.control, shardRow(1), world.own);
-    world.bury();
-    assert.ok(world.isBuried());
+    world.reap();
+    assert.ok(world.isReaped());
   });
 
   test("breaks the store if a lock stays taken with nobody's name on it", () => {
     const world = new World();
     world.kill();
     world.control[shardRow(2) + LOCK_WORD] = HELD;
-    world.bury();
+    world.reap();
     assert.ok(world.isBroken());
     assert.ok(world.nowMs >= 100);
   });
@@ -198,8 +198,8 @@ describe("a thread that ended in the middle of a call", () => {
       world.onSleep = () => {
         world.control[shardRow(2) + word] = word === LOCK_OWNER ? world.own + 1 : FREE;
       };
-      world.bury();
-      assert.ok(world.isBuried());
+      world.reap();
+      assert.ok(world.isReaped());
     }
   });
 
@@ -210,8 +210,8 @@ describe("a thread that ended in the middle of a call", () => {
     world.control[line + LOCK_STARVING] = 1;
     world.control[line + LOCK_WORD] = GRANTED;
     world.members.setStarving(world.dead, world.locks.numberOf(world.control, line), STARVING);
-    world.bury();
-    assert.ok(world.isBuried());
+    world.reap();
+    assert.ok(world.isReaped());
     assert.equal(world.control[line + LOCK_STARVING], 0);
     assert.equal(world.control[line + LOCK_WORD], FREE);
     assert.equal(world.members.starvingState(world.dead), 0);
@@ -221,20 +221,20 @@ describe("a thread that ended in the middle of a call", () => {
     const world = new World();
     world.kill();
     world.members.setStarving(world.dead, 3, STARVING_CHANGES);
-    world.bury();
+    world.reap();
     assert.ok(world.isBroken());
   });
 });
 
-test("a thread that ends while it buries is buried with the one it was burying", () => {
+test("a thread that ends while it reaps is reaped with the one it was reaping", () => {
   const world = new World();
   const burier = world.members.claim(ALIVE, 4);
   assert.ok(world.members.takeOver(world.dead, DEAD, ALIVE, 4));
   assert.ok(!world.members.takeOver(world.dead, DEAD, OWN, 1), "it has another owner now");
   world.members.markEnded(2);
-  assert.equal(world.bury(), 0, "the mark of its first owner is not for its second");
+  assert.equal(world.reap(), 0, "the mark of its first owner is not for its second");
   world.members.markEnded(4);
-  assert.equal(world.bury(), 2);
+  assert.equal(world.reap(), 2);
   assert.equal(world.members.threadOf(world.dead), 0);
   assert.equal(world.members.threadOf(burier), 0);
 });

@@ -16,8 +16,8 @@ import type {
   MakeScripts,
   Script,
   ScriptCaller,
+  ScriptEngine,
   ScriptParts,
-  ScriptRoom,
 } from "../server/scripts.ts";
 import { writeScriptError, writeValue } from "./answer.ts";
 import { Libraries } from "./libraries.ts";
@@ -37,7 +37,7 @@ const DEPTH_MAX = 2000 * stackMb;
 /** What `find` finds. */
 type Runnable = Script & { readonly main: LuaFunction };
 
-class LuaRoom implements ScriptRoom {
+class LuaEngine implements ScriptEngine {
   readonly functions: FunctionsHost;
   private readonly context: ThreadContext;
   private readonly scripts: SharedScripts;
@@ -187,4 +187,4 @@ function wordsOf(args: Args, from: number, to: number): LuaTable {
   return LuaTable.of(words);
 }
 
-export const luaScripts: MakeScripts = (parts) => new LuaRoom(parts);
+export const luaScripts: MakeScripts = (parts) => new LuaEngine(parts);

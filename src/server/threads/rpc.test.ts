@@ -3,14 +3,14 @@ import { test } from "node:test";
 import { Mailboxes, mailboxBytes } from "../../memory/mailbox.ts";
 import { requestText } from "../../protocol/test-request.ts";
 import { TestServer } from "../test-server.ts";
-import { Answerer, type Asker, askByMail, type Topic } from "./asks.ts";
+import { askByMail, type RpcClient, RpcServer, type Topic } from "./rpc.ts";
 import { newLockCounters } from "./shared-state.ts";
 
 const DOUBLE: Topic<number, number> = { name: "double" };
 const NAMES: Topic<{ of: string }, readonly string[]> = { name: "names" };
 
 /** A worker and the thread that it asks, which share two mailboxes. */
-function twoThreads(): { asker: Asker; answerer: Answerer; settle: () => void } {
+function twoThreads(): { rpcClient: RpcClient; rpcServer: RpcServer; settle: () => void } {
   const buffer = new SharedArrayBuffer(mailboxBytes(2, 256));
   const boxes = [0, 1].map((thread) => {
     return new Mailboxes({
@@ -22,9 +22,9 @@ function twoThreads(): { asker: Asker; answerer: Answerer; settle: () => void } 
       ring: () => {},
     });
   });
-  const answerer = new Answerer();
-  const asker = askByMail(boxes[0]!, 1, new Answerer());
-  askByMail(boxes[1]!, 0, answerer);
+  const rpcServer = new RpcServer();
+  const rpcClient = askByMail(boxes[0]!, 1, new RpcServer());
+  askByMail(boxes[1]!, 0, rpcServer);
   const settle = (): void => {
     for (let n = 0; n < 20; n++) {
       for (const box of boxes) {
@@ -33,20 +33,20 @@ function twoThreads(): { asker: Asker; answerer: Answerer; settle: () => void } 
       }
     }
   };
-  return { asker, answerer, settle };
+  return { rpcClient, rpcServer, settle };
 }
 
 test("questions by mail are answered in any order, each to the one that asked", () => {
-  const { asker, answerer, settle } = twoThreads();
+  const { rpcClient, rpcServer, settle } = twoThreads();
   const held: (() => void)[] = [];
   const heard: unknown[] = [];
-  answerer.on(DOUBLE, (question, done, thread) => {
+  rpcServer.on(DOUBLE, (question, done, thread) => {
     assert.equal(thread, 0);
     held.push(() => done(2 * question));
   });
-  answerer.on(NAMES, ({ of }, done) => done([of, "\xff\0\n".repeat(200)]));
-  for (const n of [1, 2, 3]) asker.ask(DOUBLE, n, (answer) => heard.push([n, answer]));
-  asker.ask(NAMES, { of: "caf\xe9" }, (answer) => heard.push(answer));
+  rpcServer.on(NAMES, ({ of }, done) => done([of, "\xff\0\n".repeat(200)]));
+  for (const n of [1, 2, 3]) rpcClient.ask(DOUBLE, n, (answer) => heard.push([n, answer]));
+  rpcClient.ask(NAMES, { of: "caf\xe9" }, (answer) => heard.push(answer));
   settle();
   assert.deepEqual(heard, [["caf\xe9", "\xff\0\n".repeat(200)]]);
   for (const answer of held.reverse()) answer();

@@ -1,5 +1,5 @@
 /**
- * Which room of `src/` may import which. Each step imports those above it in this list, never its
+ * Which layer of `src/` may import which. Each step imports those above it in this list, never its
  * neighbours on the same step. Tests may import anything.
  */
 
@@ -25,17 +25,17 @@ const STEPS: readonly (readonly string[])[] = [
   ["node"],
   ["embed", "admin"],
 ];
-/** Rooms beside the server: they know only these. */
+/** Layers beside the server: they know only these. */
 const APART: Readonly<Record<string, readonly string[]>> = {
   client: ["base", "env", "protocol", "api"],
   tool: ["base", "rdb", "env", "protocol", "client"],
   console: ["base", "env", "protocol", "client", "tool"],
 };
-/** Files in `src/` that every room may import: constants only. */
+/** Files in `src/` that every layer may import: constants only. */
 const COMMON: readonly string[] = ["limits", "version"];
 
 const STEP_OF: ReadonlyMap<string, number> = new Map(
-  STEPS.flatMap((rooms, step) => rooms.map((room) => [room, step] as const)),
+  STEPS.flatMap((layers, step) => layers.map((layer) => [layer, step] as const)),
 );
 
 function roomOf(path: string): string {
@@ -52,7 +52,7 @@ function mayImport(from: string, to: string): boolean {
 }
 
 /** Imports of the source at `path` that go up, or to the side. */
-export function checkRooms(path: string, content: string): Problem[] {
+export function checkLayers(path: string, content: string): Problem[] {
   if (!path.startsWith("src/") || path.endsWith(".test.ts") || /\/test-[^/]*$/.test(path)) {
     return [];
   }
@@ -63,7 +63,7 @@ export function checkRooms(path: string, content: string): Problem[] {
     if (target === undefined) return;
     const to = roomOf(posix.join(posix.dirname(path), target));
     if (mayImport(from, to)) return;
-    const remedy = "move the shared part down, or have the higher room pass it in";
+    const remedy = "move the shared part down, or have the higher layer pass it in";
     problems.push({ line: index + 1, text: `src/${from} may not import src/${to}: ${remedy}` });
   });
   return problems;

@@ -32,7 +32,7 @@ export type Question = {
 export type Answer = { readonly number: number; readonly answer: unknown };
 
 /** The end that asks. */
-export class Asker {
+export class RpcClient {
   private readonly send: (question: Question) => void;
   private readonly waiting: Map<number, (answer: unknown) => void> = new Map();
   private last = 0;
@@ -58,7 +58,7 @@ export class Asker {
 type Answering = (question: unknown, done: (answer: unknown) => void, thread: number) => void;
 
 /** The end that answers. */
-export class Answerer {
+export class RpcServer {
   private readonly topics: Map<string, Answering> = new Map();
 
   /** From now on `answer` deals with a topic: it calls `done` once, at any time. */
@@ -81,22 +81,22 @@ export class Answerer {
   }
 }
 
-/** Asks another thread by mail, and lets `answerer` answer what this one is asked. */
-export function askByMail(mailboxes: Mailboxes, to: number, answerer: Answerer): Asker {
+/** Asks another thread by mail, and lets `rpcServer` answer what this one is asked. */
+export function askByMail(mailboxes: Mailboxes, to: number, rpcServer: RpcServer): RpcClient {
   const post = (thread: number, kind: number, message: Question | Answer): void => {
     const bytes = latin1Bytes(JSON.stringify(message));
     mailboxes.post(thread, kind, bytes, bytes.length);
   };
   const read = (bytes: Uint8Array): unknown => JSON.parse(latin1(bytes, 0, bytes.length));
-  const asker = new Asker((question) => post(to, MAIL_QUESTION, question));
+  const rpcClient = new RpcClient((question) => post(to, MAIL_QUESTION, question));
   mailboxes.register(MAIL_ANSWER, {
-    message: (_sender, bytes) => asker.answered(read(bytes) as Answer),
+    message: (_sender, bytes) => rpcClient.answered(read(bytes) as Answer),
   });
   mailboxes.register(MAIL_QUESTION, {
     message: (sender, bytes) =>
-      answerer.asked(sender, read(bytes) as Question, (answer) =>
+      rpcServer.asked(sender, read(bytes) as Question, (answer) =>
         post(sender, MAIL_ANSWER, answer),
       ),
   });
-  return asker;
+  return rpcClient;
 }

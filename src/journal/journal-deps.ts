@@ -1,14 +1,14 @@
 import { type Barrier, barrier, type Locked } from "../server/dispatch/barrier.ts";
 import type { PersistenceParts } from "../server/persistence.ts";
 
-export type FileParts = PersistenceParts &
+export type JournalDeps = PersistenceParts &
   Barrier & {
     /** Absolute path of a file in `dir`. */
     pathOf(name: string): string;
     unixSeconds(): number;
   };
 
-export function fileParts(parts: PersistenceParts): FileParts {
+export function journalDeps(parts: PersistenceParts): JournalDeps {
   const { config, store } = parts.context;
   return {
     ...parts,

@@ -36,7 +36,7 @@ type Claim = { flags: number; configEpoch: number; slots: Uint8Array; replicaOf:
 /** Fields of the header that differ from what the view says. */
 type Special = { currentEpoch?: number; messageFlags?: number };
 
-export class Voice {
+export class BusSender {
   /** Messages sent, by kind. */
   readonly sent: number[] = PACKET_KINDS.map(() => 0);
   readonly #view: View;

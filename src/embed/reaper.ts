@@ -20,11 +20,11 @@ const LOOK_AGAIN_MS = 1;
 export const BROKEN_BY_END = 1;
 export const BROKEN_BY_FAULT = 2;
 
-export type Undertaker = {
+export type Reaper = {
   control: Int32Array;
   locks: StoreLocks;
   members: Members;
-  /** The burying thread, and Node's number of it. */
+  /** The reaping thread, and Node's number of it. */
   thread: number;
   nodeThread: number;
   hasEnded(thread: number): boolean;
@@ -41,21 +41,21 @@ export function breakStore(control: Int32Array, reason: number): void {
   Atomics.add(control, H_ATTENTION, 1);
 }
 
-/** Buries all handles of threads that have ended. Returns how many. */
-export function buryEnded(world: Undertaker): number {
+/** Reaps all handles of threads that have ended. Returns how many. */
+export function reapEnded(world: Reaper): number {
   const { members } = world;
-  let buried = 0;
+  let reaped = 0;
   for (let row = 0; row < HANDLES_MAX; row++) {
     const thread = members.threadOf(row);
     if (thread === 0 || !hasEnded(world, row, thread)) continue;
     if (!members.takeOver(row, thread, world.thread, world.nodeThread)) continue;
-    bury(world, row);
-    buried++;
+    reap(world, row);
+    reaped++;
   }
-  return buried;
+  return reaped;
 }
 
-function hasEnded(world: Undertaker, row: number, thread: number): boolean {
+function hasEnded(world: Reaper, row: number, thread: number): boolean {
   const { members } = world;
   if (members.isMarkedEnded(row)) return true;
   // The system may have given an ended thread's number to this one.
@@ -64,7 +64,7 @@ function hasEnded(world: Undertaker, row: number, thread: number): boolean {
 }
 
 /** The row belongs to this thread now. */
-function bury(world: Undertaker, row: number): void {
+function reap(world: Reaper, row: number): void {
   const { control, members } = world;
   if (!wasHarmless(world, row)) {
     breakStore(control, BROKEN_BY_END);
@@ -78,7 +78,7 @@ function bury(world: Undertaker, row: number): void {
 }
 
 /** True if the thread held no lock, wherever it ended: in a call, in open() or keeping house. */
-function wasHarmless(world: Undertaker, row: number): boolean {
+function wasHarmless(world: Reaper, row: number): boolean {
   const { locks, members } = world;
   if (locks.isHeldBy(row)) return false;
   // The journal cannot pass a place that nobody will fill.
@@ -90,7 +90,7 @@ function wasHarmless(world: Undertaker, row: number): boolean {
 }
 
 /** True unless the lock stays taken with nobody's name on it. */
-function getsOwner(world: Undertaker, lock: number): boolean {
+function getsOwner(world: Reaper, lock: number): boolean {
   const began = world.monotonicMs();
   while (world.locks.isOwnerless(lock)) {
     if (world.monotonicMs() - began > OWNERLESS_MS) return false;

@@ -8,8 +8,8 @@ import {
   type WantedPart,
 } from "../commands/server/replication-host.ts";
 import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
-import type { FileParts } from "../journal/file-parts.ts";
 import type { Journal } from "../journal/journal.ts";
+import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { FilePersistence } from "../journal/persistence.ts";
 import type { SeatNote } from "../journal/position-notes.ts";
 import { type FiledPosition, noteOf } from "../journal/saved-position.ts";
@@ -17,7 +17,7 @@ import { hasKeys } from "../journal/set-aside.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { ReplicationParts } from "../server/replication.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
-import type { Topic } from "../server/threads/asks.ts";
+import type { Topic } from "../server/threads/rpc.ts";
 import { Durability } from "./durability.ts";
 import { Copies } from "./filtered/copies.ts";
 import { SlotImport } from "./filtered/slot-import.ts";
@@ -51,11 +51,11 @@ export const SETTLE: Topic<number | null, Position | null> = { name: "settle" };
 /** How often a shutdown checks that the replicas it waits for are still there. */
 const DRAIN_LOOK_MS = 50;
 
-export class Keeper {
+export class ReplicationManager {
   readonly primary: Primary;
   readonly copies: Copies;
   private readonly parts: ReplicationParts;
-  private readonly files: FileParts;
+  private readonly files: JournalDeps;
   /** How often the role has changed: what was begun for an earlier one is not gone on with. */
   private changes = 0;
   private readonly persistence: FilePersistence;
@@ -70,11 +70,11 @@ export class Keeper {
 
   constructor(
     parts: ReplicationParts,
-    files: FileParts,
+    files: JournalDeps,
     persistence: FilePersistence,
     connect: (handle: AcceptedHandle, replica: NewReplica) => void,
   ) {
-    const { answerer, context } = parts;
+    const { rpcServer, context } = parts;
     this.parts = parts;
     this.files = files;
     this.persistence = persistence;
@@ -90,8 +90,8 @@ export class Keeper {
       syncLog: (done) => persistence.syncLog(done),
       askAll: () => this.primary.askAll(),
     });
-    new SlotImport(files, this.copies, this.durability).serve(answerer);
-    this.waiters = new Waiters(context, answerer, {
+    new SlotImport(files, this.copies, this.durability).serve(rpcServer);
+    this.waiters = new Waiters(context, rpcServer, {
       offset: (found) => this.findOffset(found),
       askAll: () => this.primary.askAll(),
       soon: parts.soon,
@@ -127,17 +127,17 @@ export class Keeper {
       },
     });
     this.answerOthers();
-    receiveReplicas(answerer, connect, (reason) =>
+    receiveReplicas(rpcServer, connect, (reason) =>
       context.log("warning", `A connection of a replica was lost: ${reason}`),
     );
   }
 
   private answerOthers(): void {
-    const { answerer, context, soon } = this.parts;
+    const { rpcServer, context, soon } = this.parts;
     const { persistence } = this;
-    answerer.on(RELOAD_LOG, (_, answer) => persistence.reloadLog(answer));
-    answerer.on(SAVE, (_, answer) => persistence.save(answer));
-    answerer.on(RESTORED, (_, answer) => {
+    rpcServer.on(RELOAD_LOG, (_, answer) => persistence.reloadLog(answer));
+    rpcServer.on(SAVE, (_, answer) => persistence.save(answer));
+    rpcServer.on(RESTORED, (_, answer) => {
       this.orders.push(() => {
         const { position, restored } = persistence;
         const isEmpty = !hasKeys(this.files);
@@ -146,16 +146,16 @@ export class Keeper {
       this.obey();
     });
     persistence.locate = (found) => this.findOffset(() => found(this.filePosition()));
-    answerer.on(SETTLE, (waitMs, answer) => this.settle(waitMs, answer));
-    answerer.on(LAG_NOTICE, (_, answer) => {
+    rpcServer.on(SETTLE, (waitMs, answer) => this.settle(waitMs, answer));
+    rpcServer.on(LAG_NOTICE, (_, answer) => {
       this.primary.lagNotice.request = () => answer(null);
       this.journal?.commit();
     });
-    answerer.on(TOKEN, (_, answer) => {
+    rpcServer.on(TOKEN, (_, answer) => {
       this.primary.keepBacklog();
       this.findOffset((offset) => answer(`${context.replication.id}:${offset}`));
     });
-    answerer.on(FOLLOW, (place, answer) => {
+    rpcServer.on(FOLLOW, (place, answer) => {
       this.orders.push(() => {
         if (place === null) this.lead();
         else this.follow(place);
@@ -239,7 +239,7 @@ export class Keeper {
 
   /** Lets FAILOVER and the elections of a quorum change this server's role. */
   private openRoles(): Switchover {
-    const { answerer, context } = this.parts;
+    const { rpcServer, context } = this.parts;
     const { files } = this;
     const switchover = new Switchover(files, {
       offset: (found) => this.findOffset(found),
@@ -247,12 +247,12 @@ export class Keeper {
       follow: (place) => this.follow(place),
       lead: () => this.lead(),
     });
-    answerer.on(FAIL_OVER, (order, answer) => answer(switchover.take(order)));
+    rpcServer.on(FAIL_OVER, (order, answer) => answer(switchover.take(order)));
     const { seats } = context;
     if (seats === null) return switchover;
     this.wholeStream = seats.isDivided ? null : new WholeStream(files, this);
     this.seatStreams = this.wholeStream ? [this.wholeStream] : openScopeStreams(files, seats, this);
-    serveSeats(files, answerer, this.seatStreams, this.durability);
+    serveSeats(files, rpcServer, this.seatStreams, this.durability);
     return switchover;
   }
 

@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkRooms } from "./tidy-rooms.ts";
+import { checkLayers } from "./tidy-layers.ts";
 
 function isAllowed(path: string, target: string): boolean {
-  return checkRooms(path, `import type { A } from "${target}";\n`).length === 0;
+  return checkLayers(path, `import type { A } from "${target}";\n`).length === 0;
 }
 
-test("imports go down the list of rooms only", () => {
+test("imports go down the list of layers only", () => {
   assert.equal(isAllowed("src/keyspace/store.ts", "../memory/heap.ts"), true);
   assert.equal(isAllowed("src/memory/heap.ts", "../keyspace/store.ts"), false);
   assert.equal(isAllowed("src/observe/a.ts", "../structures/table.ts"), false);
   assert.equal(isAllowed("src/memory/heap.test.ts", "../keyspace/store.ts"), true);
 });
 
-test("a folder of commands is not the room of the same name", () => {
+test("a folder of commands is not the layer of the same name", () => {
   assert.equal(isAllowed("src/commands/generic/a.ts", "../server/role.ts"), true);
   assert.equal(isAllowed("src/commands/generic/a.ts", "../../server/context.ts"), false);
 });
 
-test("constants are for everybody, entries and the rooms apart for nobody below", () => {
+test("constants are for everybody, entries and the layers apart for nobody below", () => {
   assert.equal(isAllowed("src/base/bytes.ts", "../limits.ts"), true);
   assert.equal(isAllowed("src/limits.ts", "./base/bytes.ts"), false);
   assert.equal(isAllowed("src/entries/server.ts", "../embed/store.ts"), true);

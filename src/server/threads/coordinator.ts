@@ -9,9 +9,9 @@ import type { DirectiveName } from "../../config/directive-name.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
 import { H_SERVED_UNTIL } from "../../memory/layout.ts";
-import { type Answer, Answerer, Asker, type Question } from "./asks.ts";
 import { type ClusterPlace, type ClusterThreads, HAND_OVER, JOB, SPREAD } from "./cluster-port.ts";
 import type { ControlEntry } from "./control-entry.ts";
+import { type Answer, type Question, RpcClient, RpcServer } from "./rpc.ts";
 import type { SharedState } from "./shared-state.ts";
 
 export type Member = {
@@ -26,7 +26,7 @@ export type MemberSeat = {
   readonly shared: SharedState;
   readonly threads: ClusterThreads;
   /** The member registers its topics here. */
-  readonly answerer: Answerer;
+  readonly rpcServer: RpcServer;
 };
 
 export type BusPort = {
@@ -49,38 +49,38 @@ export function busPortOf(plan: BusPort, config: Config): number {
   return config.number(plan.portDirective) || (port > 0 ? port + plan.portOffset : 0);
 }
 
-export type DeciderHost = {
+export type CoordinatorHost = {
   /** Appends to the control log. */
   publish(entry: ControlEntry): void;
-  /** Passes a question to the first thread, whose answer goes to `Decider.first`. */
+  /** Passes a question to the first thread, whose answer goes to `Coordinator.first`. */
   askFirst(question: Question): void;
 };
 
-export class Decider {
-  readonly answerer: Answerer = new Answerer();
+export class Coordinator {
+  readonly rpcServer: RpcServer = new RpcServer();
   /** Questions to the first thread. */
-  readonly first: Asker;
+  readonly first: RpcClient;
   private readonly shared: SharedState;
-  private readonly host: DeciderHost;
+  private readonly host: CoordinatorHost;
   private member: Member | null = null;
   /** Questions of threads that serve before the member exists; null once it does. */
   private early: (() => void)[] | null = [];
 
-  constructor(shared: SharedState, host: DeciderHost) {
+  constructor(shared: SharedState, host: CoordinatorHost) {
     this.shared = shared;
     this.host = host;
-    this.first = new Asker((question) => host.askFirst(question));
+    this.first = new RpcClient((question) => host.askFirst(question));
   }
 
   asked(thread: number, question: Question, send: (answer: Answer) => void): void {
-    if (this.early === null) this.answerer.asked(thread, question, send);
+    if (this.early === null) this.rpcServer.asked(thread, question, send);
     else this.early.push(() => this.asked(thread, question, send));
   }
 
   /** Calls back when a replica has taken this server's place, or none can. */
   handOver(done: () => void): void {
     if (this.member === null) done();
-    else this.answerer.asked(-1, { number: 0, topic: HAND_OVER.name, question: null }, done);
+    else this.rpcServer.asked(-1, { number: 0, topic: HAND_OVER.name, question: null }, done);
   }
 
   /** Refuses a connection to the bus until the member exists: the other side tries again. */
@@ -96,7 +96,7 @@ export class Decider {
 
   /** All ports are bound and all threads serve. */
   open(plan: MemberPlan | null, place: ClusterPlace): void {
-    const { answerer, early, first, host, shared } = this;
+    const { rpcServer, early, first, host, shared } = this;
     const times = new Float64Array(shared.control);
     const threads: ClusterThreads = {
       publish: (entry) => host.publish(entry),
@@ -107,7 +107,7 @@ export class Decider {
         times[H_SERVED_UNTIL / 2] = endMs;
       },
     };
-    this.member = plan?.open({ place, shared, threads, answerer }) ?? null;
+    this.member = plan?.open({ place, shared, threads, rpcServer }) ?? null;
     this.early = null;
     for (const ask of early ?? []) ask();
   }

@@ -65,7 +65,7 @@ export const KEEP_EXPIRY = -1;
 /** Expiry argument of `write`: the record has none afterwards. */
 export const NO_EXPIRY_MS = 0;
 
-export abstract class RecordWriter {
+export abstract class RecordStorage {
   /** The heap's views, by chunk. */
   protected readonly i32: Int32Array[];
   protected readonly u8: Uint8Array[];
@@ -297,7 +297,7 @@ export abstract class RecordWriter {
   }
 
   /** Exchanges the keys of two databases. All shards are locked. */
-  swapWith(other: RecordWriter): void {
+  swapWith(other: RecordStorage): void {
     const { control } = this.store;
     const roots = control[this.row]!;
     control[this.row] = control[other.row]!;

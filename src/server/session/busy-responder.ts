@@ -1,6 +1,6 @@
 /**
  * Answers the clients of a thread whose script is past its time. The event loop stands still, so
- * the script's budget check comes here, and the desk reads the sockets itself. It has its own
+ * the script's budget check comes here, and the responder reads the sockets itself. It has its own
  * buffers: those of the thread hold the script's request and reply.
  *
  * It runs only commands that are allowed while busy and need no lock, SCRIPT KILL above all, and
@@ -16,10 +16,10 @@ import { ABORTED, breakTransaction } from "../dispatch/admission.ts";
 import { refusalFor } from "../dispatch/permissions.ts";
 import type { ClientSession } from "./client-session.ts";
 
-/** The desk reads no more from a session that has so much waiting. */
+/** The responder reads no more from a session that has so much waiting. */
 const READ_BYTES = 16384;
 
-export class BusyDesk {
+export class BusyResponder {
   private readonly buffer: Uint8Array = new Uint8Array(READ_BYTES);
   private readonly args: Args = new Args();
   private readonly reply: Reply = new Reply();
