@@ -112,9 +112,14 @@ export class Claims {
   /** A replica whose primary has become a replica follows that one's primary. */
   #leaveChain(): void {
     const { myself } = this.#view;
-    const next = myself.primary?.primary ?? null;
-    // After a takeover two nodes can be replicas of each other: an operator must decide.
-    if (next !== null && next !== myself) this.#role.follow(next);
+    const chain = new Set([myself]);
+    let last = myself;
+    for (; last.primary !== null; last = last.primary) {
+      // After a takeover nodes can be replicas of each other: an operator must decide.
+      if (chain.has(last.primary)) return;
+      chain.add(last.primary);
+    }
+    if (chain.size > 2) this.#role.follow(last);
   }
 
   /** Tells a node who has the slots that it claims under an epoch of old. */

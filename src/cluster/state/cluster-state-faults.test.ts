@@ -77,3 +77,16 @@ test("no slot has two writers, and all agree once everything works again", () =>
   }
   assert.ok(count >= SEEDS / 4, `only ${count} takeovers in ${SEEDS} runs`);
 });
+
+test("a replica does not chase two nodes that seem to replicate each other", (t) => {
+  const world = new World(1);
+  createCluster(world, 3, 1);
+  const { role, view } = world.nodes[3]!.state;
+  const [one, other] = [0, 1].map((i) => view.nodes.find(world.nodes[i]!.id)!);
+  const follow = t.mock.method(role, "follow");
+  for (const i of [0, 1]) world.nodes[i]!.crash();
+  view.nodes.attach(one!, other!);
+  view.nodes.attach(other!, one!);
+  world.run(10_000);
+  assert.equal(follow.mock.callCount(), 0);
+});
