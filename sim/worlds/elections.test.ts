@@ -134,6 +134,7 @@ for (const [what, begin, end] of [
   test(`the election waits for the better replica, which ${what}`, () => {
     const { primary, replica, sibling, stage, writeWithout, writer } = cluster(7);
     writeWithout(replica);
+    assert.equal(String(primary.askWithin(5000, ["WAITAOF", 0, 1, 0])), "1,1");
     sibling[begin]();
     primary.kill();
     stage.time.run(2000);

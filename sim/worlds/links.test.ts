@@ -106,7 +106,7 @@ test("a snapshot of an unknown version costs the replica none of its data", () =
   const { primary: server, stage } = pair();
   const host = "10.0.1.1";
   const snapshot = `+FULLRESYNC ${"a".repeat(40)} 0\r\n$10\r\nREDIS0099\xff`;
-  const answers = latin1Bytes(`+PONG\r\n+OK\r\n+OK\r\n${snapshot}`);
+  const answers = latin1Bytes(`+PONG\r\n${"+OK\r\n".repeat(3)}${snapshot}`);
   stage.network.of({ host }).listen({ host, port: PORT }, (link) => {
     link.write(answers, 0, answers.length);
     return { onData() {}, onDrain() {}, onEnd() {}, onClose() {} };
