@@ -113,6 +113,7 @@ export function formatPrecise(x: number): string {
 export function formatFixed(x: number, digits: number): string {
   if (!Number.isFinite(x)) return formatNonFinite(x);
   if (Math.abs(x) >= 1e21) return `${BigInt(x)}.${"0".repeat(digits)}`;
+  if (Object.is(x, -0)) return `-${x.toFixed(digits)}`;
   return toEven(x.toFixed(digits), x.toFixed(100));
 }
 

@@ -17,7 +17,6 @@ const ONLY_IN_GROUP =
   "<consumer> option.";
 const DOLLAR_IN_GROUP = meaningless("$");
 const PLUS_IN_GROUP = meaningless("+");
-const NO_LAST_ENTRY = "ERR the stream last element ID is 0-0";
 
 const DOLLAR = 36;
 const PLUS = 43;
@@ -174,9 +173,8 @@ function afterOrReply(db: Database, source: Source, args: Args, i: number, reply
   if (isLastEntry || isCharacter(args, i, DOLLAR)) {
     if (head === 0) after.toFirst();
     else readId(db.store.heap, head, V_LAST_ID, after);
-    if (!isLastEntry || head === 0 || after.decrement()) return true;
-    reply.error(NO_LAST_ENTRY);
-    return false;
+    if (isLastEntry && !after.decrement()) after.toFirst();
+    return true;
   }
   if (!isCharacter(args, i, GREATER)) return idOrReply(args, i, reply, after);
   reply.error(ONLY_IN_GROUP);
