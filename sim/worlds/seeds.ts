@@ -29,11 +29,11 @@ export function testSeeds(name: string, seeds: number, least: Record<string, num
   });
 }
 
-/** For a test that has planted a fault. */
-export function firstFailure(name: string): string {
+/** For a test that has planted a fault. One with several symptoms names the one that it wants. */
+export function firstFailure(name: string, symptom: RegExp = /./): string {
   for (let seed = 1; seed <= 200; seed++) {
     const { failure } = runWorld(name, seed);
-    if (failure !== null) return failure.message;
+    if (failure !== null && symptom.test(failure.message)) return failure.message;
   }
   return "no seed has found it";
 }

@@ -26,7 +26,7 @@ test("planted: a primary that writes without a lease", (t) => {
   // A mock would keep a record of every command.
   Object.defineProperty(prototype, "isUp", { get: () => true });
   t.after(() => Object.defineProperty(prototype, "isUp", isUp));
-  assert.match(firstFailure("cluster"), /two writers/);
+  assert.match(firstFailure("cluster", /two writers/), /two writers/);
 });
 
 test(
