@@ -1,259 +1,150 @@
 /**
- * Lua's patterns: a matcher that goes back when an item does not lead to a match. That may take
- * very long, so that it counts steps. A pattern ends at its first zero byte.
+ * Matches Lua patterns by walking their steps (pattern-steps.ts). Only a run of variable length
+ * backtracks. That can take very long, so it counts against the script's budget.
  */
 
 import { spend } from "../budget.ts";
 import { fail } from "../errors.ts";
 import type { LuaValue } from "../table.ts";
+import { type ByteSet, type CaptureState, Step } from "./pattern-steps.ts";
 
-const CAPTURES_MAX = 32;
-/** Instead of a capture's length. */
-const OPEN = -1;
-const POSITION = -2;
 const FAILED = -1;
+const CACHE_ENTRIES = 64;
+const CACHED_PATTERN_BYTES = 128;
 
-const ESCAPE = 37;
-const code = (character: string): number => character.charCodeAt(0);
-const [CARET, DOLLAR, DOT, DASH] = [code("^"), code("$"), code("."), code("-")];
-const [LEFT_PARENTHESIS, RIGHT_PARENTHESIS] = [code("("), code(")")];
-const [LEFT_BRACKET, RIGHT_BRACKET] = [code("["), code("]")];
-const [QUESTION, STAR, PLUS] = [code("?"), code("*"), code("+")];
-const [LOWER_B, LOWER_F, ZERO, NINE] = [code("b"), code("f"), code("0"), code("9")];
+const parsed = new Map<string, Step>();
 
-/** For each letter of a class such as %a, the bytes that belong to it. */
-const CLASSES: ReadonlyMap<number, Uint8Array> = new Map(
-  Object.entries({
-    a: /[A-Za-z]/,
-    c: /[\0-\x1f\x7f]/,
-    d: /[0-9]/,
-    l: /[a-z]/,
-    p: /[!-/:-@[-`{-~]/,
-    s: /[ \t-\r]/,
-    u: /[A-Z]/,
-    w: /[A-Za-z0-9]/,
-    x: /[A-Fa-f0-9]/,
-    z: /\0/,
-  }).flatMap(([letter, members]) => {
-    const isMember = (byte: number): boolean => members.test(String.fromCharCode(byte));
-    const bytes = Uint8Array.from({ length: 256 }, (_, byte) => Number(isMember(byte)));
-    return [
-      [code(letter), bytes],
-      [code(letter.toUpperCase()), bytes.map((member) => 1 - member)],
-    ] as const;
-  }),
-);
+function firstStep(pattern: string): Step {
+  if (pattern.length > CACHED_PATTERN_BYTES) return new Step(pattern);
+  let step = parsed.get(pattern);
+  if (step === undefined) {
+    // A copy, because a slice would keep the whole string alive that it was cut from.
+    const copy = [...pattern].join("");
+    step = new Step(copy);
+    if (parsed.size === CACHE_ENTRIES) parsed.clear();
+    parsed.set(copy, step);
+  }
+  return step;
+}
 
 export class Matcher {
   readonly text: string;
-  readonly #pattern: string;
   readonly isAnchored: boolean;
-  /** Captures of the last match: where they begin and how long they are. */
-  #count = 0;
+  readonly #pattern: string;
+  #first: Step | null = null;
+  /** The captures of the last match. Each attempt overwrites the bounds, so none are undone. */
+  #states: readonly CaptureState[] = [];
   readonly #starts: number[] = [];
-  readonly #lengths: number[] = [];
+  readonly #ends: number[] = [];
 
-  /** With `canAnchor`, a ^ in front binds the pattern to where the search begins. */
+  /** With `canAnchor`, a leading ^ anchors the pattern. A pattern ends at its first zero byte. */
   constructor(text: string, pattern: string, canAnchor: boolean) {
     const end = pattern.indexOf("\0");
     this.text = text;
-    this.isAnchored = canAnchor && pattern.charCodeAt(0) === CARET;
+    this.isAnchored = canAnchor && pattern.startsWith("^");
     this.#pattern = pattern.slice(this.isAnchored ? 1 : 0, end < 0 ? undefined : end);
   }
 
   /** The end of a match that begins at `at`, or -1. */
   match(at: number): number {
-    this.#count = 0;
-    return this.#match(at, 0);
+    this.#first ??= firstStep(this.#pattern);
+    return this.#walk(this.#first, at);
   }
 
-  /** The captures of a match; all of it if there are none. */
+  /** The captures of a match, or the whole match if there are none. */
   captures(start: number, end: number): LuaValue[] {
-    if (this.#count === 0) return [this.text.slice(start, end)];
-    return this.foundCaptures();
+    return this.#states.length === 0 ? [this.text.slice(start, end)] : this.foundCaptures();
   }
 
   foundCaptures(): LuaValue[] {
-    return Array.from({ length: this.#count }, (_, i) => this.capture(i, 0, 0));
+    return this.#states.map((_, i) => this.capture(i, 0, 0));
   }
 
   capture(i: number, start: number, end: number): string | number {
-    if (i >= this.#count) {
-      return i === 0 ? this.text.slice(start, end) : fail("invalid capture index");
-    }
-    const from = this.#starts[i]!;
-    const length = this.#lengths[i]!;
-    if (length === OPEN) fail("unfinished capture");
-    return length === POSITION ? from + 1 : this.text.slice(from, from + length);
+    const state = this.#states[i];
+    if (state === "closed") return this.text.slice(this.#starts[i], this.#ends[i]);
+    if (state === "position") return this.#starts[i]! + 1;
+    if (state === "open") fail("unfinished capture");
+    return i === 0 ? this.text.slice(start, end) : fail("invalid capture index");
   }
 
-  #match(at: number, item: number): number {
-    spend(1);
-    const pattern = this.#pattern;
-    const { text } = this;
-    for (;;) {
-      if (item === pattern.length) return at;
-      const kind = pattern.charCodeAt(item);
-      if (kind === LEFT_PARENTHESIS) return this.#openCapture(at, item + 1);
-      if (kind === RIGHT_PARENTHESIS) return this.#closeCapture(at, item + 1);
-      if (kind === DOLLAR && item + 1 === pattern.length) return at === text.length ? at : FAILED;
-      if (kind === ESCAPE) {
-        const letter = pattern.charCodeAt(item + 1);
-        const isDigit = letter >= ZERO && letter <= NINE;
-        if (letter === LOWER_B || letter === LOWER_F || isDigit) {
-          if (letter === LOWER_B) at = this.#balanced(at, item + 2);
-          else if (isDigit) at = this.#repeated(at, letter);
-          else if (!this.#isFrontier(at, item + 2)) return FAILED;
-          if (at === FAILED) return FAILED;
-          item = letter === LOWER_F ? this.#itemEnd(item + 2) : item + (isDigit ? 2 : 4);
-          continue;
+  #walk(step: Step, at: number): number {
+    for (; ; step = step.next) {
+      spend(1);
+      const { operation } = step;
+      switch (operation.kind) {
+        case "accept":
+          this.#states = step.captures;
+          return operation.atEndOnly && at < this.text.length ? FAILED : at;
+        case "open":
+        case "position":
+          this.#starts[operation.capture] = at;
+          break;
+        case "close":
+          this.#ends[operation.capture] = at;
+          break;
+        case "reference":
+          at = this.#skipCopy(step, operation.capture, at);
+          break;
+        case "balanced":
+          at = skipBalanced(this.text, at, operation.opening, operation.closing);
+          break;
+        case "frontier":
+          if (!isFrontier(this.text, at, operation.set)) return FAILED;
+          break;
+        case "run": {
+          const longest = skipRun(this.text, at, operation.set, operation.max);
+          at += operation.min;
+          if (longest < at) return FAILED;
+          // The shortest run is the last resort, and goes on in this loop.
+          for (let end = longest; end > at; end--) {
+            const found = this.#walk(step.next, end);
+            if (found !== FAILED) return found;
+          }
+          break;
         }
+        case "lazyRun":
+          for (; skipRun(this.text, at, operation.set, 1) > at; at++) {
+            const found = this.#walk(step.next, at);
+            if (found !== FAILED) return found;
+          }
+          break;
       }
-      const end = this.#itemEnd(item);
-      const suffix = pattern.charCodeAt(end);
-      if (suffix === STAR) return this.#expand(at, item, end, 0);
-      if (suffix === PLUS) return this.#expand(at, item, end, 1);
-      if (suffix === DASH) return this.#expandLeast(at, item, end);
-      const fits = this.#fits(at, item, end);
-      if (suffix === QUESTION) {
-        const found = fits ? this.#match(at + 1, end + 1) : FAILED;
-        if (found !== FAILED) return found;
-        item = end + 1;
-      } else if (fits) {
-        at++;
-        item = end;
-      } else return FAILED;
+      if (at === FAILED) return FAILED;
     }
   }
 
-  /** As many as there are, then fewer and fewer. */
-  #expand(at: number, item: number, end: number, least: number): number {
-    let count = 0;
-    while (this.#fits(at + count, item, end)) count++;
-    spend(count);
-    for (; count >= least; count--) {
-      const found = this.#match(at + count, end + 1);
-      if (found !== FAILED) return found;
-    }
-    return FAILED;
-  }
-
-  /** As few as will do. */
-  #expandLeast(at: number, item: number, end: number): number {
-    for (; ; at++) {
-      const found = this.#match(at, end + 1);
-      if (found !== FAILED || !this.#fits(at, item, end)) return found;
-    }
-  }
-
-  #openCapture(at: number, item: number): number {
-    const isPosition = this.#pattern.charCodeAt(item) === RIGHT_PARENTHESIS;
-    if (this.#count >= CAPTURES_MAX) fail("too many captures");
-    this.#starts[this.#count] = at;
-    this.#lengths[this.#count] = isPosition ? POSITION : OPEN;
-    this.#count++;
-    const found = this.#match(at, isPosition ? item + 1 : item);
-    if (found === FAILED) this.#count--;
-    return found;
-  }
-
-  #closeCapture(at: number, item: number): number {
-    let last = this.#count - 1;
-    while (last >= 0 && this.#lengths[last] !== OPEN) last--;
-    if (last < 0) fail("invalid pattern capture");
-    this.#lengths[last] = at - this.#starts[last]!;
-    const found = this.#match(at, item);
-    if (found === FAILED) this.#lengths[last] = OPEN;
-    return found;
-  }
-
-  /** `%bxy`: from an x to the y that closes it. */
-  #balanced(at: number, item: number): number {
-    const { text } = this;
-    if (item + 1 >= this.#pattern.length) fail("unbalanced pattern");
-    const opening = this.#pattern.charCodeAt(item);
-    const closing = this.#pattern.charCodeAt(item + 1);
-    if (text.charCodeAt(at) !== opening) return FAILED;
-    let depth = 1;
-    for (let i = at + 1; i < text.length; i++) {
-      const byte = text.charCodeAt(i);
-      if (byte === closing) {
-        if (--depth === 0) {
-          spend(i - at);
-          return i + 1;
-        }
-      } else if (byte === opening) depth++;
-    }
-    spend(text.length - at);
-    return FAILED;
-  }
-
-  /** `%1`: the text of a capture once more. */
-  #repeated(at: number, digit: number): number {
-    const i = digit - ZERO - 1;
-    if (i < 0 || i >= this.#count || this.#lengths[i] === OPEN) fail("invalid capture index");
-    const start = this.#starts[i]!;
-    const length = this.#lengths[i]!;
-    if (length === POSITION) return FAILED;
-    spend(length);
-    const isSame = this.text.startsWith(this.text.slice(start, start + length), at);
-    return isSame ? at + length : FAILED;
-  }
-
-  /** `%f[set]`: the byte before is not in the set, and this one is. */
-  #isFrontier(at: number, item: number): boolean {
-    if (this.#pattern.charCodeAt(item) !== LEFT_BRACKET) fail("missing '[' after '%f' in pattern");
-    const end = this.#itemEnd(item);
-    const before = at === 0 ? 0 : this.text.charCodeAt(at - 1);
-    const byte = at < this.text.length ? this.text.charCodeAt(at) : 0;
-    return !this.#isInSet(before, item, end - 1) && this.#isInSet(byte, item, end - 1);
-  }
-
-  /** The end of the single item at `item`: a byte, a class or a set. */
-  #itemEnd(item: number): number {
-    const pattern = this.#pattern;
-    const kind = pattern.charCodeAt(item++);
-    if (kind === ESCAPE) {
-      if (item >= pattern.length) fail("malformed pattern (ends with '%')");
-      return item + 1;
-    }
-    if (kind !== LEFT_BRACKET) return item;
-    if (pattern.charCodeAt(item) === CARET) item++;
-    do {
-      if (item >= pattern.length) fail("malformed pattern (missing ']')");
-      if (pattern.charCodeAt(item++) === ESCAPE && item < pattern.length) item++;
-    } while (pattern.charCodeAt(item) !== RIGHT_BRACKET);
-    return item + 1;
-  }
-
-  #fits(at: number, item: number, end: number): boolean {
-    if (at >= this.text.length) return false;
-    const byte = this.text.charCodeAt(at);
-    const kind = this.#pattern.charCodeAt(item);
-    if (kind === DOT) return true;
-    if (kind === ESCAPE) return isInClass(byte, this.#pattern.charCodeAt(item + 1));
-    if (kind === LEFT_BRACKET) return this.#isInSet(byte, item, end - 1);
-    return kind === byte;
-  }
-
-  /** `end` is where the set's bracket closes. */
-  #isInSet(byte: number, item: number, end: number): boolean {
-    const pattern = this.#pattern;
-    const isInverted = pattern.charCodeAt(item + 1) === CARET;
-    for (let i = item + (isInverted ? 2 : 1); i < end; i++) {
-      const member = pattern.charCodeAt(i);
-      if (member === ESCAPE) {
-        if (isInClass(byte, pattern.charCodeAt(++i))) return !isInverted;
-      } else if (pattern.charCodeAt(i + 1) === DASH && i + 2 < end) {
-        i += 2;
-        if (member <= byte && byte <= pattern.charCodeAt(i)) return !isInverted;
-      } else if (member === byte) return !isInverted;
-    }
-    return isInverted;
+  /** `%1`: the text of a capture once more. A position has no text and never matches. */
+  #skipCopy(step: Step, capture: number, at: number): number {
+    if (step.captures[capture] === "position") return FAILED;
+    const copy = this.text.slice(this.#starts[capture], this.#ends[capture]);
+    spend(copy.length);
+    return this.text.startsWith(copy, at) ? at + copy.length : FAILED;
   }
 }
 
-function isInClass(byte: number, letter: number): boolean {
-  const members = CLASSES.get(letter);
-  return members === undefined ? letter === byte : members[byte] === 1;
+function skipRun(text: string, start: number, set: ByteSet, max: number): number {
+  const limit = Math.min(text.length, start + max);
+  let end = start;
+  while (end < limit && set[text.charCodeAt(end)] === 1) end++;
+  spend(end - start);
+  return end;
+}
+
+/** `%bxy`: from an x to the y that closes it. */
+function skipBalanced(text: string, start: number, opening: number, closing: number): number {
+  if (text.charCodeAt(start) !== opening) return FAILED;
+  let end = start + 1;
+  let depth = 1;
+  for (; depth > 0 && end < text.length; end++) {
+    const byte = text.charCodeAt(end);
+    depth += byte === closing ? -1 : Number(byte === opening);
+  }
+  spend(end - start);
+  return depth === 0 ? end : FAILED;
+}
+
+/** `%f[set]`: the set begins here. The bytes before and after the text count as zero. */
+function isFrontier(text: string, at: number, set: ByteSet): boolean {
+  return set[text.charCodeAt(at - 1) || 0] === 0 && set[text.charCodeAt(at) || 0] === 1;
 }
