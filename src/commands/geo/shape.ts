@@ -45,19 +45,23 @@ export function centroidOf(corners: readonly Corner[]): Corner {
 
 /** True if a line from `place` to the east crosses an odd number of edges. */
 function isInside(corners: readonly Corner[]): boolean {
-  const { longitude, latitude } = place;
-  let isOdd = false;
-  let [lastX, lastY] = corners.at(-1)!;
-  for (const [x, y] of corners) {
-    if (
-      y > latitude !== lastY > latitude &&
-      longitude < ((lastX - x) * (latitude - y)) / (lastY - y) + x
-    )
-      isOdd = !isOdd;
-    lastX = x;
-    lastY = y;
+  let crossings = 0;
+  for (let i = 0; i < corners.length; i++) {
+    const a = corners[i]!;
+    const b = corners[(i + 1) % corners.length]!;
+    if (a[1] < b[1] ? passesEast(a, b) : passesEast(b, a)) crossings++;
   }
-  return isOdd;
+  return crossings % 2 === 1;
+}
+
+/** True if an edge passes east of `place`. Of its ends, only the southern one belongs to it. */
+function passesEast(south: Corner, north: Corner): boolean {
+  const { longitude, latitude } = place;
+  if (latitude < south[1] || latitude >= north[1]) return false;
+  // The sign of the cross product tells the side.
+  return (
+    (north[0] - south[0]) * (latitude - south[1]) > (north[1] - south[1]) * (longitude - south[0])
+  );
 }
 
 /** The smallest cells of which two by two cover a polygon. */
@@ -96,7 +100,10 @@ export function distanceWithin(shape: Shape): number {
   return !isBox && metres > width ? -1 : metres;
 }
 
-/** Steps of cells that are as large as a circle's radius or somewhat larger. */
+/**
+ * Steps of cells that are as large as a circle's radius or somewhat larger. The thresholds must be
+ * Redis's: the cell size decides the order of unsorted results, and which ones COUNT ANY returns.
+ */
 function stepFor(metres: number, latitude: number): number {
   if (metres === 0) return STEP_MAX;
   let step = -1;
