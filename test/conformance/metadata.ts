@@ -76,7 +76,7 @@ export function compareCommand(command: Command, info: Plain, docs: Plain): Diff
 type Add = (path: string, redis: Plain | undefined, ours: Plain | undefined) => void;
 
 /** Each server has its own words for these. Only that both have them is compared. */
-const PROSE = /^docs\.(?:summary|complexity)$|^info\.key_specs\[\d+\]\.notes$/;
+const PROSE = /^docs\.(?:summary|complexity|replaced_by)$|^info\.key_specs\[\d+\]\.notes$/;
 
 /** A history is a list of [version, sentence]. The sentences are prose too. */
 function versionsOf(history: Plain | undefined): Plain | undefined {

@@ -237,7 +237,7 @@ export const QUIT: CommandSpec = {
   summary: "Asks the server to hang up after its reply.",
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   arity: -1,
-  deprecated: { since: "7.2.0", replacedBy: "just closing the connection" },
+  deprecated: { since: "7.2.0", replacedBy: "a plain disconnect" },
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {
     reply.ok();

@@ -79,7 +79,7 @@ export const GEORADIUS: CommandSpec = {
   ],
   deprecated: {
     since: "6.2.0",
-    replacedBy: "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` argument",
+    replacedBy: "`GEOSEARCH BYRADIUS`, or `GEOSEARCHSTORE` to store the result",
   },
   findKeys: findKeysOfRadius,
   differs: "A distance that STOREDIST makes a score may differ in its last digit.",
@@ -112,7 +112,7 @@ export const GEORADIUSBYMEMBER: CommandSpec = {
   ],
   deprecated: {
     since: "6.2.0",
-    replacedBy: "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` and `FROMMEMBER` arguments",
+    replacedBy: "`GEOSEARCH FROMMEMBER BYRADIUS`, or `GEOSEARCHSTORE` to store the result",
   },
   findKeys: findKeysOfRadius,
   differs: "A distance that STOREDIST makes a score may differ in its last digit.",
@@ -136,7 +136,7 @@ export const GEORADIUSBYMEMBER_RO: CommandSpec = {
   ],
   deprecated: {
     since: "6.2.0",
-    replacedBy: "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments",
+    replacedBy: "`GEOSEARCH FROMMEMBER BYRADIUS`",
   },
   locks: "keys",
   run(db, args, reply) {
@@ -165,7 +165,7 @@ export const GEORADIUS_RO: CommandSpec = {
     ["6.2.0", "`COUNT` can be followed by `ANY`."],
     ["7.0.0", "Units can be in upper case."],
   ],
-  deprecated: { since: "6.2.0", replacedBy: "`GEOSEARCH` with the `BYRADIUS` argument" },
+  deprecated: { since: "6.2.0", replacedBy: "`GEOSEARCH BYRADIUS`" },
   locks: "keys",
   run(db, args, reply) {
     runSearch(db, args, { from: "place", key: 1 }, reply);

@@ -89,7 +89,7 @@ export const HMSET: CommandSpec = {
   summary: "Like HSET, but replies with OK.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "update"]), multiple(block("data", str("field"), str("value")))],
-  deprecated: { since: "4.0.0", replacedBy: "`HSET` with multiple field-value pairs" },
+  deprecated: { since: "4.0.0", replacedBy: "`HSET`, which takes several fields" },
   locks: "keys",
   run(db, args, reply) {
     if (setFields(db, args, reply) >= 0) reply.ok();

@@ -143,7 +143,7 @@ export const BRPOPLPUSH: CommandSpec = waitingCommand(
       double("timeout"),
     ],
     history: [["6.0.0", SECONDS]],
-    deprecated: { since: "6.2.0", replacedBy: "`BLMOVE` with the `RIGHT` and `LEFT` arguments" },
+    deprecated: { since: "6.2.0", replacedBy: "`BLMOVE RIGHT LEFT`" },
   },
   moving(
     3,

@@ -296,7 +296,7 @@ export const RPOPLPUSH: CommandSpec = {
     key(["RW", "access", "delete"], { name: "source" }),
     key(["RW", "insert"], { name: "destination" }),
   ],
-  deprecated: { since: "6.2.0", replacedBy: "`LMOVE` with the `RIGHT` and `LEFT` arguments" },
+  deprecated: { since: "6.2.0", replacedBy: "`LMOVE RIGHT LEFT`" },
   locks: "keys",
   run(db, args, reply) {
     if (!moveOrReply(db, args, false, true, reply)) reply.nil();

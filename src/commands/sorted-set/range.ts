@@ -151,7 +151,7 @@ export const ZRANGEBYLEX: CommandSpec = {
   summary: "Reads the members whose names lie in a range, in ascending order.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("min"), str("max"), opt(LIMIT)],
-  deprecated: { since: "6.2.0", replacedBy: "`ZRANGE` with the `BYLEX` argument" },
+  deprecated: { since: "6.2.0", replacedBy: "`ZRANGE BYLEX`" },
   locks: "keys",
   run(db, args, reply) {
     replyRange(db, args, "name", false, reply);
@@ -172,7 +172,7 @@ export const ZRANGEBYSCORE: CommandSpec = {
     opt(LIMIT),
   ],
   history: [["2.0.0", "Takes `WITHSCORES`."]],
-  deprecated: { since: "6.2.0", replacedBy: "`ZRANGE` with the `BYSCORE` argument" },
+  deprecated: { since: "6.2.0", replacedBy: "`ZRANGE BYSCORE`" },
   locks: "keys",
   run(db, args, reply) {
     replyRange(db, args, "score", false, reply);
@@ -217,7 +217,7 @@ export const ZREVRANGE: CommandSpec = {
   summary: "Reads the members between two positions, counting from the highest score.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), int("start"), int("stop"), opt(token("WITHSCORES"))],
-  deprecated: { since: "6.2.0", replacedBy: "`ZRANGE` with the `REV` argument" },
+  deprecated: { since: "6.2.0", replacedBy: "`ZRANGE REV`" },
   locks: "keys",
   run(db, args, reply) {
     replyRange(db, args, "rank", true, reply);
@@ -231,7 +231,7 @@ export const ZREVRANGEBYLEX: CommandSpec = {
   summary: "Reads the members whose names lie in a range, in descending order.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("max"), str("min"), opt(LIMIT)],
-  deprecated: { since: "6.2.0", replacedBy: "`ZRANGE` with the `REV` and `BYLEX` arguments" },
+  deprecated: { since: "6.2.0", replacedBy: "`ZRANGE BYLEX REV`" },
   locks: "keys",
   run(db, args, reply) {
     replyRange(db, args, "name", true, reply);
@@ -246,7 +246,7 @@ export const ZREVRANGEBYSCORE: CommandSpec = {
   flags: ["readonly"],
   args: [key(["RO", "access"]), double("max"), double("min"), opt(token("WITHSCORES")), opt(LIMIT)],
   history: [["2.1.6", "A bound that starts with `(` is exclusive."]],
-  deprecated: { since: "6.2.0", replacedBy: "`ZRANGE` with the `REV` and `BYSCORE` arguments" },
+  deprecated: { since: "6.2.0", replacedBy: "`ZRANGE BYSCORE REV`" },
   locks: "keys",
   run(db, args, reply) {
     replyRange(db, args, "score", true, reply);

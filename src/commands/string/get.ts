@@ -105,7 +105,7 @@ export const GETSET: CommandSpec = {
   summary: "Replaces a string and replies with the old value.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "access", "update"]), str("value")],
-  deprecated: { since: "6.2.0", replacedBy: "`SET` with the `!GET` argument" },
+  deprecated: { since: "6.2.0", replacedBy: "`SET GET`" },
   locks: "keys",
   run(db, args, reply) {
     const mark = reply.length;

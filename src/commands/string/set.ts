@@ -141,7 +141,7 @@ export const SETNX: CommandSpec = {
   summary: "Writes a string unless the key exists.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["OW", "insert"]), str("value")],
-  deprecated: { since: "2.6.12", replacedBy: "`SET` with the `NX` argument" },
+  deprecated: { since: "2.6.12", replacedBy: "`SET NX`" },
   locks: "keys",
   run(db, args, reply) {
     const old = db.findWrite(args, 1);
@@ -175,7 +175,7 @@ export const SETEX: CommandSpec = {
   summary: "Writes a string that expires after the given seconds.",
   flags: ["write", "denyoom"],
   args: [key(["OW", "update"]), int("seconds"), str("value")],
-  deprecated: { since: "2.6.12", replacedBy: "`SET` with the `EX` argument" },
+  deprecated: { since: "2.6.12", replacedBy: "`SET EX`" },
   locks: "keys",
   run(db, args, reply) {
     setWithTime(db, args, reply, EX, "setex");
@@ -189,7 +189,7 @@ export const PSETEX: CommandSpec = {
   summary: "Writes a string that expires after the given milliseconds.",
   flags: ["write", "denyoom"],
   args: [key(["OW", "update"]), int("milliseconds"), str("value")],
-  deprecated: { since: "2.6.12", replacedBy: "`SET` with the `PX` argument" },
+  deprecated: { since: "2.6.12", replacedBy: "`SET PX`" },
   locks: "keys",
   run(db, args, reply) {
     setWithTime(db, args, reply, PX, "psetex");
