@@ -58,3 +58,9 @@ test("arrays and sets may get their length at the end", () => {
     assert.equal(written(reply), "*0\r\n");
   }
 });
+
+test("an array that cannot fit overflows before its first element", () => {
+  const reply = new Reply();
+  reply.array(2 ** 31);
+  assert.ok(reply.isOverflown);
+});

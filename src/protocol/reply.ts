@@ -13,6 +13,8 @@ import { formatInt64, INT64_CHARS_MAX } from "../base/int64.ts";
 import { singleLine } from "../base/text.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
 
+/** No element is shorter than three bytes. */
+const ELEMENTS_MAX: number = Math.floor(REPLY_BYTES_MAX / 3);
 const CR = 13;
 const LF = 10;
 const PARENTHESIS = 40;
@@ -340,7 +342,9 @@ export class Reply {
     else this.line(STAR, "-1");
   }
 
+  /** One that cannot fit overflows at once, before its elements take time and memory. */
   array(n: number): void {
+    if (n > ELEMENTS_MAX) this.overflow();
     this.prefixed(STAR, n);
   }
 
