@@ -66,7 +66,7 @@ export class Parser {
   consumed = 0;
   /** Text behind "ERR Protocol error: " after FAILED. */
   error = "";
-  /** Where in its chunk a zero byte was met in a line, which so has no end; else -1. */
+  /** Where in its chunk a zero byte was first met in a line; else -1. */
   zeroAt = -1;
   /** Bytes looked at, for the bound of twice the bytes received. */
   scanned = 0;
@@ -169,9 +169,11 @@ export class Parser {
    */
   private takeLine(chunk: Uint8Array, start: number, end: number): number {
     const multibulk = this.state !== INLINE;
+    // Redis never sees the end of a request's first line behind a zero byte.
+    const isFirst = this.state !== BULK_LINE;
     const wasCut =
       multibulk &&
-      this.zeroAt < 0 &&
+      !(isFirst && this.zeroAt >= 0) &&
       this.lineBytes > 0 &&
       this.buffer[this.used + this.lineBytes - 1] === CR;
     if (wasCut) {
@@ -181,10 +183,10 @@ export class Parser {
     }
     const stop = multibulk ? CR : LF;
     let at = start;
-    // Redis looks for the end of a line as C does: it never sees one behind a zero byte.
-    while (at < end && chunk[at] !== stop && chunk[at] !== 0) at++;
-    if (at < end && chunk[at] === 0) this.zeroAt = at;
-    if (this.zeroAt >= 0) at = end;
+    for (; at < end && chunk[at] !== stop; at++) {
+      if (chunk[at] === 0 && this.zeroAt < 0) this.zeroAt = at;
+    }
+    if (isFirst && this.zeroAt >= 0) at = end;
     this.scanned += at - start;
     const found = at < end;
     const keep = found && (!multibulk || at + 1 < end) ? at : found ? at + 1 : at;

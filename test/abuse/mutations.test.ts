@@ -1,5 +1,5 @@
 /**
- * Random and damaged requests: our bytes are a redis-server's bytes, a witness on another
+ * Random and damaged requests: our bytes are those of Redis 8.8, a witness on another
  * connection is not disturbed, nobody is left behind, and memory stays flat. A million requests
  * with ZEROHOP_LONG=1.
  */
@@ -10,7 +10,7 @@ import { until } from "../support/owners.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { converse, type RespClient } from "../support/resp.ts";
 import { show } from "../support/resp-parser.ts";
-import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
+import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 import { makeConversation, makeNoise } from "./mutate.ts";
 import { connectedClients, memoryField, residentBytes, startWitness } from "./witness.ts";
 
@@ -18,13 +18,13 @@ const REQUESTS = isLong ? 1_000_000 : 20_000;
 const NOISE = isLong ? 100_000 : 3000;
 const FLAT_BYTES = 48 * 2 ** 20;
 
-describe("bad input", needs("redis-server"), () => {
+describe("bad input", needs("redis-8"), () => {
   let oracle: Server;
   let subject: Server;
   const controls: RespClient[] = [];
 
   before(async () => {
-    oracle = await startRedis();
+    oracle = await startReference();
     subject = await startZeroHop(
       { threads: 4, "enable-debug-command": "yes" },
       { environment: { ZEROHOP_CHECK: "1" } },
@@ -45,8 +45,7 @@ describe("bad input", needs("redis-server"), () => {
     ]);
     assert.equal(
       ours.toString("latin1"),
-      // The oracle is 7.0, for its parser. Redis 8 leaves out an empty list of arguments.
-      redis.toString("latin1").replaceAll(", with args beginning with: \r\n", "\r\n"),
+      redis.toString("latin1"),
       `${JSON.stringify(bytes)} (${hint})`,
     );
   }
