@@ -42,3 +42,16 @@ test("places are searched", () => {
   assert.equal(Math.round(store.zscore("to", "far") ?? 0), 111);
   assert.throws(() => store.geosearch("g", { ...circle, STOREDIST: true } as object), /STOREDIST/);
 });
+
+test("places are searched within a polygon", () => {
+  store.geoadd("g", { inside: [1, 1], outside: [3, 3] });
+  const BYPOLYGON = [
+    [0, 0],
+    [4, 0],
+    [0, 4],
+  ] as const;
+  assert.deepEqual(store.geosearch("g", { BYPOLYGON }), ["inside"]);
+  assert.equal(store.geosearchWith("g", { BYPOLYGON, ASC: true })[0]?.member, "inside");
+  assert.equal(store.geosearchstore("to", "g", { BYPOLYGON }), 1);
+  assert.throws(() => store.geosearch("g", { BYPOLYGON: BYPOLYGON.slice(1) }), /3 vertices/);
+});

@@ -6,8 +6,8 @@ import type { Text, Word } from "./words.ts";
 const ADD_OPTIONS = optionKinds([], ["NX", "XX", "CH"]);
 const AREA = ["FROMMEMBER", "FROMLONLAT", "BYRADIUS", "BYBOX", "COUNT"] as const;
 const FLAGS = ["ANY", "ASC", "DESC"] as const;
-const SEARCH_OPTIONS = optionKinds(AREA, FLAGS);
-const STORE_OPTIONS = optionKinds(AREA, [...FLAGS, "STOREDIST"]);
+const SEARCH_OPTIONS = optionKinds([...AREA, "BYPOLYGON"], FLAGS);
+const STORE_OPTIONS = optionKinds([...AREA, "BYPOLYGON"], [...FLAGS, "STOREDIST"]);
 const SEARCH_EXAMPLE = '{ FROMMEMBER: "a", BYRADIUS: [5, "KM"] })';
 
 /** In degrees. */
@@ -27,12 +27,14 @@ export type GeoaddOptions = {
   CH?: boolean | undefined;
 };
 
-/** One of FROMMEMBER and FROMLONLAT, and one of BYRADIUS and BYBOX. */
+/** One of FROMMEMBER and FROMLONLAT, and one of BYRADIUS and BYBOX; or BYPOLYGON alone. */
 export type GeosearchOptions = {
   FROMMEMBER?: Text | undefined;
   FROMLONLAT?: Position | undefined;
   BYRADIUS?: readonly [radius: number, unit: LengthUnit] | undefined;
   BYBOX?: readonly [width: number, height: number, unit: LengthUnit] | undefined;
+  /** At least three vertices. Distances are in metres from the centroid. */
+  BYPOLYGON?: readonly Position[] | undefined;
   /** Nearest first. */
   ASC?: boolean | undefined;
   /** Farthest first. */
@@ -59,7 +61,7 @@ export interface GeoMethods {
   /** Geohashes of eleven letters; null for each that is not there. */
   geohash(key: Text, ...members: Text[]): (string | null)[];
 
-  /** Members within a circle or a box. */
+  /** Members within a circle, a box or a polygon. */
   geosearch(key: Text, options: GeosearchOptions): string[];
 
   geosearchBuffer(key: Text, options: GeosearchOptions): Buffer[];
@@ -135,6 +137,8 @@ function searchWords(begin: string, options: GeosearchOptions, kinds = SEARCH_OP
     const value = options[name];
     if (value !== undefined) words.push(name, ...(Array.isArray(value) ? value : [value]));
   }
+  const vertices = options.BYPOLYGON;
+  if (vertices !== undefined) words.push("BYPOLYGON", vertices.length, ...vertices.flat());
   for (const name of FLAGS) if (options[name] === true) words.push(name);
   return words;
 }

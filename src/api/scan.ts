@@ -21,10 +21,11 @@ export type RawPage<Item> = [cursor: Item, items: Item[]];
 /** The encoder of one step. `method` is its name in error messages. */
 export function elementScanWords(
   method: string,
+  ...flags: string[]
 ): (key: Text, cursor: string | number, options?: ElementScanOptions) => Word[] {
   return (key, cursor, options = {}) => {
     checkOptions(options, OPTIONS, `${method}(key, cursor, { MATCH: "a*" })`);
-    const words: Word[] = [key, cursor];
+    const words: Word[] = [key, cursor, ...flags];
     if (options.MATCH !== undefined) words.push("MATCH", options.MATCH);
     if (options.COUNT !== undefined) words.push("COUNT", options.COUNT);
     return words;

@@ -99,6 +99,14 @@ describe("sorted sets", () => {
     const page = store.zscan("z", 0, { COUNT: 5 });
     assert.notEqual(page.cursor, "0");
     assert.deepEqual(new Map(store.zscanIterator("z", { MATCH: "m*" })), all);
+    assert.deepEqual(
+      new Set(store.zscanNoScoresIterator("z", { MATCH: "m*" })),
+      new Set(all.keys()),
+    );
+    assert.deepEqual(
+      [...store.zscanNoScoresBufferIterator("z", { MATCH: "last" })],
+      [Buffer.from("last")],
+    );
     const [last] = store.zscanBufferIterator("z", { MATCH: "last" });
     assert.deepEqual(last, [Buffer.from("last"), Number.NEGATIVE_INFINITY]);
   });

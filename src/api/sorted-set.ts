@@ -230,6 +230,30 @@ export interface SortedSetMethods {
     key: Text,
     options?: ElementScanOptions,
   ): Generator<Scored<Buffer>, void, undefined>;
+
+  /** As `zscan`, without the scores: NOSCORES. */
+  zscanNoScores(
+    key: Text,
+    cursor: string | number,
+    options?: ElementScanOptions,
+  ): ElementPage<string>;
+
+  zscanNoScoresBuffer(
+    key: Text,
+    cursor: string | number,
+    options?: ElementScanOptions,
+  ): ElementPage<Buffer>;
+
+  /** As `zscanIterator`, without the scores. */
+  zscanNoScoresIterator(
+    key: Text,
+    options?: ElementScanOptions,
+  ): Generator<string, void, undefined>;
+
+  zscanNoScoresBufferIterator(
+    key: Text,
+    options?: ElementScanOptions,
+  ): Generator<Buffer, void, undefined>;
 }
 
 export const SORTED_SET_CODECS: Codecs<SortedSetMethods> = {
@@ -304,6 +328,16 @@ export const SORTED_SET_CODECS: Codecs<SortedSetMethods> = {
   ),
   zscanBuffer: asBytes("ZSCAN", elementScanWords("zscanBuffer"), (page: RawPage<Buffer>) =>
     elementPage(page, scored),
+  ),
+  zscanNoScores: asText(
+    "ZSCAN",
+    elementScanWords("zscanNoScores", "NOSCORES"),
+    (page: RawPage<string>) => elementPage(page, (members) => members),
+  ),
+  zscanNoScoresBuffer: asBytes(
+    "ZSCAN",
+    elementScanWords("zscanNoScoresBuffer", "NOSCORES"),
+    (page: RawPage<Buffer>) => elementPage(page, (members) => members),
   ),
 };
 
