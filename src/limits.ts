@@ -223,3 +223,7 @@ export const LATENCY_SAMPLES = 160;
 
 /** The greatest epoch that a member accepts: counting on from it stays exact. */
 export const EPOCH_MAX: number = 2 ** 52;
+
+/** Error codes of scripts that `INFO errorstats` counts by name, and the bytes of one. */
+export const ERROR_NAMES_MAX = 128;
+export const ERROR_CODE_BYTES_MAX = 31;

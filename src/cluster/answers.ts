@@ -157,8 +157,13 @@ function run(
   state.whenClaimed(() => to.settled(end));
 }
 
+/** The two links of a peer are adjacent, the outbound one first. */
 function linksOf({ bus, state }: Answering): (ClusterAnswer & { kind: "links" })["links"] {
-  return bus.links.map(({ isInbound, node, pending, sinceMs }) => ({
+  const links = bus.links.toSorted((a, b) => {
+    if (a.node === b.node) return Number(a.isInbound) - Number(b.isInbound);
+    return a.node!.id < b.node!.id ? -1 : 1;
+  });
+  return links.map(({ isInbound, node, pending, sinceMs }) => ({
     isInbound,
     node: node!.id,
     createdMs: state.view.unixMs(sinceMs),

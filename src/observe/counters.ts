@@ -7,7 +7,9 @@
  * belongs to one thread, so a row still has one writer.
  */
 
+import { ERROR_NAMES_MAX } from "../limits.ts";
 import { COUNTER_NAMES, COUNTERS, type CounterName } from "./counter-table.ts";
+import { ERROR_NAMES_BYTES, ErrorNames } from "./error-names.ts";
 
 export const SESSION_GAUGES: readonly CounterName[] = COUNTER_NAMES.filter(
   (name) => COUNTERS[name].kind === "sessions",
@@ -45,13 +47,23 @@ export const ERROR_CODES = [
 
 type ErrorCode = (typeof ERROR_CODES)[number];
 
-export type StatName = CounterName | `errorstat_${ErrorCode}`;
+export type StatName = CounterName | `errorstat_${ErrorCode}` | `named_error_${number}`;
 
 export function errorStat(code: ErrorCode): StatName {
   return `errorstat_${code}`;
 }
 
-export const STAT_NAMES: readonly StatName[] = [...COUNTER_NAMES, ...ERROR_CODES.map(errorStat)];
+/** The shares of OTHER, by the cell of their code in `Stats.errorNames`. */
+export const NAMED_ERRORS: readonly StatName[] = Array.from(
+  { length: ERROR_NAMES_MAX },
+  (_, cell) => `named_error_${cell}` as const,
+);
+
+export const STAT_NAMES: readonly StatName[] = [
+  ...COUNTER_NAMES,
+  ...ERROR_CODES.map(errorStat),
+  ...NAMED_ERRORS,
+];
 
 /** What is a state and not a count: CONFIG RESETSTAT leaves it alone. */
 export const GAUGES: ReadonlySet<StatName> = new Set(
@@ -63,7 +75,7 @@ const INDEX = new Map<string, number>(STAT_NAMES.map((name, i) => [name, i]));
 const ROW = Math.ceil(STAT_NAMES.length / 16) * 16;
 
 export function statsBytes(rows: number): number {
-  return rows * ROW * 8;
+  return rows * ROW * 8 + ERROR_NAMES_BYTES;
 }
 
 export function statIndex(name: StatName): number {
@@ -83,11 +95,13 @@ export class Stats {
   /** Rows of the whole table, and the one that this object writes. */
   readonly rows: number;
   readonly row: number;
+  readonly errorNames: ErrorNames;
   private readonly all: Float64Array;
   private readonly base: number;
 
   constructor(buffer: SharedArrayBuffer, rows: number, row: number) {
     this.all = new Float64Array(buffer);
+    this.errorNames = new ErrorNames(buffer, buffer.byteLength - ERROR_NAMES_BYTES);
     this.rows = rows;
     this.row = row;
     this.base = row * ROW;
@@ -96,6 +110,14 @@ export class Stats {
   add(index: number, amount: number): void {
     const at = this.base + index;
     this.all[at] = this.all[at]! + amount;
+  }
+
+  /** Counts error replies that begin with this word. */
+  addErrors(code: string, count: number): void {
+    const cell = ERROR_INDEX.has(code) ? -1 : this.errorNames.cellOf(code);
+    // The share first: a reader of OTHER and then of the shares finds no rest that is none.
+    if (cell >= 0) this.add(statIndex(NAMED_ERRORS[cell]!), count);
+    this.add(errorStatIndex(code), count);
   }
 
   set(index: number, value: number): void {

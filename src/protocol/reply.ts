@@ -11,7 +11,7 @@ import { copyLong, copyWords, latin1Bytes } from "../base/bytes.ts";
 import { DOUBLE_CHARS_MAX, writeDouble } from "../base/double.ts";
 import { formatInt64, INT64_CHARS_MAX } from "../base/int64.ts";
 import { singleLine } from "../base/text.ts";
-import { REPLY_BYTES_MAX } from "../limits.ts";
+import { ERROR_CODE_BYTES_MAX, REPLY_BYTES_MAX } from "../limits.ts";
 
 /** No element is shorter than three bytes. */
 const ELEMENTS_MAX: number = Math.floor(REPLY_BYTES_MAX / 3);
@@ -182,7 +182,7 @@ export class Reply {
     this.errors++;
     this.errorLog?.push(text);
     const space = text.indexOf(" ");
-    this.lastErrorCode = space < 0 ? text : text.slice(0, space);
+    this.lastErrorCode = space < 0 || space > ERROR_CODE_BYTES_MAX ? "ERR" : text.slice(0, space);
     this.line(MINUS, singleLine(text));
   }
 

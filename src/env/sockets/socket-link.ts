@@ -218,8 +218,23 @@ export class SocketLink implements Link {
     if (this.pendingBytes === 0) this.finish();
   }
 
+  /**
+   * A shutdown waits for the event loop, and meanwhile a pool may take the connection for a live
+   * one. Closing is immediate, but would reset a connection with unread input.
+   */
   private finish(): void {
-    this.socket.end(() => this.socket.destroy());
+    if (this.isInputRead()) this.socket.destroy();
+    else this.socket.end(() => this.socket.destroy());
+  }
+
+  /** Discards a byte of the input, if there is any. */
+  private isInputRead(): boolean {
+    if (this.socket.destroyed) return true;
+    try {
+      return readSync(this.descriptor, new Uint8Array(1)) === 0;
+    } catch (error) {
+      return (error as { code?: string }).code === "EAGAIN";
+    }
   }
 
   destroy(): void {

@@ -27,7 +27,7 @@ import { KEEPING } from "../../keyspace/kept-values.ts";
 import { H_HELD, S_INTEREST, shardRow } from "../../memory/layout.ts";
 import { acquireAlone, releaseAlone, tryAcquire, type Waiting } from "../../memory/lock.ts";
 import type { Work } from "../../memory/work.ts";
-import { errorStatIndex, statIndex } from "../../observe/counters.ts";
+import { statIndex } from "../../observe/counters.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -348,7 +348,7 @@ export class LockedCalls implements Omit<ShardsHost, "serveShard"> {
   private countErrors(errors: number, reply: Reply): void {
     const { stats } = this.context;
     stats.add(ERRORS, errors);
-    stats.add(errorStatIndex(reply.lastErrorCode), errors);
+    stats.addErrors(reply.lastErrorCode, errors);
   }
 
   /** Adds what the turn did to the statistics of the session that it ran for. Returns its calls. */

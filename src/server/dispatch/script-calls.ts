@@ -91,7 +91,10 @@ export class ScriptCalls implements ScriptCaller {
       return DONE;
     }
     const script = engine.find(command, args, reply);
-    if (script === null) return DONE;
+    if (script === null) {
+      host.show(session, command, args);
+      return DONE;
+    }
     const verdict = memory.admit(args.plainBytes());
     if (verdict === LATER) return PARKED;
     locks.wantNone();
@@ -129,12 +132,13 @@ export class ScriptCalls implements ScriptCaller {
 
   /** As `run`, for a script in EXEC, which has the locks. */
   runInExec(session: Session, command: Command, args: Args, reply: Reply): void {
-    const { nested, engine } = this.parts;
+    const { host, nested, engine } = this.parts;
     nested.findKeys(command, args);
     const redirect = nested.redirect(session, command, args);
     const script = redirect === null ? engine.find(command, args, reply) : null;
     if (redirect !== null) reply.error(redirect);
-    if (script !== null) this.runLocked(session, command, script, args, reply, false);
+    else if (script === null) host.show(session, command, args);
+    else this.runLocked(session, command, script, args, reply, false);
   }
 
   private runLocked(

@@ -342,6 +342,7 @@ export class ThreadSettings implements SettingsHost {
     for (const { id } of commands.list) {
       if (commandStats.use(id).calls > 0) latencyHistograms.reset(id);
     }
+    stats.errorNames.clear();
     commandStats.reset();
     context.slotUsec.fill(0);
     dispatcher.memory.resetExceeded();

@@ -2,7 +2,7 @@
 
 import { SPAN_BYTES } from "../../../limits.ts";
 import { H_FREE_SPANS, H_SPANS_USED } from "../../../memory/layout.ts";
-import { ERROR_CODES, errorStat } from "../../../observe/counters.ts";
+import { ERROR_CODES, errorStat, NAMED_ERRORS } from "../../../observe/counters.ts";
 import { valueAtPercentile } from "../../../observe/latency-histogram.ts";
 import { type Field, family, field, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
@@ -37,12 +37,21 @@ export const COMMANDSTATS: Section = {
 };
 
 function errorLines(view: InfoView): string[] {
-  const lines: string[] = [];
-  for (const code of ERROR_CODES) {
-    const count = view.stat(errorStat(code));
-    if (count > 0) lines.push(`errorstat_${code}:count=${count}`);
+  const counts = new Map<string, number>(
+    ERROR_CODES.map((code) => [code, view.stat(errorStat(code))]),
+  );
+  for (const [cell, stat] of NAMED_ERRORS.entries()) {
+    // A script's text must not break the form of the line.
+    const code = view.server.stats.errorNames.nameOf(cell).replace(/[#:\r\n]/g, "_");
+    if (code === "") continue;
+    const count = view.stat(stat);
+    counts.set(code, (counts.get(code) ?? 0) + count);
+    counts.set("OTHER", counts.get("OTHER")! - count);
   }
-  return lines;
+  return [...counts]
+    .filter(([, count]) => count > 0)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([code, count]) => `errorstat_${code}:count=${count}`);
 }
 
 export const ERRORSTATS: Section = {
@@ -50,7 +59,13 @@ export const ERRORSTATS: Section = {
   names: ["errorstats"],
   inDefault: true,
   about: "Error replies by their first word.",
-  entries: [family("errorstat_<code>", "How many; OTHER are all that are rare.", errorLines)],
+  entries: [
+    family(
+      "errorstat_<code>",
+      `How many; OTHER are those beyond ${NAMED_ERRORS.length} codes that scripts made up.`,
+      errorLines,
+    ),
+  ],
 };
 
 function latencyLines({ server }: InfoView): string[] {
