@@ -10,6 +10,7 @@ import type { ClientTable } from "../observe/client-table.ts";
 import type { CommandStats } from "../observe/command-stats.ts";
 import type { Stats } from "../observe/counters.ts";
 import type { FileFacts } from "../observe/file-facts.ts";
+import type { HotKeys } from "../observe/hot-keys.ts";
 import type { LatencyEvents } from "../observe/latency-events.ts";
 import type { LatencyHistograms } from "../observe/latency-histogram.ts";
 import type { NoteRing } from "../observe/note-ring.ts";
@@ -163,6 +164,8 @@ export type Server = {
   readonly aclLog: SlowLog;
   readonly events: NoteRing;
   readonly keySamples: NoteRing;
+  /** What HOTKEYS START began; null before that and after HOTKEYS RESET. */
+  readonly hotKeys: HotKeys | null;
   /** Estimated time of calls, by slot. Threads add without a lock, and may lose a sample. */
   readonly slotUsec: Float64Array;
   readonly clients: ClientTable;

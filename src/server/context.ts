@@ -16,6 +16,7 @@ import type { ClientTable } from "../observe/client-table.ts";
 import type { CommandStats } from "../observe/command-stats.ts";
 import type { Stats } from "../observe/counters.ts";
 import type { FileFacts } from "../observe/file-facts.ts";
+import type { HotKeys } from "../observe/hot-keys.ts";
 import type { LatencyEvents } from "../observe/latency-events.ts";
 import type { LatencyHistograms } from "../observe/latency-histogram.ts";
 import { keepingEvents, type NoteRing } from "../observe/note-ring.ts";
@@ -101,6 +102,7 @@ export class ThreadContext implements Server {
   commitPoint: CommitPoint | null = null;
   /** The process is about to end, and its data must stay as it is. */
   isFrozen = false;
+  hotKeys: HotKeys | null = null;
   readonly leftOvers: LeftOver[] = [];
   /** Set once the parts of the thread are made. */
   services!: Services;

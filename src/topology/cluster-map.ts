@@ -158,6 +158,12 @@ export class ClusterMap implements Router {
     );
   }
 
+  /** The slots that this node owns, in order. */
+  ownSlots(): number[] {
+    if (this.nodes[0]?.primary !== -1) return [];
+    return [...this.slots.keys()].filter((slot) => this.isOfShard(slot));
+  }
+
   /** Whether the slot is on its way: `decideOpen` has the last word. */
   isOpen(slot: number): boolean {
     return rowState(this.slots[slot]!) >= SLOT_MIGRATING;

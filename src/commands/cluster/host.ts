@@ -33,6 +33,13 @@ export type MigrationOrder = { readonly kind: "migration" } & (
 /** A task as CLUSTER MIGRATION STATUS shows it. */
 export type TaskFigures = Readonly<Record<string, string | number>>;
 
+/** CLUSTER SETSLOT. `timeoutMs` is how long it waits for the replicas first; 0 is no limit. */
+export type SlotOrder = { readonly slot: number; readonly timeoutMs?: number } & (
+  | { readonly kind: "open-slot"; readonly state: "migrating" | "importing"; readonly id: string }
+  | { readonly kind: "close-slot" }
+  | { readonly kind: "give-slot"; readonly id: string }
+);
+
 export type ClusterOrder =
   | MigrationOrder
   | { readonly kind: "meet"; readonly ip: string; readonly port: number; readonly busPort: number }
@@ -44,14 +51,7 @@ export type ClusterOrder =
       readonly isAdded: boolean;
     }
   | { readonly kind: "flush-slots" }
-  | {
-      readonly kind: "open-slot";
-      readonly slot: number;
-      readonly state: "migrating" | "importing";
-      readonly id: string;
-    }
-  | { readonly kind: "close-slot"; readonly slot: number }
-  | { readonly kind: "give-slot"; readonly slot: number; readonly id: string }
+  | SlotOrder
   | { readonly kind: "bump-epoch" }
   | { readonly kind: "set-config-epoch"; readonly epoch: number }
   | { readonly kind: "replicate"; readonly id: string }

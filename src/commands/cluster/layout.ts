@@ -222,7 +222,9 @@ export const CLUSTER_SETSLOT: CommandSpec = {
       token("STABLE"),
     ),
   ],
-  differs: FIXED,
+  differs:
+    `${FIXED} Takes \`TIMEOUT ms\`, as Valkey does: it first waits until the connected replicas have ` +
+    "all earlier writes, or fails with NOREPLICAS and changes nothing.",
   locks: "none",
   ...change(setSlot, anyCount),
 };

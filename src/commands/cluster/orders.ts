@@ -160,18 +160,18 @@ export function slotRanges(isAdded: boolean): (args: Args) => Parsed {
 export function setSlot(args: Args): Parsed {
   const slot = slotAt(args, 2);
   if (slot === null) return INVALID_SLOT;
-  // Valkey waits so long for its replicas. Here they learn the owner by gossip, without a wait.
   const isTimed = args.count > 5 && args.is(args.count - 2, "TIMEOUT");
   const timeout = isTimed ? args.integer(args.count - 1) : 0;
   if (timeout === null || timeout < 0)
     return timeout === null ? TIMEOUT_NOT_AN_INTEGER : TIMEOUT_NEGATIVE;
   const count = isTimed ? args.count - 2 : args.count;
-  if (count === 4 && args.is(3, "STABLE")) return { kind: "close-slot", slot };
+  const common = isTimed ? { slot, timeoutMs: timeout } : { slot };
+  if (count === 4 && args.is(3, "STABLE")) return { kind: "close-slot", ...common };
   if (count === 5) {
     const id = word(args, 4);
-    if (args.is(3, "MIGRATING")) return { kind: "open-slot", slot, state: "migrating", id };
-    if (args.is(3, "IMPORTING")) return { kind: "open-slot", slot, state: "importing", id };
-    if (args.is(3, "NODE")) return { kind: "give-slot", slot, id };
+    if (args.is(3, "MIGRATING")) return { kind: "open-slot", ...common, state: "migrating", id };
+    if (args.is(3, "IMPORTING")) return { kind: "open-slot", ...common, state: "importing", id };
+    if (args.is(3, "NODE")) return { kind: "give-slot", ...common, id };
   }
   return "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP";
 }

@@ -2,6 +2,7 @@
 import type { Args } from "../../base/args.ts";
 import type { Change } from "../../config/config.ts";
 import type { Usage } from "../../env/usage.ts";
+import type { HotKeyTracking } from "../../observe/hot-keys.ts";
 import type { CommandFacts } from "../catalog.ts";
 
 /** Settings that every thread shares. A change holds for the next command on any of them. */
@@ -10,6 +11,8 @@ export type SettingsHost = {
   /** Makes the kernel's score what the configuration says with these changes; null, or why not. */
   setOomScore(changes: readonly Change[]): string | null;
   resetStats(): void;
+  /** Replaces what HOTKEYS tracks. */
+  trackHotKeys(tracking: HotKeyTracking | null): void;
   setActiveExpire(on: boolean): void;
   /** Stops housekeeping, or goes on with it. */
   setCronPaused(on: boolean): void;

@@ -4,13 +4,18 @@ import type { Args } from "../../base/args.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { oneOf, opt, since, token } from "../grammar.ts";
-import type { Session } from "../session.ts";
+import type { Server, Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import type { EndOptions } from "./host.ts";
 
-const SHUTDOWN_WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT", "FAILOVER"] as const;
+const FAILED = "ERR Errors trying to SHUTDOWN. Check logs.";
+const SHUTDOWN_WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT", "FAILOVER", "SAFE"] as const;
 
-type Shutdown = EndOptions & { readonly aborts: boolean; readonly handsOver: boolean };
+type Shutdown = EndOptions & {
+  readonly aborts: boolean;
+  readonly handsOver: boolean;
+  readonly isSafe: boolean;
+};
 
 /** What the arguments of SHUTDOWN ask for, or null with the error written. */
 function parseShutdownOrReply(args: Args, reply: Reply): Shutdown | null {
@@ -35,7 +40,16 @@ function parseShutdownOrReply(args: Args, reply: Reply): Shutdown | null {
     isNow: said.has("NOW"),
     aborts,
     handsOver: said.has("FAILOVER"),
+    isSafe: said.has("SAFE"),
   };
+}
+
+/** Whether SAFE forbids the shutdown; the log says why. */
+function isUnsafe({ cluster, log }: Server, { forces, isSafe }: Shutdown): boolean {
+  if (!isSafe || cluster === null || cluster.ownSlots().length === 0) return false;
+  const outcome = forces ? "FORCE overrides SAFE" : "SAFE refuses the shutdown";
+  log("warning", `This primary has slots, so the cluster may go down without it: ${outcome}`);
+  return !forces;
 }
 
 /** A shutdown has no reply: the connection closes. */
@@ -52,7 +66,9 @@ export const SHUTDOWN: CommandSpec = {
     opt(since("7.0.0", token("ABORT"))),
   ],
   history: [["7.0.0", "Takes `NOW`, `FORCE` and `ABORT`."]],
-  differs: "Takes `FAILOVER`, as Valkey does: a primary of a cluster or quorum hands over first.",
+  differs:
+    "Takes two words of Valkey. With `FAILOVER`, a primary of a cluster or quorum hands over " +
+    "first. With `SAFE`, a cluster node that has slots refuses, unless `FORCE` is given too.",
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
     const shutdown = parseShutdownOrReply(args, reply);
@@ -70,6 +86,10 @@ export const SHUTDOWN: CommandSpec = {
       reply.error("ERR SHUTDOWN FAILOVER is only supported in cluster mode.");
       return;
     }
+    if (isUnsafe(session.server, shutdown)) {
+      reply.error(FAILED);
+      return;
+    }
     // Half of what a script does must not be saved.
     const busy = running.refusal();
     if (busy !== null) {
@@ -85,7 +105,7 @@ export const SHUTDOWN: CommandSpec = {
             session.closeAfterReply();
             process.shutdown();
           } else {
-            late.error("ERR Errors trying to SHUTDOWN. Check logs.");
+            late.error(FAILED);
           }
         }),
       );

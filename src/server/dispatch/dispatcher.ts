@@ -28,6 +28,7 @@ import type { CallTimes, SlowCaller } from "./call-times.ts";
 import type { MonitorTap, PauseGate } from "./care.ts";
 import type { EachProgress } from "./each.ts";
 import { Exec } from "./exec.ts";
+import { HotKeyCalls } from "./hot-key-calls.ts";
 import { LockedCalls, type LockedParts } from "./locked-calls.ts";
 import { Naming } from "./naming.ts";
 import { lockSetOf } from "./nested-calls.ts";
@@ -58,7 +59,7 @@ export type DispatcherParts = LockedParts & {
 export class Dispatcher extends LockedCalls {
   /** Commands take the longer path: for one of the next two reasons. */
   isCareful = false;
-  /** Clients are paused, or somebody monitors. */
+  /** Clients are paused, somebody monitors, or hot keys are tracked. */
   private isWatching = false;
   /** There is something about the session that runs: see `Session.careChanged`. */
   private isSpecial = false;
@@ -66,6 +67,7 @@ export class Dispatcher extends LockedCalls {
   private readonly monitors: MonitorTap;
   private readonly counters: LockCounters;
   readonly times: CallTimes;
+  readonly hotKeys: HotKeyCalls;
   private readonly exec: Exec;
   private readonly naming: Naming;
   private readonly admission: Admission;
@@ -82,6 +84,7 @@ export class Dispatcher extends LockedCalls {
     this.monitors = parts.monitors;
     this.counters = parts.counters;
     this.times = parts.times;
+    this.hotKeys = new HotKeyCalls(context);
     const common = { ...parts, nested, serving, engine: parts.scripts, host: this };
     this.exec = new Exec(common);
     this.scripts = new ScriptCalls(common);
@@ -174,6 +177,7 @@ export class Dispatcher extends LockedCalls {
   ): number {
     const before = reply.errors;
     const bigHeads = headsOfBigs(args);
+    const sent = reply.length + reply.sharedBytes;
     const progress = session.progress as EachProgress | null;
     const spentMs = progress === null ? 0 : progress.spentMs;
     const waitedMs = this.counters.waitMs;
@@ -192,6 +196,7 @@ export class Dispatcher extends LockedCalls {
     }
     if (this.ran(command, reply.errors - before)) {
       this.times.sampleKey(command, args, ms, weight);
+      this.hotKeys.record(command, args, ms, reply.length + reply.sharedBytes - sent, false);
       if (this.times.record(command, spentMs + ms, weight)) {
         this.times.log(session, spentMs + ms, shownWords(command, args, bigHeads));
       }
@@ -247,9 +252,10 @@ export class Dispatcher extends LockedCalls {
       tracking.writer = session.id;
       this.nested.remember(session, command, args);
     }
+    const mustTime = isLong || this.hotKeys.active !== null;
     const outcome =
-      isLong || this.isTimed(command)
-        ? this.runTimed(session, command, args, reply, this.weightOf(command, isLong))
+      mustTime || this.isTimed(command)
+        ? this.runTimed(session, command, args, reply, this.weightOf(command, mustTime))
         : this.runUntimed(session, command, args, reply);
     tracking.writer = 0;
     if (outcome === DONE && !session.transaction.isOpen && command.name !== "client|caching")
@@ -294,13 +300,18 @@ export class Dispatcher extends LockedCalls {
     if (isShown) monitors.prepare(command, args);
     const before = reply.errors;
     const bigHeads = headsOfBigs(args);
-    const isTimed = bigHeads !== null || this.isTimed(command);
+    const sent = reply.length + reply.sharedBytes;
+    const isTracked = caller === null && this.hotKeys.active !== null;
+    const mustTime = bigHeads !== null || isTracked;
+    const isTimed = mustTime || this.isTimed(command);
     const began = isTimed ? this.waiting.now() : 0;
     if (command.locks === LOCKS_SCRIPT) this.scripts.runInExec(session, command, args, reply);
     else if (caller === null) nested.run(session, command, args, reply);
     else nested.runPlaced(session, command, lockSetOf(command, args), args, reply);
     const ms = isTimed ? this.waiting.now() - began : 0;
-    const weight = this.weightOf(command, bigHeads !== null);
+    const weight = this.weightOf(command, mustTime);
+    if (isTracked)
+      this.hotKeys.record(command, args, ms, reply.length + reply.sharedBytes - sent, true);
     if (isTimed) this.times.sampleKey(command, args, ms, weight);
     const isCounted = this.ran(command, reply.errors - before, reply) && isTimed;
     if (isCounted && this.times.record(command, ms, weight)) {

@@ -26,7 +26,7 @@ export const AGING = 4096;
 export const JOURNAL_FULL = 2048;
 const DISK: number = SNAPSHOT_FAILS | LOG_FAILS;
 
-const NO_REPLICAS_ERROR = "NOREPLICAS Not enough good replicas to write.";
+export const NO_REPLICAS_ERROR = "NOREPLICAS Not enough good replicas to write.";
 const READONLY_ERROR = "READONLY You can't write against a read only replica.";
 const STALE_ERROR =
   "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";

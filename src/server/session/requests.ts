@@ -11,6 +11,7 @@ import { headsOfBigs } from "../../observe/slow-log.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { COMPLETE, FAILED, NO_ROOM, OVER_LIMIT, type ParserLimits } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { requestBytes } from "../../protocol/request-bytes.ts";
 import { ODD, scan } from "../../protocol/scan.ts";
 import { breakTransaction, endAsking } from "../dispatch/admission.ts";
 import type { Ahead } from "../dispatch/ahead.ts";
@@ -163,17 +164,6 @@ export class RequestRunner {
 
 function sizeOf(reply: Reply): number {
   return reply.length + reply.sharedBytes;
-}
-
-/** As an array of bulk strings. */
-function requestBytes(args: Args): number {
-  let bytes = 3 + digitsOf(args.count);
-  for (let i = 0; i < args.count; i++) bytes += 5 + digitsOf(args.length(i)) + args.length(i);
-  return bytes;
-}
-
-function digitsOf(n: number): number {
-  return n < 10 ? 1 : Math.floor(Math.log10(n)) + 1;
 }
 
 function isLong(reply: Reply): boolean {

@@ -3,6 +3,7 @@
 import type { SlotRange } from "../../base/slot-ranges.ts";
 import type { ReplicationView } from "../../commands/server/replication-host.ts";
 import type { Change } from "../../config/config.ts";
+import type { HotKeyTracking } from "../../observe/hot-keys.ts";
 import type { ClusterRow } from "../../topology/cluster-map.ts";
 import type { SeatsView } from "../../topology/seat-map.ts";
 
@@ -27,6 +28,7 @@ export type ControlEntry =
   | { kind: "oom-score"; before: number | null }
   /** Statistics were set to zero. */
   | { kind: "stats-reset" }
+  | { kind: "hot-keys"; tracking: HotKeyTracking | null }
   /** Times of the monotonic clock, which is the same in all threads. */
   | { kind: "pause"; nowMs: number; endMs: number; isAll: boolean }
   | { kind: "unpause" }

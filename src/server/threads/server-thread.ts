@@ -19,7 +19,7 @@ import { ThreadContext } from "../context.ts";
 import { barrier } from "../dispatch/barrier.ts";
 import { CallTimes } from "../dispatch/call-times.ts";
 import { Dispatcher, type DispatcherParts } from "../dispatch/dispatcher.ts";
-import { LOADING } from "../dispatch/gate.ts";
+import { LOADING, NO_REPLICAS_ERROR } from "../dispatch/gate.ts";
 import { MemoryGate, type MemoryHost } from "../dispatch/memory-gate.ts";
 import { RunningScript } from "../dispatch/running-script.ts";
 import { DispatchLocks } from "../dispatch/shard-locks.ts";
@@ -38,6 +38,7 @@ import { LoopMeter } from "./loop-meter.ts";
 import { openChannels, openTracking } from "./messaging.ts";
 import { Rates } from "./rates.ts";
 import { RecentMost } from "./recent-peaks.ts";
+import { awaitReplicas } from "./replica-catch-up.ts";
 import { askByMail, LISTEN, RpcClient, RpcServer } from "./rpc.ts";
 import { ThreadSettings } from "./settings.ts";
 import { ShardJobs } from "./shard-jobs.ts";
@@ -251,7 +252,14 @@ export class ServerThread {
     return {
       ...parts,
       cluster: {
-        ask: (order, done) => main.ask(CLUSTER, order, done),
+        ask: (order, done) => {
+          const timeoutMs = "timeoutMs" in order ? order.timeoutMs : undefined;
+          if (timeoutMs === undefined) return main.ask(CLUSTER, order, done);
+          awaitReplicas(this.context, host, timeoutMs, (haveCaughtUp) => {
+            if (haveCaughtUp) main.ask(CLUSTER, order, done);
+            else done({ kind: "error", text: NO_REPLICAS_ERROR });
+          });
+        },
         publish: (channel, message, isSharded) => this.spread({ channel, message, isSharded }),
       },
       quorum: { ask: (order, done) => main.ask(QUORUM, order, done) },
@@ -398,6 +406,7 @@ export class ServerThread {
     // A release may have missed a mark that was set in the same moment.
     registry.resumeParked();
     registry.pause.endIfOver();
+    this.settings.endHotKeysIfOver();
     this.takeMail();
     registry.lookAtAll();
     registry.held.tick();

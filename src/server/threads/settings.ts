@@ -15,6 +15,7 @@ import { keysOfSlots } from "../../keyspace/key-choice.ts";
 import { OwnKeys } from "../../keyspace/own-keys.ts";
 import { QUERY_BYTES_MAX } from "../../limits.ts";
 import { GAUGES, STAT_NAMES } from "../../observe/counters.ts";
+import { HotKeys, type HotKeyTracking } from "../../observe/hot-keys.ts";
 import type { Channels } from "../../pubsub/channels.ts";
 import { KeyEvents } from "../../pubsub/key-events.ts";
 import { VALKEY_VERSION } from "../../rdb/reader.ts";
@@ -63,7 +64,7 @@ export class ThreadSettings implements SettingsHost {
   }
 
   apply(entry: ControlEntry): void {
-    const { context, dispatcher, house, registry, users } = this.parts;
+    const { context, dispatcher, house, registry } = this.parts;
     switch (entry.kind) {
       case "config":
         context.config.apply(entry.changes);
@@ -71,12 +72,8 @@ export class ThreadSettings implements SettingsHost {
         this.configChanged();
         return;
       case "user":
-        users.apply(entry.name, entry.rules);
-        registry.usersChanged();
-        return;
       case "user-gone":
-        users.remove(entry.name);
-        registry.usersChanged();
+        this.userChanged(entry);
         return;
       case "active-expire":
         house.isExpiring = entry.on;
@@ -108,6 +105,9 @@ export class ThreadSettings implements SettingsHost {
         return;
       case "stats-reset":
         dispatcher.restartSamples();
+        return;
+      case "hot-keys":
+        this.hotKeysChanged(entry.tracking);
         return;
       case "pause":
       case "unpause":
@@ -151,9 +151,39 @@ export class ThreadSettings implements SettingsHost {
       { kind: "failover-pause", endMs: pause.heldUntilMs },
       { kind: "journal", ...this.persistence.attached() },
       { kind: "freeze", on: pause.isFrozen },
+      { kind: "hot-keys", tracking: context.hotKeys?.tracking ?? null },
       ...context.gate.state().map((reason) => ({ kind: "reason" as const, on: true, ...reason })),
       ...monitors.all().map((state) => ({ kind: "monitors" as const, ...state })),
     ];
+  }
+
+  private userChanged(entry: ControlEntry & { kind: "user" | "user-gone" }): void {
+    const { registry, users } = this.parts;
+    if (entry.kind === "user") users.apply(entry.name, entry.rules);
+    else users.remove(entry.name);
+    registry.usersChanged();
+  }
+
+  trackHotKeys(tracking: HotKeyTracking | null): void {
+    this.publish({ kind: "hot-keys", tracking });
+  }
+
+  private hotKeysChanged(tracking: HotKeyTracking | null): void {
+    const { context, dispatcher } = this.parts;
+    context.hotKeys = tracking === null ? null : new HotKeys(tracking, context.thread);
+    dispatcher.hotKeys.active = context.hotKeys;
+    this.careChanged();
+  }
+
+  /** Returns to the short path after HOTKEYS STOP, or when the duration is over. */
+  endHotKeysIfOver(): void {
+    const { context, dispatcher } = this.parts;
+    const { active } = dispatcher.hotKeys;
+    const { unixMs } = context.store.clock;
+    if (active === null || active.isActive(unixMs)) return;
+    active.stop({ unixMs, ...context.services.process.usage() });
+    dispatcher.hotKeys.active = null;
+    this.careChanged();
   }
 
   private pauseChanged(entry: ControlEntry & { kind: `${string}pause` }): void {
@@ -239,9 +269,8 @@ export class ThreadSettings implements SettingsHost {
       context.gate.reasons !== 0 ||
       (context.cluster?.isHeld ?? null) !== null ||
       context.seats !== null;
-    dispatcher.watch(
-      pause.isOn || pause.isFrozen || monitors.isOn || context.keepsKeys || isRefusing,
-    );
+    const isObserved = monitors.isOn || dispatcher.hotKeys.active !== null;
+    dispatcher.watch(pause.isOn || pause.isFrozen || isObserved || context.keepsKeys || isRefusing);
     if (isReplica) context.store.ownKeys ??= new OwnKeys(context.store, dispatcher.locks);
     else context.store.ownKeys = null;
     if (!pause.isOn) context.store.isHiding = context.keepsKeys;
