@@ -5,6 +5,7 @@ import type { CallHost } from "../embed/call-host.ts";
 import { Caller } from "../embed/caller.ts";
 import { Database, databaseOf } from "../embed/store.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
+import { Reply } from "../protocol/reply.ts";
 import { DONE } from "../server/dispatch/outcome.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import type { LiveTime } from "./machine/live-time.ts";
@@ -30,6 +31,17 @@ export function callHostOf(server: ServerThread, time: LiveTime, isUp: () => boo
   const attend = (): void => {
     if (!isUp()) throw new StoreError("CLOSED The server of this store has ended");
   };
+  const spare = new Reply();
+  /** Hands a write to the append-only file before its call returns, so that a kill keeps it. */
+  const commit = (): void => {
+    store.needsCommit = false;
+    const { commitPoint } = context;
+    if (commitPoint === null) return;
+    // The journal's turn may answer other clients, and the call has yet to read its reply.
+    reply.swap(spare);
+    commitPoint.request(commitPoint.tail, false);
+    reply.swap(spare);
+  };
   const run: CallHost["run"] = (session, args) => {
     attend();
     for (let waitedMs = 0; ; waitedMs++) {
@@ -44,6 +56,7 @@ export function callHostOf(server: ServerThread, time: LiveTime, isUp: () => boo
     store.blockCopy.finish();
     dispatcher.memory.release();
     if (registry.hasTurnHooks) registry.afterTurn();
+    if (store.needsCommit && context.config.flag("appendonly")) commit();
   };
   clients.enter(Number.POSITIVE_INFINITY);
   return {

@@ -37,3 +37,19 @@ test("a kit server's append-only file is refused to a kit server, a store and a 
   assert.equal(store.get("k"), "v");
   await store.close();
 });
+
+for (const appendfsync of ["everysec", "always"] as const) {
+  test(`with appendfsync ${appendfsync}, a kill keeps every write made through the store`, async (t) => {
+    const server = await startServer({ appendonly: true, appendfsync });
+    t.after(() => server.stop());
+    for (let round = 1; round <= 3; round++) {
+      if (round === 1) server.store!.flushall();
+      assert.equal(server.store!.incr("n"), round);
+      assert.deepEqual(server.store!.multi().rpush("list", "x").exec(), [round]);
+      await server.kill();
+      await server.restart();
+      assert.equal(server.store!.get("n"), String(round));
+      assert.equal(server.store!.llen("list"), round);
+    }
+  });
+}
