@@ -62,3 +62,17 @@ test("large pipelines, a unix socket, and SCRIPT KILL from a new connection", as
   });
   assert.match(stringOf(await script), /killed/);
 });
+
+test("a connection that was answered during a script can still kill it", async (t) => {
+  const server = await startZeroHop({ "busy-reply-threshold": 10 }, PORTABLE);
+  t.after(() => server.stop());
+  const [client, other] = [await connect(server.port), await connect(server.port)];
+  t.after(() => client.close());
+  t.after(() => other.close());
+
+  const script = client.call("EVAL", "while true do end", 0);
+  await eventually(async () => stringOf(await other.call("PING")).startsWith("BUSY"));
+  assert.match(stringOf(await other.call("PING")), /^BUSY/);
+  assert.equal(stringOf(await other.call("SCRIPT", "KILL")), "OK");
+  assert.match(stringOf(await script), /killed/);
+});

@@ -100,6 +100,8 @@ export class RelayedLink implements Link {
   }
 
   private queue(message: FromLink): void {
+    // At once, so that `pending` is right while a script keeps the events from being handled.
+    if (typeof message === "number") this.pendingBytes -= message;
     if (typeof message === "object" || message === "end") this.input.push(message);
     else this.events.push(message);
   }
@@ -122,7 +124,6 @@ export class RelayedLink implements Link {
     if (event === "close") this.destroy();
     else if (typeof event !== "number") this.isFull = true;
     else if (event > 0) {
-      this.pendingBytes -= event;
       this.isFull = false;
       if (this.pendingBytes === 0) this.handler?.onDrain();
     }

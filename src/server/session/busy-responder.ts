@@ -29,11 +29,12 @@ export class BusyResponder {
     const { args, buffer, reply } = this;
     const { input, link } = session;
     const { backlog } = input;
-    if (!session.isBetweenRequests || session.outputBytes > 0) return;
+    if (!session.isBetweenRequests) return;
+    // Before the look at the output: a relayed link learns by reading what it has sent.
     if (backlog.length < READ_BYTES)
       backlog.keep(buffer, 0, Math.max(0, link.readNow?.(buffer) ?? 0));
     const { length } = backlog;
-    if (length === 0) return;
+    if (length === 0 || session.outputBytes > 0) return;
     args.buffer = backlog.take();
     args.view = new DataView(args.buffer.buffer);
     reply.proto = session.proto;
