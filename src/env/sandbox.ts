@@ -17,3 +17,15 @@ export function restoreNodeGlobals(): void {
     if (!(name in globalThis)) Object.assign(globalThis, { [name]: value });
   }
 }
+
+const firstDateNow = Date.now;
+
+/**
+ * `Date.now()`, faked or not. A server can outlive its test file. If that file used fake timers,
+ * Jest then deletes `Date.now`, or replaces it with a getter that warns.
+ */
+export function sandboxUnixMs(): number {
+  const isDeleted =
+    Object.getOwnPropertyDescriptor(Date, "now")?.get !== undefined || Date.now === undefined;
+  return isDeleted ? firstDateNow() : Date.now();
+}

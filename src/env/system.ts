@@ -30,13 +30,19 @@ function threadBeganMs(): number {
 }
 
 export class SystemClock implements Clock {
-  unixMs: number = Date.now();
+  unixMs: number;
+  readonly #readUnixMs: () => number;
   readonly #beganMs: number = threadBeganMs();
   /** Unix milliseconds at which performance.now() stood at 0, as far as they agree. */
   #offsetMs: number = performance.timeOrigin;
 
+  constructor(readUnixMs: () => number = () => Date.now()) {
+    this.#readUnixMs = readUnixMs;
+    this.unixMs = readUnixMs();
+  }
+
   refresh(): void {
-    this.unixMs = Date.now();
+    this.unixMs = this.#readUnixMs();
   }
 
   monotonicMs(): number {
@@ -45,7 +51,7 @@ export class SystemClock implements Clock {
 
   /** The system's millisecond, with the fraction of performance.now(), which is finer. */
   unixUsec(): number {
-    const unixMs = Date.now();
+    const unixMs = this.#readUnixMs();
     const fine = performance.now() + this.#offsetMs;
     const fitting = Math.min(Math.max(fine, unixMs), unixMs + LAST_FRACTION);
     this.#offsetMs += fitting - fine;

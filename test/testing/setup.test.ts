@@ -111,6 +111,31 @@ test("one line of Jest's configuration gives each file a clean server", NEEDS, a
   await run("jest", "cjs", toCommonJs, [`${MODULES}/jest/bin/jest.js`, ...options]);
 });
 
+for (const globalsCleanup of ["soft", "on"]) {
+  test(`a server outlives a file with fake timers under globalsCleanup ${globalsCleanup}`, async () => {
+    const files = {
+      "faked.test.cjs": `it("fakes", () => {
+        jest.useFakeTimers().useRealTimers();
+        process.getBuiltinModule("node:vm").kept = require("zerohop/testing").globalServer();
+      });`,
+      "teardown.cjs": `module.exports = () => require("node:vm").kept.advance(1000);`,
+    };
+    for (const [name, text] of Object.entries(files)) writeFileSync(path.join(folder, name), text);
+    const config = JSON.stringify({
+      setupFiles: ["zerohop/jest"],
+      transform: {},
+      globalTeardown: "./teardown.cjs",
+      testEnvironmentOptions: { globalsCleanup },
+      cacheDirectory: "cache",
+    });
+    const words = [`${MODULES}/jest/bin/jest.js`, "--runInBand", `--config=${config}`, "faked"];
+    const options = { folder, environment: { NODE_OPTIONS: "" }, limitMs: 400_000 };
+    const { code, stderr } = await runProgram(process.execPath, words, options);
+    assert.equal(code, 0, stderr);
+    assert.doesNotMatch(stderr, /soft deleted/);
+  });
+}
+
 test("one line of Vitest's configuration gives each file a clean server", NEEDS, async () => {
   const settings = { setupFiles: ["zerohop/vitest"], globals: true, hookTimeout: 200_000 };
   writeFileSync(

@@ -4,6 +4,7 @@
  */
 import type { Clock } from "../../env/env.ts";
 import { realTime } from "../../env/real-time.ts";
+import { sandboxUnixMs } from "../../env/sandbox.ts";
 import { SystemClock } from "../../env/system.ts";
 import { Scheduler } from "./scheduler.ts";
 
@@ -15,7 +16,7 @@ export class LiveTime extends Scheduler {
    */
   lateMsMax: number = Number.POSITIVE_INFINITY;
   advancedMs = 0;
-  private readonly wall = new SystemClock();
+  private readonly wall = new SystemClock(sandboxUnixMs);
   private isAdvancing = false;
   private readMs = realTime.nowMs();
   private wakeMs = Number.POSITIVE_INFINITY;
