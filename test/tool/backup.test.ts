@@ -187,6 +187,7 @@ describe("from 3 primaries to 4", () => {
       [edit("shard-3.rdb", flip), /shard-3.rdb: it/],
       [edit("shard-3.rdb", () => readFileSync(join(bad, "shard-2.rdb"))), /not the file that/],
       [edit("backup.json", (bytes) => bytes.subarray(0, 50)), /not JSON/],
+      [edit("backup.json", () => "null"), /it is empty/],
       [edit("backup.json", (bytes) => `${bytes}`.replace('"0-', '"1-')), /slot 0 is in no file/],
     ];
     for (const [damage, reason] of damages) {

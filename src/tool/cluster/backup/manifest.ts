@@ -73,6 +73,7 @@ export function readParts(folder: BackupFolder): Part[] {
   let parts: Part[];
   try {
     const content = JSON.parse(folder.text(manifest));
+    if (content === null) throw new Error("it is empty");
     parts = manifest === MANIFEST ? ownParts(content) : redisCliParts(content, names);
   } catch (error) {
     const reason = error instanceof SyntaxError ? "it is not JSON" : (error as Error).message;
