@@ -240,6 +240,12 @@ export class SimServer {
     return line;
   }
 
+  /** The next request uses a new connection. */
+  reconnect(): void {
+    this.console?.session?.onClose();
+    this.console = null;
+  }
+
   /** Sends a request and waits for up to `ms`. Returns undefined if no reply has come by then. */
   askWithin(ms: number, request: Request): Value | undefined {
     const { node, stage } = this;

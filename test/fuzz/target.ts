@@ -39,6 +39,8 @@ export function startServer(stage: Stage, number: number, directives: Directives
 }
 
 export function checkServers(servers: readonly SimServer[]): void {
+  // A primary that steps down closes its clients' connections.
+  for (const server of servers) server.reconnect();
   for (const server of servers) assert.notEqual(server.ask("PING"), undefined, "no reply");
   checkHeaps(servers);
 }
