@@ -98,7 +98,8 @@ const VALUES = [
   "nan",
   "text",
   "Hello World",
-  "\x00\xff\r\n",
+  // SORT ALPHA of Redis stops at a zero byte, so one in front would tie with the empty value.
+  "\xff\x00\r\n",
   "x".repeat(44),
   "x".repeat(45),
   "y".repeat(300),
@@ -187,6 +188,9 @@ export class CallMaker {
     if (/^(client|hello)$/.test(syntax.words[0] ?? "")) {
       args.forEach((arg, i) => (args[i] = arg.slice(0, 200).replaceAll("\x00", "")));
     }
+    // Only Valkey combines filters, and valkey.test.ts compares that.
+    const isListing = syntax.words.join(" ") === "client list";
+    if (isListing && args.length > 2 && args.some((arg) => /^type$/i.test(arg))) return this.next();
     // Only a page that holds all keys can be compared.
     if (syntax.words[0] === "scan") args.push("COUNT", "1000");
     return [...words, ...args];
