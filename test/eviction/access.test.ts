@@ -9,7 +9,7 @@ import { needs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { Argument, RespClient } from "../support/resp.ts";
 import { show } from "../support/resp-parser.ts";
-import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
+import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 
 const KEYS = ["a", "b", "c", "{tag}d", "{tag}e"];
 const POLICIES = [
@@ -77,12 +77,12 @@ function nextCommand(random: Random): Argument[] {
   }
 }
 
-describe("what is said of the use of keys", needs("redis-server"), () => {
+describe("what is said of the use of keys", needs("redis-8"), () => {
   let servers: Server[];
   let clients: RespClient[];
 
   before(async () => {
-    servers = [await startZeroHop({ threads: 2 }), await startRedis()];
+    servers = [await startZeroHop({ threads: 2 }), await startReference()];
     clients = await Promise.all(servers.map((server) => server.connect()));
     // Else redis-server has one counter for all keys with the same small integer.
     for (const client of clients) await client.call("CONFIG", "SET", "maxmemory", "1gb");
@@ -109,7 +109,10 @@ describe("what is said of the use of keys", needs("redis-server"), () => {
   }
 
   async function same(...words: Argument[]): Promise<string> {
-    const [ours, redis] = await both(...words);
+    const [ours, theirs] = await both(...words);
+    // Which short strings Redis embeds depends on the key and on its allocator.
+    const isEmbedded = words[1] === "ENCODING" && theirs === '$"raw"' && ours === '$"embstr"';
+    const redis = isEmbedded ? ours : theirs;
     assert.equal(ours, redis, words.join(" ").slice(0, 100));
     return ours;
   }
