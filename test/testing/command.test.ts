@@ -41,7 +41,7 @@ test("serves until Ctrl-C, and comes back from its folder", async (t) => {
     assert.match(text, /^ {2}primary 127.0.0.1:\d+ {2}slots 5461-10922 {4}replica 127.0.0.1:\d+$/m);
     assert.equal(zerohop("cli", "-c", "-p", port, "set", "user:1", "ada").text, "OK\n");
     const second = zerohop("cluster", "--dir", dir);
-    assert.match(second.text, /already in use/i);
+    assert.match(second.text, /nodes\.conf is already used/);
     assert.equal(second.status, 1);
   });
   await withCluster(dir, (_text, port) => {

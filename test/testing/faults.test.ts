@@ -106,13 +106,13 @@ describe("a server", () => {
     assert.equal(await get("/readyz/data"), "ok\n");
     const primary = await owned(t, startServer({ replDisklessSyncDelay: 600 }));
     await redis.replicaof(primary.host, primary.port);
-    while ((await get("/readyz/data")) === "ok\n") await redis.ping();
+    while ((await get("/readyz/data")) === "ok\n") await redis.time();
     assert.deepEqual([await get("/readyz"), await get("/readyz/data")], ["syncing\n", "syncing\n"]);
     const other = await owned(t, startServer({ replDisklessSyncDelay: 0 }));
     await redis.replicaof(other.host, other.port);
-    while ((await get("/readyz/data")) !== "ok\n") await redis.ping();
+    while ((await get("/readyz/data")) !== "ok\n") await redis.time();
     await other.kill();
-    while ((await get("/readyz/data")) === "ok\n") await redis.ping();
+    while ((await get("/readyz/data")) === "ok\n") await redis.time();
     assert.equal(await get("/readyz"), "ok\n", "a replica that has a copy stays ready");
   });
 
