@@ -219,46 +219,10 @@ export const STREAM_CODECS: Codecs<StreamMethods> = {
     return words;
   }),
   xlen: asText("XLEN", (key) => [key]),
-  xrange: asText(
-    "XRANGE",
-    (key, start = "-", end = "+", options = {}) => [
-      key,
-      start,
-      end,
-      ...countWords(options, RANGE_EXAMPLE),
-    ],
-    (reply: RawEntry[] | null) => entriesOf<TextFields>(reply, false),
-  ),
-  xrangeBuffer: asBytes(
-    "XRANGE",
-    (key, start = "-", end = "+", options = {}) => [
-      key,
-      start,
-      end,
-      ...countWords(options, RANGE_EXAMPLE),
-    ],
-    (reply: RawEntry[] | null) => entriesOf<BufferFields>(reply, true),
-  ),
-  xrevrange: asText(
-    "XREVRANGE",
-    (key, end = "+", start = "-", options = {}) => [
-      key,
-      end,
-      start,
-      ...countWords(options, RANGE_EXAMPLE),
-    ],
-    (reply: RawEntry[] | null) => entriesOf<TextFields>(reply, false),
-  ),
-  xrevrangeBuffer: asBytes(
-    "XREVRANGE",
-    (key, end = "+", start = "-", options = {}) => [
-      key,
-      end,
-      start,
-      ...countWords(options, RANGE_EXAMPLE),
-    ],
-    (reply: RawEntry[] | null) => entriesOf<BufferFields>(reply, true),
-  ),
+  xrange: asText("XRANGE", rangeWords("-", "+"), textEntries),
+  xrangeBuffer: asBytes("XRANGE", rangeWords("-", "+"), bufferEntries),
+  xrevrange: asText("XREVRANGE", rangeWords("+", "-"), textEntries),
+  xrevrangeBuffer: asBytes("XREVRANGE", rangeWords("+", "-"), bufferEntries),
   xread: asText("XREAD", readWords, (reply: RawStreams) => streamsOf<TextFields>(reply, false)),
   xreadBuffer: asBytes("XREAD", readWords, (reply: RawStreams) =>
     streamsOf<BufferFields>(reply, true),
@@ -284,6 +248,24 @@ export const STREAM_CODECS: Codecs<StreamMethods> = {
     return words;
   }),
 };
+
+/** `first` and `last` are the default ends, in the command's order. */
+function rangeWords(first: string, last: string) {
+  return (key: Text, from = first, to = last, options: CountOption = {}): Word[] => [
+    key,
+    from,
+    to,
+    ...countWords(options, RANGE_EXAMPLE),
+  ];
+}
+
+function textEntries(reply: RawEntry[] | null): StreamEntry<TextFields>[] {
+  return entriesOf<TextFields>(reply, false);
+}
+
+function bufferEntries(reply: RawEntry[] | null): StreamEntry<BufferFields>[] {
+  return entriesOf<BufferFields>(reply, true);
+}
 
 function readWords(ids: StreamIds, options: CountOption = {}): Word[] {
   return [...countWords(options, 'xread({ key: "0" }, { COUNT: 10 })'), ...streamWords(ids)];
