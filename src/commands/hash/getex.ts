@@ -3,6 +3,7 @@ import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { EXPIRATION_OR_PERSIST } from "../expiration-argument.ts";
 import { block, int, key, multiple, oneOf, opt, str, token, unixTime } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { TimeChanges, tellFields, tellTimedFields } from "./changes.ts";
@@ -109,16 +110,7 @@ export const HGETEX: CommandSpec = {
   flags: ["write", "fast"],
   args: [
     key(["RW", "access", "update"], { notes: "Written if the expiry changes" }),
-    opt(
-      oneOf(
-        "expiration",
-        token("EX", int("seconds")),
-        token("PX", int("milliseconds")),
-        token("EXAT", unixTime("unix-time-seconds")),
-        token("PXAT", unixTime("unix-time-milliseconds")),
-        token("PERSIST"),
-      ),
-    ),
+    EXPIRATION_OR_PERSIST,
     FIELDS,
   ],
   locks: "keys",

@@ -18,7 +18,8 @@ import {
   WRONGTYPE,
 } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { double, int, key, oneOf, opt, str, token, unixTime } from "../grammar.ts";
+import { EXPIRATION_OR_PERSIST } from "../expiration-argument.ts";
+import { double, int, key, oneOf, opt, str, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { tellDeletion, tellRequest } from "../tell.ts";
 import { floatOf, parseFloatText } from "./counters.ts";
@@ -237,16 +238,7 @@ export const INCREX: CommandSpec = {
     opt(token("SATURATE")),
     opt(token("LBOUND", str("lowerbound"))),
     opt(token("UBOUND", str("upperbound"))),
-    opt(
-      oneOf(
-        "expiration",
-        token("EX", int("seconds")),
-        token("PX", int("milliseconds")),
-        token("EXAT", unixTime("unix-time-seconds")),
-        token("PXAT", unixTime("unix-time-milliseconds")),
-        token("PERSIST"),
-      ),
-    ),
+    EXPIRATION_OR_PERSIST,
     opt(token("ENX")),
   ],
   locks: "keys",

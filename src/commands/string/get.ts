@@ -10,7 +10,8 @@ import type { Database } from "../../keyspace/database.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import { NOT_AN_INTEGER, OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { int, key, multiple, oneOf, opt, str, token, unixTime } from "../grammar.ts";
+import { EXPIRATION_OR_PERSIST } from "../expiration-argument.ts";
+import { int, key, multiple, str } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { tellDeletion, tellExpiry, tellPersistence } from "../tell.ts";
 import { ABSOLUTE, expiryOrReply, options, PERSIST, parseOptionsOrReply } from "./options.ts";
@@ -130,16 +131,7 @@ export const GETEX: CommandSpec = {
   flags: ["write", "fast"],
   args: [
     key(["RW", "access", "update"], { notes: "Written if the expiry changes" }),
-    opt(
-      oneOf(
-        "expiration",
-        token("EX", int("seconds")),
-        token("PX", int("milliseconds")),
-        token("EXAT", unixTime("unix-time-seconds")),
-        token("PXAT", unixTime("unix-time-milliseconds")),
-        token("PERSIST"),
-      ),
-    ),
+    EXPIRATION_OR_PERSIST,
   ],
   locks: "keys",
   run(db, args, reply) {

@@ -1,0 +1,13 @@
+import { type Argument, int, oneOf, opt, token, unixTime } from "./grammar.ts";
+
+/** For commands that can set or clear an expiry on the side. */
+export const EXPIRATION_OR_PERSIST: Argument = opt(
+  oneOf(
+    "expiration",
+    token("EX", int("seconds")),
+    token("PX", int("milliseconds")),
+    token("EXAT", unixTime("unix-time-seconds")),
+    token("PXAT", unixTime("unix-time-milliseconds")),
+    token("PERSIST"),
+  ),
+);
