@@ -12,7 +12,7 @@ const INSTALLERS = {
   npm: ["npm", "install", "--no-audit", "--no-fund"],
   pnpm: ["npx", "--yes", "pnpm@10", "add"],
 };
-const MANIFEST = { private: true, type: "module", pnpm: { onlyBuiltDependencies: ["zerohop"] } };
+const GIT_URL = `git+file://${repositoryRoot}`;
 
 async function run(folder: string, [program = "", ...words]: readonly string[]): Promise<string> {
   const { code, stderr, stdout } = await runProgram(program, words, { folder, limitMs: 600_000 });
@@ -31,8 +31,11 @@ for (const [name, install] of Object.entries(INSTALLERS)) {
     test(`${name} installs it from ${source}`, needsLong(), async (t) => {
       const folder = temporaryFolder();
       t.after(() => removeFolder(folder));
-      writeFileSync(path.join(folder, "package.json"), JSON.stringify(MANIFEST));
-      const from = source === "a git URL" ? `git+file://${repositoryRoot}` : await tarball(folder);
+      const commit = (await run(repositoryRoot, ["git", "rev-parse", "HEAD"])).trim();
+      const pnpm = { onlyBuiltDependencies: [`zerohop@${GIT_URL}#${commit}`] };
+      const manifest = { private: true, type: "module", pnpm };
+      writeFileSync(path.join(folder, "package.json"), JSON.stringify(manifest));
+      const from = source === "a git URL" ? GIT_URL : await tarball(folder);
       await run(folder, [...install, from, "ioredis"]);
       const readme = readFileSync(path.join(repositoryRoot, "README.md"), "utf8");
       writeFileSync(path.join(folder, "order.js"), /```js\n(.*?)```/s.exec(readme)![1]!);
