@@ -3,7 +3,8 @@
  * and goes on in another file when the log is rewritten.
  *
  * Writes block until the kernel has the bytes, as in Redis. A sync runs in the background, one at a
- * time, and writes go on beside it. Where writing fails, the log keeps what is missing, and a
+ * time, and writes go on beside it. With `always` it blocks instead while the disk is fast, which
+ * saves two thread switches per commit. Where writing fails, the log keeps what is missing, and a
  * second later the file is cut back to what is known to be good and written on.
  *
  * `take` and `syncNow` do I/O and nothing else, so they may run within a script. Everything that
@@ -17,6 +18,8 @@ import type { LogReader, StreamLog } from "./stream-log.ts";
 
 const RETRY_MS = 1000;
 const SYNC_EVERY_MS = 1000;
+/** After a sync that took longer, the next one runs in the background. */
+const BLOCKING_SYNC_MAX_MS = 2;
 
 export type SyncPolicy = "always" | "everysec" | "no";
 
@@ -64,6 +67,7 @@ export class AppendFile implements LogReader {
   private reported: string | null = null;
   private triedMs = 0;
   private syncedMs: number;
+  private lastSyncTookMs: number = Number.POSITIVE_INFINITY;
   private readonly notes: { readonly offset: number; readonly bytes: Uint8Array }[] = [];
   /** Writes so far, and how many of them are synced. */
   private writes = 0;
@@ -119,6 +123,7 @@ export class AppendFile implements LogReader {
     if (this.state === "closed") return;
     this.writeAll();
     if (!this.isDirty) this.syncedOffset = this.offset;
+    else if (this.mayBlock) this.syncNow();
     const { file } = this;
     if (this.state === "idle" && file !== null) {
       if (this.isSyncDue()) this.sync(file);
@@ -142,6 +147,11 @@ export class AppendFile implements LogReader {
 
   private hasSynced({ notes, offset }: SyncWaiter): boolean {
     return this.syncedOffset >= offset && this.syncedNotes >= notes;
+  }
+
+  private get mayBlock(): boolean {
+    const isFast = this.lastSyncTookMs <= BLOCKING_SYNC_MAX_MS;
+    return isFast && this.state === "idle" && this.host.policy === "always";
   }
 
   private isSyncDue(): boolean {
@@ -228,14 +238,22 @@ export class AppendFile implements LogReader {
     this.begin(
       "syncing",
       (done) => file.sync(done),
-      () => this.synced(offset, writes, writtenNotes),
+      () => {
+        this.lastSyncTookMs = this.host.nowMs() - this.syncedMs;
+        this.synced(offset, writes, writtenNotes);
+      },
     );
   }
 
-  /** Syncs what is written, and blocks meanwhile: for a thread whose event loop stands still. */
+  /** Syncs what is written, and blocks meanwhile. */
   syncNow(): void {
     if (this.file === null) return;
-    const error = this.isDirty ? this.file.syncNow() : null;
+    let error: string | null = null;
+    if (this.isDirty) {
+      const startMs = this.host.nowMs();
+      error = this.file.syncNow();
+      this.lastSyncTookMs = this.host.nowMs() - startMs;
+    }
     if (error === null) this.synced(this.offset, this.writes, this.writtenNotes);
     else this.fail(error);
   }
