@@ -76,13 +76,11 @@ describe("the commands of Valkey", needs("valkey-9"), () => {
 
   test("filters choose the same clients, which have the same totals", () =>
     compare(async (server) => {
-      const [asker, one, two] = [
-        await server.connect(),
-        await server.connect(),
-        await server.connect(),
-      ];
+      // Clients are listed by ID, and one is sure to have its ID only once it has had a reply.
+      const [asker, one] = [await server.connect(), await server.connect()];
       for (const line of ["CLIENT SETNAME one", "SELECT 3", "CLIENT CAPA redirect"])
         await say(one, line);
+      const two = await server.connect();
       for (const line of ["CLIENT SETNAME two", "CLIENT SETINFO LIB-NAME l", "MULTI"])
         await say(two, line);
       const found: unknown[] = [];
