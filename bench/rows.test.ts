@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { needs } from "../test/support/environment.ts";
+import { isLong, needs } from "../test/support/environment.ts";
 import type { FakeFigures } from "./fake-server.ts";
 import { ROWS } from "./rows.ts";
 
@@ -46,7 +46,8 @@ test("the list names every row", () => {
   for (const row of ROWS) assert.match(out, new RegExp(`^${row.name} `, "m"));
 });
 
-for (const row of ROWS) {
+// CI runs every row against our server, with `npm run bench -- --smoke`.
+for (const row of ROWS.filter(({ name }) => isLong || name === "cpu")) {
   test(`row ${row.name} runs against redis-server`, needed, () => {
     const { code, out, err } = bench("--smoke", row.name, "--subject", "redis-server");
     assert.equal(code, 0, err);

@@ -3,6 +3,7 @@
  *
  *   npm test                            the quick set: see `isQuick`
  *   npm run test:all                    everything
+ *   npm run test:all -- --rest          everything but the quick set
  *   npm test -- src/memory test/clients only files whose path starts so
  *   npm test -- --verbose src/memory    every test by name
  *
@@ -44,7 +45,7 @@ function isQuick(path: string): boolean {
   );
 }
 
-function findTests(prefixes: readonly string[], all: boolean): string[] {
+function findTests(prefixes: readonly string[], options: readonly string[]): string[] {
   const tests: string[] = [];
   for (const folder of FOLDERS) {
     if (existsSync(join(root, folder))) {
@@ -57,7 +58,8 @@ function findTests(prefixes: readonly string[], all: boolean): string[] {
     }
   }
   if (prefixes.length === 0) {
-    return all ? tests : tests.filter(isQuick);
+    if (options.includes("--rest")) return tests.filter((path) => !isQuick(path));
+    return options.includes("--all") ? tests : tests.filter(isQuick);
   }
   return tests.filter((path) => prefixes.some((prefix) => path.startsWith(prefix)));
 }
@@ -69,13 +71,13 @@ function compiled(path: string): string {
 
 const options = process.argv.slice(2).filter((argument) => argument.startsWith("--"));
 const prefixes = process.argv.slice(2).filter((argument) => !argument.startsWith("--"));
-const unknown = options.find((option) => option !== "--verbose" && option !== "--all");
+const unknown = options.find((option) => !["--all", "--rest", "--verbose"].includes(option));
 if (unknown !== undefined) {
-  fail(`unknown option ${unknown}; there are --all and --verbose`);
+  fail(`unknown option ${unknown}; there are --all, --rest and --verbose`);
 }
 const files = findTests(
   prefixes.map((prefix) => prefix.replace(/^\.\//, "")),
-  options.includes("--all"),
+  options,
 ).map(compiled);
 if (files.length === 0) {
   fail("there are no test files");

@@ -10,7 +10,7 @@ import { until } from "../support/owners.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { newWords, resultOf, startWorker, wordReaches } from "./support.ts";
 
-const ROUNDS = isLong ? 300 : 25;
+const ROUNDS = isLong ? 300 : 10;
 /** A call that waits for a dead thread ends within this, however busy the machine is. */
 const CALL_LIMIT_MS = 60_000;
 
