@@ -1,5 +1,7 @@
 #!/usr/bin/env node
 /** The `zerohop` executable: picks a bundle by the first word, and loads only that one. */
+import { fileURLToPath } from "node:url";
+import { loadCached } from "../env/code-cache.ts";
 import { REDIS_VERSION, VERSION } from "../version.ts";
 
 type Program = { main(words: readonly string[]): Promise<void> };
@@ -22,7 +24,7 @@ More: zerohop cluster --help, zerohop console --help, zerohop cli --help, zeroho
 const HELP_WORDS = ["-h", "--help"];
 
 function load(bundle: string): Promise<Program> {
-  const file = bundle.endsWith(".cjs") ? bundle : `${bundle}.js`;
+  const file = bundle.includes(".") ? bundle : `${bundle}.js`;
   return import(new URL(file, import.meta.url).href) as Promise<Program>;
 }
 
@@ -41,5 +43,7 @@ if (HELP_WORDS.includes(first)) {
 } else if (first === "cli" || first === "console" || first === "cluster") {
   await (await load(first === "cluster" ? clusterBundle(rest) : first)).main(rest);
 } else {
-  await load("server");
+  const url = (name: string): URL => new URL(name, import.meta.url);
+  const server = loadCached<typeof import("./server.ts")>(fileURLToPath(url("server.cjs")));
+  await server.exports.main({ url, load, saveCache: server.save });
 }

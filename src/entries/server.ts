@@ -53,6 +53,14 @@ import { type AdminPort, type AdminView, Supervisor } from "../server/threads/su
 import { fillSlots, ownerNodes } from "../topology/shard-owners.ts";
 import { REDIS_VERSION, VERSION } from "../version.ts";
 
+/** The other bundles of the package, by file name. */
+export type Bundles = {
+  url(name: string): URL;
+  load(name: string): Promise<unknown>;
+  /** Saves the code cache of this one. */
+  saveCache(): void;
+};
+
 /** `text` may hold bytes of the command line or of a file. */
 function fail(text: string): never {
   process.stderr.write(`${text}\n`, "latin1");
@@ -285,20 +293,16 @@ function clientPlaces(config: Config): { most: number; warning: string } {
   return { most, warning };
 }
 
-/** Another bundle of the package. */
-function bundle(name: string): URL {
-  return new URL(name, import.meta.url);
-}
-
 /** Loads what answers on the admin port; without one it is never read. */
 async function openAdmin(
+  bundles: Bundles,
   config: Config,
   clock: SystemClock,
   shared: SharedState,
   chunks: Chunks,
   view: AdminView,
 ): Promise<AdminPort> {
-  const admin = (await import(bundle("admin.js").href)) as typeof import("./admin.ts");
+  const admin = (await bundles.load("admin.js")) as typeof import("./admin.ts");
   return admin.openAdmin({
     figures: {
       shared,
@@ -334,7 +338,8 @@ function takeSignals(supervisor: Supervisor): void {
 
 /**
  * V8 stops inlining into a function at 920 bytes of bytecode. The path of a command is longer, and
- * a twentieth faster in one piece. Flags are the process's, so the threads have them too.
+ * a twentieth faster in one piece. Flags are the process's, so the threads have them too. They are
+ * set once the threads are up, since other flags invalidate the code cache, also Node's own.
  */
 const V8_FLAGS = [
   "--max-inlined-bytecode-size-cumulative=3000",
@@ -376,7 +381,7 @@ async function serve(supervisor: Supervisor, config: Config): Promise<void> {
   );
 }
 
-async function main(): Promise<void> {
+export async function main(bundles: Bundles): Promise<void> {
   const names = new CommandNames(COMMAND_NAMES.filter((name) => !name.includes("|")));
   const { config, warnings } = await loadConfig(names);
   prepareFiles(config);
@@ -391,7 +396,7 @@ async function main(): Promise<void> {
     config,
     shared,
     chunks,
-    threadUrl: bundle("thread.cjs"),
+    threadUrl: bundles.url("thread.cjs"),
     renames: names.renames(),
     reusePort: sharedPort(),
     isPortable: !hasFastPath(),
@@ -404,6 +409,10 @@ async function main(): Promise<void> {
       return nodes;
     },
     member,
+    threadsServe() {
+      bundles.saveCache();
+      for (const flag of V8_FLAGS) setFlagsFromString(flag);
+    },
     hasDataset: () => config.flag("appendonly") || existsSync(toPath(config.text("dbfilename"))),
     bound() {
       writePidFile(config);
@@ -412,12 +421,9 @@ async function main(): Promise<void> {
     openAdmin:
       config.adminPort === 0
         ? null
-        : (view) => openAdmin(config, new SystemClock(), shared, chunks, view),
+        : (view) => openAdmin(bundles, config, new SystemClock(), shared, chunks, view),
   });
   takeSignals(supervisor);
   logStart(supervisor, config, [...warnings, places.warning]);
   await serve(supervisor, config);
 }
-
-for (const flag of V8_FLAGS) setFlagsFromString(flag);
-await main();

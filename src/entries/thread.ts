@@ -1,6 +1,7 @@
 /** The entry of a server thread. */
-import { serverCommands } from "../commands/all.ts";
-import { SUBSYSTEMS } from "../node/subsystems.ts";
-import { runThread } from "../server/threads/worker.ts";
+import { join } from "node:path";
+import { loadCached } from "../env/code-cache.ts";
 
-runThread(serverCommands, SUBSYSTEMS);
+const engine = loadCached<typeof import("./engine.ts")>(join(import.meta.dirname, "engine.cjs"));
+const { runThread, serverCommands, SUBSYSTEMS } = engine.exports;
+runThread(serverCommands, SUBSYSTEMS, engine.save);

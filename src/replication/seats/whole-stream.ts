@@ -10,7 +10,7 @@ import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
 import { hasKeys } from "../../journal/set-aside.ts";
 import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-data.ts";
 
-const KEY = keyOf("");
+const NO_PREFIX = "";
 
 export type WholeHost = {
   logEnd(): number;
@@ -37,7 +37,7 @@ export class WholeStream implements SeatStream {
   }
 
   restore(notes: ReadonlyMap<string, SeatNote>): void {
-    const note = notes.get(KEY);
+    const note = notes.get(keyOf(NO_PREFIX));
     this.note = note ?? this.note;
     if (hasKeys(this.parts)) this.unranked = note === undefined ? "unnoted" : "foreign";
   }
@@ -88,7 +88,7 @@ export class WholeStream implements SeatStream {
 
   private keep(note: SeatNote): void {
     this.note = note;
-    this.host.noteSeat(KEY, note);
+    this.host.noteSeat(keyOf(NO_PREFIX), note);
   }
 
   private position(): Position {

@@ -79,6 +79,8 @@ export type Plan = {
   hasDataset(): boolean;
   /** Everything is bound, and nobody is served yet. */
   bound(): void;
+  /** Every thread has started, though the dataset may still be loading. */
+  threadsServe(): void;
   /** Null for a server on its own. */
   member: MemberPlan | null;
   /** Null without an admin port. */
@@ -172,6 +174,7 @@ export class Supervisor {
     const serving = this.orderServing(isLoading);
     this.acceptor.open(pipes);
     await serving;
+    this.plan.threadsServe();
     this.coordinator.open(this.plan.member, {
       port: this.acceptor.plain.port,
       busPort: this.busPort,

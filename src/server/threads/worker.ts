@@ -118,18 +118,24 @@ export type ToSupervisor =
 
 type OwnListener = { listener: ListeningHandle; isPlain: boolean };
 
-/** Runs the thread that this worker was started for. */
+/** Runs the thread that this worker was started for. The first calls `setUp` before it serves. */
 export function runThread(
   commandsOf: (renames: Renames) => CommandTable,
   subsystems: Subsystems,
+  setUp: () => void,
 ): void {
   const start = workerData as ThreadStart;
   const port = parentPort as MessagePort;
   const worker = new WorkerThread(start, port, commandsOf(start.renames), subsystems);
   process.on("uncaughtException", (error) => worker.die(error));
   port.on("message", (message: ThreadServe | ThreadOrder) => {
-    if (message.kind === "serve") worker.serve(message);
-    else worker.obey(message);
+    if (message.kind !== "serve") {
+      worker.obey(message);
+      return;
+    }
+    worker.serve(message);
+    if (start.thread === 0) setUp();
+    port.postMessage({ kind: "serving" } satisfies ToSupervisor);
   });
 }
 
@@ -224,7 +230,6 @@ class WorkerThread implements ThreadHost {
     this.keepHouse(server);
     this.listenForBell();
     for (const connect of this.early.splice(0)) connect();
-    this.post({ kind: "serving" });
   }
 
   private chunkDropped(): void {

@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { removeFolder, temporaryFolder } from "../../test/support/ports.ts";
+import { loadCached } from "./code-cache.ts";
+
+function bundleIn(t: TestContext) {
+  const folder = temporaryFolder();
+  t.after(() => removeFolder(folder));
+  const path = join(folder, "bundle.cjs");
+  const caches = join(folder, ".cache");
+  return {
+    caches,
+    cache: () => join(caches, readdirSync(caches)[0]!),
+    /** Loads a bundle whose function returns a digit, calls that, and saves the cache. */
+    run(digit: number) {
+      writeFileSync(path, `exports.digit = () => ${digit};`);
+      const bundle = loadCached<{ digit(): number }>(path);
+      const result = bundle.exports.digit();
+      bundle.save();
+      return result;
+    },
+  };
+}
+
+test("the cache is written once", (t) => {
+  const { cache, run } = bundleIn(t);
+  assert.equal(run(1), 1);
+  const { ino } = statSync(cache());
+  assert.equal(run(1), 1);
+  assert.equal(statSync(cache()).ino, ino);
+});
+
+test("another source of the same length does not get the old code", (t) => {
+  const { run } = bundleIn(t);
+  assert.deepEqual([2, 3].map(run), [2, 3]);
+});
+
+test("a damaged cache is replaced", (t) => {
+  const { cache, run } = bundleIn(t);
+  run(4);
+  for (const damaged of [readFileSync(cache()).fill(0xff, 60), Buffer.alloc(0)]) {
+    writeFileSync(cache(), damaged);
+    assert.equal(run(4), 4);
+    assert.notDeepEqual(readFileSync(cache()), damaged);
+  }
+});
+
+test("a cache that cannot be written is done without", (t) => {
+  const { caches, run } = bundleIn(t);
+  writeFileSync(caches, "not a folder");
+  assert.equal(run(5), 5);
+});
