@@ -158,6 +158,12 @@ export class Command {
     return this.arity >= 0 ? count === this.arity : count >= -this.arity;
   }
 
+  /** It locks the keys from `keyFirst` to `keyLast`, and nothing else. */
+  get locksFixedKeys(): boolean {
+    const isMovable = "findLockKeys" in this.spec || (this.flagBits & FLAG_MOVABLE_KEYS) !== 0;
+    return this.locks === LOCKS_KEYS && !isMovable && this.keyFirst > 0;
+  }
+
   /** The lock set of this call: `locks`, resolved where it depends on the arguments. */
   locksFor(args: Args): number {
     return this.#locksOf === null ? this.locks : LOCKS_BY_NAME[this.#locksOf(args)];

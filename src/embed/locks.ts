@@ -10,6 +10,7 @@ import {
   H_SHARDS,
   LOCK_OWNER,
   LOCK_WORD,
+  scriptRow,
   shardRow,
 } from "../memory/layout.ts";
 import { FREE, forgetStarving, GRANTED } from "../memory/lock.ts";
@@ -34,7 +35,7 @@ export class StoreLocks {
 
   constructor(shared: LockedBuffers) {
     this.places = [
-      ...controlLocks(new Int32Array(shared.control)),
+      ...controlLocks(new Int32Array(shared.control), shared.threads),
       { words: new Int32Array(shared.slowLog), line: 0 },
       { words: new Int32Array(shared.largeRequests), line: 0 },
       { words: new Int32Array(shared.largeReplies), line: 0 },
@@ -80,10 +81,11 @@ export class StoreLocks {
   }
 }
 
-function controlLocks(words: Int32Array): LockPlace[] {
+function controlLocks(words: Int32Array, threads: number): LockPlace[] {
   const lines = [H_POOL_LOCK, H_CONTROL_LOCK, H_GARBAGE_LOCK, H_SCRIPT_LOCK];
   const shards = words[H_SHARDS]!;
   for (let shard = 0; shard <= shards; shard++) lines.push(shardRow(shard));
+  for (let thread = 0; thread < threads; thread++) lines.push(scriptRow(thread));
   return lines.map((line) => ({ words, line }));
 }
 

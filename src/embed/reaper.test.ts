@@ -160,7 +160,7 @@ describe("a thread that ended in the middle of a call", () => {
   test("breaks the store if it has a lock, whichever", () => {
     const { places } = new World().locks;
     // Each of the 4 shards has a lock, and so have the channels that no shard has.
-    assert.equal(places.length, 4 + 5 + 4 + threadRows(THREADS));
+    assert.equal(places.length, 4 + 5 + 4 + THREADS + threadRows(THREADS));
     for (const number of places.keys()) {
       const world = new World();
       const { words, line } = world.locks.places[number]!;

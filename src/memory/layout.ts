@@ -6,13 +6,14 @@
  *   chunk rows  CHUNKS_MAX x CHUNK_ROW_WORDS   state, spans, first word of the bitmap of free spans
  *   bitmaps     CHUNKS_MAX x BITMAP_WORDS      one bit per span, 1 = free
  *   databases   DATABASES_MAX x DATABASE_ROW_WORDS
+ *   script rows (THREADS_MAX + 1) x LOCK_LINE_WORDS   lock line, state of the thread's script
  *   shard rows  (shards + 1) x SHARD_ROW_WORDS lock line, allocator state, counters
  *
  * A pointer is an int32 that counts units of 8 bytes: chunk = p >>> 27, unit in the chunk =
  * p & UNIT_MASK. It is kept signed so that it is always a small integer to V8; 0 is nil, and unit 0
  * of every chunk holds the chunk's own page table, so it is never handed out.
  */
-import { CHUNK_BYTES_MAX, CHUNKS_MAX, DATABASES_MAX, SPAN_BYTES } from "../limits.ts";
+import { CHUNK_BYTES_MAX, CHUNKS_MAX, DATABASES_MAX, SPAN_BYTES, THREADS_MAX } from "../limits.ts";
 
 export const UNIT_MASK = 0x7ffffff;
 export const CHUNK_SHIFT = 27;
@@ -102,8 +103,10 @@ export const H_REMOVED = 147;
 export const H_SCRIPTS = 148;
 /** Raised with every change of the libraries of functions. */
 export const H_LIBRARIES = 149;
-/** What runs under the script lock: see server/dispatch/running-script. */
-export const H_RUNNING = 145;
+/** How many scripts are past their time: see server/dispatch/running-script. */
+export const H_LATE_SCRIPTS = 145;
+/** So many of the next scripts take the script lock, even if they need not. */
+export const H_SERIAL_SCRIPTS = 144;
 /** Lock line of scripts, which may take further shards while they run. */
 export const H_SCRIPT_LOCK = 160;
 /** Whether a snapshot is under way: a state of kept-values.ts. */
@@ -129,10 +132,14 @@ export const DB_CURRENT = 4;
 export const CHUNK_ROWS_AT: number = HEADER_WORDS;
 export const BITMAPS_AT: number = CHUNK_ROWS_AT + CHUNKS_MAX * CHUNK_ROW_WORDS;
 export const DATABASES_AT: number = BITMAPS_AT + CHUNKS_MAX * BITMAP_WORDS;
-export const SHARDS_AT: number = DATABASES_AT + DATABASES_MAX * DATABASE_ROW_WORDS;
-
 /** A lock's own 128 bytes. */
 export const LOCK_LINE_WORDS = 32;
+const SCRIPT_ROWS_AT: number = DATABASES_AT + DATABASES_MAX * DATABASE_ROW_WORDS;
+export const SHARDS_AT: number = SCRIPT_ROWS_AT + (THREADS_MAX + 1) * LOCK_LINE_WORDS;
+
+/** In a script row: the state of the script that its thread runs, 0 if there is none. */
+export const SCRIPT_STATE = 8;
+
 export const LOCK_WORD = 0;
 export const LOCK_STARVING = 1;
 /** Thread that holds the lock, plus 1. */
@@ -253,6 +260,11 @@ export function pageRow(page: number): number {
 /** Behind the last shard comes the row of the side shard: see keyspace/side-table. */
 export function controlWords(shards: number): number {
   return SHARDS_AT + (shards + 1) * SHARD_ROW_WORDS;
+}
+
+/** A thread holds the lock of this row while it runs a script without the script lock. */
+export function scriptRow(thread: number): number {
+  return SCRIPT_ROWS_AT + thread * LOCK_LINE_WORDS;
 }
 
 export function shardRow(shard: number): number {

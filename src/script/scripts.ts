@@ -23,6 +23,7 @@ import { statIndex } from "../observe/counters.ts";
 import { OOM } from "../protocol/errors.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { Script } from "../server/scripts.ts";
+import { isConfined } from "./confinement.ts";
 import { parseShebang } from "./shebang.ts";
 
 /** Scripts of EVAL that are kept, as in Redis. */
@@ -85,8 +86,17 @@ export class SharedScripts {
     if ("error" in shebang) return { error: `ERR ${shebang.error}` };
     const { flags, length } = shebang;
     try {
+      const { commands, threads } = this.context;
       const main = this.compileText(text.slice(length));
-      const script = { name: sha, isFunction: false, flags, text, main, seen: this.serial() };
+      const script = {
+        name: sha,
+        isFunction: false,
+        isConfined: threads > 1 && isConfined(text.slice(length), commands),
+        flags,
+        text,
+        main,
+        seen: this.serial(),
+      };
       if (this.bySha.size >= COMPILED_MAX) this.forget();
       this.bySha.set(sha, script);
       this.byText.set(text, script);

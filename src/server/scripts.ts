@@ -11,6 +11,8 @@ export type Script = {
   /** What messages call it: its SHA-1, or the function's name. */
   readonly name: string;
   readonly isFunction: boolean;
+  /** It is known to touch only its declared keys. */
+  readonly isConfined?: boolean;
   /** Null for a script that says nothing of itself: it may do what scripts always could. */
   readonly flags: ReadonlySet<string> | null;
 };

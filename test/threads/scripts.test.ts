@@ -22,6 +22,14 @@ const TRANSFER = `
   redis.call('DECR', from)
   redis.call('INCR', to)
   return 1`;
+const DECLARED_TRANSFER = "redis.call('DECR', KEYS[1]) redis.call('INCR', KEYS[2]) return 1";
+/** Computes for 50 ms, and returns when it began and ended. */
+const SLOW = `
+  local function now() local t = redis.call('TIME') return t[1] * 1000000 + t[2] end
+  local began = now()
+  redis.call('INCR', KEYS[1])
+  repeat until now() - began > 50000
+  return {began, now()}`;
 const SUM = `
   local sum = 0
   for i = 1, ${ACCOUNTS} do sum = sum + (redis.call('GET', 'account:' .. i) or 0) end
@@ -51,6 +59,9 @@ describe("scripts on several threads", needsOurs(), () => {
             ["EVAL", "return redis.call('INCR', ARGV[1])", "0", `account:${to}`],
             ["EXEC"],
           ]);
+        } else if (n % 3 === 1) {
+          const keys = [`account:${from}`, `account:${to}`];
+          assert.equal(await say(client, "EVAL", DECLARED_TRANSFER, 2, ...keys), ":1");
         } else {
           assert.equal(await say(client, "EVAL", TRANSFER, 0, from, to), ":1");
         }
@@ -61,6 +72,62 @@ describe("scripts on several threads", needsOurs(), () => {
       for (let n = 0; n < TRANSFERS / 2; n++) assert.equal(await say(client, "EVAL", SUM, 0), ":0");
     };
     await Promise.all([writer(1), writer(2), writer(5), reader(), reader()]);
+  });
+
+  /** Whether any two runs of SLOW overlap, with one client for each key. */
+  async function overlap(clients: readonly RespClient[], keyOf: (n: number) => string) {
+    const answers = await Promise.all(clients.map((one, n) => one.call("EVAL", SLOW, 1, keyOf(n))));
+    const spans = answers.map(({ raw }) =>
+      raw
+        .toString()
+        .match(/\d{16}/g)!
+        .map(Number),
+    );
+    spans.sort((a, b) => a[0]! - b[0]!);
+    return spans.some(([began], n) => n > 0 && began! < spans[n - 1]![1]!);
+  }
+
+  test("scripts run at the same time only if their keys differ", async () => {
+    const clients = await Promise.all(Array.from({ length: 2 * THREADS }, () => server.connect()));
+    await until("two scripts overlap", () => overlap(clients, (n) => `own:${n}`));
+    assert.equal(await overlap(clients, () => "shared"), false);
+  });
+
+  test("commands that need every shard get their turn between parallel scripts", async () => {
+    let isOver = false;
+    const loops = Array.from({ length: 2 * THREADS }, async (_, n) => {
+      const client = await server.connect();
+      while (!isOver) await client.call("EVAL", SLOW, 1, `own:${n}`);
+    });
+    const client = await server.connect();
+    assert.equal(await say(client, "SAVE"), "+OK");
+    assert.equal(await say(client, "FLUSHALL"), "+OK");
+    isOver = true;
+    await Promise.all(loops);
+  });
+
+  test("with an endless script and one that waits for its key, SCRIPT KILL is served", async () => {
+    const own = await startZeroHop({ threads: 2, "busy-reply-threshold": 300 });
+    const [first, second] = [await own.connect(), await own.connect()];
+    let ended = "";
+    const reading = (async () => {
+      while (ended === "") await second.call("EVAL", "return redis.call('GET', 'held')", 0);
+    })();
+    // It is refused if the other script loses its core, and so counts as late.
+    const endless = (async () => {
+      let reply = BUSY;
+      while (reply === BUSY) reply = await say(first, "EVAL", "while true do end", 1, "held");
+      ended = reply;
+    })();
+    await until("the endless script is killed", async () => {
+      const killer = await own.connect();
+      await killer.call("SCRIPT", "KILL");
+      killer.close();
+      return ended !== "";
+    });
+    await Promise.all([reading, endless]);
+    assert.match(ended, /^-ERR Script killed/);
+    await own.stop();
   });
 
   /** Runs with the connections that an endless script has made wait, as they are refused. */

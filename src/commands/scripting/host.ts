@@ -51,7 +51,7 @@ export type LateFunction = {
   readonly ms: number;
 };
 
-/** The script or function that runs, on whatever thread. */
+/** The scripts and the function that run, on whatever threads. */
 export type RunningHost = {
   /** -BUSY while it is past its time, else null. */
   refusal(): string | null;

@@ -1,6 +1,6 @@
 /**
  * Orders background work against commands. A script may hold no shard yet and write later, so the
- * script lock is taken together with the shards.
+ * locks of scripts are taken together with the shards.
  */
 import type { StoreContext } from "../../keyspace/context.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
@@ -28,7 +28,7 @@ export type Barrier = {
 export function barrier({ isBlocking, locks, soon, store }: BarrierParts): Barrier {
   const locked: Locked = (run, after) => {
     locks.wantNone();
-    locks.wantScripts();
+    locks.wantAllScripts();
     locks.wantAll();
     while (locks.acquire() >= 0) {
       if (isBlocking) continue;

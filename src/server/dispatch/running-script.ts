@@ -1,13 +1,13 @@
 /**
- * The script that runs under the script lock, as all threads see it: one word of bits. When it is
- * past its time, commands that wait for its locks are answered -BUSY, and it can be killed as long
- * as it has written nothing.
+ * The script that a thread runs, as all threads see it: one word of bits. While one is past its
+ * time, commands that wait for a lock are answered -BUSY, and it can be killed as long as it has
+ * written nothing.
  */
 import type { Args } from "../../base/args.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import type { LateFunction, RunningHost } from "../../commands/scripting/host.ts";
 import { rangeOf, SIDE_RUNNING, type SideTables } from "../../keyspace/side-table.ts";
-import { H_RUNNING } from "../../memory/layout.ts";
+import { H_LATE_SCRIPTS, SCRIPT_STATE, scriptRow } from "../../memory/layout.ts";
 import type { ThreadContext } from "../context.ts";
 
 const RUNS = 1;
@@ -15,20 +15,23 @@ const IS_FUNCTION = 2;
 const IS_LATE = 4;
 const HAS_WRITTEN = 8;
 const MUST_END = 16;
-/** Above these bits: 8 for the thread, then a count that tells one run from the next. */
-const THREAD_SHIFT = 8;
-const RUN_SHIFT = 16;
+/** Above these bits is a count that tells one run from the next. */
+const RUN_SHIFT = 8;
 const RESPOND_EVERY_MS = 20;
 const COMMIT_EVERY_MS = 1;
 
+function stateWord(thread: number): number {
+  return scriptRow(thread) + SCRIPT_STATE;
+}
+
 export function isScriptLate(control: Int32Array): boolean {
-  return (Atomics.load(control, H_RUNNING) & IS_LATE) !== 0;
+  return Atomics.load(control, H_LATE_SCRIPTS) > 0;
 }
 
 /** A number for the run of a script that is under way on a thread, 0 if there is none. */
 export function scriptRunOn(control: Int32Array, thread: number): number {
-  const state = Atomics.load(control, H_RUNNING);
-  return state !== 0 && ((state >> THREAD_SHIFT) & 0xff) === thread ? (state >>> RUN_SHIFT) + 1 : 0;
+  const state = Atomics.load(control, stateWord(thread));
+  return state === 0 ? 0 : (state >>> RUN_SHIFT) + 1;
 }
 
 const NOTBUSY = "NOTBUSY No scripts in execution right now.";
@@ -64,6 +67,8 @@ export type RunningParts = {
 export class RunningScript implements RunningHost {
   private readonly parts: RunningParts;
   private readonly control: Int32Array;
+  /** Of this thread. */
+  private readonly word: number;
   private beganMs = 0;
   private servedMs = 0;
   private committedMs = 0;
@@ -74,35 +79,39 @@ export class RunningScript implements RunningHost {
   constructor(parts: RunningParts) {
     this.parts = parts;
     this.control = parts.context.store.control;
+    this.word = stateWord(parts.context.thread);
   }
 
-  /** The script lock is held. */
+  /** Its locks are held. */
   begin(name: string, isFunction: boolean, args: Args): void {
     this.name = name;
     this.args = args;
     this.beganMs = this.parts.context.store.clock.monotonicMs();
     this.runs = (this.runs + 1) & 0x3fff;
-    const run = (this.runs << RUN_SHIFT) | (this.parts.context.thread << THREAD_SHIFT);
-    Atomics.store(this.control, H_RUNNING, run | (isFunction ? RUNS | IS_FUNCTION : RUNS));
+    const run = this.runs << RUN_SHIFT;
+    Atomics.store(this.control, this.word, run | (isFunction ? RUNS | IS_FUNCTION : RUNS));
   }
 
   /** A command that writes is about to run. False if the script was killed before. */
   write(): boolean {
-    return (Atomics.or(this.control, H_RUNNING, HAS_WRITTEN) & MUST_END) === 0;
+    return (Atomics.or(this.control, this.word, HAS_WRITTEN) & MUST_END) === 0;
   }
 
   end(): void {
     this.args = null;
-    const state = Atomics.exchange(this.control, H_RUNNING, 0);
+    const state = Atomics.exchange(this.control, this.word, 0);
     if ((state & IS_LATE) === 0) return;
-    const { tables } = this.parts;
-    tables.lock();
-    tables.clear(SIDE_RUNNING);
-    tables.unlock();
+    Atomics.sub(this.control, H_LATE_SCRIPTS, 1);
+    if ((state & IS_FUNCTION) !== 0) {
+      const { tables } = this.parts;
+      tables.lock();
+      tables.clear(SIDE_RUNNING);
+      tables.unlock();
+    }
     this.parts.ringAll();
   }
 
-  /** Writes down what runs, for other threads. */
+  /** Writes down which function runs, for other threads. Functions run one at a time. */
   private tell(): void {
     const { beganMs, name } = this;
     const args = this.args!;
@@ -130,7 +139,7 @@ export class RunningScript implements RunningHost {
   /** True if the script must end. */
   mustEnd(): boolean {
     const { context, isBlocking, ringAll } = this.parts;
-    const state = Atomics.load(this.control, H_RUNNING);
+    const state = Atomics.load(this.control, this.word);
     const nowMs = context.store.clock.monotonicMs();
     if (nowMs - Math.max(this.beganMs, this.committedMs) >= COMMIT_EVERY_MS) {
       this.parts.commit();
@@ -146,8 +155,9 @@ export class RunningScript implements RunningHost {
       `Slow script detected: still in execution after ${Math.floor(ms)} milliseconds. You can try ` +
         `killing the script using the ${word} KILL command. Script name is: ${this.name}.`,
     );
-    this.tell();
-    Atomics.or(this.control, H_RUNNING, IS_LATE);
+    if ((state & IS_FUNCTION) !== 0) this.tell();
+    Atomics.or(this.control, this.word, IS_LATE);
+    Atomics.add(this.control, H_LATE_SCRIPTS, 1);
     ringAll();
     return isBlocking && (state & HAS_WRITTEN) === 0;
   }
@@ -158,7 +168,7 @@ export class RunningScript implements RunningHost {
       this.parts.serveOwn(this.refusal()!);
       this.servedMs = clock.monotonicMs();
     }
-    return (Atomics.load(this.control, H_RUNNING) & MUST_END) !== 0;
+    return (Atomics.load(this.control, this.word) & MUST_END) !== 0;
   }
 
   refusalOfAll(): string | null {
@@ -169,21 +179,35 @@ export class RunningScript implements RunningHost {
   }
 
   refusal(): string | null {
-    const state = this.control[H_RUNNING]!;
-    if ((state & IS_LATE) === 0) return null;
-    return (state & IS_FUNCTION) === 0 ? BUSY_SCRIPT : BUSY_FUNCTION;
+    const { control } = this;
+    if (control[H_LATE_SCRIPTS] === 0) return null;
+    for (let thread = 0; thread < this.parts.context.threads; thread++) {
+      const state = Atomics.load(control, stateWord(thread));
+      if ((state & IS_LATE) !== 0) return (state & IS_FUNCTION) === 0 ? BUSY_SCRIPT : BUSY_FUNCTION;
+    }
+    return null;
   }
 
+  /** Kills all that are past their time and may be killed. It fails only if there is none. */
   kill(isFunction: boolean): string | null {
+    let problem: string | null = NOTBUSY;
+    for (let thread = 0; thread < this.parts.context.threads; thread++) {
+      const own = this.killOn(stateWord(thread), isFunction);
+      if (own === null || problem === NOTBUSY) problem = own;
+    }
+    return problem;
+  }
+
+  private killOn(word: number, isFunction: boolean): string | null {
     for (;;) {
-      const state = Atomics.load(this.control, H_RUNNING);
+      const state = Atomics.load(this.control, word);
       if ((state & IS_LATE) === 0) return NOTBUSY;
       if ((state & HAS_WRITTEN) !== 0) return UNKILLABLE;
       if (isFunction !== ((state & IS_FUNCTION) !== 0)) {
         return isFunction ? BUSY_SCRIPT : BUSY_FUNCTION;
       }
-      const killed = state | MUST_END;
-      if (Atomics.compareExchange(this.control, H_RUNNING, state, killed) === state) return null;
+      if (Atomics.compareExchange(this.control, word, state, state | MUST_END) === state)
+        return null;
     }
   }
 }

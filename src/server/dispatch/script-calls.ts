@@ -2,6 +2,8 @@
  * EVAL, FCALL and their like: takes the script lock and the shards of the declared keys, and runs
  * what the script calls below them. Shards of other keys are taken when they are touched, and all
  * are kept until the end. So a script is atomic, though nobody knows before what it will do.
+ *
+ * A script that is known to stay within its declared keys does without the script lock.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -39,6 +41,8 @@ import type { Serving } from "./serving.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 const MINUS = 45;
+/** For a script that was wrongly taken for confined: waiting could deadlock. */
+const UNDECLARED = "ERR Script attempted to access an undeclared key";
 const FLAGS_CHANGING: number = FLAG_WRITE | FLAG_MAY_REPLICATE;
 
 /** What the dispatcher does around scripts and what they call. */
@@ -83,7 +87,7 @@ export class ScriptCalls implements ScriptCaller {
   }
 
   run(session: Session, command: Command, args: Args, reply: Reply): number {
-    const { context, host, locks, memory, nested, engine, serving } = this.parts;
+    const { context, host, locks, memory, nested, engine, running, serving } = this.parts;
     nested.findKeys(command, args);
     const redirect = nested.redirect(session, command, args);
     if (redirect !== null) {
@@ -95,10 +99,14 @@ export class ScriptCalls implements ScriptCaller {
       host.show(session, command, args);
       return DONE;
     }
+    // One runaway script must not be joined by others, until no thread is left.
+    if (!session.isApplying && running.refusal() !== null)
+      return host.wait(session, command, reply, 0);
     const verdict = memory.admit(args.plainBytes());
     if (verdict === LATER) return PARKED;
     locks.wantNone();
-    locks.wantScripts();
+    if (script.isConfined) locks.wantConfinedScript();
+    else locks.wantScripts();
     locks.wantKeys(nested.keys, args);
     const failed = locks.acquire();
     if (failed >= 0) return host.wait(session, command, reply, failed);
@@ -205,7 +213,7 @@ export class ScriptCalls implements ScriptCaller {
   }
 
   call(args: Args, reply: Reply): boolean {
-    const { host, running } = this.parts;
+    const { host, locks, nested, running } = this.parts;
     const command = this.commandOf(args);
     const refusal =
       command === null
@@ -215,11 +223,20 @@ export class ScriptCalls implements ScriptCaller {
       host.refuseNested(command, reply, refusal!);
       return true;
     }
+    while (!this.takeLocks(command, args)) {
+      if (!locks.mayTakeMore) {
+        host.refuseNested(command, reply, UNDECLARED);
+        return true;
+      }
+      // The shard's holder may be an endless script, and this thread must still answer.
+      if (running.mustEnd()) return false;
+    }
     if ((command.flagBits & FLAG_WRITE) !== 0 && !this.hasWritten) {
       if (!running.write()) return false;
       this.hasWritten = true;
     }
-    const problem = this.takeLocks(command, args);
+    const problem =
+      this.keys.refusal(this.session!, command, args, nested.keys) ?? this.crossesSlots(args);
     if (problem === null) host.runInScript(this.session!, command, args, reply);
     else host.refuseNested(command, reply, problem);
     return true;
@@ -263,21 +280,21 @@ export class ScriptCalls implements ScriptCaller {
     return (flagBits & FLAG_WRITE) === 0 ? null : this.parts.context.gate.refusal(command);
   }
 
-  /** Takes the shards that a call needs; what is wrong with its keys, or null. */
-  private takeLocks(command: Command, args: Args): string | null {
+  /** Finds the keys of a call and takes the shards that it needs. False if one was not had. */
+  private takeLocks(command: Command, args: Args): boolean {
     const { context, locks, nested } = this.parts;
     const { keys } = nested;
     const set = lockSetOf(command, args);
     if (set === LOCKS_KEYS || command.hasKeys) nested.findKeys(command, args);
     else keys.clear();
     if (set !== LOCKS_KEYS && (set !== LOCKS_NONE || mayVisitShards(command))) {
-      for (let shard = 0; shard < context.shards; shard++) locks.takeMore(shard);
+      for (let shard = 0; shard < context.shards; shard++) if (!locks.takeMore(shard)) return false;
     } else if (set === LOCKS_KEYS) {
       for (let k = 0; k < keys.count; k++) {
-        locks.takeMore(context.store.shardOf(args.slot[keys.at[k]!]!));
+        if (!locks.takeMore(context.store.shardOf(args.slot[keys.at[k]!]!))) return false;
       }
     }
-    return this.keys.refusal(this.session!, command, args, keys) ?? this.crossesSlots(args);
+    return true;
   }
 
   /** The error for a script that must stay in one slot and leaves it, or null. */

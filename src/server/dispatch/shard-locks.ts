@@ -6,8 +6,9 @@
  * Waiting can fail: when a lock is not had within PATIENCE_MS, everything taken is given back.
  * Whoever wanted it may leave a mark at the shard, whose release then rings this thread.
  *
- * Scripts first take the script lock. Its holder may take more shards while it has some, in any
- * order, and does not give up: there is only one, and all others do.
+ * A script that may touch undeclared keys first takes the script lock. Its holder may take more
+ * shards while it has some, in any order, and does not give up: there is only one, and all others
+ * do. A confined script takes the lock of its thread instead, for which only a barrier competes.
  */
 import type { Args } from "../../base/args.ts";
 import { assert } from "../../base/assert.ts";
@@ -15,9 +16,11 @@ import type { KeyList } from "../../commands/key-specs.ts";
 import type { ShardLocks } from "../../keyspace/flush.ts";
 import {
   H_SCRIPT_LOCK,
+  H_SERIAL_SCRIPTS,
   RECORDER_ENTRIES,
   S_RECORDER,
   S_RECORDER_AT,
+  scriptRow,
   shardRow,
 } from "../../memory/layout.ts";
 import {
@@ -36,8 +39,10 @@ import type { ThreadContext } from "../context.ts";
 
 /** Longest wait for a lock. */
 const PATIENCE_MS = 1;
-/** In the place of a shard: the script lock. */
+/** In the place of a shard, added to the line of a lock of scripts. */
 const SCRIPTS = 1 << 30;
+const NO_LINES: readonly number[] = [];
+const SCRIPT_LOCK: readonly number[] = [H_SCRIPT_LOCK];
 /** In the flight recorder: the command has several keys, or none. */
 const NO_SLOT = -1;
 
@@ -74,8 +79,10 @@ export class DispatchLocks implements ShardLocks {
   private count = 0;
   /** Those of the list are held: what visits one of them from within does so at once. */
   private isHolding = false;
-  /** The command under way is a script, or has one in it. */
-  private isForScripts = false;
+  /** The locks of scripts that the command under way takes before its shards. */
+  private scriptLines: readonly number[] = NO_LINES;
+  private readonly ownScriptLine: readonly number[];
+  private readonly allScriptLines: readonly number[];
 
   constructor(context: ThreadContext, host: LockHost, waiting: Waiting, counters: LockCounters) {
     this.context = context;
@@ -86,6 +93,9 @@ export class DispatchLocks implements ShardLocks {
     this.counters = counters;
     this.marks = new Uint8Array(context.shards);
     this.list = new Int32Array(context.shards);
+    const rows = Array.from({ length: context.threads }, (_, thread) => scriptRow(thread));
+    this.ownScriptLine = [scriptRow(context.thread)];
+    this.allScriptLines = [H_SCRIPT_LOCK, ...rows];
   }
 
   /** The next command wants no shards yet. */
@@ -93,12 +103,25 @@ export class DispatchLocks implements ShardLocks {
     const { list, marks } = this;
     for (let n = 0; n < this.count; n++) marks[list[n]!] = 0;
     this.count = 0;
-    this.isForScripts = false;
+    this.scriptLines = NO_LINES;
   }
 
   /** The script lock too. */
   wantScripts(): void {
-    this.isForScripts = true;
+    this.scriptLines = SCRIPT_LOCK;
+  }
+
+  /** For a script that takes no more shards once it has started. */
+  wantConfinedScript(): void {
+    const { control } = this;
+    const isSerial = control[H_SERIAL_SCRIPTS]! > 0;
+    if (isSerial) Atomics.sub(control, H_SERIAL_SCRIPTS, 1);
+    this.scriptLines = isSerial ? SCRIPT_LOCK : this.ownScriptLine;
+  }
+
+  /** What keeps the scripts of all threads from running. */
+  wantAllScripts(): void {
+    this.scriptLines = this.allScriptLines;
   }
 
   wantAll(): void {
@@ -123,13 +146,19 @@ export class DispatchLocks implements ShardLocks {
 
   /** Takes all that are wanted. Returns -1, or what was not had with none held: see `park`. */
   acquire(): number {
-    const { context, control, list } = this;
-    if (this.isForScripts && !this.acquireLine(H_SCRIPT_LOCK)) return SCRIPTS;
+    const { context, control, list, scriptLines } = this;
+    for (let n = 0; n < scriptLines.length; n++) {
+      if (this.acquireLine(scriptLines[n]!)) continue;
+      this.releaseScriptLines(n);
+      if (n > 0) this.serializeScripts();
+      return SCRIPTS + scriptLines[n]!;
+    }
     for (let n = 0; n < this.count; n++) {
       const shard = list[n]!;
       if (!tryAcquire(control, shardRow(shard), context.thread) && !this.acquireSlowly(shard)) {
         this.releaseFirst(n);
-        if (this.isForScripts) this.releaseLine(H_SCRIPT_LOCK);
+        this.releaseScriptLines(scriptLines.length);
+        if (this.count > 1 && scriptLines !== this.ownScriptLine) this.serializeScripts();
         return shard;
       }
     }
@@ -137,6 +166,15 @@ export class DispatchLocks implements ShardLocks {
     this.taken += this.count;
     this.isHolding = true;
     return -1;
+  }
+
+  /** With slow scripts on every thread, many locks would never be free at the same time. */
+  private serializeScripts(): void {
+    Atomics.store(this.control, H_SERIAL_SCRIPTS, 2 * this.context.threads);
+  }
+
+  private releaseScriptLines(count: number): void {
+    for (let n = count - 1; n >= 0; n--) this.releaseLine(this.scriptLines[n]!);
   }
 
   /** Time has stood still for a transaction, and goes on for what follows under its locks. */
@@ -149,19 +187,23 @@ export class DispatchLocks implements ShardLocks {
   release(): void {
     this.isHolding = false;
     this.releaseFirst(this.count);
-    if (this.isForScripts) this.releaseLine(H_SCRIPT_LOCK);
+    this.releaseScriptLines(this.scriptLines.length);
   }
 
-  /** Takes one more shard for the script that runs, unless it has it. */
-  takeMore(shard: number): void {
-    if (this.marks[shard] !== 0) return;
-    assert(this.isHolding && this.isForScripts, "only scripts take more shards");
-    while (!this.acquireLine(shardRow(shard))) {
-      // Whoever has it finishes, or gives up what it waits for.
-    }
+  /** Whether the script that runs may wait for more shards. */
+  get mayTakeMore(): boolean {
+    return this.scriptLines === SCRIPT_LOCK;
+  }
+
+  /** Takes one more shard for the script that runs; false if that must be tried again. */
+  takeMore(shard: number): boolean {
+    if (this.marks[shard] !== 0) return true;
+    assert(this.isHolding, "only a running script takes more shards");
+    if (!this.mayTakeMore || !this.acquireLine(shardRow(shard))) return false;
     this.want(shard);
     this.context.store.joinShard(shard);
     this.taken++;
+    return true;
   }
 
   /** True if the command under way has locked this shard with others. */
@@ -207,7 +249,7 @@ export class DispatchLocks implements ShardLocks {
 
   /** Leaves a mark at what was not had, so that its release rings this thread. */
   park(shard: number): void {
-    const line = shard === SCRIPTS ? H_SCRIPT_LOCK : shardRow(shard);
+    const line = shard >= SCRIPTS ? shard - SCRIPTS : shardRow(shard);
     park(this.control, line, this.context.thread);
     // It may have been released between the last try and the mark.
     if (tryAcquire(this.control, line, this.context.thread)) this.releaseLine(line);
