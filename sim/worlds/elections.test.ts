@@ -46,6 +46,23 @@ function cluster(nodes: 6 | 7, directives: Directives = {}) {
   };
 }
 
+test("a restarted primary that is about to be replaced imports no slot", () => {
+  const { primary, rest, servers, stage, writer } = cluster(6, { appendonly: "no" });
+  const slot = Number(primary.ask("CLUSTER", "KEYSLOT", "{a}"));
+  assert.equal(writersOf(servers, "{a}")[0]!.ask("SET", "{a}", "kept"), "OK");
+  assert.match(String(primary.ask("CLUSTER", "MIGRATION", "IMPORT", slot, slot)), /^[0-9a-f]{40}$/);
+  // It takes the import up again when it is back, without its data.
+  primary.kill();
+  primary.start();
+  const keys = (): string => String(primary.ask("CLUSTER", "GETKEYSINSLOT", 0, 1));
+  while (keys().startsWith("-LOADING")) stage.time.run(1);
+  assert.match(keys(), /^-CLUSTERDOWN/);
+  writer();
+  rest();
+  stage.until(() => (writersOf(servers, "{a}").length === 1 ? null : "nobody writes"));
+  assert.equal(writersOf(servers, "{a}")[0]!.ask("GET", "{a}"), "kept");
+});
+
 test("twenty crashes in a row are each over within half a second", () => {
   const { rest, stage, writer } = cluster(6, { "cluster-node-timeout": 15_000 });
   for (let round = 0; round < 20; round++) {

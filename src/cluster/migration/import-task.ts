@@ -76,6 +76,8 @@ export class ImportTask extends Task {
       this.end("completed");
       return;
     }
+    // A node that does not serve may be about to be replaced, and its copy would be dropped.
+    if (!view.isOk) return;
     if (this.state === "failed") this.retries++;
     this.source = source;
     this.move = { ...this.move, source: source!.id, attempt: view.host.newId() };
@@ -182,7 +184,9 @@ export class ImportTask extends Task {
       this.claimByMs = Math.min(this.claimByMs, beganMs + Number(promisedMs));
       this.order({ kind: "reach", id, offset: Number(offset), isLast: true }, () => {
         this.look();
-        if (this.source !== null) this.claim(Number(epoch));
+        if (this.source === null) return;
+        if (state.view.isOk) this.claim(Number(epoch));
+        else this.fail("the cluster is down");
       });
     });
   }

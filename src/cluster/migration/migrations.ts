@@ -16,6 +16,7 @@ import type { Config } from "../../config/config.ts";
 import type { Disk, Done } from "../../env/disk.ts";
 import type { Timers } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
+import { CLUSTERDOWN } from "../../protocol/errors.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { loginWords } from "../../replication/handshake.ts";
 import { Peers } from "../../server/peers.ts";
@@ -206,6 +207,9 @@ export class Migrations implements TaskHost {
     else if (step === "NOTE") {
       this.noted = move;
       done(status("OK"));
+    } else if (step === "HOLD" && !this.state.view.isOk) {
+      // A successor may have newer writes.
+      done(error(CLUSTERDOWN));
     } else if (task instanceof MigrateTask && task.isAttempting(move.attempt)) {
       task.heardMs = this.state.view.nowMs;
       if (step === "ABORT") task.finish("failed", "the destination has given up");

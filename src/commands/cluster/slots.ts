@@ -9,6 +9,7 @@ import { shownRoot } from "../../keyspace/walk.ts";
 import { SLOTS } from "../../limits.ts";
 import {
   CLUSTER_DISABLED,
+  CLUSTERDOWN,
   INVALID_SLOT,
   NOT_AN_INTEGER,
   SYNTAX_ERROR,
@@ -50,12 +51,16 @@ function runCountKeys(db: Database, args: Args, reply: Reply): void {
   else reply.integer(db.store.table.count(ownRoot(db, slot)));
 }
 
-function runGetKeys(db: Database, args: Args, reply: Reply): void {
+function runGetKeys(db: Database, args: Args, reply: Reply, { server }: Session): void {
+  // A tool that finds no keys gives the slot away, and a replica may still have them.
+  const mayLackKeys =
+    server.cluster !== null && server.replicationFacts.get("may_serve_syncs") === 0;
   const slot = args.integer(2);
   const most = args.integer(3);
   if (isDisabled(db)) reply.error(CLUSTER_DISABLED);
   else if (slot === null || most === null) reply.error(NOT_AN_INTEGER);
   else if (!isSlot(slot) || most < 0) reply.error("ERR Invalid slot or number of keys");
+  else if (mayLackKeys) reply.error(CLUSTERDOWN);
   else writeKeys(db, ownRoot(db, slot), most, reply);
 }
 
