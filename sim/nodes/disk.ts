@@ -32,6 +32,11 @@ export class FaultyDisk extends MemoryDisk {
   }
 
   /** As on ext4 and XFS, the sync of a new file keeps its name too. */
+  /** Blocking and background syncs take turns. */
+  protected override syncsFast(file: MemoryFile): boolean {
+    return this.state === "sound" && file.size % 3 === 0;
+  }
+
   protected override sync(file: MemoryFile, size: number): string | null {
     for (const [path, named] of this.files) if (named === file) this.durable.set(path, file);
     return super.sync(file, size);

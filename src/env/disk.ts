@@ -27,6 +27,7 @@ import {
   writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
+import { performance } from "node:perf_hooks";
 import { errorText, toPath } from "./config-host.ts";
 import { syncFolder } from "./sync-folder.ts";
 
@@ -49,6 +50,8 @@ export type DiskFile = OutputFile & {
   appendNow(bytes: Uint8Array): string | null;
   /** Like `sync`, but blocks. Returns the error, or null. */
   syncNow(): string | null;
+  /** The last sync was so fast that blocking for the next one will hardly be noticed. */
+  syncsFast(): boolean;
 };
 
 /** A file that is read from its start on. */
@@ -134,8 +137,11 @@ function errorOf(run: () => void): string | null {
   }
 }
 
+const FAST_SYNC_MS = 2;
+
 class SystemOutput implements DiskFile {
   readonly size: number;
+  private lastSyncMs: number = Number.POSITIVE_INFINITY;
   private readonly file: number;
   private readonly calls: Calls;
 
@@ -154,7 +160,11 @@ class SystemOutput implements DiskFile {
   }
 
   sync(done: Done): void {
-    this.calls.sync(this.file, (error) => done(error === null ? null : errorText(error)));
+    const beganMs = performance.now();
+    this.calls.sync(this.file, (error) => {
+      this.lastSyncMs = performance.now() - beganMs;
+      done(error === null ? null : errorText(error));
+    });
   }
 
   appendNow(bytes: Uint8Array): string | null {
@@ -167,7 +177,14 @@ class SystemOutput implements DiskFile {
   }
 
   syncNow(): string | null {
-    return errorOf(() => fdatasyncSync(this.file));
+    const beganMs = performance.now();
+    const error = errorOf(() => fdatasyncSync(this.file));
+    this.lastSyncMs = performance.now() - beganMs;
+    return error;
+  }
+
+  syncsFast(): boolean {
+    return this.lastSyncMs <= FAST_SYNC_MS;
   }
 
   close(): void {
@@ -290,6 +307,7 @@ export function deferredDisk(disk: Disk, later: (run: () => void) => void): Disk
         sync: (done) => file.sync(deferred(done)),
         appendNow: (bytes) => file.appendNow(bytes),
         syncNow: () => file.syncNow(),
+        syncsFast: () => file.syncsFast(),
         close: () => file.close(),
       })),
   };

@@ -72,6 +72,10 @@ export class MemoryDisk {
     return null;
   }
 
+  protected syncsFast(_file: MemoryFile): boolean {
+    return false;
+  }
+
   /** Syncs the folder that has this path. */
   protected syncName(_path: string): string | null {
     return null;
@@ -100,6 +104,7 @@ export class MemoryDisk {
       },
       appendNow: (bytes) => (isOpen ? this.append(file, bytes) : CLOSED),
       syncNow: () => (isOpen ? this.sync(file, file.size) : CLOSED),
+      syncsFast: () => this.syncsFast(file),
       close() {
         isOpen = false;
       },

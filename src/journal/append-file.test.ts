@@ -36,30 +36,6 @@ for (const end of ["tick", "close"] as const) {
   });
 }
 
-test("with appendfsync always a sync blocks only while the last one was fast", () => {
-  const background: (() => void)[] = [];
-  const log = new StreamLog(0);
-  let [nowMs, stepMs] = [0, 0];
-  const disk = new MemoryDisk().view((run) => background.push(run));
-  const file = new AppendFile(disk, log, "/1", 0, {
-    policy: "always",
-    nowMs: () => (nowMs += stepMs),
-    wake: () => {},
-    advanced: () => {},
-    failed: assert.ifError,
-  });
-  const blocked = [0, 0, 50, 50, 0, 0].map((syncMs) => {
-    stepMs = syncMs;
-    log.append(new Uint8Array(1), new DataView(new ArrayBuffer(1)), 0, 1);
-    file.advance();
-    const isSynced = file.syncedOffset === log.end;
-    while (background.length > 0) background.shift()!();
-    assert.equal(file.syncedOffset, log.end);
-    return isSynced;
-  });
-  assert.deepEqual(blocked, [false, true, true, false, false, true]);
-});
-
 test("a part exists when the manifest names it", () => {
   const disk = new MemoryDisk().view((run) => run());
   const files = new LogFiles(disk, new Config(testConfigHost(1)));

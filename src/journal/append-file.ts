@@ -18,8 +18,6 @@ import type { LogReader, StreamLog } from "./stream-log.ts";
 
 const RETRY_MS = 1000;
 const SYNC_EVERY_MS = 1000;
-/** After a sync that took longer, the next one runs in the background. */
-const BLOCKING_SYNC_MAX_MS = 2;
 
 export type SyncPolicy = "always" | "everysec" | "no";
 
@@ -67,7 +65,6 @@ export class AppendFile implements LogReader {
   private reported: string | null = null;
   private triedMs = 0;
   private syncedMs: number;
-  private lastSyncTookMs: number = Number.POSITIVE_INFINITY;
   private readonly notes: { readonly offset: number; readonly bytes: Uint8Array }[] = [];
   /** Writes so far, and how many of them are synced. */
   private writes = 0;
@@ -150,8 +147,7 @@ export class AppendFile implements LogReader {
   }
 
   private get mayBlock(): boolean {
-    const isFast = this.lastSyncTookMs <= BLOCKING_SYNC_MAX_MS;
-    return isFast && this.state === "idle" && this.host.policy === "always";
+    return this.state === "idle" && this.host.policy === "always" && !!this.file?.syncsFast();
   }
 
   private isSyncDue(): boolean {
@@ -238,22 +234,14 @@ export class AppendFile implements LogReader {
     this.begin(
       "syncing",
       (done) => file.sync(done),
-      () => {
-        this.lastSyncTookMs = this.host.nowMs() - this.syncedMs;
-        this.synced(offset, writes, writtenNotes);
-      },
+      () => this.synced(offset, writes, writtenNotes),
     );
   }
 
   /** Syncs what is written, and blocks meanwhile. */
   syncNow(): void {
     if (this.file === null) return;
-    let error: string | null = null;
-    if (this.isDirty) {
-      const startMs = this.host.nowMs();
-      error = this.file.syncNow();
-      this.lastSyncTookMs = this.host.nowMs() - startMs;
-    }
+    const error = this.isDirty ? this.file.syncNow() : null;
     if (error === null) this.synced(this.offset, this.writes, this.writtenNotes);
     else this.fail(error);
   }
