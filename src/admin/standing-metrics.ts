@@ -81,6 +81,19 @@ export const STANDING_ROWS: readonly Metric[] = [
     readReplicas,
   ),
   gauge(
+    "min_sync_replicas",
+    "The replicas that must have each write.",
+    (_, { source }) => source.config.number("min-sync-replicas") || null,
+  ),
+  gauge(
+    "sync_replicas",
+    "On a primary with min-sync-replicas: the replicas that count for it.",
+    ({ replication }, { replicationFacts, source }) =>
+      replication.primary === null && source.config.number("min-sync-replicas") > 0
+        ? replicationFacts.get("sync_replicas")
+        : null,
+  ),
+  gauge(
     "cluster_state",
     "In a cluster: 1 while this node serves keys.",
     ({ nodes }, figures) => nodes && isClusterUp(figures),

@@ -172,6 +172,8 @@ export type Server = {
   readonly files: FileFacts;
   /** Null without shard owners. */
   readonly replicationFacts: ReplicationFacts;
+  /** `min-sync-replicas`, whether it applies to this server now, and what INFO says of it. */
+  readonly syncGuard: { readonly needed: number; readonly isOn: boolean; readonly state: string };
   readonly topology: Topology | null;
   /** Null unless the process is a node of a Redis Cluster. */
   readonly cluster: ClusterMap | null;

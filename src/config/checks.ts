@@ -71,6 +71,10 @@ function exclusions(config: Config): string | null {
   if (scopes && cluster) return both("scopes", "cluster-enabled");
   if (quorum && replica) return both("quorum-peers", "replicaof");
   if (scopes && replica) return both("scopes", "replicaof");
+  const isSync = config.number("min-sync-replicas") > 0;
+  if (isSync && scopes) return both("min-sync-replicas", "scopes");
+  if (isSync && quorum) return both("min-sync-replicas", "quorum-peers");
+  if (isSync && cluster) return both("min-sync-replicas", "cluster-enabled");
   return null;
 }
 

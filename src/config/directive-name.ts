@@ -151,6 +151,7 @@ export type DirectiveName =
   | "min-replicas-to-write"
   | "min-string-size-avoid-copy-reply"
   | "min-string-size-avoid-copy-reply-threaded"
+  | "min-sync-replicas"
   | "mptcp"
   | "no-appendfsync-on-rewrite"
   | "notify-keyspace-events"

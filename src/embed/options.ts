@@ -94,6 +94,7 @@ const INSTEAD: ReadonlyMap<string, string> = new Map([
   ["port", LISTEN],
   ["bind", LISTEN],
   ["unixsocket", LISTEN],
+  ["min-sync-replicas", "its calls cannot wait for replicas, so run a server"],
   ["threads", "each thread opens the store with open({ handle: store.handle })"],
 ]);
 

@@ -33,7 +33,12 @@ class LoggedStore extends TestStore {
     this.writer = writer;
     this.reader = new RingReader(ring);
     this.merge = new Merge(this.reader, this.log);
-    const host = { wake: () => {}, isFull: () => this.drain(), holds: () => true };
+    const host = {
+      guard: { isOn: false, dropsMessages: false },
+      wake: () => {},
+      isFull: () => this.drain(),
+      holds: () => true,
+    };
     this.store.effects = new JournalWriter(this.store, writer, this.commands, host);
     this.log.backlogBytes = Number.POSITIVE_INFINITY;
   }

@@ -41,6 +41,8 @@ class AsideText extends RequestText {
 }
 
 export type WriterHost = {
+  /** See `SyncGuard`. */
+  readonly guard: { readonly isOn: boolean; readonly dropsMessages: boolean };
   /** Wakes the thread that reads the ring. */
   wake(): void;
   /** There was no room for an entry: the ring must be flushed until there is. */
@@ -151,6 +153,7 @@ export class JournalWriter implements Effects {
   private send(text: RequestText, start: number, db: number, slot: number, flags: number): void {
     const { bytes, length, view } = text;
     if (this.ring.append(bytes, view, start, length, db, slot, flags)) this.host.wake();
+    if (this.host.guard.isOn && (flags & ASIDE) === 0) this.ring.noteChange(slot);
     if (this.ring.isWaiting) this.host.isFull();
   }
 
@@ -178,7 +181,7 @@ export class JournalWriter implements Effects {
   }
 
   published(name: string, database: number, args: Args): void {
-    if (this.isMuted) return;
+    if (this.isMuted || this.host.guard.dropsMessages) return;
     const words = this.command(name, args.count);
     for (let i = 1; i < args.count; i++) words.word(args.source(i), args.start[i]!, args.end[i]!);
     this.messages++;

@@ -21,6 +21,8 @@ const ENTRIES_PER_TURN = 20_000;
 const AWAKE_MS = 100;
 /** With this many bytes waiting for the disk, the ring is left to fill, and writers wait. */
 const FILE_LAG_MAX: number = 64 << 20;
+/** Beyond so many turns that wait for a commit, further ones join the last. */
+const PENDING_TURNS_MAX = 4096;
 
 export type JournalHost = {
   readonly context: ThreadContext;
@@ -47,6 +49,8 @@ export class Journal {
   streamDatabase: () => number = () => -1;
   /** Given the end of the log, the offset up to which replication lets writes be acknowledged. */
   replicaLimit: (end: number) => number = (end) => end;
+  /** What replicas get after each turn that has read something, or null. */
+  afterWrites: () => Uint8Array | null = () => null;
   /** Of a member of a cluster or quorum. */
   notes: PositionNotes | null = null;
   private stampedAt = 0;
@@ -137,8 +141,10 @@ export class Journal {
     if (!reader.isEmpty && runsMarks) this.stamp();
     const taken = isFileBehind ? 0 : merge.take(ENTRIES_PER_TURN, runsMarks);
     if (taken > 0) {
-      this.places.push(reader.next);
-      this.offsets.push(log.end);
+      const at = Math.min(this.places.length, PENDING_TURNS_MAX);
+      this.places[at] = reader.next;
+      this.offsets[at] = log.end;
+      this.trailer ??= this.afterWrites();
     }
     if (this.trailer !== null) merge.say(this.trailer);
     this.trailer = null;
@@ -157,6 +163,8 @@ export class Journal {
   private get safeOffset(): number {
     const { file, log, needsSync } = this;
     if (needsSync && this.host.lacksBase()) return -1;
+    // The changes may have been made under a `min-sync-replicas` that this thread does not know.
+    if (this.host.context.controlLog.isBehind() && this.reader.owesCommit) return -1;
     const sent = Math.min(log.unsentFrom, this.replicaLimit(log.end));
     if (file === null) return sent;
     return Math.min(sent, needsSync ? file.syncedOffset : file.offset);
@@ -173,6 +181,20 @@ export class Journal {
       place = places.shift();
     }
     const waiting = place === undefined ? 0 : this.reader.commit(place);
+    if (waiting !== 0) this.host.ringAll(waiting);
+  }
+
+  /**
+   * This server has stopped being the primary, so what is not committed may be lost: the clients
+   * that wait for it are closed.
+   */
+  abandon(): void {
+    const { reader } = this;
+    if (reader.isAllCommitted) return;
+    reader.abandon();
+    this.places.length = 0;
+    this.offsets.length = 0;
+    const waiting = reader.commit(reader.next);
     if (waiting !== 0) this.host.ringAll(waiting);
   }
 
@@ -251,6 +273,7 @@ export class Journal {
   stop(): void {
     this.state = "stopped";
     this.closeFile();
+    if (this.host.context.syncGuard.isOn && this.reader.owesCommit) this.reader.abandon();
     this.host.ringAll(this.reader.finish());
   }
 }

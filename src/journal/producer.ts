@@ -43,6 +43,7 @@ export class Producer {
     const { commands, store } = context;
     const end = new RingWriter(ring, context.thread);
     const writer = new JournalWriter(store, end, commands, {
+      guard: context.syncGuard,
       wake: () => this.wakeReader(),
       isFull: () => this.flushLater(end),
       holds: (slot) => locks.holds(store.shardOf(slot)),

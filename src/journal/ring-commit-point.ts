@@ -15,11 +15,16 @@ export class RingCommitPoint implements CommitPoint {
   private readonly ring: RingWriter;
   private readonly waiting: Waiting;
   private readonly host: CommitHost;
+  /** The ring's count of abandons at the last tick, and at the one before. */
+  private lastAbandons: number;
+  private settledAbandons: number;
 
   constructor(ring: RingWriter, waiting: Waiting, host: CommitHost) {
     this.ring = ring;
     this.waiting = waiting;
     this.host = host;
+    this.lastAbandons = ring.abandons;
+    this.settledAbandons = ring.abandons;
   }
 
   get tail(): number {
@@ -28,6 +33,24 @@ export class RingCommitPoint implements CommitPoint {
 
   isCommitted(place: number): boolean {
     return this.ring.isCommitted(place);
+  }
+
+  get lastChange(): number {
+    return this.ring.lastChange;
+  }
+
+  isSlotCommitted(slot: number): boolean {
+    return this.ring.isSlotCommitted(slot);
+  }
+
+  get hasAbandoned(): boolean {
+    return this.ring.abandons !== this.settledAbandons;
+  }
+
+  /** Within two ticks this thread has taken the mail and sent the output of the abandoned writes. */
+  tick(): void {
+    this.settledAbandons = this.lastAbandons;
+    this.lastAbandons = this.ring.abandons;
   }
 
   request(place: number, isWithinScript: boolean): boolean {

@@ -7,10 +7,13 @@
  *   word 32   HEAD: up to here everything was read, and is zero again
  *   word 33   COMMITTED: writes before this place may be acknowledged
  *   word 34   1 once the journal has ended, after which nothing waits for it
+ *   word 35   how often writes were given up that had not been committed
  *   word 64   1 while the reader sleeps, and must be rung
  *   word 65   bit per thread (modulo 32) that waits for room
  *   word 66   bit per thread (modulo 32) that waits for a commit
- *   word 96   the ring, and behind it room for an entry that begins at its end
+ *   word 96   with `min-sync-replicas`, the place after the last change: of anything, of several
+ *             slots, and of each slot
+ *   then      the ring, and behind it room for an entry that begins at its end
  *
  * An entry is one or more pieces: i32 length (17 bits), flags, database (11 bits), never 0; i32
  * slot + 1, or 0; then the bytes, padded to 8. The first word is written last.
@@ -21,16 +24,21 @@
  */
 import { assert } from "../base/assert.ts";
 import { copyBytes } from "../base/bytes.ts";
+import { SLOTS } from "../limits.ts";
 import type { Waiting as Sleeper } from "../memory/lock.ts";
 
 const TAIL = 0;
 const HEAD = 32;
 const COMMITTED = 33;
 const ENDED = 34;
+const ABANDONS = 35;
 const ASLEEP = 64;
 const WANTED = 65;
 const COMMIT_WANTED = 66;
-const RING_AT = 96;
+const CHANGED = 96;
+/** Slot -1 has the word before. */
+const SLOT_CHANGED = 98;
+const RING_AT: number = 128 + SLOTS;
 /** Bytes of a piece. */
 export const PIECE_BYTES: number = 1 << 16;
 const PIECE_UNITS: number = PIECE_BYTES / 8 + 1;
@@ -57,7 +65,7 @@ const FIRST_PLACE: number = 2 ** 31 - 1024;
 export function makeRing(units: number = RING_UNITS): SharedArrayBuffer {
   const buffer = new SharedArrayBuffer(RING_AT * 4 + (units + PIECE_UNITS) * 8);
   const words = new Int32Array(buffer);
-  for (const word of [TAIL, HEAD, COMMITTED]) words[word] = FIRST_PLACE;
+  for (const word of [TAIL, HEAD, COMMITTED, CHANGED]) words[word] = FIRST_PLACE;
   return buffer;
 }
 
@@ -80,6 +88,18 @@ class RingEnd {
   /** Where the stream ends now: everything that was written before is in front of it. */
   get tail(): number {
     return Atomics.load(this.words, TAIL);
+  }
+
+  /** The place after the last change that `noteChange` was told of. */
+  get lastChange(): number {
+    return Atomics.load(this.words, CHANGED);
+  }
+
+  /** Measured back from TAIL, so that a place stays reached however far the others move on. */
+  protected hasReached(word: number, place: number): boolean {
+    const reached = Atomics.load(this.words, word);
+    const tail = Atomics.load(this.words, TAIL);
+    return (tail - place) >>> 0 >= (tail - reached) >>> 0;
   }
 
   /** Index of the first word of a place. */
@@ -194,11 +214,34 @@ export class RingWriter extends RingEnd {
     return this.hasReached(HEAD, place);
   }
 
-  /** Measured back from TAIL, so that a place stays reached however far the others move on. */
-  private hasReached(word: number, place: number): boolean {
-    const reached = Atomics.load(this.words, word);
-    const tail = Atomics.load(this.words, TAIL);
-    return (tail - place) >>> 0 >= (tail - reached) >>> 0;
+  get abandons(): number {
+    return Atomics.load(this.words, ABANDONS);
+  }
+
+  /** The entry that was just appended has changed a slot, or with -1 several. They are locked. */
+  noteChange(slot: number): void {
+    this.raise(SLOT_CHANGED + slot);
+    this.raise(CHANGED);
+  }
+
+  /** TAIL is read after the word, so that the word never moves back. */
+  private raise(word: number): void {
+    const { words } = this;
+    let seen = Atomics.load(words, word);
+    while (Atomics.compareExchange(words, word, seen, this.tail) !== seen) {
+      seen = Atomics.load(words, word);
+    }
+  }
+
+  /** Whether every noted change of a slot is committed; with -1, of all slots. */
+  isSlotCommitted(slot: number): boolean {
+    const { words } = this;
+    if (this.isCommitted(this.lastChange)) return true;
+    return (
+      slot >= 0 &&
+      this.isCommitted(Atomics.load(words, SLOT_CHANGED + slot)) &&
+      this.isCommitted(Atomics.load(words, SLOT_CHANGED - 1))
+    );
   }
 
   /** Has this thread rung at the next commit; it must ask `isCommitted` once more afterwards. */
@@ -287,6 +330,21 @@ export class RingReader extends RingEnd {
     assert(isAhead, "the commit point moves back, or past what was read");
     Atomics.store(this.words, COMMITTED, place);
     return this.takeWaiting();
+  }
+
+  /** Everything that was read is committed. */
+  get isAllCommitted(): boolean {
+    return Atomics.load(this.words, COMMITTED) === this.place;
+  }
+
+  /** Some change that was noted is not committed. */
+  get owesCommit(): boolean {
+    return !this.hasReached(COMMITTED, this.lastChange);
+  }
+
+  /** The replies that wait now must never be sent. Call it before the commit point passes them. */
+  abandon(): void {
+    Atomics.add(this.words, ABANDONS, 1);
   }
 
   /** Nothing is read any more. Returns the threads that wait for a commit. */

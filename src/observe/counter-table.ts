@@ -82,6 +82,18 @@ const TABLE = {
     counter: "partial_syncs_total",
     help: "Replicas that went on where they were.",
   },
+  sync_waits: {
+    counter: "sync_waits_total",
+    help: "Batches of replies that have waited for min-sync-replicas.",
+  },
+  sync_wait_usec: {
+    counter: "sync_wait_microseconds_total",
+    help: "Microseconds that they have waited.",
+  },
+  sync_disconnections: {
+    counter: "sync_disconnections_total",
+    help: "Clients that were closed because too few replicas confirmed a write.",
+  },
   sync_partial_err: {
     counter: "refused_partial_syncs_total",
     help: "Replicas that wanted to go on where they were, and could not.",

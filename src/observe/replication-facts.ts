@@ -32,6 +32,13 @@ const NAMES = [
   "sync_received",
   /** Up to here the append-only file is on the disk; -1 without one. */
   "log_synced",
+  /** Replicas that count for `min-sync-replicas`, and answer in time. */
+  "sync_replicas",
+  /** Monotonic milliseconds until which an elected primary with `min-sync-replicas` serves. */
+  "sync_lease_until",
+  /** The term of such a primary, 0 if it has none, and the offset at which it began. */
+  "sync_term",
+  "sync_term_start",
 ] as const;
 
 export type ReplicationFact = (typeof NAMES)[number];

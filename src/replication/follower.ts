@@ -11,7 +11,7 @@ import { hasKeys, setFilesAside } from "../journal/set-aside.ts";
 import type { StreamLog } from "../journal/stream-log.ts";
 import { statIndex } from "../observe/counters.ts";
 import type { StreamClients } from "../server/replication.ts";
-import { type Agreement, loginWords } from "./handshake.ts";
+import { type Agreement, type Introduction, loginWords, type SyncOffer } from "./handshake.ts";
 import { showPrimary } from "./primary-row.ts";
 import { SnapshotLoader } from "./snapshot-loader.ts";
 import { StreamApplier } from "./stream-applier.ts";
@@ -76,6 +76,9 @@ export class Follower implements UpstreamHost {
    * rest of its transaction each time: only a full sync helps.
    */
   private hasDiverged = false;
+  /** Null unless the primary of this link takes acknowledgements that it has not asked for. */
+  private offer: SyncOffer | null = null;
+  private acknowledgedOffset = -1;
   /** What the primary has that is not supported, and how long to wait after it was met. */
   private obstacle: { readonly name: string; readonly waitMs: number } | null = null;
 
@@ -195,6 +198,7 @@ export class Follower implements UpstreamHost {
         isFailover: this.host.switchover.isPromoting,
       };
       if (this.hasDiverged && !has.isFailover) has.id = "?";
+      this.offer = null;
       const tlsPort = config.flag("tls-replication") ? config.number("tls-port") : 0;
       const port = config.number("replica-announce-port") || tlsPort || context.tcpPort;
       this.upstream = new Upstream(
@@ -205,6 +209,7 @@ export class Follower implements UpstreamHost {
           port,
           address: config.text("replica-announce-ip"),
           has,
+          sync: this.syncIntroduction(),
           owners: context.topology && {
             announced: context.topology.announcement,
             heard: (primaryOwners) => this.parts.settings.changeReplication({ primaryOwners }),
@@ -214,6 +219,12 @@ export class Follower implements UpstreamHost {
       );
       return this.upstream;
     });
+  }
+
+  private syncIntroduction(): NonNullable<Introduction["sync"]> | null {
+    const { facts, syncGuard } = this.parts.context;
+    if (syncGuard.needed === 0) return null;
+    return { id: facts.runId, heard: (offer) => (this.offer = offer) };
   }
 
   lost(reason: string): void {
@@ -273,6 +284,10 @@ export class Follower implements UpstreamHost {
       this.hasDiverged = true;
       this.upstream?.fail(`The stream of the master cannot be run: ${reason}`);
     });
+    if (this.offer === null) return;
+    this.applier.advanced = () => {
+      if (this.host.log().end !== this.acknowledgedOffset) this.acknowledge();
+    };
   }
 
   private goOn(database: number): void {
@@ -360,7 +375,8 @@ export class Follower implements UpstreamHost {
     const { config, replicationFacts: facts } = this.parts.context;
     const wantsHeartbeats =
       config.number("replica-max-staleness-ms") > 0 || this.host.passesHeartbeats();
-    this.upstream?.acknowledge(this.host.log().end, facts.get("log_synced"), wantsHeartbeats);
+    this.acknowledgedOffset = this.host.log().end;
+    this.upstream?.acknowledge(this.acknowledgedOffset, facts.get("log_synced"), wantsHeartbeats);
   }
 
   tick(): void {

@@ -17,9 +17,14 @@ export type Introduction = {
   /** Its shard owners, and who hears of the primary's; null without any. */
   readonly owners: { readonly announced: string; heard(theirs: string): void } | null;
   readonly name: string;
+  /** For `min-sync-replicas`: its id, and who hears the primary's answer, null for a refusal. */
+  readonly sync?: { readonly id: string; heard(offer: SyncOffer | null): void } | null;
   /** What it has already. */
   readonly has: WantedPart;
 };
+
+/** The primary's term (0: none), the offset at which that began, and the end of its log. */
+export type SyncOffer = { readonly term: number; readonly start: number; readonly end: number };
 
 export type Agreement =
   /** All there is comes, and then what follows this offset. */
@@ -60,7 +65,7 @@ export function loginWords(config: Config): string[] {
   return user === "" ? [password] : [user, password];
 }
 
-function stepsOf({ address, login, name, owners, port }: Introduction): Step[] {
+function stepsOf({ address, login, name, owners, port, sync }: Introduction): Step[] {
   const steps: Step[] = [{ words: ["PING"], check: isThere }];
   if (login.length > 0) steps.push({ words: ["AUTH", ...login], check: isLetIn });
   steps.push({ words: ["REPLCONF", "listening-port", String(port)], check: anything });
@@ -75,6 +80,15 @@ function stepsOf({ address, login, name, owners, port }: Introduction): Step[] {
       return null;
     };
     steps.push({ words: ["REPLCONF", "zerohop-owners", owners.announced], check });
+  }
+  if (sync) {
+    const check: Check = (line) => {
+      const [, term, start, end] = /^\+OK (\d+) (\d+) (\d+)$/.exec(line) ?? [];
+      const offer = { term: Number(term), start: Number(start), end: Number(end) };
+      sync.heard(term === undefined ? null : offer);
+      return null;
+    };
+    steps.push({ words: ["REPLCONF", "zerohop-sync", sync.id], check });
   }
   return steps;
 }

@@ -22,6 +22,7 @@ import { isCommon, newHistoryId } from "./history.ts";
 import { LagNotice } from "./lag-notice.ts";
 import { LogWatcher } from "./log-watcher.ts";
 import { Replica } from "./replica.ts";
+import { SyncReplicas } from "./sync/sync-replicas.ts";
 
 const SYNC_FULL = statIndex("sync_full");
 const SYNC_PARTIAL = statIndex("sync_partial_ok");
@@ -33,6 +34,7 @@ const GETACK: Uint8Array = latin1Bytes("*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n
 const HEARTBEAT_MS = 250;
 const HEARTBEAT_WISH_MS = 10_000;
 const NO_LINK = "NOMASTERLINK Can't SYNC while not connected with my master";
+const NO_TERM = "NOMASTERLINK Can't SYNC until this primary has begun its term";
 
 export type PrimaryHost = {
   readonly journals: JournalOwner;
@@ -47,6 +49,7 @@ export class Primary {
   readonly replicas: Map<number, Replica> = new Map();
   readonly watcher: LogWatcher;
   readonly lagNotice: LagNotice;
+  readonly syncReplicas: SyncReplicas;
   private readonly parts: JournalDeps;
   private readonly host: PrimaryHost;
   private readonly fullSync: FullSync;
@@ -60,6 +63,7 @@ export class Primary {
     this.host = host;
     this.watcher = new LogWatcher(parts.context.replicationFacts);
     this.lagNotice = new LagNotice(parts.context.replicationFacts, this.replicas);
+    this.syncReplicas = new SyncReplicas(parts, this.replicas);
     this.fullSync = new FullSync(parts, {
       journal: () => this.journal!,
       streamDatabase: () => host.streamDatabase(),
@@ -86,7 +90,7 @@ export class Primary {
     const { context } = this.parts;
     if (this.replicas.has(client.id)) return null;
     if (wanted?.isFailover) this.host.lead();
-    const refusal = this.refusal();
+    const refusal = this.refusal() ?? (this.syncReplicas.admits(options) ? null : NO_TERM);
     if (refusal !== null) return refusal;
     const row = this.freeRow();
     if (row < 0) return `ERR there are ${REPLICAS_MAX} replicas already`;
@@ -96,6 +100,7 @@ export class Primary {
     const goesOn = wanted !== null && this.mayGoOn(replica, wanted);
     replica.tookMs = this.nowMs;
     this.replicas.set(client.id, replica);
+    this.syncReplicas.recount();
     context.replicationFacts.heard(row, 0, -1, unixMs);
     client.beginStream({
       drained: () => this.drained(replica),
@@ -202,9 +207,16 @@ export class Primary {
   private subscribe(): Journal {
     const journal = this.host.journals.subscribe("replication");
     journal.streamDatabase = () => this.host.streamDatabase();
-    journal.replicaLimit = (end) => (this.isInCluster ? this.lagNotice.safeOffset(end) : end);
+    journal.replicaLimit = (end) => this.safeOffset(end);
+    journal.afterWrites = () => (this.syncReplicas.mustAsk ? GETACK : null);
     this.watcher.watch(journal.log);
     return journal;
+  }
+
+  private safeOffset(logEnd: number): number {
+    const sent = this.isInCluster ? this.lagNotice.safeOffset(logEnd) : logEnd;
+    if (this.parts.context.syncGuard.needed === 0) return sent;
+    return this.isUnelected ? -1 : Math.min(sent, this.syncReplicas.safeOffset());
   }
 
   /** Nobody has followed for so long that nobody is expected to go on. */
@@ -212,6 +224,7 @@ export class Primary {
     const { context, settings } = this.parts;
     const ttlMs = context.config.number("repl-backlog-ttl") * 1000;
     const isKept = ttlMs === 0 || context.replication.primary !== null || this.aloneSinceMs === 0;
+    if (context.syncGuard.needed > 0) return;
     if (isKept || context.seats !== null || this.nowMs - this.aloneSinceMs < ttlMs) return;
     this.aloneSinceMs = 0;
     const id = newHistoryId(context.random);
@@ -267,6 +280,8 @@ export class Primary {
       replica.isStreaming = true;
       this.drained(replica);
     }
+    if (replica.isStreaming) this.syncReplicas.acknowledged(replica, offset);
+    if (this.parts.context.syncGuard.isOn) this.journal?.commit();
     this.host.heard();
   }
 
@@ -277,6 +292,7 @@ export class Primary {
     this.fullSync.remove(replica);
     this.journal?.log.remove(replica);
     if (!this.replicas.delete(replica.client.id)) return;
+    this.syncReplicas.recount();
     if (this.isInCluster) this.lagNotice.replicaLost(replica);
     this.journal?.commit();
     context.log("notice", `Connection with replica ${replica.name} lost.`);
@@ -338,6 +354,7 @@ export class Primary {
     const { config, store } = this.parts.context;
     const { nowMs } = this;
     this.configure();
+    this.syncReplicas.tick(this.journal?.log.end ?? 0);
     // Bytes in transit hold replies only until the socket is full, of which nothing tells.
     this.journal?.commit();
     if (this.replicas.size === 0) {

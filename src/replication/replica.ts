@@ -44,6 +44,11 @@ export class Replica implements LogReader {
   transfer: Transfer | null = null;
   /** When it last had room for more of its snapshot. */
   tookMs = 0;
+  /** The offset that it has acknowledged; -1 before it has. */
+  acknowledged = -1;
+  /** That offset at the last tick, and when it was last seen to advance or to lack nothing. */
+  checkedOffset = -1;
+  keptUpMs = 0;
 
   constructor(
     client: StreamClient,

@@ -353,7 +353,9 @@ export class ReplicationManager {
     context.log("notice", `REPLICAOF ${place.host}:${place.port} enabled`);
     const number = ++this.changes;
     const begin = (): void => {
-      if (number === this.changes) follower.begin(place);
+      if (number !== this.changes) return;
+      if (context.syncGuard.needed > 0) journal.abandon();
+      follower.begin(place);
     };
     if (!wasLeading) {
       begin();
@@ -386,6 +388,8 @@ export class ReplicationManager {
 
   tick(): void {
     this.obey();
+    const { replication, syncGuard } = this.parts.context;
+    if (syncGuard.needed > 0 && replication.primary !== null) this.journal?.abandon();
     this.primary.tick();
     this.primary.watcher.show();
     this.follower.tick();

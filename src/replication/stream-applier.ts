@@ -16,6 +16,8 @@ type Piece = { readonly bytes: Uint8Array; readonly view: DataView; run: number;
 export class StreamApplier {
   /** Received and not run yet. */
   waitingBytes = 0;
+  /** Called when more has run, and the file has it. */
+  advanced: () => void = () => {};
   private readonly parts: JournalDeps;
   private readonly log: StreamLog;
   private readonly failed: (reason: string) => void;
@@ -97,6 +99,7 @@ export class StreamApplier {
     this.logRun();
     this.log.feedAll();
     if ((this.state as string) === "over") return;
+    this.advanced();
     if (this.applier.problem !== "") {
       this.stop();
       this.failed(this.applier.problem);

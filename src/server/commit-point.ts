@@ -4,6 +4,17 @@ export type CommitPoint = {
   readonly tail: number;
   /** Whether the writes before a place may be acknowledged. */
   isCommitted(place: number): boolean;
+  /** With `min-sync-replicas`: the place after the last change of data. */
+  readonly lastChange: number;
+  /** With `min-sync-replicas`: whether all changes of a slot are committed; with -1, of any. */
+  isSlotCommitted(slot: number): boolean;
+  /**
+   * The journal has lately given up writes that it had not committed, so `isCommitted` proves
+   * nothing. Ask after `isCommitted`.
+   */
+  readonly hasAbandoned: boolean;
+  /** Many times a second, between commands. */
+  tick(): void;
   /**
    * Makes the journal commit up to a place, and returns whether it has. If not, this thread is rung
    * at the next commit.

@@ -30,6 +30,7 @@ import { SeatMap } from "../topology/seat-map.ts";
 import type { Topology } from "../topology/slot-map.ts";
 import type { CommitPoint } from "./commit-point.ts";
 import { Gate } from "./dispatch/gate.ts";
+import { SyncGuard } from "./dispatch/sync-guard.ts";
 import type { ControlEntry } from "./threads/control-entry.ts";
 import type { ControlLog } from "./threads/control-log.ts";
 
@@ -94,6 +95,7 @@ export class ThreadContext implements Server {
   /** The replies of the turn under way. */
   readonly reply: Reply = new Reply();
   readonly gate: Gate = new Gate();
+  readonly syncGuard: SyncGuard = new SyncGuard(this);
   /** Rows that the running session is counted in. */
   stats: Stats;
   commandStats: CommandStats;
@@ -153,6 +155,7 @@ export class ThreadContext implements Server {
     this.log = keepingEvents(parts.log, parts.events, parts.store.clock);
     this.gate.lacksReplicas = () =>
       this.replicationFacts.get("good_replicas") < this.config.number("min-replicas-to-write");
+    this.gate.lacksSyncReplicas = () => this.syncGuard.lacksReplicas;
     this.gate.isTooOld = () =>
       this.store.clock.unixMs - this.replicationFacts.get("level_at") >
       this.config.number("replica-max-staleness-ms");

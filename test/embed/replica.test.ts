@@ -52,3 +52,11 @@ test("a store feeds redis-server, which feeds a store", needs("redis-server"), a
   assert.equal(replica.llen("list"), 1000);
   assert.equal(replica.get("before"), "1");
 });
+
+test("a store refuses min-sync-replicas, since its calls cannot wait for replicas", async (t) => {
+  const options: object = { minSyncReplicas: 1 };
+  assert.throws(() => open(options), /min-sync-replicas; its calls cannot wait/);
+  const store = open();
+  t.after(() => store.close());
+  assert.throws(() => store.call("CONFIG", "SET", "min-sync-replicas", 1), /cannot wait/);
+});

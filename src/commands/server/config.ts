@@ -51,11 +51,21 @@ function textOf(changes: readonly Change[], directive: string): string | undefin
   return changes.find(({ name }) => name === directive)?.text;
 }
 
+function syncRefusal({ config, seats, services }: Server, text: string | undefined): string | null {
+  if (text === undefined || text === config.text("min-sync-replicas")) return null;
+  if (services.settings.isEmbedded)
+    return "the calls of an embedded store cannot wait for replicas";
+  if (config.flag("cluster-enabled")) return "not supported with cluster-enabled";
+  return seats === null ? null : "the members of a quorum take it at their start";
+}
+
 /** Why the changes cannot be made to this server, or null. */
 function refusalOf(server: Server, changes: readonly Change[]): string | null {
   if (textOf(changes, "port") === "auto") {
     return setError("port", "argument couldn't be parsed into an integer");
   }
+  const sync = syncRefusal(server, textOf(changes, "min-sync-replicas"));
+  if (sync !== null) return setError("min-sync-replicas", sync);
   const tls = changes.find(({ name }) => name.startsWith("tls-"));
   const problem = tls === undefined ? null : tlsProblem(server.config, changes);
   if (problem !== null) {

@@ -7,6 +7,8 @@ import type { CommandFacts } from "../catalog.ts";
 
 /** Settings that every thread shares. A change holds for the next command on any of them. */
 export type SettingsHost = {
+  /** This is an embedded store, whose calls return without waiting for the network. */
+  readonly isEmbedded: boolean;
   publishConfig(changes: Change[]): void;
   /** Makes the kernel's score what the configuration says with these changes; null, or why not. */
   setOomScore(changes: readonly Change[]): string | null;

@@ -20,6 +20,9 @@ export type ReplicaOptions = {
   subscription: string;
   /** Its `replica-name`, or "". */
   name: string;
+  /** Its id, if it acknowledges unasked for `min-sync-replicas`, and the term that it was told. */
+  syncId: string;
+  syncTerm: number;
   /** The user that it has logged in as. */
   user: string;
 };
@@ -36,6 +39,8 @@ export function newReplicaOptions(): ReplicaOptions {
     wantsFunctions: true,
     subscription: "",
     name: "",
+    syncId: "",
+    syncTerm: 0,
     user: "",
   };
 }

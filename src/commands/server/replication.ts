@@ -66,6 +66,10 @@ function takeOption(session: Session, args: Args, i: number, about: ReplicaOptio
     case "zerohop-name":
       about.name = args.head(value, ADDRESS_BYTES_MAX).replace(/[^\w.:-]/g, "_");
       return null;
+    case "zerohop-sync":
+      about.syncId = args.head(value, ADDRESS_BYTES_MAX);
+      about.syncTerm = session.server.replicationFacts.get("sync_term");
+      return null;
     case "zerohop-filter":
       about.subscription = args.text(value);
       return null;
@@ -107,7 +111,12 @@ export const REPLCONF: CommandSpec = {
       if (problem !== UNANSWERED) reply.error(problem);
       return;
     }
-    const { topology } = session.server;
+    const { replicationFacts: facts, topology } = session.server;
+    if (args.count > 1 && args.is(1, "ZEROHOP-SYNC")) {
+      const { syncTerm } = session.replica;
+      reply.simple(`OK ${syncTerm} ${facts.get("sync_term_start")} ${facts.get("log_end")}`);
+      return;
+    }
     const tellsOwners = topology !== null && args.count > 1 && args.is(1, "ZEROHOP-OWNERS");
     reply.simple(tellsOwners ? `OK ${topology.announcement}` : "OK");
   },

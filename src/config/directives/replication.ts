@@ -163,6 +163,13 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     summary: "Seconds of lag up to which a replica counts.",
   },
   {
+    name: "min-sync-replicas",
+    type: integer(0, INT_MAX),
+    default: "0",
+    summary: "Replicas that must have a write before any client of the primary learns of it.",
+    differs: "Ours.",
+  },
+  {
     name: "repl-timeout",
     type: integer(1, INT_MAX),
     default: "60",

@@ -4,7 +4,7 @@
  */
 
 import type { Args } from "../../base/args.ts";
-import { type Command, LOCKS_QUEUED, LOCKS_SCRIPT } from "../../commands/command.ts";
+import { type Command, LOCKS_KEYS, LOCKS_QUEUED, LOCKS_SCRIPT } from "../../commands/command.ts";
 import {
   FLAG_ALLOW_BUSY,
   FLAG_DENYOOM,
@@ -31,6 +31,7 @@ import { refusalFor } from "./permissions.ts";
 import { redirectOfKeys, routingOf } from "./routing.ts";
 import { seatRefusal } from "./seat-check.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
+import { usesData } from "./sync-guard.ts";
 
 /** The command is to run: no outcome yet. */
 export const PASSED = -1;
@@ -106,6 +107,10 @@ export class Admission {
     const refusal =
       isNew && !session.isApplying ? this.refusalOfServer(session, command, args) : null;
     if (refusal !== null) {
+      const { syncGuard } = context;
+      if (syncGuard.isOn && usesData(command) && syncGuard.isTakingOver) {
+        return this.refusesBeforePause(session, command, args, reply) ? DONE : PARKED;
+      }
       // An owner learns only at the end of a FAILOVER where to send a write.
       const isUndecided =
         context.replication.failover === "failover-in-progress" &&
@@ -181,9 +186,32 @@ export class Admission {
     if (isUnheld && (bits & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0) return FAILING_OVER;
     return (
       this.redirectToPrimary(session, command, bits) ??
+      this.unelectedRefusal(session, command, args) ??
       context.gate.refusal(command, bits) ??
-      seatRefusal(context, session, command, args)
+      seatRefusal(context, session, command, args) ??
+      this.syncRefusal(command, args, bits)
     );
+  }
+
+  /** A member that is not the primary says so, rather than that it lacks replicas. */
+  private unelectedRefusal(session: Session, command: Command, args: Args): string | null {
+    const { context } = this.parts;
+    const isAsked = context.syncGuard.isOn && !context.gate.isLoading;
+    return isAsked ? seatRefusal(context, session, command, args) : null;
+  }
+
+  private syncRefusal(command: Command, args: Args, bits: number): string | null {
+    const { syncGuard } = this.parts.context;
+    if (!syncGuard.isOn || (bits & FLAG_WRITE) !== 0 || !usesData(command)) return null;
+    return syncGuard.readRefusal(command, this.slotRead(command, args));
+  }
+
+  /** The one slot whose changes the reply may show; -1 if it may show others. */
+  slotRead(command: Command, args: Args): number {
+    const { nested } = this.parts;
+    if (command.locks !== LOCKS_KEYS) return -1;
+    nested.findKeys(command, args);
+    return nested.slotOf(LOCKS_KEYS, args);
   }
 
   /** Outside a cluster, a replica sends a client with CLIENT CAPA redirect to its primary. */

@@ -35,6 +35,7 @@ import { lockSetOf } from "./nested-calls.ts";
 import { DONE } from "./outcome.ts";
 import { refusalInExec } from "./permissions.ts";
 import { ScriptCalls } from "./script-calls.ts";
+import { usesData } from "./sync-guard.ts";
 
 /** The clock is read again after so many commands of one batch. */
 const CLOCK_EVERY = 64;
@@ -253,11 +254,15 @@ export class Dispatcher extends LockedCalls {
       this.nested.remember(session, command, args);
     }
     const mustTime = isLong || this.hotKeys.active !== null;
+    const isGuarded = context.syncGuard.isOn && !session.isApplying && usesData(command);
+    const slot =
+      isGuarded && (flagBits & FLAG_WRITE) === 0 ? this.admission.slotRead(command, args) : -1;
     const outcome =
       mustTime || this.isTimed(command)
         ? this.runTimed(session, command, args, reply, this.weightOf(command, mustTime))
         : this.runUntimed(session, command, args, reply);
     tracking.writer = 0;
+    if (isGuarded) context.syncGuard.afterRead(slot);
     if (outcome === DONE && !session.transaction.isOpen && command.name !== "client|caching")
       session.caching = null;
     const hasRun = this.commandsRun !== before || session.isBlocked;

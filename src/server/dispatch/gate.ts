@@ -24,6 +24,8 @@ export const BUSY = 1024;
 export const AGING = 4096;
 /** The journal has no room for this thread's changes: writes wait, and are not refused. */
 export const JOURNAL_FULL = 2048;
+/** This primary has `min-sync-replicas`. */
+export const SYNC_REPLICAS = 8192;
 const DISK: number = SNAPSHOT_FAILS | LOG_FAILS;
 
 export const NO_REPLICAS_ERROR = "NOREPLICAS Not enough good replicas to write.";
@@ -40,6 +42,7 @@ export class Gate {
   private readonly errors: Map<number, string> = new Map();
   /** NO_REPLICAS says that a number is wanted, and this whether there are fewer now. */
   lacksReplicas: () => boolean = () => false;
+  lacksSyncReplicas: () => boolean = () => false;
   /** AGING says that there is a bound, and this whether it is passed now. */
   isTooOld: () => boolean = () => false;
 
@@ -76,6 +79,8 @@ export class Gate {
     if ((reasons & LOADING) !== 0 && (flagBits & FLAG_LOADING) === 0) return LOADING_ERROR;
     if ((reasons & ASYNC_LOADING) !== 0 && command.spec.flags.includes("no_async_loading"))
       return LOADING_ERROR;
+    if (isWrite && (reasons & SYNC_REPLICAS) !== 0 && this.lacksSyncReplicas())
+      return NO_REPLICAS_ERROR;
     const isRead = (flagBits & (FLAG_READONLY | FLAG_STALE)) === FLAG_READONLY;
     if ((reasons & AGING) !== 0 && isRead && this.isTooOld()) return TOO_OLD_ERROR;
     return null;

@@ -276,6 +276,10 @@ export class ClientSession
     else this.host.pushed(this);
   }
 
+  carriesMessages(): void {
+    this.output.carriesMessages();
+  }
+
   /** Sends what has come since the last turn. */
   sendDue(): void {
     this.pushes.sendTo(this);

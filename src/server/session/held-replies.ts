@@ -5,8 +5,12 @@
  * A thread collects such replies during a turn of its event loop, asks for one commit at the end of
  * the turn, and sends them in the order in which they came. Their bytes share one buffer and their
  * entries are used again, so holding a short reply allocates nothing.
+ *
+ * With `min-sync-replicas`, messages wait here too. One may arrive while the command that caused it
+ * still runs on another thread, so it gets its place once the commands in flight have ended.
  */
 
+import { statIndex } from "../../observe/counters.ts";
 import type { CommitPoint } from "../commit-point.ts";
 import type { ThreadContext } from "../context.ts";
 import { LOG_FAILS } from "../dispatch/gate.ts";
@@ -18,8 +22,20 @@ const FIRST_BYTES: number = 4 * SHORT_BYTES;
 const LOOPED_BYTES = 128;
 /** More entries than this are not kept for later turns. */
 const KEPT_ENTRIES = 4096;
-/** How long replies wait for an append-only file that cannot be written: for one more try. */
-const FAILING_LOG_MS = 2000;
+/** How long replies wait for a file that fails or replicas that are missing: for one more try. */
+const FAILING_MS = 2000;
+
+const SYNC_WAITS = statIndex("sync_waits");
+const SYNC_WAIT_USEC = statIndex("sync_wait_usec");
+const SYNC_CLOSED = statIndex("sync_disconnections");
+
+/** What output waits for, besides the output before it. */
+export type Awaited = "nothing" | "changes" | "commands in flight";
+
+export type HeldHost = {
+  soon(run: () => void): void;
+  afterInFlightWrites(next: () => void): void;
+};
 
 /** The output of a session. */
 export type HeldTarget = {
@@ -28,8 +44,8 @@ export type HeldTarget = {
   /** An entry of so many bytes was sent. True if the session was paused and needs `goOn`. */
   released(bytes: number): boolean;
   goOn(): void;
-  /** Closes the connection: the client cannot be told whether its write will last. */
-  abandon(): void;
+  /** Closes the connection, as the client cannot be told whether a write will last. False if gone. */
+  abandon(): boolean;
 };
 
 class Entry {
@@ -37,6 +53,10 @@ class Entry {
   /** Null if it only waits for the entries before it. */
   point: CommitPoint | null = null;
   place = 0;
+  /** The barrier that must be passed before it has a place; 0 if it has one. */
+  barrier = 0;
+  /** When it began to wait for replicas; -1 if it does not. */
+  sinceMs = -1;
   length = 0;
   /** Null if its bytes are the next in the shared buffer. */
   send: (() => void) | null = null;
@@ -44,7 +64,7 @@ class Entry {
 
 export class HeldReplies {
   private readonly context: ThreadContext;
-  private readonly soon: (run: () => void) => void;
+  private readonly host: HeldHost;
   /** The first `count` are in use. */
   private readonly entries: Entry[] = [];
   private count = 0;
@@ -53,20 +73,40 @@ export class HeldReplies {
   /** A reply is written from here, where a link can keep it. */
   private outgoing: Uint8Array | null = null;
   private isCommitDue = false;
-  /** Since when replies wait for a failing file; -1 while none do. */
+  /** Since when replies wait for a failing file or missing replicas; -1 while none do. */
   private failingSinceMs = -1;
+  /** Barriers are numbered: the last one that an entry needs, that was begun, that was passed. */
+  private wantedBarrier = 0;
+  private begunBarrier = 0;
+  private passedBarrier = 0;
+  /** When the first entry of this turn was held. */
+  private turnMs = 0;
 
-  constructor(context: ThreadContext, soon: (run: () => void) => void) {
+  constructor(context: ThreadContext, host: HeldHost) {
     this.context = context;
-    this.soon = soon;
+    this.host = host;
   }
 
-  /** Copies bytes `start..end`, to be sent after all changes so far are committed if `isWrite`. */
-  hold(target: HeldTarget, isWrite: boolean, source: Uint8Array, start: number, end: number): void {
+  /** Whether a reply that shows all changes so far must be held. */
+  get isBehind(): boolean {
+    const point = this.context.commitPoint;
+    return point !== null && (!point.isCommitted(point.tail) || point.hasAbandoned);
+  }
+
+  /** What a message that answers no request must wait for. */
+  get awaitedByMessages(): Awaited {
+    const { commitPoint: point, syncGuard, threads } = this.context;
+    if (point === null || syncGuard.needed === 0) return "nothing";
+    if (syncGuard.isOn && threads > 1) return "commands in flight";
+    return point.isSlotCommitted(-1) && !point.hasAbandoned ? "nothing" : "changes";
+  }
+
+  /** Copies bytes `start..end`, to be sent once what they wait for is committed. */
+  hold(target: HeldTarget, awaited: Awaited, source: Uint8Array, start: number, end: number): void {
     const length = end - start;
     if (length > SHORT_BYTES) {
       const own = new Uint8Array(source.subarray(start, end));
-      this.add(target, isWrite, length, () => void target.sendHeld(own, length));
+      this.add(target, awaited, length, () => void target.sendHeld(own, length));
       return;
     }
     if (this.length + length > this.bytes.length) {
@@ -76,34 +116,67 @@ export class HeldReplies {
     }
     copy(this.bytes, this.length, source, start, length);
     this.length += length;
-    this.add(target, isWrite, length, null);
+    this.add(target, awaited, length, null);
   }
 
   /** Like `hold`, for output of so many bytes that a function sends. */
-  holdCall(target: HeldTarget, isWrite: boolean, length: number, send: () => void): void {
-    this.add(target, isWrite, length, send);
+  holdCall(target: HeldTarget, awaited: Awaited, length: number, send: () => void): void {
+    this.add(target, awaited, length, send);
   }
 
-  private add(target: HeldTarget, isWrite: boolean, length: number, send: Entry["send"]): void {
-    const { entries } = this;
+  private add(target: HeldTarget, awaited: Awaited, length: number, send: Entry["send"]): void {
+    const { context, entries } = this;
     if (this.count === entries.length) entries.push(new Entry());
     const entry = entries[this.count++]!;
     entry.target = target;
-    entry.point = isWrite ? this.context.commitPoint : null;
+    entry.point = awaited === "nothing" ? null : context.commitPoint;
     entry.place = entry.point === null ? 0 : entry.point.tail;
+    entry.barrier = 0;
+    entry.sinceMs = -1;
     entry.length = length;
     entry.send = send;
+    if (context.syncGuard.isOn) this.awaitReplicas(entry, awaited);
     this.commitSoon();
+  }
+
+  private awaitReplicas(entry: Entry, awaited: Awaited): void {
+    if (!this.isCommitDue || this.turnMs === 0)
+      this.turnMs = this.context.store.clock.monotonicMs();
+    if (entry.point === null) return;
+    if (awaited === "changes") {
+      entry.sinceMs = this.turnMs;
+      return;
+    }
+    this.wantedBarrier = this.begunBarrier + 1;
+    entry.barrier = this.wantedBarrier;
+  }
+
+  private passBarrier(): void {
+    const number = ++this.begunBarrier;
+    this.host.afterInFlightWrites(() => {
+      this.passedBarrier = number;
+      for (let i = 0; i < this.count; i++) {
+        const entry = this.entries[i]!;
+        if (entry.barrier !== number) continue;
+        entry.barrier = 0;
+        entry.place = entry.point?.lastChange ?? 0;
+      }
+      this.commitSoon();
+    });
   }
 
   private commitSoon(): void {
     if (this.isCommitDue) return;
     this.isCommitDue = true;
-    this.soon(this.endOfTurn);
+    this.host.soon(this.endOfTurn);
   }
 
   private readonly endOfTurn = (): void => {
     this.isCommitDue = false;
+    this.turnMs = 0;
+    if (this.wantedBarrier > this.begunBarrier && this.passedBarrier === this.begunBarrier) {
+      this.passBarrier();
+    }
     this.commit();
   };
 
@@ -112,7 +185,9 @@ export class HeldReplies {
     let last = this.count - 1;
     while (last >= 0 && this.entries[last]!.point === null) last--;
     const entry = last < 0 ? null : this.entries[last]!;
-    entry?.point?.request(entry.place, false);
+    // The places of messages are not in order.
+    const isSync = this.context.syncGuard.isOn;
+    entry?.point?.request(isSync ? entry.point.tail : entry.place, false);
     this.release();
   }
 
@@ -128,12 +203,29 @@ export class HeldReplies {
     const { entries } = this;
     let sent = 0;
     let at = 0;
+    let nowMs = -1;
     for (; sent < this.count; sent++) {
       const entry = entries[sent]!;
-      if (entry.point !== null && !entry.point.isCommitted(entry.place)) break;
+      const { point } = entry;
+      if (point !== null) {
+        if (entry.barrier !== 0 || !point.isCommitted(entry.place)) break;
+        if (point.hasAbandoned) this.closeUnconfirmed(entry);
+      }
+      if (entry.sinceMs >= 0) {
+        const { stats, store } = this.context;
+        if (nowMs < 0) nowMs = store.clock.monotonicMs();
+        stats.add(SYNC_WAITS, 1);
+        stats.add(SYNC_WAIT_USEC, Math.round((nowMs - entry.sinceMs) * 1000));
+      }
       at = this.send(entry, at);
     }
     if (sent > 0) this.dropFirst(sent, at);
+  }
+
+  private closeUnconfirmed(entry: Entry): void {
+    const { stats, syncGuard } = this.context;
+    entry.point = null;
+    if (entry.target!.abandon() && syncGuard.needed > 0) stats.add(SYNC_CLOSED, 1);
   }
 
   /** `at` is where the next bytes in the shared buffer are, before and after. */
@@ -150,7 +242,7 @@ export class HeldReplies {
     } else {
       send();
     }
-    if (target.released(length)) this.soon(() => target.goOn());
+    if (target.released(length)) this.host.soon(() => target.goOn());
     return send === null ? at + length : at;
   }
 
@@ -169,29 +261,31 @@ export class HeldReplies {
 
   /** Many times a second. */
   tick(): void {
+    const { commitPoint, gate, store, syncGuard } = this.context;
+    if (commitPoint?.hasAbandoned && this.count > 0) this.abandonAll("a new primary may lack");
+    commitPoint?.tick();
     if (this.count === 0) {
       if (this.entries.length > KEPT_ENTRIES) this.entries.length = 0;
       if (this.bytes.length > FIRST_BYTES) this.bytes = new Uint8Array(0);
       return;
     }
     this.commit();
-    const { gate, store } = this.context;
     const nowMs = store.clock.monotonicMs();
-    if (this.count === 0 || (gate.reasons & LOG_FAILS) === 0) this.failingSinceMs = -1;
+    const logFails = (gate.reasons & LOG_FAILS) !== 0;
+    if (this.count === 0 || !(logFails || syncGuard.lacksReplicas)) this.failingSinceMs = -1;
     else if (this.failingSinceMs < 0) this.failingSinceMs = nowMs;
-    else if (nowMs - this.failingSinceMs >= FAILING_LOG_MS) this.abandonAll();
+    else if (nowMs - this.failingSinceMs >= FAILING_MS) {
+      this.abandonAll(logFails ? "the AOF file cannot take" : "too few replicas have confirmed");
+    }
   }
 
   /**
    * An error would say that the write did not happen, and waiting on would keep the client from its
-   * reads. On a new connection it can read, and its writes get -MISCONF.
+   * reads. On a new connection it can read, and its writes get -MISCONF or -NOREPLICAS.
    */
-  private abandonAll(): void {
-    this.context.log("warning", "Closing the clients whose writes the AOF file cannot take.");
-    for (const entry of this.entries.slice(0, this.count)) {
-      entry.point = null;
-      entry.target!.abandon();
-    }
+  private abandonAll(why: string): void {
+    this.context.log("warning", `Closing the clients whose writes ${why}.`);
+    for (const entry of this.entries.slice(0, this.count)) this.closeUnconfirmed(entry);
     this.release();
   }
 }

@@ -13,7 +13,7 @@ import { CLASS_PUBSUB, CLASS_REPLICA, type ClientTotals } from "../../observe/cl
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
-import type { HeldReplies, HeldTarget } from "./held-replies.ts";
+import type { Awaited, HeldReplies, HeldTarget } from "./held-replies.ts";
 import { OutputWatch } from "./output-limit.ts";
 import type { Phase } from "./phase.ts";
 
@@ -51,8 +51,8 @@ export class SessionOutput implements HeldTarget {
   /** Its entries in `held`, and their bytes. */
   private heldCount = 0;
   private heldBytes = 0;
-  /** The session has written since its last reply, so the next one must wait for the journal. */
-  private needsCommit = false;
+  /** What the next reply waits for: the journal, if the session has written since its last one. */
+  private awaited: Awaited = "nothing";
 
   constructor(owner: OutputOwner, link: Link, held: HeldReplies) {
     this.owner = owner;
@@ -101,8 +101,8 @@ export class SessionOutput implements HeldTarget {
     const { reply, store } = server;
     if (store.needsCommit) {
       store.needsCommit = false;
-      const point = server.commitPoint;
-      this.needsCommit = point !== null && !point.isCommitted(point.tail);
+      if (this.awaited !== "commands in flight")
+        this.awaited = this.held.isBehind ? "changes" : "nothing";
     }
     if (server.seats?.takeLapse()) owner.destroy();
     if (this.isGone) {
@@ -119,7 +119,7 @@ export class SessionOutput implements HeldTarget {
     server.stats.add(NET_OUTPUT, reply.length + reply.sharedBytes);
     server.stats.add(WRITES, 1);
     owner.totals[1] += reply.length + reply.sharedBytes;
-    if (this.needsCommit || this.heldCount > 0) {
+    if (this.awaited !== "nothing" || this.heldCount > 0) {
       this.holdReply(reply);
     } else if (reply.shared.length > 0) {
       this.takePieces(reply)();
@@ -157,15 +157,15 @@ export class SessionOutput implements HeldTarget {
   }
 
   private holdReply(reply: Reply): void {
-    const { held, needsCommit } = this;
+    const { awaited, held } = this;
     const bytes = reply.length + reply.sharedBytes;
-    this.needsCommit = false;
+    this.awaited = "nothing";
     this.countHeld(bytes);
     if (reply.shared.length > 0) {
-      held.holdCall(this, needsCommit, bytes, this.takePieces(reply));
+      held.holdCall(this, awaited, bytes, this.takePieces(reply));
       return;
     }
-    held.hold(this, needsCommit, reply.buffer, 0, bytes);
+    held.hold(this, awaited, reply.buffer, 0, bytes);
     reply.length = 0;
   }
 
@@ -187,8 +187,16 @@ export class SessionOutput implements HeldTarget {
     if (this.pending === 0) this.owner.onDrain();
   }
 
-  abandon(): void {
+  abandon(): boolean {
+    const wasOpen = !this.isClosed;
     this.owner.destroy();
+    return wasOpen;
+  }
+
+  /** The next reply has messages in it. */
+  carriesMessages(): void {
+    const awaited = this.held.awaitedByMessages;
+    if (awaited !== "nothing") this.awaited = awaited;
   }
 
   /** Closes the link behind all output. */
@@ -198,7 +206,7 @@ export class SessionOutput implements HeldTarget {
       return;
     }
     this.countHeld(0);
-    this.held.holdCall(this, false, 0, () => this.isClosed || this.link.end());
+    this.held.holdCall(this, "nothing", 0, () => this.isClosed || this.link.end());
   }
 
   /**
@@ -211,10 +219,11 @@ export class SessionOutput implements HeldTarget {
     stats.add(NET_OUTPUT, end - start);
     stats.add(WRITES, 1);
     owner.totals[1] += end - start;
-    const isHeld = this.heldCount > 0;
+    const awaited = this.held.awaitedByMessages;
+    const isHeld = this.heldCount > 0 || awaited !== "nothing";
     if (isHeld) {
       this.countHeld(end - start);
-      this.held.hold(this, false, bytes, start, end);
+      this.held.hold(this, awaited, bytes, start, end);
     }
     const isFree = isHeld || link.write(bytes, start, end);
     const { pending } = this;

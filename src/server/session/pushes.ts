@@ -13,6 +13,8 @@ export type PushTarget = {
   /** True if the bytes may be used again at once. */
   send(bytes: Uint8Array, start: number, end: number): boolean;
   unblock(write: (reply: Reply) => void): void;
+  /** The reply that is being written has messages in it. */
+  carriesMessages(): void;
 };
 
 export class Pushes {
@@ -33,7 +35,9 @@ export class Pushes {
     target.unblock((reply) => {
       if (served[0] === MINUS) reply.error(latin1(served, 1, served.length - 2));
       else reply.raw(served);
-      if (hasMessages) for (const message of messages) reply.raw(message);
+      if (!hasMessages) return;
+      target.carriesMessages();
+      for (const message of messages) reply.raw(message);
     });
   }
 }

@@ -22,6 +22,7 @@ import { MAX_CLIENTS } from "../../protocol/errors.ts";
 import type { ParserLimits } from "../../protocol/parser.ts";
 import type { ThreadContext } from "../context.ts";
 import { Ahead } from "../dispatch/ahead.ts";
+import { barrier } from "../dispatch/barrier.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { logRefusal, refusalFor } from "../dispatch/permissions.ts";
 import { BlockedSessions } from "./blocked.ts";
@@ -122,7 +123,12 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
         else this.closeKilled(client);
       },
     });
-    this.held = new HeldReplies(context, (run) => host.soon(run));
+    const soon = (run: () => void): void => host.soon(run);
+    const { locks } = dispatcher;
+    this.held = new HeldReplies(context, {
+      soon,
+      ...barrier({ store: context.store, locks, isBlocking: false, soon }),
+    });
     this.monitors = parts.monitors;
     this.mailboxes = parts.mailboxes;
     this.blocked = new BlockedSessions(context, {

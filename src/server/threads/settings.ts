@@ -21,7 +21,15 @@ import { KeyEvents } from "../../pubsub/key-events.ts";
 import { VALKEY_VERSION } from "../../rdb/reader.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
-import { AGING, BUSY, LOADING, NO_REPLICAS, READONLY, STALE } from "../dispatch/gate.ts";
+import {
+  AGING,
+  BUSY,
+  LOADING,
+  NO_REPLICAS,
+  READONLY,
+  STALE,
+  SYNC_REPLICAS,
+} from "../dispatch/gate.ts";
 import type { SessionRegistry } from "../session/registry.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { Housekeeping } from "./housekeeping.ts";
@@ -61,6 +69,10 @@ export class ThreadSettings implements SettingsHost {
     this.oomScoreBefore = parts.context.facts.oomScoreBefore;
     updateOwnerRoles(parts.context);
     this.configChanged();
+  }
+
+  get isEmbedded(): boolean {
+    return this.parts.host.isBlocking === true;
   }
 
   apply(entry: ControlEntry): void {
@@ -287,8 +299,10 @@ export class ThreadSettings implements SettingsHost {
 
   /** Those that follow from the configuration and from what is known of replication. */
   private findReasons(): void {
-    const { config, gate, replication } = this.parts.context;
+    const { config, gate, replication, syncGuard } = this.parts.context;
     const { primary } = replication;
+    syncGuard.update();
+    gate.hold(SYNC_REPLICAS, syncGuard.isOn);
     const isStale = primary !== null && primary.state !== "connected";
     gate.hold(READONLY, primary !== null && config.flag("replica-read-only"));
     gate.hold(AGING, primary !== null && config.number("replica-max-staleness-ms") > 0);

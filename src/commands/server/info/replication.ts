@@ -66,6 +66,19 @@ function replicaLines(view: InfoView): string[] {
   return lines;
 }
 
+function minSyncLines({ server }: InfoView): string[] {
+  const { replicationFacts: facts, stats, syncGuard } = server;
+  if (syncGuard.needed === 0) return [];
+  return [
+    `min_sync_replicas:${syncGuard.needed}`,
+    `sync_state:${syncGuard.state}`,
+    `sync_replicas:${syncGuard.isOn ? facts.get("sync_replicas") : 0}`,
+    `sync_waits:${stats.sum("sync_waits")}`,
+    `sync_wait_usec:${stats.sum("sync_wait_usec")}`,
+    `sync_disconnections:${stats.sum("sync_disconnections")}`,
+  ];
+}
+
 export function keptLogBytes({ server }: InfoView): number {
   const { replication, replicationFacts: facts } = server;
   return replication.hasBacklog ? facts.get("log_end") - facts.get("log_start") : 0;
@@ -94,6 +107,12 @@ export const REPLICATION: Section = {
       "Each replica, its offset and the seconds since it was heard of; and how many of them count " +
         "for `min-replicas-to-write`.",
       replicaLines,
+    ),
+    family(
+      "min_sync_replicas, sync_<figure>",
+      "With `min-sync-replicas`: `sync_state` is `ok`, `no-replicas`, `no-lease` or `replica`; the " +
+        "replicas that count; how often and how long replies have waited; and the clients closed.",
+      minSyncLines,
     ),
     field(
       "master_failover_state",

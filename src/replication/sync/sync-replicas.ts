@@ -1,0 +1,142 @@
+/**
+ * `min-sync-replicas` on the primary's side of replication: which replicas count, and how far they
+ * let the journal commit.
+ *
+ * Any replica counts for a primary that an operator has chosen. An elected primary has a term, and
+ * counts only the members of the sets that its cluster or quorum has given it.
+ */
+import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { Replica } from "../replica.ts";
+import type { SyncSet } from "./topics.ts";
+
+export class SyncReplicas {
+  /** Called when a replica has come further, or time has passed. */
+  onProgress: () => void = () => {};
+  /** Of an elected primary: a write is committed once it satisfies each. Without any, none is. */
+  sets: readonly SyncSet[] = [];
+  /** Whether a member's acknowledgements count now. */
+  isPromised: (id: string) => boolean = () => true;
+  /** Writes up to here may have been shown to clients, in this term or before it. */
+  private committed = 0;
+  private readonly parts: JournalDeps;
+  private readonly replicas: ReadonlyMap<number, Replica>;
+  private readonly isElected: boolean;
+  /** The newest connection of each replica that has acknowledged something. */
+  private readonly linked: Map<string, Replica> = new Map();
+  /** Those of them that answer in time. */
+  private good: string[] = [];
+
+  constructor(parts: JournalDeps, replicas: ReadonlyMap<number, Replica>) {
+    this.parts = parts;
+    this.replicas = replicas;
+    this.isElected = parts.context.cluster !== null || parts.context.seats !== null;
+  }
+
+  get term(): number {
+    return this.parts.context.replicationFacts.get("sync_term");
+  }
+
+  get goodIds(): readonly string[] {
+    return this.good;
+  }
+
+  /** Some replica that counts acknowledges only when it is asked to. */
+  get mustAsk(): boolean {
+    if (!this.parts.context.syncGuard.isOn || this.isElected) return false;
+    for (const { options } of this.replicas.values()) if (options.syncId === "") return true;
+    return false;
+  }
+
+  /** A term begins at an offset; 0 ends the last one. */
+  setTerm(term: number, start: number): void {
+    const { replicationFacts: facts } = this.parts.context;
+    // Other threads read the term first.
+    facts.set("sync_term", 0);
+    facts.set("sync_term_start", start);
+    facts.set("sync_term", term);
+    this.committed = start;
+    this.sets = [];
+    this.recount();
+  }
+
+  /** Whether a replica may synchronize: an elected primary must have told it its current term. */
+  admits({ syncId, syncTerm }: Replica["options"]): boolean {
+    if (this.isElected && this.parts.context.syncGuard.isOn && this.term === 0) return false;
+    return syncId === "" || syncTerm === this.term;
+  }
+
+  /** The offset up to which writes are replicated. Only while the directive is set. */
+  safeOffset(): number {
+    const { needed, isOn } = this.parts.context.syncGuard;
+    if (!isOn || (this.isElected && this.sets.length === 0)) return -1;
+    let safe = this.isElected
+      ? Number.POSITIVE_INFINITY
+      : this.reachedBy(this.linked.keys(), needed);
+    for (const set of this.sets) {
+      safe = Math.min(safe, this.reachedBy(set.members, Math.max(set.needed, needed)));
+    }
+    this.committed = Math.max(this.committed, safe);
+    return safe;
+  }
+
+  /** Whether enough members of a set have everything that was ever committed. */
+  isSatisfied({ members, needed }: SyncSet): boolean {
+    return this.reachedBy(members, needed) >= this.committed;
+  }
+
+  /** The greatest offset that so many of these replicas have; -1 if there are fewer. */
+  private reachedBy(ids: Iterable<string>, needed: number): number {
+    const offsets: number[] = [];
+    for (const id of ids) {
+      const replica = this.linked.get(id);
+      if (replica !== undefined && this.isPromised(id)) offsets.push(replica.acknowledged);
+    }
+    return offsets.sort((a, b) => b - a)[needed - 1] ?? -1;
+  }
+
+  acknowledged(replica: Replica, offset: number): void {
+    const isFirst = replica.acknowledged < 0;
+    replica.acknowledged = Math.max(replica.acknowledged, offset);
+    if (isFirst) replica.keptUpMs = this.parts.context.store.clock.monotonicMs();
+    if (isFirst) this.recount();
+    else this.onProgress();
+  }
+
+  /** Notes which replicas keep up with a log that ends here. */
+  tick(logEnd: number): void {
+    const nowMs = this.parts.context.store.clock.monotonicMs();
+    for (const replica of this.replicas.values()) {
+      const { acknowledged, checkedOffset } = replica;
+      if (acknowledged >= logEnd || acknowledged > checkedOffset) replica.keptUpMs = nowMs;
+      replica.checkedOffset = acknowledged;
+    }
+    this.recount();
+  }
+
+  /** The replicas or the sets have changed. */
+  recount(): void {
+    const { config, replicationFacts: facts, store } = this.parts.context;
+    const { linked } = this;
+    linked.clear();
+    for (const replica of this.replicas.values()) {
+      const id = this.idOf(replica);
+      // The old connection of a replica that has come back may not have closed yet.
+      linked.delete(id);
+      if (id !== "" && replica.acknowledged >= 0) linked.set(id, replica);
+    }
+    const lagMs = config.number("min-replicas-max-lag") * 1000 || Number.POSITIVE_INFINITY;
+    const oldestMs = store.clock.monotonicMs() - lagMs;
+    this.good = [...linked]
+      .filter(([id, { keptUpMs }]) => keptUpMs >= oldestMs && this.isPromised(id))
+      .map(([id]) => id);
+    const members = this.isElected ? (this.sets.at(-1)?.members ?? []) : this.good;
+    facts.set("sync_replicas", this.good.filter((id) => members.includes(id)).length);
+    this.onProgress();
+  }
+
+  /** Empty for a replica that cannot count. */
+  private idOf({ name, options }: Replica): string {
+    if (!this.isElected) return name;
+    return this.term > 0 && options.syncTerm === this.term ? options.syncId : "";
+  }
+}
