@@ -116,20 +116,19 @@ export function copyWords(
   for (; i < length; i++) to.setUint8(at + i, from.getUint8(start + i));
 }
 
-const STAGE_BYTES = 65536;
-/** Below this, the detour over the stage costs more than it saves. */
-const STAGED_FROM_BYTES = 256;
-const stage = new Uint8Array(STAGE_BYTES + 16);
+/** Up to this length a copy by words beats a call into Node. */
+const WORD_COPY_MAX = 256;
+/** The same for a copy byte by byte. */
+const BYTE_COPY_MAX = 48;
 
-function isPrivate(bytes: Uint8Array): boolean {
-  return bytes.buffer instanceof ArrayBuffer;
-}
+const { fill } = Buffer.prototype as unknown as {
+  fill(this: Uint8Array, pattern: Uint8Array, start: number, end: number): void;
+};
 
 /**
- * Copies `length` bytes. Where one end is in shared memory, `set` copies byte by byte unless both
- * ends are aligned alike (0.35 ns a byte, against 0.05). So bytes take the way over a private
- * buffer: into it aligned as they were, out of it aligned as they will be. Ranges of more than
- * 64 KiB must not overlap.
+ * Copies `length` bytes; the ranges must not overlap. In shared memory `set` copies byte by byte
+ * unless both ends are aligned alike, and so does `Buffer.copy` on Node 20. `Buffer.fill` with a
+ * pattern as long as its range is a plain `memcpy` on every version.
  */
 export function copyLong(
   to: Uint8Array,
@@ -138,19 +137,8 @@ export function copyLong(
   start: number,
   length: number,
 ): void {
-  const here = (from.byteOffset + start) & 7;
-  const there = (to.byteOffset + at) & 7;
-  if (here === there || length < STAGED_FROM_BYTES || (isPrivate(from) && isPrivate(to))) {
-    to.set(from.subarray(start, start + length), at);
-    return;
-  }
-  // Pieces are whole words long, so that all of them are aligned as the first is.
-  for (let done = 0; done < length; done += STAGE_BYTES) {
-    const piece = Math.min(length - done, STAGE_BYTES);
-    stage.set(from.subarray(start + done, start + done + piece), here);
-    stage.copyWithin(there, here, here + piece);
-    to.set(stage.subarray(there, there + piece), at + done);
-  }
+  if (length <= BYTE_COPY_MAX) copyShort(to, at, from, start, start + length);
+  else fill.call(to, from.subarray(start, start + length), at, at + length);
 }
 
 /** Copies `length` bytes in the fastest way for so many. The ranges must not overlap. */
@@ -163,12 +151,13 @@ export function copyBytes(
   start: number,
   length: number,
 ): void {
-  if (length <= STAGED_FROM_BYTES) copyWords(toView, at, fromView, start, length);
+  if (length <= WORD_COPY_MAX) copyWords(toView, at, fromView, start, length);
   else copyLong(to, at, from, start, length);
 }
 
-/** Longer moves take the way over the private buffer. */
-const MOVED_BY_WORDS_MAX = 800;
+/** Longer moves go through `stage`. */
+const MOVED_BY_WORDS_MAX = 640;
+const stage = new Uint8Array(65536);
 
 /**
  * Moves up to 64 KiB within one buffer; the ranges may overlap. In shared memory `copyWithin` takes
@@ -182,7 +171,8 @@ export function moveBytes(
   length: number,
 ): void {
   if (length > MOVED_BY_WORDS_MAX) {
-    copyLong(u8, to, u8, from, length);
+    copyLong(stage, 0, u8, from, length);
+    copyLong(u8, to, stage, 0, length);
   } else if (to < from) {
     copyWords(view, to, view, from, length);
   } else if (to > from) {

@@ -10,6 +10,7 @@
  */
 
 import type { Args, BigArgument } from "../base/args.ts";
+import { copyLong } from "../base/bytes.ts";
 import { int64, int64ToNumber, parseInt64 } from "../base/int64.ts";
 import { bigStart, makeBigBlock } from "../keyspace/big-string.ts";
 import { BIG_ARGUMENT_BYTES, INLINE_MAX, MULTIBULK_MAX, UNIT_BYTES } from "../limits.ts";
@@ -256,7 +257,7 @@ export class Parser {
         this.append(chunk, start, body);
         this.used += body - start;
       } else if (this.big.block !== 0) {
-        this.big.source.set(chunk.subarray(start, body), this.bigAt);
+        copyLong(this.big.source, this.bigAt, chunk, start, body - start);
         this.bigAt += body - start;
         this.bigBytes += body - start;
       }
@@ -304,11 +305,7 @@ export class Parser {
       this.buffer = bigger;
       this.view = new DataView(bigger.buffer);
     }
-    if (end - start <= 32) {
-      for (let i = start, to = at; i < end; i++) this.buffer[to++] = chunk[i]!;
-    } else {
-      this.buffer.set(chunk.subarray(start, end), at);
-    }
+    copyLong(this.buffer, at, chunk, start, end - start);
   }
 
   private tooLong(): string {

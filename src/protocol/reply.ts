@@ -32,7 +32,7 @@ const HASH = 35;
 const EQUALS = 61;
 const BAR = 124;
 
-/** Copies up to this long go by words, longer ones by `set`, which allocates views. */
+/** Copies up to this long go by words, longer ones by `copyLong`, which allocates a view. */
 const WORD_COPY_MAX = 256;
 const INITIAL_BYTES = 65536;
 
@@ -46,14 +46,6 @@ const BULK_HEADS: Int32Array = Int32Array.from({ length: 100 }, (_, n) => {
 
 const NOTHING = new Uint8Array(0);
 const digits = new Uint8Array(DOUBLE_CHARS_MAX);
-
-/** The first 4 bytes in front of a bulk string by its length: "$5\r\n", or "$13\r" of "$13\r\n". */
-const SHORT_HEADS = 100;
-const SHORT_HEAD = new Int32Array(SHORT_HEADS);
-for (let n = 0; n < SHORT_HEADS; n++) {
-  const [a = 0, b = 0, c = 0, d = 0] = Buffer.from(`$${n}\r\n`);
-  SHORT_HEAD[n] = a | (b << 8) | (c << 16) | (d << 24);
-}
 
 /** Bytes that stay where they are; `done` is called once they have been written. */
 export type SharedBytes = {
@@ -146,7 +138,7 @@ export class Reply {
       bytes.set(this.buffer.subarray(from, before), at);
       at += before - from;
       from = before;
-      bytes.set(source.subarray(start, end), at);
+      copyLong(bytes, at, source, start, end - start);
       at += end - start;
       done();
     }
@@ -231,18 +223,10 @@ export class Reply {
   bulk(source: Uint8Array, start: number, end: number): void {
     const n = end - start;
     this.prefixed(DOLLAR, n);
-    let at = this.room(n + 2);
+    const at = this.room(n + 2);
     if (this.isOverflown) return;
-    const b = this.buffer;
-    if (n <= 24) {
-      for (let i = start; i < end; i++) b[at++] = source[i]!;
-    } else {
-      copyLong(b, at, source, start, n);
-      at += n;
-    }
-    b[at] = CR;
-    b[at + 1] = LF;
-    this.length = at + 2;
+    copyLong(this.buffer, at, source, start, n);
+    this.endLine(at + n);
   }
 
   /** As `bulk`, for bytes of which there is a DataView: copies by words and allocates nothing. */

@@ -1,5 +1,5 @@
 /** Commands as requests of RESP, in a buffer that is used again and again. */
-import { copyBytes, decimalDigits, writeDecimal } from "../base/bytes.ts";
+import { copyBytes, copyLong, decimalDigits, writeDecimal } from "../base/bytes.ts";
 import type { CommandWriter } from "../keyspace/effects.ts";
 
 const INITIAL_BYTES = 4096;
@@ -101,7 +101,7 @@ export class RequestText implements CommandWriter {
     const length = end - start;
     this.reserve(length + HEAD_BYTES);
     this.number(DOLLAR, length);
-    this.bytes.set(source.subarray(start, end), this.length);
+    copyLong(this.bytes, this.length, source, start, length);
     this.endWord(length);
   }
 

@@ -33,8 +33,6 @@ const INTEGER_CHARS_MAX = 11;
 /** Longer texts are compressed, if that saves so many bytes. */
 const UNCOMPRESSED_MAX = 20;
 const SAVED_MIN = 4;
-/** A view for each key and short value would keep the collector busy throughout a snapshot. */
-const LOOP_BYTES_MAX = 64;
 
 /** What is kept of a buffer from one object to the next. */
 export const KEPT_BYTES = 65536;
@@ -134,9 +132,7 @@ export class RdbWriter {
   /** Bytes as they are. */
   raw(source: Uint8Array, start: number, end: number): void {
     if (!this.reserve(end - start)) return;
-    const { bytes, length } = this;
-    if (end - start > LOOP_BYTES_MAX) copyLong(bytes, length, source, start, end - start);
-    else for (let i = 0; i < end - start; i++) bytes[length + i] = source[start + i]!;
+    copyLong(this.bytes, this.length, source, start, end - start);
     this.length += end - start;
   }
 
