@@ -119,7 +119,7 @@ export function copyWords(
 /** Up to this length a copy by words beats a call into Node. */
 const WORD_COPY_MAX = 256;
 /** The same for a copy byte by byte. */
-const BYTE_COPY_MAX = 48;
+const BYTE_COPY_MAX = 80;
 
 const { fill } = Buffer.prototype as unknown as {
   fill(this: Uint8Array, pattern: Uint8Array, start: number, end: number): void;

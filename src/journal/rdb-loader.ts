@@ -2,6 +2,7 @@
  * Loads an RDB file into a store, in pieces as they come. Whoever calls it has all shards for
  * itself: nobody else runs commands on them.
  */
+import { SLOTS } from "../limits.ts";
 import { Args } from "../base/args.ts";
 import { keySlot } from "../base/crc16.ts";
 import type { Database } from "../keyspace/database.ts";
@@ -21,6 +22,12 @@ export type LoadedFile = {
   /** Where the keys go. */
   readonly databases: readonly Database[];
 };
+
+/** Keys that five slots of six do not exceed: one standard deviation above the mean. */
+function keysPerSlot(keys: number): number {
+  const mean = keys / SLOTS;
+  return Math.floor(mean + Math.sqrt(mean));
+}
 
 export class RdbLoader {
   /** Why the file cannot be loaded; "" while it can. */
@@ -63,7 +70,7 @@ export class RdbLoader {
       else if (item === "library") this.problem = this.about.library(file.library) ?? "";
       else if (item === "key") this.beginValue();
     }
-    return file.taken;
+    return file.close();
   }
 
   /** Frees a value whose end will never come. */
@@ -82,13 +89,12 @@ export class RdbLoader {
       this.problem = `it has keys of database ${file.database}, and there are ${store.databases.length}`;
       return;
     }
-    const { key } = file;
-    args.buffer = key;
-    args.view = new DataView(key.buffer, key.byteOffset, key.length);
-    args.start[KEY] = 0;
-    args.end[KEY] = key.length;
-    args.slot[KEY] = keySlot(key, 0, key.length);
-    args.hash[KEY] = store.table.hash(args.view, 0, key.length);
+    const { keyBuffer, keyView, keyLength } = file;
+    args.buffer = keyBuffer;
+    args.view = keyView;
+    args.end[KEY] = keyLength;
+    args.slot[KEY] = keySlot(keyBuffer, 0, keyLength);
+    args.hash[KEY] = store.table.hash(keyView, 0, keyLength);
     value.begin();
     this.hasKey = true;
   }
@@ -134,6 +140,8 @@ export class RdbLoader {
       this.expired++;
       return;
     }
+    const slot = args.slot[KEY]!;
+    const isFirst = db.rootOf(slot) === 0;
     const p = linkLoaded(db, args, KEY, db.find(args, KEY), value, expiryMs);
     if (p === 0) {
       this.problem = "there is no memory for it";
@@ -141,5 +149,6 @@ export class RdbLoader {
     }
     db.restoreAccess(p, idleSeconds, frequency);
     this.keys++;
+    if (isFirst) db.reserveKeys(slot, keysPerSlot(file.expectedKeys));
   }
 }

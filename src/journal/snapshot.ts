@@ -42,7 +42,7 @@ import {
 import { writeDatabase, writeKey, writeSelect } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import { isLarge, STRING_BIG } from "../structures/record.ts";
-import { dismantle, HASH_END, scanTable } from "../structures/table-walks.ts";
+import { dismantle, HASH_END, scanUnordered } from "../structures/table-walks.ts";
 
 export const REPLACED = "the dataset was replaced by a load";
 export const KEEPS_TOO_MUCH = "there is no memory for changed keys";
@@ -51,6 +51,8 @@ const RDB_STRING = 0;
 /** Keys that are written under one lock, and slots that are looked at. */
 const KEYS_PER_LOCK = 64;
 const SLOTS_PER_LOCK = 1024;
+/** A segment whose records have more is written in several steps. */
+const BYTES_PER_SCAN = 32768;
 const ROWS_PER_LOCK = 512;
 /** With more units kept than this, or than half the limit, the walk pauses to write them. */
 const KEPT_UNITS_HIGH: number = 1 << 20;
@@ -208,12 +210,13 @@ export class Snapshot {
     let index = control[row + S_SAVED_DATABASE]!;
     let hash = control[row + S_SAVED_HASH]! >>> 0;
     let left = KEYS_PER_LOCK;
+    const visit = (pointer: number): void => {
+      left--;
+      this.meet(shard, index, pointer, to);
+    };
     for (let looks = 0; slot < end && looks < SLOTS_PER_LOCK; looks++) {
       if (left <= 0 || this.parts.length > 0 || this.bigs.length > 0) break;
-      hash = scanTable(table, kept.tables.rootOf(index, slot), hash, left, (pointer) => {
-        left--;
-        this.meet(shard, index, pointer, to);
-      });
+      hash = scanUnordered(table, kept.tables.rootOf(index, slot), hash, BYTES_PER_SCAN, visit);
       if (hash < HASH_END) continue;
       hash = 0;
       index = this.nextDatabase(index);
@@ -242,11 +245,11 @@ export class Snapshot {
     const start = db.keyAt(p);
     const end = start + db.keyLength(p);
     if (!this.choice.hasName(source, start, end)) return;
-    const key = { source, view: db.viewOf(p), start, end };
-    if (control[shardRow(shard) + S_KEPT] !== 0 && kept.find(shard, database, key) !== 0) return;
     const kind = db.kindOf(p);
+    if (isLarge(kind) || control[shardRow(shard) + S_KEPT] !== 0) {
+      if (kept.find(shard, database, { source, view: db.viewOf(p), start, end }) !== 0) return;
+    }
     if (isLarge(kind)) {
-      kept.find(shard, database, key);
       kept.add(shard, NOT_BEGUN);
       this.addPart(database, source.subarray(start, end));
       return;

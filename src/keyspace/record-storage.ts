@@ -310,6 +310,12 @@ export abstract class RecordStorage {
     return { cells: this.cells, cell: this.base + slot };
   }
 
+  /** Makes room for so many keys in a slot that has some, as far as memory allows. */
+  reserveKeys(slot: number, keys: number): void {
+    if (!this.attach()) return;
+    this.store.table.reserve(this.store.shardOf(slot), this.cells, this.base + slot, keys);
+  }
+
   /** Empties one slot's table into the hands of the caller: returns its root. */
   detachSlot(slot: number): number {
     if (!this.attach()) return 0;

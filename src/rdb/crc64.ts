@@ -47,22 +47,50 @@ function makeTable(): Int32Array {
   return table;
 }
 
+/** Shorter ranges are not worth a view. */
+const VIEWED_BYTES_MIN = 64;
+/**
+ * If the first call of `addWords` is long, V8 compiles its loop before it has seen the code behind
+ * it, and leaves that compiled code at the end of every later call.
+ */
+const BLOCK_BYTES = 1024;
+
 /** Takes `buf[start, end)` into the running sum `state`. */
 export function crc64(buf: Uint8Array, start: number, end: number, state: Crc64): void {
-  const table = TABLE;
-  let lo = state.lo;
-  let hi = state.hi;
   let at = start;
-  for (const whole = end - 7; at < whole; at += 8) {
-    const low = lo ^ (buf[at]! | (buf[at + 1]! << 8) | (buf[at + 2]! << 16) | (buf[at + 3]! << 24));
+  if (end - start >= VIEWED_BYTES_MIN) {
+    const bytes = (end - start) & ~7;
+    const view = new DataView(buf.buffer, buf.byteOffset + start, bytes);
+    for (let from = 0; from < bytes; from += BLOCK_BYTES) {
+      addWords(view, from, Math.min(from + BLOCK_BYTES, bytes), state);
+    }
+    at += bytes;
+  }
+  let { lo, hi } = state;
+  for (; at < end; at++) {
+    const pair = ((lo ^ buf[at]!) & 255) << 1;
+    lo = ((lo >>> 8) | (hi << 24)) ^ TABLE[pair]!;
+    hi = (hi >>> 8) ^ TABLE[pair + 1]!;
+  }
+  state.lo = lo;
+  state.hi = hi;
+}
+
+function addWords(view: DataView, start: number, end: number, state: Crc64): void {
+  const table = TABLE;
+  let lo = state.lo | 0;
+  let hi = state.hi | 0;
+  for (let at = start; at < end; at += 8) {
+    const low = lo ^ view.getInt32(at, true);
+    const high = hi ^ view.getInt32(at + 4, true);
     const a = 3584 + ((low & 255) << 1);
     const b = 3072 + ((low >>> 7) & 510);
     const c = 2560 + ((low >>> 15) & 510);
     const d = 2048 + ((low >>> 23) & 510);
-    const e = 1536 + (((hi & 255) ^ buf[at + 4]!) << 1);
-    const f = 1024 + ((((hi >>> 8) & 255) ^ buf[at + 5]!) << 1);
-    const g = 512 + ((((hi >>> 16) & 255) ^ buf[at + 6]!) << 1);
-    const h = ((hi >>> 24) ^ buf[at + 7]!) << 1;
+    const e = 1536 + ((high & 255) << 1);
+    const f = 1024 + ((high >>> 7) & 510);
+    const g = 512 + ((high >>> 15) & 510);
+    const h = (high >>> 23) & 510;
     lo =
       table[a]! ^ table[b]! ^ table[c]! ^ table[d]! ^ table[e]! ^ table[f]! ^ table[g]! ^ table[h]!;
     hi =
@@ -74,11 +102,6 @@ export function crc64(buf: Uint8Array, start: number, end: number, state: Crc64)
       table[f + 1]! ^
       table[g + 1]! ^
       table[h + 1]!;
-  }
-  for (; at < end; at++) {
-    const pair = ((lo ^ buf[at]!) & 255) << 1;
-    lo = ((lo >>> 8) | (hi << 24)) ^ table[pair]!;
-    hi = (hi >>> 8) ^ table[pair + 1]!;
   }
   state.lo = lo;
   state.hi = hi;

@@ -9,7 +9,8 @@
  *   [252 i64 unix ms] [248 idle seconds] [249 u8 frequency] type, key, value
  *   255, u64 check sum     0: none
  */
-import { latin1, latin1Bytes } from "../base/bytes.ts";
+import { assert } from "../base/assert.ts";
+import { copyBytes, latin1, latin1Bytes } from "../base/bytes.ts";
 import { int64, int64ToNumber } from "../base/int64.ts";
 import { RDB_VERSION_READ_MAX } from "../limits.ts";
 import { type Crc64, crc64 } from "./crc64.ts";
@@ -30,10 +31,12 @@ const END = 255;
 
 /** The characters of a module's name, which its 64-bit id has in groups of 6 bits. */
 const MODULE_LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-const MODULE_VALUE_TYPES: readonly number[] = [6, 7];
+const MODULE_VALUE = 6;
+const MODULE_VALUE_2 = 7;
 const ARRAY = 28;
 const CHECK_SUM_SINCE = 5;
 const HEAD_BYTES = 9;
+const KEY_BYTES = 256;
 
 /** The first version whose files have values of an RDB type; 0 for the old types. */
 export function versionOfType(rdbType: number): number {
@@ -106,7 +109,8 @@ export type RdbItem = "fact" | "library" | "database" | "key" | "end" | "more" |
 
 /**
  * Reads a file that comes in pieces. After "key" the caller reads the value with `reader`, and then
- * calls `took`. After "more" it opens the bytes from `taken` on, with those that have come since.
+ * calls `took`. After "more", or a value that is cut short, it calls `close` and opens the bytes
+ * from `taken` on, with those that have come since.
  */
 export class RdbFileReader {
   readonly reader: RdbReader = new RdbReader();
@@ -119,8 +123,12 @@ export class RdbFileReader {
   name = "";
   value = "";
   library: Uint8Array = new Uint8Array(0);
-  /** Of the key that was found last. */
-  key: Uint8Array = new Uint8Array(0);
+  /** The key that was found last is at the start of this buffer, which the next one uses too. */
+  keyBuffer: Uint8Array = new Uint8Array(KEY_BYTES);
+  keyView: DataView = new DataView(this.keyBuffer.buffer);
+  keyLength = 0;
+  /** About how many keys the current database has, if the file says so; else 0. */
+  expectedKeys = 0;
   rdbType = 0;
   expiryMs = 0;
   idleSeconds = -1;
@@ -130,8 +138,12 @@ export class RdbFileReader {
   private input: Uint8Array = new Uint8Array(0);
   private inputEnd = 0;
   private readonly sum: Crc64 = { hi: 0, lo: 0 };
+  /** Place in the input up to which the bytes are in `sum`. */
+  private summed = 0;
 
   open(input: Uint8Array, view: DataView, start: number, end: number): void {
+    assert(this.summed === this.taken, "the last piece of an RDB file was not closed");
+    this.summed = start;
     this.input = input;
     this.inputEnd = end;
     this.taken = start;
@@ -140,8 +152,14 @@ export class RdbFileReader {
 
   /** Everything up to this place was taken. */
   took(at: number): void {
-    crc64(this.input, this.taken, at, this.sum);
     this.taken = at;
+  }
+
+  /** Ends a piece, whose bytes may change from now on. Returns `taken`. */
+  close(): number {
+    crc64(this.input, this.summed, this.taken, this.sum);
+    this.summed = this.taken;
+    return this.taken;
   }
 
   next(): RdbItem {
@@ -186,9 +204,10 @@ export class RdbFileReader {
         return this.found("library");
       case DATABASE:
         this.database = reader.count();
+        this.expectedKeys = 0;
         return this.found("database");
       case RESIZE:
-        reader.count();
+        this.expectedKeys = Math.max(reader.count(), 0);
         reader.count();
         return this.found(null);
       case SLOT_INFO:
@@ -215,8 +234,8 @@ export class RdbFileReader {
         this.rdbType = typeInVersion(code, this.version);
         if (this.rdbType === ARRAY)
           return this.fail("it has an array, and arrays are not supported");
-        if (reader.string()) this.key = this.copy();
-        if (!MODULE_VALUE_TYPES.includes(code)) return this.found("key");
+        if (reader.string()) this.keepKey();
+        if (code !== MODULE_VALUE && code !== MODULE_VALUE_2) return this.found("key");
         this.name = this.moduleName();
         if (reader.problem !== "none") return this.found(null);
         return this.fail(
@@ -264,6 +283,16 @@ export class RdbFileReader {
     this.frequency = -1;
   }
 
+  private keepKey(): void {
+    const { source, view, start, end } = this.reader;
+    this.keyLength = end - start;
+    if (this.keyLength > this.keyBuffer.length) {
+      this.keyBuffer = new Uint8Array(this.keyLength);
+      this.keyView = new DataView(this.keyBuffer.buffer);
+    }
+    copyBytes(this.keyBuffer, this.keyView, 0, source, view, start, this.keyLength);
+  }
+
   private copy(): Uint8Array {
     const { source, start, end } = this.reader;
     return source.slice(start, end);
@@ -286,10 +315,12 @@ export class RdbFileReader {
     const hasSum = this.version >= CHECK_SUM_SINCE;
     if (hasSum && !reader.int64()) return "more";
     this.took(at);
+    this.close();
     if (!hasSum) return "end";
     const { hi, lo } = int64;
     const isRight = hi === this.sum.hi && (lo | 0) === this.sum.lo;
     this.taken = reader.at;
+    this.summed = reader.at;
     if ((hi === 0 && lo === 0) || isRight) return "end";
     return this.fail("its check sum is wrong (RDB CRC error)");
   }

@@ -16,10 +16,18 @@ const DISTANCE_MAX = 8192;
 /** Length code that says that a byte of length follows. */
 const LONG = 7;
 
-const HASH_BITS_MIN = 8;
+const HASH_BITS_MIN = 12;
 const HASH_BITS_MAX = 14;
-/** Where three bytes with a certain hash were seen last: offset in the text plus 1. */
+/**
+ * Where three bytes with a certain hash were seen last. Places count on from text to text, so the
+ * entries of earlier texts need no clearing: they lie before the start of this one.
+ */
 const seen = new Int32Array(1 << HASH_BITS_MAX);
+let nextPlace = 1;
+const PLACES_MAX = 2 ** 30;
+/** After every 2^SKIP_SHIFT bytes without a match the search takes longer steps, up to a limit. */
+const SKIP_SHIFT = 7;
+const SKIP_MAX = 7;
 
 /** Copies and distances from so many bytes on are copied in blocks when a stream is read. */
 const BLOCK_COPY_MIN = 24;
@@ -43,7 +51,12 @@ export function lzfCompress(
   const length = end - start;
   const bits = Math.min(Math.max(32 - Math.clz32(length), HASH_BITS_MIN), HASH_BITS_MAX);
   const shift = 32 - bits;
-  seen.fill(0, 0, 1 << bits);
+  if (nextPlace + length > PLACES_MAX) {
+    seen.fill(0);
+    nextPlace = 1;
+  }
+  const toPlace = (nextPlace - start) | 0;
+  nextPlace += length;
   const limit = at + most;
   const last = end - COPY_MIN;
   let out = at;
@@ -52,8 +65,8 @@ export function lzfCompress(
   while (i <= last) {
     const triple = from[i]! | (from[i + 1]! << 8) | (from[i + 2]! << 16);
     const hash = Math.imul(triple, 0x9e3779b1) >>> shift;
-    const match = start + seen[hash]! - 1;
-    seen[hash] = i - start + 1;
+    const match = seen[hash]! - toPlace;
+    seen[hash] = i + toPlace;
     const distance = i - match;
     if (
       match < start ||
@@ -62,7 +75,7 @@ export function lzfCompress(
       from[match + 1] !== from[i + 1] ||
       from[match + 2] !== from[i + 2]
     ) {
-      i++;
+      i += 1 + Math.min((i - literals) >> SKIP_SHIFT, SKIP_MAX);
       continue;
     }
     const stop = Math.min(end, i + COPY_MAX);
@@ -88,10 +101,11 @@ function putLiterals(
   at: number,
   limit: number,
 ): number {
+  const pieces = ((end - start + LITERALS_MAX - 1) / LITERALS_MAX) | 0;
+  if (at + pieces + end - start > limit) return 0;
   let out = at;
   for (let i = start; i < end; ) {
     const stop = Math.min(end, i + LITERALS_MAX);
-    if (out + 1 + stop - i > limit) return 0;
     to[out++] = stop - i - 1;
     while (i < stop) to[out++] = from[i++]!;
   }

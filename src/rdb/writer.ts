@@ -6,7 +6,7 @@
  * Without memory for more, `isFull` is true, and nothing is written until `clear`.
  */
 
-import { copyLong } from "../base/bytes.ts";
+import { copyLong, copyWords } from "../base/bytes.ts";
 import { formatInt64, INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../base/int64.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
 import { withBackLengths } from "./back-lengths.ts";
@@ -33,6 +33,8 @@ const INTEGER_CHARS_MAX = 11;
 /** Longer texts are compressed, if that saves so many bytes. */
 const UNCOMPRESSED_MAX = 20;
 const SAVED_MIN = 4;
+/** A shorter stream moves faster by words than by `copyWithin`. */
+const MOVED_BY_WORDS_MAX = 128;
 
 /** What is kept of a buffer from one object to the next. */
 export const KEPT_BYTES = 65536;
@@ -177,7 +179,8 @@ export class RdbWriter {
     if (bytes === 0) return false;
     // The header tells the length of the stream, so it is written when that is known.
     const first = writeRdbLzfHeader(this.bytes, this.length, bytes, length);
-    this.bytes.copyWithin(first, at, at + bytes);
+    if (bytes > MOVED_BY_WORDS_MAX) this.bytes.copyWithin(first, at, at + bytes);
+    else copyWords(this.view, first, this.view, at, bytes);
     this.length = first + bytes;
     return true;
   }

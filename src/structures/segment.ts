@@ -67,6 +67,8 @@ export class Segments {
   /** What `collect` found. */
   readonly hashes: Int32Array = new Int32Array(512);
   readonly records: Int32Array = new Int32Array(512);
+  /** The result of `warm`, without which the compiler would drop its loads. */
+  seen = 0;
   private readonly i32: Int32Array[];
   private readonly u8: Uint8Array[];
   private readonly key0: number;
@@ -98,6 +100,14 @@ export class Segments {
     if ((word & FLAG_LONG) === 0) return (word >>> 8) & 0xff;
     const at = ((p & UNIT_MASK) << 3) + formOffset(word);
     return this.heap.view[p >>> CHUNK_SHIFT]!.getUint32(at, true);
+  }
+
+  /** Bytes of a record's key and value. */
+  recordBytes(p: number): number {
+    const word = this.headOf(p);
+    if ((word & FLAG_LONG) === 0) return ((word >>> 8) & 0xff) + (word >>> 16);
+    const at = ((p & UNIT_MASK) << 3) + formOffset(word);
+    return this.keyLength(p, word) + this.heap.view[p >>> CHUNK_SHIFT]!.getUint32(at + 4, true);
   }
 
   /** First word of a segment, of a directory or of a record. */
@@ -232,6 +242,7 @@ export class Segments {
     const u8 = this.u8[from >>> CHUNK_SHIFT]!;
     let left = head & COUNT_MASK;
     this.work.moved(left);
+    if (!isDense) this.warm(this.records, this.list(from, this.records));
     for (let k = 0; left > 0; k++) {
       if (code >= FIRST_PROBED && u8[tags + k]! <= REMOVED) continue;
       const p = m[at + 2 + k]!;
@@ -257,14 +268,18 @@ export class Segments {
 
   /** Puts the hashes and records of one segment, in no order, into the lists. Returns how many. */
   collect(segment: number): number {
-    let n = 0;
-    for (let k = this.place(segment, 0); k >= 0; k = this.place(segment, k + 1)) {
-      const p = this.recordAt(segment, k);
-      this.records[n] = p;
-      this.hashes[n] = this.hashOf(p);
-      n++;
-    }
-    return n;
+    const { hashes, records } = this;
+    const count = this.list(segment, records);
+    this.warm(records, count);
+    for (let k = 0; k < count; k++) hashes[k] = this.hashOf(records[k]!);
+    return count;
+  }
+
+  /** Reads the first word of some records, in loads whose cache misses overlap. */
+  warm(records: Int32Array, count: number): void {
+    let seen = 0;
+    for (let k = 0; k < count; k++) seen ^= this.headOf(records[k]!);
+    this.seen = seen;
   }
 
   /** Copies the records of one segment, in no order, to the front of `into`. Returns how many. */

@@ -32,6 +32,7 @@ const PLACES: number = 2 ** 20;
 /** What a scan found in one segment or chain. */
 let scanOrder = new Float64Array(512);
 let scanRecords = new Int32Array(512);
+const listed = new Int32Array(512);
 
 /**
  * Calls `visit` for the records with hashes from `from` on, in whole ranges of hashes and in the
@@ -70,6 +71,39 @@ export function scanTable(
     next = boundary;
   }
   segments.work.visited(looked);
+  return next;
+}
+
+/**
+ * As `scanTable`, but for one range of hashes and in no order, which saves the sorting and mostly
+ * the hashing. The range is within one segment, and its records have about `bytes` in all.
+ */
+export function scanUnordered(
+  table: Table,
+  root: number,
+  from: number,
+  bytes: number,
+  visit: (p: number) => void,
+): number {
+  if (root === 0) return HASH_END;
+  const { segments } = table;
+  const segment = segmentOf(segments.heap.i32, root, from | 0);
+  const head = segments.headOf(segment);
+  if ((head & OVERFLOW) !== 0) return scanTable(table, root, from, WHOLE_MAX, visit);
+  const span = 2 ** (32 - depthIn(head));
+  const first = Math.floor(from / span) * span;
+  const count = segments.list(segment, listed);
+  segments.work.visited(1 + count);
+  // These loads do not wait for one another, so their cache misses overlap.
+  let total = 0;
+  for (let k = 0; k < count; k++) total += segments.recordBytes(listed[k]!);
+  const width = total <= bytes ? span : Math.ceil(span * Math.max(bytes / total, 1 / SCAN_PARTS));
+  const next = Math.min(from + width, first + span);
+  const isWhole = next - from === span;
+  for (let k = 0; k < count; k++) {
+    const hash = isWhole ? from : segments.hashOf(listed[k]!) >>> 0;
+    if (hash >= from && hash < next) visit(listed[k]!);
+  }
   return next;
 }
 

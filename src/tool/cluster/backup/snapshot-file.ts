@@ -50,7 +50,7 @@ class SnapshotParser {
 
   /** Reads on, in growing pieces while one value lasts. Returns null at the end of the input. */
   async next(input: FileReader): Promise<Batch | null> {
-    const rest = this.#bytes.subarray(this.#file.taken);
+    const rest = this.#bytes.subarray(this.#file.close());
     if (rest.length > VALUE_BYTES_MAX) throw new BadSnapshot("it has a value of over 1 GB");
     const room = new Uint8Array(rest.length + Math.max(rest.length, PIECE_BYTES));
     room.set(rest);
@@ -75,12 +75,13 @@ class SnapshotParser {
   #readValue(batch: Batch): boolean {
     if (this.isComplete) return false;
     const file = this.#file;
-    const { reader, key, expiryMs, rdbType, database, taken } = file;
+    const { reader, expiryMs, rdbType, database, taken } = file;
     if (database !== 0) throw new BadSnapshot(`it has keys in database ${database}`);
     if (!skipValue(reader, rdbType))
       throw new BadSnapshot(`it has a value of the unknown type ${rdbType}`);
     if (reader.problem === "short") return false;
     if (reader.problem !== "none") throw new BadSnapshot("it has a damaged value");
+    const key = file.keyBuffer.slice(0, file.keyLength);
     batch.keys.push({ key, expiryMs, rdbType, value: this.#bytes.subarray(taken, reader.at) });
     file.took(reader.at);
     file.forgetKey();
