@@ -173,14 +173,22 @@ export function parseAnyDouble(buf: Uint8Array, start: number, end: number): num
 
 function parseMagnitude(buf: Uint8Array, start: number, end: number): number | undefined {
   const length = end - start;
-  if (length === 3 || length === 8) {
-    const word = latin1(buf, start, end).toLowerCase();
-    if (word === "inf" || word === "infinity") return Number.POSITIVE_INFINITY;
+  const short = length <= 16 && buf[start] !== MINUS ? parseShort(buf, start, end) : -1;
+  if (short >= 0) return short;
+  if ((length === 3 || length === 8) && beginsInfinity(buf, start, length)) {
+    return Number.POSITIVE_INFINITY;
   }
   if (length > 2 && buf[start] === ZERO && LOWER[buf[start + 1]!] === LOWER_X) {
     return parseHexadecimal(buf, start + 2, end);
   }
   return parseDecimal(buf, start, end);
+}
+
+function beginsInfinity(buf: Uint8Array, start: number, length: number): boolean {
+  for (let i = 0; i < length; i++) {
+    if (LOWER[buf[start + i]!] !== "infinity".charCodeAt(i)) return false;
+  }
+  return true;
 }
 
 const DECIMAL = /^(?=\.?[0-9])[0-9]*\.?[0-9]*(?:e[-+]?[0-9]+)?$/i;

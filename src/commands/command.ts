@@ -105,6 +105,7 @@ export class Command {
   readonly #locksOf: ((args: Args) => "none" | "keys" | "all") | null;
   readonly #keyFlagBits: Int32Array;
   readonly #findKeys: KeyFinder | null;
+  readonly #hasOnlyFirstKey: boolean;
 
   constructor(id: number, spec: GroupedCommand, container: Command | null) {
     const words = spec.name.split(" ").length;
@@ -151,6 +152,8 @@ export class Command {
     this.#locksOf = typeof spec.locks === "function" ? spec.locks : null;
     this.#keyFlagBits = Int32Array.from(keySpecs, ({ flags }) => keyFlagBitsOf(flags));
     this.#findKeys = spec.findKeys ?? ("findLockKeys" in spec ? spec.findLockKeys : null);
+    this.#hasOnlyFirstKey =
+      this.oneKeyAtOne && this.hasKeys && keySpecs.length === 1 && this.#findKeys === null;
   }
 
   /** True if `count` words, the name included, may be a call of this command. */
@@ -181,6 +184,10 @@ export class Command {
 
   /** As `keyPositions`, but returns KEYS_FOUND or KEYS_UNKNOWN. */
   findKeysOf(args: Args, out: KeyList, base: number): number {
+    if (this.#hasOnlyFirstKey && args.count > base + 1) {
+      out.push(base + 1, this.#keyFlagBits[0]!);
+      return KEYS_FOUND;
+    }
     if (this.#findKeys === null) {
       return findKeys(this.keySpecs, this.#keyFlagBits, args, base, out);
     }

@@ -2,13 +2,14 @@
  * Loads an RDB file into a store, in pieces as they come. Whoever calls it has all shards for
  * itself: nobody else runs commands on them.
  */
-import { SLOTS } from "../limits.ts";
+
 import { Args } from "../base/args.ts";
 import { keySlot } from "../base/crc16.ts";
 import type { Database } from "../keyspace/database.ts";
 import { dropLoaded, linkLoaded } from "../keyspace/link-loaded.ts";
 import { LOAD_MORE, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../keyspace/loaded-value.ts";
 import type { Store } from "../keyspace/store.ts";
+import { SLOTS } from "../limits.ts";
 import { RdbFileReader } from "../rdb/file.ts";
 
 const KEY = 1;

@@ -232,6 +232,16 @@ export abstract class RecordStorage {
     return this.attach() ? this.cells[this.base + slot]! : 0;
   }
 
+  /** As `rootOf` for several slots; a slot of -1 has none. */
+  rootsOf(slots: Int32Array, roots: Int32Array, count: number): void {
+    const isMade = this.attach();
+    const { base, cells } = this;
+    for (let i = 0; i < count; i++) {
+      const slot = slots[i]!;
+      roots[i] = isMade && slot >= 0 ? cells[base + slot]! : 0;
+    }
+  }
+
   protected count(shard: number, keys: number, expires: number): void {
     const at = this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS;
     this.cells[at + C_KEYS] = this.cells[at + C_KEYS]! + keys;

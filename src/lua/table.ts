@@ -179,6 +179,16 @@ export class LuaTable {
     return present;
   }
 
+  /** All entries are in `array`, which has neither holes nor tables. */
+  get isFlatList(): boolean {
+    if (this.#capacity !== 0) return false;
+    const { array } = this;
+    for (let i = 0; i < array.length; i++) {
+      if (array[i] === undefined || array[i] instanceof LuaTable) return false;
+    }
+    return true;
+  }
+
   // Places number everything that a traversal can visit: the array part, then the nodes.
 
   /** The place of the next value behind `place`, or -1; begins with -1. */
@@ -360,5 +370,5 @@ export class LuaTable {
 
 /** The smallest power of two that is not below `n`, which is at least 1. */
 function powerAbove(n: number): number {
-  return n <= 1 ? 1 : 2 ** (32 - Math.clz32(n - 1));
+  return n <= 1 ? 1 : (1 << (31 - Math.clz32(n - 1))) * 2;
 }

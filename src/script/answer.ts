@@ -23,6 +23,17 @@ const INT64 = 2 ** 63;
  * stack allows for calls, so that what is still to be written stands in a list.
  */
 export function writeValue(reply: Reply, value: LuaValue, proto: number): void {
+  if (!(value instanceof LuaTable)) writeScalar(reply, value, proto);
+  else if (value.isFlatList) writeList(reply, value.array, proto);
+  else writeNested(reply, value, proto);
+}
+
+function writeList(reply: Reply, list: readonly LuaValue[], proto: number): void {
+  reply.array(list.length);
+  for (let i = 0; i < list.length && !reply.isOverflown; i++) writeScalar(reply, list[i], proto);
+}
+
+function writeNested(reply: Reply, value: LuaTable, proto: number): void {
   const values: LuaValue[] = [value];
   const depths: number[] = [0];
   while (values.length > 0 && !reply.isOverflown) {

@@ -4,6 +4,7 @@
  */
 
 import type { Args } from "../base/args.ts";
+import { copyWords } from "../base/bytes.ts";
 import type { Command } from "../commands/command.ts";
 import type { FunctionsHost, ScriptCounts } from "../commands/scripting/host.ts";
 import { stackMb } from "../env/system.ts";
@@ -29,6 +30,7 @@ import { parseShebang } from "./shebang.ts";
 const NOT_AN_INTEGER = "ERR value is not an integer or out of range";
 const NOSCRIPT = "NOSCRIPT No matching script. Please use EVAL.";
 const SHA_LENGTH = 40;
+const RECENT_SHAS = 64;
 /** Command, script and number of keys. */
 const KEYS_AT = 3;
 /** 2,000 nested calls take half of a megabyte of stack. The other half is for commands. */
@@ -44,6 +46,9 @@ class LuaEngine implements ScriptEngine {
   private readonly libraries: Libraries;
   private readonly ofScripts: RedisCalls;
   private readonly ofFunctions: RedisCalls;
+  /** Recent SHA-1s as strings, and their bytes one after another. */
+  private readonly shas: string[] = new Array(RECENT_SHAS).fill("\0".repeat(SHA_LENGTH));
+  private readonly shaBytes: DataView = new DataView(new ArrayBuffer(RECENT_SHAS * SHA_LENGTH));
   // Made when they are needed.
   private state: LuaState | null = null;
   private registration: Registration | null = null;
@@ -104,10 +109,26 @@ class LuaEngine implements ScriptEngine {
     const problem = problemOfKeys(args, NOT_AN_INTEGER);
     if (problem !== null) return problem;
     const found = isBySha
-      ? (this.scripts.find(args.text(1)) ?? this.scripts.find(args.lower(1)))
+      ? (this.scripts.find(this.shaOf(args)) ?? this.scripts.find(args.lower(1)))
       : this.scripts.add(args.text(1), false);
     if (found === null) return NOSCRIPT;
     return "error" in found ? found.error : found;
+  }
+
+  /** Argument 1, a SHA-1. A recent string is used again, since V8 knows its hash already. */
+  private shaOf(args: Args): string {
+    const source = args.source(1);
+    const start = args.start[1]!;
+    const place = (source[start]! * 31 + source[start + 1]!) & (RECENT_SHAS - 1);
+    const at = place * SHA_LENGTH;
+    const view = args.viewOf(1);
+    let i = 0;
+    while (i < SHA_LENGTH && view.getInt32(start + i) === this.shaBytes.getInt32(at + i)) i += 4;
+    if (i < SHA_LENGTH) {
+      copyWords(this.shaBytes, at, view, start, SHA_LENGTH);
+      this.shas[place] = args.text(1);
+    }
+    return this.shas[place]!;
   }
 
   private findFunction(args: Args): Runnable | string {

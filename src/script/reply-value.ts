@@ -9,7 +9,12 @@ import { LuaTable, type LuaValue } from "../lua/table.ts";
 import type { Reply } from "../protocol/reply.ts";
 
 const CR = 13;
+const DOLLAR = 36;
+const STAR = 42;
+const MINUS = 45;
 const ZERO = 48;
+const COLON = 58;
+const EXACT_DIGITS_MAX = 15;
 
 /** Reads the one reply that was written, and forgets it. */
 export function takeValue(reply: Reply): LuaValue {
@@ -39,20 +44,21 @@ class ReplyReader {
   }
 
   value(): LuaValue {
-    const mark = String.fromCharCode(this.#reply.buffer[this.#at++]!);
-    if (mark === "$" || mark === "*") {
-      const count = this.#count();
-      if (count < 0) return false;
-      return mark === "$" ? this.#bytes(count) : LuaTable.of(this.#list(count));
-    }
+    const mark = this.#reply.buffer[this.#at++]!;
+    if (mark === COLON) return this.#integer();
+    if (mark !== DOLLAR && mark !== STAR) return this.#other(String.fromCharCode(mark));
+    const count = this.#integer();
+    if (count < 0) return false;
+    return mark === DOLLAR ? this.#bytes(count) : LuaTable.of(this.#list(count));
+  }
+
+  #other(mark: string): LuaValue {
     const line = this.#line();
     switch (mark) {
       case "+":
         return LuaTable.record(["ok", line]);
       case "-":
         return errorTable(line);
-      case ":":
-        return Number(line);
       case "%":
         return LuaTable.record(["map", this.#map(Number(line))]);
       case "~":
@@ -76,13 +82,17 @@ class ReplyReader {
     }
   }
 
-  /** The rest of a line as a length; negative for "-1". */
-  #count(): number {
+  /** The rest of a line as an integer, rounded beyond 2^53. */
+  #integer(): number {
     const { buffer } = this.#reply;
-    let count = 0;
-    while (buffer[this.#at] !== CR) count = count * 10 + buffer[this.#at++]! - ZERO;
-    this.#at += 2;
-    return count;
+    const isNegative = buffer[this.#at] === MINUS;
+    const start = isNegative ? this.#at + 1 : this.#at;
+    let value = 0;
+    let at = start;
+    for (; buffer[at] !== CR; at++) value = value * 10 + (buffer[at]! - ZERO);
+    if (at - start > EXACT_DIGITS_MAX) return Number(this.#line());
+    this.#at = at + 2;
+    return isNegative ? -value : value;
   }
 
   #line(): string {
@@ -97,6 +107,11 @@ class ReplyReader {
   /** A string and its line end. What lies beside the buffer has its place between both. */
   #bytes(count: number): string {
     const { buffer, shared } = this.#reply;
+    if (shared.length === 0) {
+      const start = this.#at;
+      this.#at += count + 2;
+      return latin1(buffer, start, start + count);
+    }
     let text = "";
     while (text.length < count) {
       const piece = shared[this.#pieces];
@@ -115,7 +130,9 @@ class ReplyReader {
   }
 
   #list(count: number): LuaValue[] {
-    return Array.from({ length: count }, () => this.value());
+    const values: LuaValue[] = [];
+    while (values.length < count) values.push(this.value());
+    return values;
   }
 
   #map(count: number): LuaTable {

@@ -41,6 +41,8 @@ export type ItemOrder = (item: number, other: number) => number;
 
 export class OrderTree {
   readonly nodes: TreeNodes;
+  /** The result of `warm`, without which the compiler would drop its loads. */
+  seen = 0;
   private readonly path: TreePath = new TreePath();
   private readonly order: ItemOrder | null;
 
@@ -204,6 +206,24 @@ export class OrderTree {
       return this.descend(nodes.child(node, index), u + 1, step < 0);
     }
     return 0;
+  }
+
+  /**
+   * Reads the first word of up to `count` items of the leaf from the place on, up or down, so that
+   * their cache misses overlap. Returns how many.
+   */
+  warm(count: number, isDown: boolean): number {
+    const { nodes } = this;
+    const { index, leaf } = this.path;
+    const most = Math.min(count, isDown ? index + 1 : nodes.count(leaf) - index);
+    const first = isDown ? index + 1 - most : index;
+    let seen = 0;
+    for (let i = first; i < first + most; i++) {
+      const item = nodes.item(leaf, i);
+      seen ^= nodes.i32[item >>> CHUNK_SHIFT]![(item & UNIT_MASK) << 1]!;
+    }
+    this.seen = seen;
+    return most;
   }
 
   /** Key of the item at the place. */

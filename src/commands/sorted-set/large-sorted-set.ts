@@ -146,6 +146,8 @@ export function countLargeBefore(db: Database, p: number, bound: Bound): number 
   const { isBehind, name, score } = bound;
   const root = treeOf(db, p);
   if (name === null) {
+    if (isBehind && score === Number.POSITIVE_INFINITY) return largeCount(db, p);
+    if (!isBehind && score === Number.NEGATIVE_INFINITY) return 0;
     scoreTree.find(root, score, isBehind ? BEHIND : BEFORE);
     return scoreTree.rank() + 1;
   }

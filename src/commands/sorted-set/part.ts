@@ -66,8 +66,10 @@ export function replyMembers(
 ): void {
   const { start, end } = part;
   members.begin(db, p, isDown ? end - 1 : start, isDown);
-  for (let i = start; i < end; i++) {
-    members.next(member);
+  for (let i = start, warmEnd = start; i < end; i++) {
+    members.step();
+    if (i === warmEnd) warmEnd += members.warm(end - i);
+    members.load(member);
     replyScored(member, members, form, reply);
   }
 }

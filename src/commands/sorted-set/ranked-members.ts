@@ -78,6 +78,11 @@ export class RankedMembers implements ScoredMembers {
     return true;
   }
 
+  /** Prefetches up to `count` members from the one that `step` went to. Returns how many. */
+  warm(count: number): number {
+    return this.set === 0 ? this.db!.store.scoreTree.warm(count, this.isDown) : count;
+  }
+
   /** Takes the member that `step` went to. */
   load(member: Member): void {
     loadMember(this.db!, this.set, this.member, member);

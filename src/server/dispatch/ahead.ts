@@ -1,21 +1,23 @@
 /**
- * Reads a few requests of a pipeline ahead, so that the cache misses of their keys overlap: one
- * miss alone costs more than the rest of a GET. The dispatcher runs the requests from here, so
- * nothing is parsed or hashed twice.
- *
- * The look at memory takes no lock: what it finds may be stale, and is only a hint.
+ * Reads a few requests of a pipeline ahead and prefetches their keys and elements. The dispatcher
+ * runs the requests from here, so nothing is parsed twice.
  *
  *   places   after, count, start of argument 0, its end, start of argument 1, ...
  */
+
 import { Args } from "../../base/args.ts";
 import { keySlot } from "../../base/crc16.ts";
 import type { Command } from "../../commands/command.ts";
+import { FLAG_FAST } from "../../commands/flags.ts";
+import type { Database } from "../../keyspace/database.ts";
+import { PREFETCHED_MAX, Prefetch } from "../../keyspace/prefetch.ts";
 import { ODD, scan } from "../../protocol/scan.ts";
+import { ZSET } from "../../structures/record.ts";
 import type { ThreadContext } from "../context.ts";
 
-const MOST = 16;
-const WIDTH = 16;
-const ARGS_MAX = 7;
+const MOST = PREFETCHED_MAX;
+const WIDTH = 32;
+const ARGS_MAX = 15;
 
 export class Ahead {
   /** The request that `take` has chosen. */
@@ -23,9 +25,7 @@ export class Ahead {
   private readonly scanned: Args = new Args();
   private readonly places: Int32Array = new Int32Array(MOST * WIDTH);
   private readonly commands: (Command | null)[] = new Array(MOST).fill(null);
-  private readonly slots: Int32Array = new Int32Array(MOST);
-  private readonly hashes: Int32Array = new Int32Array(MOST);
-  private readonly found: Int32Array = new Int32Array(MOST);
+  private readonly prefetch: Prefetch = new Prefetch();
   /** Where the first request that was read begins. */
   private firstStart = 0;
   private readonly context: ThreadContext;
@@ -47,7 +47,8 @@ export class Ahead {
 
   /** Reads up to MOST whole requests. Returns how many. */
   read(chunk: Uint8Array, start: number, end: number, db: number): number {
-    const { places, scanned, slots, hashes } = this;
+    const { places, scanned } = this;
+    const { slots, hashes } = this.prefetch;
     const { commands, store } = this.context;
     const view = this.viewOf(chunk);
     this.args.buffer = chunk;
@@ -82,8 +83,22 @@ export class Ahead {
       slots[n] = keySlot(chunk, keyStart, keyEnd);
       hashes[n] = store.table.hash(view, keyStart, keyEnd);
     }
-    if (n > 1) store.databases[db]!.warm(slots, hashes, this.found, n);
+    if (n > 1) this.prefetchAll(store.databases[db]!, view, n);
     return n;
+  }
+
+  /** Commands name an element right behind the key, or last if a score may come first. */
+  private prefetchAll(db: Database, view: DataView, count: number): void {
+    const { places, prefetch } = this;
+    prefetch.keys(db, count);
+    for (let n = 0; n < count; n++) {
+      const words = places[n * WIDTH + 1]!;
+      const kind = words > 2 ? prefetch.collectionKind(db, n) : 0;
+      if (kind === 0 || (this.commands[n]!.flagBits & FLAG_FAST) === 0) continue;
+      const at = n * WIDTH + 2 + 2 * (kind === ZSET ? words - 1 : 2);
+      prefetch.addElement(db, n, db.store.table.hash(view, places[at]!, places[at + 1]!));
+    }
+    prefetch.elements(db);
   }
 
   /**
@@ -126,7 +141,7 @@ export class Ahead {
 
   /** Puts request `n` into `args`. Returns the index behind it. */
   take(n: number): number {
-    const { args, places } = this;
+    const { args, places, prefetch } = this;
     const from = n * WIDTH;
     const count = places[from + 1]!;
     args.count = count;
@@ -135,11 +150,11 @@ export class Ahead {
       start[i] = places[from + 2 + 2 * i]!;
       end[i] = places[from + 3 + 2 * i]!;
     }
-    args.slot[1] = this.slots[n]!;
-    args.hash[1] = this.hashes[n]!;
+    args.slot[1] = prefetch.slots[n]!;
+    args.hash[1] = prefetch.hashes[n]!;
     args.named = this.commands[n];
-    args.isPlaced = this.slots[n]! >= 0;
-    this.context.store.table.hint = this.found[n]!;
+    args.isPlaced = prefetch.slots[n]! >= 0;
+    this.context.store.table.hint = prefetch.places[n]!;
     return places[from]!;
   }
 }

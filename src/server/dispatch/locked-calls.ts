@@ -5,6 +5,7 @@
  * Waiting for a lock can fail. Then all locks are released and the caller parks the session behind
  * that shard, so a slow command stops its own shards and nobody else.
  */
+
 import type { Args } from "../../base/args.ts";
 import { keySlot } from "../../base/crc16.ts";
 import {
@@ -24,6 +25,7 @@ import type { BlockCopy } from "../../keyspace/big-string-copy.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { isKeyHeld } from "../../keyspace/held.ts";
 import { KEEPING } from "../../keyspace/kept-values.ts";
+import { Prefetch } from "../../keyspace/prefetch.ts";
 import { H_HELD, S_INTEREST, shardRow } from "../../memory/layout.ts";
 import { acquireAlone, releaseAlone, tryAcquire, type Waiting } from "../../memory/lock.ts";
 import type { Work } from "../../memory/work.ts";
@@ -72,6 +74,7 @@ export class LockedCalls implements Omit<ShardsHost, "serveShard"> {
   readonly locks: DispatchLocks;
   readonly memory: MemoryGate;
   private readonly each: EachShard;
+  private readonly prefetch: Prefetch = new Prefetch();
   protected readonly nested: NestedCalls;
   readonly serving: Serving;
   private readonly running: RunningScript;
@@ -245,7 +248,9 @@ export class LockedCalls implements Omit<ShardsHost, "serveShard"> {
       }
     }
     if (lockSet === LOCKS_KEYS) {
-      locks.wantKeys(this.nested.keys, args);
+      const { keys } = this.nested;
+      if (keys.count > 2) this.prefetch.keysOf(db, args, keys.at, keys.count);
+      locks.wantKeys(keys, args);
       // A running script could not wait for the keys that MIGRATE is about to hold.
       if ((command.routing & ROUTE_MIGRATE) !== 0) locks.wantScripts();
     } else if (lockSet === LOCKS_CURSOR) {

@@ -57,7 +57,7 @@ export type LockHost = {
 
 export class DispatchLocks implements ShardLocks {
   /**
-   * No other thread takes locks, so plain writes do for those of commands with one key. Turned off
+   * No other thread takes locks, so plain writes do for the shards of commands. Turned off
    * between turns, and before any other thread begins.
    */
   isAlone: boolean;
@@ -155,7 +155,10 @@ export class DispatchLocks implements ShardLocks {
     }
     for (let n = 0; n < this.count; n++) {
       const shard = list[n]!;
-      if (!tryAcquire(control, shardRow(shard), context.thread) && !this.acquireSlowly(shard)) {
+      const line = shardRow(shard);
+      if (this.isAlone && control[line] === FREE) {
+        acquireAlone(control, line);
+      } else if (!tryAcquire(control, line, context.thread) && !this.acquireSlowly(shard)) {
         this.releaseFirst(n);
         this.releaseScriptLines(scriptLines.length);
         if (this.count > 1 && scriptLines !== this.ownScriptLine) this.serializeScripts();
@@ -212,7 +215,10 @@ export class DispatchLocks implements ShardLocks {
   }
 
   private releaseFirst(count: number): void {
-    for (let n = count - 1; n >= 0; n--) this.releaseOne(this.list[n]!);
+    for (let n = count - 1; n >= 0; n--) {
+      if (this.isAlone) releaseAlone(this.control, shardRow(this.list[n]!));
+      else this.releaseOne(this.list[n]!);
+    }
   }
 
   releaseOne(shard: number): void {
