@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { UNLIMITED } from "../../src/lua/budget.ts";
 import { isLong, needs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
-import { startRedis } from "../support/servers.ts";
+import { startReference } from "../support/servers.ts";
 import { ProgramMaker } from "./random-program.ts";
 import { readCases, scriptFiles } from "./script-file.ts";
 import { Shower, showByRedis } from "./show.ts";
@@ -18,11 +18,11 @@ function withoutAddresses(answer: string): string {
   return answer.replace(/0x[0-9a-f]+/g, "0x");
 }
 
-test("random programs do what they do in redis-server", needs("redis-server"), async () => {
+test("random programs do what they do in Redis 8.8", needs("redis-8"), async () => {
   const seed = testSeed(2024);
   const maker = new ProgramMaker(new Random(seed));
   const shower = new Shower();
-  const server = await startRedis();
+  const server = await startReference();
   const client = await server.connect();
   for (let i = 0; i < PROGRAMS; i++) {
     const program = maker.make();

@@ -1,12 +1,12 @@
-/** Writes what a redis-server answers into the files of scripts. Answers that are ours stay. */
+/** Writes what Redis 8.8 answers into the files of scripts. Answers that are ours stay. */
 
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { startRedis } from "../support/servers.ts";
+import { startReference } from "../support/servers.ts";
 import { formatCases, readCases, SCRIPT_FOLDER, scriptFiles } from "./script-file.ts";
 import { showByRedis } from "./show.ts";
 
-const server = await startRedis();
+const server = await startReference();
 const client = await server.connect();
 for (const name of scriptFiles()) {
   const cases = readCases(name);

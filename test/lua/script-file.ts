@@ -1,13 +1,13 @@
 /**
- * The scripts in `scripts/*.lua` and what redis-server gave for them. A case is some lines of Lua
+ * The scripts in `scripts/*.lua` and what Redis 8.8 gave for them. A case is some lines of Lua
  * and a comment with the values that they return:
  *
  *   local t = {1, 2, nil, 4}
  *   return #t, t[4]
  *   --> 4, 4
  *
- * An arrow `--~>` marks an answer that is ours on purpose and not that of redis-server 7.0.15.
- * `node build/test/lua/record.js` writes the answers of a redis-server into the files.
+ * An arrow `--~>` marks an answer that is ours on purpose and not that of Redis 8.8.
+ * `node build/test/lua/record.js` writes the answers of Redis 8.8 into the files.
  */
 
 import { readdirSync, readFileSync } from "node:fs";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { needs } from "../support/environment.ts";
-import { startRedis } from "../support/servers.ts";
+import { startReference } from "../support/servers.ts";
 import { readCases, scriptFiles } from "./script-file.ts";
 import { Shower, showByRedis } from "./show.ts";
 
@@ -17,8 +17,8 @@ for (const name of scriptFiles()) {
   });
 }
 
-test("the recorded answers are those of redis-server", needs("redis-server"), async () => {
-  const server = await startRedis();
+test("the recorded answers are those of Redis 8.8", needs("redis-8"), async () => {
+  const server = await startReference();
   const client = await server.connect();
   const wrong: string[] = [];
   for (const name of scriptFiles()) {

@@ -1,4 +1,4 @@
-/** Runs a script and shows what it returned, on our Lua and on a redis-server. */
+/** Runs a script and shows what it returned, on our Lua and on Redis 8.8. */
 
 import { type Limits, UNLIMITED } from "../../src/lua/budget.ts";
 import { LuaState } from "../../src/lua/lua-state.ts";
