@@ -116,21 +116,19 @@ const EVENT_CLASSES = "g$lshzxetda";
 
 /** CONFIG GET's form of event classes, or null if a character is none. */
 export function eventClasses(text: string): string | null {
-  if (!/^[Ag$lshzxeKEtmdnoca]*$/.test(text)) return null;
+  if (!/^[Ag$lshzxeKEtmdnocaSTIV]*$/.test(text)) return null;
   const has = (class_: string): boolean => text.includes(class_);
   const all = has("A") || [...EVENT_CLASSES].every(has);
   const named = [...EVENT_CLASSES].filter(has).join("");
-  return (all ? "A" : named) + [..."nocKEm"].filter(has).join("");
+  return (all ? "A" : named) + [..."nocKEmSTIV"].filter(has).join("");
 }
 
 export const keyspaceEvents: ValueType = {
-  label: "classes of events: any of Ag$lshzxeKEtmdnoca",
+  label: "classes of events: any of Ag$lshzxeKEtmdnocaSTIV",
   several: false,
   parse([word = ""]) {
     const classes = eventClasses(word);
     if (classes !== null) return good(classes);
-    const isOfSubkeys = eventClasses(word.replace(/[STIV]/g, "")) !== null;
-    if (isOfSubkeys) return bad("the classes S, T, I and V are not supported yet");
     return bad("Invalid event class character. Use 'Ag$lshzxeKEtmdnocaSTIV'.");
   },
   rewrite(name, text) {

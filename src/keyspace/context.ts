@@ -48,6 +48,8 @@ export type ChangeListener = {
     end: number,
     also: string,
   ): void;
+  /** Names a field that the next change of a hash is about. */
+  field?(source: Uint8Array, start: number, end: number): void;
 };
 
 /** Keeps keys as they are for the snapshot under way, before they change; see kept-values.ts. */

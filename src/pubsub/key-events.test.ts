@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { COMMANDS } from "../commands/all.ts";
 import { TestStore } from "../commands/test-store.ts";
+import { expireSlice } from "../keyspace/expiry.ts";
 import type { Channels } from "./channels.ts";
 import { KeyEvents } from "./key-events.ts";
 
@@ -47,5 +48,20 @@ test("only the classes that are asked for", () => {
     "__keyevent@0__:keymiss nosuch",
     "__keyevent@0__:expired k",
     "__keyevent@0__:keymiss k",
+  ]);
+});
+
+test("subkey events name the fields that expire, by a command and by the walk", () => {
+  const { t, taken } = listen("SEA");
+  t.call("HSETEX", "h", "PX", "10", "FIELDS", "2", "a", "1", "b", "2");
+  taken();
+  t.advance(20);
+  t.call("HGET", "h", "a");
+  assert.deepEqual(taken(), ["__keyevent@0__:hexpired h", "__subkeyspace@0__:h hexpired|1:a"]);
+  for (let shard = 0; shard < t.store.shards; shard++) expireSlice(t.store, shard, 100);
+  assert.deepEqual(taken(), [
+    "__keyevent@0__:hexpired h",
+    "__subkeyspace@0__:h hexpired|1:b",
+    "__keyevent@0__:del h",
   ]);
 });

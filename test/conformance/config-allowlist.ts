@@ -60,7 +60,7 @@ export const PROBES: readonly string[] = [
   ...["99999999999999999999", "20000000000gb", "-9223372036854775809"],
   ...["5%", "60 1", "60 1 30 2", "60 1  30 2", "0 1", "1 2 3", "1 2 3000"],
   ...["normal 1mb 2k 3", "Replica 1gb 1 +7 pubsub 0 0 0", "normal 0 0", "normal 0 0 x", "x 0 0 0"],
-  ...["KEA", "gxE$lshzetdmn", "{title} {port}", "{x}", "{{x}", "{title}", "host.name-1"],
+  ...["KEA", "gxE$lshzetdmn", "VIhTSK", "{title} {port}", "{x}", "{{x}", "{title}", "host.name-1"],
   ...["50 99.900 0.1000001", "101", "always", "EVERYSEC", "allkeys-lru", "notice", "warning"],
 ];
 

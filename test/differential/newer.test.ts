@@ -134,26 +134,54 @@ describe("features of Redis 8", needs("redis-8"), () => {
       "SET x 1",
       "BITOP NOT a x",
       "ZDIFFSTORE a 1 none",
-      "PUBLISH __keyevent@0__:end x",
     ];
+    await compareEvents("AEoc", calls);
+  });
+
+  test("subkey events name the fields of hashes", async () => {
+    const calls = [
+      "DEL k",
+      "HSET k a 1 b 2 a 3",
+      "HSET k\nx a\nb 1",
+      "HSET k|x a|b 1",
+      "HDEL k a b c",
+      "HMSET k a 1 b 2 c 3 d 4 e 5",
+      "HSETNX k f 1",
+      "HSETNX k f 2",
+      "HINCRBY k a 1",
+      "HINCRBYFLOAT k a 1",
+      "HEXPIRE k 100 FIELDS 4 a z b a",
+      "HPERSIST k FIELDS 3 a c z",
+      "HEXPIRE k 0 FIELDS 2 a z",
+      "HGETDEL k FIELDS 2 b z",
+      "HGETEX k EX 100 FIELDS 2 c z",
+      "HGETEX k PERSIST FIELDS 2 c d",
+      "HGETEX k PXAT 1 FIELDS 1 c",
+      "HSETEX k EX 100 FIELDS 2 x 1 y 2",
+      "HSETEX k FIELDS 1 x 1",
+      "SET k v",
+    ];
+    for (const classes of ["AKESTIV", "Ih", "Sg"]) await compareEvents(classes, calls);
+  });
+
+  async function compareEvents(classes: string, calls: readonly string[]): Promise<void> {
     const found: string[][] = [];
     for (const server of servers) {
       const [client, listener] = [await server.connect(), await server.connect()];
-      await say(client, "CONFIG SET notify-keyspace-events AEoc");
-      await listener.call("PSUBSCRIBE", "__keyevent@*");
-      for (const call of calls) await say(client, call);
+      await say(client, "FLUSHALL");
+      await say(client, `CONFIG SET notify-keyspace-events ${classes}`);
+      await listener.call("PSUBSCRIBE", "__*");
+      for (const call of [...calls, "PUBLISH __end x"]) await client.call(...call.split(" "));
       const events: string[] = [];
-      while (events.at(-1) !== "__keyevent@0__:end x") {
-        events.push(
-          textsOf((await listener.next("an event")).reply)
-            .slice(2)
-            .join(" "),
-        );
+      while (events.at(-1) !== "__end x") {
+        const [, , channel, message] = textsOf((await listener.next("an event")).reply);
+        events.push(`${channel} ${message}`);
       }
       found.push(events);
+      await Promise.all([client.finish(), listener.finish()]);
     }
     assert.deepEqual(found[1], found[0]);
-  });
+  }
 
   test("under allkeys-lrm only writes count as a use", async () => {
     for (const client of [redis, ours]) {

@@ -13,6 +13,17 @@ function tellArgument(words: CommandWriter, args: Args, i: number): void {
   words.word(args.source(i), args.start[i]!, args.end[i]!);
 }
 
+/** Names the field in argument `i` for the subkey events of the change that follows. */
+export function nameField(db: Database, args: Args, i: number): void {
+  db.store.listener?.field?.(args.source(i), args.start[i]!, args.end[i]!);
+}
+
+/** As `nameField`, for the pairs of field and value from argument `first` up to `end`. */
+export function nameFields(db: Database, args: Args, first: number, end: number): void {
+  if (db.store.listener === null) return;
+  for (let i = first; i < end; i += 2) nameField(db, args, i);
+}
+
 /** HSET with the fields and values of arguments `first` to `end`, the last one excluded. */
 export function tellFields(db: Database, args: Args, first: number, end: number): void {
   const { effects } = db.store;
@@ -66,12 +77,14 @@ export class TimeChanges {
     const { changed, removed } = this;
     if (changed.length > 0) {
       tellTimes(db, args, ms, changed);
+      for (const i of changed) nameField(db, args, i);
       db.changed(ms === 0 ? "hpersist" : "hexpire", args, KEY);
       // Redis: HPERSIST is one change.
       if (ms !== 0) db.changedMore(changed.length - 1);
     }
     if (removed.length > 0) {
       this.tellRemoved(db, args);
+      for (const i of removed) nameField(db, args, i);
       db.changed("hdel", args, KEY, isGone ? "del" : "");
       db.changedMore(removed.length - 1);
     }

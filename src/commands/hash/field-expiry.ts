@@ -4,6 +4,7 @@
  */
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { nameField } from "./changes.ts";
 import { KEY } from "./packed-hash.ts";
 import {
   eachField,
@@ -35,6 +36,7 @@ export function liveField(db: Database, args: Args, p: number, i: number): numbe
     // What was kept has been walked over: the field must be the one found last.
     met.hash = removeField(db, args, p, findArgument(db, args, p, i));
     met.field = 0;
+    nameField(db, args, i);
     db.elementsExpired("hexpired", args, KEY, met.hash === 0 ? "del" : "", 1);
   }
   return 0;
@@ -88,12 +90,13 @@ export function expireFields(db: Database, args: Args, p: number, most: number):
 }
 
 function tellNames(db: Database, args: Args, p: number, count: number): void {
-  const { effects } = db.store;
-  if (effects === null) return;
-  const words = effects.expired(db.index, args.slot[KEY]!, "HDEL", 2 + count);
-  words.word(args.source(KEY), args.start[KEY]!, args.end[KEY]!);
+  const { effects, listener } = db.store;
+  if (effects === null && listener === null) return;
+  const words = effects?.expired(db.index, args.slot[KEY]!, "HDEL", 2 + count);
+  words?.word(args.source(KEY), args.start[KEY]!, args.end[KEY]!);
   for (let k = 0; k < count; k++) {
     const { source, start, end } = nameText(db, p, found[k]!);
-    words.word(source, start, end);
+    words?.word(source, start, end);
+    listener?.field?.(source, start, end);
   }
 }

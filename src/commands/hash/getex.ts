@@ -6,7 +6,7 @@ import type { Reply } from "../../protocol/reply.ts";
 import { EXPIRATION_OR_PERSIST } from "../expiration-argument.ts";
 import { block, int, key, multiple, oneOf, opt, str, token, unixTime } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
-import { TimeChanges, tellFields, tellTimedFields } from "./changes.ts";
+import { nameFields, TimeChanges, tellFields, tellTimedFields } from "./changes.ts";
 import { liveField, met } from "./field-expiry.ts";
 import {
   FIELDS,
@@ -173,6 +173,7 @@ function setFields(db: Database, args: Args, found: number, reply: Reply): void 
   if (i > first) {
     if (ms === 0) tellFields(db, args, first, i);
     else tellTimedFields(db, args, first, i, ms);
+    nameFields(db, args, first, i);
     db.changed("hset", args, KEY, ms > 0 ? "hexpire" : "");
     db.changedMore((i - first) / 2 - 1);
   }

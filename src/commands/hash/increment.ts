@@ -15,7 +15,7 @@ import { int64OrReply } from "../generic/integer-arguments.ts";
 import { double, int, key, str } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { parseFloatText } from "../string/counters.ts";
-import { tellTimes, tellValue } from "./changes.ts";
+import { nameField, tellTimes, tellValue } from "./changes.ts";
 import { liveField, met } from "./field-expiry.ts";
 import { hashToWrite, NO_HASH } from "./lookup.ts";
 import { KEY } from "./packed-hash.ts";
@@ -61,6 +61,7 @@ export const HINCRBY: CommandSpec = {
       reply.error(OOM);
       return;
     }
+    nameField(db, args, 2);
     db.changed("hincrby", args, KEY);
     reply.int64(sumHi, sumLo);
   },
@@ -115,6 +116,7 @@ export const HINCRBYFLOAT: CommandSpec = {
     tellValue(db, args, 2, text);
     const ms = db.store.effects === null ? 0 : fieldTime(db, q, findArgument(db, args, q, 2));
     if (ms !== 0) tellTimes(db, args, ms, [2]);
+    nameField(db, args, 2);
     db.changed("hincrbyfloat", args, KEY);
     reply.text(text);
   },

@@ -6,7 +6,7 @@ import { OOM, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { block, key, multiple, str } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellFields } from "./changes.ts";
+import { nameField, nameFields, tellFields } from "./changes.ts";
 import { liveField, met } from "./field-expiry.ts";
 import { hashToWrite, NO_HASH } from "./lookup.ts";
 import { createFromArguments, KEY, NOT_PACKED } from "./packed-hash.ts";
@@ -42,6 +42,7 @@ function setFields(db: Database, args: Args, reply: Reply): number {
     if (q === 0) {
       if (i > 2) {
         tellFields(db, args, 2, i);
+        nameFields(db, args, 2, i);
         db.changed("hset", args, KEY);
         db.changedMore((i - 2) / 2 - 1);
       }
@@ -50,6 +51,7 @@ function setFields(db: Database, args: Args, reply: Reply): number {
     }
     p = q;
   }
+  nameFields(db, args, 2, args.count);
   db.changed("hset", args, KEY);
   db.changedMore(args.count / 2 - 2);
   return hashLength(db, p) - before;
@@ -72,6 +74,7 @@ export const HDEL: CommandSpec = {
       const field = findArgument(db, args, p, i);
       if (field === 0) continue;
       p = removeField(db, args, p, field);
+      nameField(db, args, i);
       removed++;
     }
     if (removed > 0) {
@@ -127,6 +130,7 @@ export const HSETNX: CommandSpec = {
     } else if (setArgument(db, args, met.hash, met.field, 3, 0) === 0) {
       reply.error(OOM);
     } else {
+      nameField(db, args, 2);
       db.changed("hset", args, KEY);
       reply.integer(1);
     }

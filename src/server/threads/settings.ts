@@ -247,7 +247,7 @@ export class ThreadSettings implements SettingsHost {
     readThresholds(config, store.thresholds);
     const { channels } = this.parts;
     const wanted = config.text("notify-keyspace-events");
-    const isWanted = /[KE]/.test(wanted);
+    const isWanted = /[KESTIV]/.test(wanted);
     store.listener = isWanted ? new KeyEvents(channels, wanted) : null;
     store.padsListpacks = config.text("rdb-format") === "redis7";
     store.rdbCompression = config.rdbCompression;
