@@ -4,6 +4,7 @@ import { after, before, describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Cluster } from "ioredis";
 import { isLong, needsOurs } from "../support/environment.ts";
+import { until } from "../support/owners.ts";
 import { freePort, HIGHEST_WITH_BUS, removeFolder, temporaryFolder } from "../support/ports.ts";
 import type { Options, Server } from "../support/servers.ts";
 import { done, keysIn } from "../tool/driver.ts";
@@ -89,6 +90,18 @@ describe("a cluster of 3 primaries and 3 replicas", needsOurs(), () => {
     (await primary.connect()).call("SHUTDOWN", "FAILOVER").catch(() => "it has no reply");
     assert.equal((await primary.end(undefined)).code, 0);
     assert.match(primary.output(), HANDED_OVER);
+    assert.ok(await isPrimary(replica));
+    await startAgain(primary);
+  });
+
+  test("with safe, SIGTERM ends a primary only once it has handed over", async () => {
+    const [primary, replica] = (await shards())[1]!;
+    const client = await primary.connect();
+    await client.call("CONFIG", "SET", "shutdown-on-sigterm", "safe now");
+    process.kill(primary.pid, "SIGTERM");
+    await until("the refusal", async () => /SAFE refuses the shutdown/.test(primary.output()));
+    await client.call("CONFIG", "SET", "shutdown-on-sigterm", "safe");
+    assert.equal((await primary.end("SIGTERM")).code, 0);
     assert.ok(await isPrimary(replica));
     await startAgain(primary);
   });

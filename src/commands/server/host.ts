@@ -26,6 +26,8 @@ export type SettingsHost = {
 export type EndOptions = {
   /** Does not wait for replicas. */
   readonly isNow?: boolean;
+  /** Refuses while this node has slots of a cluster. */
+  readonly isSafe?: boolean;
   readonly saves: "save" | "nosave" | "as-configured";
   /** Ends though the dataset could not be saved. */
   readonly forces: boolean;

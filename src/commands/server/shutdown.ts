@@ -14,7 +14,6 @@ const SHUTDOWN_WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT", "FAILOVER", "
 type Shutdown = EndOptions & {
   readonly aborts: boolean;
   readonly handsOver: boolean;
-  readonly isSafe: boolean;
 };
 
 /** What the arguments of SHUTDOWN ask for, or null with the error written. */
@@ -45,7 +44,7 @@ function parseShutdownOrReply(args: Args, reply: Reply): Shutdown | null {
 }
 
 /** Whether SAFE forbids the shutdown; the log says why. */
-function isUnsafe({ cluster, log }: Server, { forces, isSafe }: Shutdown): boolean {
+export function isUnsafe({ cluster, log }: Server, { forces, isSafe }: EndOptions): boolean {
   if (!isSafe || cluster === null || cluster.ownSlots().length === 0) return false;
   const outcome = forces ? "FORCE overrides SAFE" : "SAFE refuses the shutdown";
   log("warning", `This primary has slots, so the cluster may go down without it: ${outcome}`);

@@ -20,7 +20,7 @@ const signalChoices = someOf(
     of: ["save", "nosave"],
     error: "shutdown options SAVE and NOSAVE can't be used simultaneously",
   },
-  ["failover"],
+  ["failover", "safe"],
 );
 export const PROCESS: readonly DirectiveSpec[] = [
   {

@@ -24,6 +24,7 @@ export class EndSignals {
       saves,
       forces: words.includes("force"),
       isNow: words.includes("now"),
+      isSafe: words.includes("safe"),
     };
     const handsOver = words.includes("failover") || (isTerm && !options.isNow);
     if (!handsOver || this.waiting !== null) {

@@ -17,6 +17,7 @@ import { BadUsers } from "../../acl/users.ts";
 import { forgetScratchRanges } from "../../base/byte-range.ts";
 import type { Renames } from "../../commands/renames.ts";
 import type { EndOptions } from "../../commands/server/host.ts";
+import { isUnsafe } from "../../commands/server/shutdown.ts";
 import type { ServerFacts } from "../../commands/session.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { type Change, Config } from "../../config/config.ts";
@@ -424,11 +425,14 @@ class WorkerThread implements ThreadHost {
   }
 
   private prepareEnd(options: EndOptions, reason: string): void {
-    this.server?.persistence.prepareEnd(options, (error) => {
-      if (error === null) this.shutdown();
-      else
-        this.log("warning", `${reason} but errors trying to shut down the server, check the logs`);
-    });
+    if (this.server === null) return;
+    const { context, persistence } = this.server;
+    const refuse = (): void =>
+      this.log("warning", `${reason} but errors trying to shut down the server, check the logs`);
+    // A hand-over may just have taken the slots away.
+    if (context.controlLog.isBehind()) context.controlLog.take();
+    if (isUnsafe(context, options)) refuse();
+    else persistence.prepareEnd(options, (error) => (error === null ? this.shutdown() : refuse()));
   }
 
   /** Closes everything; the worker ends by itself when the last reply is out. */
