@@ -191,6 +191,8 @@ export class SnapshotFile {
       // An abandoned snapshot says nothing about the disk, so it does not stop writes.
       const failure = error === CANCELLED || error === REPLACED ? ABANDONED : NOT_WRITTEN;
       files.set("save_failed", error === null ? 0 : Math.max(failure, files.get("save_failed")));
+      if (error === null) files.set("save_failures", 0);
+      else if (failure === NOT_WRITTEN) files.set("save_failures", files.get("save_failures") + 1);
       files.set("save_seconds", Math.floor((store.clock.monotonicMs() - began) / 1000));
       if (error === null) {
         files.set("saved_at", unixSeconds());

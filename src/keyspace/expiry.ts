@@ -16,6 +16,7 @@
  * until then (`isExpiryDue`), but for a second at most: the average wants its samples.
  */
 import { S_EXPIRY_CURSOR, S_ROUND_BEGAN, S_ROUND_ENDED, shardRow } from "../memory/layout.ts";
+import { statIndex } from "../observe/counters.ts";
 import { NO_EXPIRY } from "../structures/segment.ts";
 import { randomRecord } from "../structures/table-samples.ts";
 import { dueRecords, HASH_END } from "../structures/table-walks.ts";
@@ -31,6 +32,9 @@ import {
   SOME_EXPIRE,
 } from "./roots.ts";
 import type { Store } from "./store.ts";
+
+const ACTIVE_KEYS = statIndex("expired_keys_active");
+const ACTIVE_ELEMENTS = statIndex("expired_subkeys_active");
 
 /** Most records that one call removes. */
 const REMOVALS_MAX = 512;
@@ -235,13 +239,16 @@ function walkSlot(
       if (walk.removals === 0 || !work.mayRemove) return false;
       const p = found[k]!;
       if (db.expireIfDue(p, walk.slot)) {
+        db.store.stats.add(ACTIVE_KEYS, 1);
         walk.removals--;
         continue;
       }
       // It counts as due now if more of its elements are, and the next round comes at once.
       walk.dueMs = Math.min(walk.dueMs, dueTime(db, p));
       noteElements(db, walk.slot);
-      walk.removals -= db.expireElements(p, walk.slot, walk.removals);
+      const removed = db.expireElements(p, walk.slot, walk.removals);
+      db.store.stats.add(ACTIVE_ELEMENTS, removed);
+      walk.removals -= removed;
     }
     walk.hash = due.hash;
   }

@@ -25,6 +25,8 @@ const TABLE = {
     counter: "expired_subkeys_total",
     help: "Fields of hashes removed because their time had passed.",
   },
+  expired_keys_active: {},
+  expired_subkeys_active: {},
   evicted_keys: { counter: "evicted_keys_total", help: "Keys evicted because of maxmemory." },
   evicted_scripts: {
     counter: "evicted_scripts_total",
@@ -138,6 +140,10 @@ const TABLE = {
     counter: "acl_denied_channel_total",
     help: "Commands refused for a channel.",
   },
+  acl_denied_certificate: {},
+  slow_commands: {},
+  slow_commands_ms: {},
+  slow_commands_ms_max: {},
   evicted_clients: {
     counter: "evicted_clients_total",
     help: "Clients closed by maxmemory-clients.",
@@ -150,6 +156,8 @@ const TABLE = {
     counter: "client_query_buffer_limit_disconnections_total",
     help: "Clients closed by client-query-buffer-limit.",
   },
+  active_clients: { kind: "state" },
+  memory_peak_seconds: { kind: "state" },
   recent_input_buffer_max: { kind: "state" },
   recent_output_buffer_max: { kind: "state" },
   js_heap_used: {

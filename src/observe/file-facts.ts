@@ -19,6 +19,8 @@ const NAMES = [
   "saved_at",
   /** Not 0 if the last snapshot was abandoned or could not be written. */
   "save_failed",
+  /** Snapshots that could not be written since the last good one. */
+  "save_failures",
   /** Unix seconds of the last try. */
   "tried_at",
   /** Seconds that the last snapshot took, -1 before the first one. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { COMMANDS } from "../commands/all.ts";
 import { TestStore } from "../commands/test-store.ts";
-import { expireSlice } from "../keyspace/expiry.ts";
+import { expireSlice, isExpiryDue } from "../keyspace/expiry.ts";
 import type { Channels } from "./channels.ts";
 import { KeyEvents } from "./key-events.ts";
 
@@ -58,7 +58,13 @@ test("subkey events name the fields that expire, by a command and by the walk", 
   t.advance(20);
   t.call("HGET", "h", "a");
   assert.deepEqual(taken(), ["__keyevent@0__:hexpired h", "__subkeyspace@0__:h hexpired|1:a"]);
-  for (let shard = 0; shard < t.store.shards; shard++) expireSlice(t.store, shard, 100);
+  for (let shard = 0; shard < t.store.shards; shard++) {
+    t.store.enterShard(shard);
+    for (let n = 0; n < 100 && isExpiryDue(t.store, shard); n++) {
+      expireSlice(t.store, shard, 100);
+      t.heap.work.settle(true);
+    }
+  }
   assert.deepEqual(taken(), [
     "__keyevent@0__:hexpired h",
     "__subkeyspace@0__:h hexpired|1:b",

@@ -82,14 +82,11 @@ export const FIELDS_OF_7_4: Readonly<Record<string, string>> = {
   `,
 };
 
-/** The fields of Redis 8.8 that we lack, in its order. Most describe its own insides. */
+/** The fields of Redis 8.8 that we lack, in its order: its buffers, I/O threads and event loop. */
 export const NOT_SHOWN = `
-  active_clients used_memory_peak_time mem_replica_full_sync_buffer mem_clients_normal_shared
-  mem_clients_normal_unshared mem_cluster_slot_migration_output_buffer
-  mem_cluster_slot_migration_input_buffer mem_cluster_slot_migration_input_buffer_peak
-  rdb_saves_consecutive_failures expired_subkeys_active expired_keys_active
-  io_threaded_total_prefetch_batches io_threaded_total_prefetch_entries
-  eventloop_cycles_with_clients_processing total_client_processing_events avg_pipeline_length_sum
-  avg_pipeline_length_cnt avg_pipeline_length slowlog_commands_count slowlog_commands_time_ms_max
-  slowlog_commands_time_ms_sum acl_access_denied_tls_cert
+  mem_replica_full_sync_buffer mem_clients_normal_shared mem_clients_normal_unshared
+  mem_cluster_slot_migration_output_buffer mem_cluster_slot_migration_input_buffer
+  mem_cluster_slot_migration_input_buffer_peak io_threaded_total_prefetch_batches
+  io_threaded_total_prefetch_entries eventloop_cycles_with_clients_processing
+  total_client_processing_events avg_pipeline_length_sum avg_pipeline_length_cnt avg_pipeline_length
 `;

@@ -116,6 +116,7 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
       "default",
       "default",
     ]);
+    assert.match(await ask(server, "INFO stats"), /acl_access_denied_tls_cert:2\b/);
     await server.stop();
   });
 

@@ -318,6 +318,49 @@ test("rates are those of the last second", () => {
   assert.ok(Number(client.info("stats").get("instantaneous_ops_per_sec")) <= 3);
 });
 
+describe("fields that came with Redis 8", () => {
+  const shown = (client: TestClient, ...names: string[]): number[] =>
+    names.map((name) => Number(client.info().get(name)));
+
+  test("active clients and the time of the peak are found once a second", () => {
+    const server = new TestServer();
+    const [client] = [server.connect(), server.connect({ thread: 1 })];
+    server.advance(5000);
+    client.say("SET k v");
+    server.slowTick();
+    const peakTime = START_MS / 1000 + 5;
+    assert.deepEqual(shown(client, "active_clients", "used_memory_peak_time"), [1, peakTime]);
+    server.advance(5000);
+    server.slowTick();
+    assert.deepEqual(shown(client, "active_clients", "used_memory_peak_time"), [0, peakTime]);
+  });
+
+  test("expiry that no command met is counted apart", () => {
+    const server = new TestServer();
+    const client = server.connect();
+    for (const name of ["a", "b", "c"]) client.say(`SET ${name} v PX 10`);
+    client.say("HSETEX h PX 10 FIELDS 2 f 1 g 2");
+    server.advance(20);
+    client.say("GET a");
+    client.say("HGET h f");
+    for (const thread of server.host.servers) thread.tick();
+    assert.deepEqual(shown(client, "expired_keys", "expired_keys_active"), [3, 2]);
+    assert.deepEqual(shown(client, "expired_subkeys", "expired_subkeys_active"), [2, 1]);
+  });
+
+  test("failed snapshots are counted until one is written", () => {
+    const server = new TestServer();
+    const client = server.connect();
+    const counts = [true, true, false].flatMap((isFull) => {
+      server.host.disk.isFull = isFull;
+      client.say("SAVE");
+      server.host.settle();
+      return shown(client, "rdb_saves_consecutive_failures");
+    });
+    assert.deepEqual(counts, [1, 2, 0]);
+  });
+});
+
 test("TIME is the clock's", () => {
   const server = new TestServer();
   server.advance(123);

@@ -53,6 +53,13 @@ describe("SLOWLOG", () => {
     assert.deepEqual(logged(one, "SLOWLOG GET 1"), ["DEBUG SLEEP 0.3"]);
     assert.equal(one.say("SLOWLOG RESET"), "+OK\r\n");
     assert.equal(other.say("SLOWLOG GET"), "*0\r\n");
+    const figures = (): unknown[] =>
+      ["count", "time_ms_max", "time_ms_sum"].map((name) =>
+        one.info().get(`slowlog_commands_${name}`),
+      );
+    assert.deepEqual(figures(), ["2", "300.00", "500.00"]);
+    one.say("CONFIG RESETSTAT");
+    assert.deepEqual(figures(), ["0", "0.00", "0.00"]);
   });
 
   test("counts as Redis counts", () => {

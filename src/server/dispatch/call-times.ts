@@ -13,9 +13,14 @@ import { FLAG_FAST, FLAG_SKIP_SLOWLOG } from "../../commands/flags.ts";
 import type { Config } from "../../config/config.ts";
 import { BIG_ARGUMENT_BYTES } from "../../limits.ts";
 import { SAMPLE_EVERY } from "../../observe/command-stats.ts";
+import { statIndex } from "../../observe/counters.ts";
 import type { LatencyEvent } from "../../observe/latency-events.ts";
 import type { SlowEntry } from "../../observe/slow-log.ts";
 import type { ThreadContext } from "../context.ts";
+
+const SLOW_COMMANDS = statIndex("slow_commands");
+const SLOW_MS = statIndex("slow_commands_ms");
+const SLOW_MS_MAX = statIndex("slow_commands_ms_max");
 
 /** Whoever wants to see calls as short as this wants all of them timed. */
 const SAMPLED_USEC = 1000;
@@ -109,7 +114,10 @@ export class CallTimes {
 
   /** Logs a slow call. */
   log(session: SlowCaller, ms: number, words: readonly string[]): void {
-    const { config, slowLog } = this.context;
+    const { config, slowLog, stats } = this.context;
+    stats.add(SLOW_COMMANDS, 1);
+    stats.add(SLOW_MS, Math.max(0, ms));
+    stats.max(SLOW_MS_MAX, ms);
     slowLog.add(
       this.entryOf(session, Math.floor(Math.max(0, ms * 1000)), words),
       config.slowlogLength,

@@ -430,13 +430,16 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     }
   }
 
-  /** Idle time and limits of output. */
-  everySecond(): void {
+  /** Checks idle time and limits of output. Returns how many clients were in use meanwhile. */
+  everySecond(): number {
     const { config, store } = this.context;
+    let active = 0;
     for (const session of this.sessions.values()) {
       this.context.countFor(session.ownerPort);
       session.everySecond(store.clock.unixMs, config.timeout);
+      if (store.clock.unixMs - session.lastUseMs <= 1000) active++;
     }
+    return active;
   }
 
   /** Answers what was received and closes all. */

@@ -20,6 +20,7 @@ import type { SessionHost, SessionStart } from "./session-host.ts";
 import { SessionState } from "./session-state.ts";
 import type { StreamEvents } from "./stream-client.ts";
 
+const DENIED_CERTIFICATES = statIndex("acl_denied_certificate");
 const REPLICA_OUTPUT = statIndex("net_repl_output_bytes");
 
 export abstract class SessionStatus extends SessionState {
@@ -171,8 +172,9 @@ export abstract class SessionStatus extends SessionState {
     const { config, services } = this.server;
     this.mayHaveCertificate = false;
     const name = config.text("tls-auth-clients-user") === "CN" ? this.link.peerName?.() : undefined;
-    if (name === undefined || !services.users.facts(name)?.flags.includes("on")) return;
-    this.login(services.users.find(name)!);
+    if (name === undefined) return;
+    if (services.users.facts(name)?.flags.includes("on")) this.login(services.users.find(name)!);
+    else this.server.stats.add(DENIED_CERTIFICATES, 1);
   }
 
   login(user: SessionUser): void {

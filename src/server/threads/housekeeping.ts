@@ -5,7 +5,7 @@
  */
 import { expireSlice, isExpiryDue } from "../../keyspace/expiry.ts";
 import { freeGarbageSlice, hasGarbage } from "../../keyspace/flush.ts";
-import { S_SPANS, shardRow } from "../../memory/layout.ts";
+import { H_SPANS_PEAK, S_SPANS, shardRow } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
@@ -17,6 +17,7 @@ const BUDGET_MS = 1;
 const LONG_BUDGET_MS = 5;
 
 const EXPIRE_USEC = statIndex("expire_cycle_usec");
+const PEAK_SECONDS = statIndex("memory_peak_seconds");
 const TIME_CAP = statIndex("expired_time_cap_reached");
 
 export class Housekeeping {
@@ -28,6 +29,7 @@ export class Housekeeping {
   /** Shards that this thread looks after: this one and every so many on. */
   private shareFirst: number;
   private shareStep: number;
+  private peakSpans = 0;
 
   constructor(context: ThreadContext, dispatcher: Dispatcher) {
     this.context = context;
@@ -110,6 +112,14 @@ export class Housekeeping {
       if (clock.monotonicMs() - began > budgetMs) return true;
     }
     return false;
+  }
+
+  /** Notes the time if the heap's peak has changed since the last call. */
+  notePeak(): void {
+    const { stats, store } = this.context;
+    const spans = store.control[H_SPANS_PEAK]!;
+    if (spans !== this.peakSpans) stats.set(PEAK_SECONDS, Math.floor(store.clock.unixMs / 1000));
+    this.peakSpans = spans;
   }
 
   /** Gives back what is empty; of shards with many remote frees, what there is time for. */

@@ -47,6 +47,7 @@ import type { ThreadHost, ThreadParts } from "./thread-parts.ts";
 /** The thread that loads the dataset, and keeps the journal. */
 const JOURNAL_THREAD = 0;
 const HEAP_USED = statIndex("js_heap_used");
+const ACTIVE_CLIENTS = statIndex("active_clients");
 const RECENT_INPUT = statIndex("recent_input_buffer_max");
 const RECENT_OUTPUT = statIndex("recent_output_buffer_max");
 
@@ -467,14 +468,16 @@ export class ServerThread {
   slowTick(): void {
     const { context, dispatcher, host, recent, registry } = this;
     if (this.settings.isCronPaused) return;
-    registry.everySecond();
+    const activeClients = registry.everySecond();
     context.countFor(-1);
     this.house.trim();
+    this.house.notePeak();
     // Closing idle clients may have counted for another row.
     context.countFor(-1);
     dispatcher.countWork();
     const { stats } = context;
     stats.set(HEAP_USED, host.heapUsed());
+    stats.set(ACTIVE_CLIENTS, activeClients);
     recent.look(registry.sessions.values());
     stats.set(RECENT_INPUT, recent.inputBytes);
     stats.set(RECENT_OUTPUT, recent.outputBytes);

@@ -41,6 +41,11 @@ export const CLIENTS: Section = {
     field("clients_in_timeout_table", "Blocked clients whose command has a timeout.", (view) =>
       view.stat("clients_in_timeout_table"),
     ),
+    field(
+      "active_clients",
+      "Clients that were in use during the last full second, of all clients.",
+      ({ server }) => server.stats.sum("active_clients"),
+    ),
     field("total_watched_keys", "Keys that clients watch.", ({ server }) =>
       server.store.interest.total(S_WATCHED_KEYS),
     ),

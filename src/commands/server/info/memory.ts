@@ -148,6 +148,9 @@ export const MEMORY: Section = {
     ...both("used_memory", "Bytes in blocks of the heap, tables included, roots not.", used),
     ...both("used_memory_rss", "Resident memory of the process.", resident),
     ...both("used_memory_peak", "Most bytes that spans in use have had.", peak),
+    field("used_memory_peak_time", "Unix time of the peak, up to a second late.", ({ server }) =>
+      Math.max(Math.floor(server.facts.startedMs / 1000), server.stats.most("memory_peak_seconds")),
+    ),
     field("used_memory_peak_perc", "`used_memory` of the peak.", (view) =>
       percent(used(view), peak(view)),
     ),

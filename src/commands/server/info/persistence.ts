@@ -82,6 +82,11 @@ export const PERSISTENCE: Section = {
     field("rdb_saves", "Snapshots written since the start.", ({ server }) =>
       server.files.get("saves"),
     ),
+    field(
+      "rdb_saves_consecutive_failures",
+      "Snapshots that could not be written since the last good one.",
+      ({ server }) => server.files.get("save_failures"),
+    ),
     ...idle("There is no copy of the process.", { rdb_last_cow_size: 0 }),
     field("rdb_last_load_keys_expired", "Keys that had expired when loaded.", ({ server }) =>
       server.files.get("expired_keys"),

@@ -48,7 +48,17 @@ export const STATS: Section = {
       "Fields of hashes removed because their time had passed.",
       "expired_subkeys",
     ),
+    counter(
+      "expired_subkeys_active",
+      "Of those, the ones that no command met.",
+      "expired_subkeys_active",
+    ),
     counter("expired_keys", "Keys removed because their time had passed.", "expired_keys"),
+    counter(
+      "expired_keys_active",
+      "Of those, the ones that no command met.",
+      "expired_keys_active",
+    ),
     ...idle("Segments know what is due, so nothing is sampled.", { expired_stale_perc: "0.00" }),
     counter(
       "expired_time_cap_reached_count",
@@ -165,9 +175,25 @@ export const STATS: Section = {
         return cycles === 0 ? 0 : Math.round(server.stats.sum("eventloop_usec_per_sec") / cycles);
       },
     ),
+    whole(
+      "slowlog_commands_count",
+      "Calls that were slow enough for the slow log.",
+      "slow_commands",
+    ),
+    field("slowlog_commands_time_ms_max", "Milliseconds of the slowest of them.", ({ server }) =>
+      server.stats.most("slow_commands_ms_max").toFixed(2),
+    ),
+    field("slowlog_commands_time_ms_sum", "Milliseconds of all of them.", ({ server }) =>
+      server.stats.sum("slow_commands_ms").toFixed(2),
+    ),
     counter("acl_access_denied_auth", "Logins that failed.", errorStat("WRONGPASS")),
     counter("acl_access_denied_cmd", "Commands that their user may not run.", "acl_denied_command"),
     counter("acl_access_denied_key", "Commands refused for a key.", "acl_denied_key"),
     counter("acl_access_denied_channel", "Commands refused for a channel.", "acl_denied_channel"),
+    counter(
+      "acl_access_denied_tls_cert",
+      "Certificates that named no enabled user; see `tls-auth-clients-user`.",
+      "acl_denied_certificate",
+    ),
   ],
 };
