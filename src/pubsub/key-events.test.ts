@@ -71,3 +71,16 @@ test("subkey events name the fields that expire, by a command and by the walk", 
     "__keyevent@0__:del h",
   ]);
 });
+
+test("a value that is written with a time in the past expires after its events", () => {
+  const { t, taken } = listen("E$xo");
+  t.call("SET", "k", "v");
+  taken();
+  t.call("MSETEX", "1", "k", "w", "PXAT", "1");
+  t.call("GET", "k");
+  const events = ["overwritten", "set", "expired"];
+  assert.deepEqual(
+    taken(),
+    events.map((event) => `__keyevent@0__:${event} k`),
+  );
+});
