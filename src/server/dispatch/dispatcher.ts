@@ -42,7 +42,7 @@ const CLOCK_EVERY = 64;
 
 /** How those are shown who run commands inside of others. */
 type Caller = { readonly inMonitor: string; readonly inSlowLog: SlowCaller };
-const SCRIPT: Caller = { inMonitor: "lua", inSlowLog: { remote: "?:0", name: "" } };
+const SCRIPT: Caller = { inMonitor: "lua", inSlowLog: { remote: "", name: "" } };
 
 /** What is to be counted of a call whose answer comes later. */
 type BlockedCall = { command: Command; ms: number; words: readonly string[] };
