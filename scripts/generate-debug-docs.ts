@@ -21,7 +21,7 @@ keys lock all shards while they do.
 const MISSING: readonly (readonly [names: string, reason: string])[] = [
   ["`AOF-FLUSH-SLEEP`, `REPLICATE`", "The simulator brings such faults about."],
   ["`HTSTATS-KEY`, `LISTPACK`, `QUICKLIST`", "They print Redis's own structures."],
-  ["`SCRIPT`, `SET-DISABLE-DENY-SCRIPTS`", "For tests of Redis's own Lua."],
+  ["`SCRIPT`", "For tests of Redis's own Lua."],
   ["`CLUSTERLINK`, `DROP-CLUSTER-PACKET-FILTER`", "The simulator cuts links and drops packets."],
   ["`CLIENT-EVICTION`", "Clients are not kept in pools by size."],
   ["`CRASH-AND-RECOVER`, `RESTART`", "A supervisor or a container restarts the process."],

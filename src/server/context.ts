@@ -104,6 +104,8 @@ export class ThreadContext implements Server {
   commitPoint: CommitPoint | null = null;
   /** The process is about to end, and its data must stay as it is. */
   isFrozen = false;
+  /** DEBUG SET-DISABLE-DENY-SCRIPTS. */
+  allowsDebugInScripts = false;
   hotKeys: HotKeys | null = null;
   readonly leftOvers: LeftOver[] = [];
   /** Set once the parts of the thread are made. */

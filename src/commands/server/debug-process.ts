@@ -156,6 +156,19 @@ export const DEBUG_PROCESS: readonly DebugSubcommand[] = [
       reply.ok();
     },
   },
+  {
+    name: "SET-DISABLE-DENY-SCRIPTS",
+    words: 3,
+    help: [
+      "SET-DISABLE-DENY-SCRIPTS <0|1>",
+      "    With 1, scripts may call DEBUG PROTOCOL and DEBUG SLEEP.",
+    ],
+    locks: "none",
+    run(session, args, reply): void {
+      session.server.services.settings.setDebugInScripts(looseInteger(args, 2) !== 0);
+      reply.ok();
+    },
+  },
   withoutEffect("QUICKLIST-PACKED-THRESHOLD", [
     "QUICKLIST-PACKED-THRESHOLD <size>",
     "    Accepted, and without effect: long elements of lists are no nodes.",

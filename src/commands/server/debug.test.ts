@@ -243,3 +243,17 @@ describe("DEBUG", () => {
     assert.equal(client.link.sent, "-ERR Error trying to load the RDB dump\r\n");
   });
 });
+
+test("SET-DISABLE-DENY-SCRIPTS lets scripts of all threads call PROTOCOL, and nothing that locks", () => {
+  const server = new TestServer({ threads: 2 });
+  const [admin, client] = [server.connect({ thread: 0 }), server.connect({ thread: 1 })];
+  const call = (words: string): string => client.call("EVAL", `return redis.call(${words})`, "0");
+  const refusal = /not allowed from script/;
+  assert.match(call("'debug', 'protocol', 'integer'"), refusal);
+  admin.say("DEBUG SET-DISABLE-DENY-SCRIPTS 1");
+  assert.equal(call("'debug', 'protocol', 'integer'"), ":12345\r\n");
+  assert.match(call("'debug', 'reload'"), refusal);
+  assert.match(call("'save'"), refusal);
+  admin.say("DEBUG SET-DISABLE-DENY-SCRIPTS 0");
+  assert.match(call("'debug', 'protocol', 'integer'"), refusal);
+});

@@ -18,6 +18,7 @@ export type SettingsHost = {
   setActiveExpire(on: boolean): void;
   /** Stops housekeeping, or goes on with it. */
   setCronPaused(on: boolean): void;
+  setDebugInScripts(on: boolean): void;
   /** Gives the history of the data another name. */
   changeReplicationId(): void;
 };

@@ -261,7 +261,7 @@ export class ScriptCalls implements ScriptCaller {
     if (!command.takes(args.count) || command.locks === LOCKS_CONTAINER) {
       return "ERR Wrong number of args calling Redis command from script";
     }
-    if ((flagBits & FLAG_NOSCRIPT) !== 0) {
+    if ((flagBits & FLAG_NOSCRIPT) !== 0 && !this.isAllowedForTests(command, args)) {
       return "ERR This Redis command is not allowed from script";
     }
     const forbidden = refusalInScript(this.session!, command, args);
@@ -278,6 +278,12 @@ export class ScriptCalls implements ScriptCaller {
     if (this.hasWritten || this.session!.isApplying) return null;
     if (this.isOutOfMemory && (flagBits & FLAG_DENYOOM) !== 0) return OOM;
     return (flagBits & FLAG_WRITE) === 0 ? null : this.parts.context.gate.refusal(command);
+  }
+
+  /** Other commands that scripts may not call would take locks or wait, so they stay refused. */
+  private isAllowedForTests(command: Command, args: Args): boolean {
+    if (!this.parts.context.allowsDebugInScripts || command.name !== "debug") return false;
+    return args.is(1, "PROTOCOL") || args.is(1, "SLEEP");
   }
 
   /** Finds the keys of a call and takes the shards that it needs. False if one was not had. */

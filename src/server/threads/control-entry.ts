@@ -16,6 +16,7 @@ export type ControlEntry =
   /** The slots of the migration under way: their keys are not all here yet; commands wait. */
   | { kind: "slots-move"; ranges: readonly SlotRange[]; isArriving: boolean; isHeld: boolean }
   | { kind: "cron-paused"; on: boolean }
+  | { kind: "debug-in-scripts"; on: boolean }
   /** What is new about replication. */
   | { kind: "replication"; changes: Partial<ReplicationView> }
   /** A reason to refuse commands holds, or does not any more; see gate.ts. */

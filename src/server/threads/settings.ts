@@ -93,6 +93,9 @@ export class ThreadSettings implements SettingsHost {
       case "cron-paused":
         this.isCronPaused = entry.on;
         return;
+      case "debug-in-scripts":
+        context.allowsDebugInScripts = entry.on;
+        return;
       case "replication":
         this.replicationChanged(entry.changes);
         return;
@@ -157,6 +160,7 @@ export class ThreadSettings implements SettingsHost {
       ...users.state().map((user) => ({ kind: "user" as const, ...user })),
       { kind: "active-expire", on: house.isExpiring },
       { kind: "cron-paused", on: this.isCronPaused },
+      { kind: "debug-in-scripts", on: context.allowsDebugInScripts },
       { kind: "replication", changes: context.replication },
       ...(context.seats === null ? [] : [{ kind: "seats" as const, view: context.seats.view }]),
       { kind: "pause", nowMs, ...pause.state },
@@ -338,6 +342,10 @@ export class ThreadSettings implements SettingsHost {
 
   setCronPaused(on: boolean): void {
     this.publish({ kind: "cron-paused", on });
+  }
+
+  setDebugInScripts(on: boolean): void {
+    this.publish({ kind: "debug-in-scripts", on });
   }
 
   /** Begins or ends to refuse commands for a reason. */
