@@ -18,7 +18,7 @@ export function writeEverything(stage: Stage, db: number, primary: () => SimServ
   const calls = new WriteCalls(random);
   const next = (server: SimServer): Request => {
     // A key that is stored with its time passed expires within the transaction.
-    if (random.chance(0.1)) return ["SET", `string:${random.pick([..."abc"])}`, 1, "PXAT", 1];
+    if (random.chance(0.1)) return ["MSETEX", 1, `string:${random.pick([..."abc"])}`, 1, "PXAT", 1];
     const words = calls.next(server.unixMs);
     return LEFT_OUT.test(words[0]!) ? next(server) : words;
   };

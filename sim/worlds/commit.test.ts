@@ -182,11 +182,12 @@ test("a sync that takes long does not hold back the appends of everysec", () => 
 });
 
 const EXPIRING = {
-  "a key that it has stored": "MULTI; SET s 100 PXAT 1; INCR s; EXEC",
+  "a key that it has stored": "MULTI; MSETEX 1 s 100 PXAT 1; INCR s; EXEC",
   "a field of a hash that it has renamed": "MULTI; RENAME h g; HINCRBY g n 1; EXEC",
   "a key of a database that it has swapped": "MULTI; SWAPDB 0 1; GET k; EXEC",
   "a key of another database": "MULTI; SET a 1; SELECT 1; INCR k; SELECT 0; INCR a; EXEC",
-  "a key of a script": "EVAL redis.call('SET','s',100,'PXAT',1)redis.call('INCRBYFLOAT','s',1) 0",
+  "a key of a script":
+    "EVAL redis.call('MSETEX',1,'s',100,'PXAT',1)redis.call('INCRBYFLOAT','s',1) 0",
 };
 
 for (const [what, lines] of Object.entries(EXPIRING)) {

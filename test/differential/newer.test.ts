@@ -134,6 +134,8 @@ describe("features of Redis 8", needs("redis-8"), () => {
       "SET x 1",
       "BITOP NOT a x",
       "ZDIFFSTORE a 1 none",
+      "SET x 2 PXAT 1",
+      "SET x 3 GET EXAT 1",
     ];
     await compareEvents("AEoc", calls);
   });

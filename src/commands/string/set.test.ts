@@ -66,11 +66,12 @@ onShards("SET takes times, keeps one or drops it", (t) => {
   assert.equal(t.call("GET", "k"), bulk("v"));
 });
 
-onShards("SET with a time that has passed leaves a key that has expired", (t) => {
-  assert.equal(t.call("SET", "k", "v", "PXAT", "1"), OK);
-  assert.deepEqual(t.takeEvents(), ["set k", "expire k"]);
+onShards("SET with a time that has passed deletes the key", (t) => {
+  t.call("SET", "k", "v");
+  assert.equal(t.call("SET", "k", "w", "GET", "PXAT", "1"), bulk("v"));
+  assert.equal(t.call("SET", "k", "w", "EXAT", "1"), OK);
   assert.equal(t.call("SET", "k", "w", "XX"), NIL);
-  assert.deepEqual(t.takeEvents(), ["expired k"]);
+  assert.deepEqual(t.takeEvents(), ["set k", "del k"]);
 });
 
 onShards("SET names what is wrong with its options", (t) => {

@@ -14,10 +14,11 @@ import { block, int, key, multiple, oneOf, opt, since, str, token, unixTime } fr
 import type { KeyList } from "../key-specs.ts";
 import { KEY_ACCESS, KEY_OW, KEY_RW, KEY_UPDATE } from "../key-specs.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellRequest, tellString, tellTimedString } from "../tell.ts";
+import { tellDeletion, tellRequest, tellString, tellTimedString } from "../tell.ts";
 import { COMPARISONS, passes } from "./compare.ts";
 import { getOrReply } from "./get.ts";
 import {
+  ABSOLUTE,
   comparisonAt,
   EX,
   expiryOrReply,
@@ -121,6 +122,15 @@ function setWithOptions(db: Database, args: Args, reply: Reply): void {
   }
   if (!verdict) {
     if (!isGet) reply.nil();
+    return;
+  }
+  if ((flags & ABSOLUTE) !== 0 && expiryMs <= db.store.now) {
+    if (old !== 0) {
+      db.remove(args, 1, old);
+      tellDeletion(db, args, 1);
+      db.changed("del", args, 1);
+    }
+    if (!isGet) reply.ok();
     return;
   }
   if (!setString(db, args, 1, 2, old, expiryMs)) {
