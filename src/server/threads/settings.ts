@@ -76,7 +76,7 @@ export class ThreadSettings implements SettingsHost {
   }
 
   apply(entry: ControlEntry): void {
-    const { context, dispatcher, house, registry } = this.parts;
+    const { context, dispatcher, registry } = this.parts;
     switch (entry.kind) {
       case "config":
         context.config.apply(entry.changes);
@@ -88,13 +88,9 @@ export class ThreadSettings implements SettingsHost {
         this.userChanged(entry);
         return;
       case "active-expire":
-        house.isExpiring = entry.on;
-        return;
       case "cron-paused":
-        this.isCronPaused = entry.on;
-        return;
       case "debug-in-scripts":
-        context.allowsDebugInScripts = entry.on;
+        this.debugChanged(entry);
         return;
       case "replication":
         this.replicationChanged(entry.changes);
@@ -146,6 +142,12 @@ export class ThreadSettings implements SettingsHost {
         this.careChanged();
         return;
     }
+  }
+
+  private debugChanged({ kind, on }: { kind: ControlEntry["kind"]; on: boolean }): void {
+    if (kind === "active-expire") this.parts.house.isExpiring = on;
+    else if (kind === "cron-paused") this.isCronPaused = on;
+    else this.parts.context.allowsDebugInScripts = on;
   }
 
   /**
