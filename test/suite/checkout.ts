@@ -1,10 +1,10 @@
 /**
  * A copy of the parts of a Valkey checkout that its test runner reads, in a temporary folder, with
  * the changes without which it could not be run at all:
- *   - it starts src/valkey-cli and src/valkey-benchmark, for which redis-cli and redis-benchmark
- *     stand in;
- *   - tests of replication use a second channel, which Redis does not have, and Valkey's "primary";
+ *   - it starts Valkey's tools from src/, where only a built checkout has them;
+ *   - tests of replication use a second channel, which we do not have, and Valkey's "primary";
  *   - they wait for log lines about the pipe from a forked child before they compare the data;
+ *   - some cases name primaries that they have not started, and that could be somebody's server;
  *   - after an error between cases it takes a server off its stack twice, and ends;
  *   - it does not print which case begins, so that nobody sees that an error was within one.
  */
@@ -18,7 +18,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import path from "node:path";
-import { toolPath } from "../support/environment.ts";
+import { requireTool } from "../support/environment.ts";
 import { temporaryFolder } from "../support/ports.ts";
 import { UsageError } from "./options.ts";
 
@@ -35,12 +35,10 @@ export function copyCheckout(from: string): string {
   mkdirSync(path.join(to, "tests", "tmp"), { recursive: true });
   cpSync(path.join(from, CERTIFICATES), path.join(to, CERTIFICATES));
   mkdirSync(path.join(to, "src"));
-  for (const name of ["cli", "benchmark"] as const) {
-    const tool = toolPath(`redis-${name}`);
-    if (tool !== undefined) symlinkSync(tool, path.join(to, "src", `valkey-${name}`));
+  const programs = path.dirname(requireTool("valkey-9"));
+  for (const name of ["valkey-cli", "valkey-benchmark", "valkey-check-aof"]) {
+    symlinkSync(path.join(programs, name), path.join(to, "src", name));
   }
-  const checker = '#!/bin/sh\nexec redis-check-aof "$@"\n';
-  writeFileSync(path.join(to, "src", "valkey-check-aof"), checker, { mode: 0o755 });
   for (const name of ["replication.tcl", "replication-psync.tcl", "replication-buffer.tcl"]) {
     replaceInFile(path.join(to, "tests", "integration", name), [
       [/^.* config set dual-channel-replication-enabled .*$/gm, ""],
@@ -50,8 +48,13 @@ export function copyCheckout(from: string): string {
   replaceInFile(path.join(to, "tests", "integration", "replication.tcl"), [
     [/^.*wait_for_log_messages.*Diskless rdb transfer.*$/gm, ""],
     [/^.*replicas_waiting_psync.*$/m, ""],
-    [/connecting to the PRIMARY/, "connecting to the MASTER"],
+    [/connecting to the PRIMARY/, "connecting to the "],
   ]);
+  for (const name of ["multi.tcl", "functions.tcl", "scripting.tcl", "oom-score-adj.tcl"]) {
+    replaceInFile(path.join(to, "tests", "unit", name), [
+      [/replicaof (local\w+|127\.0\.0\.1) \d+$/gm, "replicaof 127.0.0.1 0"],
+    ]);
+  }
   replaceInFile(path.join(to, "tests", "support", "server.tcl"), [
     [
       /^( *)\} else \{\n[^\n]*\n *error \$error \$backtrace$/m,

@@ -37,7 +37,7 @@ const REASONS: Reasons = {
   ],
 };
 
-test("what redis-server passes and we do not is listed, with its reason or without", () => {
+test("what valkey-server passes and we do not is listed, with its reason or without", () => {
   const redis = [
     result("u", [
       ["same", ""],
@@ -75,7 +75,7 @@ test("what redis-server passes and we do not is listed, with its reason or witho
   assert.deepEqual(stale, ["u: never: there is no such case"]);
   assert.deepEqual(unused, []);
   const text = comparisonText({ missing, ahead, stale, unused });
-  assert.match(text, /4 cases that redis-server passes do not pass here\.\n2 have a reason:/);
+  assert.match(text, /4 cases that valkey-server passes do not pass here\.\n2 have a reason:/);
   assert.match(text, /2 have none:\n {2}u: twice\n {6}the second time\n {2}u: not run/);
 });
 
@@ -131,18 +131,18 @@ test("a case that did not run is put down to the last error in front of it", () 
 
 test("the table has a row for each unit and server and a sum for each server", () => {
   const results = [
-    ["redis-server", [result("u", [["a", ""]]), result("v", [["b", ""]])]],
+    ["valkey-server", [result("u", [["a", ""]]), result("v", [["b", ""]])]],
     ["zerohop", [result("u", [["a", "x"]]), { ...result("v", []), aborted: "hung in b\nlog" }]],
   ] as const;
   const lines = unitTable(results).trimEnd().split("\n");
   assert.deepEqual(
     lines.slice(1).map((line) => line.split(/ {2,}/)),
     [
-      ["u", "redis-server", "1", "1", "0", "0", "1", "1"],
+      ["u", "valkey-server", "1", "1", "0", "0", "1", "1"],
       ["u", "zerohop", "1", "0", "1", "0", "1", "1"],
-      ["v", "redis-server", "1", "1", "0", "0", "1", "1"],
+      ["v", "valkey-server", "1", "1", "0", "0", "1", "1"],
       ["v", "zerohop", "0", "0", "0", "0", "1", "1", "hung in b"],
-      ["all", "redis-server", "2", "2", "0", "0", "2", "2"],
+      ["all", "valkey-server", "2", "2", "0", "0", "2", "2"],
       ["all", "zerohop", "1", "0", "1", "0", "2", "2"],
     ],
   );
@@ -167,7 +167,10 @@ test("reasons.json is well formed, and what is not is refused", () => {
   const normal: Reasons = checkReasons({ cases: [{ ...good, mode: "normal" }], errors: [] });
   assert.equal(reasonsOf(normal, "normal").cases.length, 1);
   assert.equal(reasonsOf(normal, "external").cases.length, 0);
-  assert.deepEqual(skippedNames(REASONS, "u"), ["never"]);
+  assert.deepEqual(skippedNames(REASONS, "u", "zerohop"), ["never"]);
+  assert.deepEqual(skippedNames(REASONS, "u", "valkey-server"), []);
+  const both = checkReasons({ cases: [{ ...good, skip: "both" }], errors: [] });
+  assert.deepEqual(skippedNames(both, "u", "valkey-server"), ["/^MOVE"]);
   assert.equal(reasonFor(REASONS, "v", "MOVE it", "3 keys"), undefined);
 });
 
@@ -186,7 +189,7 @@ test("options", () => {
   ]);
   assert.deepEqual(options.only, ["one case", "/^SCAN"]);
   assert.deepEqual(options.units, ["unit/scan"]);
-  assert.deepEqual(options.servers, ["redis-server", "zerohop"]);
+  assert.deepEqual(options.servers, ["valkey-server", "zerohop"]);
   assert.equal(options.threads, 4);
   assert.deepEqual(parseOptions(["--valkey", "/v"]).units, UNITS);
   for (const words of [

@@ -1,5 +1,5 @@
 /**
- * Which cases redis-server passes and we do not, each with its reason or without one, and the
+ * Which cases valkey-server passes and we do not, each with its reason or without one, and the
  * tables that the suite prints.
  */
 import { CATEGORIES, matchesName, type Reason, type Reasons, reasonFor } from "./reasons.ts";
@@ -55,7 +55,7 @@ export function compare(
     for (const [name, { passed }] of known) {
       if (passed > (there.get(name)?.passed ?? 0)) result.ahead.push({ unit: own.unit, name });
     }
-    judgeReasons(reasons, own.unit, there, known, result);
+    judgeReasons(reasons, own, there, known, result);
   }
   return result;
 }
@@ -63,12 +63,12 @@ export function compare(
 /** Sorts out the reasons of a unit's own cases that do not hold, and those not needed. */
 function judgeReasons(
   reasons: Reasons,
-  unit: string,
+  { unit, skipped }: UnitResult,
   theirs: Tally,
   ours: Tally,
   result: Comparison,
 ): void {
-  const names = [...new Set([...theirs.keys(), ...ours.keys()])];
+  const names = [...new Set([...theirs.keys(), ...ours.keys(), ...skipped])];
   for (const one of reasons.cases) {
     if (one.unit !== unit) continue;
     const meant = names.filter((name) => matchesName(one.case, name));
@@ -155,7 +155,7 @@ export function comparisonText({ missing, ahead, stale, unused }: Comparison): s
   const lines: string[] = [];
   const open = missing.filter(({ reason }) => reason === undefined);
   const explained = missing.length - open.length;
-  lines.push(`${missing.length} cases that redis-server passes do not pass here.`);
+  lines.push(`${missing.length} cases that valkey-server passes do not pass here.`);
   lines.push(`${explained} have a reason:`);
   for (const category of Object.keys(CATEGORIES)) {
     const these = missing.filter(({ reason }) => reason?.category === category);
@@ -170,7 +170,7 @@ export function comparisonText({ missing, ahead, stale, unused }: Comparison): s
   }
   lines.push(`${ahead.length} cases pass here and not there:`);
   for (const { unit, name } of ahead) lines.push(`  ${unit}: ${name}`);
-  lines.push(`${unused.length} reasons are for cases that redis-server did not pass either:`);
+  lines.push(`${unused.length} reasons are for cases that valkey-server did not pass either:`);
   for (const one of unused) lines.push(`  ${one}`);
   lines.push(`${stale.length} reasons are not true:`);
   for (const one of stale) lines.push(`  ${one}`);

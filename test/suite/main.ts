@@ -1,9 +1,9 @@
 /**
- * Runs Valkey's own test suite against us and against redis-server and compares the two:
+ * Runs Valkey's own test suite against us and against valkey-server and compares the two:
  *
  *   npm run suite -- --valkey DIR [--unit unit/type/string]... [--server zerohop] [--threads n]
  *
- * Exit codes: 0 every case that redis-server passes passes here or has a reason, and all reasons
+ * Exit codes: 0 every case that valkey-server passes passes here or has a reason, and all reasons
  * are true; 1 if not; 2 usage.
  */
 import { mkdirSync } from "node:fs";
@@ -30,7 +30,7 @@ async function runServer(
   try {
     if (options.mode === "normal") await writeStandIn(checkout, server, options.threads);
     for (const unit of options.units) {
-      const skip = skippedNames(reasons, unit);
+      const skip = skippedNames(reasons, unit, server);
       const result = await runUnit({ checkout, unit, server, options, skip });
       const passed = result.cases.filter((one) => one.passed).length;
       print(`${server} ${unit}: ${passed} of ${result.cases.length} passed\n`);
@@ -56,7 +56,7 @@ async function run(args: readonly string[]): Promise<number> {
     results.push([server, await runServer(server, options, reasons)]);
   }
   print(`\n${unitTable(results)}\n`);
-  const [redis, ours] = ["redis-server", "zerohop"].map(
+  const [redis, ours] = ["valkey-server", "zerohop"].map(
     (name) => results.find(([server]) => server === name)?.[1],
   );
   if (redis === undefined || ours === undefined) return 0;

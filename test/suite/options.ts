@@ -1,6 +1,6 @@
 /** The command line of `npm run suite`. */
 
-export type ServerName = "zerohop" | "redis-server";
+export type ServerName = "zerohop" | "valkey-server";
 export type Mode = "external" | "normal";
 
 export type SuiteOptions = {
@@ -20,6 +20,7 @@ export type SuiteOptions = {
   logs: string | null;
 };
 
+/** The units with cases that run on a server which the runner has not started. */
 export const UNITS: readonly string[] = [
   "unit/type/string",
   "unit/type/incr",
@@ -43,34 +44,31 @@ export const UNITS: readonly string[] = [
   "unit/lazyfree",
   "unit/multi",
   "unit/pubsub",
-  "unit/pubsubshard",
   "unit/tracking",
   "unit/scripting",
   "unit/functions",
-  "unit/acl",
-  "unit/acl-v2",
   "unit/pause",
-  "unit/obuf-limits",
   "unit/querybuf",
   "unit/protocol",
   "unit/info-command",
-  "unit/info",
   "unit/introspection",
   "unit/introspection-2",
   "unit/latency-monitor",
   "unit/slowlog",
-  "unit/maxmemory",
   "unit/other",
+  "unit/quit",
+  "unit/replybufsize",
+  "integration/valkey-cli",
 ];
 
 export const HELP: string = `npm run suite -- --valkey DIR [options]
   --valkey DIR      checkout of Valkey whose tests are run; it is copied, not changed
   --unit NAME       a unit such as unit/type/string; may be repeated; default: a list of ${UNITS.length}
   --only CASE       a case by its name, or by "/" and a regular expression; may be repeated
-  --server NAME     zerohop or redis-server; default: both, and a comparison
+  --server NAME     zerohop or valkey-server; default: both, and a comparison
   --mode MODE       external: a fresh server for each unit (default);
                     normal: the runner starts what it needs, with us in its place;
-                    for integration/*, unit/wait and unit/tls (which needs tcl-tls)
+                    for integration/*, the other units, and unit/tls (which needs tcl-tls)
   --threads N       threads of zerohop
   --timeout SECONDS without a result after which a case is hung; default 120
   --logs DIR        keeps the output of each run there
@@ -85,7 +83,7 @@ export function parseOptions(args: readonly string[]): SuiteOptions {
   const only: string[] = [];
   const options = {
     valkey: "",
-    servers: ["redis-server", "zerohop"] as readonly ServerName[],
+    servers: ["valkey-server", "zerohop"] as readonly ServerName[],
     mode: "external" as Mode,
     threads: null as number | null,
     timeoutSeconds: TIMEOUT_SECONDS,
@@ -106,7 +104,7 @@ export function parseOptions(args: readonly string[]): SuiteOptions {
         only.push(value);
         break;
       case "--server":
-        options.servers = [oneOf(name, value, ["zerohop", "redis-server"])];
+        options.servers = [oneOf(name, value, ["zerohop", "valkey-server"])];
         break;
       case "--mode":
         options.mode = oneOf(name, value, ["external", "normal"]);

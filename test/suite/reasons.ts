@@ -1,5 +1,5 @@
 /**
- * Why a case that redis-server passes does not pass here. `reasons.json` has two lists: `cases`
+ * Why a case that valkey-server passes does not pass here. `reasons.json` has two lists: `cases`
  * names a case of a unit, `errors` stands for all cases that end with a certain error. A case may
  * also be kept from running (`skip`), since it would stop the ones behind it.
  *
@@ -7,7 +7,7 @@
  */
 import { readFileSync } from "node:fs";
 import path from "node:path";
-import type { Mode } from "./options.ts";
+import type { Mode, ServerName } from "./options.ts";
 
 export const CATEGORIES = {
   modules: "needs modules, which are C",
@@ -25,7 +25,8 @@ export type CaseReason = {
   case: string;
   category: Category;
   reason: string;
-  skip?: true;
+  /** Keeps the case from running here, or on both servers. */
+  skip?: true | "both";
   /** The case is executed in this mode only, or needs a reason only there. */
   mode?: Mode;
 };
@@ -60,13 +61,17 @@ export function checkReasons(value: unknown): Reasons {
 function checkFields(one: object, needed: readonly string[], optional: readonly string[]): void {
   const shown = JSON.stringify(one);
   for (const [name, value] of Object.entries(one)) {
-    if (optional.includes(name) && (name === "mode" ? isMode(value) : value === true)) continue;
+    if (optional.includes(name) && (name === "mode" ? isMode(value) : isSkip(value))) continue;
     if (!needed.includes(name)) throw new Error(`no field ${name}: ${shown}`);
     if (typeof value !== "string" || value === "") throw new Error(`${name} is no text: ${shown}`);
   }
   for (const name of needed) if (!(name in one)) throw new Error(`${name} is missing: ${shown}`);
   const { category } = one as { category: string };
   if (!(category in CATEGORIES)) throw new Error(`no category ${category}: ${shown}`);
+}
+
+function isSkip(value: unknown): boolean {
+  return value === true || value === "both";
 }
 
 function isMode(value: unknown): boolean {
@@ -96,8 +101,10 @@ export function matchesName(pattern: string, name: string): boolean {
 }
 
 /** Names and patterns of the cases of a unit that are not to be run. */
-export function skippedNames(reasons: Reasons, unit: string): string[] {
+export function skippedNames(reasons: Reasons, unit: string, server: ServerName): string[] {
   return reasons.cases
-    .filter((one) => one.unit === unit && one.skip === true)
+    .filter(
+      (one) => one.unit === unit && (one.skip === "both" || (one.skip && server === "zerohop")),
+    )
     .map((one) => one.case);
 }

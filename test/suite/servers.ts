@@ -1,6 +1,5 @@
 /**
- * Servers as programs: to be started by us for one unit, or to stand in for the runner's own. The
- * runner configures what it starts with a file in which a few directives are Valkey's alone.
+ * Servers as programs: to be started by us for one unit, or to stand in for the runner's own.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { chmodSync, writeFileSync } from "node:fs";
@@ -26,19 +25,6 @@ const DIRECTIVES: readonly (readonly [string, string])[] = [
   ["enable-protected-configs", "yes"],
 ];
 
-const VALKEY_ONLY: readonly string[] = [
-  "cluster-ping-interval",
-  "enable-debug-assert",
-  "hide-user-data-from-log",
-  "unixsocketgroup",
-];
-
-/** Directives of the runner's configuration that are taken out of it: they are not known. */
-const NOT_KNOWN: Readonly<Record<ServerName, readonly string[]>> = {
-  "redis-server": VALKEY_ONLY,
-  zerohop: VALKEY_ONLY,
-};
-
 export type RunningServer = {
   port: number;
   /** Null while it runs; else how it ended, with the end of its log. */
@@ -48,7 +34,7 @@ export type RunningServer = {
 
 /** Program and first arguments of a server. */
 async function programOf(name: ServerName, threads: number | null): Promise<string[]> {
-  if (name === "redis-server") return [requireTool("redis-server")];
+  if (name === "valkey-server") return [requireTool("valkey-9")];
   const words = [process.execPath, await executable()];
   return threads === null ? words : [...words, "--threads", String(threads)];
 }
@@ -109,13 +95,8 @@ export async function writeStandIn(
   const [program, ...first] = await programOf(name, null);
   const quoted = [program, ...first].map((word) => `'${word}'`).join(" ");
   const more = name === "zerohop" && threads !== null ? ` --threads ${threads}` : "";
-  const drop = NOT_KNOWN[name].map((directive) => `-e '/^${directive} /d'`).join(" ");
   const mark = "sed -u '/loading the DB/!s/^zerohop: /FATAL CONFIG FILE ERROR: /'";
-  const lines = [
-    "#!/bin/bash",
-    `if [ -f "$1" ]; then sed -i ${drop} "$1"; fi`,
-    `exec ${quoted} "$@"${more} 2> >(${mark} >&2)`,
-  ];
+  const lines = ["#!/bin/bash", `exec ${quoted} "$@"${more} 2> >(${mark} >&2)`];
   const file = path.join(checkout, "src", "valkey-server");
   writeFileSync(file, `${lines.join("\n")}\n`);
   chmodSync(file, 0o755);
