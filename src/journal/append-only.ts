@@ -152,6 +152,8 @@ export class AppendOnly {
   }
 
   private begin(journal: Journal, done: Done): void {
+    // INFO on another thread must not find a log that is on, with no base and none under way.
+    if (!this.isComplete) this.parts.context.files.set("rewrite_asked", 1);
     this.parts.context.files.set("log_on", 1);
     const last = this.files.manifest.increments.at(-1);
     if (!this.isComplete) {
@@ -192,8 +194,8 @@ export class AppendOnly {
   rewriteAlone(): void {
     const { context } = this.parts;
     const { files, log } = context;
-    files.set("rewrite_asked", 0);
     files.set("rewriting_since", this.parts.unixSeconds());
+    files.set("rewrite_asked", 0);
     const problem = this.files.read() ?? this.files.makeFolder();
     const base = this.files.nextBase();
     const end: Done = (error) => {
