@@ -13,8 +13,8 @@ export const CATEGORIES = {
   modules: "needs modules, which are C",
   fork: "looks at a forked child, or kills it; snapshots do not fork",
   "log words": "looks for a line that our log words otherwise",
-  "newer than 7.4": "shows what Redis 7.4 does not do",
-  ours: "we do otherwise on purpose; docs/limits.md says so",
+  valkey: "Valkey differs from Redis 8.8 here, and we follow Redis",
+  ours: "depends on how Valkey is built, or we do otherwise on purpose",
   leftovers: "an earlier case, which has a reason of its own, left keys or settings behind",
 } as const;
 
