@@ -55,7 +55,7 @@ export function findRoot(from: string = dirname(fileURLToPath(import.meta.url)))
   }
 }
 
-function entryOf(options: Options): string {
+export function entryOf(options: Options): string {
   return options.entry ?? join(findRoot(), "dist", "main.js");
 }
 

@@ -7,6 +7,7 @@ import { planServer, type RunningServer, withServers } from "../server.ts";
 import { alternate, pairedRatio, summarize } from "../stats.ts";
 import { formatRatio, formatSummary } from "../table.ts";
 import { until } from "./bystander.ts";
+import { confirmedSetsPerSecond, failoverTimes } from "./commit-sync.ts";
 
 const CLIENTS = 50;
 /** About what a server does in a second, without a pipeline. */
@@ -19,6 +20,8 @@ type Case = {
   readonly directives: string;
   readonly hasReplica: boolean;
   readonly measure: Measure;
+  /** Our server has `min-sync-replicas 1`, and is compared with this. */
+  readonly reference?: { readonly isOurs: boolean; readonly measure: Measure };
 };
 
 function setsPerSecond(pipeline: number): Measure {
@@ -52,6 +55,7 @@ const medianWaitUsec: Measure = async ({ port }, { seconds }) => {
 };
 
 const COMMON = "--auto-aof-rewrite-percentage 0 --repl-diskless-sync-delay 0";
+const SYNC = " --min-sync-replicas 1";
 const NO_FILE = "--appendonly no";
 const EVERYSEC = "--appendonly yes --appendfsync everysec";
 const ALWAYS = "--appendonly yes --appendfsync always";
@@ -67,6 +71,20 @@ const CASES: readonly Case[] = [
     ];
   }),
   { name: "INCR + WAIT 1, us", directives: NO_FILE, hasReplica: true, measure: medianWaitUsec },
+  ...[1, 16].map((pipeline) => ({
+    name: `SET/s, min-sync-replicas 1 against 0, pipeline ${pipeline}`,
+    directives: NO_FILE,
+    hasReplica: true,
+    measure: setsPerSecond(pipeline),
+    reference: { isOurs: true, measure: setsPerSecond(pipeline) },
+  })),
+  {
+    name: "SET/s, min-sync-replicas 1 against SET + WAIT 1",
+    directives: NO_FILE,
+    hasReplica: true,
+    measure: confirmedSetsPerSecond(CLIENTS, false),
+    reference: { isOurs: false, measure: confirmedSetsPerSecond(CLIENTS, true) },
+  },
 ];
 
 async function link(replica: RunningServer, primary: RunningServer): Promise<void> {
@@ -77,20 +95,29 @@ async function link(replica: RunningServer, primary: RunningServer): Promise<voi
     async () => (await info(control, "replication")).get("master_link_status") === "up",
   );
   control.close();
+  const other = await Control.connect(primary.port);
+  await until(
+    "the replica counts",
+    async () => ((await info(other, "replication")).get("sync_state") ?? "ok") === "ok",
+  );
+  other.close();
 }
 
 async function compare(one: Case, options: Options, threads: number): Promise<string[]> {
   const directives = `${one.directives} ${COMMON}`;
-  const primaries: Subject[] = [options.subject, "redis-server"];
-  const plans = [...primaries, ...(one.hasReplica ? primaries : [])].map((kind) => ({
+  const primaries: Subject[] = [
+    options.subject,
+    one.reference?.isOurs ? options.subject : "redis-server",
+  ];
+  const plans = [...primaries, ...(one.hasReplica ? primaries : [])].map((kind, i) => ({
     ...planServer(options, kind, threads, undefined),
-    extra: () => directives.split(" "),
+    extra: () => `${directives}${one.reference && i % 2 === 0 ? SYNC : ""}`.split(" "),
   }));
   progress(`${one.name}, threads ${threads}`);
   const figures = await withServers(plans, async (servers) => {
     for (const [i, replica] of servers.slice(2).entries()) await link(replica, servers[i]!);
     const ours = (): Promise<number> => one.measure(servers[0]!, options);
-    const theirs = (): Promise<number> => one.measure(servers[1]!, options);
+    const theirs = (): Promise<number> => (one.reference ?? one).measure(servers[1]!, options);
     // One pair to warm up.
     await alternate(1, ours, theirs);
     const { first, second } = await alternate(options.pairs, ours, theirs);
@@ -107,13 +134,27 @@ export const commit: Row = {
   async run(options) {
     const rows: string[][] = [];
     for (const threads of options.threads) {
-      for (const one of CASES) rows.push(await compare(one, options, threads));
+      const isOurs = options.subject !== "redis-server";
+      for (const one of CASES)
+        if (isOurs || one.reference === undefined) rows.push(await compare(one, options, threads));
+      if (!isOurs) continue;
+      const times = formatSummary(summarize(await failoverTimes(options, threads)));
+      rows.push([
+        "kill -9 to the next write, min-sync-replicas 1, ms",
+        String(threads),
+        times,
+        "",
+        "",
+      ]);
     }
     return {
       title: `commit: ${CLIENTS} clients, one for WAIT`,
-      columns: ["figure", "threads", options.subject, "redis-server", "ratio"],
+      columns: ["figure", "threads", options.subject, "reference", "ratio"],
       rows,
-      notes: ["A replica is of its primary's kind, and shares the cores with it."],
+      notes: [
+        "The reference is redis-server, except against min-sync-replicas 0.",
+        "A replica is of its primary's kind, and shares the cores with it.",
+      ],
     };
   },
 };

@@ -12,6 +12,11 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
   cluster: clusterWorld,
   quorum: quorumWorld,
   scopes: scopesWorld,
+  "sync-cluster": (stage) => clusterWorld(stage, { isOn: true }),
+  "sync-quorum": (stage) => quorumWorld(stage, { isOn: true }),
+  // The same rule without the directive, which must fail.
+  "unsynced-cluster": (stage) => clusterWorld(stage, { isOn: false }),
+  "unsynced-quorum": (stage) => quorumWorld(stage, { isOn: false }),
 };
 
 /** V8 does not count the shared memory of servers that have ended. */

@@ -9,6 +9,7 @@ import { fieldOf } from "../../src/testing/exchange.ts";
 import { checkHeaps, unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
 import { SimClient } from "../nodes/client.ts";
 import {
+  type Fault,
   type Faults,
   inflict,
   nothing,
@@ -19,6 +20,7 @@ import {
 } from "../nodes/faults.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
+import { StrictSurvival, type SyncMode, sparing } from "../nodes/strict-survival.ts";
 import { Survival } from "../nodes/survival.ts";
 import { writeEverywhere } from "../nodes/table-writer.ts";
 
@@ -44,13 +46,42 @@ const OF_OPERATORS: Faults = {
   },
 };
 
-export function clusterWorld(stage: Stage): void {
+/** Strikes one end of a slot move around its hand-over. */
+function duringMove(fault: Fault): Fault {
+  return (server, stage, servers) => {
+    const head = servers.find(({ host }) => host === server.replication("master_host")) ?? server;
+    const others = servers.filter((one) => one !== head && one.replication("role") === "master");
+    const prefix = stage.random.pick(PREFIXES);
+    const slot = slotOf(prefix);
+    const isSource = head.takesWrite(`${prefix}probe`) && others.length > 0;
+    const dest = isSource ? stage.random.pick(others) : head;
+    stage.note(
+      `    slot ${slot} to ${dest.name}: ${dest.ask("CLUSTER", "MIGRATION", "IMPORT", slot, slot)}`,
+    );
+    const stateOf = (): string => String(dest.ask("CLUSTER", "MIGRATION", "STATUS", "ALL"));
+    for (let ms = 0; ms < 400 && !/wait-stream-eof|takeover/.test(stateOf()); ms += 2)
+      stage.time.run(2);
+    stage.time.run(stage.random.float() * stage.random.pick([5, 30, 100]));
+    return server.phase === "running" ? fault(server, stage, servers) : nothing;
+  };
+}
+
+const OF_MOVES: Faults = {
+  "kill in a move": duringMove(OF_MACHINES["kill"]!),
+  "pause in a move": duringMove(OF_MACHINES["pause"]!),
+  "cut in a move": duringMove(OF_NETWORKS["cut"]!),
+};
+
+export function clusterWorld(stage: Stage, sync?: SyncMode): void {
   const { random } = stage;
   const directives = { ...DIRECTIVES, appendfsync: random.pick(["always", "everysec"]) };
-  const servers = Array.from(
-    { length: random.pick([6, 7, 7]) },
-    (_, index) => new SimServer(stage, index + 1, directives),
-  );
+  const length = random.pick(sync ? [6, 7, 7, 7, 8] : [6, 7, 7]);
+  const servers = Array.from({ length }, (_, index) => {
+    // Of eight nodes, the first shard has four.
+    const needed = length === 8 && (index % 3 === 0 || index === 7) ? 2 : 1;
+    const own = { ...directives, "min-sync-replicas": sync?.isOn ? needed : 0 };
+    return new SimServer(stage, index + 1, own);
+  });
   const recover = (): void => stage.until(() => unlinked(servers) ?? discord(servers));
   found(stage, servers);
   recover();
@@ -59,18 +90,19 @@ export function clusterWorld(stage: Stage): void {
   );
   const isLossless = random.chance(0.2);
   const isCalm = isLossless || random.chance(0.15);
-  const survival = new Survival(stage, clients, {
-    timeoutMs: TIMEOUT_MS,
-    skipsDead: true,
-    isLossless,
-  });
+  const survival = sync
+    ? new StrictSurvival(stage, clients)
+    : new Survival(stage, clients, { timeoutMs: TIMEOUT_MS, skipsDead: true, isLossless });
   const stopWriting = random.chance(0.3) ? writeEverywhere(stage, servers, PREFIXES) : nothing;
   // Faults that meet in one shard are the ones that leave stale copies at an election.
   const shard = servers.filter((_, index) => index % 3 === 0);
+  const all = { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, ...OF_OPERATORS };
   inflict(stage, servers, {
-    faults: isLossless
-      ? OF_PROCESSES
-      : { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, ...OF_OPERATORS },
+    faults: sync
+      ? sparing(random.pick([all, { ...all, ...OF_MOVES }, OF_MOVES]), 1)
+      : isLossless
+        ? OF_PROCESSES
+        : all,
     victims: random.pick([servers, shard]),
     rounds: isCalm ? 4 : 7,
     longestMs: random.pick([600, 3500]),

@@ -16,6 +16,7 @@ import {
 } from "../nodes/faults.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
+import { StrictSurvival, type SyncMode, sparing } from "../nodes/strict-survival.ts";
 import { Survival } from "../nodes/survival.ts";
 import { writeEverywhere } from "../nodes/table-writer.ts";
 
@@ -31,8 +32,8 @@ export const DIRECTIVES: Directives = {
   appendfsync: "always",
 };
 
-export function quorumWorld(stage: Stage): void {
-  run(stage, "", ["x:"]);
+export function quorumWorld(stage: Stage, sync?: SyncMode): void {
+  run(stage, "", ["x:"], sync);
 }
 
 export function scopesWorld(stage: Stage): void {
@@ -52,25 +53,8 @@ function runAlone(
   return founder;
 }
 
-function run(stage: Stage, scopes: string, prefixes: readonly string[]): void {
-  const { random } = stage;
-  const servers = NUMBERS.map(
-    (number) => new SimServer(stage, number, { appendonly: "yes", appendfsync: "always" }),
-  );
-  const founder = runAlone(stage, servers, prefixes);
-  const appendfsync = random.pick(["always", "everysec"]);
-  for (const server of servers) {
-    server.directives = { ...DIRECTIVES, appendfsync, scopes, "quorum-node-id": server.name };
-    server.start();
-  }
-  const vacancy = (): string | null => {
-    const prefix = prefixes.find((each) => writersOf(servers, each).length === 0);
-    return unlinked(servers) ?? (prefix === undefined ? null : `nobody writes ${prefix}`);
-  };
-  const inequality = (): string | null =>
-    difference(servers[0]!, servers[1]!) ?? difference(servers[0]!, servers[2]!);
-  const recover = (): void => stage.until(() => inequality() ?? vacancy());
-  const handOver: Fault = (server) => {
+function handOver(prefixes: readonly string[]): Fault {
+  return (server, stage, servers) => {
     const prefix = stage.random.pick(prefixes);
     const [writer] = writersOf(servers, prefix);
     const request =
@@ -80,6 +64,27 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[]): void {
     stage.note(`    ${request.join(" ")}: ${writer?.ask(...request)}`);
     return nothing;
   };
+}
+
+function run(stage: Stage, scopes: string, prefixes: readonly string[], sync?: SyncMode): void {
+  const { random } = stage;
+  const servers = NUMBERS.map(
+    (number) => new SimServer(stage, number, { appendonly: "yes", appendfsync: "always" }),
+  );
+  const founder = runAlone(stage, servers, prefixes);
+  const appendfsync = random.pick(["always", "everysec"]);
+  for (const server of servers) {
+    const own = { "quorum-node-id": server.name, "min-sync-replicas": sync?.isOn ? 1 : 0 };
+    server.directives = { ...DIRECTIVES, appendfsync, scopes, ...own };
+    server.start();
+  }
+  const vacancy = (): string | null => {
+    const prefix = prefixes.find((each) => writersOf(servers, each).length === 0);
+    return unlinked(servers) ?? (prefix === undefined ? null : `nobody writes ${prefix}`);
+  };
+  const inequality = (): string | null =>
+    difference(servers[0]!, servers[1]!) ?? difference(servers[0]!, servers[2]!);
+  const recover = (): void => stage.until(() => inequality() ?? vacancy());
   recover();
   for (const prefix of founder === null ? [] : prefixes) {
     for (const server of servers)
@@ -91,18 +96,15 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[]): void {
   );
   const isLossless = random.chance(0.2);
   const isCalm = isLossless || random.chance(0.15);
-  const survival = new Survival(stage, clients, {
-    timeoutMs: TIMEOUT_MS,
-    skipsDead: false,
-    isLossless,
-  });
+  const survival = sync
+    ? new StrictSurvival(stage, clients)
+    : new Survival(stage, clients, { timeoutMs: TIMEOUT_MS, skipsDead: false, isLossless });
   const stopWriting =
     isCalm || random.chance(0.5) ? nothing : writeEverywhere(stage, servers, prefixes);
   stage.time.run(1000);
+  const all = { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, "hand-over": handOver(prefixes) };
   inflict(stage, servers, {
-    faults: isLossless
-      ? OF_PROCESSES
-      : { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, "hand-over": handOver },
+    faults: sync ? sparing(all, 1) : isLossless ? OF_PROCESSES : all,
     rounds: isCalm ? 4 : 7,
     longestMs: random.pick([600, 3000, 3000]),
     recover: isCalm ? recover : null,

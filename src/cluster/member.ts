@@ -10,6 +10,7 @@ import { SLOTS } from "../limits.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
 import { LAG_NOTICE } from "../replication/lag-notice.ts";
 import { FOLLOW, RESTORED } from "../replication/replication-manager.ts";
+import { SYNC_FORGET } from "../replication/sync/topics.ts";
 import { OFFSET } from "../replication/waits.ts";
 import {
   type ClusterPlace,
@@ -31,6 +32,8 @@ import type { ClusterNode } from "./state/node.ts";
 import type { SavedCluster } from "./state/nodes-conf.ts";
 import { newView, restoreView } from "./state/restore.ts";
 import type { View } from "./state/view.ts";
+import type { SyncHost } from "./sync/host.ts";
+import { threadHost } from "./sync/thread-host.ts";
 
 export type MemberParts = MigrationParts & {
   readonly place: ClusterPlace;
@@ -51,6 +54,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   readonly settings: ClusterSettings;
   readonly clock: Clock;
   readonly random: RandomSource;
+  readonly sync: SyncHost;
   readonly state: ClusterState;
   readonly bus: ClusterBus;
   private readonly parts: MemberParts;
@@ -62,6 +66,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private lost: number[] = [];
   /** By the monotonic clock: until then nobody can have taken the place of this primary. */
   private leaseMs = 0;
+  /** All keys go, whatever a record says. */
+  private isEmptying = false;
+  /** The claim has changed to agree with the record, and the threads may not know yet. */
+  private isRestoringClaim = false;
   private pauses = 0;
   private restored: "loading" | "unranked" | "ready" = "loading";
   /** Changes of role that the journal's thread has not made yet. */
@@ -74,6 +82,12 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.settings = settingsOf(parts.config, parts.place);
     this.clock = parts.clock;
     this.random = parts.random;
+    this.sync = threadHost({
+      ...parts,
+      enter: (run) => this.state.enter(run),
+      settleMoves: () => this.settleMoves(),
+      tidyMoves: () => this.migrations!.tidy(),
+    });
     this.view = parts.saved === null ? newView(this) : restoreView(this, parts.saved);
     if (this.view.myself.isPrimary) this.dataShardId = this.view.myself.shardId;
     this.rows = new SlotRows(this.view, parts.threads);
@@ -89,6 +103,14 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.migrations = new Migrations(this.state, parts);
     if (primary !== null) this.follow(primary);
     else if (parts.saved !== null) this.dropReleased();
+  }
+
+  private settleMoves(): boolean {
+    const migrations = this.migrations!;
+    if (!migrations.recorded.restoreClaim()) this.isRestoringClaim = true;
+    else if (this.state.file.unsavedClaims === 0 && this.rows.isInForce)
+      this.isRestoringClaim = false;
+    return migrations.resumeHandOver() && !this.isRestoringClaim;
   }
 
   private awaitLag(): void {
@@ -112,7 +134,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private dropReleased(): void {
     const { released, slots } = this.view;
     const outdated = [...released].filter((slot) => !slots.isFree(slot));
-    this.parts.threads.run({ kind: "empty", slots: outdated }, () => {});
+    this.migrations!.recorded.empty(outdated, () => {});
   }
 
   /**
@@ -243,7 +265,11 @@ export class ClusterMember implements ClusterHost, ClusterPort {
             port: clientPort(primary, this.parts.config.flag("tls-replication")),
           };
     this.roleChanges++;
-    this.parts.threads.ask(FOLLOW, place, () => this.roleChanges--);
+    this.sync.leaseUntil(0);
+    this.parts.threads.ask(FOLLOW, place, () => {
+      this.roleChanges--;
+      if (this.sync.needed > 0) this.state.enter(() => {});
+    });
     if (primary === null) this.migrations?.promoted();
   }
 
@@ -263,7 +289,9 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.rows.update(slots);
     this.serve();
     this.migrations?.running?.look();
-    if (lost.length > 0) this.parts.threads.run({ kind: "empty", slots: lost }, () => {});
+    if (this.isEmptying) this.parts.threads.run({ kind: "empty", slots: allSlots() }, () => {});
+    else if (lost.length > 0) this.migrations!.recorded.empty(lost, () => {});
+    this.isEmptying = false;
   }
 
   /** Threads stop by themselves at the end of the lease, should this one be held up. */
@@ -277,7 +305,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   empty(): void {
-    this.lost = allSlots();
+    this.isEmptying = true;
+    if (this.view.shardEntries.size > 0) this.parts.threads.ask(SYNC_FORGET, null, () => {});
   }
 
   pauseWrites(forMs: number, paused: () => void): void {

@@ -74,6 +74,10 @@ export class SlotRows {
     });
   }
 
+  get isInForce(): boolean {
+    return this.#waiting === null;
+  }
+
   /** Calls back once the threads route by every update so far. */
   whenInForce(then: () => void): void {
     if (this.#waiting === null) then();

@@ -71,10 +71,7 @@ function exclusions(config: Config): string | null {
   if (scopes && cluster) return both("scopes", "cluster-enabled");
   if (quorum && replica) return both("quorum-peers", "replicaof");
   if (scopes && replica) return both("scopes", "replicaof");
-  const isSync = config.number("min-sync-replicas") > 0;
-  if (isSync && scopes) return both("min-sync-replicas", "scopes");
-  if (isSync && quorum) return both("min-sync-replicas", "quorum-peers");
-  if (isSync && cluster) return both("min-sync-replicas", "cluster-enabled");
+  if (scopes && config.number("min-sync-replicas") > 0) return both("min-sync-replicas", "scopes");
   return null;
 }
 
@@ -96,6 +93,8 @@ function needs(config: Config): string | null {
 function quorum(config: Config): string | null {
   const roster = parseRoster(config);
   if (roster === null || typeof roster === "string") return roster;
+  if (config.number("min-sync-replicas") >= roster.members.length)
+    return "min-sync-replicas must be less than the number of quorum-peers";
   // A lease is two heartbeats shorter than this time, and must outlast one that is lost.
   if (config.number("quorum-down-after-ms") >= 5 * config.number("quorum-heartbeat-ms"))
     return null;

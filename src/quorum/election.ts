@@ -12,6 +12,9 @@
  * has that they heard within `downAfterMs`. If that member must not be the primary, it is elected
  * as a stand-in, which takes no writes and hands its data over.
  *
+ * With `min-sync-replicas` N, an acknowledged write is on N + 1 members. So a candidate also needs
+ * the votes of all but N members that are intact, or else of all members.
+ *
  * A primary that meets a higher epoch while its lease holds stands again, in a higher one still. So
  * a member that stood in vain comes back under the primary that there is.
  *
@@ -37,6 +40,8 @@ export type ElectionSettings = LeaseTimes & {
   /** All members but this one. */
   readonly others: readonly string[];
   readonly electionTimeoutMs: number;
+  /** `min-sync-replicas`. */
+  readonly syncReplicas?: number;
 };
 
 export type ElectionHost = {
@@ -54,6 +59,10 @@ export type ElectionHost = {
   isNamed(id: string): boolean;
   /** False if such data must not be elected while a member is missing. */
   suffices(position: Position): boolean;
+  /** For `min-sync-replicas`: this member has all that it ever acknowledged. */
+  readonly isIntact?: boolean;
+  /** An operator has given up the data of the members that are missing. */
+  readonly acceptsLoss?: boolean;
   /** The member that wins ties, a scope's writer; empty for none. */
   favourite(): string;
   /** Won: take writes while the lease holds, under a history of this generation. */
@@ -94,7 +103,8 @@ export class Election {
   private readonly startedMs: number;
   /** When the promise began that forbids to vote for others. */
   private primaryHeardMs: number;
-  private accepted = new Set<string>();
+  /** The votes, each with whether its member is intact. */
+  private accepted = new Map<string, boolean>();
   private phaseSinceMs = 0;
   private nextTryMs = 0;
   private isSaving = false;
@@ -131,7 +141,7 @@ export class Election {
   }
 
   heard(from: string, message: ElectionMessage): void {
-    const isTrial = message.verb === "PREVOTE" || (message.verb === "ACCEPT" && message.isTrial);
+    const isTrial = message.verb === "PREVOTE" || ("isTrial" in message && message.isTrial);
     if (!isTrial) this.highestEpoch = Math.max(this.highestEpoch, message.epoch);
     switch (message.verb) {
       case "HB":
@@ -142,7 +152,7 @@ export class Election {
         return;
       case "PREVOTE":
         if (message.epoch > this.epoch && this.mayVoteFor(from, message.position)) {
-          this.host.send(from, { verb: "ACCEPT", epoch: message.epoch, isTrial: true });
+          this.host.send(from, this.vote(message.epoch, true));
         }
         return;
       case "OFFER":
@@ -155,7 +165,8 @@ export class Election {
         this.heardResignation(message.epoch, message.position);
         return;
       case "ACCEPT":
-        this.heardAccept(from, message.epoch, message.isTrial);
+      case "ASSENT":
+        this.heardAccept(from, message);
     }
   }
 
@@ -249,7 +260,7 @@ export class Election {
   /** A transfer target sends no position: the primary that resigned has judged its data. */
   private heardOffer(from: string, epoch: number, position: Position | null): void {
     if (this.isSaving || epoch < this.epoch) return;
-    const accept = { verb: "ACCEPT", epoch, isTrial: false } as const;
+    const accept = this.vote(epoch, false);
     if (epoch === this.epoch) {
       // The first answer may be lost.
       if (this.votedFor === from && this.diskError === null) this.host.send(from, accept);
@@ -264,11 +275,20 @@ export class Election {
     });
   }
 
-  private heardAccept(from: string, epoch: number, isTrial: boolean): void {
+  private get isIntact(): boolean {
+    return !this.settings.syncReplicas || this.host.isIntact === true;
+  }
+
+  private vote(epoch: number, isTrial: boolean): ElectionMessage {
+    return { verb: this.isIntact ? "ACCEPT" : "ASSENT", epoch, isTrial };
+  }
+
+  private heardAccept(from: string, vote: ElectionMessage & { isTrial: boolean }): void {
+    const { epoch, isTrial } = vote;
     if (this.phase === "preCandidate") {
       if (!isTrial || epoch <= this.epoch) return;
     } else if (this.phase !== "candidate" || isTrial || epoch !== this.epoch) return;
-    this.accepted.add(from);
+    this.accepted.set(from, vote.verb === "ACCEPT");
     this.count();
   }
 
@@ -361,9 +381,17 @@ export class Election {
   }
 
   private count(): void {
-    if (this.accepted.size < this.majority) return;
+    if (this.accepted.size < this.majority || !this.isVouchedFor) return;
     if (this.phase === "preCandidate") this.stand(this.lastReason);
     else this.win();
+  }
+
+  /** Some voter has each write that `min-sync-replicas` has confirmed. */
+  private get isVouchedFor(): boolean {
+    const { others, syncReplicas = 0 } = this.settings;
+    if (syncReplicas === 0 || this.isSucceeding || this.host.acceptsLoss) return true;
+    const intact = [...this.accepted.values()].filter(Boolean).length;
+    return this.accepted.size > others.length || intact > others.length - syncReplicas;
   }
 
   private win(): void {
@@ -400,7 +428,7 @@ export class Election {
   private enter(phase: Phase): void {
     this.phase = phase;
     this.phaseSinceMs = this.host.clock.monotonicMs();
-    this.accepted = new Set([this.settings.id]);
+    this.accepted = new Map([[this.settings.id, this.isIntact]]);
   }
 
   /** What this member has decided last is on disk. */

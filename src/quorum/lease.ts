@@ -64,6 +64,12 @@ export class Lease {
     if (latest !== undefined) this.extend(latest);
   }
 
+  /** Until when this one member's promise is sure to hold, by the monotonic clock; 0 for none. */
+  promiseEnd(member: string): number {
+    const sentMs = this.answered.get(member);
+    return sentMs === undefined ? 0 : sentMs + this.lengthMs;
+  }
+
   /** A heartbeat goes out. A member that is alone needs no answer. */
   beat(): void {
     this.holds();

@@ -37,7 +37,9 @@ export type ElectionMessage =
   /** Like OFFER, from the target of the primary of the epoch before. */
   | { readonly verb: "SUCCEED"; readonly epoch: number }
   /** The answer to PREVOTE, OFFER and SUCCEED: yes. There is no answer for no. */
-  | { readonly verb: "ACCEPT"; readonly epoch: number; readonly isTrial: boolean };
+  | { readonly verb: "ACCEPT"; readonly epoch: number; readonly isTrial: boolean }
+  /** Like ACCEPT, with `min-sync-replicas`, from a member that may have lost data. */
+  | { readonly verb: "ASSENT"; readonly epoch: number; readonly isTrial: boolean };
 
 /** The last MOVE-SCOPE of a scope. An empty writer stands for the configured one. */
 export type Move = { readonly epoch: number; readonly writer: string; readonly from: string };

@@ -57,14 +57,18 @@ export function readQuorumFiles(config: Config, disk: Disk): QuorumFiles | strin
 }
 
 function termsOf({ members, seats }: Roster, settings: ElectionSettings): string {
-  const { downAfterMs, electionTimeoutMs, heartbeatMs } = settings;
+  const { downAfterMs, electionTimeoutMs, heartbeatMs, syncReplicas } = settings;
+  const sync = syncReplicas ? `, min-sync-replicas ${syncReplicas}` : "";
   const ids = members.map(({ id }) => id).sort();
   const prefixes = sha256Hex(latin1Bytes(seats.map(({ prefix }) => prefix).join())).slice(0, 16);
-  return `timings ${heartbeatMs}/${downAfterMs}/${electionTimeoutMs}, members ${ids.join("/")}, prefixes ${prefixes}`;
+  return `timings ${heartbeatMs}/${downAfterMs}/${electionTimeoutMs}, members ${ids.join("/")}, prefixes ${prefixes}${sync}`;
 }
 
-function warningsOf({ members, seats }: Roster, secret: string): string[] {
+function warningsOf({ members, seats }: Roster, secret: string, syncReplicas: number): string[] {
   const warnings: string[] = [];
+  if (syncReplicas === members.length - 1 && syncReplicas > 0) {
+    warnings.push(`with min-sync-replicas ${syncReplicas}, writes stop when any member is down`);
+  }
   if (members.length === 2) warnings.push("with two members, writes stop when either is down");
   if (secret === "" && members.some(({ host }) => !/^(127\.[\d.]+|::1|localhost)$/.test(host))) {
     warnings.push("without quorum-secret, anybody who reaches quorum-port can vote");
@@ -102,8 +106,10 @@ export class QuorumMember {
       heartbeatMs: config.number("quorum-heartbeat-ms"),
       downAfterMs: config.number("quorum-down-after-ms"),
       electionTimeoutMs: config.number("quorum-election-timeout-ms"),
+      syncReplicas: config.number("min-sync-replicas"),
     };
-    this.leases = new Float64Array(new SharedArrayBuffer(roster.seats.length * LEASE_DOUBLES * 8));
+    const doubles = roster.seats.length * LEASE_DOUBLES + roster.members.length;
+    this.leases = new Float64Array(new SharedArrayBuffer(doubles * 8));
     this.mesh = new Mesh({
       ...parts,
       roster,
@@ -129,7 +135,8 @@ export class QuorumMember {
         threads.publish({ kind: "replication", changes: { failover } });
       },
     });
-    for (const warning of warningsOf(roster, secret)) log("warning", `Quorum: ${warning}`);
+    for (const warning of warningsOf(roster, secret, config.number("min-sync-replicas")))
+      log("warning", `Quorum: ${warning}`);
     this.stopTicks = timers.every(this.settings.heartbeatMs, () => this.tick());
     this.tick();
   }
@@ -191,6 +198,7 @@ export class QuorumMember {
       assignment: new Assignment(listed, files.moves),
       votes: files.votes,
       lease: this.leases.subarray(seat * LEASE_DOUBLES, (seat + 1) * LEASE_DOUBLES),
+      promises: this.leases.subarray(this.roster.seats.length * LEASE_DOUBLES),
       clock,
       random,
       mayBePrimary: () => config.number("replica-priority") > 0,

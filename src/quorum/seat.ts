@@ -14,7 +14,7 @@ import { Election, type ElectionHost, type ElectionSettings, type Vote } from ".
 import type { LeaseEnd } from "./lease.ts";
 import type { Position, SeatMessage } from "./message.ts";
 import type { SeatFile } from "./seat-file.ts";
-import type { Transfer } from "./transfer.ts";
+import { type Transfer, VOIDED } from "./transfer.ts";
 
 /** A record of `elect.meta`. The generation ranks data files that have no position notes. */
 export type SavedSeat = Vote & {
@@ -32,6 +32,8 @@ export type SeatParts = {
   readonly votes: SeatFile<SavedSeat>;
   /** This seat's part of `SeatsView.leases`. */
   readonly lease: Float64Array;
+  /** The members' part of it. */
+  readonly promises: Float64Array;
   readonly clock: Clock;
   readonly random: RandomSource;
   /** False with `replica-priority 0`. */
@@ -62,7 +64,8 @@ export class Seat implements ElectionHost {
   /** It was elected only to hand its data over. */
   private wasElectedToStandIn = false;
   /** An operator has accepted the loss of what the missing members have. */
-  private acceptsLoss = false;
+  acceptsLoss = false;
+  isIntact = false;
   private isTorn = false;
   /** Where the history of the last owner begins, which may be this member. */
   private reign: { readonly owner: string; readonly origin: Origin } | null = null;
@@ -154,14 +157,22 @@ export class Seat implements ElectionHost {
         return;
       case "PREVOTE":
       case "OFFER":
-        // A vote must weigh every write that this member has acknowledged.
-        this.order({ kind: "look" }, () => {
-          if (!this.isLoading) this.election.heard(from, message);
-        });
+        this.weigh(() => this.election.heard(from, message));
         return;
       default:
         this.election.heard(from, message);
     }
+  }
+
+  /** A vote must weigh every write that this member has acknowledged. */
+  private weigh(vote: () => void): void {
+    const { heartbeatMs, syncReplicas } = this.parts.settings;
+    const askedMs = this.clock.monotonicMs();
+    this.order({ kind: "look" }, () => {
+      // The primary stops counting this member two heartbeats before it may vote.
+      const isOld = Boolean(syncReplicas) && this.clock.monotonicMs() - askedMs > heartbeatMs;
+      if (!this.isLoading && !isOld) vote();
+    });
   }
 
   /** Gives the data an order and notes how far it is then. */
@@ -170,6 +181,7 @@ export class Seat implements ElectionHost {
       const { generation, hasOldFiles, isLoading, isTorn } = holding;
       const isGone = isTorn || order.kind === "drop";
       this.isTorn = isTorn;
+      this.isIntact = holding.isIntact === true;
       this.isLoading = isLoading;
       this.known = this.rank(holding);
       if ((generation > 0 || isGone) && !hasOldFiles && generation !== this.saved.generation) {
@@ -218,7 +230,9 @@ export class Seat implements ElectionHost {
 
   /** Lets an empty member be elected. False if this one is not waiting for a copy. */
   acceptLoss(): boolean {
-    if (this.suffices(this.known) || this.election.hasPrimary) return false;
+    const isSync = Boolean(this.parts.settings.syncReplicas);
+    if ((this.suffices(this.known) && !isSync) || this.election.hasPrimary) return false;
+    if (isSync) this.parts.log(VOIDED);
     this.acceptsLoss = true;
     this.parts.log("an operator has given up the data of the members that are down");
     return true;
@@ -252,8 +266,9 @@ export class Seat implements ElectionHost {
   }
 
   lead(epoch: number): void {
-    // An owner that is confirmed in a new epoch continues its history.
-    if (this.stage !== "closed") return;
+    // An owner that is confirmed in a new epoch continues its history. With `min-sync-replicas` it
+    // must outrank whoever was elected in between.
+    if (this.stage !== "closed" && !this.parts.settings.syncReplicas) return;
     const promotion = ++this.promotions;
     this.stage = "promoting";
     this.hasOwned = true;
@@ -279,6 +294,9 @@ export class Seat implements ElectionHost {
   }
 
   leaseUntil({ monotonicMs, unixMs }: LeaseEnd): void {
+    const { promises, roster, settings } = this.parts;
+    if (settings.syncReplicas)
+      promises.set(roster.members.map(({ id }) => this.election.lease.promiseEnd(id)));
     this.parts.lease[0] = monotonicMs;
     this.parts.lease[1] = unixMs;
     if (this.stage === "promoted" && monotonicMs > 0) this.stage = "open";

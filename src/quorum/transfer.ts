@@ -23,6 +23,9 @@ export type TransferState = (typeof STATES)[number];
 const COPYING_POLL_MS = 10;
 const QUIESCED_POLL_MS = 1;
 
+export const VOIDED =
+  "FAILOVER FORCE voids the promise of min-sync-replicas: acknowledged writes may be lost";
+
 export type TransferPlan = {
   readonly kind: "failover" | "move" | "return" | "relief";
   readonly to: string;
@@ -137,6 +140,7 @@ export class Transfer {
     if (!this.mayAbort) return;
     if (!seat.isHeld) this.abort("this member lost quorum");
     else if (nowMs - this.startedMs > plan.timeoutMs) {
+      if (plan.isForced && seat.parts.settings.syncReplicas) seat.parts.log(VOIDED);
       if (plan.isForced) this.resign({ generation: 0, offset: 0 });
       else this.abort("timeout");
     } else if (state === "quiescing" && nowMs - this.quiescedMs > plan.quiesceMs) {

@@ -19,6 +19,7 @@ const FIELDS: Fields = {
   PREVOTE: { epoch: "number", position: "position" },
   OFFER: { epoch: "number", position: "position" },
   ACCEPT: { epoch: "number", isTrial: "flag" },
+  ASSENT: { epoch: "number", isTrial: "flag" },
   RESIGN: { epoch: "number", position: "position" },
   SUCCEED: { epoch: "number" },
   ORIGIN: { id: "text", start: "position", base: "position", isFinal: "flag" },

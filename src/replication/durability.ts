@@ -13,6 +13,8 @@ export type DurabilityHost = {
   syncLog(done: Done): void;
   /** Asks the replicas for their offsets. */
   askAll(): void;
+  /** With `min-sync-replicas`: the offset up to which writes are replicated. */
+  replicatedOffset(): number;
 };
 
 /** `rows` are those of the replicas that were online when the wait began. */
@@ -41,6 +43,9 @@ export class Durability {
     const hasOwnReplicas = replication.primary === null && this.context.seats === null;
     if (hasOwnReplicas && (gate.reasons & NO_REPLICAS) !== 0 && gate.lacksReplicas()) {
       return "this node has fewer replicas than min-replicas-to-write";
+    }
+    if (hasOwnReplicas && this.context.syncGuard.lacksReplicas) {
+      return "this node has fewer replicas than min-sync-replicas";
     }
     return null;
   }
@@ -83,7 +88,8 @@ export class Durability {
   }
 
   private isReached({ offset, rows }: Wait): boolean {
-    const { config, replicationFacts: facts } = this.context;
+    const { config, replicationFacts: facts, seats, syncGuard } = this.context;
+    if (syncGuard.isOn && seats === null && this.host.replicatedOffset() < offset) return false;
     if (config.flag("appendonly") && facts.get("log_synced") < offset) return false;
     return rows.every((row) => facts.appliedBy(row) >= offset);
   }

@@ -25,7 +25,19 @@ const BACK_OFF_MAX_MS = 600_000;
 /** Bytes that wait to be run, beyond which the primary has to keep them. */
 const WAITING_MOST: number = 32 << 20;
 
+/** What `min-sync-replicas` demands of a link. */
+export type FollowerTerms = {
+  /** The name under which this replica acknowledges unasked; null if it does not. */
+  readonly id: string | null;
+  /** A link may acknowledge only while this stays as it was when the link was opened. */
+  readonly promiseKey: string;
+  accepts(offer: SyncOffer | null): boolean;
+  /** The log continues that of the primary from here on. */
+  linked(offer: SyncOffer | null): void;
+};
+
 export type FollowerHost = {
+  readonly terms: FollowerTerms;
   readonly clients: StreamClients;
   /** A replica of this server wants heartbeats, which only the first primary can send. */
   passesHeartbeats(): boolean;
@@ -78,6 +90,7 @@ export class Follower implements UpstreamHost {
   private hasDiverged = false;
   /** Null unless the primary of this link takes acknowledgements that it has not asked for. */
   private offer: SyncOffer | null = null;
+  private promiseKey = "";
   private acknowledgedOffset = -1;
   /** What the primary has that is not supported, and how long to wait after it was met. */
   private obstacle: { readonly name: string; readonly waitMs: number } | null = null;
@@ -106,6 +119,25 @@ export class Follower implements UpstreamHost {
   /** A snapshot is on its way, perhaps from a dead primary, and the old data is still there. */
   get mayBreakOff(): boolean {
     return this.loader?.isReceived === false && this.parts.context.files.get("emptied") === 0;
+  }
+
+  /** The primary has accepted this replica. */
+  get isLinked(): boolean {
+    return this.place !== null && (this.state === "sync" || this.state === "connected");
+  }
+
+  /** A whole snapshot is about to replace the data, whatever becomes of the link. */
+  get isReplacing(): boolean {
+    return this.loader?.isReceived === true;
+  }
+
+  /** Gives up the link, and opens another at once. */
+  reconnect(): void {
+    if (this.place === null || this.isReplacing) return;
+    this.close();
+    this.waitMs = 0;
+    this.setState("connect");
+    if (!this.isLoading) this.connect();
   }
 
   begin(place: Place): void {
@@ -199,6 +231,7 @@ export class Follower implements UpstreamHost {
       };
       if (this.hasDiverged && !has.isFailover) has.id = "?";
       this.offer = null;
+      this.promiseKey = this.host.terms.promiseKey;
       const tlsPort = config.flag("tls-replication") ? config.number("tls-port") : 0;
       const port = config.number("replica-announce-port") || tlsPort || context.tcpPort;
       this.upstream = new Upstream(
@@ -222,9 +255,12 @@ export class Follower implements UpstreamHost {
   }
 
   private syncIntroduction(): NonNullable<Introduction["sync"]> | null {
-    const { facts, syncGuard } = this.parts.context;
-    if (syncGuard.needed === 0) return null;
-    return { id: facts.runId, heard: (offer) => (this.offer = offer) };
+    const { terms } = this.host;
+    const heard = (offer: SyncOffer | null): boolean => {
+      this.offer = offer;
+      return terms.accepts(offer);
+    };
+    return terms.id === null ? null : { id: terms.id, heard };
   }
 
   lost(reason: string): void {
@@ -294,11 +330,16 @@ export class Follower implements UpstreamHost {
     const upstream = this.upstream!;
     this.hideRow = showPrimary(this.host.clients, upstream.link, () => upstream.onClose());
     this.heard();
+    this.host.terms.linked(this.offer);
     this.setSource({ id: this.parts.context.replication.id, place: this.placeKey });
     this.parts.context.replicationFacts.set("is_replacing", 0);
     this.obstacle = null;
     this.setState("connected");
     this.waitMs = 0;
+    if (this.promiseKey !== this.host.terms.promiseKey) {
+      this.reconnect();
+      return;
+    }
     this.applier!.begin(database);
     this.acknowledge();
   }
@@ -371,10 +412,12 @@ export class Follower implements UpstreamHost {
   acknowledge(): void {
     this.saidMs = this.nowMs;
     this.applier?.logRun();
-    if (this.state !== "connected") return;
+    if (this.state !== "connected" || this.promiseKey !== this.host.terms.promiseKey) return;
     const { config, replicationFacts: facts } = this.parts.context;
     const wantsHeartbeats =
       config.number("replica-max-staleness-ms") > 0 || this.host.passesHeartbeats();
+    // What the file could not take would not outlive this process.
+    if (this.offer !== null && this.applier?.isFileFailing) return;
     this.acknowledgedOffset = this.host.log().end;
     this.upstream?.acknowledge(this.acknowledgedOffset, facts.get("log_synced"), wantsHeartbeats);
   }
@@ -399,9 +442,8 @@ export class Follower implements UpstreamHost {
   }
 
   private timedOut(): void {
-    const isLinked = this.state === "sync" || this.state === "connected";
     this.lost(
-      isLinked
+      this.isLinked
         ? "MASTER timeout: no data nor PING received..."
         : "Timeout connecting to the MASTER...",
     );

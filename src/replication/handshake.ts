@@ -17,8 +17,8 @@ export type Introduction = {
   /** Its shard owners, and who hears of the primary's; null without any. */
   readonly owners: { readonly announced: string; heard(theirs: string): void } | null;
   readonly name: string;
-  /** For `min-sync-replicas`: its id, and who hears the primary's answer, null for a refusal. */
-  readonly sync?: { readonly id: string; heard(offer: SyncOffer | null): void } | null;
+  /** For `min-sync-replicas`: its id, and who judges the primary's answer, null for a refusal. */
+  readonly sync?: { readonly id: string; heard(offer: SyncOffer | null): boolean } | null;
   /** What it has already. */
   readonly has: WantedPart;
 };
@@ -85,8 +85,8 @@ function stepsOf({ address, login, name, owners, port, sync }: Introduction): St
     const check: Check = (line) => {
       const [, term, start, end] = /^\+OK (\d+) (\d+) (\d+)$/.exec(line) ?? [];
       const offer = { term: Number(term), start: Number(start), end: Number(end) };
-      sync.heard(term === undefined ? null : offer);
-      return null;
+      const isAccepted = sync.heard(term === undefined ? null : offer);
+      return isAccepted ? null : `The primary is in term ${term}, and this replica is not`;
     };
     steps.push({ words: ["REPLCONF", "zerohop-sync", sync.id], check });
   }

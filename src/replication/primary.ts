@@ -23,6 +23,7 @@ import { LagNotice } from "./lag-notice.ts";
 import { LogWatcher } from "./log-watcher.ts";
 import { Replica } from "./replica.ts";
 import { SyncReplicas } from "./sync/sync-replicas.ts";
+import type { SyncSet } from "./sync/topics.ts";
 
 const SYNC_FULL = statIndex("sync_full");
 const SYNC_PARTIAL = statIndex("sync_partial_ok");
@@ -217,6 +218,15 @@ export class Primary {
     const sent = this.isInCluster ? this.lagNotice.safeOffset(logEnd) : logEnd;
     if (this.parts.context.syncGuard.needed === 0) return sent;
     return this.isUnelected ? -1 : Math.min(sent, this.syncReplicas.safeOffset());
+  }
+
+  /** Writes must satisfy these sets from now on. Commands may have waited for that. */
+  useSets(sets: readonly SyncSet[]): void {
+    const { context, ring } = this.parts;
+    this.syncReplicas.sets = sets;
+    this.syncReplicas.recount();
+    this.journal?.commit();
+    for (let thread = 0; thread < context.threads; thread++) ring(thread);
   }
 
   /** Nobody has followed for so long that nobody is expected to go on. */

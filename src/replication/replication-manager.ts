@@ -30,6 +30,7 @@ import { openScopeStreams } from "./seats/scope-streams.ts";
 import { type SeatStream, serveSeats } from "./seats/seat-data.ts";
 import { WholeStream } from "./seats/whole-stream.ts";
 import { FAIL_OVER, Switchover } from "./switchover.ts";
+import { Terms } from "./sync/terms.ts";
 import { Waiters } from "./waits.ts";
 
 const RECOVERING = "NOMASTERLINK Can't SYNC until the replicas have reported their offsets";
@@ -63,6 +64,7 @@ export class ReplicationManager {
   private readonly durability: Durability;
   private readonly switchover: Switchover;
   readonly follower: Follower;
+  readonly terms: Terms;
   /** Changes of role that wait until the dataset is loaded. */
   private readonly orders: (() => void)[] = [];
   private seatStreams: readonly SeatStream[] = [];
@@ -89,7 +91,10 @@ export class ReplicationManager {
       findOffset: (found) => this.findOffset(found),
       syncLog: (done) => persistence.syncLog(done),
       askAll: () => this.primary.askAll(),
+      replicatedOffset: () => this.primary.syncReplicas.safeOffset(),
     });
+    this.terms = new Terms(files, this);
+    if (context.cluster !== null) this.terms.serve(rpcServer);
     new SlotImport(files, this.copies, this.durability).serve(rpcServer);
     this.waiters = new Waiters(context, rpcServer, {
       offset: (found) => this.findOffset(found),
@@ -97,7 +102,18 @@ export class ReplicationManager {
       soon: parts.soon,
     });
     this.switchover = this.openRoles();
-    this.follower = new Follower(files, {
+    this.follower = this.openFollower();
+    this.answerOthers();
+    receiveReplicas(rpcServer, connect, (reason) =>
+      context.log("warning", `A connection of a replica was lost: ${reason}`),
+    );
+  }
+
+  private openFollower(): Follower {
+    const { files, parts, persistence } = this;
+    const { context } = parts;
+    return new Follower(files, {
+      terms: this.terms,
       switchover: this.switchover,
       clients: parts.clients,
       passesHeartbeats: () => this.primary.givesHeartbeats,
@@ -109,6 +125,7 @@ export class ReplicationManager {
         this.primary.closeAll();
         persistence.emptied();
         this.wholeStream?.emptied();
+        this.terms.emptied();
         this.changeHistory({
           id: newHistoryId(context.random),
           previousId: NO_ID,
@@ -126,10 +143,6 @@ export class ReplicationManager {
         this.wholeStream?.linked();
       },
     });
-    this.answerOthers();
-    receiveReplicas(rpcServer, connect, (reason) =>
-      context.log("warning", `A connection of a replica was lost: ${reason}`),
-    );
   }
 
   private answerOthers(): void {
@@ -183,6 +196,7 @@ export class ReplicationManager {
       this.primary.keepBacklog();
     this.follower.source = restored.source;
     for (const stream of this.seatStreams) stream.restore(restored.seats);
+    this.terms.restore(restored.seats);
     // Members of a quorum compare their data by elections, not by replication ids.
     if (position !== null && seats === null) {
       this.changeHistory({ previousId: position.id, previousEnd: position.offset + 1 });
@@ -250,6 +264,7 @@ export class ReplicationManager {
     rpcServer.on(FAIL_OVER, (order, answer) => answer(switchover.take(order)));
     const { seats } = context;
     if (seats === null) return switchover;
+    if (!seats.isDivided) this.terms.serveQuorum(seats);
     this.wholeStream = seats.isDivided ? null : new WholeStream(files, this);
     this.seatStreams = this.wholeStream ? [this.wholeStream] : openScopeStreams(files, seats, this);
     serveSeats(files, rpcServer, this.seatStreams, this.durability);
@@ -345,6 +360,7 @@ export class ReplicationManager {
     const wasLeading = context.replication.primary === null;
     const journal = this.primary.keepBacklog();
     follower.stop();
+    this.terms.begin(0, 0);
     this.copies.closeAll();
     this.changeHistory({ primary: { ...place, state: "connect" }, primaryOwners: null });
     // CONFIG REWRITE must not write a directive that a member of a quorum refuses to start with.
@@ -375,6 +391,7 @@ export class ReplicationManager {
     if (context.replication.primary === null) return;
     this.changes++;
     this.follower.stop();
+    this.terms.leaves();
     const journal = this.primary.keepBacklog();
     journal.merge.forgetDatabase();
     this.renameHistory(newHistoryId(context.random));

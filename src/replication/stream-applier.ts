@@ -84,13 +84,17 @@ export class StreamApplier {
     else this.parts.after(ms, again);
   }
 
-  private run(): void {
+  get isFileFailing(): boolean {
     const { config, files } = this.parts.context;
-    if (
+    return (
       files.get("log_failed") !== 0 &&
       config.flag("appendonly") &&
       !config.flag("replica-ignore-disk-write-errors")
-    ) {
+    );
+  }
+
+  private run(): void {
+    if (this.isFileFailing) {
       this.schedule(DISK_RETRY_MS);
       return;
     }

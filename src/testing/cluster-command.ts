@@ -5,7 +5,7 @@ import { systemTerminal } from "../env/terminal.ts";
 import { startCluster } from "./cluster.ts";
 import type { ClusterOptions, TestCluster } from "./types.ts";
 
-const NUMBERS = ["primaries", "replicas", "port"];
+const NUMBERS = ["primaries", "replicas", "port", "min-sync-replicas"];
 const DEFAULTS: ClusterOptions = { port: 7001, clusterNodeTimeout: 2000, memoryChunk: "1gb" };
 
 export async function runLocalCluster(words: readonly string[]): Promise<void> {
@@ -15,7 +15,9 @@ export async function runLocalCluster(words: readonly string[]): Promise<void> {
     const options = optionsOf(words);
     const cluster = await startCluster(options);
     const ended = endSignal();
-    terminal.print(binary(welcome(cluster, await cluster.describe(), options.dir)));
+    terminal.print(
+      binary(syncNote(options) + welcome(cluster, await cluster.describe(), options.dir)),
+    );
     await ended;
     await cluster.stop();
   } catch (error) {
@@ -39,6 +41,11 @@ function optionsOf(words: readonly string[]): ClusterOptions {
     options[camelCase(name)] = NUMBERS.includes(name) ? Number(value) : value;
   }
   return { ...DEFAULTS, appendonly: options.dir !== undefined, ...options };
+}
+
+function syncNote({ minSyncReplicas: needed = 0, replicas }: ClusterOptions): string {
+  if (needed === 0 || replicas !== needed) return "";
+  return `A shard stops when any of its nodes is down. To avoid that: --replicas ${needed + 1}\n`;
 }
 
 function welcome({ nodes }: TestCluster, table: string, dir: string | undefined): string {

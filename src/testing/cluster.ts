@@ -9,7 +9,7 @@ import { found, founderOf } from "./founding.ts";
 import { readSettings, takeSnapshot } from "./moments.ts";
 import { HOST, type Runner, type Site } from "./runner.ts";
 import { type Origin, running, Server, siteOf } from "./server.ts";
-import { unrest, until } from "./settling.ts";
+import { needsReplicas, unrest, until } from "./settling.ts";
 import type {
   Address,
   ClusterOptions,
@@ -25,9 +25,13 @@ const MIGRATE_MS = 30_000;
 
 /** `program` is the server's executable, for `process: true`. */
 export async function startCluster(options: ClusterOptions = {}, program = ""): Promise<Cluster> {
-  const { primaries = 3, replicas = 1, ...rest } = options;
-  const { data, dir, port, requirepass } = options;
+  const { data, dir, minSyncReplicas = 0, port, requirepass } = options;
+  if (!Number.isInteger(minSyncReplicas) || minSyncReplicas < 0)
+    throw new StoreError("OPTION min-sync-replicas: a whole number");
+  const { primaries = 3, replicas = minSyncReplicas + 1, ...rest } = options;
   const count = countNodes(primaries, replicas);
+  if (replicas < minSyncReplicas)
+    throw new StoreError(`OPTION replicas: min-sync-replicas needs at least ${minSyncReplicas}`);
   const { site, words } = siteOf(
     { masterauth: requirepass, clusterAnnounceIp: HOST, ...rest, clusterEnabled: true },
     program,
@@ -186,6 +190,12 @@ export class Cluster implements TestCluster {
     const source = running(this.#runnerOf(from));
     const target = running(this.#runnerOf(to));
     const slot = slotOf(binary(key));
+    if (stage === "done" && (await needsReplicas(source))) {
+      await target.send([["CLUSTER", "MIGRATION", "IMPORT", slot, slot]]);
+      await until(this.#site, async () => (this.primaryOf(key) === to ? null : "the slot moves"));
+      await this.settled();
+      return;
+    }
     const password = this.#origins[0]!.settings.directives.get("requirepass");
     const migrate = [
       "MIGRATE",

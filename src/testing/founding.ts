@@ -2,7 +2,7 @@
 import { SLOTS } from "../limits.ts";
 import { fieldOf, type Request } from "./exchange.ts";
 import { HOST, type Runner, type Site } from "./runner.ts";
-import { until } from "./settling.ts";
+import { gathersReplicas, until } from "./settling.ts";
 
 export type Founder = {
   readonly runner: Runner;
@@ -53,6 +53,9 @@ export async function found(
   const isUnlinked = async (runner: Runner): Promise<boolean> =>
     fieldOf(await runner.send([["INFO", "replication"]]), "master_link_status") !== "up";
   await all(isUnlinked, replicas, "has no link to its primary");
+  const isGathering = async (runner: Runner): Promise<boolean> =>
+    gathersReplicas(await runner.send([["INFO", "replication"]]), replicas.length / primaries);
+  await all(isGathering, nodes.slice(0, primaries), "lacks synchronous replicas");
   // CLUSTER SLOTS lists a replica only once it has received something.
   for (const { runner } of nodes.slice(0, primaries)) await runner.send([["FLUSHALL"]]);
 }

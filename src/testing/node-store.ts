@@ -25,6 +25,24 @@ export class NodeStore extends Database implements TestStore {
   }
 }
 
+/** With `min-sync-replicas`: lets time pass until the replicas have what a call has seen. */
+function awaitReplicas({ context }: ServerThread, time: LiveTime, isUp: () => boolean): void {
+  const { commitPoint: point, reply, store } = context;
+  store.needsCommit = false;
+  if (point === null) return;
+  const place = point.tail;
+  const own = new Reply();
+  reply.swap(own);
+  for (let ms = 0; ms < PATIENCE_MS && isUp() && !point.request(place, false); ms++) time.run(1);
+  if (!isUp() || !point.isCommitted(place) || point.hasAbandoned) {
+    own.discard();
+    throw new StoreError(
+      "TIMEOUT min-sync-replicas has not confirmed this call, which may be lost",
+    );
+  }
+  reply.swap(own);
+}
+
 export function callHostOf(server: ServerThread, time: LiveTime, isUp: () => boolean): CallHost {
   const { context, dispatcher, registry } = server;
   const { clients, reply, store } = context;
@@ -56,7 +74,8 @@ export function callHostOf(server: ServerThread, time: LiveTime, isUp: () => boo
     store.blockCopy.finish();
     dispatcher.memory.release();
     if (registry.hasTurnHooks) registry.afterTurn();
-    if (store.needsCommit && context.config.flag("appendonly")) commit();
+    if (store.needsCommit && context.syncGuard.isOn) awaitReplicas(server, time, isUp);
+    else if (store.needsCommit && context.config.flag("appendonly")) commit();
   };
   clients.enter(Number.POSITIVE_INFINITY);
   return {

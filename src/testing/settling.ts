@@ -24,6 +24,17 @@ export async function until(site: Site, obstacle: () => Promise<string | null>):
   }
 }
 
+export async function needsReplicas(runner: Runner): Promise<boolean> {
+  return fieldOf(await runner.send([["INFO", "replication"]]), "sync_state") !== "";
+}
+
+/** True for a primary with `min-sync-replicas` that could count more of these replicas. */
+export function gathersReplicas(info: Value | undefined, replicas: number): boolean {
+  const needed = Number(fieldOf(info, "min_sync_replicas"));
+  if (needed === 0 || replicas < needed) return false;
+  return fieldOf(info, "sync_state") !== "ok" || Number(fieldOf(info, "sync_replicas")) < replicas;
+}
+
 type Range = [first: string, last: string, ...nodes: [host: string, port: string][]];
 
 /** Why these nodes are not at rest, or null. All other nodes are down, paused or cut off. */
@@ -56,6 +67,9 @@ export async function unrest(runners: readonly Runner[]): Promise<string | null>
       return `${port} is not listed as a replica`;
     const isOwner = ranges.some(({ primary }) => primary === String(port));
     if (isOwner && fieldOf(info, "role") !== "master") return `${port} has not taken over yet`;
+    const own = ranges.find(({ primary }) => primary === String(port));
+    if (own !== undefined && gathersReplicas(info, own.replicas.length))
+      return `${port} does not count all its replicas yet`;
     infos.set(String(port), info!);
   }
   for (const runner of runners) {

@@ -36,8 +36,10 @@ export interface ServerOptions extends StoreOptions {
 export interface ClusterOptions extends ServerOptions {
   /** How many nodes share the slots; 3 by default. */
   primaries?: number | undefined;
-  /** Replicas of each primary; 1 by default. */
+  /** Replicas of each primary; by default one more than `minSyncReplicas`. */
   replicas?: number | undefined;
+  /** Replicas that must have a write before it is acknowledged; 0 by default. */
+  minSyncReplicas?: number | undefined;
 }
 
 /** The methods of the embedded store, on database 0 of a server. */

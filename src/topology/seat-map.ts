@@ -41,6 +41,7 @@ export type ElectionFacts = {
 export type SeatsView = {
   readonly rows: readonly SeatRow[];
   readonly election: ElectionFacts;
+  /** After those of the seats, for each member: until when it has promised the primary its vote. */
   readonly leases: Float64Array;
 };
 
@@ -108,6 +109,14 @@ export class SeatMap {
   private leftMs(monotonicMs: number, unixMs: number): number {
     const { clock } = this;
     return Math.max(0, Math.min(monotonicMs - clock.monotonicMs(), unixMs - clock.unixMs));
+  }
+
+  /** On the primary with `min-sync-replicas`: the member votes for nobody else now. */
+  hasPromiseOf(id: string): boolean {
+    const { members, seats } = this.roster;
+    const index = members.findIndex((member) => member.id === id);
+    const endMs = index < 0 ? 0 : this.view.leases[seats.length * LEASE_DOUBLES + index];
+    return this.clock.monotonicMs() < (endMs ?? 0);
   }
 
   mayWrite(seat: number): boolean {

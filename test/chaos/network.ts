@@ -12,6 +12,7 @@ type Link = {
   far: net.Socket | null;
 };
 
+/** Whether bytes from the first node to the second are held back. */
 type Cut = (a: number, b: number) => boolean;
 
 export class Network {
@@ -37,7 +38,7 @@ export class Network {
       near.once("data", (head: Buffer) => {
         near.off("end", drop).off("close", drop).pause().unshift(head);
         link.from = this.identify(head.toString("latin1"));
-        this.whenPassable(link, () => this.join(link, port));
+        this.whenPassable(link, near, () => this.join(link, port));
       });
     });
     server.listen(publicPort, "127.0.0.1");
@@ -58,17 +59,17 @@ export class Network {
     const end = (): void => {
       if (isEnded) return;
       isEnded = true;
-      this.whenPassable(link, () => to.end(() => this.drop(link)));
+      this.whenPassable(link, from, () => to.end(() => this.drop(link)));
     };
-    from.on("data", (bytes) => this.whenPassable(link, () => to.writable && to.write(bytes)));
+    from.on("data", (bytes) => this.whenPassable(link, from, () => to.writable && to.write(bytes)));
     from.on("end", end).on("close", end).resume();
     if (from.destroyed) end();
   }
 
-  private whenPassable(link: Link, run: () => void): void {
-    const { from, to } = link;
-    const isCut = from >= 0 && [...this.cuts].some((cut) => cut(from, to) || cut(to, from));
-    if (isCut) this.waiting.push(() => this.whenPassable(link, run));
+  private whenPassable(link: Link, sender: net.Socket, run: () => void): void {
+    const [from, to] = sender === link.near ? [link.from, link.to] : [link.to, link.from];
+    const isCut = link.from >= 0 && [...this.cuts].some((cut) => cut(from, to));
+    if (isCut) this.waiting.push(() => this.whenPassable(link, sender, run));
     else run();
   }
 
@@ -80,6 +81,10 @@ export class Network {
 
   /** Cuts the links between such pairs of nodes, until the returned function is called. */
   cut(isCut: Cut): () => void {
+    return this.cutOneWay((a, b) => isCut(a, b) || isCut(b, a));
+  }
+
+  cutOneWay(isCut: Cut): () => void {
     this.cuts.add(isCut);
     return () => {
       this.cuts.delete(isCut);

@@ -13,7 +13,7 @@
  *   fail                  40 id of the failed node
  *   publish, publishshard u32 length of the channel | u32 of the message | channel | message
  *   update                u64 config epoch | 40 id | 2048 slots
- *   module                u64 module | u32 length | u8 type | data: nobody here reads it
+ *   module                u64 module | u32 length | u8 type | data
  *
  *   gossip entry: 40 id | u32 ping sent | u32 pong received | 46 ip | u16 port | u16 bus port |
  *                 u16 flags | u16 other port | 2 unused
@@ -52,6 +52,10 @@ const EXTENSION_NODENAME = 1;
 const EXTENSION_FORGOTTEN = 2;
 const EXTENSION_SHARD_ID = 3;
 
+/** Redis and earlier releases skip a message for a module that they do not have. */
+const OWN_MODULE = "zerohop1";
+const MODULE_HEAD_BYTES = 13;
+
 const ID = /^[a-z0-9]{40}$/;
 const NOTHING = new Uint8Array(0);
 /** What CLUSTER NODES and nodes.conf could not hold in one field. */
@@ -79,7 +83,7 @@ export function kindOf(bytes: Uint8Array): PacketKind | undefined {
 }
 
 /**
- * Null for a message that is damaged, that is for modules, or of an unknown kind or version. The
+ * Null for a message that is damaged, that is for a module, or of an unknown kind or version. The
  * result has views of `bytes`.
  */
 export function decode(bytes: Uint8Array): Packet | null {
@@ -142,7 +146,11 @@ function decodeBody(bytes: Uint8Array, view: DataView, header: Header): Body | n
     case "auth-ack":
     case "mfstart":
       return rest === 0 ? { kind } : null;
-    case "module":
+    case "module": {
+      const isOwn = rest >= MODULE_HEAD_BYTES && text(bytes, HEADER_BYTES, 8) === OWN_MODULE;
+      if (!isOwn || view.getUint32(HEADER_BYTES + 8) !== rest - MODULE_HEAD_BYTES) return null;
+      return { kind, text: latin1(bytes, HEADER_BYTES + MODULE_HEAD_BYTES, bytes.length) };
+    }
     case undefined:
       return null;
   }
@@ -269,6 +277,12 @@ function bodyParts(body: Body): Uint8Array[] {
     }
     case "update":
       return [u64Bytes(body.configEpoch), latin1Bytes(body.id), body.slots];
+    case "module": {
+      const head = new Uint8Array(MODULE_HEAD_BYTES);
+      writeLatin1(head, 0, OWN_MODULE);
+      new DataView(head.buffer).setUint32(8, body.text.length);
+      return [head, latin1Bytes(body.text)];
+    }
     case "auth-req":
     case "auth-ack":
     case "mfstart":

@@ -121,6 +121,8 @@ export type Body =
       readonly configEpoch: number;
       readonly slots: Uint8Array;
     }
+  /** Ours, for `min-sync-replicas`: see `sync/message.ts`. */
+  | { readonly kind: "module"; readonly text: string }
   | { readonly kind: "auth-req" | "auth-ack" | "mfstart" };
 
 export type Packet = { readonly header: Header; readonly body: Body };

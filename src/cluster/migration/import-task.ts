@@ -8,6 +8,7 @@ import {
 } from "../../replication/filtered/slot-import.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
 import type { ClusterNode } from "../state/node.ts";
+import type { Term } from "../sync/term.ts";
 import { NOT_RUNNING, Task } from "./task.ts";
 
 /** A round of catching up that is this short is short enough for clients to wait for. */
@@ -33,10 +34,17 @@ export class ImportTask extends Task {
   /** After this the source may have taken the slots back. */
   private claimByMs = 0;
   private isCanceled = false;
+  /** With `min-sync-replicas`, an attempt lives within one term. */
+  private term: Term | null = null;
 
   /** True while this attempt may still claim the slots. */
   isAttempting(attempt: string): boolean {
     return this.source !== null && this.move.attempt === attempt;
+  }
+
+  /** The attempt is past the point at which it could be given up. */
+  get isClaiming(): boolean {
+    return this.state === "takeover";
   }
 
   look(): void {
@@ -46,6 +54,8 @@ export class ImportTask extends Task {
     else if (source === null) {
       if (nowMs >= this.dueMs) this.attempt();
     } else if (!this.isOwnedBy(source)) this.fail("the slots have another owner");
+    else if (this.term !== this.host.recorded.servingTerm)
+      this.fail("this node has lost its lease");
     else if (this.state === "wait-stream-eof" && nowMs >= this.claimByMs) {
       this.fail("the hand-over took too long");
     } else if (nowMs >= this.dueMs) {
@@ -68,6 +78,8 @@ export class ImportTask extends Task {
     const { host } = this;
     const { view } = host.state;
     const source = view.slots.ownerOf(this.slots[0]!);
+    this.term = host.recorded.servingTerm;
+    if (host.recorded.isOn && this.term === null) return;
     if (!this.isOwnedBy(source)) {
       this.cancel("slots configuration change");
       return;
@@ -87,9 +99,9 @@ export class ImportTask extends Task {
     this.tellThreads(true, false);
     this.tellReplicas();
     // This also waits until the dataset is loaded, and until an earlier drop of the slots is over.
-    host.threads.run(
-      { kind: "empty", slots: this.slots },
-      this.inAttempt(() => this.ask("BEGIN", () => this.copy())),
+    host.recorded.empty(
+      this.slots,
+      this.inAttempt<void>(() => this.ask("BEGIN", () => this.copy())),
     );
   }
 
@@ -192,13 +204,23 @@ export class ImportTask extends Task {
   }
 
   private claim(sourceEpoch: number): void {
-    const { state, threads } = this.host;
+    const { recorded, state, threads } = this.host;
+    if (recorded.isOn && (this.term === null || !recorded.isGivenBy(this.source!, this.move))) {
+      this.fail("the source's shard has not recorded the hand-over");
+      return;
+    }
     this.state = "takeover";
     this.source = null;
     this.dueMs = Number.POSITIVE_INFINITY;
-    state.claimSlots(this.slots, sourceEpoch, () =>
-      threads.run({ kind: "rows", rows: [] }, () => this.end("completed")),
-    );
+    const claim = (): void =>
+      state.claimSlots(this.slots, sourceEpoch, () =>
+        threads.run({ kind: "rows", rows: [] }, () => this.end("completed")),
+      );
+    if (!recorded.isOn) claim();
+    else {
+      this.lastError = "the next term of this shard decides who owns the slots";
+      recorded.gain(this.move.ranges, (isRecorded) => (isRecorded ? claim() : this.end("failed")));
+    }
   }
 
   private fail(why: string): void {
@@ -218,7 +240,7 @@ export class ImportTask extends Task {
     this.tellThreads(true, false);
     host.threads.ask(IMPORT, { kind: "stop" }, () => {
       const slots = this.slots.filter((slot) => view.slots.ownerOf(slot) !== view.myself);
-      host.threads.run({ kind: "empty", slots }, () => {
+      host.recorded.empty(slots, () => {
         if (this.isCanceled) this.end("canceled");
         else this.dueMs = view.nowMs + Math.min(RETRY_MS_MIN * 2 ** this.retries, RETRY_MS_MAX);
       });

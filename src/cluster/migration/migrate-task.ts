@@ -57,8 +57,10 @@ export class MigrateTask extends Task {
 
   look(): void {
     if (this.isEnding) return;
-    const { myself, nodes, nowMs, settings, slots } = this.host.state.view;
-    const dest = nodes.find(this.move.dest);
+    const { recorded, state } = this.host;
+    const { myself, nowMs, settings, slots } = state.view;
+    const dest = recorded.destinationOf(this.move);
+    const mayTakeBack = !recorded.isOn && nowMs > this.promisedUntilMs;
     if (this.isOwnedBy(dest?.speaksFor ?? null) && dest?.speaksFor !== myself) {
       this.finish("completed", "");
     } else if (!this.slots.some((slot) => slots.ownerOf(slot) === myself)) {
@@ -66,7 +68,9 @@ export class MigrateTask extends Task {
     } else if (this.state !== "handoff") {
       const isSilent = nowMs - this.heardMs > Math.max(settings.nodeTimeoutMs, SILENCE_MS_MIN);
       if (isSilent) this.finish("failed", "the destination is silent");
-    } else if ((dest === null || dest.is(NODE_FAIL)) && nowMs > this.promisedUntilMs) {
+    } else if (recorded.isOn && !recorded.mayHaveGiven(this.move)) {
+      this.finish("failed", "the hand-over was never recorded");
+    } else if ((dest === null || dest.is(NODE_FAIL)) && mayTakeBack) {
       this.takeBack();
     } else if (dest !== null && nowMs >= this.askAtMs) {
       this.askOutcome(dest);
@@ -75,10 +79,16 @@ export class MigrateTask extends Task {
 
   private askOutcome(dest: ClusterNode): void {
     this.askAtMs = Number.POSITIVE_INFINITY;
-    this.host.say(dest, "OUTCOME", this.move, (line) => {
+    this.host.say(dest, "OUTCOME", { ...this.move, dest: dest.id }, (line) => {
       this.askAtMs = this.host.state.view.nowMs + ASK_EVERY_MS;
-      if (line === "+ABORTED") this.finish("failed", "the destination has given up");
+      if (line === "+ABORTED") this.aborted("failed", "the destination has given up");
     });
+  }
+
+  /** The destination says that this attempt will never claim the slots. */
+  aborted(state: "failed" | "canceled", why: string): void {
+    this.host.recorded.noteAborted(this.move);
+    this.finish(state, why);
   }
 
   /** The destination's file may hold a claim that nobody has heard of: ours must be newer. */

@@ -26,6 +26,7 @@ import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";
 import { ImportTask } from "./import-task.ts";
 import { MigrateTask } from "./migrate-task.ts";
+import { RecordedMoves } from "./recorded-moves.ts";
 import { NOT_RUNNING, type Task, type TaskHost } from "./task.ts";
 import { TaskFile } from "./task-file.ts";
 
@@ -53,6 +54,7 @@ export class Migrations implements TaskHost {
   readonly state: ClusterState;
   readonly config: Config;
   readonly threads: ClusterThreads;
+  readonly recorded: RecordedMoves;
   running: Task | null = null;
   private readonly timers: Timers;
   private readonly peers: Peers;
@@ -69,6 +71,7 @@ export class Migrations implements TaskHost {
     this.state = state;
     this.config = parts.config;
     this.threads = parts.threads;
+    this.recorded = new RecordedMoves(state, parts.threads);
     this.timers = timers;
     this.peers = new Peers(
       network,
@@ -98,9 +101,25 @@ export class Migrations implements TaskHost {
     this.stopTicks();
     this.finished = [this.running!, ...this.finished].slice(0, FINISHED_MAX);
     this.running = null;
+    this.tidy();
     this.save(() => {
       for (const then of waiting) then();
     });
+  }
+
+  /** Keeps the shard's record up to date, for `min-sync-replicas`. */
+  tidy(): void {
+    if (this.recorded.isOn && this.running === null) this.recorded.tidy();
+  }
+
+  /** At the start of a term: holds the slots of an undecided hand-over. False until it does. */
+  resumeHandOver(): boolean {
+    const { running } = this;
+    const move = this.recorded.undecided;
+    if (move === null) return true;
+    if (running === null) this.begin(new MigrateTask(this, move)).hold();
+    else if (running.move.attempt !== move.attempt) running.cancel("an earlier hand-over");
+    return this.running instanceof MigrateTask && this.running.isAttempting(move.attempt);
   }
 
   private save(done: Done): void {
@@ -165,6 +184,7 @@ export class Migrations implements TaskHost {
     if (typeof source === "string") done(error(source));
     else if (source === myself) done(error("ERR this node is already the owner of the slot range"));
     else if (this.running !== null) done(error(busyWith(this.running, ranges)));
+    else if (this.recorded.refusal(source) !== null) done(error(this.recorded.refusal(source)!));
     else {
       const id = host.newId();
       const task = new ImportTask(this, {
@@ -212,10 +232,14 @@ export class Migrations implements TaskHost {
       done(error(CLUSTERDOWN));
     } else if (task instanceof MigrateTask && task.isAttempting(move.attempt)) {
       task.heardMs = this.state.view.nowMs;
-      if (step === "ABORT") task.finish("failed", "the destination has given up");
-      if (step === "CANCEL") task.finish("canceled", "Cancelled on the destination");
-      if (step === "HOLD") task.hold();
-      if (step === "HOLD" || step === "OFFSET") task.position((text) => done(status(text)));
+      if (step === "ABORT") task.aborted("failed", "the destination has given up");
+      if (step === "CANCEL") task.aborted("canceled", "Cancelled on the destination");
+      const tellPosition = (problem: string | null): void =>
+        problem === null ? task.position((text) => done(status(text))) : done(error(problem));
+      if (step === "HOLD") {
+        task.hold();
+        this.recorded.give(task.move, tellPosition);
+      } else if (step === "OFFSET") tellPosition(null);
       else done(status("OK"));
     } else done(error(NOT_RUNNING));
   }
@@ -229,8 +253,11 @@ export class Migrations implements TaskHost {
       done(error("ERR this node is not the owner of the slots"));
     else if (nodes.find(move.dest)?.isPrimary !== true)
       done(error(`ERR Unknown node ${move.dest}`));
-    else if (running === null) this.beginDurably(new MigrateTask(this, move), status("OK"), done);
-    else {
+    else if (running === null) {
+      const refusal = this.recorded.refusal(nodes.find(move.dest)!);
+      if (refusal === null) this.beginDurably(new MigrateTask(this, move), status("OK"), done);
+      else done(error(refusal));
+    } else {
       // Of two nodes that import from each other, one must give way.
       const isMutual =
         running.move.source === move.dest && running.state === "failed" && myself.id < move.dest;
@@ -244,8 +271,11 @@ export class Migrations implements TaskHost {
     const { myself, slots } = this.state.view;
     if (dest !== myself.id) return error("ERR this node is not the destination");
     if (slots.ownerOf(ranges[0]![0]) === myself) return status("CLAIMED");
-    const isOpen = this.running instanceof ImportTask && this.running.isAttempting(attempt);
-    return status(isOpen ? "OPEN" : "ABORTED");
+    const { recorded, running } = this;
+    const isOpen =
+      running instanceof ImportTask && (running.isAttempting(attempt) || running.isClaiming);
+    // Only the serving primary knows what its shard has recorded.
+    return status(isOpen || (recorded.isOn && recorded.servingTerm === null) ? "OPEN" : "ABORTED");
   }
 }
 

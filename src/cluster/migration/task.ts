@@ -11,6 +11,7 @@
  * The source stops before the destination starts, and never goes on by a timeout alone: it asks the
  * destination for the OUTCOME, also after a restart, or waits until a majority calls it failed.
  * NOTE tells the destination's replicas of keys that they must drop if they take over too early.
+ * `recorded-moves.ts` has what `min-sync-replicas` adds.
  */
 
 import { formatRanges, slotsIn } from "../../base/slot-ranges.ts";
@@ -19,6 +20,7 @@ import type { Config } from "../../config/config.ts";
 import type { ClusterThreads } from "../../server/threads/cluster-port.ts";
 import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";
+import type { RecordedMoves } from "./recorded-moves.ts";
 
 /** The answer to a step of an attempt that the source does not know. Peers compare it. */
 export const NOT_RUNNING = "ERR the task is not running";
@@ -41,6 +43,7 @@ export type TaskHost = {
   readonly state: ClusterState;
   readonly config: Config;
   readonly threads: ClusterThreads;
+  readonly recorded: RecordedMoves;
   /** `done` gets the line that the node answers, or an error line that says why there is none. */
   say(node: ClusterNode, step: SyncStep, move: Move, done?: (line: string) => void): void;
   /** The running task is over, and another may begin. */

@@ -7,6 +7,7 @@
  */
 import { SLOTS } from "../../limits.ts";
 import { type Header, MESSAGE_CRASH, MESSAGE_FORCEACK, NODE_FAIL } from "../bus/packet.ts";
+import type { ShardSync } from "../sync/shard-sync.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import { type ClusterNode, hasBit } from "./node.ts";
@@ -23,9 +24,11 @@ export class Ballot {
   readonly #view: View;
   readonly #busSender: BusSender;
   readonly #file: ConfigFile;
+  readonly #sync: ShardSync | null;
   readonly #unproven = new WeakMap<ClusterNode, Request>();
 
-  constructor(view: View, busSender: BusSender, file: ConfigFile) {
+  constructor(view: View, busSender: BusSender, file: ConfigFile, sync: ShardSync | null) {
+    this.#sync = sync;
     this.#view = view;
     this.#busSender = busSender;
     this.#file = file;
@@ -49,6 +52,7 @@ export class Ballot {
     this.#file.persist((error) => {
       if (error !== null) return;
       view.host.log("notice", `This node votes for ${candidate.id} in epoch ${epoch}`);
+      this.#sync?.tellRecords(candidate);
       // The epoch may be another by now, and this vote is not for that.
       this.#busSender.tell(candidate, { kind: "auth-ack" }, { currentEpoch: epoch });
     });
@@ -90,6 +94,11 @@ export class Ballot {
       const kept = { ...header, slots: header.slots.slice() };
       this.#unproven.set(candidate, { header: kept, atMs: nowMs });
       return "this node has no proof yet that its primary has crashed";
+    }
+    const record = this.#view.syncRecordOf(primary);
+    if (record !== null) {
+      const isHolder = [record.primary, ...record.members].includes(candidate.id);
+      return isHolder ? null : "it is not one of the synchronous replicas";
     }
     const better = primary.replicas.find((one) => one !== candidate && one.outranks(header.offset));
     return better === undefined ? null : `replica ${better.id} has more of the data`;

@@ -4,6 +4,8 @@
  */
 import { equalBytes } from "../../base/bytes.ts";
 import type { Body, Header } from "../bus/packet.ts";
+import { hasSlot } from "../sync/record.ts";
+import type { ShardSync } from "../sync/shard-sync.ts";
 import type { BusSender } from "./bus-sender.ts";
 import { type ClusterNode, slotsBeyond } from "./node.ts";
 import type { Role } from "./role.ts";
@@ -13,8 +15,10 @@ export class Claims {
   readonly #view: View;
   readonly #busSender: BusSender;
   readonly #role: Role;
+  readonly #sync: ShardSync | null;
 
-  constructor(view: View, busSender: BusSender, role: Role) {
+  constructor(view: View, busSender: BusSender, role: Role, sync: ShardSync | null) {
+    this.#sync = sync;
     this.#view = view;
     this.#busSender = busSender;
     this.#role = role;
@@ -88,12 +92,21 @@ export class Claims {
     const lost: number[] = [];
     const wanted = slotsBeyond(claimed, node.slots);
     const count = wanted.length + slots.noteClaims(node, claimed);
+    let isOutbid = false;
     for (const slot of wanted) {
       const owner = slots.ownerOf(slot);
       if (!slots.isFree(slot) && owner!.configEpoch >= configEpoch) continue;
+      if (owner === mine && this.#wasMovedFrom(node, slot)) {
+        isOutbid = true;
+        continue;
+      }
       if (owner === mine) lost.push(slot);
       slots.assign(slot, node);
       this.#view.changed();
+    }
+    if (isOutbid && this.#sync?.isServing) {
+      this.#view.currentEpoch = Math.max(this.#view.currentEpoch, configEpoch);
+      this.#role.claim(true);
     }
     if (lost.length === 0) return;
     // Who has lost everything follows the slots, as do its replicas.
@@ -101,6 +114,15 @@ export class Claims {
     const next = mine.slotCount > 0 ? null : (this.#successor() ?? (mayMove ? node : null));
     if (next !== null) this.#role.follow(next);
     else if (myself.isPrimary) this.#view.host.drop(lost);
+  }
+
+  /** With `min-sync-replicas`: the records say that the node claims a slot that it has given here. */
+  #wasMovedFrom(node: ClusterNode, slot: number): boolean {
+    const { myself } = this.#view;
+    const [own, theirs] = [this.#view.syncRecordOf(myself), this.#view.syncRecordOf(node)];
+    if (own === null || theirs === null || node.shardId === myself.shardId) return false;
+    const isGiven = hasSlot(theirs.lost, slot) || hasSlot(theirs.giving?.ranges ?? [], slot);
+    return isGiven && hasSlot(own.gained, slot);
   }
 
   /** The primary that has taken over in this shard. The last slot may have gone to another. */

@@ -17,6 +17,8 @@ import {
   PACKET_KINDS,
   type PingBody,
 } from "../bus/packet.ts";
+import { parseMessage } from "../sync/message.ts";
+import { ShardSync } from "../sync/shard-sync.ts";
 import { Ballot } from "./ballot.ts";
 import { BusSender } from "./bus-sender.ts";
 import { Claims } from "./claims.ts";
@@ -46,6 +48,7 @@ export class ClusterState {
   readonly role: Role;
   readonly election: Election;
   readonly operations: Operations;
+  readonly sync: ShardSync | null;
   /** Messages received, by kind. */
   readonly received: number[] = PACKET_KINDS.map(() => 0);
   readonly #host: ClusterHost;
@@ -59,6 +62,8 @@ export class ClusterState {
   /** Run at the end of the first step after which the threads are told of all claims. */
   readonly #whenClaimed: (() => void)[] = [];
   #wasOk = false;
+  /** A step of `sync` may claim slots, which settles again. */
+  #isSyncStepping = false;
   #lastTickMs: number;
 
   constructor(view: View) {
@@ -72,12 +77,16 @@ export class ClusterState {
     this.failures = new FailureDetector(view, this.busSender);
     this.manual = new ManualFailover(view, this.busSender);
     this.role = new Role(view, this.busSender, this.file, this.manual);
-    this.election = new Election(view, this.busSender, this.file, this.manual, this.role);
-    this.operations = new Operations(view, this.role, this.manual, this.failures);
-    this.#ballot = new Ballot(view, this.busSender, this.file);
+    const { busSender, file, manual } = this;
+    const host = view.host.sync;
+    const sync = host ? new ShardSync({ view, busSender, file, manual, host }) : null;
+    this.sync = sync;
+    this.election = new Election(view, busSender, file, manual, this.role, sync);
+    this.operations = new Operations(view, this.role, manual, this.failures, sync);
+    this.#ballot = new Ballot(view, busSender, file, sync);
     this.#recovery = new Recovery(view, this.busSender);
     this.#health = new Health(view);
-    this.#claims = new Claims(view, this.busSender, this.role);
+    this.#claims = new Claims(view, this.busSender, this.role, sync);
     this.#gossip = new Gossip(view, this.failures);
     this.#pings = new Pings(view, this.busSender, this.failures);
     this.#migration = new ReplicaMigration(view, this.role);
@@ -97,6 +106,7 @@ export class ClusterState {
     this.manual.step();
     this.election.step();
     this.#migration.step();
+    this.sync?.tick();
     this.#health.evaluate();
     this.#settle();
   }
@@ -106,6 +116,12 @@ export class ClusterState {
     this.manual.progress();
     if (!this.manual.isStanding && !this.election.isUrgent) return;
     this.election.step();
+    this.#settle();
+  }
+
+  /** Runs what the host has to tell, outside of any other step. */
+  enter(run: () => void): void {
+    run();
     this.#settle();
   }
 
@@ -352,6 +368,14 @@ export class ClusterState {
       case "update":
         this.#claims.update(body);
         break;
+      case "module": {
+        const message = parseMessage(body.text);
+        // Whether the sender may lead depends on its claim.
+        if (message?.kind === "prepare" || message?.kind === "record")
+          this.#claims.heard(sender, header);
+        if (message !== null) this.sync?.heard(sender, message);
+        break;
+      }
       case "mfstart":
         if (myself.isPrimary && header.replicaOf === myself.id) this.manual.pauseFor(sender);
         else if (sender === myself.primary) this.#host.askedToTakeOver?.(sender);
@@ -362,6 +386,11 @@ export class ClusterState {
   /** Brings everything up to date that follows from what this node believes. */
   #settle(): void {
     const { view, file } = this;
+    if (!this.#isSyncStepping) {
+      this.#isSyncStepping = true;
+      this.sync?.step();
+      this.#isSyncStepping = false;
+    }
     const hasChanged = view.isChanged;
     view.isChanged = false;
     if (hasChanged) this.#health.evaluate();

@@ -19,6 +19,7 @@ import {
   NODE_FAIL,
   NODE_NOFAILOVER,
 } from "../bus/packet.ts";
+import type { ShardSync } from "../sync/shard-sync.ts";
 import { VOTE_TIMEOUTS } from "./ballot.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
@@ -42,7 +43,14 @@ const ASK_AGAIN_MS = 20;
 const TIMEOUT_MS_MIN = 2000;
 
 /** Why a replica has not taken over yet. */
-export type Obstacle = "none" | "old-data" | "no-majority" | "delay" | "expired" | "votes";
+export type Obstacle =
+  | "none"
+  | "old-data"
+  | "witnesses"
+  | "no-majority"
+  | "delay"
+  | "expired"
+  | "votes";
 
 const EXPLANATIONS: Partial<Record<Obstacle, string>> = {
   "old-data":
@@ -61,6 +69,7 @@ export class Election {
   readonly #file: ConfigFile;
   readonly #manual: ManualFailover;
   readonly #role: Role;
+  readonly #sync: ShardSync | null;
   /** When this node stands, or stood last. */
   #startMs = Number.NEGATIVE_INFINITY;
   #rank = 0;
@@ -76,7 +85,9 @@ export class Election {
     file: ConfigFile,
     manual: ManualFailover,
     role: Role,
+    sync: ShardSync | null,
   ) {
+    this.#sync = sync;
     this.#view = view;
     this.#busSender = busSender;
     this.#file = file;
@@ -161,6 +172,11 @@ export class Election {
     const isWanted = isManual || (isGone && !settings.replicaNoFailover);
     this.obstacle = primary?.isWorking === false && !isWanted ? this.#whyNotFailed() : "none";
     if (primary === null || primary.slotCount === 0 || !isWanted) return null;
+    if (!isManual && this.#sync !== null && this.#view.syncRecordOf(myself) !== null) {
+      if (this.#sync.mayStand()) return primary;
+      this.obstacle = "witnesses";
+      return null;
+    }
     if (isManual || this.#view.hasRecentData || this.#isBestOfRecent(primary)) return primary;
     this.obstacle = "old-data";
     return null;

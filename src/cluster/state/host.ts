@@ -1,5 +1,6 @@
 /** What the rules of the cluster need of the process, and what they order it to do. */
 import type { Clock, RandomSource } from "../../env/env.ts";
+import type { SyncHost } from "../sync/host.ts";
 import type { ClusterNode } from "./node.ts";
 
 /** The directives; CONFIG SET may change them at any time. */
@@ -33,6 +34,8 @@ export type ClusterHost = {
   readonly settings: ClusterSettings;
   readonly clock: Clock;
   readonly random: RandomSource;
+  /** A host without it takes no part in `min-sync-replicas`. */
+  readonly sync?: SyncHost;
   /** 40 random hexadecimal digits that no other node ever gets. */
   newId(): string;
   log(level: "debug" | "verbose" | "notice" | "warning", text: string): void;

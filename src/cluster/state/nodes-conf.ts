@@ -5,6 +5,7 @@
  *     <flags> <id of its primary or -> <ping sent> <pong received> <config epoch> <connected>
  *     <slot or first-last> ... [<slot>->-<target>] ... [<slot>-<-<source>] ...
  *   vars currentEpoch <n> lastVoteEpoch <n> [releasedFrom <slot> releasedTo <slot>]...
+ *     [sync:<entry of a shard, see sync/record.ts> 1]...
  *
  * Redis skips the variables that it does not know.
  * Files of Redis before 7.2 have no `name=value` parts and those before 7.0 no comma.
@@ -23,6 +24,7 @@ import {
   NODE_PRIMARY,
   NODE_REPLICA,
 } from "../bus/packet.ts";
+import { formatEntry, parseEntry, type ShardEntry } from "../sync/record.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
@@ -37,6 +39,7 @@ const FLAG_NAMES: readonly (readonly [name: string, flag: number])[] = [
   ["noaddr", NODE_NOADDR],
   ["nofailover", NODE_NOFAILOVER],
 ];
+const SYNC_VAR = "sync:";
 const NO_FLAGS = "noflags";
 const OPEN_SLOT = /^\[(\d+)-([<>])-([a-z0-9]{40})\]$/;
 const SLOT_RANGE = /^(\d+)(?:-(\d+))?$/;
@@ -68,6 +71,7 @@ export type SavedCluster = {
   currentEpoch: number;
   lastVoteEpoch: number;
   released: number[];
+  shardEntries?: ShardEntry[];
 };
 
 export function formatNodesConf(view: View): string {
@@ -80,7 +84,9 @@ export function formatNodesConf(view: View): string {
     text += `${nodeLine(view, node, node.tcpPort, more, ranges.get(node) ?? "")}\n`;
   }
   const { currentEpoch, lastVoteEpoch } = view;
-  return `${text}vars currentEpoch ${currentEpoch} lastVoteEpoch ${lastVoteEpoch}${releasedVars(view)}\n`;
+  text += `vars currentEpoch ${currentEpoch} lastVoteEpoch ${lastVoteEpoch}${releasedVars(view)}`;
+  for (const entry of view.shardEntries.values()) text += ` ${SYNC_VAR}${formatEntry(entry)} 1`;
+  return `${text}\n`;
 }
 
 function releasedVars({ released }: View): string {
@@ -173,6 +179,10 @@ function readVars(fields: readonly string[], saved: SavedCluster): string | null
     if (name === "lastvoteepoch") saved.lastVoteEpoch = value;
     if (name === "releasedfrom") from = value;
     if (name === "releasedto") while (from <= value && from < SLOTS) saved.released.push(from++);
+    if (!name.startsWith(SYNC_VAR)) continue;
+    const entry = parseEntry(name.slice(SYNC_VAR.length));
+    if (entry === null) return `wrong record "${name}"`;
+    saved.shardEntries = [...(saved.shardEntries ?? []), entry];
   }
   return null;
 }

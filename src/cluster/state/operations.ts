@@ -6,6 +6,7 @@ import { normalIp } from "../../base/ip-address.ts";
 import { PORT_MAX, SLOTS } from "../../limits.ts";
 import { INVALID_SLOT } from "../../protocol/errors.ts";
 import { NODE_FAIL, NODE_HANDSHAKE, NODE_MEET } from "../bus/packet.ts";
+import type { ShardSync } from "../sync/shard-sync.ts";
 import type { FailureDetector } from "./failure.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import type { ClusterNode } from "./node.ts";
@@ -16,14 +17,24 @@ import type { View } from "./view.ts";
 export type Refusal = string | null;
 
 const NOT_A_PRIMARY = "ERR Target node is not a master";
+const NO_OPEN_SLOTS =
+  "ERR Moving a slot key by key cannot keep min-sync-replicas. Use CLUSTER MIGRATION IMPORT.";
 
 export class Operations {
   readonly #view: View;
   readonly #role: Role;
   readonly #manual: ManualFailover;
   readonly #failures: FailureDetector;
+  readonly #sync: ShardSync | null;
 
-  constructor(view: View, role: Role, manual: ManualFailover, failures: FailureDetector) {
+  constructor(
+    view: View,
+    role: Role,
+    manual: ManualFailover,
+    failures: FailureDetector,
+    sync: ShardSync | null,
+  ) {
+    this.#sync = sync;
     this.#view = view;
     this.#role = role;
     this.#manual = manual;
@@ -96,6 +107,7 @@ export class Operations {
     const other = nodes.find(id);
     if (other === null) return `ERR I don't know about node ${id}`;
     if (other.isReplica) return NOT_A_PRIMARY;
+    if (this.#sync?.needed || this.#view.syncRecordOf(other) !== null) return NO_OPEN_SLOTS;
     if (state === "migrating") slots.setMigrating(slot, other);
     else slots.setImporting(slot, other);
     this.#view.changed();
@@ -184,6 +196,7 @@ export class Operations {
     if (mode === "default" && isDown) {
       return "ERR Master is down or failed, please use CLUSTER FAILOVER FORCE";
     }
+    if (mode !== "default") this.#sync?.force(mode);
     if (mode === "takeover") this.#role.takeOver(this.#view.greatestEpoch + 1);
     else this.#manual.begin(primary, mode === "force");
     return null;

@@ -20,7 +20,9 @@ export class Recovery {
     this.#view = view;
     this.#busSender = busSender;
     this.#startedMs = view.nowMs;
-    if (!view.myself.isVoter || this.#peers.length === 0) this.#end();
+    // With `min-sync-replicas`, each new term makes a stricter check.
+    const hasTerms = (view.host.sync?.needed ?? 0) > 0 && view.syncRecordOf(view.myself) !== null;
+    if (!view.myself.isVoter || hasTerms || this.#peers.length === 0) this.#end();
   }
 
   /** Its replicas, and the primary that it has replaced, which may not know that yet. */

@@ -35,6 +35,8 @@ export class ReplicaMigration {
     );
     if (target === undefined || left < 1 || left + 1 < most || left < settings.migrationBarrier)
       return;
+    // A shard needs one replica more than `min-sync-replicas` to survive a failure.
+    if (left <= (this.#view.syncRecordOf(myself)?.needed ?? 0)) return;
     const candidates = primaries.filter((node) => workingReplicas(node) === most);
     const isSmaller = ({ replicas }: ClusterNode): boolean =>
       replicas.some((replica) => replica.isWorking && replica.id < myself.id);

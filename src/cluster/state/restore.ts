@@ -34,6 +34,7 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
   view.currentEpoch = saved.currentEpoch;
   view.currentEpoch = view.greatestEpoch;
   view.lastVoteEpoch = saved.lastVoteEpoch;
+  for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);
   view.release(
     saved.released.filter((slot) => !myself.hasSlot(slot) && !view.slots.importing.has(slot)),
   );

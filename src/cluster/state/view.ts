@@ -5,6 +5,7 @@
  */
 import { assert } from "../../base/assert.ts";
 import { NODE_MIGRATE_TO, NODE_PRIMARY, NODE_REPLICA } from "../bus/packet.ts";
+import type { ShardEntry, ShardRecord } from "../sync/record.ts";
 import type { ClusterHost, ClusterSettings } from "./host.ts";
 import { ClusterNode } from "./node.ts";
 import { NodeTable } from "./nodes.ts";
@@ -19,6 +20,8 @@ export class View {
    * other slot that this node does not own may be the only copy, left by an unfinished move.
    */
   readonly released: Set<number> = new Set();
+  /** By shard id, for `min-sync-replicas`. */
+  readonly shardEntries: Map<string, ShardEntry> = new Map();
   /** Primaries with slots. */
   voters = 0;
   /** Whether this node serves keys. */
@@ -87,6 +90,12 @@ export class View {
     const silenceMs = this.host.primarySilenceMs() - nodeTimeoutMs;
     const mostMs = replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
     return replicaValidityFactor === 0 || silenceMs <= mostMs;
+  }
+
+  /** Null unless the node's shard has promised `min-sync-replicas`. */
+  syncRecordOf({ shardId }: ClusterNode): ShardRecord | null {
+    const record = this.shardEntries.get(shardId)?.record ?? null;
+    return record !== null && record.needed > 0 ? record : null;
   }
 
   release(slots: readonly number[]): void {

@@ -55,7 +55,6 @@ function syncRefusal({ config, seats, services }: Server, text: string | undefin
   if (text === undefined || text === config.text("min-sync-replicas")) return null;
   if (services.settings.isEmbedded)
     return "the calls of an embedded store cannot wait for replicas";
-  if (config.flag("cluster-enabled")) return "not supported with cluster-enabled";
   return seats === null ? null : "the members of a quorum take it at their start";
 }
 

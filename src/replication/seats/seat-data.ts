@@ -51,6 +51,8 @@ export type Holding = Position & {
   /** What has arrived of the last copy. */
   readonly keys: number;
   readonly bytes: number;
+  /** For `min-sync-replicas`: the member has all that it ever acknowledged. */
+  readonly isIntact?: boolean;
   /** Only for "secure": the data could not be made durable. */
   readonly isUnsafe?: boolean;
 };

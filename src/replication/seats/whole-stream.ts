@@ -13,6 +13,10 @@ import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-da
 const NO_PREFIX = "";
 
 export type WholeHost = {
+  readonly terms: {
+    readonly isIntact: boolean;
+    elected(term: number, start: number, isSelf: boolean): void;
+  };
   logEnd(): number;
   findOffset(found: () => void): void;
   follow(place: Place): void;
@@ -47,7 +51,8 @@ export class WholeStream implements SeatStream {
     const hasOldFiles = config.flag("appendonly") && files.get("log_whole") === 0;
     const origin = replication.primary === null ? this.origin : null;
     const { unranked } = this;
-    return { ...this.position(), origin, hasOldFiles, unranked, isTorn: false, keys: 0, bytes: 0 };
+    const rest = { isIntact: this.host.terms.isIntact, isTorn: false, keys: 0, bytes: 0 };
+    return { ...this.position(), origin, hasOldFiles, unranked, ...rest };
   }
 
   settle(done: () => void): void {
@@ -58,15 +63,17 @@ export class WholeStream implements SeatStream {
   obey(order: DataOrder, done: () => void): void {
     const own = this.position();
     if (order.kind === "follow") {
-      const { base, id } = order.origin;
+      const { base, id, start } = order.origin;
       this.origin = order.origin;
       if (own.generation > 0 && own.generation === base.generation && own.offset <= base.offset)
         this.host.containedIn(id);
+      this.host.terms.elected(start.generation, start.offset, false);
       this.host.follow(order.place);
     } else if (order.kind === "lead") {
       this.host.beginHistory();
       const start = { generation: order.epoch, offset: this.host.logEnd() };
       this.origin = { id: this.parts.context.replication.id, start, base: own, isFinal: false };
+      this.host.terms.elected(start.generation, start.offset, true);
     }
     this.linked();
     done();

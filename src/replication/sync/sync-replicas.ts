@@ -61,7 +61,10 @@ export class SyncReplicas {
 
   /** Whether a replica may synchronize: an elected primary must have told it its current term. */
   admits({ syncId, syncTerm }: Replica["options"]): boolean {
-    if (this.isElected && this.parts.context.syncGuard.isOn && this.term === 0) return false;
+    const { isOn, needed } = this.parts.context.syncGuard;
+    // A node that has become a replica passes the stream on, but cannot tell its term.
+    const needsTerm = isOn || (needed > 0 && syncId !== "");
+    if (this.isElected && needsTerm && this.term === 0) return false;
     return syncId === "" || syncTerm === this.term;
   }
 

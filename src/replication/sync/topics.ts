@@ -1,4 +1,45 @@
-/** What a cluster or quorum tells the thread that keeps the journal about `min-sync-replicas`. */
+/** What a node of a cluster asks the thread that keeps the journal about `min-sync-replicas`. */
+import type { Topic } from "../../server/threads/rpc.ts";
 
 /** A write satisfies a set once so many of its members have acknowledged it. */
 export type SyncSet = { readonly needed: number; readonly members: readonly string[] };
+
+/** How far a node's data goes. Offsets compare only within a term. */
+export type DataReport = {
+  readonly term: number;
+  readonly offset: number;
+  /** It has all that it ever acknowledged: it has not restarted or been emptied, or has caught up. */
+  readonly isIntact: boolean;
+};
+
+export type TermPromise = {
+  readonly shard: string;
+  readonly term: number;
+  /** The primary of that term has just begun to take replicas. */
+  readonly hasBegun: boolean;
+  /** The shard whose data is asked about. */
+  readonly about: string;
+};
+
+export type SetQuestion = {
+  readonly term: number;
+  /** The set in force, and how many sets of this term there have been. */
+  readonly current: SyncSet | null;
+  readonly changes: number;
+  readonly eligible: readonly string[];
+};
+
+/**
+ * The node neither leads nor acknowledges in an earlier term from now on. The answer is null while
+ * it loads data.
+ */
+export const SYNC_PROMISE: Topic<TermPromise, DataReport | null> = { name: "sync-promise" };
+/** Begins the promised term as its primary, or with 0 ends the last one. False if it cannot. */
+export const SYNC_BEGIN: Topic<number, boolean> = { name: "sync-begin" };
+/**
+ * Answered once another set is better and has every committed write. From then on writes must
+ * satisfy both, until the next question. Null if the question is outdated.
+ */
+export const SYNC_NEXT_SET: Topic<SetQuestion, SyncSet | null> = { name: "sync-next-set" };
+/** The node is about to delete its data. */
+export const SYNC_FORGET: Topic<null, null> = { name: "sync-forget" };

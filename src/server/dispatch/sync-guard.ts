@@ -82,7 +82,7 @@ export class SyncGuard {
   /** This server has just been elected, and is about to serve. */
   get isTakingOver(): boolean {
     const { cluster, seats, store } = this.context;
-    if ((cluster === null && seats === null) || this.holdsLease) return false;
+    if ((cluster === null && seats === null) || !this.lacksReplicas) return false;
     return store.clock.monotonicMs() - this.onSinceMs < TAKEOVER_MS;
   }
 

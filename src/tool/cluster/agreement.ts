@@ -1,5 +1,6 @@
 /** Whether the nodes agree with each other, and whether a job may begin. */
 import {
+  figure,
   isLoading,
   isUp,
   livePrimaries,
@@ -44,6 +45,13 @@ export function untilAgreed(context: Context, also?: (view: View) => string | nu
 }
 
 export function notServing(view: View): string | null {
+  const gathering = livePrimaries(view).find(
+    (one) =>
+      figure(one, "min_sync_replicas") > 0 &&
+      figure(one, "connected_slaves") >= figure(one, "min_sync_replicas") &&
+      one.info["sync_state"] !== "ok",
+  );
+  if (gathering !== undefined) return `${gathering.name} does not count its replicas yet`;
   const node = view.members.find(({ info }) => info["cluster_state"] === "fail");
   return node === undefined ? null : `${node.name} says that the cluster is down`;
 }

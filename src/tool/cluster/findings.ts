@@ -18,6 +18,7 @@ import { pairsOf } from "../../client/reply-values.ts";
 import { counted, size } from "../wording.ts";
 import { hostOf } from "./placement.ts";
 import type { Finding } from "./plan.ts";
+import { syncFindings, syncState } from "./sync-findings.ts";
 
 export type OpenSlots = {
   readonly slots: number[];
@@ -102,7 +103,7 @@ export function trailing(replica: Member, primary: Member | undefined): string |
 export function stateOf(view: View, node: Member): string {
   if (isLoading(node)) return "loading its data";
   if (!isUp(node)) return "does not answer";
-  if (isPrimary(node)) return "primary";
+  if (isPrimary(node)) return `primary${syncState(node)}`;
   const lag = trailing(node, memberById(view, node.primaryId));
   return `replica, ${lag?.replace(/^(is|has) /, "") ?? "in step"}`;
 }
@@ -164,6 +165,7 @@ export function* nodeFindings(view: View, node: Member): Generator<Finding> {
   if (info["rdb_last_bgsave_status"] === "err" || info["aof_last_write_status"] === "err") {
     yield problem(`${name} cannot write to its disk.`, "Its log says why.");
   }
+  yield* syncFindings(view, node);
 }
 
 function* shardFindings(view: View, node: Member): Generator<Finding> {

@@ -1,0 +1,21 @@
+/** What `min-sync-replicas` in a cluster needs of the process. See `replication/sync/topics.ts`. */
+import type {
+  DataReport,
+  SetQuestion,
+  SyncSet,
+  TermPromise,
+} from "../../replication/sync/topics.ts";
+
+export type SyncHost = {
+  /** The directive. */
+  readonly needed: number;
+  promise(promise: TermPromise, done: (report: DataReport | null) => void): void;
+  begin(term: number, done: (hasBegun: boolean) => void): void;
+  nextSet(question: SetQuestion, done: (set: SyncSet | null) => void): void;
+  /** This primary may serve until this moment of the monotonic clock. */
+  leaseUntil(endMs: number): void;
+  /** Brings slots and keys in line with the record. False until the threads go by it. */
+  settleMoves(): boolean;
+  /** At each tick. */
+  tidyMoves(): void;
+};

@@ -1,0 +1,75 @@
+/**
+ * The term that a cluster node's data belongs to, kept in the notes of its files. Data is of a term
+ * once it has all that the term's primary began with. Until then it ranks as it did before, so what
+ * a node adds to its log without a term, such as expiries, never raises its rank.
+ */
+import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
+
+export type DataTermHost = {
+  logEnd(): number;
+  noteSeat(key: string, note: SeatNote): void;
+};
+
+type Position = { readonly term: number; readonly offset: number };
+
+const NOTHING: Position = { term: 0, offset: 0 };
+
+export class DataTerm {
+  private readonly host: DataTermHost;
+  /** Stands for the shard that the data is of; empty for none. */
+  private key = "";
+  private before: Position = NOTHING;
+  /** Where the term begins that the log is in. */
+  private start: Position | null = null;
+
+  constructor(host: DataTermHost) {
+    this.host = host;
+  }
+
+  restore(notes: ReadonlyMap<string, SeatNote>): void {
+    for (const [key, { extent, generation, next }] of notes) {
+      if (typeof extent !== "number" || (generation === 0 && next === undefined)) continue;
+      this.key = key;
+      this.before = { term: generation, offset: extent };
+      this.start = next === undefined ? null : { term: next.generation, offset: next.offset };
+    }
+    this.leave();
+  }
+
+  isOf(shard: string): boolean {
+    return this.key === keyOf(shard);
+  }
+
+  get position(): Position {
+    const { start } = this;
+    const offset = this.host.logEnd();
+    return start !== null && offset >= start.offset ? { term: start.term, offset } : this.before;
+  }
+
+  /** From now on the log is that of a term which has begun at `offset`. */
+  enter(shard: string, term: number, offset: number): void {
+    if (!this.isOf(shard)) this.forget();
+    this.key = keyOf(shard);
+    this.keep(this.position, { term, offset });
+  }
+
+  /** What comes into the log from now on is of no term. */
+  leave(): void {
+    if (this.start !== null) this.keep(this.position, null);
+  }
+
+  forget(): void {
+    if (this.key !== "") this.keep(NOTHING, null);
+    this.key = "";
+  }
+
+  private keep(before: Position, start: Position | null): void {
+    this.before = before;
+    this.start = start;
+    this.host.noteSeat(this.key, {
+      generation: before.term,
+      extent: before.offset,
+      ...(start !== null && { next: { generation: start.term, offset: start.offset } }),
+    });
+  }
+}

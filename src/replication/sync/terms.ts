@@ -1,0 +1,217 @@
+/**
+ * The terms of `min-sync-replicas` on the thread that keeps the journal: the one that this node has
+ * promised, whether its data is intact, and the sets of replicas that it proposes as a primary.
+ */
+import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { SeatNote } from "../../journal/position-notes.ts";
+import { LOADING } from "../../server/dispatch/gate.ts";
+import type { RpcServer } from "../../server/threads/rpc.ts";
+import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
+import type { Follower, FollowerTerms } from "../follower.ts";
+import type { SyncOffer } from "../handshake.ts";
+import type { Primary } from "../primary.ts";
+import { DataTerm, type DataTermHost } from "./data-term.ts";
+import {
+  type DataReport,
+  type SetQuestion,
+  SYNC_BEGIN,
+  SYNC_FORGET,
+  SYNC_NEXT_SET,
+  SYNC_PROMISE,
+  type SyncSet,
+  type TermPromise,
+} from "./topics.ts";
+
+export type TermsHost = DataTermHost & {
+  readonly primary: Primary;
+  readonly follower: Follower;
+  findOffset(found: (offset: number) => void): void;
+};
+
+type OpenQuestion = SetQuestion & { answer(set: SyncSet | null): void };
+
+export class Terms implements FollowerTerms {
+  private readonly parts: JournalDeps;
+  private readonly host: TermsHost;
+  private readonly data: DataTerm;
+  private shard = "";
+  private promised = 0;
+  /** From this offset on the log has all that this node ever acknowledged. */
+  private intactFrom: number = Number.POSITIVE_INFINITY;
+  private isRestored = false;
+  private question: OpenQuestion | null = null;
+  /** Sets that were proposed in this term. */
+  private changes = 0;
+
+  constructor(parts: JournalDeps, host: TermsHost) {
+    this.parts = parts;
+    this.host = host;
+    this.data = new DataTerm(host);
+  }
+
+  /** For a node of a cluster. */
+  serve(rpcServer: RpcServer): void {
+    this.host.primary.syncReplicas.onProgress = () => this.propose();
+    rpcServer.on(SYNC_PROMISE, (promise, answer) => {
+      this.promise(promise);
+      answer(this.report(promise.about));
+    });
+    rpcServer.on(SYNC_BEGIN, (term, answer) => this.beginPromised(term, answer));
+    rpcServer.on(SYNC_NEXT_SET, (question, answer) => this.ask({ ...question, answer }));
+    rpcServer.on(SYNC_FORGET, (_, answer) => {
+      this.emptied();
+      answer(null);
+    });
+  }
+
+  /** For a member of a quorum, whose set is all other members. */
+  serveQuorum(seats: SeatMap): void {
+    const { replicationFacts: facts, syncGuard } = this.parts.context;
+    const { primary } = this.host;
+    const { syncReplicas } = primary;
+    const { members, self } = seats.roster;
+    const others = members.filter((member) => member !== self).map(({ id }) => id);
+    // A member that may have voted could acknowledge a write that its vote has not weighed.
+    syncReplicas.isPromised = (id) => seats.mayWrite(PRIMARY_SEAT) && seats.hasPromiseOf(id);
+    syncReplicas.onProgress = () => {
+      if (syncReplicas.term === 0 || syncReplicas.sets.length > 0) return;
+      const set = { needed: syncGuard.needed, members: others };
+      if (!syncReplicas.isSatisfied(set)) return;
+      facts.set("sync_lease_until", Number.MAX_SAFE_INTEGER);
+      primary.useSets([set]);
+    };
+  }
+
+  restore(notes: ReadonlyMap<string, SeatNote>): void {
+    if (this.parts.context.cluster !== null) this.data.restore(notes);
+    this.isRestored = true;
+  }
+
+  get isIntact(): boolean {
+    return this.host.logEnd() >= this.intactFrom;
+  }
+
+  get id(): string | null {
+    const { cluster, facts, seats, syncGuard } = this.parts.context;
+    if (syncGuard.needed === 0 && this.promised === 0) return null;
+    return cluster?.nodes[0]?.id ?? seats?.roster.self.id ?? facts.runId;
+  }
+
+  get promiseKey(): string {
+    return this.promised === 0 ? "" : `${this.shard} ${this.promised}`;
+  }
+
+  /** A primary without a term promises nothing, and is followed as ever. */
+  accepts(offer: SyncOffer | null): boolean {
+    return offer === null || offer.term === 0 || offer.term === this.promised;
+  }
+
+  linked(offer: SyncOffer | null): void {
+    if (this.promised === 0) return;
+    const hasTerm = offer !== null && offer.term > 0;
+    this.intactFrom = this.isIntact ? 0 : hasTerm ? offer.end : Number.POSITIVE_INFINITY;
+    if (this.parts.context.cluster === null) return;
+    if (hasTerm) this.data.enter(this.shard, offer.term, offer.start);
+    else this.data.enter(this.shard, this.promised, 0);
+  }
+
+  emptied(): void {
+    this.intactFrom = Number.POSITIVE_INFINITY;
+    this.data.forget();
+  }
+
+  /** This server is about to write its own log. */
+  leaves(): void {
+    this.intactFrom = this.isIntact ? 0 : Number.POSITIVE_INFINITY;
+    this.data.leave();
+  }
+
+  /** In a quorum, the term is the epoch in which the primary was elected, perhaps this member. */
+  elected(term: number, start: number, isSelf: boolean): void {
+    if (this.parts.context.syncGuard.needed === 0) return;
+    this.promised = term;
+    this.parts.context.replicationFacts.set("sync_lease_until", 0);
+    if (isSelf) this.begin(term, start);
+  }
+
+  /** This primary's term begins at an offset; 0 ends it. Its replicas must hear of a new one. */
+  begin(term: number, start: number): void {
+    const { primary } = this.host;
+    this.question?.answer(null);
+    this.question = null;
+    this.changes = 0;
+    primary.syncReplicas.setTerm(term, start);
+    if (term === 0) return;
+    this.intactFrom = 0;
+    primary.closeAll();
+  }
+
+  private promise({ hasBegun, shard, term }: TermPromise): void {
+    const { follower, primary } = this.host;
+    const before = this.promiseKey;
+    if (shard === this.shard && term < this.promised) return;
+    this.shard = shard;
+    this.promised = term;
+    const isNew = this.promiseKey !== before;
+    if (isNew && primary.syncReplicas.term !== 0) this.begin(0, 0);
+    if (isNew || (hasBegun && !follower.isLinked)) follower.reconnect();
+  }
+
+  private report(about: string): DataReport | null {
+    const isLoading = (this.parts.context.gate.reasons & LOADING) !== 0;
+    if (!this.isRestored || isLoading || this.host.follower.isReplacing) return null;
+    if (!this.data.isOf(about)) return { term: 0, offset: 0, isIntact: false };
+    return { ...this.data.position, isIntact: this.isIntact && about === this.shard };
+  }
+
+  private beginPromised(term: number, answer: (hasBegun: boolean) => void): void {
+    const { context, soon } = this.parts;
+    if (term === 0) {
+      this.begin(0, 0);
+      answer(true);
+      return;
+    }
+    const begin = (): void => {
+      const mayBegin = term === this.promised && context.replication.primary === null;
+      if (mayBegin) {
+        this.data.enter(this.shard, term, this.host.logEnd());
+        this.begin(term, this.host.logEnd());
+      }
+      answer(mayBegin);
+    };
+    context.controlLog.take();
+    this.host.primary.keepBacklog();
+    // What was written before the directive was set belongs to the start of the term.
+    this.parts.afterInFlightWrites(() => this.host.findOffset(() => soon(begin)));
+  }
+
+  private ask(question: OpenQuestion): void {
+    const { syncReplicas } = this.host.primary;
+    if (question.term !== syncReplicas.term || question.changes < this.changes) {
+      question.answer(null);
+      return;
+    }
+    this.question?.answer(null);
+    this.question = question;
+    this.host.primary.useSets(question.current === null ? [] : [question.current]);
+  }
+
+  private propose(): void {
+    const { question } = this;
+    if (question === null) return;
+    const { syncReplicas } = this.host.primary;
+    const { current, eligible } = question;
+    const { needed } = this.parts.context.syncGuard;
+    const { goodIds } = syncReplicas;
+    const members = eligible.filter((id) => goodIds.includes(id));
+    const isSame =
+      current?.needed === needed &&
+      current.members.length === members.length &&
+      members.every((id) => current.members.includes(id));
+    if (isSame || needed === 0 || !syncReplicas.isSatisfied({ needed, members })) return;
+    this.question = null;
+    this.changes++;
+    if (current !== null) syncReplicas.sets = [{ needed, members }, current];
+    question.answer({ needed, members });
+  }
+}
