@@ -127,7 +127,7 @@ const NAMED: Readonly<Record<string, readonly string[]>> = {
   parameter: [
     "tcp-keepalive",
     "slowlog-max-len",
-    "TIMEOUT",
+    "LFU-DECAY-TIME",
     "lfu-log-factor",
     "nosuch",
     "",
