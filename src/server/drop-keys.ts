@@ -38,6 +38,7 @@ export function dropKeys(store: Store, choice: KeyChoice, host: DropHost, done: 
   };
   const turn = (): void => {
     for (let n = 0; n < LOCKS_PER_TURN; n++) {
+      if (!store.databases[index]!.isMade()) slot = SLOTS;
       while (slot < SLOTS && !choice.hasSlot(slot)) slot++;
       if (slot === SLOTS) {
         [index, slot, hash] = [index + 1, 0, 0];
