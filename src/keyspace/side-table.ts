@@ -7,8 +7,9 @@
  * A row is an element with a name. The value of a channel or pattern is one counter for each
  * thread; that of a script or library is a text, with a number in front of it.
  */
+import { assert } from "../base/assert.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
-import { S_SIDE_TABLES, shardRow } from "../memory/layout.ts";
+import { S_SIDE_TABLES, S_SPANS, shardRow } from "../memory/layout.ts";
 import { acquire, type LockCounters, release, type Waiting } from "../memory/lock.ts";
 import { Elements } from "../structures/element.ts";
 import { MEMBER } from "../structures/record.ts";
@@ -29,6 +30,8 @@ export const SIDE_TABLES = 7;
 const PATIENCE_MS = 1000;
 /** In front of a text. */
 const NUMBER_BYTES = 4;
+
+type RowCopy = { readonly table: number; readonly name: ViewedRange; readonly value: Uint8Array };
 
 export class SideTables {
   private readonly store: StoreContext;
@@ -163,6 +166,46 @@ export class SideTables {
       const end = start + rows.nameLength(p);
       visit(p, { source: rows.bytesOf(p), view: rows.viewOf(p), start, end });
     });
+  }
+
+  /**
+   * If these tables are all that the heap holds, moves them to an untouched chunk, so that the RAM
+   * of the others goes back to the system. Takes the lock.
+   */
+  renewHeap(): void {
+    const { control, heap } = this.store;
+    if (!heap.pool.isRenewable(control[this.line + S_SPANS]!)) return;
+    const copies: RowCopy[] = [];
+    this.lock();
+    heap.pool.renew(
+      control[this.line + S_SPANS]!,
+      () => this.takeAll(copies),
+      () => this.putBack(copies),
+    );
+    this.unlock();
+  }
+
+  private takeAll(copies: RowCopy[]): void {
+    const { rows } = this;
+    for (let table = 0; table < SIDE_TABLES; table++) {
+      this.each(table, (p, { source, start, end }) => {
+        const value = source.slice(end, end + rows.valueLength(p));
+        copies.push({ table, name: rangeOf(source.slice(start, end)), value });
+      });
+      this.clear(table);
+    }
+    this.store.heap.trim(this.shard);
+  }
+
+  private putBack(copies: readonly RowCopy[]): void {
+    const { rows } = this;
+    for (const { table, name, value } of copies) {
+      rows.seek(name.source, name.view, name.start, name.end);
+      const cell = this.line + S_SIDE_TABLES + table;
+      const p = rows.add(this.shard, this.store.control, cell, MEMBER, value.length);
+      assert(p !== 0, "no room for a row in a new chunk");
+      rows.bytesOf(p).set(value, rows.valueAt(p));
+    }
   }
 
   count(table: number): number {

@@ -36,6 +36,8 @@ export const CHUNK_FREE = 2;
 export const CHUNK_FIRST_SPAN = 3;
 /** H_CHUNK_VERSION once it was made: a later chunk in the same place has another one. */
 export const CHUNK_SERIAL = 4;
+/** Most spans that were in use at once: about what the chunk takes of the RAM. */
+export const CHUNK_PEAK = 5;
 
 const HEADER_WORDS = 256;
 export const H_CHUNK_VERSION = 0;

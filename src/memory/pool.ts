@@ -3,7 +3,8 @@
  *
  * Single spans are taken from the lowest free place and runs from the highest, so that chunks at
  * the end empty first. An empty chunk is dropped (all threads let go of its buffer, which returns
- * the memory to the system) when the others have enough left.
+ * the memory to the system) when the others have enough left. The last one is exchanged for an
+ * untouched one by `renew`.
  *
  * Its lock is the last in the order: whoever holds it takes no other. Making or dropping a chunk
  * happens under it; the other threads learn of it by `host.publish` before the version is raised,
@@ -16,6 +17,7 @@ import {
   BITMAPS_AT,
   CHUNK_FIRST_SPAN,
   CHUNK_FREE,
+  CHUNK_PEAK,
   CHUNK_ROW_WORDS,
   CHUNK_ROWS_AT,
   CHUNK_SERIAL,
@@ -45,6 +47,8 @@ import { acquire, type LockCounters, release, type Waiting } from "./lock.ts";
 
 /** Free spans that must remain elsewhere before an empty chunk is dropped. */
 const KEEP_FREE_SPANS = 1024;
+/** Spans that a chunk must have had in use for `renew` to be worth a garbage collection. */
+const RENEWED_FROM_SPANS = 256;
 /** A chunk the system refuses is tried at half the size, down to this part of the usual. */
 const SMALLER_BY = 8;
 
@@ -84,6 +88,8 @@ export class ChunkPool {
   private readonly host: PoolHost;
   private readonly checked: boolean;
   private version = 0;
+  /** How many times this thread has taken the lock: `renew` allocates under it. */
+  private lockDepth = 0;
   /** By chunk: serial of the last message that was taken. */
   private readonly serials: Int32Array = new Int32Array(CHUNKS_MAX);
 
@@ -282,34 +288,85 @@ export class ChunkPool {
       }
       control[row + CHUNK_FREE] = control[row + CHUNK_FREE]! - spans;
       control[H_FREE_SPANS] = control[H_FREE_SPANS]! - spans;
+      const used = control[row + CHUNK_SPANS]! - control[row + CHUNK_FREE]!;
+      if (used > control[row + CHUNK_PEAK]!) control[row + CHUNK_PEAK] = used;
       return (chunk << CHUNK_SHIFT) | (first << SPAN_UNIT_SHIFT);
     }
     return 0;
   }
 
-  /**
-   * Adds a chunk with at least `spans` usable spans; false when the system or the table is full. It
-   * is larger than others if that is what the spans need, and smaller where the system refuses, but
-   * not by more than SMALLER_BY: the last of the address space is for the engine's own heaps.
-   */
-  private addChunk(spans: number): boolean {
-    const control = this.control;
-    let chunk = 0;
-    while (chunk < CHUNKS_MAX && control[CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS + CHUNK_STATE]) {
-      chunk++;
+  /** True if a chunk holds much RAM, and no more than `spans` spans are in use. Needs no lock. */
+  isRenewable(spans: number): boolean {
+    const { control } = this;
+    if (control[H_SPANS_USED]! > spans) return false;
+    for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) {
+      const peak = control[CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS + CHUNK_PEAK]!;
+      if (peak >= RENEWED_FROM_SPANS + 2 * spans) return true;
     }
+    return false;
+  }
+
+  /**
+   * Exchanges all chunks for an untouched one, if `isRenewable`. The caller owns the `spans` spans
+   * that are in use: `vacate` frees them, and `restore` allocates what they held again. No other
+   * thread takes spans in between, so there is room for that.
+   */
+  renew(spans: number, vacate: () => void, restore: () => void): void {
+    this.lock();
+    this.sync();
+    // In another order the same blocks may take more spans.
+    const buffer =
+      this.isRenewable(spans) && this.isAllowed(spans + 1) ? this.makeChunk(2 * spans + 1) : null;
+    if (buffer !== null) {
+      vacate();
+      if (this.control[H_SPANS_USED] === 0) this.replaceAll(buffer);
+      restore();
+    }
+    this.unlock();
+  }
+
+  private replaceAll(buffer: SharedArrayBuffer): void {
+    for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) if (this.hasChunk(chunk)) this.drop(chunk);
+    this.openChunk(0, buffer);
+  }
+
+  private hasChunk(chunk: number): boolean {
+    return this.control[CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS + CHUNK_STATE] !== 0;
+  }
+
+  /** Adds a chunk with at least `spans` usable spans; false when the system or the table is full. */
+  private addChunk(spans: number): boolean {
+    let chunk = 0;
+    while (chunk < CHUNKS_MAX && this.hasChunk(chunk)) chunk++;
     if (chunk === CHUNKS_MAX) return false;
     this.sync();
+    const buffer = this.makeChunk(spans);
+    if (buffer !== null) this.openChunk(chunk, buffer);
+    return buffer !== null;
+  }
+
+  /**
+   * The buffer of a chunk. It is larger than others if that is what the spans need, and smaller
+   * where the system refuses, but not by more than SMALLER_BY: the last of the address space is for
+   * the engine's own heaps.
+   */
+  private makeChunk(spans: number): SharedArrayBuffer | null {
+    const control = this.control;
     let bytes = control[H_CHUNK_BYTES]!;
     while (bytes < CHUNK_BYTES_MAX && usableSpans(bytes) < spans) bytes *= 2;
     bytes = Math.min(bytes, CHUNK_BYTES_MAX);
     const smallest = Math.max(CHUNK_BYTES_MIN, control[H_CHUNK_BYTES]! / SMALLER_BY);
-    let buffer: SharedArrayBuffer | null = null;
-    while (buffer === null) {
-      if (bytes < smallest || usableSpans(bytes) < spans) return false;
-      buffer = this.host.makeBuffer(bytes);
-      if (buffer === null) bytes = Math.floor(bytes / 2 / SPAN_BYTES) * SPAN_BYTES;
+    while (bytes >= smallest && usableSpans(bytes) >= spans) {
+      const buffer = this.host.makeBuffer(bytes);
+      if (buffer !== null) return buffer;
+      bytes = Math.floor(bytes / 2 / SPAN_BYTES) * SPAN_BYTES;
     }
+    return null;
+  }
+
+  private openChunk(chunk: number, buffer: SharedArrayBuffer): void {
+    const control = this.control;
+    const bytes = buffer.byteLength;
     const bits = this.checked ? new SharedArrayBuffer(bytes / 64) : NO_BUFFER;
     this.install(chunk, buffer, bits);
     const total = bytes / SPAN_BYTES;
@@ -327,14 +384,20 @@ export class ChunkPool {
     control[row + CHUNK_FREE] = total - first;
     control[H_FREE_SPANS] = control[H_FREE_SPANS]! + total - first;
     control[row + CHUNK_SERIAL] = this.announce(chunk, buffer, bits);
-    return true;
   }
 
   private dropIfSpare(chunk: number, row: number): void {
     const control = this.control;
     const free = control[row + CHUNK_FREE]!;
-    if (control[H_FREE_SPANS]! - free < KEEP_FREE_SPANS) return;
+    if (control[H_FREE_SPANS]! - free >= KEEP_FREE_SPANS) this.drop(chunk);
+  }
+
+  private drop(chunk: number): void {
+    const control = this.control;
+    const row = CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS;
+    const free = control[row + CHUNK_FREE]!;
     this.sync();
+    control[row + CHUNK_PEAK] = 0;
     control[row + CHUNK_STATE] = 0;
     control[row + CHUNK_FREE] = 0;
     control[row + CHUNK_SPANS] = 0;
@@ -387,6 +450,7 @@ export class ChunkPool {
   }
 
   private lock(): void {
+    if (this.lockDepth++ > 0) return;
     const { thread, waiting, counters } = this.host;
     while (!acquire(this.control, H_POOL_LOCK, thread, waiting, 1000, counters)) {
       // The pool's lock is held for microseconds; its owner is only waiting for a core.
@@ -394,7 +458,7 @@ export class ChunkPool {
   }
 
   private unlock(): void {
-    release(this.control, H_POOL_LOCK);
+    if (--this.lockDepth === 0) release(this.control, H_POOL_LOCK);
   }
 }
 

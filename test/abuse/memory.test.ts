@@ -1,6 +1,7 @@
 /** Memory that is full, that must come back, and that stays flat. */
 
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { describe, test } from "node:test";
 import { requestText } from "../../src/protocol/test-request.ts";
 import { FAMILIES } from "../support/collisions.ts";
@@ -114,6 +115,28 @@ describe("memory over time", needsOurs(), () => {
     const last = resident.at(-1) as number;
     assert.ok(last < second * 1.25 + 16 * MB, `${resident.join(", ")} (${seedText(seed)})`);
     assert.equal(show((await client.call("DEBUG", "HEAP-CHECK")).reply), "+OK");
+    await server.stop();
+  });
+
+  test("FLUSHALL gives the last chunk back too, and scripts and subscribers stay", async () => {
+    const server = await startZeroHop({ threads: 2 });
+    const [client, subscriber] = [await server.connect(), await server.connect()];
+    const said = async (...words: string[]): Promise<string> =>
+      show((await client.call(...words)).reply);
+    const script = "return redis.call('incr', 'n')";
+    await client.call("SCRIPT", "LOAD", script);
+    await subscriber.call("SUBSCRIBE", "news");
+    const empty = residentBytes(server);
+    const value = Buffer.alloc(30_000, "v");
+    for (let at = 0; at < 5000; at += 50) {
+      await client.pipeline(Array.from({ length: 50 }, (_, i) => ["SET", `k:${at + i}`, value]));
+    }
+    const grown = residentBytes(server) - empty;
+    assert.ok(grown > 130 * MB, `${grown} bytes more after 150 MB of values`);
+    await client.call("FLUSHALL");
+    await until("memory goes back to the system", () => residentBytes(server) - empty < 60 * MB);
+    assert.equal(await said("EVALSHA", createHash("sha1").update(script).digest("hex"), "0"), ":1");
+    assert.equal(await said("PUBLISH", "news", "x"), ":1");
     await server.stop();
   });
 

@@ -65,6 +65,7 @@ export class ServerThread {
   readonly rpcServer: RpcServer = new RpcServer();
   readonly housekeeper: Housekeeper;
   /** Messages on their way to other nodes of a cluster. */
+  private readonly sideTables: SideTables;
   private readonly published: Spread[] = [];
   private readonly host: ThreadHost;
   private readonly mailboxes: Mailboxes;
@@ -90,6 +91,7 @@ export class ServerThread {
     const { clock } = context.store;
     const pause = new Pause({ nowMs: () => clock.monotonicMs(), ended: () => this.pauseEnded() });
     const tables = new SideTables(context.store, context.threads, waiting, counters);
+    this.sideTables = tables;
     const scripts = parts.makeScripts({ context, tables });
     const running = this.openRunningScript(tables);
     this.dispatcher = this.openDispatcher(parts, { monitors, pause, running, scripts });
@@ -472,6 +474,7 @@ export class ServerThread {
     context.countFor(-1);
     this.house.trim();
     this.house.notePeak();
+    if (host.mayRenewHeap === true && this.house.isFirst) this.sideTables.renewHeap();
     // Closing idle clients may have counted for another row.
     context.countFor(-1);
     dispatcher.countWork();

@@ -382,8 +382,11 @@ export class Supervisor {
       return;
     }
     if (this.plan.openAdmin !== null) this.chunkMessages.push(message.message);
-    // The message itself holds on to a chunk that the threads let go of.
-    if (message.message.buffer === null) this.collectSoon();
+    const { buffer, chunk } = message.message;
+    if (buffer !== null) return;
+    // The plan holds on to the first chunk, and the messages that announced them to the others.
+    if (chunk === 0) this.plan.chunks.chunks.length = 0;
+    this.collectSoon();
   }
 
   private collectSoon(): void {

@@ -142,6 +142,7 @@ export function runThread(
 
 class WorkerThread implements ThreadHost {
   readonly oomScore: OomScoreFile = systemOomScore;
+  readonly mayRenewHeap = true;
   readonly devices: Devices;
   private readonly start: ThreadStart;
   private readonly port: MessagePort;
@@ -207,6 +208,8 @@ class WorkerThread implements ThreadHost {
     const world = { clock: new SystemClock(), random, pool };
     const { shared, thread } = start;
     const view = viewShared(shared, thread, this.config.databases, world, start.chunks);
+    // The worker's data lives as long as the thread, and the first chunk may not.
+    start.chunks.chunks.length = 0;
     this.config.clientsMax = view.clients.rows;
     const topology =
       message.nodes === null
