@@ -31,6 +31,8 @@ export interface Options {
   /** Entry of our server; undefined is `dist/main.js` of this checkout. */
   readonly entry: string | undefined;
   readonly commands: readonly BenchCommand[];
+  /** Names of the commands that `sweep` measures; empty is all. */
+  readonly calls: readonly string[];
   readonly pipelines: readonly number[];
   readonly values: readonly number[];
   readonly keys: readonly number[];
@@ -49,6 +51,7 @@ export const DEFAULTS: Options = {
   node: process.execPath,
   entry: undefined,
   commands: ["GET", "SET", "INCR", "MSET"],
+  calls: [],
   pipelines: [1, 16, 64],
   values: [3],
   keys: [100_000],
@@ -123,6 +126,7 @@ const READERS: Readonly<Record<string, (name: string, text: string) => Change>> 
   "--commands": (name, text) => ({
     commands: list(name, text, (label, item) => parseChoice(label, item, COMMANDS)),
   }),
+  "--calls": (name, text) => ({ calls: list(name, text, (_label, item) => item.toUpperCase()) }),
   "--pipelines": (name, text) => ({ pipelines: counts(1, 10_000)(name, text) }),
   "--values": (name, text) => ({ values: counts(1, 1 << 20)(name, text) }),
   "--keys": (name, text) => ({ keys: counts(1, 100_000_000)(name, text) }),
@@ -142,6 +146,7 @@ const FLAGS: Readonly<Record<string, Change>> = {
 
 export const OPTION_HELP: readonly string[] = [
   "--commands get,set,incr,mset   mix is 9 GET to 1 SET, own generator only",
+  "--calls bitcount,zadd   the commands of sweep; all by default",
   "--pipelines 1,16,64  --values 3  --keys 100k  --threads 1  --connections 50",
   "--pairs 5  --seconds 2  --pin | --no-pin  --generator redis-benchmark | own",
   "--node PATH  --entry dist/main.js  --subject zerohop | redis-server",

@@ -16,11 +16,13 @@ import { owners } from "./rows/owners.ts";
 import { rest } from "./rows/rest.ts";
 import { sessions } from "./rows/sessions.ts";
 import { startup } from "./rows/startup.ts";
+import { sweep } from "./rows/sweep.ts";
 import { work } from "./rows/work.ts";
 
 export const ROWS: readonly Row[] = [
   cpu,
   commands,
+  sweep,
   sizes,
   sessions,
   latency,
