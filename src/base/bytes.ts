@@ -9,6 +9,8 @@
 
 const MINUS = 45;
 const ZERO = 48;
+/** Longer ranges are compared by `memcmp`. */
+const BYTE_COMPARE_MAX = 256;
 
 /** Maps A-Z to a-z and every other byte to itself. */
 export const LOWER: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) =>
@@ -24,6 +26,9 @@ export function equalBytes(
   bEnd: number,
 ): boolean {
   if (aEnd - aStart !== bEnd - bStart) return false;
+  if (aEnd - aStart > BYTE_COMPARE_MAX) {
+    return Buffer.compare(a.subarray(aStart, aEnd), b.subarray(bStart, bEnd)) === 0;
+  }
   for (let i = aStart, j = bStart; i < aEnd; i++, j++) if (a[i] !== b[j]) return false;
   return true;
 }

@@ -92,9 +92,11 @@ function formatNonFinite(x: number): string {
 
 /** With 17 digits, whether they are needed or not: "%.17g". */
 export function formatPrecise(x: number): string {
-  if (x === 0 || !Number.isFinite(x)) return formatDouble(x);
+  if (Number.isSafeInteger(x) || !Number.isFinite(x)) return formatDouble(x);
   const [mantissa = "", power = ""] = Math.abs(x).toExponential(16).split("e");
-  const [exact = ""] = Math.abs(x).toExponential(100).split("e");
+  // Only a number whose 18th digit is a 5 can be a tie.
+  const mayTie = Math.abs(x).toExponential(17)[18] === "5";
+  const [exact = ""] = mayTie ? Math.abs(x).toExponential(100).split("e") : [];
   const digits = toEven(mantissa, exact).replace(".", "").replace(/0+$/, "");
   const exponent = Number(power);
   const sign = x < 0 ? "-" : "";

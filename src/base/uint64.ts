@@ -56,3 +56,12 @@ export function formatUint64(hi: number, lo: number, buf: Uint8Array, at: number
   buf[end] = ZERO + rest - lower * 10;
   return end + 1;
 }
+
+/** The high 32 bits of the product of two unsigned 32-bit numbers, as an int32. */
+export function multiplyHigh(x: number, y: number): number {
+  const xHigh = x >>> 16;
+  const xLow = x & 0xffff;
+  const middle = (Math.imul(xHigh, y & 0xffff) + (Math.imul(xLow, y & 0xffff) >>> 16)) | 0;
+  const other = (Math.imul(xLow, y >>> 16) + (middle & 0xffff)) | 0;
+  return (Math.imul(xHigh, y >>> 16) + (middle >>> 16) + (other >>> 16)) | 0;
+}

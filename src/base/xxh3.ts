@@ -1,5 +1,7 @@
 /** XXH3 with 64 and 128 bits, the default secret and seed 0, as the xxHash specification has it. */
+
 import { assert } from "./assert.ts";
+import { multiplyHigh } from "./uint64.ts";
 
 const SECRET_BYTES = 192;
 const secret = new DataView(
@@ -114,21 +116,32 @@ function hashLong(input: DataView): bigint {
   return merge(lanesOf(input), 11, BigInt(input.byteLength) * PRIME64_1);
 }
 
+/** The eight lanes of a long input, each as its low and its high half. */
+const halves = new Int32Array(16);
+
 function lanesOf(input: DataView): BigUint64Array {
   const length = input.byteLength;
-  const lanes = BigUint64Array.from(FIRST_LANES);
+  const lanes = new BigUint64Array(halves.buffer);
+  lanes.set(FIRST_LANES);
   const stripes = Math.floor((length - 1) / STRIPE_BYTES);
   for (let done = 0; done < stripes; done += STRIPES_PER_BLOCK) {
     const count = Math.min(stripes - done, STRIPES_PER_BLOCK);
-    accumulate(lanes, input, done * STRIPE_BYTES, 0, count);
-    if (count < STRIPES_PER_BLOCK) break;
-    for (let i = 0; i < 8; i++) {
-      const key = u64(secret, SECRET_BYTES - STRIPE_BYTES + 8 * i);
-      lanes[i] = (xorShift(lanes[i]!, 47n) ^ key) * PRIME32_1;
-    }
+    accumulate(input, done * STRIPE_BYTES, 0, count);
+    if (count === STRIPES_PER_BLOCK) scramble();
   }
-  accumulate(lanes, input, length - STRIPE_BYTES, SECRET_BYTES - STRIPE_BYTES - 7, 1);
+  accumulate(input, length - STRIPE_BYTES, SECRET_BYTES - STRIPE_BYTES - 7, 1);
   return lanes;
+}
+
+function scramble(): void {
+  const prime = Number(PRIME32_1) | 0;
+  for (let i = 0; i < 16; i += 2) {
+    const keyAt = SECRET_BYTES - STRIPE_BYTES + 4 * i;
+    const low = halves[i]! ^ (halves[i + 1]! >>> 15) ^ secret.getInt32(keyAt, true);
+    const high = halves[i + 1]! ^ secret.getInt32(keyAt + 4, true);
+    halves[i] = Math.imul(low, prime);
+    halves[i + 1] = Math.imul(high, prime) + multiplyHigh(low, prime);
+  }
 }
 
 function merge(lanes: BigUint64Array, key: number, first: bigint): bigint {
@@ -140,29 +153,22 @@ function merge(lanes: BigUint64Array, key: number, first: bigint): bigint {
   return avalanche(sum);
 }
 
-/** Adds up to 16 stripes to the lanes. The sums fit doubles, which are much faster than BigInts. */
-function accumulate(
-  lanes: BigUint64Array,
-  input: DataView,
-  start: number,
-  key: number,
-  stripes: number,
-): void {
+/** Adds up to 16 stripes to the lanes. */
+function accumulate(input: DataView, start: number, key: number, stripes: number): void {
   for (let lane = 0; lane < 8; lane++) {
-    // The lane grows by low + middle * 2^16 + high * 2^32.
-    let low = 0;
-    let middle = 0;
-    let high = 0;
+    // The sum of the low halves fits a double, with all that it carries.
+    let low = halves[2 * lane]! >>> 0;
+    let high = halves[2 * lane + 1]!;
     for (let n = 0; n < stripes; n++) {
       const at = start + n * STRIPE_BYTES;
       const keyAt = key + 8 * (n + lane);
-      const a = (input.getInt32(at + 8 * lane, true) ^ secret.getInt32(keyAt, true)) >>> 0;
+      const a = input.getInt32(at + 8 * lane, true) ^ secret.getInt32(keyAt, true);
       const b = input.getInt32(at + 8 * lane + 4, true) ^ secret.getInt32(keyAt + 4, true);
-      low += a * (b & 0xffff) + input.getUint32(at + 8 * (lane ^ 1), true);
-      middle += a * (b >>> 16);
-      high += input.getUint32(at + 8 * (lane ^ 1) + 4, true);
+      low += (Math.imul(a, b) >>> 0) + input.getUint32(at + 8 * (lane ^ 1), true);
+      high = (high + multiplyHigh(a, b) + input.getInt32(at + 8 * (lane ^ 1) + 4, true)) | 0;
     }
-    lanes[lane]! += BigInt(low) + (BigInt(middle) << 16n) + (BigInt(high) << 32n);
+    halves[2 * lane] = low;
+    halves[2 * lane + 1] = high + Math.floor(low / 2 ** 32);
   }
 }
 

@@ -20,6 +20,17 @@ export function beginElements(
   return store.elements.table.begin(shard, cells, headAt(head) + V_TABLE, count);
 }
 
+/** As `beginElements`, for a value that is loaded: it gets exactly so many, or is dropped. */
+export function beginLoadedElements(
+  store: StoreContext,
+  shard: number,
+  head: number,
+  count: number,
+): boolean {
+  const cells = store.heap.i32[head >>> CHUNK_SHIFT]!;
+  return store.elements.table.beginExactly(shard, cells, headAt(head) + V_TABLE, count);
+}
+
 /**
  * Adds the element that was looked for last and is not there, with an expiry if `expiryMs` is
  * positive. Its value, or its score, is not written yet. Returns it; 0 when memory is out, with

@@ -232,6 +232,15 @@ export abstract class RecordStorage {
     return this.attach() ? this.cells[this.base + slot]! : 0;
   }
 
+  /** The first slot from `first` to `last` that has a table, else `last + 1`. */
+  nextSlot(first: number, last: number): number {
+    if (!this.attach()) return last + 1;
+    const { base, cells } = this;
+    let slot = first;
+    while (slot <= last && cells[base + slot] === 0) slot++;
+    return slot;
+  }
+
   /** As `rootOf` for several slots; a slot of -1 has none. */
   rootsOf(slots: Int32Array, roots: Int32Array, count: number): void {
     const isMade = this.attach();

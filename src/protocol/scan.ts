@@ -13,14 +13,22 @@ const LF = 10;
 const STAR = 42;
 const DOLLAR = 36;
 const ZERO = 48;
-/** More arguments than this go to the careful parser. */
-const FAST_ARGS_MAX = 64;
+/** Requests with more arguments go to the careful parser, unless the caller allows more. */
+export const FAST_ARGS_MAX = 64;
+/** What a caller may allow: three digits. */
+export const SCANNED_ARGS_MAX = 999;
 
 /**
  * Reads one request from `start`. Returns the index behind it and sets `args`, or ODD.
  * `args.buffer` is the caller's business.
  */
-export function scan(buffer: Uint8Array, start: number, end: number, args: Args): number {
+export function scan(
+  buffer: Uint8Array,
+  start: number,
+  end: number,
+  args: Args,
+  argsMax: number = FAST_ARGS_MAX,
+): number {
   // "*1\r\n$1\r\nx\r\n" is the shortest request that can be complete.
   let at = start;
   if (end - at < 11 || buffer[at] !== STAR) return ODD;
@@ -28,13 +36,13 @@ export function scan(buffer: Uint8Array, start: number, end: number, args: Args)
   at += 2;
   if (count < 1 || count > 9) return ODD;
   let byte = buffer[at]!;
-  if (byte !== CR) {
+  while (byte !== CR) {
     if (byte < ZERO || byte > 57) return ODD;
     count = count * 10 + byte - ZERO;
-    if (count > FAST_ARGS_MAX) return ODD;
+    if (count > argsMax) return ODD;
     byte = buffer[++at]!;
-    if (byte !== CR) return ODD;
   }
+  if (count > FAST_ARGS_MAX) args.reserve(count);
   if (buffer[at + 1] !== LF) return ODD;
   at += 2;
   const starts = args.start;

@@ -65,8 +65,8 @@ export function lzfCompress(
   while (i <= last) {
     const triple = from[i]! | (from[i + 1]! << 8) | (from[i + 2]! << 16);
     const hash = Math.imul(triple, 0x9e3779b1) >>> shift;
-    const match = seen[hash]! - toPlace;
-    seen[hash] = i + toPlace;
+    const match = (seen[hash]! - toPlace) | 0;
+    seen[hash] = (i + toPlace) | 0;
     const distance = i - match;
     if (
       match < start ||

@@ -53,6 +53,25 @@ function newDirectory(
   return directory;
 }
 
+/** An empty table of `1 << depth` segments with this capacity code; 0 when memory is out. */
+export function newTable(segments: Segments, shard: number, depth: number, code: number): number {
+  const { heap } = segments;
+  const directory = newDirectory(segments, shard, depth, 0, 0);
+  if (directory === 0) return 0;
+  const m = heap.i32[directory >>> CHUNK_SHIFT]!;
+  const at = (directory & UNIT_MASK) << 1;
+  const children = at + DIRECTORY_HEADER_WORDS;
+  m[at + D_FULL_DEPTH] = 1 << depth;
+  for (let i = 0; i < 1 << depth; i++) {
+    m[children + i] = segments.make(shard, code, depth);
+    if (m[children + i] !== 0) continue;
+    while (i-- > 0) heap.free(shard, m[children + i]!);
+    heap.free(shard, directory);
+    return 0;
+  }
+  return directory;
+}
+
 /**
  * Makes sure that the table has a directory of at least this depth. `count` and `expires` are those
  * of the whole table. False when memory is out.

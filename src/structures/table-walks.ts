@@ -29,6 +29,9 @@ const WHOLE_MAX = 16;
 /** Hash and place in the list, in one number that sorts by the hash. */
 const PLACES: number = 2 ** 20;
 
+/** Hashes that a segment of each depth stands for. */
+const SPANS: Float64Array = Float64Array.from({ length: 32 }, (_, depth) => 2 ** (32 - depth));
+
 /** What a scan found in one segment or chain. */
 let scanOrder = new Float64Array(512);
 let scanRecords = new Int32Array(512);
@@ -53,7 +56,7 @@ export function scanTable(
   let looked = 0;
   while (next < HASH_END && visited < count) {
     const segment = segmentOf(segments.heap.i32, root, next | 0);
-    const span = 2 ** (32 - depthIn(segments.headOf(segment)));
+    const span = SPANS[depthIn(segments.headOf(segment))]!;
     const step = span / SCAN_PARTS;
     let boundary = (Math.floor(next / span) + 1) * span;
     const found = sortFrom(segments, segment, next);
@@ -62,7 +65,7 @@ export function scanTable(
     for (let n = 0; n < found; n++) {
       const hash = Math.floor(scanOrder[n]! / PLACES);
       if (hash >= boundary) break;
-      visit(scanRecords[scanOrder[n]! % PLACES]!);
+      visit(scanRecords[scanOrder[n]! - hash * PLACES]!);
       visited++;
       if (isLast || visited < count) continue;
       boundary = (Math.floor(hash / step) + 1) * step;
@@ -90,7 +93,7 @@ export function scanUnordered(
   const segment = segmentOf(segments.heap.i32, root, from | 0);
   const head = segments.headOf(segment);
   if ((head & OVERFLOW) !== 0) return scanTable(table, root, from, WHOLE_MAX, visit);
-  const span = 2 ** (32 - depthIn(head));
+  const span = SPANS[depthIn(head)]!;
   const first = Math.floor(from / span) * span;
   const count = segments.list(segment, listed);
   segments.work.visited(1 + count);
@@ -121,8 +124,18 @@ function sortFrom(segments: Segments, first: number, from: number): number {
       found++;
     }
   });
-  scanOrder.subarray(0, found).sort();
+  if (found > WHOLE_MAX) scanOrder.subarray(0, found).sort();
+  else sortFew(scanOrder, found);
   return found;
+}
+
+function sortFew(numbers: Float64Array, count: number): void {
+  for (let n = 1; n < count; n++) {
+    const number = numbers[n]!;
+    let at = n;
+    for (; at > 0 && numbers[at - 1]! > number; at--) numbers[at] = numbers[at - 1]!;
+    numbers[at] = number;
+  }
 }
 
 function growScan(entries: number): void {
@@ -220,7 +233,7 @@ export function dueRecords(
   };
   while (walk.hash < HASH_END && walk.visits > 0) {
     const first = segmentOf(segments.heap.i32, root, walk.hash | 0);
-    const span = 2 ** (32 - depthIn(segments.headOf(first)));
+    const span = SPANS[depthIn(segments.headOf(first))]!;
     eachOfChain(segments, first, look);
     if (n === found.length) break;
     walk.hash = (Math.floor(walk.hash / span) + 1) * span;

@@ -1,5 +1,7 @@
 /** BITOP. */
+
 import type { Args } from "../../base/args.ts";
+import { copyLong } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import { OOM, SYNTAX_ERROR, WRONGTYPE } from "../../protocol/errors.ts";
@@ -26,49 +28,87 @@ function readSource(db: Database, args: Args, i: number): void {
   if (p !== 0) readString(db, p);
 }
 
-/** Combines the sources from argument `first` on into `to`, which is all zeros. */
-function combine(
+/** Sources are combined by words, a block at a time, in buffers that are aligned for that. */
+const BLOCK_BYTES = 65536;
+const sum = new Int32Array(BLOCK_BYTES / 4);
+const next = new Int32Array(BLOCK_BYTES / 4);
+const repeated = new Int32Array(BLOCK_BYTES / 4);
+const sumBytes = new Uint8Array(sum.buffer);
+const nextBytes = new Uint8Array(next.buffer);
+
+/** Copies `bytes` bytes of the source in argument `i` from `at` on, with zeros behind its end. */
+function load(
   db: Database,
   args: Args,
-  first: number,
+  i: number,
+  at: number,
+  bytes: number,
   to: Uint8Array,
-  operation: Operation,
 ): void {
-  const repeated = new Uint8Array(operation === "ONE" ? to.length : 0);
-  for (let n = first; n < args.count; n++) {
-    readSource(db, args, n);
-    const { source, start, end } = found;
-    const length = end - start;
-    if (n === first) {
-      to.set(source.subarray(start, end));
-    } else if (operation === "AND") {
-      for (let i = 0; i < length; i++) to[i]! &= source[start + i]!;
-      to.fill(0, length);
-    } else if (operation === "XOR") {
-      for (let i = 0; i < length; i++) to[i]! ^= source[start + i]!;
-    } else {
-      if (operation === "ONE")
-        for (let i = 0; i < length; i++) repeated[i]! |= to[i]! & source[start + i]!;
-      for (let i = 0; i < length; i++) to[i]! |= source[start + i]!;
-    }
+  readSource(db, args, i);
+  const there = Math.max(0, Math.min(bytes, found.end - found.start - at));
+  copyLong(to, 0, found.source, found.start + at, there);
+  if (there < bytes) to.fill(0, there, bytes);
+}
+
+/** Puts `bytes` bytes of the result from `at` on into `sum`. */
+function combine(db: Database, args: Args, operation: Operation, at: number, bytes: number): void {
+  const words = ((bytes + 7) >> 3) * 2;
+  const first = isOfFirst(operation) ? FIRST_SOURCE + 1 : FIRST_SOURCE;
+  if (operation === "ONE") repeated.fill(0, 0, words);
+  load(db, args, first, at, bytes, sumBytes);
+  for (let n = first + 1; n < args.count; n++) {
+    load(db, args, n, at, bytes, nextBytes);
+    if (operation === "AND") and(sum, next, words, 0, 0);
+    else if (operation === "XOR") xor(words);
+    else if (operation === "ONE") addOnce(words);
+    else or(words);
   }
-  for (let i = 0; i < repeated.length; i++) to[i]! &= ~repeated[i]!;
+  if (operation === "ONE") and(sum, repeated, words, 0, -1);
+  if (operation === "NOT") and(sum, sum, words, -1, -1);
+  if (first === FIRST_SOURCE) return;
+  load(db, args, FIRST_SOURCE, at, bytes, nextBytes);
+  and(sum, next, words, operation === "DIFF" ? -1 : 0, operation === "DIFF1" ? -1 : 0);
+}
+
+/** `to &= from`, each inverted first if its flip is -1. */
+function and(
+  to: Int32Array,
+  from: Int32Array,
+  words: number,
+  flipTo: number,
+  flipFrom: number,
+): void {
+  for (let i = 0; i < words; i += 2) {
+    to[i] = (to[i]! ^ flipTo) & (from[i]! ^ flipFrom);
+    to[i + 1] = (to[i + 1]! ^ flipTo) & (from[i + 1]! ^ flipFrom);
+  }
+}
+
+function or(words: number): void {
+  for (let i = 0; i < words; i += 2) {
+    sum[i]! |= next[i]!;
+    sum[i + 1]! |= next[i + 1]!;
+  }
+}
+
+function xor(words: number): void {
+  for (let i = 0; i < words; i += 2) {
+    sum[i]! ^= next[i]!;
+    sum[i + 1]! ^= next[i + 1]!;
+  }
+}
+
+/** As `or`, and notes the bits that were set already. */
+function addOnce(words: number): void {
+  for (let i = 0; i < words; i++) {
+    repeated[i]! |= sum[i]! & next[i]!;
+    sum[i]! |= next[i]!;
+  }
 }
 
 function isOfFirst(operation: Operation): boolean {
   return OF_FIRST.some((name) => name === operation);
-}
-
-/** `others` is the union of all sources but the first, and becomes the result. */
-function compareFirst(db: Database, args: Args, others: Uint8Array, operation: Operation): void {
-  readSource(db, args, FIRST_SOURCE);
-  const { source, start, end } = found;
-  const flipFirst = operation === "DIFF1" ? 0xff : 0;
-  const flipOthers = operation === "DIFF" ? 0xff : 0;
-  for (let i = 0; i < others.length; i++) {
-    const first = start + i < end ? source[start + i]! : 0;
-    others[i] = (first ^ flipFirst) & (others[i]! ^ flipOthers);
-  }
 }
 
 /** The result, empty if no source has a byte; null if one is no string, which is answered. */
@@ -89,14 +129,16 @@ function resultOrReply(
     readString(db, p);
     longest = Math.max(longest, found.end - found.start);
   }
-  const result = new Uint8Array(longest);
-  if (isOfFirst(operation)) {
-    combine(db, args, FIRST_SOURCE + 1, result, "OR");
-    compareFirst(db, args, result, operation);
-  } else {
-    combine(db, args, FIRST_SOURCE, result, operation);
+  if (longest <= BLOCK_BYTES) {
+    combine(db, args, operation, 0, longest);
+    return sumBytes.subarray(0, longest);
   }
-  if (operation === "NOT") for (let i = 0; i < longest; i++) result[i]! ^= 0xff;
+  const result = new Uint8Array(longest);
+  for (let at = 0; at < longest; at += BLOCK_BYTES) {
+    const bytes = Math.min(BLOCK_BYTES, longest - at);
+    combine(db, args, operation, at, bytes);
+    copyLong(result, at, sumBytes, 0, bytes);
+  }
   return result;
 }
 

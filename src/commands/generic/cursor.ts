@@ -26,6 +26,7 @@ const INT64_MIN = -(2n ** 63n);
  */
 export function cursorOf(args: Args, i: number): number {
   const text = cString(args.head(i, CURSOR_TEXT_MAX));
+  if (/^\d{1,15}$/.test(text)) return Number(text);
   const parts = /^([ \t-\r]*)([+-]?)(\d+)$/.exec(text);
   if (parts === null || text.length === CURSOR_TEXT_MAX) return -1;
   const [, blanks = "", sign = "", digits = ""] = parts;

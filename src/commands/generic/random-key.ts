@@ -21,8 +21,9 @@ function randomSlot(db: Database): number {
   let n = store.random.below(keys);
   let shard = firstShard;
   for (; n >= keysOfShard(db, shard); shard++) n -= keysOfShard(db, shard);
-  let slot = firstSlotOf(db, shard);
-  for (; slot < lastSlotOf(db, shard) && n >= keysOfSlot(db, slot); slot++) {
+  const last = lastSlotOf(db, shard);
+  let slot = db.nextSlot(firstSlotOf(db, shard), last);
+  for (; slot < last && n >= keysOfSlot(db, slot); slot = db.nextSlot(slot + 1, last)) {
     n -= keysOfSlot(db, slot);
   }
   return slot;

@@ -52,7 +52,8 @@ export class Page {
     while (this.slot <= last && !this.isFull) {
       const root = shownRoot(db, this.slot);
       const next = root === 0 ? HASH_END : this.take(db, root);
-      if (next >= HASH_END) this.slot++;
+      if (next >= HASH_END)
+        this.slot = this.isFull ? this.slot + 1 : db.nextSlot(this.slot + 1, last);
       this.hash = next >= HASH_END ? 0 : next;
     }
   }
@@ -175,7 +176,7 @@ class Matches {
         eachRecord(table, root, visit);
         table.work.visited(1 + count);
         left -= count;
-        this.slot++;
+        this.slot = db.nextSlot(this.slot + 1, last);
       } else {
         // Keys of one slot, that of a hash tag: by pages, in an order that lasts.
         const next = scanTable(table, root, this.hash, KEYS_VISITS_MAX, visit);

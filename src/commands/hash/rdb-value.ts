@@ -15,7 +15,7 @@
 import { fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
 import { dropEntry, linkEntry, readEntry, takeText } from "../../keyspace/big-entry.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { beginElements } from "../../keyspace/elements.ts";
+import { beginLoadedElements } from "../../keyspace/elements.ts";
 import { settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
 import {
   LOAD_BAD,
@@ -302,7 +302,8 @@ function staysSmall(db: Database, into: LoadedValue): boolean {
   const { hashEntries, hashValue } = db.store.thresholds;
   const longest = Math.max(entryTextLength(name.bytes, 0), entryTextLength(value.bytes, 0));
   if (longest > Math.min(hashValue, SMALL_BYTES_MAX)) return false;
-  if (into.view.getUint16(0, true) >= Math.min(hashEntries, SMALL_ELEMENTS_MAX)) return false;
+  const fields = into.view.getUint16(0, true) + Math.max(into.left, 1);
+  if (fields > Math.min(hashEntries, SMALL_ELEMENTS_MAX)) return false;
   return into.length + name.length + value.length + TIME_BYTES_MAX <= SMALL_BYTES_MAX;
 }
 
@@ -352,7 +353,7 @@ function enlarge(db: Database, shard: number, into: LoadedValue): number {
   into.block = block;
   const before = heap.balance;
   const isDone =
-    beginElements(db.store, shard, block, count + Math.max(into.left, 1)) &&
+    beginLoadedElements(db.store, shard, block, count + Math.max(into.left, 1)) &&
     unpack(db, shard, block, small, view, FIRST_ENTRY, count, isTimed);
   settleValue(heap, block, before);
   return isDone ? LOADED : LOAD_NO_MEMORY;

@@ -1,14 +1,26 @@
 /** PFADD, PFCOUNT and PFMERGE. */
+
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { STRING_BIG } from "../../structures/record.ts";
 import { key, multiple, opt, str } from "../grammar.ts";
 import { KEY_ACCESS, KEY_INSERT, KEY_RO, KEY_RW, type KeyList } from "../key-specs.ts";
 import type { CommandSpec } from "../spec.ts";
 import { found } from "../string/value.ts";
 import { place, placed, REGISTERS } from "./hash.ts";
-import { estimate, isSparse, keepCount, keptCount, newRegisters, readRegisters } from "./sketch.ts";
+import {
+  denseRegister,
+  estimate,
+  isSparse,
+  keepCount,
+  keptCount,
+  makeStale,
+  newRegisters,
+  readRegisters,
+  setDenseRegister,
+} from "./sketch.ts";
 import { INVALID, isSketchOrReply, SketchChange } from "./value.ts";
 
 const registers = newRegisters();
@@ -53,6 +65,28 @@ function countOne(db: Database, args: Args, reply: Reply): void {
   reply.integer(count);
 }
 
+/** PFADD for the dense sketch at `found`, which changes in place. */
+function addToDense(db: Database, args: Args, reply: Reply): void {
+  const { source, start } = found;
+  let changes = 0;
+  for (let i = 2; i < args.count; i++) {
+    place(args.viewOf(i), args.start[i]!, args.end[i]!);
+    if (denseRegister(source, start, placed.register) >= placed.value) continue;
+    setDenseRegister(source, start, placed.register, placed.value);
+    changes++;
+  }
+  if (changes > 0) {
+    makeStale(source, start);
+    db.changed("pfadd", args, 1);
+    db.changedMore(changes - 1);
+  }
+  reply.integer(changes > 0 ? 1 : 0);
+}
+
+function raiseEach(): void {
+  for (let i = 0; i < REGISTERS; i++) if (registers[i]! > 0) change.raise(i, registers[i]!);
+}
+
 /** The specs tell nothing of a call without sources. */
 function findMerged(args: Args, base: number, out: KeyList): void {
   out.push(base + 1, KEY_RW | KEY_ACCESS | KEY_INSERT);
@@ -69,10 +103,16 @@ export const PFADD: CommandSpec = {
   locks: "keys",
   run(db, args, reply) {
     const p = db.findWrite(args, 1);
+    if (p !== 0 && !isSketchOrReply(db, p, reply)) return;
+    // A big string may be pinned by a reply.
+    if (p !== 0 && !isSparse(found) && db.kindOf(p) !== STRING_BIG) {
+      addToDense(db, args, reply);
+      return;
+    }
     if (!change.beginOrReply(db, p, reply)) return;
     let changes = p === 0 ? 1 : 0;
     for (let i = 2; i < args.count; i++) {
-      place(args.source(i), args.start[i]!, args.end[i]!);
+      place(args.viewOf(i), args.start[i]!, args.end[i]!);
       const isRaised = change.raise(placed.register, placed.value);
       if (isRaised === null) {
         reply.error(INVALID);
@@ -133,8 +173,8 @@ export const PFMERGE: CommandSpec = {
     }
     const p = db.findWrite(args, 1);
     if (!change.beginOrReply(db, p, reply)) return;
-    if (isDense) change.toDense();
-    for (let i = 0; i < REGISTERS; i++) if (registers[i]! > 0) change.raise(i, registers[i]!);
+    if (isDense) change.setDense(registers);
+    else raiseEach();
     if (!change.write(db, args, 1, p)) {
       reply.error(OOM);
       return;

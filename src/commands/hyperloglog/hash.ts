@@ -4,6 +4,7 @@
  *
  * 64-bit numbers are two halves; products keep their low 64 bits.
  */
+import { multiplyHigh } from "../../base/uint64.ts";
 
 const SEED = 0xadc83b19;
 const M_HIGH = 0xc6a4a793;
@@ -14,70 +15,49 @@ const REGISTER_BITS = 14;
 /** Bits of the hash behind those that name the register. */
 export const Q = 50;
 
-let high = 0;
-let low = 0;
+/** The hash of the last element. */
+const hashed = new Int32Array(2);
 
-/** high:low times M. */
-function multiply(): void {
-  const a = low >>> 16;
-  const b = low & 0xffff;
-  const c = M_LOW >>> 16;
-  const d = M_LOW & 0xffff;
-  const bottom = b * d;
-  const middle = a * d + (bottom >>> 16);
-  const other = b * c + (middle % 0x10000);
-  const carried = a * c + Math.floor(middle / 0x10000) + Math.floor(other / 0x10000);
-  high = (carried + Math.imul(low, M_HIGH) + Math.imul(high, M_LOW)) | 0;
-  low = Math.imul(low, M_LOW);
+/** The high half of high:low times M; the low half is `Math.imul(low, M_LOW)`. */
+function highProduct(high: number, low: number): number {
+  return (multiplyHigh(low, M_LOW) + Math.imul(low, M_HIGH) + Math.imul(high, M_LOW)) | 0;
 }
 
-/** high:low ^= high:low >>> 47. */
-function shiftIn(): void {
-  low ^= high >>> R;
-}
-
-function hash(source: Uint8Array, start: number, end: number): void {
-  const length = end - start;
+function hash(view: DataView, start: number, end: number): void {
   // The seed ^ length * M.
-  high = 0;
-  low = length | 0;
-  multiply();
-  let resultHigh = high;
-  let resultLow = low ^ SEED;
+  let high = highProduct(0, end - start);
+  let low = Math.imul(end - start, M_LOW) ^ SEED;
   let at = start;
   for (; at + 8 <= end; at += 8) {
-    low = source[at]! | (source[at + 1]! << 8) | (source[at + 2]! << 16) | (source[at + 3]! << 24);
-    high =
-      source[at + 4]! | (source[at + 5]! << 8) | (source[at + 6]! << 16) | (source[at + 7]! << 24);
-    multiply();
-    shiftIn();
-    multiply();
-    high ^= resultHigh;
-    low ^= resultLow;
-    multiply();
-    resultHigh = high;
-    resultLow = low;
+    const word = view.getInt32(at, true);
+    const mixedHigh = highProduct(view.getInt32(at + 4, true), word);
+    const mixedLow = Math.imul(word, M_LOW) ^ (mixedHigh >>> R);
+    low ^= Math.imul(mixedLow, M_LOW);
+    high = highProduct(high ^ highProduct(mixedHigh, mixedLow), low);
+    low = Math.imul(low, M_LOW);
   }
-  high = resultHigh;
-  low = resultLow;
   if (at < end) {
     for (let i = end - at - 1; i >= 0; i--) {
-      if (i < 4) low ^= source[at + i]! << (8 * i);
-      else high ^= source[at + i]! << (8 * (i - 4));
+      if (i < 4) low ^= view.getUint8(at + i) << (8 * i);
+      else high ^= view.getUint8(at + i) << (8 * (i - 4));
     }
-    multiply();
+    high = highProduct(high, low);
+    low = Math.imul(low, M_LOW);
   }
-  shiftIn();
-  multiply();
-  shiftIn();
+  low ^= high >>> R;
+  high = highProduct(high, low);
+  hashed[0] = Math.imul(low, M_LOW) ^ (high >>> R);
+  hashed[1] = high;
 }
 
 /** Register and value of the last `place`. */
 export const placed: { register: number; value: number } = { register: 0, value: 0 };
 
 /** Finds the register of an element and the value that it should have at least. */
-export function place(source: Uint8Array, start: number, end: number): void {
-  hash(source, start, end);
+export function place(view: DataView, start: number, end: number): void {
+  hash(view, start, end);
+  const low = hashed[0]!;
+  const high = hashed[1]!;
   placed.register = low & (REGISTERS - 1);
   // The other 50 bits, with a one behind them.
   const restLow = (low >>> REGISTER_BITS) | (high << (32 - REGISTER_BITS));

@@ -2,7 +2,9 @@
  * A sparse HyperLogLog that is being changed: a copy of its bytes. What comes out is what Redis has
  * after the same changes, byte for byte, so that a replica of either kind agrees.
  */
+
 import type { ByteRange } from "../../base/byte-range.ts";
+import { copyLong } from "../../base/bytes.ts";
 import { HEADER_BYTES, runsOf, SPARSE_VALUE_MAX } from "./sketch.ts";
 
 export const UNCHANGED = 0;
@@ -31,18 +33,18 @@ export class Runs {
     this.length = end - start;
     // Room for what one change adds.
     if (this.bytes.length < this.length + 8) this.bytes = new Uint8Array(2 * this.length + 8);
-    this.bytes.set(source.subarray(start, end));
+    copyLong(this.bytes, 0, source, start, this.length);
   }
 
   /** Raises a register to a value. `most` is how long the sketch may become. */
   raise(register: number, value: number, most: number): number {
     if (value > SPARSE_VALUE_MAX) return TOO_LARGE;
-    const { bytes } = this;
+    const { bytes, length } = this;
     let first = 0;
     let count = 0;
     let before = HEADER_BYTES;
     let at = HEADER_BYTES;
-    for (; at < this.length; at += isLongZeros(bytes[at]!) ? 2 : 1) {
+    for (; at < length; at += isLongZeros(bytes[at]!) ? 2 : 1) {
       count = this.countAt(at);
       if (register < first + count) break;
       before = at;

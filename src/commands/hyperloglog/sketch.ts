@@ -38,7 +38,7 @@ export function newRegisters(): Registers {
 /** True if the bytes have the header of a HyperLogLog, and as many as its encoding needs. */
 export function isSketch({ end, source, start }: ByteRange): boolean {
   if (end - start < HEADER_BYTES) return false;
-  if (MAGIC.some((byte, i) => source[start + i] !== byte)) return false;
+  for (let i = 0; i < MAGIC.length; i++) if (source[start + i] !== MAGIC[i]) return false;
   const encoding = source[start + ENCODING_AT]!;
   return encoding === SPARSE || (encoding === DENSE && end - start === DENSE_BYTES);
 }
@@ -73,11 +73,20 @@ export function readRegisters(range: ByteRange, into: Registers): boolean {
 }
 
 function readDense({ source, start }: ByteRange, into: Registers): true {
-  for (let i = 0; i < REGISTERS; i++) {
-    const value = denseRegister(source, start, i);
-    if (value > into[i]!) into[i] = value;
+  // Three bytes hold four registers.
+  for (let i = 0, at = start + HEADER_BYTES; i < REGISTERS; i += 4, at += 3) {
+    const bits = source[at]! | (source[at + 1]! << 8) | (source[at + 2]! << 16);
+    into[i] = larger(into[i]!, bits & 63);
+    into[i + 1] = larger(into[i + 1]!, (bits >> 6) & 63);
+    into[i + 2] = larger(into[i + 2]!, (bits >> 12) & 63);
+    into[i + 3] = larger(into[i + 3]!, bits >> 18);
   }
   return true;
+}
+
+/** Without a branch, which random registers would mispredict half of the time. */
+function larger(a: number, b: number): number {
+  return a - ((a - b) & ((a - b) >> 31));
 }
 
 export function denseRegister(source: Uint8Array, start: number, i: number): number {
@@ -134,8 +143,18 @@ function header(bytes: number, encoding: number): Uint8Array {
 export function denseSketch(registers: Registers, { source, start }: ByteRange): Uint8Array {
   const sketch = header(DENSE_BYTES, DENSE);
   sketch.set(source.subarray(start + COUNT_AT, start + HEADER_BYTES), COUNT_AT);
-  for (let i = 0; i < REGISTERS; i++) setDenseRegister(sketch, 0, i, registers[i]!);
+  writeDense(registers, sketch);
   return sketch;
+}
+
+export function writeDense(registers: Registers, sketch: Uint8Array): void {
+  for (let i = 0, at = HEADER_BYTES; i < REGISTERS; i += 4, at += 3) {
+    const low = registers[i]! | (registers[i + 1]! << 6);
+    const bits = low | (registers[i + 2]! << 12) | (registers[i + 3]! << 18);
+    sketch[at] = bits;
+    sketch[at + 1] = bits >> 8;
+    sketch[at + 2] = bits >> 16;
+  }
 }
 
 /** A sketch without elements, whose count is 0. */
@@ -167,11 +186,31 @@ export function runsOf(value: number, count: number): number[] {
   return bytes;
 }
 
+/** How many registers have each value. */
+const times = new Int32Array(64);
+
+function countValues(registers: Registers): void {
+  const words = new Int32Array(registers.buffer, registers.byteOffset, REGISTERS / 4);
+  let zeros = 0;
+  times.fill(0);
+  for (let i = 0; i < REGISTERS / 4; i++) {
+    const word = words[i]!;
+    if (word === 0) {
+      zeros += 4;
+      continue;
+    }
+    times[word & 63]!++;
+    times[(word >> 8) & 63]!++;
+    times[(word >> 16) & 63]!++;
+    times[(word >> 24) & 63]!++;
+  }
+  times[0]! += zeros;
+}
+
 /** How many different elements the registers tell of. O. Ertl's estimator, as Redis computes it. */
 export function estimate(registers: Registers): number {
   const m = REGISTERS;
-  const times = new Int32Array(64);
-  for (let i = 0; i < m; i++) times[registers[i]!]!++;
+  countValues(registers);
   let z = m * tau((m - times[Q + 1]!) / m);
   for (let j = Q; j >= 1; j--) z = (z + times[j]!) * 0.5;
   z += m * sigma(times[0]! / m);

@@ -1,5 +1,7 @@
 /** HyperLogLogs as the strings of keys. */
+
 import type { Args } from "../../base/args.ts";
+import { copyLong } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KEEP_EXPIRY } from "../../keyspace/record-storage.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
@@ -8,6 +10,7 @@ import { STRING_RAW } from "../../structures/record.ts";
 import { found, isString, readString, setBytes } from "../string/value.ts";
 import { CHANGED, DAMAGED, Runs, UNCHANGED } from "./runs.ts";
 import {
+  DENSE_BYTES,
   denseRegister,
   denseSketch,
   emptySketch,
@@ -15,8 +18,10 @@ import {
   isSparse,
   makeStale,
   newRegisters,
+  type Registers,
   readRegisters,
   setDenseRegister,
+  writeDense,
 } from "./sketch.ts";
 
 export const INVALID = "INVALIDOBJ Corrupted HLL object detected";
@@ -39,6 +44,7 @@ export class SketchChange {
   private readonly runs: Runs = new Runs();
   /** Null while the sketch is sparse. */
   private dense: Uint8Array | null = null;
+  private readonly copy: Uint8Array = new Uint8Array(DENSE_BYTES);
   private sparseMax = 0;
 
   /** Copies the sketch of a record; for 0 it begins with an empty one. False: answered. */
@@ -51,8 +57,9 @@ export class SketchChange {
     } else if (!isSketchOrReply(db, p, reply)) {
       return false;
     }
-    this.dense = isSparse(found) ? null : found.source.slice(found.start, found.end);
+    this.dense = isSparse(found) ? null : this.copy;
     if (this.dense === null) this.runs.load(found);
+    else copyLong(this.dense, 0, found.source, found.start, DENSE_BYTES);
     return true;
   }
 
@@ -79,6 +86,13 @@ export class SketchChange {
     if (!readRegisters(range, registers)) return false;
     this.dense = denseSketch(registers, range);
     return true;
+  }
+
+  /** Makes it dense, with these registers. */
+  setDense(registers: Registers): void {
+    if (this.dense === null)
+      this.dense = denseSketch(registers, { source: this.runs.bytes, start: 0, end: 0 });
+    else writeDense(registers, this.dense);
   }
 
   /** Puts it into a key. False when memory is out. */

@@ -9,7 +9,7 @@
  */
 import { int64 } from "../../base/int64.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { addElement, beginElements } from "../../keyspace/elements.ts";
+import { addElement, beginLoadedElements } from "../../keyspace/elements.ts";
 import { makeValue, settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
 import {
   LOAD_BAD,
@@ -181,7 +181,7 @@ function enlarge(db: Database, shard: number, into: LoadedValue): number {
   into.block = block;
   const before = heap.balance;
   const room = view.getUint16(0, true) + Math.max(into.left, 0);
-  const hasRoom = beginElements(db.store, shard, block, room);
+  const hasRoom = beginLoadedElements(db.store, shard, block, room);
   settleValue(heap, block, before);
   let outcome = hasRoom ? LOADED : LOAD_NO_MEMORY;
   for (let at = PACK_AT; at < length && outcome === LOADED; at = entryEnd(small, at)) {

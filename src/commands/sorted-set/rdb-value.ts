@@ -13,7 +13,7 @@
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { parseDouble } from "../../base/double.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { beginElements } from "../../keyspace/elements.ts";
+import { beginLoadedElements } from "../../keyspace/elements.ts";
 import { makeValue, settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
 import {
   LOAD_BAD,
@@ -216,7 +216,7 @@ function enlarge(db: Database, shard: number, into: LoadedValue): number {
   into.block = block;
   const before = heap.balance;
   const room = view.getUint16(0, true) + Math.max(into.left, 0);
-  const hasRoom = beginElements(db.store, shard, block, room);
+  const hasRoom = beginLoadedElements(db.store, shard, block, room);
   settleValue(heap, block, before);
   let outcome = hasRoom ? LOADED : LOAD_NO_MEMORY;
   for (let at = FIRST_PLACE; at < length && outcome === LOADED; at = entryEnd(small, at)) {

@@ -60,9 +60,9 @@ export class Ahead {
     for (; n < MOST; n++) {
       const to = n * WIDTH;
       if (n === 0 || !this.isAlike(view, at, end, to)) {
-        at = scan(chunk, at, end, scanned);
+        at = scan(chunk, at, end, scanned, ARGS_MAX);
         const { count } = scanned;
-        if (at === ODD || count > ARGS_MAX) break;
+        if (at === ODD) break;
         places[to] = at;
         places[to + 1] = count;
         for (let i = 0; i < count; i++) {

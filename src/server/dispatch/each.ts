@@ -3,8 +3,10 @@
  * change that spans shards. One that finds a lock taken stops there, and goes on when its session
  * is resumed.
  */
+
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
+import { FLAG_FAST } from "../../commands/flags.ts";
 import type { Session } from "../../commands/session.ts";
 import type { AfterPart, EachCommand } from "../../commands/spec.ts";
 import type { Database } from "../../keyspace/database.ts";
@@ -30,21 +32,25 @@ export class EachShard {
   /** Returns -1 when the reply is written, or the shard whose lock was not had. */
   run(session: Session, command: Command, db: Database, args: Args, reply: Reply): number {
     const { each } = command;
-    const { context } = this;
+    const { context, locks } = this;
     if (each === null) return -1;
     const progress =
       (session.progress as EachProgress | null) ?? this.begin(session, each, db, args);
     const last = each.everywhere ? context.shards - 1 : context.store.shardOf(db.scopeLast);
     const { state } = progress;
+    let after = "stop" as AfterPart;
+    const part = (): void => {
+      setScope(context, session, db);
+      after = each.part(db, progress.shard, state);
+    };
+    // The part of a fast command costs less than to time it.
+    const isBrief = (command.flagBits & FLAG_FAST) !== 0 && !session.isNested;
     while (progress.shard <= last) {
       const { shard } = progress;
       each.prepare?.(state);
-      let after = "stop" as AfterPart;
-      const got = this.locks.withShard(shard, command.id, () => {
-        setScope(context, session, db);
-        after = each.part(db, shard, state);
-      });
-      if (!got) {
+      if (isBrief && !locks.holds(shard) && locks.brief.tryShard(shard, part)) {
+        locks.taken++;
+      } else if (!locks.withShard(shard, command.id, part)) {
         session.progress = progress;
         return shard;
       }

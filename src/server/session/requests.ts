@@ -12,7 +12,7 @@ import { OOM } from "../../protocol/errors.ts";
 import { COMPLETE, FAILED, NO_ROOM, OVER_LIMIT, type ParserLimits } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { requestBytes } from "../../protocol/request-bytes.ts";
-import { ODD, scan } from "../../protocol/scan.ts";
+import { FAST_ARGS_MAX, ODD, SCANNED_ARGS_MAX, scan } from "../../protocol/scan.ts";
 import { breakTransaction, endAsking } from "../dispatch/admission.ts";
 import type { Ahead } from "../dispatch/ahead.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
@@ -85,7 +85,8 @@ export class RequestRunner {
           after = ahead.take(next);
           request = ahead.args;
         } else {
-          after = scan(chunk, at, end, args);
+          const argsMax = limits.unauthenticated ? FAST_ARGS_MAX : SCANNED_ARGS_MAX;
+          after = scan(chunk, at, end, args, argsMax);
           args.buffer = chunk;
           args.view = view;
         }
