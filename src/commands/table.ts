@@ -121,13 +121,13 @@ export class CommandTable {
   /** By the container's id; null where there are no subcommands. */
   readonly #subIndexes: readonly (NameIndex | null)[];
   readonly #subLists: readonly (readonly Command[])[];
-  readonly #hasRenames: boolean;
+  readonly #renames: ReadonlyMap<string, string>;
 
   /** Throws if a name occurs twice, or a subcommand's container is missing. */
   constructor(specs: readonly GroupedCommand[], renames: Renames = []) {
     this.list = makeCommands(specs, this.#byName);
     const called = new Map(renames);
-    this.#hasRenames = called.size > 0;
+    this.#renames = called;
     this.callable = this.list.filter(
       ({ name, container }) => called.get(container?.name ?? name) !== "",
     );
@@ -145,6 +145,11 @@ export class CommandTable {
   lookup(buffer: Uint8Array, start: number, end: number): Command | null {
     const index = this.#index.find(buffer, start, end);
     return index < 0 ? null : this.top[index]!;
+  }
+
+  /** What a request must say to call this command; its own name if it was taken away. */
+  calledName(declared: string): string {
+    return this.#renames.get(declared.toLowerCase()) || declared;
   }
 
   /** The subcommand of `container` that bytes `start..end` name, or null. */
@@ -173,7 +178,7 @@ export class CommandTable {
    * hidden: whoever poses as the primary must not get at a CONFIG that was taken away.
    */
   logged(args: Args): Command | null {
-    let own = this.#hasRenames ? this.declared(args.lower(0)) : null;
+    let own = this.#renames.size > 0 ? this.declared(args.lower(0)) : null;
     if (own === null) return this.resolve(args, 0);
     if (own.subcommands.size > 0 && args.count > 1) own = own.subcommands.get(args.lower(1)) ?? own;
     const isLogged = (own.flagBits & FLAG_WRITE) !== 0 || ALSO_LOGGED.test(own.name);

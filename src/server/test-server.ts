@@ -8,6 +8,7 @@ import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
 import { Random } from "../base/random.ts";
 import { serverCommands } from "../commands/all.ts";
+import type { Renames } from "../commands/renames.ts";
 import { Config } from "../config/config.ts";
 import { testConfigHost } from "../config/test-host.ts";
 import type { Clock } from "../env/env.ts";
@@ -154,6 +155,7 @@ function ownerNodes(owners: number): TopologyNode[] {
 export type TestServerOptions = {
   threads?: number;
   owners?: number;
+  renames?: Renames;
   settings?: Readonly<Record<string, string>>;
 };
 
@@ -190,7 +192,7 @@ export class TestServer {
     this.config.apply(Object.entries(settings).map(([name, text]) => ({ name, text })));
     const nodes = owners === 0 ? null : ownerNodes(owners);
     this.host = new SteppedNode({
-      commands: COMMANDS,
+      commands: options.renames === undefined ? COMMANDS : serverCommands(options.renames),
       config: this.config,
       clock: this.clock,
       random: new Random(1),

@@ -466,6 +466,15 @@ test("a client that loses the right to its key waits for it no longer", () => {
   assert.equal(w.a.say("KEYS *"), "*1\r\n$4\r\nlost\r\n");
 });
 
+test("a thread that ends first sends what another thread has popped for its client", () => {
+  const { server, b, c } = world();
+  c.say("BLPOP k 0");
+  b.say("RPUSH k job");
+  server.host.servers[1]!.end();
+  server.host.settle();
+  assert.equal(taken(c), lines("k job"));
+});
+
 describe("a waiter whose connection has closed takes nothing", () => {
   const list = ["RPUSH k a b c", "LRANGE k 0 -1"] as const;
   const sorted = ["ZADD k -inf a 0.1 b 3 c", "ZRANGE k 0 -1 WITHSCORES"] as const;
@@ -506,6 +515,55 @@ describe("a waiter whose connection has closed takes nothing", () => {
       }
     });
   }
+
+  for (const [name, refusing, normal] of [
+    ["maxmemory", "1", "0"],
+    ["maxclients", "1", "64"],
+    ["min-replicas-to-write", "1", "0"],
+  ]) {
+    test(`the elements return in their order once ${name} allows it`, () => {
+      const w = world();
+      for (const gone of [w.c, w.server.connect({ thread: 1 })]) {
+        gone.say("BLPOP k 0");
+        gone.link.hasPeerClosed = true;
+      }
+      w.b.send(lines("RPUSH k a b", `CONFIG SET ${name} ${refusing}`));
+      for (let n = 0; n < 3; n++) pass(w, 1000);
+      assert.equal(w.b.say("LLEN k"), ":0\r\n");
+      w.b.say(`CONFIG SET ${name} ${normal}`);
+      for (let n = 0; n < 3; n++) pass(w, 1000);
+      assert.equal(w.b.say("LRANGE k 0 -1"), lines("a b"));
+      assert.equal(w.b.info("clients").get("connected_clients"), "2");
+    });
+  }
+
+  test("the element returns though commands are renamed", () => {
+    const renames = [
+      ["lpush", "prepend"],
+      ["select", ""],
+      ["quit", ""],
+    ] as const;
+    const w = world({ renames });
+    w.c.say("BLPOP k 0");
+    w.c.link.hasPeerClosed = true;
+    w.b.say("RPUSH k job");
+    pass(w, 0);
+    assert.equal(w.b.say("LRANGE k 0 -1"), lines("job"));
+    assert.equal(w.b.info("clients").get("connected_clients"), "2");
+  });
+
+  test("an element that cannot return holds up no other", () => {
+    const w = world();
+    const waiters = { other: w.c, k: w.server.connect({ thread: 1 }) };
+    for (const [key, gone] of Object.entries(waiters)) {
+      gone.say(`BLPOP ${key} 0`);
+      gone.link.hasPeerClosed = true;
+    }
+    w.b.send(lines("RPUSH other job", "RPUSH k job", "SET k text"));
+    pass(w, 0);
+    assert.equal(w.b.say("LRANGE other 0 -1"), lines("job"));
+    assert.match(w.server.logged.join("\n"), /Failed to put back .* "k" .*WRONGTYPE/);
+  });
 
   test("a push reads nothing from a client whose wait is over, though its entry is left", () => {
     const { server, b } = world();

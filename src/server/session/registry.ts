@@ -136,6 +136,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       readClock: () => dispatcher.readClock(),
     });
     this.unclaimed = new Unclaimed(context, {
+      after: (ms, run) => host.after(ms, run),
       soon: (run) => host.soon(run),
       connect: (link) => this.connect(link, -1, false, true),
     });
@@ -444,7 +445,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   /** Answers what was received and closes all. */
   end(): void {
-    if (!this.isInTurn) this.sendPushed();
+    // The mail may hold the only copy of what was popped for a client.
+    this.deliverMail();
     for (const session of this.sessions.values()) session.end();
     if (!this.isInTurn) this.held.commit();
   }

@@ -12,7 +12,12 @@ import { requestBytes } from "../../protocol/request.ts";
 import type { ThreadContext } from "../context.ts";
 import type { ClientSession } from "./client-session.ts";
 
+const RETRY_MS = 1000;
+/** Refusals that wrote nothing and may end by themselves. */
+const TEMPORARY = /^(OOM|NOREPLICAS|MISCONF|BUSY|TRYAGAIN|CLUSTERDOWN|ERR max number of clients)\b/;
+
 export type UnclaimedHost = {
+  after(ms: number, run: () => void): void;
   soon(run: () => void): void;
   connect(link: Link): ClientSession | null;
 };
@@ -35,25 +40,30 @@ export class Unclaimed {
     if (key === undefined) return;
     // Reversed, elements regain their order and scores precede members. A newer score stays.
     const words = [putBack, key, ...(putBack === "ZADD" ? ["NX"] : []), ...popped.reverse()];
-    if (this.waiting.push({ database, words }) > 1) return;
-    this.host.soon(() => {
-      for (const each of this.waiting.splice(0).reverse()) this.write(each);
-    });
+    if (this.waiting.push({ database, words }) === 1) this.host.soon(() => this.writeAll());
   }
 
-  private write({ database, words }: Return): void {
-    const failed = (reason: string): void =>
-      this.context.log(
-        "warning",
-        `Failed to put back what was popped from ${quote(words[1]!)} for a closed connection: ${reason}`,
-      );
-    const link = linkFor(failed, () => this.host.soon(() => session?.destroy()));
-    const session = this.host.connect(link);
+  private writeAll(): void {
+    for (const each of this.waiting.splice(0).reverse()) this.write(each);
+  }
+
+  private write(each: Return): void {
+    const [command, ...rest] = each.words;
+    const close = (): void => this.host.soon(() => session?.destroy());
+    const session = this.host.connect(linkFor((error) => this.refused(each, error), close));
     if (session === null) return;
     session.login(APPLICATION);
-    for (const request of [["SELECT", String(database)], words, ["QUIT"]]) {
-      const bytes = requestBytes(request);
-      session.onData(bytes, bytes.length);
+    session.db = each.database;
+    const bytes = requestBytes([this.context.commands.calledName(command!), ...rest]);
+    session.onData(bytes, bytes.length);
+  }
+
+  private refused(each: Return, error: string): void {
+    if (!TEMPORARY.test(error)) {
+      const what = `what was popped from ${quote(each.words[1]!)} for a closed connection`;
+      this.context.log("warning", `Failed to put back ${what}: ${error}`);
+    } else if (this.waiting.unshift(each) === 1) {
+      this.host.after(RETRY_MS, () => this.writeAll());
     }
   }
 }
@@ -73,11 +83,12 @@ function stringsOf(reply: string): string[] {
   return strings;
 }
 
-/** A link that looks at replies only for an error. */
+/** A link that takes one reply, and looks at it only for an error. */
 function linkFor(failed: (error: string) => void, end: () => void): Link {
   const write = (source: Uint8Array, from: number, to: number): boolean => {
     const error = /^-(.*)/m.exec(latin1(source, from, to));
     if (error !== null) failed(error[1]!);
+    end();
     return true;
   };
   return {
