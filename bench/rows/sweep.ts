@@ -16,6 +16,8 @@ const END_REPLY = `${END}\r\n`;
 const WARM_UP_RUNS = 3;
 const BATCH_BYTES = 1 << 16;
 const BATCH_US = 4000;
+/** A smoke run takes one case of so many. */
+const SMOKE_STEP = 4;
 
 /** One server with the keys of one size. */
 class Side {
@@ -115,7 +117,7 @@ export const sweep: Row = {
   run: (options) =>
     besideRedis(options, 1, async (targets) => {
       const { smoke } = options;
-      const cases = casesOf(options.calls);
+      const cases = casesOf(options.calls).filter((_, i) => !smoke || i % SMOKE_STEP === 0);
       const results: { cells: string[]; ratio: number }[] = [];
       for (const size of smoke ? SIZES.slice(0, 1) : SIZES) {
         const sides = await Promise.all(targets.map((target) => Side.open(target, size)));
