@@ -1,5 +1,5 @@
 /**
- * Three static members, with or without scopes. No key ever has two writers, no election loses a
+ * Static members, with or without scopes. No key ever has two writers, no election loses a
  * write that it could have kept, and in the end all have the same data.
  */
 import assert from "node:assert/strict";
@@ -23,7 +23,7 @@ import { writeEverywhere } from "../nodes/table-writer.ts";
 const NUMBERS = [1, 2, 3];
 const TIMEOUT_MS = 1000;
 export const DIRECTIVES: Directives = {
-  "quorum-peers": NUMBERS.map((number) => `n${number}@10.0.0.${number}:${PORT}`).join(","),
+  "quorum-peers": peersOf(NUMBERS),
   "quorum-heartbeat-ms": 100,
   "quorum-down-after-ms": TIMEOUT_MS,
   "quorum-election-timeout-ms": 500,
@@ -31,6 +31,10 @@ export const DIRECTIVES: Directives = {
   appendonly: "yes",
   appendfsync: "always",
 };
+
+function peersOf(numbers: readonly number[]): string {
+  return numbers.map((number) => `n${number}@10.0.0.${number}:${PORT}`).join(",");
+}
 
 export function quorumWorld(stage: Stage, sync?: SyncMode): void {
   run(stage, "", ["x:"], sync);
@@ -68,14 +72,22 @@ function handOver(prefixes: readonly string[]): Fault {
 
 function run(stage: Stage, scopes: string, prefixes: readonly string[], sync?: SyncMode): void {
   const { random } = stage;
-  const servers = NUMBERS.map(
+  const numbers = sync && random.chance(0.4) ? [1, 2, 3, 4, 5] : NUMBERS;
+  const needed = numbers === NUMBERS ? 1 : random.pick([1, 2]);
+  const servers = numbers.map(
     (number) => new SimServer(stage, number, { appendonly: "yes", appendfsync: "always" }),
   );
   const founder = runAlone(stage, servers, prefixes);
   const appendfsync = random.pick(["always", "everysec"]);
   for (const server of servers) {
-    const own = { "quorum-node-id": server.name, "min-sync-replicas": sync?.isOn ? 1 : 0 };
-    server.directives = { ...DIRECTIVES, appendfsync, scopes, ...own };
+    const own = { "quorum-node-id": server.name, "min-sync-replicas": sync?.isOn ? needed : 0 };
+    server.directives = {
+      ...DIRECTIVES,
+      "quorum-peers": peersOf(numbers),
+      appendfsync,
+      scopes,
+      ...own,
+    };
     server.start();
   }
   const vacancy = (): string | null => {
@@ -83,7 +95,9 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[], sync?: S
     return unlinked(servers) ?? (prefix === undefined ? null : `nobody writes ${prefix}`);
   };
   const inequality = (): string | null =>
-    difference(servers[0]!, servers[1]!) ?? difference(servers[0]!, servers[2]!);
+    servers
+      .slice(1)
+      .reduce<string | null>((found, one) => found ?? difference(servers[0]!, one), null);
   const recover = (): void => stage.until(() => inequality() ?? vacancy());
   recover();
   for (const prefix of founder === null ? [] : prefixes) {
@@ -104,7 +118,7 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[], sync?: S
   stage.time.run(1000);
   const all = { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, "hand-over": handOver(prefixes) };
   inflict(stage, servers, {
-    faults: sync ? sparing(all, 1) : isLossless ? OF_PROCESSES : all,
+    faults: sync ? sparing(all, needed) : isLossless ? OF_PROCESSES : all,
     rounds: isCalm ? 4 : 7,
     longestMs: random.pick([600, 3000, 3000]),
     recover: isCalm ? recover : null,

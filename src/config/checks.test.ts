@@ -60,6 +60,11 @@ test("rules between directives, one line each", () => {
     [`--replicaof h 1 ${PEERS}`, "quorum-peers and replicaof exclude each other"],
     ["--scopes a=b --cluster-enabled yes", "scopes and cluster-enabled exclude each other"],
     ["--scopes a=b --replicaof h 1", "scopes and replicaof exclude each other"],
+    ["--scopes a=b --min-sync-replicas 1", "min-sync-replicas and scopes exclude each other"],
+    [
+      `--min-sync-replicas 9 ${PEERS}`,
+      "min-sync-replicas must be less than the number of quorum-peers",
+    ],
     ["--quorum-node-id a", "quorum-node-id and quorum-peers need each other"],
     ["--quorum-peers a@h:1", "quorum-node-id and quorum-peers need each other"],
     ["--scopes a=b", "scopes needs quorum-peers"],
