@@ -60,11 +60,6 @@ test("rules between directives, one line each", () => {
     [`--replicaof h 1 ${PEERS}`, "quorum-peers and replicaof exclude each other"],
     ["--scopes a=b --cluster-enabled yes", "scopes and cluster-enabled exclude each other"],
     ["--scopes a=b --replicaof h 1", "scopes and replicaof exclude each other"],
-    ["--scopes a=b --min-sync-replicas 1", "min-sync-replicas and scopes exclude each other"],
-    [
-      `--min-sync-replicas 9 ${PEERS}`,
-      "min-sync-replicas must be less than the number of quorum-peers",
-    ],
     ["--quorum-node-id a", "quorum-node-id and quorum-peers need each other"],
     ["--quorum-peers a@h:1", "quorum-node-id and quorum-peers need each other"],
     ["--scopes a=b", "scopes needs quorum-peers"],
@@ -103,4 +98,10 @@ test("the listeners of a process, an owner on the plain port in its place", () =
     { directive: "shard-owners-port", first: 6379, count: 4 },
   ]);
   assert.deepEqual(of("--port", "auto", "--shard-owners", "4"), []);
+});
+
+test("min-sync-replicas is refused where it cannot be kept", () => {
+  assert.equal(broken(`--min-sync-replicas 1 ${PEERS}`), null);
+  assert.match(broken(`--min-sync-replicas 2 ${PEERS}`)!, /less than the number of quorum-peers/);
+  assert.match(broken("--min-sync-replicas 1 --scopes a=b")!, /min-sync-replicas and scopes/);
 });

@@ -16,6 +16,8 @@ type Link = {
 type Cut = (a: number, b: number) => boolean;
 
 export class Network {
+  /** A replica begins with PING and names itself later. If false, cuts leave its link alone. */
+  cutsReplication = false;
   private readonly links = new Set<Link>();
   private readonly cuts = new Set<Cut>();
   /** What waits for the end of a cut. */
@@ -50,6 +52,10 @@ export class Network {
     const far = net.connect({ port, host: "127.0.0.1", allowHalfOpen: true, noDelay: true });
     far.on("error", () => {});
     link.far = far;
+    link.near.on("data", (bytes: Buffer) => {
+      if (link.from < 0 && this.cutsReplication && bytes.includes("AUTH"))
+        link.from = this.identify(bytes.toString("latin1"));
+    });
     this.pass(link, link.near, far);
     this.pass(link, far, link.near);
   }

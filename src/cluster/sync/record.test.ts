@@ -46,7 +46,7 @@ test("data is vouched for exactly if no acknowledged write can be hidden from it
       said.flatMap((one, i): [string, DataReport][] => (one ? [[nodes[i]!, one]] : [])),
     );
     for (const needed of [1, 2, 3]) {
-      // Each holder of a hidden write is silent, has more, or has lost it; and not all have lost it.
+      // Each holder of a hidden write is silent, has more, or has lost it. Not all have lost it.
       const hides = [1, 2, 3, 4, 5, 6, 7].some((choice) => {
         const holders = said.filter((_, i) => i === 0 || ((choice >> (i - 1)) & 1) === 1);
         const hasSurvivor = holders.some((one) => one?.isIntact !== false);
