@@ -49,8 +49,6 @@ export type Mode = {
   readonly databases: number;
   /** False if only an operator replaces a primary. */
   readonly elects: boolean;
-  /** See `Network`. */
-  readonly cutsReplication?: boolean;
   readonly operations: readonly Action[];
   directivesOf(node: ChaosNode, nodes: readonly ChaosNode[]): Directives;
   /** Joins the nodes after their first start. */
@@ -92,7 +90,6 @@ export class Deployment {
   constructor(mode: Mode, say: (line: string) => void) {
     this.mode = mode;
     this.say = say;
-    this.network.cutsReplication = mode.cutsReplication === true;
   }
 
   async start(random: Random): Promise<void> {

@@ -16,8 +16,6 @@ type Link = {
 type Cut = (a: number, b: number) => boolean;
 
 export class Network {
-  /** A replica begins with PING and names itself later. If false, cuts leave its link alone. */
-  cutsReplication = false;
   private readonly links = new Set<Link>();
   private readonly cuts = new Set<Cut>();
   /** What waits for the end of a cut. */
@@ -53,7 +51,8 @@ export class Network {
     far.on("error", () => {});
     link.far = far;
     link.near.on("data", (bytes: Buffer) => {
-      if (link.from < 0 && this.cutsReplication && bytes.includes("AUTH"))
+      // A replica begins with PING, and names itself only when it logs in.
+      if (link.from < 0 && bytes.includes("AUTH"))
         link.from = this.identify(bytes.toString("latin1"));
     });
     this.pass(link, link.near, far);

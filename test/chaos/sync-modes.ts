@@ -13,7 +13,6 @@ export function syncMode(name: string, needed: number, groups?: Mode["groups"]):
   return {
     ...mode,
     groups: groups ?? mode.groups,
-    cutsReplication: true,
     operations: mode.operations.filter(({ isExclusive }) => !isExclusive),
     directivesOf: (node, nodes) => ({
       ...mode.directivesOf(node, nodes),

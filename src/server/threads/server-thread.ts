@@ -64,8 +64,8 @@ export class ServerThread {
   /** What other threads ask this one. */
   readonly rpcServer: RpcServer = new RpcServer();
   readonly housekeeper: Housekeeper;
-  /** Messages on their way to other nodes of a cluster. */
   private readonly sideTables: SideTables;
+  /** Messages on their way to other nodes of a cluster. */
   private readonly published: Spread[] = [];
   private readonly host: ThreadHost;
   private readonly mailboxes: Mailboxes;
