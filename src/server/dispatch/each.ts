@@ -11,6 +11,7 @@ import type { Session } from "../../commands/session.ts";
 import type { AfterPart, EachCommand } from "../../commands/spec.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { SLOTS } from "../../limits.ts";
+import { shardRow } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
@@ -43,12 +44,16 @@ export class EachShard {
       setScope(context, session, db);
       after = each.part(db, progress.shard, state);
     };
+    const recorded = (): void => {
+      locks.record(shardRow(progress.shard), command.id, -1);
+      part();
+    };
     // The part of a fast command costs less than to time it.
     const isBrief = (command.flagBits & FLAG_FAST) !== 0 && !session.isNested;
     while (progress.shard <= last) {
       const { shard } = progress;
       each.prepare?.(state);
-      if (isBrief && !locks.holds(shard) && locks.brief.tryShard(shard, part)) {
+      if (isBrief && !locks.holds(shard) && locks.brief.tryShard(shard, recorded)) {
         locks.taken++;
       } else if (!locks.withShard(shard, command.id, part)) {
         session.progress = progress;
