@@ -153,7 +153,10 @@ for (const kind of ["ours", "theirs"] as const) {
 
     test("remove: a live primary is emptied and reset, a dead replica is forgotten", async () => {
       const keys = await client.dbsize();
+      const id = await ask(c, "CLUSTER MYID");
       await done(`remove ${a.port} ${c.port}`);
+      // The others ban its old ID for a minute.
+      assert.notEqual(await ask(c, "CLUSTER MYID"), id);
       assert.match(await ask(c, "CLUSTER INFO"), /cluster_known_nodes:1\b/);
       assert.equal(await client.dbsize(), keys);
       await b.end("SIGKILL");

@@ -54,7 +54,8 @@ function farewellStep(context: Context, view: View, leaving: ReadonlySet<Member>
         const at = replies.findIndex(([reply]) => stringOf(reply).startsWith("LOADING"));
         return at < 0 ? null : `${staying[at]!.name} is loading its data`;
       });
-      for (const node of resets) await orderWhenLoaded(context, node, "RESET", "SOFT");
+      // With its old ID, a node could not be added again while the others still ban that.
+      for (const node of resets) await orderWhenLoaded(context, node, "RESET", "HARD");
     },
   };
 }
