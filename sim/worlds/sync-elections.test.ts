@@ -131,6 +131,20 @@ test("cluster: the directive can be turned off and on while the nodes run", () =
   assert.equal(writer().ask("GET", "{b}"), "new");
 });
 
+test("cluster: turning the directive off ends no replica's link", () => {
+  const { primary, servers, stage } = cluster();
+  const syncs = (): string =>
+    String(primary.ask("INFO", "stats"))
+      .match(/sync_(full|partial_ok):\d+/g)!
+      .join();
+  const before = syncs();
+  for (const server of servers) server.ask("CONFIG", "SET", "min-sync-replicas", 0);
+  stage.time.run(2 * TIMEOUT_MS);
+  assert.equal(syncs(), before);
+  assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+  assert.equal(Number(primary.ask("WAIT", 2, 0)), 2);
+});
+
 for (const step of ["source", "destination"]) {
   test(`cluster: the ${step} of a slot move dies once the hand-over is recorded`, () => {
     const { primary, servers, stage, writer } = cluster();

@@ -131,6 +131,13 @@ export class Follower implements UpstreamHost {
     return this.loader?.isReceived === true;
   }
 
+  /** Lets the link go on under the current promise. False if there is no stream to go on with. */
+  keepLink(): boolean {
+    if (this.place === null || this.state !== "connected") return false;
+    this.promiseKey = this.host.terms.promiseKey;
+    return true;
+  }
+
   /** Gives up the link, and opens another at once. */
   reconnect(): void {
     if (this.place === null || this.isReplacing) return;

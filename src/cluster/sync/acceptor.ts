@@ -90,7 +90,9 @@ export class Acceptor {
   inspect(entry: ShardEntry, hasBegun: boolean, done: (report: DataReport | null) => void): void {
     const shard = this.#view.myself.shardId;
     const about = entry.shard;
-    if (about === shard) this.#host.promise({ shard, term: entry.promised, hasBegun, about }, done);
+    const { promised: term, record } = entry;
+    const isOff = record?.term === term && record.needed === 0;
+    if (about === shard) this.#host.promise({ shard, term, hasBegun, isOff, about }, done);
     else {
       this.whenSaved(shard, ({ promised }) =>
         this.#host.promise({ shard, term: promised, hasBegun: false, about }, done),

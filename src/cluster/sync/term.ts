@@ -235,6 +235,8 @@ export class Term {
     for (const node of nodes.all) {
       const isOwn = node.primary === myself;
       const isUnheard = !this.#promisers.has(node.id) && (isOwn || (node.isVoter && !hasBegun));
+      // Replicas learn from the record that the directive is 0, and so keep their links.
+      if (this.isOff && isOwn) continue;
       const isWanted = isUnheard || (!hasBegun && holders.includes(node.id));
       if (isWanted && node !== myself) acceptor.send(node, { kind: "prepare", entry, hasBegun });
     }

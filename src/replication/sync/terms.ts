@@ -146,7 +146,7 @@ export class Terms implements FollowerTerms {
     primary.closeAll();
   }
 
-  private promise({ hasBegun, shard, term }: TermPromise): void {
+  private promise({ hasBegun, isOff, shard, term }: TermPromise): void {
     const { follower, primary } = this.host;
     const before = this.promiseKey;
     if (shard === this.shard && term < this.promised) return;
@@ -154,7 +154,9 @@ export class Terms implements FollowerTerms {
     this.promised = term;
     const isNew = this.promiseKey !== before;
     if (isNew && primary.syncReplicas.term !== 0) this.begin(0, 0);
-    if (isNew || (hasBegun && !follower.isLinked)) follower.reconnect();
+    // Writes are acknowledged at once from now on, and a replica without a link would miss them.
+    if (isNew && isOff && follower.keepLink()) this.linked(null);
+    else if (isNew || (hasBegun && !follower.isLinked)) follower.reconnect();
   }
 
   private report(about: string): DataReport | null {

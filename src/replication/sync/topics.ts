@@ -17,6 +17,8 @@ export type TermPromise = {
   readonly term: number;
   /** The primary of that term has just begun to take replicas. */
   readonly hasBegun: boolean;
+  /** The term only records that the directive is 0. */
+  readonly isOff?: boolean;
   /** The shard whose data is asked about. */
   readonly about: string;
 };
