@@ -36,7 +36,7 @@ export const OURS: readonly string[] = [
     "shard-owners-announce-tls-port",
     "snapshot-copy-limit",
   ],
-  ...["replica-max-staleness-ms", "replica-name"],
+  ...["replica-max-staleness-ms", "replica-name", "min-sync-replicas"],
   ...["repl-reconnect-min-ms", "repl-reconnect-max-ms"],
   ...["quorum-node-id", "quorum-peers", "quorum-port", "quorum-bind", "quorum-secret"],
   ...["quorum-heartbeat-ms", "quorum-down-after-ms", "quorum-election-timeout-ms", "tls-quorum"],
