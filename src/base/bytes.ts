@@ -126,7 +126,7 @@ const WORD_COPY_MAX = 256;
 /** The same for a copy byte by byte. */
 const BYTE_COPY_MAX = 80;
 
-const { fill } = Buffer.prototype as unknown as {
+const bufferMethods = Buffer.prototype as unknown as {
   fill(this: Uint8Array, pattern: Uint8Array, start: number, end: number): void;
 };
 
@@ -143,7 +143,7 @@ export function copyLong(
   length: number,
 ): void {
   if (length <= BYTE_COPY_MAX) copyShort(to, at, from, start, start + length);
-  else fill.call(to, from.subarray(start, start + length), at, at + length);
+  else bufferMethods.fill.call(to, from.subarray(start, start + length), at, at + length);
 }
 
 /** Copies `length` bytes in the fastest way for so many. The ranges must not overlap. */

@@ -146,17 +146,23 @@ function appendPieces(store: Store): void {
 /** Stops this thread for good within the copy that takes it past `count` bytes; 0: never. */
 function stopWhileCopying(): void {
   if (count === 0) return;
-  const { set } = Uint8Array.prototype;
   let copied = 0;
-  Uint8Array.prototype.set = function (this: Uint8Array, source, offset): void {
-    copied += source.length;
-    if (copied > count) {
-      Atomics.store(words, 1, 1);
-      Atomics.notify(words, 1);
-      for (;;) Atomics.wait(words, 1, 1);
-    }
-    set.call(this, source, offset);
-  };
+  const copies = [
+    [Uint8Array.prototype, "set"],
+    [Buffer.prototype, "fill"],
+  ];
+  for (const [prototype, name] of copies) {
+    const copy = prototype[name];
+    prototype[name] = function (this: Uint8Array, source: Uint8Array, ...rest: unknown[]) {
+      copied += source.length ?? 0;
+      if (copied > count) {
+        Atomics.store(words, 1, 1);
+        Atomics.notify(words, 1);
+        for (;;) Atomics.wait(words, 1, 1);
+      }
+      return copy.call(this, source, ...rest);
+    };
+  }
 }
 
 /** Copies a long string for as long as it lives, which is most of what it does. */
