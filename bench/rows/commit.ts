@@ -133,11 +133,13 @@ export const commit: Row = {
   defaults: { threads: [1, 2], seconds: 1 },
   async run(options) {
     const rows: string[][] = [];
-    for (const threads of options.threads) {
+    const { smoke } = options;
+    const cases = CASES.filter(({ name }) => !smoke || !name.endsWith("pipeline 16"));
+    for (const threads of smoke ? options.threads.slice(-1) : options.threads) {
       const isOurs = options.subject !== "redis-server";
-      for (const one of CASES)
+      for (const one of cases)
         if (isOurs || one.reference === undefined) rows.push(await compare(one, options, threads));
-      if (!isOurs) continue;
+      if (!isOurs || smoke) continue;
       const times = formatSummary(summarize(await failoverTimes(options, threads)));
       rows.push([
         "kill -9 to the next write, min-sync-replicas 1, ms",
