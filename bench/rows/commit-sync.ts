@@ -36,6 +36,8 @@ export function confirmedSetsPerSecond(clients: number, waits: boolean) {
     }
     const began = performance.now();
     await delay(seconds * 1000);
+    // A smoke run may be over before the first reply.
+    while (count === 0 && performance.now() - began < FAILOVER_LIMIT_MS) await delay(10);
     const perSecond = (1000 * count) / (performance.now() - began);
     for (const socket of sockets) socket.destroy();
     if (wrong !== "") throw new Error(`a SET was answered with ${wrong}`);
