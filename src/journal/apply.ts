@@ -16,6 +16,7 @@ import {
   type ParserLimits,
 } from "../protocol/parser.ts";
 import { ODD, scan } from "../protocol/scan.ts";
+import { Ahead } from "../server/dispatch/ahead.ts";
 import type { Dispatcher } from "../server/dispatch/dispatcher.ts";
 import { AGAIN, DONE } from "../server/dispatch/outcome.ts";
 import type { ApplySession } from "./apply-session.ts";
@@ -48,6 +49,7 @@ export class LogApplier {
   lastNote = "";
   private readonly parts: ApplyParts;
   private readonly args: Args = new Args();
+  private readonly ahead: Ahead;
   private readonly parser: Parser;
   private readonly limits: ParserLimits;
   /** Bytes before those of the call under way. */
@@ -61,6 +63,7 @@ export class LogApplier {
   constructor(parts: ApplyParts) {
     const { dispatcher, session } = parts;
     this.parts = parts;
+    this.ahead = new Ahead(session.server);
     this.parser = new Parser(session.server.store.heap, new Args());
     this.limits = {
       bulkMax: Number.POSITIVE_INFINITY,
@@ -93,17 +96,22 @@ export class LogApplier {
     return at;
   }
 
-  /** Like `take`, as one turn of a thread that serves clients too. `chunk` is a whole buffer. */
-  takeLive(chunk: Uint8Array, start: number): number {
+  /** Like `take`, as one turn of a thread that serves clients too. */
+  takeLive(chunk: Uint8Array, view: DataView, start: number, end: number): number {
     const { dispatcher, session } = this.parts;
     const { store } = session.server;
     session.server.countFor(-1);
     dispatcher.readClock();
     store.setApplying(true);
-    const at = this.take(chunk, new DataView(chunk.buffer), start, chunk.length);
+    const at = this.take(chunk, view, start, end);
     store.setApplying(false);
     dispatcher.count();
     return at;
+  }
+
+  /** A view with the indices of a chunk, which is made once for the read buffer of the links. */
+  viewOf(chunk: Uint8Array): DataView {
+    return this.ahead.viewOf(chunk);
   }
 
   /** The last request has not run, even if all its bytes were taken. */
@@ -118,7 +126,7 @@ export class LogApplier {
   }
 
   private takeSome(chunk: Uint8Array, view: DataView, start: number, end: number): number {
-    const { args, parser } = this;
+    const { ahead, args, parser } = this;
     let at = start;
     if (this.hasRequest && !this.run(parser.args, at - start)) return at;
     while (at < end) {
@@ -131,6 +139,13 @@ export class LogApplier {
         if (!this.isInNote) this.parts.noted?.(this.lastNote, this.before + at - start);
         continue;
       }
+      const count = parser.idle ? ahead.read(chunk, at, end, this.parts.session.db) : 0;
+      for (let n = 0; n < count; n++) {
+        const after = ahead.take(n);
+        if (!this.run(ahead.args, after - start)) return at;
+        at = after;
+      }
+      if (count > 0) continue;
       const after = parser.idle ? scan(chunk, at, end, args) : ODD;
       if (after !== ODD) {
         args.buffer = chunk;

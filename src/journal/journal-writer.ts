@@ -223,6 +223,10 @@ export class JournalWriter implements Effects {
     this.commands++;
     entry.begin(args.count);
     entry.named(this.names[command]!);
+    if (args.isScanned) {
+      entry.rest(args.buffer, args.view, args.end[0]! + 2, args.end[args.count - 1]! + 2);
+      return;
+    }
     for (let i = 1; i < args.count; i++) {
       entry.put(args.source(i), args.viewOf(i), args.start[i]!, args.end[i]!);
     }

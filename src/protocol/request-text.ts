@@ -86,6 +86,15 @@ export class RequestText implements CommandWriter {
     this.endWord(length);
   }
 
+  /** Ends the command with words that have the form of a request already. */
+  rest(source: Uint8Array, view: DataView, start: number, end: number): void {
+    this.reserve(end - start);
+    copyBytes(this.bytes, this.view, this.length, source, view, start, end - start);
+    this.length += end - start;
+    this.missing = 0;
+    this.ended();
+  }
+
   private endWord(length: number): void {
     const at = this.length + length;
     this.bytes[at] = 13;

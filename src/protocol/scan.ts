@@ -72,5 +72,6 @@ export function scan(
     at = after + 2;
   }
   args.count = count;
+  args.isScanned = true;
   return at;
 }

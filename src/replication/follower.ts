@@ -406,12 +406,12 @@ export class Follower implements UpstreamHost {
     });
   }
 
-  stream(bytes: Uint8Array): void {
+  stream(bytes: Uint8Array, start: number, end: number): void {
     const { applier, upstream } = this;
     if (applier === null) return;
-    this.parts.context.stats.add(REPL_INPUT, bytes.length);
+    this.parts.context.stats.add(REPL_INPUT, end - start);
     this.host.stamp();
-    applier.receive(bytes);
+    applier.receive(bytes, start, end);
     if (applier.waitingBytes > WAITING_MOST) upstream?.pause(true);
   }
 

@@ -11,7 +11,8 @@ const BUDGET_MS = 5;
 const RETRY_MS = 1;
 const DISK_RETRY_MS = 100;
 
-type Piece = { readonly bytes: Uint8Array; readonly view: DataView; run: number; logged: number };
+/** Bytes up to `end`, with the indices of the first ones that have not run and are not logged. */
+type Piece = { bytes: Uint8Array; view: DataView; end: number; run: number; logged: number };
 
 export class StreamApplier {
   /** Received and not run yet. */
@@ -69,10 +70,14 @@ export class StreamApplier {
     this.run();
   }
 
-  receive(bytes: Uint8Array): void {
-    this.pieces.push({ bytes, view: new DataView(bytes.buffer), run: 0, logged: 0 });
-    this.waitingBytes += bytes.length;
+  /** `bytes` are valid only during the call. */
+  receive(bytes: Uint8Array, start: number, end: number): void {
+    const view = this.applier.viewOf(bytes);
+    const piece = { bytes, view, end, run: start, logged: start };
+    this.pieces.push(piece);
+    this.waitingBytes += end - start;
     if (this.state === "idle") this.run();
+    if (piece.logged < end) keepRest(piece);
   }
 
   private schedule(ms: number): void {
@@ -124,12 +129,12 @@ export class StreamApplier {
     const { clock } = this.parts.context.store;
     while (this.next < this.pieces.length && (this.state as string) !== "over") {
       const piece = this.pieces[this.next]!;
-      const { bytes, run } = piece;
-      piece.run = this.applier.takeLive(bytes, run);
+      const { bytes, end, run, view } = piece;
+      piece.run = this.applier.takeLive(bytes, view, run, end);
       this.waitingBytes -= piece.run - run;
       if (this.applier.problem !== "") return -1;
       // A lock was not had.
-      if (piece.run < bytes.length || this.applier.isStuck) return RETRY_MS;
+      if (piece.run < end || this.applier.isStuck) return RETRY_MS;
       this.next++;
       this.logRun();
       if (clock.monotonicMs() > endMs) return 0;
@@ -143,11 +148,11 @@ export class StreamApplier {
     while (this.logged < applier.applied) {
       const piece = pieces[0]!;
       const { bytes, logged, view } = piece;
-      const end = Math.min(bytes.length, logged + applier.applied - this.logged);
+      const end = Math.min(piece.end, logged + applier.applied - this.logged);
       log.append(bytes, view, logged, end);
       this.logged += end - logged;
       piece.logged = end;
-      if (end < bytes.length) return;
+      if (end < piece.end) return;
       pieces.shift();
       this.next--;
     }
@@ -162,4 +167,14 @@ export class StreamApplier {
     this.state = "over";
     this.applier.release();
   }
+}
+
+/** Gives a piece its own copy of what is not logged yet. */
+function keepRest(piece: Piece): void {
+  const { bytes, end, logged } = piece;
+  piece.bytes = new Uint8Array(bytes.subarray(logged, end));
+  piece.view = new DataView(piece.bytes.buffer);
+  piece.end -= logged;
+  piece.run -= logged;
+  piece.logged = 0;
 }

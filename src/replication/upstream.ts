@@ -23,7 +23,8 @@ export type UpstreamHost = {
   received(bytes: number): void;
   /** All of it is in the file. `stream` may be called before. */
   snapshot(): void;
-  stream(bytes: Uint8Array): void;
+  /** `bytes` are valid only during the call. */
+  stream(bytes: Uint8Array, start: number, end: number): void;
   lost(reason: string): void;
 };
 
@@ -52,7 +53,7 @@ export class Upstream implements LinkHandler {
     let at = 0;
     while (at < length && !this.isOver) {
       if (this.stage === "stream") {
-        this.host.stream(chunk.slice(at, length));
+        this.host.stream(chunk, at, length);
         return;
       }
       if (this.stage === "snapshot") at = this.takeSnapshot(this.receiver!, chunk, at, length);

@@ -232,7 +232,8 @@ export class FilteredReplica {
     const endMs = this.nowMs + TURN_MS;
     for (let frame = frames[0]; frame !== undefined && frame.kind !== "copy"; frame = frames[0]) {
       const { commands } = frame;
-      this.ranBytes = applier.takeLive(commands, this.ranBytes);
+      const view = applier.viewOf(commands);
+      this.ranBytes = applier.takeLive(commands, view, this.ranBytes, commands.length);
       if (this.ranBytes < commands.length || applier.isStuck) return false;
       frames.shift();
       this.ranBytes = 0;

@@ -53,6 +53,7 @@ export class Ahead {
     const view = this.viewOf(chunk);
     this.args.buffer = chunk;
     this.args.view = view;
+    this.args.isScanned = true;
     this.firstStart = start;
     let command: Command | null = null;
     let at = start;
