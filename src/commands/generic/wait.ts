@@ -20,6 +20,9 @@ const DIFFERS = "A call of the embedded store does not wait, as if it stood in a
 
 type Wanted = { readonly replicas: number; readonly files: number; readonly ofFiles: boolean };
 
+/** Where the answers are written. One for each would keep the collector busy with their buffers. */
+let finished: Reply | null = null;
+
 /** Waits for as much as is asked for; `write` answers with what there is: files here, replicas. */
 function waitFor(
   session: Session,
@@ -38,7 +41,8 @@ function waitFor(
   }
   const answer = (to: Reply): void => write(to, wait.local(), wait.count());
   const wait = replication.wait(replicas, files, ofFiles, () => {
-    const finished = new Reply();
+    finished ??= new Reply();
+    finished.length = 0;
     answer(finished);
     const place = { thread: server.thread, id: session.id };
     clients.serve(place, finished.buffer.slice(0, finished.length));
