@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { ReplyReader } from "../../src/client/reply-reader.ts";
 import type { Link } from "../../src/env/env.ts";
 import { encodeRequests, type Request, type Value } from "../../src/testing/exchange.ts";
-import { PORT, readReplies, type SimServer } from "./server.ts";
+import { PORT, readReplies, type SimServer, STALL } from "./server.ts";
 import type { Stage } from "./stage.ts";
 
 const TIMEOUT_MS = 700;
@@ -32,6 +32,14 @@ const NOISE: readonly string[] = [
   ],
   "EVAL return(redis.call('INCR',KEYS[1])) 1 Kn",
 ];
+
+/** It declares no key, so it holds no shard until it writes. It stalls before or between writes. */
+const SCRIPT = `
+for i, list in ipairs({'a', 'b'}) do
+  if i == tonumber(ARGV[3]) then redis.log(redis.LOG_WARNING, '${STALL}') end
+  redis.call('RPUSH', ARGV[1] .. list, ARGV[2])
+end
+return 'done'`;
 
 export type ClientPlan = {
   readonly servers: readonly SimServer[];
@@ -61,6 +69,8 @@ export class SimClient {
   readonly plan: ClientPlan;
   private link: Link | null = null;
   private last = 0;
+  /** Writes by scripts have numbers of their own, below zero. */
+  private lastScript = 0;
   private sentMs = 0;
   private expected = 0;
   private cancelTimer: () => void = () => {};
@@ -160,6 +170,25 @@ export class SimClient {
       stage.count("writes");
     }
     this.after(stage.random.float() * plan.pauseMs, () => this.write());
+  }
+
+  /** Makes a write by a script, which stands still on the server while `meanwhile` runs. */
+  writeSlowly(server: SimServer, meanwhile: () => void): void {
+    const { db, prefix, replicas } = this.plan;
+    const { random, time } = this.stage;
+    const { node } = server;
+    const number = --this.lastScript;
+    const sentMs = time.nowMs;
+    const line = server.open(server.threads - 1);
+    line.onReply = () => {
+      if (server.node !== node || !line.values.splice(0).includes("done")) return;
+      this.acknowledged.set(number, { server, sentMs, atMs: time.nowMs });
+      if (replicas === 0) this.kept.set(number, time.nowMs);
+    };
+    const script = ["EVAL", SCRIPT, 0, prefix, number, random.pick([1, 1, 2])];
+    this.stage.note(`=== ${server.name}: write ${number} of ${prefix} stalls in a script`);
+    server.stall(line, [["SELECT", db], script], meanwhile);
+    this.stage.note(`=== ${server.name}: the script has ended`);
   }
 
   /** Writes that were acknowledged from this time on may be lost. */

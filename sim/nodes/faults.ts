@@ -1,5 +1,7 @@
 /** What can go wrong with a machine. Each fault begins at once and returns what ends it. */
 import type { Machine } from "../../src/testing/machine/memory-network.ts";
+import { writersOf } from "./checks.ts";
+import type { SimClient } from "./client.ts";
 import type { SimServer } from "./server.ts";
 import type { Stage } from "./stage.ts";
 
@@ -121,10 +123,15 @@ export const OF_PROCESSES: Faults = {
   "kill and start": OF_MEMBERS["kill and start"]!,
 };
 
+/** Longer than a node timeout. */
+const STALL_MS = 1600;
+
 export type Weather = {
   readonly faults: Faults;
   /** The servers that faults strike; all by default. */
   readonly victims?: readonly SimServer[];
+  /** Some faults happen while a script of one of these stands still. */
+  readonly clients?: readonly SimClient[];
   readonly rounds: number;
   readonly longestMs: number;
   /** Waits for the servers to recover after each fault. Null lets faults overlap. */
@@ -152,13 +159,31 @@ export function inflict(stage: Stage, servers: readonly SimServer[], weather: We
     end(server);
     stage.until(() => (server.phase === "running" ? null : `${server.name} is ${server.phase}`));
     time.run(random.below(200));
-    weather.beforeFault?.();
-    stage.note(`=== ${server.name}: ${name}`);
-    stage.count(name);
-    ends.set(server, weather.faults[name]!(server, stage, servers));
-    time.run(random.float() * random.pick([30, weather.longestMs, weather.longestMs]));
+    withinScript(stage, servers, weather.clients ?? [], (isStalled) => {
+      weather.beforeFault?.();
+      stage.note(`=== ${server.name}: ${name}`);
+      stage.count(name);
+      ends.set(server, weather.faults[name]!(server, stage, servers));
+      const longestMs = isStalled ? STALL_MS : weather.longestMs;
+      time.run(random.float() * random.pick([30, longestMs, longestMs]));
+      // A script cannot go on in a process that is stopped.
+      if (isStalled && server.phase === "paused") end(server);
+    });
     end(weather.recover === null ? random.pick(victims) : server);
     weather.recover?.();
   }
   for (const server of servers) end(server);
+}
+
+/** Now and then, `run` happens in the middle of a script on a server with several threads. */
+function withinScript(
+  { random }: Stage,
+  servers: readonly SimServer[],
+  clients: readonly SimClient[],
+  run: (isStalled: boolean) => void,
+): void {
+  const client = clients.length > 0 && random.chance(0.4) ? random.pick(clients) : null;
+  const [writer] = client === null ? [] : writersOf(servers, client.plan.prefix);
+  if (writer === undefined || writer.threads === 1) run(false);
+  else client!.writeSlowly(writer, () => run(true));
 }

@@ -7,6 +7,7 @@ import { testConfigHost } from "../../src/config/test-host.ts";
 import type { Clock, LinkHandler } from "../../src/env/env.ts";
 import { TakingLink } from "../../src/env/test-link.ts";
 import type { World } from "../../src/env/world.ts";
+import { budget } from "../../src/lua/budget.ts";
 import { InlineNode } from "../../src/node/inline-node.ts";
 import {
   encodeRequests,
@@ -19,6 +20,8 @@ import { FaultyDisk } from "./disk.ts";
 import type { Stage } from "./stage.ts";
 
 export const PORT = 6379;
+/** See `SimServer.stall`. */
+export const STALL = "stall";
 const START_UNIX_MS = 1_800_000_000_000;
 const COMMANDS = serverCommands();
 const DEL = COMMANDS.list.find(({ name }) => name === "del")!.id;
@@ -57,11 +60,13 @@ export class Console extends TakingLink {
   isDestroyed = false;
   /** Called in the instant in which the server writes a reply. */
   onReply: () => void = () => {};
+  /** Runs something on the connection's thread. */
+  onThread: (run: () => void) => void = (run) => run();
   private readonly reader = new ReplyReader();
 
   send(requests: readonly Request[]): void {
     const bytes = new Uint8Array(encodeRequests(requests));
-    this.session?.onData(bytes, bytes.length);
+    this.onThread(() => this.session?.onData(bytes, bytes.length));
   }
 
   override write(source: Uint8Array, start: number, end: number): boolean {
@@ -105,6 +110,10 @@ export class SimServer {
   private readonly machine: CustomMachine | undefined;
   private console: Console | null = null;
   private powerOn: () => void = () => {};
+  /** What happens when a script logs `STALL`. */
+  private onStall: () => void = () => {};
+  /** The node whose last thread stands within a script. */
+  private stalled: InlineNode | null = null;
 
   constructor(
     stage: Stage,
@@ -170,7 +179,7 @@ export class SimServer {
       world: this.world(),
       process: PROCESS,
       checked: this.machine?.checked ?? true,
-      log: (_level, text) => stage.note(`${name}: ${text}`),
+      log: (_level, text) => (text === STALL ? this.onStall() : stage.note(`${name}: ${text}`)),
       sleep: (ms) => this.duringSleep(ms),
       ready: (problem) => this.loaded(problem),
       ended: () => {
@@ -181,7 +190,7 @@ export class SimServer {
     this.node = node;
     // Clients choose their thread by the port.
     for (let thread = 1; thread < threads; thread++) {
-      node.life.world.network.listen({ host, port: PORT + thread }, (link) =>
+      node.lives[thread]!.world.network.listen({ host, port: PORT + thread }, (link) =>
         node.servers[thread]!.connect(link, -1, false),
       );
     }
@@ -234,10 +243,50 @@ export class SimServer {
     this.node!.life.resume();
   }
 
-  open(thread: number): Console {
+  /** As in a real server, a new connection avoids a thread that is within a script. */
+  open(wanted: number): Console {
+    const node = this.node!;
+    const isStalled = (thread: number): boolean =>
+      this.stalled === node && thread === this.threads - 1;
+    const thread = isStalled(wanted) ? 0 : wanted;
     const line = new Console();
-    line.session = this.node!.servers[thread]!.connect(line, -1, false);
+    line.session = node.servers[thread]!.connect(line, -1, false);
+    line.onThread = (run) => (isStalled(thread) ? node.lives[thread]!.world.soon(run) : run());
     return line;
+  }
+
+  /**
+   * Sends requests on a connection of the last thread, which must not be the first. Where a script
+   * among them logs `STALL`, that thread stands still while `meanwhile` runs; if none does, it runs
+   * afterwards.
+   */
+  stall(line: Console, requests: readonly Request[], meanwhile: () => void): void {
+    const node = this.node!;
+    const life = node.lives.at(-1)!;
+    let hasRun = false;
+    let failure: unknown = null;
+    this.onStall = () => {
+      // Real threads have one each.
+      const ownBudget = { ...budget };
+      this.onStall = () => {};
+      this.stalled = node;
+      hasRun = true;
+      life.pause();
+      this.stage.count("stalled scripts");
+      try {
+        meanwhile();
+      } catch (error) {
+        // The script would take it for an error of its own.
+        failure = error;
+      }
+      Object.assign(budget, ownBudget);
+    };
+    line.send(requests);
+    this.onStall = () => {};
+    this.stalled = null;
+    if (failure !== null) throw failure;
+    if (this.node === node) life.resume();
+    if (!hasRun) meanwhile();
   }
 
   /** The next request uses a new connection. */

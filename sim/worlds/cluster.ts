@@ -103,6 +103,7 @@ export function clusterWorld(stage: Stage, sync?: SyncMode): void {
       : isLossless
         ? OF_PROCESSES
         : all,
+    clients,
     victims: random.pick([servers, shard]),
     rounds: isCalm ? 4 : 7,
     longestMs: random.pick([600, 3500]),

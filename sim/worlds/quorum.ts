@@ -119,6 +119,7 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[], sync?: S
   const all = { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, "hand-over": handOver(prefixes) };
   inflict(stage, servers, {
     faults: sync ? sparing(all, needed) : isLossless ? OF_PROCESSES : all,
+    clients,
     rounds: isCalm ? 4 : 7,
     longestMs: random.pick([600, 3000, 3000]),
     recover: isCalm ? recover : null,

@@ -71,10 +71,18 @@ export function replicationWorld(stage: Stage): void {
     save: random.pick(["", "1 1"]),
   };
   const servers = [1, 2, 3].map((number) => new SimServer(stage, number, directives));
-  let primary = arrange(stage, servers, []);
+  stage.until(() => notServing(servers));
+  let primary = random.pick(servers);
   const clients = [0, 1].map(
     (db) => new SimClient(stage, { servers, prefix: `c${db}:`, db, replicas: 0, pauseMs: 80 }),
   );
+  const attach = (): void => {
+    arrange(stage, servers, primary);
+    stage.time.run(random.below(100));
+  };
+  // The first replica may come while a script runs that has begun without a journal.
+  if (primary.threads > 1) clients[0]!.writeSlowly(primary, attach);
+  else attach();
   const stopWriting = writeEverything(stage, 2, () => primary);
   const stopPressing = random.chance(0.3) ? pressOnMemory(stage, [3, 4], () => primary) : null;
   for (const server of servers) {
@@ -84,12 +92,13 @@ export function replicationWorld(stage: Stage): void {
   }
   const weather = {
     faults: { ...OF_MACHINES, ...OF_NETWORKS, ...OF_OPERATORS },
+    clients,
     rounds: 3,
     longestMs: random.pick([500, 500, 4000]),
     recover: null,
   };
   inflict(stage, servers, weather);
-  if (random.chance(0.5)) primary = arrange(stage, servers, clients);
+  if (random.chance(0.5)) primary = promote(stage, servers, clients);
   inflict(stage, servers, { ...weather, rounds: random.below(3) });
   stage.until(() => unlinked(servers));
   if (stopPressing !== null) checkSnapshots(stage, primary);
@@ -104,26 +113,32 @@ export function replicationWorld(stage: Stage): void {
     if (event.includes("Successful partial")) stage.count("partial resyncs");
 }
 
-/** Makes any server the primary, with the others beside each other or in a chain. */
-function arrange(
+function notServing(servers: readonly SimServer[]): string | null {
+  return servers.every((server) => server.phase === "running" && server.ask("PING") === "PONG")
+    ? null
+    : "not all serve";
+}
+
+/** Makes `first` the primary, with the others beside each other or in a chain. */
+function arrange(stage: Stage, servers: readonly SimServer[], first: SimServer): void {
+  const [second, third] = servers.filter((server) => server !== first);
+  follow(stage, first, null);
+  follow(stage, second!, first);
+  follow(stage, third!, stage.random.pick([first, second!]));
+}
+
+/** Makes any server the primary. */
+function promote(
   stage: Stage,
   servers: readonly SimServer[],
   clients: readonly SimClient[],
 ): SimServer {
-  const { random } = stage;
-  stage.until(() =>
-    servers.every((server) => server.phase === "running" && server.ask("PING") === "PONG")
-      ? null
-      : "not all serve",
-  );
-  const first = random.pick(servers);
-  const [second, third] = servers.filter((server) => server !== first);
+  stage.until(() => notServing(servers));
+  const first = stage.random.pick(servers);
   const isPromoted = first.replication("role") !== "master";
   const copies = clients.map((client) => client.writesOn(first));
   const wasWhole = first.replication("master_sync_in_progress") !== "1";
-  follow(stage, first, null);
-  follow(stage, second!, first);
-  follow(stage, third!, random.pick([first, second!]));
+  arrange(stage, servers, first);
   if (!isPromoted) return first;
   // The old primary's last replies are still on their way.
   stage.time.run(REPLY_MS);

@@ -6,11 +6,17 @@ import { KEY_RO } from "../../src/commands/key-specs.ts";
 import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/kept-values.ts";
 import { Seat } from "../../src/quorum/seat.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
+import { DispatchLocks } from "../../src/server/dispatch/shard-locks.ts";
 import { ClusterMap } from "../../src/topology/cluster-map.ts";
 import { needsLong } from "../../test/support/environment.ts";
 import { firstFailure, testSeeds } from "./seeds.ts";
 
-testSeeds("replication", 40, { writes: 40, "partial resyncs": 0.5, evictions: 0.1 });
+testSeeds("replication", 40, {
+  writes: 40,
+  "partial resyncs": 0.5,
+  evictions: 0.1,
+  "stalled scripts": 0.3,
+});
 testSeeds("cluster", 25, { writes: 80, "new writers": 0.2 });
 testSeeds("quorum", 10, { writes: 20, "new writers": 0.2 });
 testSeeds("scopes", 5, { writes: 60, "new writers": 0.2 });
@@ -18,6 +24,11 @@ testSeeds("scopes", 5, { writes: 60, "new writers": 0.2 });
 test("planted: a replica that resumes in database 0", (t) => {
   t.mock.getter(StreamApplier.prototype, "database", () => 0);
   assert.match(firstFailure("replication"), /differ|lack data/);
+});
+
+test("planted: a barrier that does not wait for scripts", (t) => {
+  t.mock.method(DispatchLocks.prototype, "wantAllScripts", () => {});
+  assert.match(firstFailure("replication"), /differ|is lost/);
 });
 
 test("planted: a primary that writes without a lease", (t) => {

@@ -58,6 +58,8 @@ export class InlineNode {
   readonly shared: SharedState;
   /** Pauses, resumes and kills the node. */
   readonly life: OwnedWorld;
+  /** By thread. The first is `life`; the others can also be paused alone. */
+  readonly lives: readonly OwnedWorld[];
   private readonly options: NodeOptions;
   private readonly coordinator: ThreadGroup["coordinator"];
 
@@ -67,6 +69,9 @@ export class InlineNode {
     this.options = options;
     this.life = new OwnedWorld(options.world);
     const { world } = this.life;
+    this.lives = Array.from({ length: config.threads }, (_, thread) =>
+      thread === 0 ? this.life : new OwnedWorld(world),
+    );
     world.clock.refresh();
     const random = new Random(newHistoryId(world.random));
     const node = this.bootstrap(random);
@@ -84,12 +89,13 @@ export class InlineNode {
       // A stepped node has no port to move.
       done(options.stepped ? null : { directive: bind === null ? "port" : "bind", reason });
     });
-    for (const server of servers) {
+    for (const [thread, server] of servers.entries()) {
+      const { timers } = this.lives[thread]!.world;
       server.begin(true, (problem) => {
         if (problem !== null) this.life.close();
         options.ready(problem);
       });
-      const turn = (): void => void world.timers.after(server.housekeeper.turn(), turn);
+      const turn = (): void => void timers.after(server.housekeeper.turn(), turn);
       if (options.stepped === undefined) turn();
     }
     coordinator.open(plan, this.place);
@@ -146,9 +152,11 @@ export class InlineNode {
         sleep,
         subsystems: SUBSYSTEMS,
         waiting: stepped?.waiting ?? noWaiting(this.options.stopwatchMs),
-        devices: world,
-        soon: world.soon,
-        after: world.timers.after,
+        worlds: this.lives.map(({ world: own }) => ({
+          devices: own,
+          soon: own.soon,
+          after: own.timers.after,
+        })),
         shutdown: () => world.soon(() => this.coordinator.whenSaved(() => this.end())),
       },
     );

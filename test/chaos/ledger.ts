@@ -12,7 +12,7 @@ import type { ChaosNode } from "./node.ts";
 
 const KINDS = ["key", "element", "transaction", "script"] as const;
 /** Declares no key, and takes long enough to meet a barrier. */
-const SCRIPT = "for i = 1, 20000 do end return redis.call('SET', ARGV[1], ARGV[2])";
+const SCRIPT = "for i = 1, 2000000 do end return redis.call('SET', ARGV[1], ARGV[2])";
 
 type Write = {
   readonly lane: string;

@@ -29,10 +29,15 @@ export type GroupOptions = {
   shared: SharedState;
 };
 
-export type GroupHost = Pick<
-  ThreadHost,
-  "after" | "devices" | "log" | "shutdown" | "sleep" | "soon"
-> & { readonly subsystems: Subsystems; readonly waiting: Waiting };
+/** How one thread is called, and what it calls. */
+export type ThreadWorld = Pick<ThreadHost, "after" | "devices" | "soon">;
+
+export type GroupHost = Pick<ThreadHost, "log" | "shutdown" | "sleep"> & {
+  readonly subsystems: Subsystems;
+  readonly waiting: Waiting;
+  /** By thread. Main shares the first. */
+  readonly worlds: readonly ThreadWorld[];
+};
 
 const NO_USAGE: Usage = {
   userSeconds: 0,
@@ -56,15 +61,16 @@ export class ThreadGroup {
     this.shared = options.shared;
     const { threads } = this.shared;
     const control = new Int32Array(this.shared.control);
+    const { soon } = host.worlds[0]!;
     this.coordinator = new Coordinator(this.shared, {
       publish: (entry) => {
         this.post(null, { to: "control", entry });
         control[H_CONTROL_SERIAL]!++;
       },
       askFirst: (question) =>
-        host.soon(() =>
+        soon(() =>
           this.servers[0]!.rpcServer.asked(-1, question, (answer) =>
-            host.soon(() => this.coordinator.first.answered(answer)),
+            soon(() => this.coordinator.first.answered(answer)),
           ),
         ),
     });
@@ -119,17 +125,21 @@ export class ThreadGroup {
 
   private threadHost(thread: number, bus: Bus): ThreadHost {
     const { coordinator, host, servers } = this;
+    const { log, shutdown, sleep, worlds } = host;
     return {
-      ...host,
+      ...worlds[thread]!,
+      log,
+      shutdown,
+      sleep,
       ordered: (run) => run(),
       postControl: (entry) => bus.postControl(entry),
       takeControl: () => bus.takeControl(),
-      ring: (other) => host.soon(() => servers[other]?.rung()),
+      ring: (other) => worlds[other]?.soon(() => servers[other]?.rung()),
       isThread: () => true,
       askMain: (question) =>
-        host.soon(() =>
+        worlds[0]!.soon(() =>
           coordinator.asked(thread, question, (answer) =>
-            host.soon(() => servers[thread]!.main.answered(answer)),
+            worlds[thread]!.soon(() => servers[thread]!.main.answered(answer)),
           ),
         ),
       heapUsed: () => 0,
