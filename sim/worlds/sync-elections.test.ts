@@ -118,6 +118,38 @@ test("cluster: a primary that is replaced without knowing it serves no old value
   assert.match(String(primary.ask("GET", "{b}")), /^-/);
 });
 
+for (const when of ["known", "not yet known"]) {
+  test(`cluster: no manual failover while half of the other shards are down, ${when}`, () => {
+    const { holder, primary, servers, stage, writer } = cluster(15_000);
+    for (const server of servers) {
+      server.ask("CONFIG", "SET", "cluster-require-full-coverage", "no");
+      server.ask("CONFIG", "SET", "failover-on-crash", "no");
+    }
+    if (when === "known") servers[1]!.kill();
+    else servers[1]!.pause();
+    stage.time.run(200);
+    const reply = String(holder.ask("CLUSTER", "FAILOVER"));
+    stage.time.run(6000);
+    assert.equal(primary.ask("SET", "{b}", "new", "GET"), "old");
+    assert.match(reply, when === "known" ? /^-ERR .*primaries of the other shards/ : /^OK/);
+    if (when === "known") servers[1]!.start();
+    else servers[1]!.resume();
+    stage.until(() => (holder.ask("CLUSTER", "FAILOVER") === "OK" ? null : "it is refused"));
+    stage.until(() => (writer() === holder ? null : "it has not taken over"));
+  });
+}
+
+test("cluster: no hand-over at a shutdown while half of the other shards are down", () => {
+  const { holder, primary, servers, stage, stale } = cluster(15_000);
+  for (const server of servers) server.ask("CONFIG", "SET", "failover-on-crash", "no");
+  servers[1]!.kill();
+  stage.time.run(200);
+  primary.ask("SHUTDOWN", "FAILOVER");
+  stage.time.run(1000);
+  for (const replica of [holder, stale]) assert.equal(replica.replication("role"), "slave");
+  assert.match(stage.events.join("\n"), /n1: .*primaries of the other shards/);
+});
+
 test("cluster: the directive can be turned off and on while the nodes run", () => {
   const { holder, primary, servers, stage, stale, writer } = cluster();
   for (const server of servers) server.ask("CONFIG", "SET", "min-sync-replicas", 0);

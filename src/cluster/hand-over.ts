@@ -7,6 +7,7 @@ import { MESSAGE_FINAL, MESSAGE_LOADING } from "./bus/packet.ts";
 import type { ClusterState } from "./state/cluster-state.ts";
 import type { ClusterNode } from "./state/node.ts";
 import type { View } from "./state/view.ts";
+import { NO_NEW_TERM } from "./sync/shard-sync.ts";
 
 const POLL_MS = 5;
 /** A replica that has not begun by then has declined. An election that takes longer is repeated. */
@@ -32,7 +33,7 @@ function hasMajority({ myself, nodes, quorum }: View): boolean {
 
 /** Calls `done` with null once this node is a replica, or with the reason why it gives up. */
 export function handOver(
-  { view, busSender }: ClusterState,
+  { view, busSender, sync }: ClusterState,
   timers: Timers,
   limitMs: number,
   done: (failure: string | null) => void,
@@ -44,6 +45,7 @@ export function handOver(
   const step = (): string | null => {
     if (view.nowMs > endMs) return "it took too long";
     if (!hasMajority(view)) return "no majority of the primaries is there to vote";
+    if (sync?.couldBeginTerm() === false) return NO_NEW_TERM;
     const isAlive = asked !== undefined && isReachable(asked);
     if (isAlive && view.nowMs < dueMs) return null;
     // Replicas of several shards that stand in one epoch can split the votes.

@@ -151,7 +151,7 @@ export class Election {
     if (isWaiting || nowMs < this.#startMs) this.obstacle = "delay";
     else if (nowMs - this.#startMs > timeoutMs) this.obstacle = "expired";
     else if (this.#epoch === 0) this.#ask();
-    else if (this.#votes.size < quorum) this.obstacle = "votes";
+    else if (this.#votes.size < quorum || !this.#couldServe) this.obstacle = "votes";
     else {
       host.log("notice", `This node has won the election of epoch ${this.#epoch}`);
       this.obstacle = "none";
@@ -159,6 +159,12 @@ export class Election {
       this.#role.takeOver(this.#epoch);
       this.#epoch = 0;
     }
+  }
+
+  /** A primary that serves must not be replaced by one that cannot. */
+  get #couldServe(): boolean {
+    if (this.#cause !== "operator" || this.#sync === null) return true;
+    return this.#sync.couldBeginTerm((voter) => this.#votes.has(voter));
   }
 
   /**

@@ -21,6 +21,13 @@ import { Term } from "./term.ts";
 const INQUIRE_MS = 20;
 const OUTDATED_MS = 500;
 
+export const NO_NEW_TERM =
+  "with min-sync-replicas, a new primary needs more than half of the primaries of the other shards";
+
+function isAnswering({ crashedMs, isWorking, outbound }: ClusterNode): boolean {
+  return outbound !== null && isWorking && crashedMs === 0;
+}
+
 export type ShardSyncParts = {
   readonly view: View;
   readonly busSender: BusSender;
@@ -175,6 +182,20 @@ export class ShardSync {
       }
       acceptor.inspect(entry, false, (report) => this.#noteReport(myself, report));
     });
+  }
+
+  /**
+   * Whether a new primary of this shard would get a term if only these nodes answer. An election
+   * needs less, because the old primary votes too.
+   */
+  couldBeginTerm(answers: (voter: ClusterNode) => boolean = isAnswering): boolean {
+    const { myself, nodes } = this.#view;
+    if (this.needed === 0 || this.#isForced) return true;
+    const voters = nodes.all.filter(
+      ({ isVoter, shardId }) => isVoter && shardId !== myself.shardId,
+    );
+    const count = voters.filter((voter) => voter.isZeroHop && answers(voter)).length;
+    return voters.length === 0 || count > voters.length / 2;
   }
 
   /** Before a vote. */
