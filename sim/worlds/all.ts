@@ -5,6 +5,7 @@ import { clusterWorld } from "./cluster.ts";
 import { journalWorld } from "./journal.ts";
 import { quorumWorld, scopesWorld } from "./quorum.ts";
 import { replicationWorld } from "./replication.ts";
+import { syncReplicationWorld } from "./sync-replication.ts";
 
 export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
   journal: journalWorld,
@@ -12,9 +13,11 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
   cluster: clusterWorld,
   quorum: quorumWorld,
   scopes: scopesWorld,
+  "sync-replication": (stage) => syncReplicationWorld(stage, { isOn: true }),
   "sync-cluster": (stage) => clusterWorld(stage, { isOn: true }),
   "sync-quorum": (stage) => quorumWorld(stage, { isOn: true }),
   // The same rule without the directive, which must fail.
+  "unsynced-replication": (stage) => syncReplicationWorld(stage, { isOn: false }),
   "unsynced-cluster": (stage) => clusterWorld(stage, { isOn: false }),
   "unsynced-quorum": (stage) => quorumWorld(stage, { isOn: false }),
 };
