@@ -1,4 +1,4 @@
-/** `npm run chaos`: runs one seed after another in every mode, until the time is over. */
+/** `npm run chaos`: runs one seed after another in every mode, until time is up or one fails. */
 import { parseArgs } from "node:util";
 import { MODES } from "./modes.ts";
 import { runChaos } from "./run.ts";
@@ -65,4 +65,4 @@ do {
     }
   }
   seed++;
-} while (performance.now() < endMs);
+} while (performance.now() < endMs && process.exitCode !== 1);
