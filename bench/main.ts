@@ -6,7 +6,9 @@
  *
  * Exit codes: 0 done, 1 a target fell short or a run failed, 2 usage, 3 a figure is missing.
  */
+import { writeFileSync } from "node:fs";
 import { loadavg } from "node:os";
+import { drawChart } from "./chart.ts";
 import { EXIT_USAGE, failure } from "./exit.ts";
 import { DEFAULTS, OPTION_HELP, parseOptions, SMOKE, UsageError } from "./options.ts";
 import type { Row } from "./row.ts";
@@ -41,7 +43,9 @@ function printMachine(): void {
 
 async function runRow(row: Row, args: readonly string[]): Promise<void> {
   const options = parseOptions(args, { ...DEFAULTS, ...row.defaults });
-  print(`${formatTable(await row.run(options))}\n`);
+  const table = await row.run(options);
+  print(`${formatTable(table)}\n`);
+  if (options.chart !== undefined) writeFileSync(options.chart, drawChart(table));
 }
 
 /** Splits leading row names from the options behind them. */

@@ -44,6 +44,8 @@ export interface Options {
   readonly pin: boolean;
   readonly generator: Generator;
   readonly smoke: boolean;
+  /** Where to write an SVG chart of the ratios. */
+  readonly chart: string | undefined;
 }
 
 export const DEFAULTS: Options = {
@@ -62,6 +64,7 @@ export const DEFAULTS: Options = {
   pin: false,
   generator: "redis-benchmark",
   smoke: false,
+  chart: undefined,
 };
 
 /** Tiny settings: every code path runs, no figure means anything. */
@@ -123,6 +126,7 @@ const READERS: Readonly<Record<string, (name: string, text: string) => Change>> 
   "--subject": (name, text) => ({ subject: parseChoice(name, text, SUBJECTS) }),
   "--node": (_name, text) => ({ node: text }),
   "--entry": (_name, text) => ({ entry: text }),
+  "--chart": (_name, text) => ({ chart: text }),
   "--commands": (name, text) => ({
     commands: list(name, text, (label, item) => parseChoice(label, item, COMMANDS)),
   }),
@@ -149,7 +153,7 @@ export const OPTION_HELP: readonly string[] = [
   "--calls bitcount,zadd   the commands of sweep; all by default",
   "--pipelines 1,16,64  --values 3  --keys 100k  --threads 1  --connections 50",
   "--pairs 5  --seconds 2  --pin | --no-pin  --generator redis-benchmark | own",
-  "--node PATH  --entry dist/main.js  --subject zerohop | redis-server",
+  "--node PATH  --entry dist/main.js  --subject zerohop | redis-server  --chart FILE.svg",
 ];
 
 /** Reads `--name value` and `--name=value`; later options win over earlier ones. */

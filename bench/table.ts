@@ -60,6 +60,12 @@ export function formatRatio(ratio: Summary): string {
   return `${ratio.median.toFixed(2)}x (${ratio.min.toFixed(2)}..${ratio.max.toFixed(2)})`;
 }
 
+/** Reads what `formatRatio` has written; null for any other text. */
+export function parseRatio(text: string): Pick<Summary, "median" | "min" | "max"> | null {
+  const match = /^([\d.]+)x \(([\d.]+)\.\.([\d.]+)\)$/.exec(text);
+  return match && { median: Number(match[1]), min: Number(match[2]), max: Number(match[3]) };
+}
+
 /** A median with its spread: `1.23 ±4%`; the spread is (max - min) / median. */
 export function formatSummary(summary: Summary): string {
   return `${formatNumber(summary.median)} ±${(summary.spread * 100).toFixed(0)}%`;

@@ -39,6 +39,9 @@ const REQUESTS: readonly (readonly [words: string, weight?: number])[] = [
   ["XADD stream * field xxx", 2],
   ["XRANGE stream - + COUNT 10", 8],
   [`MSET${" key:# xxx".repeat(10)}`, 8],
+  [`MGET${" key:#".repeat(10)}`, 5],
+  [`SET large:# ${"x".repeat(1024)}`, 2],
+  ["GET large:#", 2],
   [`EVALSHA ${createHash("sha1").update(SCRIPT).digest("hex")} 1 key:#`, 4],
 ];
 
@@ -47,6 +50,16 @@ const REFILLS: Readonly<Record<string, string>> = {
   SPOP: "SADD set element:#",
   ZPOPMIN: "ZADD zset # element:#",
 };
+
+function nameOf(words: string): string {
+  return words
+    .replace(/( key:#(?: xxx)?)\1{9}/, ", 10 keys")
+    .replace(/ large:#.*/, ", 1 KiB")
+    .replace(/ [0-9a-f]{40} .*/, "")
+    .replace(/ \w*:?#| (?:xxx|list|hash|z?set|stream)\b/g, " ")
+    .replace(/ +/g, " ")
+    .trim();
+}
 
 export const commands: Row = {
   name: "commands",
@@ -57,7 +70,7 @@ export const commands: Row = {
       for (const { control } of targets) await control.call("SCRIPT", "LOAD", SCRIPT);
       const rows: string[][] = [];
       for (const [words, weight = 1] of REQUESTS) {
-        progress(words);
+        progress(nameOf(words));
         const requests = options.smoke ? 800 : Math.ceil((options.seconds * 1e6) / weight);
         const once = async (target: Target): Promise<number> => {
           const plan = { port: target.server.port, requests, keys: options.keys[0]!, cores };
@@ -65,10 +78,15 @@ export const commands: Row = {
           if (refill !== undefined) await runWords({ ...plan, keys: 1e9 }, refill);
           return (await cpuUsOf(target, () => runWords(plan, words))) / requests;
         };
-        rows.push([words.slice(0, 24), ...(await pairCells(options, targets, once))]);
+        rows.push([nameOf(words), ...(await pairCells(options, targets, once))]);
       }
       const columns = ["command", "us/cmd", "redis us/cmd", "ratio"];
-      return { title: "commands: one thread, pipeline 16", columns, rows, notes: [] };
+      return {
+        title: "CPU per command beside redis-server: one thread, pipeline 16",
+        columns,
+        rows,
+        notes: [],
+      };
     }),
 };
 

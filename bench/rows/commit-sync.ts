@@ -11,9 +11,18 @@ import { entryOf, type RunningServer } from "../server.ts";
 
 const FAILOVER_LIMIT_MS = 60_000;
 
-/** Each client sends a SET, with or without a WAIT 1 in the same packet, and awaits the replies. */
-export function confirmedSetsPerSecond(clients: number, waits: boolean) {
-  const expected = waits ? "+OK\r\n:1\r\n" : "+OK\r\n";
+/** When a client sends WAIT 1 for a SET: in the same packet, or once the SET is answered. */
+export type Wait = "none" | "behind it" | "after its reply";
+
+/** What a client sends for one write, and the replies that it awaits after each packet. */
+function stepsOf(key: string, wait: Wait): (readonly [request: Uint8Array, reply: string])[] {
+  const [set, confirm] = [encode(["SET", key, "x".repeat(16)]), encode(["WAIT", "1", "0"])];
+  if (wait === "behind it") return [[Buffer.concat([set, confirm]), "+OK\r\n:1\r\n"]];
+  return [[set, "+OK\r\n"], ...(wait === "none" ? [] : [[confirm, ":1\r\n"] as const])];
+}
+
+/** Each client begins a write when its last one is confirmed. */
+export function confirmedSetsPerSecond(clients: number, wait: Wait) {
   return async ({ port }: RunningServer, { seconds }: Options): Promise<number> => {
     const sockets = Array.from({ length: clients }, () =>
       net.connect({ port, host: "127.0.0.1", noDelay: true }),
@@ -21,18 +30,19 @@ export function confirmedSetsPerSecond(clients: number, waits: boolean) {
     await Promise.all(sockets.map((socket) => once(socket, "connect")));
     let [count, wrong] = [0, ""];
     for (const [index, socket] of sockets.entries()) {
-      const set = encode(["SET", `key:${index}`, "x".repeat(16)]);
-      const request = waits ? Buffer.concat([set, encode(["WAIT", "1", "0"])]) : set;
-      let text = "";
+      const steps = stepsOf(`key:${index}`, wait);
+      let [step, text] = [0, ""];
       socket.setEncoding("latin1").on("data", (more) => {
+        const expected = steps[step]![1];
         text += more;
         if (text.length < expected.length) return;
         if (text !== expected) wrong = text;
         text = "";
-        count++;
-        socket.write(request);
+        step = (step + 1) % steps.length;
+        if (step === 0) count++;
+        socket.write(steps[step]![0]);
       });
-      socket.write(request);
+      socket.write(steps[0]![0]);
     }
     const began = performance.now();
     await delay(seconds * 1000);

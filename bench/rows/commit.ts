@@ -13,6 +13,8 @@ const CLIENTS = 50;
 /** About what a server does in a second, without a pipeline. */
 const SETS_PER_SECOND = 60_000;
 const WAITS_PER_SECOND = 4000;
+/** V8 compiles the paths of commands and of new connections during the first seconds of load. */
+const WARM_UP_PAIRS = 3;
 
 type Measure = (server: RunningServer, options: Options) => Promise<number>;
 type Case = {
@@ -78,13 +80,13 @@ const CASES: readonly Case[] = [
     measure: setsPerSecond(pipeline),
     reference: { isOurs: true, measure: setsPerSecond(pipeline) },
   })),
-  {
-    name: "SET/s, min-sync-replicas 1 against SET + WAIT 1",
+  ...(["behind it", "after its reply"] as const).map((wait) => ({
+    name: `SET/s, min-sync-replicas 1 against SET with WAIT 1 ${wait}`,
     directives: NO_FILE,
     hasReplica: true,
-    measure: confirmedSetsPerSecond(CLIENTS, false),
-    reference: { isOurs: false, measure: confirmedSetsPerSecond(CLIENTS, true) },
-  },
+    measure: confirmedSetsPerSecond(CLIENTS, "none"),
+    reference: { isOurs: false, measure: confirmedSetsPerSecond(CLIENTS, wait) },
+  })),
 ];
 
 async function link(replica: RunningServer, primary: RunningServer): Promise<void> {
@@ -118,8 +120,7 @@ async function compare(one: Case, options: Options, threads: number): Promise<st
     for (const [i, replica] of servers.slice(2).entries()) await link(replica, servers[i]!);
     const ours = (): Promise<number> => one.measure(servers[0]!, options);
     const theirs = (): Promise<number> => (one.reference ?? one).measure(servers[1]!, options);
-    // One pair to warm up.
-    await alternate(1, ours, theirs);
+    await alternate(options.smoke ? 1 : WARM_UP_PAIRS, ours, theirs);
     const { first, second } = await alternate(options.pairs, ours, theirs);
     return [first, second] as const;
   });
@@ -134,7 +135,7 @@ export const commit: Row = {
   async run(options) {
     const rows: string[][] = [];
     const { smoke } = options;
-    const cases = CASES.filter(({ name }) => !smoke || !name.endsWith("pipeline 16"));
+    const cases = CASES.filter(({ name }) => !smoke || !/pipeline 16$|behind it$/.test(name));
     for (const threads of smoke ? options.threads.slice(-1) : options.threads) {
       const isOurs = options.subject !== "redis-server";
       for (const one of cases)
