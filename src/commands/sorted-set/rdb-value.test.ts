@@ -80,6 +80,14 @@ describe("a sorted set in a payload", () => {
     }
   });
 
+  test("keeps a score of -0", () => {
+    const t = store();
+    t.calls(`ZADD z -0 ${LONG}`);
+    const payload = textOf(parseReply(Buffer.from(t.callBytes("DUMP", "z"))));
+    assert.equal(t.call("RESTORE", "copy", "0", Buffer.from(payload, "latin1")), OK);
+    assert.deepEqual(membersOf(t, "copy"), [LONG, "-0"]);
+  });
+
   test("is written as Redis 7.4.1 does it", () => {
     const long = `05020161000000000000f03f4046${"78".repeat(70)}9a9999999999b93f`;
     for (const [members, hex] of [

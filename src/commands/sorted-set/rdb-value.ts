@@ -175,7 +175,8 @@ function add(db: Database, shard: number, into: LoadedValue, score: number): num
   if (Number.isNaN(score)) return LOAD_BAD;
   if (into.kind === ZSET_PACK) {
     const count = into.view.getUint16(0, true);
-    const fits = count < SMALL_ELEMENTS_MAX && member.encode(entry);
+    // Only a large one tells -0 from 0.
+    const fits = count < SMALL_ELEMENTS_MAX && !Object.is(score, -0) && member.encode(entry);
     if (fits && into.length + entry.length + SCORE_ENTRY_MAX <= SMALL_BYTES_MAX) {
       const at = entry.write(into.small, into.view, into.length);
       encodeScore(score, entry);
