@@ -146,6 +146,8 @@ export type LeftOver = { readonly shard: number; run(): void };
 
 /** The process as the thread that runs the command sees it. */
 export type Server = {
+  /** See `ThreadContext.mustFinish`. */
+  readonly mustFinish: boolean;
   /** A shutdown is under way. */
   readonly isFrozen: boolean;
   readonly gate: { readonly isLoading: boolean; readonly isLoadingBeside: boolean };

@@ -106,6 +106,11 @@ export class ThreadContext implements Server {
   isFrozen = false;
   /** DEBUG SET-DISABLE-DENY-SCRIPTS. */
   allowsDebugInScripts = false;
+  /**
+   * The running script or transaction has begun to write. Its further calls need no lease, since
+   * refusing them would leave it half done.
+   */
+  mustFinish = false;
   hotKeys: HotKeys | null = null;
   readonly leftOvers: LeftOver[] = [];
   /** Set once the parts of the thread are made. */

@@ -16,7 +16,13 @@ import {
 } from "../protocol/errors.ts";
 import { EncodedReplies } from "./encoded-replies.ts";
 import type { Router } from "./redirect.ts";
-import { ROUTE_ASKING, ROUTE_CHANNEL, ROUTE_MIGRATE, ROUTE_WRITES } from "./route-bits.ts";
+import {
+  ROUTE_ASKING,
+  ROUTE_CHANNEL,
+  ROUTE_FINISHING,
+  ROUTE_MIGRATE,
+  ROUTE_WRITES,
+} from "./route-bits.ts";
 import {
   rowNode,
   rowState,
@@ -123,7 +129,7 @@ export class ClusterMap implements Router {
   explain(viewer: Viewer, slot: number, row: number, routing: number): string | null {
     const state = rowState(row);
     if (state === SLOT_NOBODY) return CLUSTERDOWN_UNBOUND;
-    const down = this.isUp ? null : this.#downRefusal(routing);
+    const down = this.isUp || (routing & ROUTE_FINISHING) !== 0 ? null : this.#downRefusal(routing);
     if (down !== null) return down;
     const owner = rowNode(row);
     // One that is given away is decided under its lock, by the keys that are here.

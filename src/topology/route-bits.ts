@@ -6,3 +6,5 @@ export const ROUTE_CHANNEL = 2;
 export const ROUTE_ASKING = 4;
 /** MIGRATE: it works on the keys that are here. */
 export const ROUTE_MIGRATE = 8;
+/** It is served even if the cluster has gone down: see `ThreadContext.mustFinish`. */
+export const ROUTE_FINISHING = 16;

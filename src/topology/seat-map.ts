@@ -123,12 +123,16 @@ export class SeatMap {
     return this.view.rows[seat]!.isOpen && this.leaseLeftMs(seat) > 0;
   }
 
-  /** Null lets a client write keys of this seat now; else the error to answer with. */
-  admit(seat: number): string | null {
+  /**
+   * Null lets a client write keys of this seat now; else the error to answer with. What must finish
+   * needs no lease, but is not acknowledged without one: see `takeLapse`.
+   */
+  admit(seat: number, mustFinish = false): string | null {
     const { leases, rows } = this.view;
     const untilMs = leases[seat * LEASE_DOUBLES]!;
     const untilUnixMs = leases[seat * LEASE_DOUBLES + 1]!;
-    if (!rows[seat]!.isOpen || this.leftMs(untilMs, untilUnixMs) === 0) return this.refusal(seat);
+    const hasEnded = !mustFinish && this.leftMs(untilMs, untilUnixMs) === 0;
+    if (!rows[seat]!.isOpen || hasEnded) return this.refusal(seat);
     if (this.admittedSeat < 0 || untilMs < this.admittedUntilMs) {
       this.admittedSeat = seat;
       this.admittedUntilMs = untilMs;

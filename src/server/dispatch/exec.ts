@@ -36,7 +36,7 @@ import type { ScriptEngine } from "../scripts.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { isForKeys, lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
-import { Route, routingOf } from "./routing.ts";
+import { beginsWrites, Route, routingOf } from "./routing.ts";
 import type { Serving } from "./serving.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
@@ -251,8 +251,10 @@ export class Exec {
     store.effects?.open();
     for (let index = 0; index < transaction.count; index++) {
       const command = this.commandOf(transaction, index);
+      context.mustFinish ||= beginsWrites(context, command);
       host.runNested(session, command, transaction.request(index), reply);
     }
+    context.mustFinish = false;
     store.effects?.close();
     store.blockCopy.isOff = false;
     session.isNested = false;

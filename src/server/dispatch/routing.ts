@@ -4,12 +4,13 @@
  */
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
+import { FLAG_WRITE } from "../../commands/flags.ts";
 import type { KeyList } from "../../commands/key-specs.ts";
 import type { Session } from "../../commands/session.ts";
 import { quote } from "../../config/quoting.ts";
 import { CLUSTERDOWN_UNBOUND, CROSSSLOT } from "../../protocol/errors.ts";
 import { redirectOf } from "../../topology/redirect.ts";
-import { ROUTE_ASKING } from "../../topology/route-bits.ts";
+import { ROUTE_ASKING, ROUTE_FINISHING } from "../../topology/route-bits.ts";
 import { rowState, SLOT_NOBODY } from "../../topology/slot-map.ts";
 import type { ThreadContext } from "../context.ts";
 
@@ -41,7 +42,13 @@ export function redirectOfKeys(
     if (context.isTalkative) logCrossSlot(context, args, keys);
     return CROSSSLOT;
   }
-  return redirectOf(router, session, slot, routing);
+  return redirectOf(router, session, slot, routing | (context.mustFinish ? ROUTE_FINISHING : 0));
+}
+
+/** Whether this call, once admitted, makes its script or transaction run to the end. */
+export function beginsWrites({ cluster }: ThreadContext, { flagBits, hasKeys }: Command): boolean {
+  // A cluster admits a command without keys even while it is down.
+  return (flagBits & FLAG_WRITE) !== 0 && (hasKeys || cluster === null);
 }
 
 /** Clients compare the reply with Redis's, so only the log can say which keys it is about. */

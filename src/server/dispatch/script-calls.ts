@@ -34,6 +34,7 @@ import type { MemoryGate } from "./memory-gate.ts";
 import { lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
 import { refusalInScript } from "./permissions.ts";
+import { beginsWrites } from "./routing.ts";
 import type { RunningScript } from "./running-script.ts";
 import { SCRIPT_CROSSSLOT, ScriptKeys } from "./script-keys.ts";
 import { seatRefusal } from "./seat-check.ts";
@@ -132,6 +133,7 @@ export class ScriptCalls implements ScriptCaller {
     const { effects } = context.store;
     effects?.open();
     this.runLocked(session, command, script, args, reply, verdict !== ADMITTED);
+    context.mustFinish = false;
     effects?.close();
     if (context.store.ready.length > 0) serving.run(-1);
     locks.release();
@@ -213,7 +215,7 @@ export class ScriptCalls implements ScriptCaller {
   }
 
   call(args: Args, reply: Reply): boolean {
-    const { host, locks, nested, running } = this.parts;
+    const { context, host, locks, nested, running } = this.parts;
     const command = this.commandOf(args);
     const refusal =
       command === null
@@ -237,8 +239,12 @@ export class ScriptCalls implements ScriptCaller {
     }
     const problem =
       this.keys.refusal(this.session!, command, args, nested.keys) ?? this.crossesSlots(args);
-    if (problem === null) host.runInScript(this.session!, command, args, reply);
-    else host.refuseNested(command, reply, problem);
+    if (problem !== null) {
+      host.refuseNested(command, reply, problem);
+      return true;
+    }
+    context.mustFinish ||= beginsWrites(context, command);
+    host.runInScript(this.session!, command, args, reply);
     return true;
   }
 
@@ -274,8 +280,8 @@ export class ScriptCalls implements ScriptCaller {
     if ((this.parts.context.gate.reasons & STALE) !== 0 && (flagBits & FLAG_STALE) === 0) {
       return "ERR Can not execute the command on a stale replica";
     }
-    // A script that has begun to write goes on, and so does one from a log.
-    if (this.hasWritten || this.session!.isApplying) return null;
+    // A script or transaction that has begun to write goes on, and so does one from a log.
+    if (this.hasWritten || this.parts.context.mustFinish || this.session!.isApplying) return null;
     if (this.isOutOfMemory && (flagBits & FLAG_DENYOOM) !== 0) return OOM;
     return (flagBits & FLAG_WRITE) === 0 ? null : this.parts.context.gate.refusal(command);
   }

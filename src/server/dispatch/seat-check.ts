@@ -39,7 +39,8 @@ function refusalOfOne(
 ): string | null {
   const { flagBits } = command;
   const isWrite = (flagBits & FLAG_WRITE) !== 0;
-  if (!seats.isDivided) return isWrite ? seats.admit(PRIMARY_SEAT) : null;
+  const { mustFinish } = session.server;
+  if (!seats.isDivided) return isWrite ? seats.admit(PRIMARY_SEAT, mustFinish) : null;
   if (command.hasKeys) {
     const mayWrite =
       isWrite || (command.locks === LOCKS_SCRIPT && (flagBits & FLAG_READONLY) === 0);
@@ -49,8 +50,8 @@ function refusalOfOne(
     return refusalOfKeys(seats, session, command, args, mayWrite);
   }
   if (!isWrite) return null;
-  if (!ON_ALL_KEYS.has(command.name)) return seats.admit(PRIMARY_SEAT);
-  if (seats.view.rows.every((_, seat) => seats.admit(seat) === null)) return null;
+  if (!ON_ALL_KEYS.has(command.name)) return seats.admit(PRIMARY_SEAT, mustFinish);
+  if (seats.view.rows.every((_, seat) => seats.admit(seat, mustFinish) === null)) return null;
   return `ERR ${command.name.toUpperCase()} is not allowed while other members own scopes`;
 }
 
@@ -72,7 +73,7 @@ function refusalOfKeys(
     if (!mayWrite || !changesKey(command, keys.flags[k]!) || seat === written) continue;
     if (written >= 0 && !isSameOwner(rows[seat]!, rows[written]!)) return CROSSSCOPE;
     written = seat;
-    refusal ??= seats.admit(seat);
+    refusal ??= seats.admit(seat, session.server.mustFinish);
   }
   if (refusal !== null) return refusal;
   if (isTorn) return COPYING;
