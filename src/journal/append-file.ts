@@ -207,6 +207,11 @@ export class AppendFile implements LogReader {
     this.advance();
   }
 
+  /** The kernel has the whole log and all notes. */
+  get hasAll(): boolean {
+    return this.offset === this.log.end && this.notes.length === 0;
+  }
+
   get isFailing(): boolean {
     return this.error !== null;
   }

@@ -198,6 +198,11 @@ export class Journal {
     if (waiting !== 0) this.host.ringAll(waiting);
   }
 
+  /** Like `abandon`, but the commit point stays: other writes before it may yet be confirmed. */
+  closeWaiting(): void {
+    this.reader.abandon();
+  }
+
   /** Sends replicas a request after what has been changed so far, in the same write if it can. */
   sayNext(text: Uint8Array): void {
     this.trailer = text;
@@ -262,6 +267,15 @@ export class Journal {
   tick(): void {
     this.file?.tick();
     this.commit();
+  }
+
+  /** Calls back once the file has all that was changed until now, synced or not, or cannot. */
+  whenWritten(done: Done): void {
+    this.mark(() => {
+      if (this.file?.hasAll === false) this.file.advance();
+      if (this.file?.hasAll === false) this.file.whenSynced(done);
+      else done(null);
+    });
   }
 
   /** Calls back once all that was changed until now is on the disk, or cannot be. */
