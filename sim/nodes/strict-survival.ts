@@ -4,7 +4,7 @@
  * that is lost later.
  */
 import assert from "node:assert/strict";
-import type { Value } from "../../src/testing/exchange.ts";
+import type { Request, Value } from "../../src/testing/exchange.ts";
 import { writersOf } from "./checks.ts";
 import type { SimClient } from "./client.ts";
 import { type Faults, OF_MEMBERS } from "./faults.ts";
@@ -35,6 +35,25 @@ type Reader = {
   starts: number;
   isWaiting: boolean;
 };
+
+type RoleQuestion = {
+  readonly request: Request;
+  /** Null unless the reply says that the server is the writer. It differs after a change. */
+  termIn(reply: Value | undefined): string | null;
+};
+
+/** Every member with scopes calls itself a primary. */
+function roleQuestion({ directives, name }: SimServer, prefix: string): RoleQuestion {
+  const scopes = String(directives["scopes"] ?? "");
+  const matching = (request: Request, pattern: RegExp): RoleQuestion => ({
+    request,
+    termIn: (reply) => pattern.exec(String(reply))?.[0] ?? null,
+  });
+  if (scopes === "") return matching(["ROLE"], /^master/);
+  return scopes.includes(`${prefix}=`)
+    ? matching(["SCOPE", "OWNER", `${prefix}a`], new RegExp(`owner,${name},.*`))
+    : matching(["QUORUM", "INFO"], /quorum_epoch:\d+(?=.*quorum_role:primary)/s);
+}
 
 export class StrictSurvival {
   readonly stop: () => void;
@@ -76,17 +95,19 @@ export class StrictSurvival {
     if (reader.isWaiting) return;
     const line = reader.line!;
     const before = [...client.acknowledged.keys()];
+    const { db, prefix } = client.plan;
+    const question = roleQuestion(server, prefix);
     reader.isWaiting = true;
     line.onReply = () => {
       if (line.values.length < 4) return;
       const [, role, list, roleAfter] = line.values.splice(0);
-      const isPrimary = (reply: Value | undefined): boolean => String(reply).startsWith("master");
+      const term = question.termIn(role);
       reader.isWaiting = false;
-      if (Array.isArray(list) && isPrimary(role) && isPrimary(roleAfter))
+      if (Array.isArray(list) && term !== null && term === question.termIn(roleAfter))
         this.judge(reader, before, new Set(list.map(Number)));
     };
-    const { db, prefix } = client.plan;
-    line.send([["SELECT", db], ["ROLE"], ["LRANGE", `${prefix}a`, 0, -1], ["ROLE"]]);
+    const { request } = question;
+    line.send([["SELECT", db], request, ["LRANGE", `${prefix}a`, 0, -1], request]);
   }
 
   private judge({ client, server }: Reader, before: readonly number[], numbers: Set<number>): void {

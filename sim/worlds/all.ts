@@ -16,10 +16,12 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
   "sync-replication": (stage) => syncReplicationWorld(stage, { isOn: true }),
   "sync-cluster": (stage) => clusterWorld(stage, { isOn: true }),
   "sync-quorum": (stage) => quorumWorld(stage, { isOn: true }),
+  "sync-scopes": (stage) => scopesWorld(stage, { isOn: true }),
   // The same rule without the directive, which must fail.
   "unsynced-replication": (stage) => syncReplicationWorld(stage, { isOn: false }),
   "unsynced-cluster": (stage) => clusterWorld(stage, { isOn: false }),
   "unsynced-quorum": (stage) => quorumWorld(stage, { isOn: false }),
+  "unsynced-scopes": (stage) => scopesWorld(stage, { isOn: false }),
 };
 
 /** V8 does not count the shared memory of servers that have ended. */

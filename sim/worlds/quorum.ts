@@ -40,8 +40,10 @@ export function quorumWorld(stage: Stage, sync?: SyncMode): void {
   run(stage, "", ["x:"], sync);
 }
 
-export function scopesWorld(stage: Stage): void {
-  run(stage, "p:=n1|n2,q:=n3|n1", ["x:", "p:", "q:"]);
+export function scopesWorld(stage: Stage, sync?: SyncMode): void {
+  // One scope for all keys is replicated as a whole.
+  if (sync && stage.random.chance(0.1)) run(stage, "=n1|n2", [""], sync);
+  else run(stage, "p:=n1|n2,q:=n3|n1", ["x:", "p:", "q:"], sync);
 }
 
 /** Each server runs by itself first, and one of them may get data. Returns that one. */

@@ -103,5 +103,7 @@ test("the listeners of a process, an owner on the plain port in its place", () =
 test("min-sync-replicas is refused where it cannot be kept", () => {
   assert.equal(broken(`--min-sync-replicas 1 ${PEERS}`), null);
   assert.match(broken(`--min-sync-replicas 2 ${PEERS}`)!, /less than the number of quorum-peers/);
-  assert.match(broken("--min-sync-replicas 1 --scopes a=b")!, /min-sync-replicas and scopes/);
+  const scopes = `--min-sync-replicas 1 ${PEERS} --scopes x:=b`;
+  assert.equal(broken(scopes), null);
+  assert.match(broken(`${scopes} --scope-follow b`)!, /min-sync-replicas needs scope-follow all/);
 });

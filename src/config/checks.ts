@@ -71,7 +71,6 @@ function exclusions(config: Config): string | null {
   if (scopes && cluster) return both("scopes", "cluster-enabled");
   if (quorum && replica) return both("quorum-peers", "replicaof");
   if (scopes && replica) return both("scopes", "replicaof");
-  if (scopes && config.number("min-sync-replicas") > 0) return both("min-sync-replicas", "scopes");
   return null;
 }
 
@@ -95,6 +94,9 @@ function quorum(config: Config): string | null {
   if (roster === null || typeof roster === "string") return roster;
   if (config.number("min-sync-replicas") >= roster.members.length)
     return "min-sync-replicas must be less than the number of quorum-peers";
+  const followsAll = roster.members.every(({ id }) => roster.followed.includes(id));
+  if (config.number("min-sync-replicas") > 0 && roster.seats.length > 1 && !followsAll)
+    return "min-sync-replicas needs scope-follow all: every member votes on every scope";
   // A lease is two heartbeats shorter than this time, and must outlast one that is lost.
   if (config.number("quorum-down-after-ms") >= 5 * config.number("quorum-heartbeat-ms"))
     return null;

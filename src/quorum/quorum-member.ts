@@ -108,7 +108,7 @@ export class QuorumMember {
       electionTimeoutMs: config.number("quorum-election-timeout-ms"),
       syncReplicas: config.number("min-sync-replicas"),
     };
-    const doubles = roster.seats.length * LEASE_DOUBLES + roster.members.length;
+    const doubles = roster.seats.length * (LEASE_DOUBLES + roster.members.length);
     this.leases = new Float64Array(new SharedArrayBuffer(doubles * 8));
     this.mesh = new Mesh({
       ...parts,
@@ -191,6 +191,7 @@ export class QuorumMember {
     const { clock, config, files, log, random, threads } = this.parts;
     const listed = this.roster.seats[seat]!;
     const name = listed.writer === "" ? "Quorum" : `Scope '${listed.prefix}'`;
+    const { members, seats } = this.roster;
     return new Seat({
       listed,
       roster: this.roster,
@@ -198,7 +199,7 @@ export class QuorumMember {
       assignment: new Assignment(listed, files.moves),
       votes: files.votes,
       lease: this.leases.subarray(seat * LEASE_DOUBLES, (seat + 1) * LEASE_DOUBLES),
-      promises: this.leases.subarray(this.roster.seats.length * LEASE_DOUBLES),
+      promises: this.leases.subarray(seats.length * LEASE_DOUBLES + seat * members.length),
       clock,
       random,
       mayBePrimary: () => config.number("replica-priority") > 0,

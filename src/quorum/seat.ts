@@ -32,7 +32,7 @@ export type SeatParts = {
   readonly votes: SeatFile<SavedSeat>;
   /** This seat's part of `SeatsView.leases`. */
   readonly lease: Float64Array;
-  /** The members' part of it. */
+  /** From where it has the members' promises for this seat. */
   readonly promises: Float64Array;
   readonly clock: Clock;
   readonly random: RandomSource;
@@ -277,6 +277,7 @@ export class Seat implements ElectionHost {
     this.reign = null;
     this.followed = 0;
     this.parts.log(`elected in epoch ${epoch} (${this.election.lastReason})`);
+    this.parts.show();
     this.order({ kind: "lead", epoch, final: this.final }, ({ origin }) => {
       if (this.stage !== "promoting" || promotion !== this.promotions) return;
       this.stage = "promoted";
@@ -288,15 +289,20 @@ export class Seat implements ElectionHost {
 
   follow(primary: string | null): void {
     if (primary !== null) this.noteOwner();
+    const wasOwner = this.stage !== "closed";
     this.stage = "closed";
     this.reign = null;
     this.parts.show();
+    if (wasOwner && this.parts.settings.syncReplicas) this.order({ kind: "close" });
   }
 
   leaseUntil({ monotonicMs, unixMs }: LeaseEnd): void {
     const { promises, roster, settings } = this.parts;
+    // The promises of a new epoch must not count for followers of the history before it.
+    const isLeading = this.stage === "promoted" || this.stage === "open";
+    const { lease } = this.election;
     if (settings.syncReplicas)
-      promises.set(roster.members.map(({ id }) => this.election.lease.promiseEnd(id)));
+      promises.set(roster.members.map(({ id }) => (isLeading ? lease.promiseEnd(id) : 0)));
     this.parts.lease[0] = monotonicMs;
     this.parts.lease[1] = unixMs;
     if (this.stage === "promoted" && monotonicMs > 0) this.stage = "open";

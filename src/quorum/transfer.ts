@@ -68,6 +68,8 @@ export class Transfer {
   private resignedMs = 0;
   /** What the target must have for the next step; null while the data is being asked. */
   private goal: Position | null = null;
+  /** See `Holding.confirmed`. Writes behind it would cost their clients the connection. */
+  private confirmed = 0;
   private resignation: SeatMessage | null = null;
   private cancelPoll: () => void = () => {};
 
@@ -106,8 +108,10 @@ export class Transfer {
     if (state !== "resigned") this.progress = progress;
     const isLevel = goal !== null && comparePositions(progress.position, goal) >= 0;
     if (state === "resigned" && progress.isOpen) this.advance("committed");
-    else if (state === "quiescing" && isLevel) this.commit();
-    else if (state === "copying") {
+    else if (state === "quiescing" && isLevel) {
+      if (this.confirmed >= goal.offset) this.commit();
+      else this.ask("look", () => {});
+    } else if (state === "copying") {
       if (plan.kind === "return" && !progress.isWriter) this.abort(`${from} names another writer`);
       else if (isLevel) this.quiesce();
       else this.findGoal("look");
@@ -158,8 +162,15 @@ export class Transfer {
 
   private findGoal(kind: "look" | "settle"): void {
     const { state } = this;
-    this.seat.order({ kind }, ({ generation, offset }) => {
+    this.ask(kind, ({ generation, offset }) => {
       if (this.state === state) this.goal = { generation, offset };
+    });
+  }
+
+  private ask(kind: "look" | "settle", done: (holding: Holding) => void): void {
+    this.seat.order({ kind }, (holding) => {
+      this.confirmed = holding.confirmed ?? Number.POSITIVE_INFINITY;
+      done(holding);
     });
   }
 

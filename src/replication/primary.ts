@@ -22,6 +22,7 @@ import { isCommon, newHistoryId } from "./history.ts";
 import { LagNotice } from "./lag-notice.ts";
 import { LogWatcher } from "./log-watcher.ts";
 import { Replica } from "./replica.ts";
+import type { ScopeSync } from "./sync/scope-sync.ts";
 import { SyncReplicas } from "./sync/sync-replicas.ts";
 import type { SyncSet } from "./sync/topics.ts";
 
@@ -51,6 +52,8 @@ export class Primary {
   readonly watcher: LogWatcher;
   readonly lagNotice: LagNotice;
   readonly syncReplicas: SyncReplicas;
+  /** With scopes, it decides in place of `syncReplicas`. */
+  scopeSync: ScopeSync | null = null;
   private readonly parts: JournalDeps;
   private readonly host: PrimaryHost;
   private readonly fullSync: FullSync;
@@ -217,7 +220,9 @@ export class Primary {
   private safeOffset(logEnd: number): number {
     const sent = this.isInCluster ? this.lagNotice.safeOffset(logEnd) : logEnd;
     if (this.parts.context.syncGuard.needed === 0) return sent;
-    return this.isUnelected ? -1 : Math.min(sent, this.syncReplicas.safeOffset());
+    return this.isUnelected
+      ? -1
+      : Math.min(sent, (this.scopeSync ?? this.syncReplicas).safeOffset());
   }
 
   /** Writes must satisfy these sets from now on. Commands may have waited for that. */
@@ -365,6 +370,7 @@ export class Primary {
     const { nowMs } = this;
     this.configure();
     this.syncReplicas.tick(this.journal?.log.end ?? 0);
+    this.scopeSync?.update();
     // Bytes in transit hold replies only until the socket is full, of which nothing tells.
     this.journal?.commit();
     if (this.replicas.size === 0) {

@@ -304,7 +304,7 @@ export class ReplicationManager {
   }
 
   /** Null while there is no backlog. */
-  private get journal(): Journal | null {
+  get journal(): Journal | null {
     return this.persistence.journals.of("replication");
   }
 

@@ -153,8 +153,10 @@ export class ThreadContext implements Server {
     const seats = roster === null ? null : new SeatMap(roster, parts.store.clock);
     this.seats = seats;
     if (seats !== null) {
-      this.store.isForeign = (_slot, source, start, end) =>
-        !seats.view.rows[seats.seatOf(source, start, end)]!.isOpen;
+      this.store.isForeign = (_slot, source, start, end) => {
+        const seat = seats.seatOf(source, start, end);
+        return !seats.view.rows[seat]!.isOpen || this.syncGuard.isGathering(seat);
+      };
     }
     this.random = parts.random;
     this.facts = parts.facts;

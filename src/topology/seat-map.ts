@@ -41,7 +41,7 @@ export type ElectionFacts = {
 export type SeatsView = {
   readonly rows: readonly SeatRow[];
   readonly election: ElectionFacts;
-  /** After those of the seats, for each member: until when it has promised the primary its vote. */
+  /** After those of the seats, for each seat and member: until when it has promised its vote. */
   readonly leases: Float64Array;
 };
 
@@ -111,12 +111,17 @@ export class SeatMap {
     return Math.max(0, Math.min(monotonicMs - clock.monotonicMs(), unixMs - clock.unixMs));
   }
 
-  /** On the primary with `min-sync-replicas`: the member votes for nobody else now. */
-  hasPromiseOf(id: string): boolean {
+  /** On a seat's owner with `min-sync-replicas`: the member votes for nobody else now. */
+  hasPromiseOf(id: string, seat: number): boolean {
     const { members, seats } = this.roster;
     const index = members.findIndex((member) => member.id === id);
-    const endMs = index < 0 ? 0 : this.view.leases[seats.length * LEASE_DOUBLES + index];
+    const first = seats.length * LEASE_DOUBLES + seat * members.length;
+    const endMs = index < 0 ? 0 : this.view.leases[first + index];
     return this.clock.monotonicMs() < (endMs ?? 0);
+  }
+
+  isOwn(seat: number): boolean {
+    return this.view.rows[seat]!.owner === this.roster.self.id;
   }
 
   mayWrite(seat: number): boolean {

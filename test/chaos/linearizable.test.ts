@@ -1,11 +1,11 @@
-/** Histories of real clients through faults and slot moves, judged by Porcupine. */
+/** Histories of real clients through faults and moves, judged by Porcupine. */
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { needsLong } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { Deployment } from "./deployment.ts";
-import { Registers } from "./registers.ts";
+import { ownerTerm, Registers } from "./registers.ts";
 import { newRound, PARTITION, syncFaults, syncMode } from "./sync-modes.ts";
 
 const seed = testSeed(1);
@@ -19,6 +19,7 @@ const GROUPS = {
     [2, 6],
   ],
   quorum: [[0, 1, 2]],
+  scopes: [[0, 1, 2]],
 };
 
 /** A fault of a primary, and beside it an operation and perhaps a fault of one of its replicas. */
@@ -72,7 +73,7 @@ async function verdicts(
   const random = new Random(`${mode} ${seed}`);
   const say = (line: string): void => t.diagnostic(line);
   const deployment = new Deployment(syncMode(mode, needed, GROUPS[mode]), say);
-  const registers = new Registers();
+  const registers = new Registers(mode === "scopes" ? ownerTerm : undefined);
   let found: string[] = [];
   try {
     await deployment.start(random);
@@ -89,7 +90,7 @@ async function verdicts(
   return found.filter((line) => !line.endsWith(" Ok"));
 }
 
-for (const mode of ["cluster", "quorum"] as const) {
+for (const mode of ["cluster", "quorum", "scopes"] as const) {
   describe(`${mode} (${seedText(seed)})`, needsLong(), () => {
     test(`${mode} with min-sync-replicas: every history is linearizable`, async (t) => {
       assert.deepEqual(await verdicts(t, mode, 1), []);

@@ -44,11 +44,35 @@ function callsOn(pair: string, value: number): Call[] {
   ];
 }
 
+/** Asks a node whether it is the primary of a pair: a request, and the reply's term or null. */
+type TermQuestion = (
+  pair: string,
+  node: ChaosNode,
+) => [Argument[], (reply: Reply) => string | null];
+
+const primaryTerm: TermQuestion = () => [
+  ["ROLE"],
+  (reply) => /master/.exec(show(reply))?.[0] ?? null,
+];
+
+/** Every member with scopes calls itself a primary. Pairs in no scope begin with "rest:". */
+export const ownerTerm: TermQuestion = (pair, { name }) => {
+  const [request, pattern] = pair.startsWith("rest:")
+    ? [["QUORUM", "INFO"], /quorum_epoch:\d+(?=.*quorum_role:primary)/s]
+    : [["SCOPE", "OWNER", pair], new RegExp(`"${name}".*`, "s")];
+  return [request, (reply) => pattern.exec(show(reply))?.[0] ?? null];
+};
+
 export class Registers {
   readonly finished: Operation[] = [];
   /** Writes without an answer. */
   readonly unknown: Operation[] = [];
   private lastValue = 0;
+  private readonly question: TermQuestion;
+
+  constructor(question: TermQuestion = primaryTerm) {
+    this.question = question;
+  }
 
   /** Works on a pair at whichever node is its primary, until `isOver`. */
   async run(
@@ -58,11 +82,9 @@ export class Registers {
     isOver: () => boolean,
   ): Promise<void> {
     while (!isOver()) {
-      const client = await random
-        .pick(nodes)
-        .connect(PATIENCE_MS)
-        .catch(() => null);
-      while (client !== null && !isOver() && (await this.call(client, pair, random))) {
+      const node = random.pick(nodes);
+      const client = await node.connect(PATIENCE_MS).catch(() => null);
+      while (client !== null && !isOver() && (await this.call(client, node, pair, random))) {
         await delay(random.below(PAUSE_MS));
       }
       client?.close();
@@ -71,10 +93,16 @@ export class Registers {
   }
 
   /** False if the client must look for another node. */
-  private async call(client: RespClient, pair: string, random: Random): Promise<boolean> {
+  private async call(
+    client: RespClient,
+    node: ChaosNode,
+    pair: string,
+    random: Random,
+  ): Promise<boolean> {
     const { commands, read, write } = random.pick(callsOn(pair, ++this.lastValue));
     const call = nowUsec();
-    const frames = await client.pipeline([["ROLE"], ...commands, ["ROLE"]]).catch(() => null);
+    const [role, termIn] = this.question(pair, node);
+    const frames = await client.pipeline([role, ...commands, role]).catch(() => null);
     const operation = { pair, call, return: nowUsec(), read: NEITHER, write };
     if (frames === null) {
       this.unknown.push(operation);
@@ -84,9 +112,8 @@ export class Registers {
     // An error says that nothing has happened, so a read of its value is a violation.
     if (reply.mark === "-") return false;
     // The replicas of a quorum answer reads too, and promise nothing.
-    const isPrimary = [frames[0]!, frames.at(-1)!].every((one) =>
-      show(one.reply).includes("master"),
-    );
+    const term = termIn(frames[0]!.reply);
+    const isPrimary = term !== null && term === termIn(frames.at(-1)!.reply);
     if (!isPrimary && write === NEITHER) return false;
     this.finished.push({ ...operation, read: read(reply) });
     return true;

@@ -97,7 +97,15 @@ export type ReplicationView = {
   readonly failover: FailoverState;
   /** With scopes: seats whose keys are being copied here, and must not be read meanwhile. */
   readonly tornSeats: readonly number[];
+  /** With scopes and `min-sync-replicas`: by seat. */
+  readonly scopeStates: readonly ScopeState[];
 };
+
+/**
+ * An owner is "gathering" until enough members have its data. An "idle" member has restarted or was
+ * the owner, and may have writes that are lost, until it has the data of a new owner.
+ */
+export type ScopeState = "idle" | "following" | "gathering" | "serving";
 
 export const NO_ID: string = "0".repeat(40);
 
@@ -112,6 +120,7 @@ export function newReplicationView(id: string): ReplicationView {
     primaryOwners: null,
     failover: "no-failover",
     tornSeats: [],
+    scopeStates: [],
   };
 }
 

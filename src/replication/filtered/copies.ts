@@ -68,6 +68,7 @@ export class Copies {
       closed: () => {
         feedsByClient.delete(client.id);
         feed.close();
+        if (parts.context.syncGuard.hasScopes) parts.soon(this.heard);
       },
     });
     parts.soon(() => feed.begin(wanted.from));

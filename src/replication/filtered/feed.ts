@@ -40,6 +40,8 @@ export class Feed implements LogReader {
   private siftedBytes = 0;
   /** `offset` when nothing was last seen in transit. */
   private sentOffset = 0;
+  /** +CURRENT is due at this offset. */
+  private currentAt: number = Number.POSITIVE_INFINITY;
   heardMs: number;
   private saidMs = 0;
 
@@ -55,6 +57,7 @@ export class Feed implements LogReader {
   begin(from: Position | null): void {
     if (this.state === "closed") return;
     const { start, end } = this.journal.log;
+    if (this.parts.context.syncGuard.hasScopes) this.currentAt = end;
     const isKept = from !== null && from.offset >= start && from.offset <= end;
     if (isKept && isCommon(this.parts.context.replication, from.id, from.offset)) {
       this.readFrom(from.offset, from.database);
@@ -149,6 +152,9 @@ export class Feed implements LogReader {
     const { database, offset } = this.sieve!;
     const { id } = this.parts.context.replication;
     this.send(`+AT ${commands.length} ${id} ${offset} ${database}`, commands);
+    if (offset < this.currentAt) return;
+    this.currentAt = Number.POSITIVE_INFINITY;
+    this.send("+CURRENT");
   }
 
   private send(line: string, commands: Uint8Array = new Uint8Array(0)): void {

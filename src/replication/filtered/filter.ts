@@ -5,6 +5,8 @@
  *   +COPY                                   drop these keys: all of them follow
  *   +PART <bytes> <keys so far>             commands that build keys of the copy
  *   +AT <bytes> <id> <offset> <database>    commands that bring the keys to this position
+ *   +CURRENT                                for scopes with `min-sync-replicas`: the frames so far
+ *                                           have all that was written before this link or copy
  *
  * The commands follow the line, and no transaction spans frames. An empty line is a heartbeat. The
  * replica answers `REPLCONF ACK <offset>`.

@@ -5,6 +5,7 @@
  * it is whole, so that the loss of the source cannot leave this server with neither.
  */
 
+import type { Done } from "../../env/disk.ts";
 import type { Place } from "../../env/network.ts";
 import { LogApplier } from "../../journal/apply.ts";
 import { ApplySession } from "../../journal/apply-session.ts";
@@ -31,6 +32,10 @@ export type FollowPlan = Subscription & {
   beforeDrop?(goOn: () => void): void;
   /** `position` has changed, and with `hasChanged` the keys too. It is not acknowledged yet. */
   advanced?(hasChanged: boolean): void;
+  /** It has all that the source had when this link began. Only with `min-sync-replicas`. */
+  caughtUp?(): void;
+  /** Calls back once the changes so far may be acknowledged, or with the reason why not. */
+  whenKept?(done: Done): void;
 };
 
 export class FilteredReplica {
@@ -159,7 +164,14 @@ export class FilteredReplica {
 
   private acknowledge(): void {
     this.saidMs = this.nowMs;
-    this.link?.acknowledge(this.position?.offset ?? -1);
+    const { link, plan } = this;
+    if (link === null) return;
+    const offset = this.position?.offset ?? -1;
+    const send: Done = (error) => {
+      if (link === this.link) link.acknowledge(error === null ? offset : -1);
+    };
+    if (plan.whenKept === undefined) send(null);
+    else plan.whenKept(send);
   }
 
   private received(frame: Frame): void {
@@ -239,7 +251,8 @@ export class FilteredReplica {
       this.ranBytes = 0;
       this.waitingBytes -= commands.length;
       if (frame.kind === "at") this.position = frame.position;
-      else this.count(frame);
+      else if (frame.kind === "part") this.count(frame);
+      else this.plan.caughtUp?.();
       if (this.nowMs >= endMs) break;
     }
     return true;

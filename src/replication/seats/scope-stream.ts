@@ -3,7 +3,10 @@
  * Offsets are those of the owner's log. An owner serves only followers that name its generation,
  * and closes their links before it follows anybody, so followed changes are never passed on.
  */
+import type { ScopeState } from "../../commands/server/replication-host.ts";
+import type { Done } from "../../env/disk.ts";
 import type { Place } from "../../env/network.ts";
+import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
 import { hasKeys, setKeysAside } from "../../journal/set-aside.ts";
@@ -11,6 +14,7 @@ import type { Copies } from "../filtered/copies.ts";
 import type { Feed } from "../filtered/feed.ts";
 import { choiceOf, type Filter, type Position as LogPosition } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
+import { ScopeTerm } from "../sync/scope-term.ts";
 import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-data.ts";
 
 /** After a hand-over, a follower has this long to get the last writes; else it copies anew. */
@@ -27,7 +31,8 @@ export type ScopeParts = {
   readonly filter: Filter;
   noteSeat(key: string, note: SeatNote): void;
   logEnd(): number;
-  /** `isTorn` or `isLeading` may have changed. */
+  journal(): Journal;
+  /** `isTorn`, `isLeading` or `syncState` may have changed. */
   changed(): void;
 };
 
@@ -43,6 +48,11 @@ type Role =
   | { readonly kind: "following"; readonly origin: Origin; readonly replica: FilteredReplica };
 
 export class ScopeStream implements SeatStream {
+  /** Null unless this member owns the scope with `min-sync-replicas`. */
+  term: ScopeTerm | null = null;
+  syncState: ScopeState = "idle";
+  /** It has all that it ever acknowledged: it was elected, or has caught up since its start. */
+  private isIntact = false;
   private readonly parts: ScopeParts;
   private role: Role = { kind: "idle" };
   /** The data as it was when the role began. */
@@ -89,21 +99,42 @@ export class ScopeStream implements SeatStream {
   }
 
   /** True for the name of a follower of this seat in the generation that this member leads. */
-  serves(name: string): boolean {
+  private serves(name: string): boolean {
     const { role } = this;
     return role.kind === "leading" && name.endsWith(this.nameOf("", role.origin));
   }
 
-  get feeds(): Feed[] {
+  /** With `min-sync-replicas`, an owner that may have been replaced must not replace a copy. */
+  admits(name: string): boolean {
+    const { files, seat } = this.parts;
+    const { seats, syncGuard } = files.context;
+    const isCurrent = this.term !== null && seats!.leaseLeftMs(seat) > 0;
+    return this.serves(name) && (isCurrent || !syncGuard.hasScopes);
+  }
+
+  private get feeds(): Feed[] {
     return this.parts.copies.feeds.filter(({ name }) => this.serves(name));
+  }
+
+  /** The newest link of a member. */
+  feedOf(id: string): Feed | undefined {
+    return this.feeds.findLast(({ name }) => name.startsWith(`${id}/`));
+  }
+
+  countFollowers(): void {
+    const { term } = this;
+    if (term === null || this.syncState === "idle") return;
+    term.count((id) => this.feedOf(id));
+    if (term.isServing) this.syncState = "serving";
   }
 
   holding(): Holding {
     const { role } = this;
     const { keys, bytes } = role.kind === "following" ? role.replica : { keys: 0, bytes: 0 };
     const origin = role.kind === "leading" ? role.origin : null;
-    const { isTorn, unranked } = this;
-    return { ...this.position, origin, isTorn, unranked, hasOldFiles: false, keys, bytes };
+    const { isIntact, isTorn, term, unranked } = this;
+    const sync = { isIntact, ...(term?.isServing && { confirmed: term.confirmed }) };
+    return { ...this.position, ...sync, origin, isTorn, unranked, hasOldFiles: false, keys, bytes };
   }
 
   settle(done: () => void): void {
@@ -117,6 +148,7 @@ export class ScopeStream implements SeatStream {
       changed();
       done();
     };
+    if (order.kind !== "settle") this.endTerm();
     if (order.kind === "lead") this.rest(() => this.lead(order.epoch, order.final, end));
     else if (order.kind === "follow") {
       const { origin, place } = order;
@@ -128,6 +160,16 @@ export class ScopeStream implements SeatStream {
         copies.drop(filter, end);
       });
     } else done();
+  }
+
+  /** Reads stop, then waiting clients are closed, and only then may the commit point move on. */
+  private endTerm(): void {
+    if (this.term === null) return;
+    this.syncState = "idle";
+    this.parts.changed();
+    this.term.end();
+    this.term = null;
+    this.parts.changed();
   }
 
   private nameOf(member: string, { start }: Origin): string {
@@ -187,12 +229,17 @@ export class ScopeStream implements SeatStream {
       const start = { generation: epoch, offset };
       this.role = { kind: "leading", origin: { id, start, base: isFinal ? final : base, isFinal } };
       this.note();
+      if (this.parts.files.context.syncGuard.hasScopes) {
+        this.term = new ScopeTerm(this.parts, offset);
+        this.syncState = "gathering";
+        this.isIntact = true;
+      }
       done();
     });
   }
 
   private follow(place: Place, origin: Origin, done: () => void): void {
-    const { changed, copies, filter, self } = this.parts;
+    const { changed, copies, files, filter, self } = this.parts;
     const name = this.nameOf(self, origin);
     const from = this.resumption(origin);
     const replica = copies.follow({
@@ -201,10 +248,27 @@ export class ScopeStream implements SeatStream {
       beforeDrop: (goOn) => this.setAside(origin, goOn),
       advanced: (hasChanged) => {
         if (hasChanged || this.position.generation !== this.notedGeneration) this.note();
+        if (this.isTorn) this.isIntact = false;
       },
+      ...(files.context.syncGuard.hasScopes && {
+        caughtUp: () => this.caughtUp(),
+        whenKept: (kept) => this.whenKept(kept),
+      }),
     });
     this.role = { kind: "following", origin, replica };
     done();
+  }
+
+  private caughtUp(): void {
+    this.isIntact = true;
+    this.syncState = "following";
+    this.parts.changed();
+  }
+
+  /** What this member acknowledges must be in its file, with a position that elections can rank. */
+  private whenKept(done: Done): void {
+    if (this.position.generation !== this.notedGeneration) this.note();
+    this.parts.journal().whenWritten(done);
   }
 
   /** Keeps the old copy, unless the owner is known to have all of it. */

@@ -1,13 +1,17 @@
 /** The streams of all seats of a member with scopes, and what every thread must know of them. */
+import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { SeatNote } from "../../journal/position-notes.ts";
 import { REPLICAS_MAX } from "../../observe/replication-facts.ts";
 import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
 import type { Copies } from "../filtered/copies.ts";
+import { ScopeSync } from "../sync/scope-sync.ts";
 import { ScopeStream } from "./scope-stream.ts";
 
 export type ScopesHost = {
   readonly copies: Copies;
+  readonly primary: { scopeSync: ScopeSync | null };
+  readonly journal: Journal | null;
   logEnd(): number;
   noteSeat(key: string, note: SeatNote): void;
   /** A follower has come further. */
@@ -24,6 +28,7 @@ export function openScopeStreams(
   const { roster } = seats;
   const heard = (): void => {
     showAcknowledged(files, seats, streams);
+    host.primary.scopeSync?.update();
     host.heard();
   };
   const changed = (): void => {
@@ -45,12 +50,15 @@ export function openScopeStreams(
       filter,
       noteSeat: (key, note) => host.noteSeat(key, note),
       logEnd: () => host.logEnd(),
+      journal: () => host.journal!,
       changed,
     });
   });
+  if (context.config.number("min-sync-replicas") > 0)
+    host.primary.scopeSync = new ScopeSync(files, streams, () => host.journal);
   copies.heard = heard;
   copies.refusal = (_filter, name) =>
-    streams.some((stream) => stream.serves(name)) ? null : "ERR This member does not own the scope";
+    streams.some((stream) => stream.admits(name)) ? null : "ERR This member does not own the scope";
   return streams;
 }
 
@@ -70,7 +78,7 @@ function showAcknowledged(
     let offset = Number.POSITIVE_INFINITY;
     for (const [seat, stream] of streams.entries()) {
       if (!stream.isLeading) continue;
-      const feed = stream.feeds.findLast(({ name }) => name.startsWith(`${id}/`));
+      const feed = stream.feedOf(id);
       heardMs = Math.min(heardMs, feed?.heardMs ?? nowMs);
       offset = Math.min(
         offset,

@@ -29,6 +29,8 @@ export type DataOrder =
   /** `final`: the last write of an owner that has resigned. */
   | { readonly kind: "lead"; readonly epoch: number; readonly final: Position | null }
   | { readonly kind: "follow"; readonly place: Place; readonly origin: Origin }
+  /** With `min-sync-replicas`: this member has stopped being the owner. */
+  | { readonly kind: "close" }
   /** Stops following and deletes the seat's keys. */
   | { readonly kind: "drop" }
   /** Both change nothing; "settle" answers once every write that has begun is in the log. */
@@ -53,6 +55,8 @@ export type Holding = Position & {
   readonly bytes: number;
   /** For `min-sync-replicas`: the member has all that it ever acknowledged. */
   readonly isIntact?: boolean;
+  /** For `min-sync-replicas`, while a scope is served here: enough members have this offset. */
+  readonly confirmed?: number;
   /** Only for "secure": the data could not be made durable. */
   readonly isUnsafe?: boolean;
 };

@@ -3,7 +3,8 @@
  * let the journal commit.
  *
  * Any replica counts for a primary that an operator has chosen. An elected primary has a term, and
- * counts only the members of the sets that its cluster or quorum has given it.
+ * counts only the members of the sets that its cluster or quorum has given it. With scopes no
+ * replica counts, only members (`scope-sync.ts`).
  */
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { Replica } from "../replica.ts";
@@ -61,7 +62,8 @@ export class SyncReplicas {
 
   /** Whether a replica may synchronize: an elected primary must have told it its current term. */
   admits({ syncId, syncTerm }: Replica["options"]): boolean {
-    const { isOn, needed } = this.parts.context.syncGuard;
+    const { hasScopes, isOn, needed } = this.parts.context.syncGuard;
+    if (hasScopes) return true;
     // A node that has become a replica passes the stream on, but cannot tell its term.
     const needsTerm = isOn || (needed > 0 && syncId !== "");
     if (this.isElected && needsTerm && this.term === 0) return false;
@@ -118,7 +120,8 @@ export class SyncReplicas {
 
   /** The replicas or the sets have changed. */
   recount(): void {
-    const { config, replicationFacts: facts, store } = this.parts.context;
+    const { config, replicationFacts: facts, store, syncGuard } = this.parts.context;
+    if (syncGuard.hasScopes) return;
     const { linked } = this;
     linked.clear();
     for (const replica of this.replicas.values()) {

@@ -72,7 +72,8 @@ export class Terms implements FollowerTerms {
     const { members, self } = seats.roster;
     const others = members.filter((member) => member !== self).map(({ id }) => id);
     // A member that may have voted could acknowledge a write that its vote has not weighed.
-    syncReplicas.isPromised = (id) => seats.mayWrite(PRIMARY_SEAT) && seats.hasPromiseOf(id);
+    syncReplicas.isPromised = (id) =>
+      seats.leaseLeftMs(PRIMARY_SEAT) > 0 && seats.hasPromiseOf(id, PRIMARY_SEAT);
     syncReplicas.onProgress = () => {
       if (syncReplicas.term === 0 || syncReplicas.sets.length > 0) return;
       const set = { needed: syncGuard.needed, members: others };

@@ -29,9 +29,9 @@ import type { NestedCalls } from "./nested-calls.ts";
 import { DONE, PARKED, POSTPONED } from "./outcome.ts";
 import { refusalFor } from "./permissions.ts";
 import { redirectOfKeys, routingOf } from "./routing.ts";
-import { seatRefusal } from "./seat-check.ts";
+import { areFollowed, seatRefusal } from "./seat-check.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
-import { usesData } from "./sync-guard.ts";
+import { FOLLOWED_KEYS, usesData } from "./sync-guard.ts";
 
 /** The command is to run: no outcome yet. */
 export const PASSED = -1;
@@ -108,7 +108,7 @@ export class Admission {
       isNew && !session.isApplying ? this.refusalOfServer(session, command, args) : null;
     if (refusal !== null) {
       const { syncGuard } = context;
-      if (syncGuard.isOn && usesData(command) && syncGuard.isTakingOver) {
+      if (syncGuard.isOn && usesData(command) && syncGuard.postpones(refusal)) {
         return this.refusesBeforePause(session, command, args, reply) ? DONE : PARKED;
       }
       // An owner learns only at the end of a FAILOVER where to send a write.
@@ -208,9 +208,11 @@ export class Admission {
 
   /** The one slot whose changes the reply may show; -1 if it may show others. */
   slotRead(command: Command, args: Args): number {
-    const { nested } = this.parts;
+    const { context, nested } = this.parts;
     if (command.locks !== LOCKS_KEYS) return -1;
     nested.findKeys(command, args);
+    if (context.syncGuard.hasScopes && areFollowed(context, nested.keys, args))
+      return FOLLOWED_KEYS;
     return nested.slotOf(LOCKS_KEYS, args);
   }
 

@@ -6,6 +6,7 @@ import { KEY_RO, KeyList } from "../../commands/key-specs.ts";
 import type { Session } from "../../commands/session.ts";
 import { PRIMARY_SEAT, type SeatMap, type SeatRow } from "../../topology/seat-map.ts";
 import type { ThreadContext } from "../context.ts";
+import { usesData } from "./sync-guard.ts";
 
 const CROSSSCOPE = "CROSSSCOPE Keys in request belong to different writers";
 const COPYING = "LOADING This member is copying the scope from its writer";
@@ -21,17 +22,62 @@ export function seatRefusal(
 ): string | null {
   const { commands, seats } = context;
   if (seats === null || session.isApplying) return null;
-  if (command.locks !== LOCKS_QUEUED) return refusalOfOne(seats, session, command, args);
+  if (command.locks !== LOCKS_QUEUED) return refusalOfOne(context, session, command, args);
   const { transaction } = session;
   for (let index = 0; index < transaction.count; index++) {
     const queued = commands.list[transaction.commands[index]!]!;
-    const refusal = refusalOfOne(seats, session, queued, transaction.request(index));
+    const refusal = refusalOfOne(context, session, queued, transaction.request(index));
     if (refusal !== null) return refusal;
   }
   return null;
 }
 
+/** With `min-sync-replicas`: whether this member is a mere follower for all these keys. */
+export function areFollowed(context: ThreadContext, list: KeyList, args: Args): boolean {
+  for (let k = 0; k < list.count; k++) {
+    const i = list.at[k]!;
+    const seat = context.seats!.seatOf(args.source(i), args.start[i]!, args.end[i]!);
+    if (!context.syncGuard.follows(seat)) return false;
+  }
+  return list.count > 0;
+}
+
 function refusalOfOne(
+  context: ThreadContext,
+  session: Session,
+  command: Command,
+  args: Args,
+): string | null {
+  const refusal = refusalOfOwners(context.seats!, session, command, args);
+  const isGuarded = refusal === null && context.syncGuard.hasScopes && usesData(command);
+  return isGuarded ? refusalOfSync(context, command, args) : refusal;
+}
+
+/** With `min-sync-replicas`, the keys that a command reads count too. */
+function refusalOfSync(context: ThreadContext, command: Command, args: Args): string | null {
+  const { syncGuard } = context;
+  const seats = context.seats!;
+  const { flagBits, hasKeys, name } = command;
+  let refusal: string | null = null;
+  // BY and GET of SORT read keys that the request does not name.
+  if (hasKeys && name !== "sort" && name !== "sort_ro") {
+    keys.clear();
+    command.keyPositions(args, keys);
+    for (let k = 0; k < keys.count; k++) {
+      const i = keys.at[k]!;
+      const seat = seats.seatOf(args.source(i), args.start[i]!, args.end[i]!);
+      refusal ??= syncGuard.scopeRefusal(seat);
+    }
+  } else if (!hasKeys && (flagBits & FLAG_WRITE) !== 0 && !ON_ALL_KEYS.has(name)) {
+    refusal = syncGuard.scopeRefusal(PRIMARY_SEAT);
+  } else if (name !== "dbsize") {
+    for (let seat = 0; seat < seats.view.rows.length; seat++)
+      refusal ??= syncGuard.scopeRefusal(seat);
+  }
+  return refusal;
+}
+
+function refusalOfOwners(
   seats: SeatMap,
   session: Session,
   command: Command,

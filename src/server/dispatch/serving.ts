@@ -114,11 +114,11 @@ export class Serving {
   /** Why a waiter must not change the key in argument `i`, or null. */
   private refusal(i: number): string | null {
     const { args } = this;
-    const { gate, seats } = this.context;
+    const { gate, seats, syncGuard } = this.context;
     if ((gate.reasons & READONLY) !== 0) return DEMOTED;
     if (seats === null) return null;
     const seat = seats.seatOf(args.source(i), args.start[i]!, args.end[i]!);
-    return seats.mayWrite(seat) ? null : seats.refusal(seat);
+    return seats.mayWrite(seat) ? syncGuard.scopeRefusal(seat) : seats.refusal(seat);
   }
 
   private serve(db: Database, key: ReadyKey, p: number, held: number): number {

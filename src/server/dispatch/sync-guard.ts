@@ -1,11 +1,12 @@
 /**
  * `min-sync-replicas` on one thread of a primary: which commands may run, and which replies must
  * wait so that no client sees a write that can still be lost. The journal decides when they leave
- * (`replication/sync/sync-replicas.ts`).
+ * (`replication/sync/sync-replicas.ts`). A member with scopes is a primary for those that it owns,
+ * and a replica for the others.
  */
 import { type Command, LOCKS_QUEUED, LOCKS_SCRIPT } from "../../commands/command.ts";
 import { FLAG_READONLY, FLAG_WRITE } from "../../commands/flags.ts";
-import type { ReplicationView } from "../../commands/server/replication-host.ts";
+import type { ReplicationView, ScopeState } from "../../commands/server/replication-host.ts";
 import type { Config } from "../../config/config.ts";
 import type { Store } from "../../keyspace/store.ts";
 import type { ReplicationFacts } from "../../observe/replication-facts.ts";
@@ -21,11 +22,15 @@ type GuardContext = {
   readonly replication: ReplicationView;
   readonly replicationFacts: ReplicationFacts;
   readonly commitPoint: CommitPoint | null;
+  readonly mustFinish: boolean;
 };
 
 /** How long commands wait for a new primary to gather its replicas, before they are refused. */
 const TAKEOVER_MS = 2000;
 const UNCONFIRMED = "NOREPLICAS Not enough good replicas to confirm the data.";
+const CHANGING_OWNER = "NOREPLICAS The scope is changing its owner.";
+/** In place of a slot: the command reads only scopes that this member follows. */
+export const FOLLOWED_KEYS = -2;
 
 /** Whether the reply of a command may depend on keys. */
 export function usesData({ flagBits, locks }: Command): boolean {
@@ -38,8 +43,13 @@ export class SyncGuard {
   needed = 0;
   /** The directive is set, and this server follows no other. */
   isOn = false;
+  /** The directive is set, and keys may have different writers. */
+  hasScopes = false;
   private readonly context: GuardContext;
+  /** When this server became a primary, or a scope last changed its state. */
   private onSinceMs = 0;
+  private scopeStates: readonly ScopeState[] = [];
+  private servesScope = false;
 
   constructor(context: GuardContext) {
     this.context = context;
@@ -47,48 +57,91 @@ export class SyncGuard {
 
   /** The configuration or the role may have changed. */
   update(): void {
-    const { config, replication, store } = this.context;
+    const { config, replication, seats, store } = this.context;
     const wasOn = this.isOn;
     this.needed = config.number("min-sync-replicas");
     this.isOn = this.needed > 0 && replication.primary === null;
-    if (this.isOn && !wasOn) this.onSinceMs = store.clock.monotonicMs();
+    this.hasScopes = this.isOn && seats?.isDivided === true;
+    const isNew = !wasOn || replication.scopeStates !== this.scopeStates;
+    if (this.isOn && isNew) this.onSinceMs = store.clock.monotonicMs();
+    this.scopeStates = replication.scopeStates;
+    this.servesScope = this.scopeStates.includes("serving");
   }
 
-  /** The offset of a member that is not the primary ranks its data, so messages must not raise it. */
+  /**
+   * The offset of a member that is not the primary ranks its data, so messages must not raise it.
+   * With scopes, they would count as unconfirmed writes in a hand-over.
+   */
   get dropsMessages(): boolean {
+    if (this.hasScopes && this.scopeStates[PRIMARY_SEAT] !== "serving") return false;
     return this.isOn && this.context.seats?.view.rows[PRIMARY_SEAT]?.isOpen === false;
   }
 
-  /** No other node can have acknowledged a write that this one lacks. */
+  /** No other node can have acknowledged a write that this one lacks. See also `scopeRefusal`. */
   get holdsLease(): boolean {
     const { cluster, replicationFacts: facts, seats, store } = this.context;
-    if (cluster === null && seats === null) return true;
+    if ((cluster === null && seats === null) || this.hasScopes) return true;
     if (store.clock.monotonicMs() >= facts.get("sync_lease_until")) return false;
     return seats === null || seats.mayWrite(PRIMARY_SEAT);
   }
 
   /** A write would not be confirmed now. */
   get lacksReplicas(): boolean {
-    if (!this.isOn) return false;
+    if (!this.isOn || (this.hasScopes && !this.servesScope)) return false;
     return this.context.replicationFacts.get("sync_replicas") < this.needed || !this.holdsLease;
   }
 
   get state(): string {
     if (!this.isOn) return "replica";
+    if (this.hasScopes) return this.stateOfScopes(this.context.seats!);
     if (this.context.replicationFacts.get("sync_replicas") < this.needed) return "no-replicas";
     return this.holdsLease ? "ok" : "no-lease";
   }
 
-  /** This server has just been elected, and is about to serve. */
-  get isTakingOver(): boolean {
-    const { cluster, seats, store } = this.context;
-    if ((cluster === null && seats === null) || !this.lacksReplicas) return false;
-    return store.clock.monotonicMs() - this.onSinceMs < TAKEOVER_MS;
+  private stateOfScopes(seats: SeatMap): string {
+    const owned = [...seats.view.rows.keys()].filter((seat) => seats.isOwn(seat));
+    if (owned.length === 0) return "replica";
+    if (owned.some((seat) => seats.leaseLeftMs(seat) === 0)) return "no-lease";
+    const isServing = owned.every((seat) => this.scopeStates[seat] === "serving");
+    return isServing && !this.lacksReplicas ? "ok" : "no-replicas";
+  }
+
+  private get isNew(): boolean {
+    return this.context.store.clock.monotonicMs() - this.onSinceMs < TAKEOVER_MS;
+  }
+
+  /** Whether a command should wait instead of getting this error: the server is about to serve. */
+  postpones(refusal: string): boolean {
+    const { cluster, seats } = this.context;
+    if (this.hasScopes) return refusal === CHANGING_OWNER;
+    return (cluster !== null || seats !== null) && this.lacksReplicas && this.isNew;
+  }
+
+  /** The scope's changes would not wait for its followers yet, so its keys must not expire. */
+  isGathering(seat: number): boolean {
+    return this.scopeStates[seat] === "gathering";
+  }
+
+  follows(seat: number): boolean {
+    return this.scopeStates[seat] === "following" && !this.context.seats!.isOwn(seat);
+  }
+
+  /** Why the keys of a seat must be neither read nor changed for clients now, or null. */
+  scopeRefusal(seat: number): string | null {
+    if (!this.hasScopes || this.follows(seat)) return null;
+    const seats = this.context.seats!;
+    const state = this.scopeStates[seat];
+    if (state === "serving" && seats.isOwn(seat))
+      return this.context.mustFinish || seats.leaseLeftMs(seat) > 0 ? null : UNCONFIRMED;
+    // The election has decided, and the journal's thread is about to hear of it.
+    const isOutdated = state === "serving" || state === "following";
+    return isOutdated || this.isNew ? CHANGING_OWNER : UNCONFIRMED;
   }
 
   /** The error for a command that reads a slot, or with -1 any, or null. */
   readRefusal(command: Command, slot: number): string | null {
     const { commitPoint } = this.context;
+    if (slot === FOLLOWED_KEYS) return null;
     // Tools count the keys of every node, and INFO tells that number anyway.
     if (!this.holdsLease && command.name !== "dbsize") return UNCONFIRMED;
     const mustWait = commitPoint !== null && !commitPoint.isSlotCommitted(slot);
@@ -98,6 +151,7 @@ export class SyncGuard {
   /** A command has read a slot, or with -1 any: its reply waits for the changes that it saw. */
   afterRead(slot: number): void {
     const { commitPoint: point, store } = this.context;
+    if (slot === FOLLOWED_KEYS) return;
     if (point !== null && (!point.isSlotCommitted(slot) || point.hasAbandoned)) {
       store.needsCommit = true;
     }

@@ -81,6 +81,7 @@ export function* syncFindings(view: View, node: Member): Generator<Finding> {
     yield { level: "problem", what, why: "A failover may lose its acknowledged writes." };
     return;
   }
-  if (isUsed) yield* primaryFindings(view, node);
+  // A member with scopes calls itself a primary even if it owns none.
+  if (isUsed && node.info["sync_state"] !== "replica") yield* primaryFindings(view, node);
   for (const replica of replicas) yield* replicaFindings(node, replica);
 }

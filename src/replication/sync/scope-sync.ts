@@ -1,0 +1,51 @@
+/** `min-sync-replicas` with scopes: joins their terms to the journal and the threads. */
+import type { ScopeState } from "../../commands/server/replication-host.ts";
+import type { Journal } from "../../journal/journal.ts";
+import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { ScopeTerm } from "./scope-term.ts";
+
+export type SyncedScope = {
+  readonly term: ScopeTerm | null;
+  readonly syncState: ScopeState;
+  countFollowers(): void;
+};
+
+export class ScopeSync {
+  private readonly files: JournalDeps;
+  private readonly scopes: readonly SyncedScope[];
+  private readonly journal: () => Journal | null;
+
+  constructor(files: JournalDeps, scopes: readonly SyncedScope[], journal: () => Journal | null) {
+    this.files = files;
+    this.scopes = scopes;
+    this.journal = journal;
+  }
+
+  /** The offset up to which writes are replicated. */
+  safeOffset(): number {
+    let safe = Number.POSITIVE_INFINITY;
+    for (const { term } of this.scopes) if (term?.isServing) safe = Math.min(safe, term.confirmed);
+    return safe;
+  }
+
+  /** A follower has come further, a scope has changed its state, or time has passed. */
+  update(): void {
+    const { context, ring, settings } = this.files;
+    const { replicationFacts: facts, seats } = context;
+    let fewest = Number.POSITIVE_INFINITY;
+    for (const [seat, scope] of this.scopes.entries()) {
+      scope.countFollowers();
+      // A scope that has just been given up takes no writes, and must not stop those of the others.
+      if (scope.syncState === "serving" && seats!.isOwn(seat))
+        fewest = Math.min(fewest, scope.term!.good);
+    }
+    if (Number.isFinite(fewest)) facts.set("sync_replicas", fewest);
+    const scopeStates = this.scopes.map(({ syncState }) => syncState);
+    if (scopeStates.some((state, seat) => state !== context.replication.scopeStates[seat])) {
+      settings.changeReplication({ scopeStates });
+      if (!scopeStates.includes("serving")) facts.set("sync_replicas", 0);
+      for (let thread = 0; thread < context.threads; thread++) ring(thread);
+    }
+    this.journal()?.commit();
+  }
+}
