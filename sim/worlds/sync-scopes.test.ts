@@ -103,6 +103,19 @@ test("without enough members a write is refused before it runs", () => {
   assert.equal(owner.ask("GET", "r:k"), "old");
 });
 
+test("a plain replica of a member follows it, and confirms nothing", () => {
+  const { fallback, owner, reader, stage } = members();
+  const directives = { "min-sync-replicas": 1, replicaof: `${owner.host} ${PORT}` };
+  const replica = new SimServer(stage, 4, directives, 1);
+  stage.until(() => (replica.ask("GET", "r:k") === "old" ? null : "it has no copy"));
+  for (const server of [fallback, reader]) server.pause();
+  const client = send(owner, "SET p:k new");
+  stage.time.run(300);
+  assert.deepEqual([replica.ask("GET", "p:k"), client.values], ["new", []]);
+  reader.resume();
+  stage.until(() => (client.values[0] === "OK" ? null : "no reply"));
+});
+
 test("a member does not confirm what its file could not take", () => {
   const { fallback, owner, reader, stage } = members();
   for (const { disk } of [fallback, reader]) disk.state = "full";

@@ -42,6 +42,12 @@ export function lacksData(figures: Figures): string | null {
   return nodes !== null && !isClusterUp(figures) ? "clusterdown" : null;
 }
 
+/** A member with scopes follows no primary, even if it owns none of them. */
+function takesWrites({ primary, scopeStates }: Standing["replication"]): boolean {
+  const isOwner = scopeStates.includes("serving") || scopeStates.includes("gathering");
+  return primary === null && (isOwner || scopeStates.length === 0);
+}
+
 export const STANDING_ROWS: readonly Metric[] = [
   gauge(
     "rdb_last_save_timestamp_seconds",
@@ -89,7 +95,7 @@ export const STANDING_ROWS: readonly Metric[] = [
     "sync_replicas",
     "On a primary with min-sync-replicas: the replicas that count for it.",
     ({ replication }, { replicationFacts, source }) =>
-      replication.primary === null && source.config.number("min-sync-replicas") > 0
+      takesWrites(replication) && source.config.number("min-sync-replicas") > 0
         ? replicationFacts.get("sync_replicas")
         : null,
   ),

@@ -49,7 +49,7 @@ export function notServing(view: View): string | null {
     (one) =>
       figure(one, "min_sync_replicas") > 0 &&
       figure(one, "connected_slaves") >= figure(one, "min_sync_replicas") &&
-      one.info["sync_state"] !== "ok",
+      !["ok", "replica"].includes(one.info["sync_state"] ?? ""),
   );
   if (gathering !== undefined) return `${gathering.name} does not count its replicas yet`;
   const node = view.members.find(({ info }) => info["cluster_state"] === "fail");

@@ -44,3 +44,9 @@ test("the state has the replicas and the mean wait", () => {
   const primary = member(1, "master - 0 0 1 connected", info);
   assert.equal(syncState(primary), ", 2 synchronous replicas, 0.4 ms");
 });
+
+test("a member that owns no scope needs no replicas", () => {
+  const info = { ...OURS, sync_state: "replica", sync_replicas: "0" };
+  assert.deepEqual(findings(info, OURS), []);
+  assert.equal(syncState(member(1, "master - 0 0 1 connected", info)), "");
+});

@@ -15,7 +15,7 @@ const neededBy = (node: Member): number => figure(node, "min_sync_replicas");
 
 /** For the state of a primary, such as ", 2 synchronous replicas, 0.4 ms"; else empty. */
 export function syncState(node: Member): string {
-  if (neededBy(node) === 0) return "";
+  if (neededBy(node) === 0 || node.info["sync_state"] === "replica") return "";
   const waits = figure(node, "sync_waits");
   const wait =
     waits === 0 ? "" : `, ${(figure(node, "sync_wait_usec") / waits / 1000).toFixed(1)} ms`;
