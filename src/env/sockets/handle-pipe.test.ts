@@ -112,6 +112,22 @@ test("handles arrive with their kind and owner, and are descriptors of their own
   for (const client of clients) client.destroy();
 });
 
+test("handles that wait in the pipe arrive in one turn of the event loop", async () => {
+  const arrivals: Arrival[] = [];
+  let inFirstTurn = 0;
+  const sender = await makePipe((arrival) => {
+    if (arrivals.push(arrival) === 1) setImmediate(() => (inFirstTurn = arrivals.length));
+  });
+  const clients = await accept(10, (handles) => {
+    for (const handle of handles) sender.send(PASS_CONNECTION, -1, handle, () => handle.close());
+  });
+  await arrivalOf(10, arrivals);
+  await new Promise(setImmediate);
+  for (const { handle } of arrivals) handle?.close();
+  for (const client of clients) client.destroy();
+  assert.equal(inFirstTurn, 10);
+});
+
 const needed = existsSync(PRLIMIT) ? {} : { skip: `no ${PRLIMIT} to set limits with` };
 
 test("one that there is no descriptor for is told of", needed, async () => {

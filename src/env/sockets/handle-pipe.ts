@@ -12,13 +12,14 @@ import { getSystemErrorName } from "node:util";
 import { randomHex } from "../entropy.ts";
 import { type ListeningHandle, listenPath } from "./listen.ts";
 import type { AcceptedHandle } from "./socket-link.ts";
-import { binding, lastWriteWasAsync, newWriteRequest } from "./stream-binding.ts";
+import { binding, lastRead, lastWriteWasAsync, newWriteRequest } from "./stream-binding.ts";
 
 export const PASS_CONNECTION = 1;
 export const PASS_UNIX_CONNECTION = 2;
 export const PASS_LISTENER = 3;
 export const PASS_TLS_CONNECTION = 4;
 
+const MESSAGE_BYTES = 4;
 const TOKEN_BYTES = 16;
 const TOKEN_CHARS = 2 * TOKEN_BYTES;
 const BACKLOG = 128;
@@ -28,6 +29,7 @@ const NEEDS_RECEIPTS = process.platform !== "linux";
 type PipeHandle = AcceptedHandle & {
   open(fd: number): number;
   connect(request: object, path: string): number;
+  useUserBuffer(buffer: Uint8Array): void;
   readStart(): number;
   readStop(): number;
   unref(): void;
@@ -160,11 +162,14 @@ export function receiveHandles(
   const { Pipe, PipeConnectWrap, constants } = binding("pipe_wrap") as PipeBinding;
   const pipe = new Pipe(constants.IPC);
   const request = new PipeConnectWrap();
-  pipe.onread = function (data) {
+  // libuv goes on reading only while reads fill the buffer. With a larger one, a busy thread would
+  // take one connection in each turn of its event loop.
+  const bytes = new Uint8Array(MESSAGE_BYTES);
+  pipe.useUserBuffer(bytes);
+  pipe.onread = function () {
     const handle = this.pendingHandle;
     this.pendingHandle = null;
-    if (data === undefined) return;
-    const bytes = new Uint8Array(data);
+    if (lastRead() <= 0) return;
     const owner = ((bytes[1] ?? 0) | ((bytes[2] ?? 0) << 8)) - 1;
     if (bytes[3] === 1) writeText(pipe, "+");
     received(bytes[0] ?? 0, owner, handle);

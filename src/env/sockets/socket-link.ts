@@ -6,14 +6,16 @@
  * once, and then the caller's buffer is free again and nothing was allocated. What the system does
  * not take waits in a queue here, one request at a time.
  *
- * Reading, errors and closing are left to a net.Socket around the same handle.
+ * There is no net.Socket around the handle: making one costs more than the rest of a connect.
  */
 import { readSync } from "node:fs";
-import { Socket } from "node:net";
 import type { Link, LinkHandler } from "../env.ts";
 import {
+  END_OF_STREAM,
+  lastRead,
   lastWriteFailed,
   lastWriteWasAsync,
+  newShutdownRequest,
   newWriteRequest,
   type WriteRequest,
 } from "./stream-binding.ts";
@@ -38,7 +40,19 @@ export type AcceptedHandle = {
   unref(): void;
   readonly fd?: number;
 };
+type SocketName = { address?: string; port?: number };
 type StreamHandle = AcceptedHandle & {
+  /** Must return nothing: Node would take the result for the next buffer. */
+  onread(): void;
+  useUserBuffer(buffer: Uint8Array): void;
+  readStart(): number;
+  readStop(): number;
+  shutdown(request: WriteRequest): number;
+  close(closed: () => void): void;
+  getpeername(name: SocketName): number;
+  getsockname(name: SocketName): number;
+  setNoDelay(isOn: boolean): number;
+  setKeepAlive(isOn: boolean, seconds: number): number;
   writeBuffer(request: WriteRequest, bytes: Buffer): number;
   readonly writeQueueSize?: number;
 };
@@ -70,7 +84,6 @@ export class SocketLink implements Link {
   readonly descriptor: number;
   /** Set right after construction, before anything can be read. */
   handler: LinkHandler | null = null;
-  private readonly socket: Socket;
   private readonly handle: StreamHandle;
   private readonly queue: Queued[] = [];
   private pendingBytes = 0;
@@ -78,51 +91,54 @@ export class SocketLink implements Link {
   private isWriting = false;
   private queuedBytes = 0;
   private isEnding = false;
-  private isGone = false;
+  private isShutDown = false;
+  private state: "open" | "closing" | "closed" = "open";
+  private input: "paused" | "reading" | "ended" = "paused";
   /** `onData` is under way: what `readNow` would read must not overtake its chunk. */
   private isDelivering = false;
 
   /** `path` is the unix socket's own, null for TCP. */
   constructor(handle: AcceptedHandle, path: string | null, keepAliveSeconds: number) {
-    const options = {
-      handle,
-      allowHalfOpen: true,
-      onread: {
-        buffer: readBuffer,
-        callback: (length: number): boolean => {
-          this.isDelivering = true;
-          this.handler?.onData(readBuffer, length);
-          this.isDelivering = false;
-          return true;
-        },
-      },
-    };
-    this.handle = handle as StreamHandle;
+    const stream = handle as StreamHandle;
+    this.handle = stream;
     this.descriptor = handle.fd ?? -1;
-    this.socket = new Socket(options as ConstructorParameters<typeof Socket>[0]);
-    const { socket } = this;
+    stream.useUserBuffer(readBuffer);
+    stream.onread = () => this.read(lastRead());
     if (path === null) {
-      this.remote = addressText(socket.remoteAddress, socket.remotePort);
-      this.local = addressText(socket.localAddress, socket.localPort);
-      socket.setNoDelay(true);
-      if (keepAliveSeconds > 0) socket.setKeepAlive(true, keepAliveSeconds * 1000);
+      const remote: SocketName = {};
+      const local: SocketName = {};
+      stream.getpeername(remote);
+      stream.getsockname(local);
+      this.remote = addressText(remote.address, remote.port);
+      this.local = addressText(local.address, local.port);
+      stream.setNoDelay(true);
+      if (keepAliveSeconds > 0) stream.setKeepAlive(true, keepAliveSeconds);
     } else {
       this.remote = `${path}:0`;
       this.local = `${path}:0`;
     }
-    // A lost connection is reported by "close" too.
-    socket.on("error", () => {});
-    socket.on("end", () => this.handler?.onEnd());
-    socket.on("close", () => this.closed());
   }
 
   /** Starts reading. */
   start(): void {
-    this.socket.resume();
+    this.resume();
+  }
+
+  private read(result: number): void {
+    if (result > 0) {
+      this.isDelivering = true;
+      this.handler?.onData(readBuffer, result);
+      this.isDelivering = false;
+    } else if (result === END_OF_STREAM) {
+      this.input = "ended";
+      this.handler?.onEnd();
+    } else if (result < 0) {
+      this.destroy();
+    }
   }
 
   write(source: Uint8Array, start: number, end: number): boolean {
-    if (this.isGone) return true;
+    if (this.state === "closed") return true;
     if (this.isWriting) {
       this.enqueue(Buffer.from(source.buffer, source.byteOffset + start, end - start), null);
       return false;
@@ -131,7 +147,7 @@ export class SocketLink implements Link {
   }
 
   writeShared(chunk: Uint8Array, done: () => void): void {
-    if (this.isGone) {
+    if (this.state === "closed") {
       done();
       return;
     }
@@ -151,7 +167,7 @@ export class SocketLink implements Link {
     const request = spare;
     const status = this.handle.writeBuffer(request, bytes);
     if (lastWriteFailed(status)) {
-      this.socket.destroy();
+      this.destroy();
       return true;
     }
     if (!lastWriteWasAsync()) return true;
@@ -165,18 +181,18 @@ export class SocketLink implements Link {
   }
 
   private sent(status: number, length: number, done: (() => void) | null): void {
-    if (status !== 0) this.socket.destroy();
+    if (status !== 0) this.destroy();
     this.isWriting = false;
     this.pendingBytes -= length;
     done?.();
-    while (!this.isWriting && !this.isGone) {
+    while (!this.isWriting && this.state !== "closed") {
       const next = this.queue.shift();
       if (next === undefined) break;
       this.pendingBytes -= next.bytes.length;
       this.queuedBytes -= next.bytes.length;
       if (this.send(next.bytes, next.done)) next.done?.();
     }
-    if (this.pendingBytes > 0 || this.isGone || status !== 0) return;
+    if (this.pendingBytes > 0 || this.state === "closed" || status !== 0) return;
     if (this.isEnding) this.finish();
     else this.handler?.onDrain();
   }
@@ -190,15 +206,19 @@ export class SocketLink implements Link {
   }
 
   pause(): void {
-    this.socket.pause();
+    if (this.input !== "reading" || this.state !== "open") return;
+    this.input = "paused";
+    this.handle.readStop();
   }
 
   resume(): void {
-    this.socket.resume();
+    if (this.input !== "paused" || this.state !== "open") return;
+    this.input = "reading";
+    if (this.handle.readStart() !== 0) this.destroy();
   }
 
   readNow(into: Uint8Array): number {
-    if (this.socket.destroyed) return -1;
+    if (this.state !== "open") return -1;
     if (this.isDelivering) return 0;
     try {
       return readSync(this.descriptor, into) || -1;
@@ -209,7 +229,7 @@ export class SocketLink implements Link {
   }
 
   giveAway(): AcceptedHandle {
-    this.socket.pause();
+    this.pause();
     return this.handle;
   }
 
@@ -223,13 +243,20 @@ export class SocketLink implements Link {
    * one. Closing is immediate, but would reset a connection with unread input.
    */
   private finish(): void {
-    if (this.isInputRead()) this.socket.destroy();
-    else this.socket.end(() => this.socket.destroy());
+    if (this.state !== "open" || this.isShutDown) return;
+    if (this.isInputRead()) {
+      this.destroy();
+      return;
+    }
+    this.isShutDown = true;
+    const request = newShutdownRequest();
+    request.handle = this.handle;
+    request.oncomplete = () => this.destroy();
+    if (this.handle.shutdown(request) !== 0) this.destroy();
   }
 
   /** Discards a byte of the input, if there is any. */
   private isInputRead(): boolean {
-    if (this.socket.destroyed) return true;
     try {
       return readSync(this.descriptor, new Uint8Array(1)) === 0;
     } catch (error) {
@@ -238,11 +265,13 @@ export class SocketLink implements Link {
   }
 
   destroy(): void {
-    this.socket.destroy();
+    if (this.state !== "open") return;
+    this.state = "closing";
+    this.handle.close(() => this.closed());
   }
 
   private closed(): void {
-    this.isGone = true;
+    this.state = "closed";
     for (const { done } of this.queue.splice(0)) done?.();
     this.handler?.onClose();
   }

@@ -1,6 +1,7 @@
 /**
- * Node's own write requests, which it does not offer by another name. A write that the system takes
- * at once leaves the request untouched; whether it did is in a state array of the binding.
+ * Node's own requests on a stream, which it does not offer by another name. A write that the system
+ * takes at once leaves the request untouched. A state array of the binding says whether it did, and
+ * how the last read ended.
  */
 import { isNode } from "../runtime.ts";
 
@@ -13,7 +14,9 @@ export type WriteRequest = {
 
 type StreamBinding = {
   WriteWrap: new () => WriteRequest;
+  ShutdownWrap: new () => WriteRequest;
   streamBaseState: Int32Array;
+  kReadBytesOrError: number;
   kLastWriteWasAsync: number;
   /** Newer versions of Node report the error here. */
   kLastWriteErr?: number;
@@ -31,7 +34,9 @@ function streamBinding(): StreamBinding | null {
     const found = isNode ? (binding("stream_wrap") as Partial<StreamBinding>) : {};
     const isWhole =
       found.WriteWrap !== undefined &&
+      found.ShutdownWrap !== undefined &&
       found.streamBaseState !== undefined &&
+      found.kReadBytesOrError !== undefined &&
       found.kLastWriteWasAsync !== undefined;
     return isWhole ? (found as StreamBinding) : null;
   } catch {
@@ -39,22 +44,39 @@ function streamBinding(): StreamBinding | null {
   }
 }
 
+class NoRequest {
+  oncomplete: WriteRequest["oncomplete"] = null;
+}
+
 /** In its place, where nothing is ever written. */
 const NOTHING: StreamBinding = {
-  WriteWrap: class {
-    oncomplete: WriteRequest["oncomplete"] = null;
-  },
+  WriteWrap: NoRequest,
+  ShutdownWrap: NoRequest,
   streamBaseState: new Int32Array(1),
+  kReadBytesOrError: 0,
   kLastWriteWasAsync: 0,
 };
 
 const stream = streamBinding();
 const { WriteWrap, streamBaseState, kLastWriteWasAsync, kLastWriteErr } = stream ?? NOTHING;
+const { ShutdownWrap, kReadBytesOrError } = stream ?? NOTHING;
+
+/** libuv's code for the end of a stream. */
+export const END_OF_STREAM = -4095;
 
 export const hasStreamBinding: boolean = stream !== null;
 
 export function newWriteRequest(): WriteRequest {
   return new WriteWrap();
+}
+
+export function newShutdownRequest(): WriteRequest {
+  return new ShutdownWrap();
+}
+
+/** Within a handle's `onread`: the number of bytes, `END_OF_STREAM` or another negative code. */
+export function lastRead(): number {
+  return streamBaseState[kReadBytesOrError]!;
 }
 
 /** `status` is what the write returned. */
