@@ -1,20 +1,12 @@
 /** A client that writes and reads its own keys all the while that something else happens. */
 import { setTimeout as delay } from "node:timers/promises";
 import { quantile } from "../stats.ts";
-import { formatNumber } from "../table.ts";
 
 export type Caller = { call(name: string, ...words: string[]): Promise<unknown> };
 
-export const BYSTANDER_COLUMNS: readonly string[] = [
-  "took ms",
-  "p99 ms",
-  "p99.9 ms",
-  "longest ms",
-  "errors",
-  "wrong",
-];
-
 const LIMIT_MS = 120_000;
+/** A prime, so that the client goes through all keys. */
+const KEY_STRIDE = 7919;
 
 export async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
   const endMs = Date.now() + LIMIT_MS;
@@ -24,31 +16,24 @@ export async function until(what: string, isSo: () => Promise<boolean>): Promise
   }
 }
 
-/** Returns the cells of `BYSTANDER_COLUMNS`. A wait is that for one SET and one GET. */
+/** How long `during` took, and the p99 of the wait for one SET and one GET meanwhile. */
 export async function standBy(
   client: Caller,
-  keyOf: (n: number) => string,
+  keys: number,
   during: () => Promise<unknown>,
-): Promise<string[]> {
+): Promise<{ tookMs: number; p99Ms: number }> {
   const waits: number[] = [];
-  let [errors, wrong, isOver] = [0, 0, false];
+  let isOver = false;
   const run = async (): Promise<void> => {
     for (let n = 0; !isOver; n++) {
+      const key = `key:${(n * KEY_STRIDE) % keys}`;
       const beganMs = performance.now();
-      try {
-        await client.call("set", keyOf(n), String(n));
-        if ((await client.call("get", keyOf(n))) !== String(n)) wrong++;
-      } catch {
-        errors++;
-      }
+      await client.call("set", key, String(n));
+      if ((await client.call("get", key)) !== String(n)) throw new Error(`${key} lost a write`);
       waits.push(performance.now() - beganMs);
     }
   };
   const startMs = performance.now();
   await Promise.all([run(), during().finally(() => (isOver = true))]);
-  const times = [
-    performance.now() - startMs,
-    ...[0.99, 0.999, 1].map((part) => quantile(waits, part)),
-  ];
-  return [...times.map(formatNumber), String(errors), String(wrong)];
+  return { tookMs: performance.now() - startMs, p99Ms: quantile(waits, 0.99) };
 }

@@ -1,10 +1,8 @@
-/** Rows `commands` and `sizes`: CPU per command and bytes per element of every type. */
+/** Row `commands`: CPU per command of every type. */
 import { createHash } from "node:crypto";
-import { info, infoNumber } from "../control.ts";
 import { besideRedis, cpuUsOf, pairCells, type Target } from "../measure.ts";
 import { runWords } from "../redis-benchmark.ts";
 import { progress, type Row } from "../row.ts";
-import { formatNumber } from "../table.ts";
 
 const SCRIPT =
   "local v = redis.call('get', KEYS[1]) local n = 0 for i = 1, 20 do n = n + i end return redis.call('set', KEYS[1], n)";
@@ -88,39 +86,4 @@ export const commands: Row = {
         notes: [],
       };
     }),
-};
-
-const FIELDS = Array.from({ length: 10 }, (_, n) => `field${n} value:${n}`).join(" ");
-const FILLS: Readonly<Record<string, string>> = {
-  "large hash": "HSET key field:# value:#",
-  "large set": "SADD key element:#",
-  "large sorted set": "ZADD key # element:#",
-  "hashes of 10 fields": `HSET key:# ${FIELDS}`,
-  list: "RPUSH key element:#",
-  stream: "XADD key * field value:#",
-};
-
-export const sizes: Row = {
-  name: "sizes",
-  summary: "used_memory for each element of every type beside redis-server",
-  defaults: {},
-  async run(options) {
-    const requests = options.keys[0]!;
-    const used = async ({ control }: Target): Promise<number> =>
-      infoNumber(await info(control, "memory"), "used_memory");
-    const rows: string[][] = [];
-    for (const [name, words] of Object.entries(FILLS)) {
-      const bytesOf = async (target: Target): Promise<number> => {
-        const before = await used(target);
-        await runWords({ port: target.server.port, requests, keys: 1e9, cores: undefined }, words);
-        return ((await used(target)) - before) / requests;
-      };
-      const [ours, theirs] = await besideRedis(options, 1, (both) =>
-        Promise.all(both.map(bytesOf)),
-      );
-      rows.push([name, ...[ours!, theirs!, ours! / theirs!].map(formatNumber)]);
-    }
-    const columns = ["value", "bytes", "redis bytes", "ratio"];
-    return { title: `sizes: ${requests} elements`, columns, rows, notes: [] };
-  },
 };

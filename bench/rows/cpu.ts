@@ -90,7 +90,7 @@ export async function measureCpuGrid(options: Options): Promise<CellResult[]> {
   return results;
 }
 
-export function cellLabel(cell: Cell): string[] {
+function cellLabel(cell: Cell): string[] {
   return [
     cell.command,
     String(cell.pipeline),
@@ -100,14 +100,14 @@ export function cellLabel(cell: Cell): string[] {
   ];
 }
 
-export const CELL_COLUMNS: readonly string[] = ["command", "P", "keys", "value", "threads"];
+const CELL_COLUMNS: readonly string[] = ["command", "P", "keys", "value", "threads"];
 
 function pinNotes(options: Options): string {
   const plans = options.threads.map((threads) => pinPlan(allowedCores(), threads, options.pin));
   return [...new Set(plans.map((plan) => plan.note))].join("; ");
 }
 
-export function conditions(options: Options, generator: string): string {
+function conditions(options: Options, generator: string): string {
   return (
     `${options.subject} beside redis-server, ${pinNotes(options)}, ${generator}, ` +
     `${options.connections} connections, ${options.pairs} pairs of ${options.seconds} s`

@@ -1,11 +1,14 @@
 /** Row `sessions`: queues, messages and storms of connections beside redis-server. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { Control, encode } from "../control.ts";
+import { setTimeout as delay } from "node:timers/promises";
+import { Control, commandCalls, encode } from "../control.ts";
+import { GENERATOR_REQUESTS_MAX, generate } from "../generator.ts";
 import { besideRedis, cpuUsOf, pairCells, type Target } from "../measure.ts";
 import { runWords } from "../redis-benchmark.ts";
 import { progress, type Row } from "../row.ts";
 import { median } from "../stats.ts";
+import { until } from "./bystander.ts";
 
 /** `scale` is 1, or less in a smoke run. */
 type Measure = (target: Target, scale: number) => Promise<number>;
@@ -82,6 +85,28 @@ function pingAfter(count: number, sent: string): Measure {
     );
 }
 
+/** From the connect to the first reply: the slowest of 50 that connect at once, beside 50 busy ones. */
+const firstRequest: Measure = async ({ control, server }, scale) => {
+  const callsBefore = await commandCalls(control, "SET");
+  const clients = { ports: [server.port], owners: 0, connections: 50, firstConnection: 0 };
+  const work = { command: "SET", pipeline: 16, valueBytes: 16, keys: 1000, seed: 1 } as const;
+  const length = { warmupSeconds: 0, seconds: 2 * scale, requestsMax: GENERATOR_REQUESTS_MAX };
+  let isBusy = true;
+  const times: number[] = [];
+  const connectMeanwhile = async (): Promise<void> => {
+    await until("the load runs", async () => (await commandCalls(control, "SET")) > callsBefore);
+    do {
+      const began = performance.now();
+      const elapsed = async (): Promise<number> => performance.now() - began;
+      times.push(await withSockets(server.port, 50, saying("PING"), elapsed));
+      await delay(100);
+    } while (isBusy);
+  };
+  const load = generate({ ...clients, ...work, ...length }, undefined);
+  await Promise.all([load.finally(() => (isBusy = false)), connectMeanwhile()]);
+  return median(times);
+};
+
 const jobs: Measure = async ({ server }, scale) => {
   const { Queue, Worker } = await import("bullmq");
   const connection = { host: "127.0.0.1", port: server.port };
@@ -101,6 +126,7 @@ const MEASURES: Readonly<Record<string, Measure>> = {
   "BullMQ, jobs a second": jobs,
   "BLPOP hand-over, p50 us": handOver,
   "PUBLISH to 50, us of CPU": publish,
+  "first reply under load, ms": firstRequest,
   "PING after 400 connects, ms": pingAfter(400, ""),
   "PING after 3,000 half requests, ms": pingAfter(3000, "*2\r\n$3\r\nGET\r\n$5\r\nk"),
   "hand-over beside 8,000 idle, p50 us": handOverAmongIdle,

@@ -3,7 +3,7 @@
  *
  * Four bytes a step: TABLE holds four tables of 256, table k being the effect of a byte followed by
  * k zero bytes. Within a step the four look-ups do not wait for each other, which makes the chain
- * of dependent loads four times shorter than byte by byte (bench/micro/base-hash.ts).
+ * of dependent loads four times shorter than byte by byte.
  *
  *   TABLE  | 0..255: k = 0 | 256..511: k = 1 | 512..767: k = 2 | 768..1023: k = 3 |
  */

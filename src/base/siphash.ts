@@ -4,7 +4,7 @@
  *
  * The state is four words in locals; sums wrap by `| 0`. The message is read as little-endian words
  * at any offset, from a DataView, which is a third faster than putting them together from bytes.
- * Nothing is allocated (bench/micro/base-leaves.ts).
+ * Nothing is allocated.
  */
 
 /**

@@ -1,0 +1,147 @@
+/** Row `bulk`: how long work on the whole dataset takes, and what a client feels meanwhile. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { Cluster } from "ioredis";
+import { type Control, info } from "../control.ts";
+import { assertFits, type Target, withTargets } from "../measure.ts";
+import type { Options, Subject } from "../options.ts";
+import { progress, type Row } from "../row.ts";
+import { planServer, type ServerPlan } from "../server.ts";
+import { alternate, MissingFigure, pairedRatio, summarize } from "../stats.ts";
+import { formatCount, formatRatio, formatSummary } from "../table.ts";
+import { standBy, until } from "./bystander.ts";
+
+/** Milliseconds by name. */
+type Figures = Record<string, number>;
+
+const HOST = "127.0.0.1";
+const SLOT_RANGES = ["0 5460", "5461 10922", "10923 16383"];
+const CLUSTER_KEYS_MAX = 100_000;
+const SETS_AT_ONCE = 1000;
+
+function planOf(options: Options, kind: Subject, ...words: string[]): ServerPlan {
+  return { ...planServer(options, kind, options.threads[0]!, undefined), extra: () => words };
+}
+
+function untilInfo(control: Control, section: string, name: string, value: string): Promise<void> {
+  return until(
+    `${name} is ${value}`,
+    async () => (await info(control, section)).get(name) === value,
+  );
+}
+
+async function assertKeys({ control }: Target, keys: number): Promise<void> {
+  const size = await control.call("DBSIZE");
+  if (size !== keys) throw new MissingFigure(`a copy of ${keys} keys has ${size}`);
+}
+
+async function measureDataset(options: Options, kind: Subject): Promise<Figures> {
+  const keys = options.keys[0]!;
+  const words = ["--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0"];
+  return withTargets([planOf(options, kind, ...words)], async ([primary]) => {
+    const { control, server } = primary!;
+    await control.call("DEBUG", "POPULATE", String(keys), "key", String(options.values[0]));
+    const save = await standBy(control, keys, async () => {
+      await control.call("BGSAVE");
+      await untilInfo(control, "persistence", "rdb_bgsave_in_progress", "0");
+    });
+    const [, dir] = (await control.call("CONFIG", "GET", "dir")) as string[];
+    const beganMs = performance.now();
+    const restartMs = await withTargets([planOf(options, kind, "--dir", dir!)], async ([copy]) => {
+      const tookMs = performance.now() - beganMs;
+      await assertKeys(copy!, keys);
+      return tookMs;
+    });
+    const sync = await withTargets([planOf(options, kind)], async ([replica]) => {
+      const found = await standBy(control, keys, async () => {
+        await replica!.control.call("REPLICAOF", HOST, String(server.port));
+        await untilInfo(replica!.control, "replication", "master_link_status", "up");
+      });
+      await assertKeys(replica!, keys);
+      return found;
+    });
+    return {
+      restart: restartMs,
+      BGSAVE: save.tookMs,
+      "p99 during BGSAVE": save.p99Ms,
+      "full sync": sync.tookMs,
+      "p99 during full sync": sync.p99Ms,
+    };
+  });
+}
+
+/** Returns the IDs of the nodes. */
+async function formCluster(nodes: readonly Target[]): Promise<string[]> {
+  const ask = async ({ control }: Target, line: string): Promise<string> =>
+    String(await control.call("CLUSTER", ...line.split(" ")));
+  for (const [i, node] of nodes.entries()) {
+    await ask(node, `SET-CONFIG-EPOCH ${i + 1}`);
+    await ask(node, `ADDSLOTSRANGE ${SLOT_RANGES[i]}`);
+    for (const { server } of nodes.slice(0, i))
+      await ask(node, `MEET ${HOST} ${server.port} ${server.port + 1}`);
+  }
+  for (const node of nodes)
+    await until("the cluster is up", async () => /state:ok/.test(await ask(node, "INFO")));
+  return Promise.all(nodes.map((node) => ask(node, "MYID")));
+}
+
+function measureReshard(options: Options, kind: Subject, slots: number): Promise<Figures> {
+  const keys = Math.min(options.keys[0]!, CLUSTER_KEYS_MAX);
+  const plan: ServerPlan = {
+    ...planOf(options, kind),
+    extra: (port) => ["--cluster-enabled", "yes", "--cluster-port", String(port + 1)],
+    morePorts: 1,
+  };
+  return withTargets([plan, plan, plan], async (nodes) => {
+    const [from, to] = await formCluster(nodes);
+    const { port } = nodes[0]!.server;
+    const words = `--cluster reshard ${HOST}:${port} --cluster-from ${from} --cluster-to ${to}`;
+    const reshard = `${words} --cluster-slots ${slots} --cluster-yes`.split(" ");
+    const client = new Cluster([{ host: HOST, port }]);
+    try {
+      for (let n = 0; n < keys; n += SETS_AT_ONCE) {
+        const length = Math.min(SETS_AT_ONCE, keys - n);
+        await Promise.all(Array.from({ length }, (_, i) => client.set(`key:${n + i}`, "value")));
+      }
+      const found = await standBy(client, keys, () => promisify(execFile)("redis-cli", reshard));
+      return { reshard: found.tookMs, "p99 during reshard": found.p99Ms };
+    } finally {
+      client.disconnect();
+    }
+  });
+}
+
+export const bulk: Row = {
+  name: "bulk",
+  summary: "restart, BGSAVE, full sync and reshard, with a client's p99, beside redis-server",
+  defaults: { keys: [3_000_000], values: [64], threads: [2], pairs: 3 },
+  async run(options) {
+    const [keys, bytes, slots] = [options.keys[0]!, options.values[0]!, options.smoke ? 2 : 1000];
+    assertFits(keys, bytes, 2);
+    const measure = async (kind: Subject): Promise<Figures> => {
+      progress(`bulk: ${kind}`);
+      const ofDataset = await measureDataset(options, kind);
+      return { ...ofDataset, ...(await measureReshard(options, kind, slots)) };
+    };
+    const { first, second } = await alternate(
+      options.pairs,
+      () => measure(options.subject),
+      () => measure("redis-server"),
+    );
+    const rows = Object.keys(first[0]!).map((name) => {
+      const [ours, theirs] = [first.map((run) => run[name]!), second.map((run) => run[name]!)];
+      const cells = [ours, theirs].map((times) => formatSummary(summarize(times)));
+      return [name, ...cells, formatRatio(pairedRatio(ours, theirs))];
+    });
+    return {
+      title: `bulk: ${formatCount(keys)} keys of ${bytes} bytes, ${options.threads[0]} threads`,
+      columns: ["figure", "ms", "redis ms", "ratio"],
+      rows,
+      notes: [
+        "p99 is of one client's wait for a SET and a GET.",
+        `The reshard is redis-cli moving ${slots} slots of three primaries, which hold ` +
+          `${formatCount(Math.min(keys, CLUSTER_KEYS_MAX))} keys.`,
+      ],
+    };
+  },
+};
