@@ -29,6 +29,7 @@ function stage() {
     random: systemRandom(),
     timers: { every() {}, after: (ms: number, run: () => void) => ms === 0 && queue.push(run) },
     newId: () => "a".repeat(40),
+    soon() {},
     log() {},
   } as unknown as MemberParts);
   const work = (): string[] => {

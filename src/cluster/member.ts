@@ -42,6 +42,7 @@ export type MemberParts = MigrationParts & {
   readonly saved: SavedCluster | null;
   readonly clock: Clock;
   readonly random: RandomSource;
+  soon(run: () => void): void;
   newId(): string;
   log(level: string, text: string): void;
 };
@@ -253,7 +254,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   save(text: string, mustSync: boolean, done: (error: string | null) => void): void {
     const { config, disk } = this.parts;
     const path = config.host.resolvePath(config.dir, config.text("cluster-config-file"));
-    saveFile(disk, { path, text, mustSync }, done);
+    // After this step, so that the threads get its changes first and work on them meanwhile.
+    this.parts.soon(() => saveFile(disk, { path, text, mustSync }, done));
   }
 
   follow(primary: ClusterNode | null): void {

@@ -229,8 +229,9 @@ function openAtEnd(path: string, kept: number): { file: number; size: number } {
   const cut = openSync(toPath(path), constants.O_WRONLY | constants.O_CREAT, FILE_MODE);
   let size: number;
   try {
-    size = Math.min(fstatSync(cut).size, kept);
-    ftruncateSync(cut, size);
+    const found = fstatSync(cut).size;
+    size = Math.min(found, kept);
+    if (size < found) ftruncateSync(cut, size);
   } finally {
     closeSync(cut);
   }

@@ -8,7 +8,10 @@ export type NewFile = {
   readonly mustSync: boolean;
 };
 
-/** Replaces a file: whatever happens, it is the old or the new one. */
+/**
+ * Replaces a file: whatever happens, it is the old or the new one. Without `mustSync` this calls
+ * back before it returns.
+ */
 export function saveFile(disk: Disk, { path, text, mustSync }: NewFile, done: Done): void {
   const fresh = `${path}.new`;
   const opened = disk.openOutput(fresh, 0);
@@ -17,20 +20,17 @@ export function saveFile(disk: Disk, { path, text, mustSync }: NewFile, done: Do
     return;
   }
   const { file } = opened;
-  file.append(latin1Bytes(text), (error) => {
-    if (error !== null) {
-      file.close();
-      done(error);
-    } else if (mustSync) {
-      file.sync((failure) => {
-        file.close();
-        if (failure === null) disk.rename(fresh, path, done);
-        else done(failure);
-      });
-    } else {
-      done(disk.move(fresh, path));
-      // A file system may lose what is in a file and keep its name.
-      file.sync(() => file.close());
-    }
-  });
+  const bytes = latin1Bytes(text);
+  if (!mustSync) {
+    done(file.appendNow(bytes) ?? disk.move(fresh, path));
+    // A file system may lose what is in a file and keep its name.
+    file.sync(() => file.close());
+    return;
+  }
+  const end: Done = (error) => {
+    file.close();
+    if (error === null) disk.rename(fresh, path, done);
+    else done(error);
+  };
+  file.append(bytes, (error) => (error === null ? file.sync(end) : end(error)));
 }

@@ -3,6 +3,8 @@ import { SLOTS } from "../limits.ts";
 
 /** A key is chosen if both its slot and its name are. */
 export type KeyChoice = {
+  /** No slot outside these is chosen; `end` is the first one behind them. */
+  readonly bounds?: { readonly first: number; readonly end: number };
   hasSlot(slot: number): boolean;
   hasName(source: Uint8Array, start: number, end: number): boolean;
 };
@@ -11,6 +13,11 @@ export const ALL_KEYS: KeyChoice = { hasSlot: () => true, hasName: () => true };
 
 export function keysOfSlots(slots: readonly number[]): KeyChoice {
   const marks = new Uint8Array(SLOTS);
-  for (const slot of slots) marks[slot] = 1;
-  return { hasSlot: (slot) => marks[slot] === 1, hasName: () => true };
+  const bounds = { first: SLOTS, end: 0 };
+  for (const slot of slots) {
+    marks[slot] = 1;
+    bounds.first = Math.min(bounds.first, slot);
+    bounds.end = Math.max(bounds.end, slot + 1);
+  }
+  return { bounds, hasSlot: (slot) => marks[slot] === 1, hasName: () => true };
 }

@@ -22,12 +22,13 @@ export type DropHost = {
  * meanwhile.
  */
 export function dropKeys(store: Store, choice: KeyChoice, host: DropHost, done: () => void): void {
-  let [index, slot, hash] = [0, 0, 0];
+  const { first, end } = choice.bounds ?? { first: 0, end: SLOTS };
+  let [index, slot, hash] = [0, first, 0];
   const dropSome = (): void => {
     const db = store.databases[index]!;
-    const end = store.firstSlot(store.shardOf(slot) + 1);
+    const stop = Math.min(store.firstSlot(store.shardOf(slot) + 1), end);
     if (!db.isMade()) slot = SLOTS;
-    for (let met = 0; slot < end && met < KEYS_PER_LOCK; ) {
+    for (let met = 0; slot < stop && met < KEYS_PER_LOCK; ) {
       const found: number[] = [];
       const root = choice.hasSlot(slot) ? db.rootOf(slot) : 0;
       hash = scanTable(store.table, root, hash, KEYS_PER_LOCK, (p) => found.push(p));
@@ -39,9 +40,9 @@ export function dropKeys(store: Store, choice: KeyChoice, host: DropHost, done: 
   const turn = (): void => {
     for (let n = 0; n < LOCKS_PER_TURN; n++) {
       if (!store.databases[index]!.isMade()) slot = SLOTS;
-      while (slot < SLOTS && !choice.hasSlot(slot)) slot++;
-      if (slot === SLOTS) {
-        [index, slot, hash] = [index + 1, 0, 0];
+      while (slot < end && !choice.hasSlot(slot)) slot++;
+      if (slot >= end) {
+        [index, slot, hash] = [index + 1, first, 0];
         if (index < store.databases.length) continue;
         done();
         return;

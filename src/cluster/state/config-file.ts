@@ -7,10 +7,7 @@ import type { View } from "./view.ts";
 
 /** After an error of the disk. */
 const RETRY_MS = 1000;
-/**
- * After an awaited write the next one is likely (a reshard), so others stand back this long. A new
- * node or address does not: without it, this node might never find the cluster again.
- */
+/** In a reshard one write follows another, so those that nobody waits for stand back this long. */
 const LAZY_MS = 100;
 
 /** Gets null, or the error of the system. */
@@ -28,8 +25,8 @@ export class ConfigFile {
   #mustSync = false;
   #isStale = false;
   #retryAtMs = 0;
-  #lazyAtMs = 0;
-  #savedPeers = "";
+  /** The last write. `part` stays the same while slots move between other nodes. */
+  #saved = { atMs: 0, wasAwaited: false, peers: "", part: "" };
 
   constructor(view: View, afterWrite: () => void) {
     this.#view = view;
@@ -66,10 +63,15 @@ export class ConfigFile {
     const { host, nowMs } = this.#view;
     if (!this.#isStale || this.#isWriting || nowMs < this.#retryAtMs) return;
     const waiting = this.#waiting;
-    const peers = this.#view.nodes.all.map(({ id, ip, busPort }) => id + ip + busPort).join();
-    if (waiting.length === 0 && nowMs < this.#lazyAtMs && peers === this.#savedPeers) return;
-    this.#savedPeers = peers;
-    if (waiting.length > 0) this.#lazyAtMs = nowMs + LAZY_MS;
+    const { all, myself } = this.#view.nodes;
+    const peers = all.map(({ id, ip, busPort }) => id + ip + busPort).join();
+    const roles = all.map(({ flags, primary }) => `${flags} ${primary?.id}`).join();
+    const part = `${myself.slotCount} ${myself.configEpoch} ${roles}`;
+    const saved = this.#saved;
+    // Without a new peer or address, this node might never find the cluster again.
+    const mayWait = peers === saved.peers && (saved.wasAwaited || part === saved.part);
+    if (waiting.length === 0 && mayWait && nowMs < saved.atMs + LAZY_MS) return;
+    this.#saved = { atMs: nowMs, wasAwaited: waiting.length > 0, peers, part };
     this.#waiting = [];
     this.#isStale = false;
     this.#isWriting = true;
