@@ -85,7 +85,7 @@ function pingAfter(count: number, sent: string): Measure {
     );
 }
 
-/** From the connect to the first reply: the slowest of 50 that connect at once, beside 50 busy ones. */
+/** From connect to first reply: the slowest of 50 new clients, beside 50 busy ones. */
 const firstRequest: Measure = async ({ control, server }, scale) => {
   const callsBefore = await commandCalls(control, "SET");
   const clients = { ports: [server.port], owners: 0, connections: 50, firstConnection: 0 };
