@@ -286,7 +286,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.lost = [];
     const { myself, released, slots: table } = this.view;
     if (myself.isReplica) released.clear();
-    for (const slot of slots)
+    for (const slot of released.size > 0 ? slots : [])
       if (myself.hasSlot(slot) || table.importing.has(slot)) released.delete(slot);
     this.rows.update(slots);
     this.serve();

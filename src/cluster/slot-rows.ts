@@ -85,12 +85,18 @@ export class SlotRows {
   }
 
   #runsOf(changed: readonly number[]): RowRun[] {
+    const { slots } = this.#view;
+    const isAnyOpen = slots.migrating.size + slots.importing.size > 0;
     const runs: RowRun[] = [];
-    let run: RowRun | null = null;
-    for (const slot of changed) {
-      const row = this.#slotRow(slot);
-      if (run !== null && run.end === slot && run.row === row) run.end++;
-      else runs.push((run = { first: slot, end: slot + 1, row }));
+    for (let at = 0; at < changed.length; ) {
+      const first = changed[at++]!;
+      const limit = isAnyOpen ? first + 1 : slots.endOfRun(first);
+      let end = first + 1;
+      for (; end < limit && changed[at] === end; at++) end++;
+      const row = this.#slotRow(first);
+      const before = runs.at(-1);
+      if (before?.end === first && before.row === row) before.end = end;
+      else runs.push({ first, end, row });
     }
     return runs;
   }

@@ -14,6 +14,8 @@ export class SlotTable {
   /** Slots that have changed since `takeChanged`; a slot may be listed twice. */
   #changed: number[] = [];
   readonly #owners: (ClusterNode | null)[] = new Array(SLOTS).fill(null);
+  /** 1 where a slot has another owner than the one before it, and behind the last slot. */
+  readonly #borders = new Uint8Array(SLOTS + 1).fill(1, SLOTS);
   /** Slots whose owner does not claim them any more. They stay its until another claims them. */
   readonly #abandoned = new Set<number>();
 
@@ -31,7 +33,7 @@ export class SlotTable {
   /** Gives a slot to a node, or to nobody. */
   assign(slot: number, node: ClusterNode | null): void {
     const old = this.ownerOf(slot);
-    this.#abandoned.delete(slot);
+    if (this.#abandoned.size > 0) this.#abandoned.delete(slot);
     if (old === node) return;
     if (old !== null) {
       setBit(old.slots, slot, false);
@@ -41,8 +43,11 @@ export class SlotTable {
       setBit(node.slots, slot, true);
       node.slotCount++;
     }
-    this.#owners[slot] = node;
-    this.migrating.delete(slot);
+    const owners = this.#owners;
+    owners[slot] = node;
+    if (slot > 0) this.#borders[slot] = owners[slot - 1] === node ? 0 : 1;
+    if (slot < SLOTS - 1) this.#borders[slot + 1] = owners[slot + 1] === node ? 0 : 1;
+    if (this.migrating.size > 0) this.migrating.delete(slot);
     this.#changed.push(slot);
   }
 
@@ -108,17 +113,17 @@ export class SlotTable {
       if (other === node) this.setImporting(slot, null);
   }
 
+  /** The first later slot that has another owner, or SLOTS. */
+  endOfRun(slot: number): number {
+    return this.#borders.indexOf(1, slot + 1);
+  }
+
   /** First and last slots of every run with one owner, in order. */
   *ranges(): Generator<readonly [first: number, last: number, owner: ClusterNode]> {
-    const owners = this.#owners;
-    for (let first = 0, end = 1; first < SLOTS; first = end++) {
-      const owner = owners[first] ?? null;
-      if (owner === null) continue;
-      // A byte of the bitmap at a time: every SETSLOT comes here for nodes.conf.
-      while (end < SLOTS && owners[end] === owner) {
-        end = owner.slots[end >> 3] === 0xff ? (end | 7) + 1 : end + 1;
-      }
-      yield [first, end - 1, owner];
+    for (let first = 0, end = 0; first < SLOTS; first = end) {
+      end = this.endOfRun(first);
+      const owner = this.ownerOf(first);
+      if (owner !== null) yield [first, end - 1, owner];
     }
   }
 }

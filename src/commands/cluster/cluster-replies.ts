@@ -26,18 +26,20 @@ function encodedOnce(name: string, write: typeof writeSlots): Run {
   };
 }
 
-function ownerOf(cluster: ClusterMap, slot: number): number {
-  const row = cluster.slots[slot]!;
+function ownerOf(row: number): number {
   return rowState(row) === SLOT_NOBODY ? NOBODY : rowNode(row);
 }
 
 /** Runs of slots with one owner, in order. */
-function rangesOf(cluster: ClusterMap): Range[] {
+function rangesOf({ slots }: ClusterMap): Range[] {
   const ranges: Range[] = [];
   let first = 0;
-  let owner = ownerOf(cluster, 0);
+  let row = slots[0]!;
+  let owner = ownerOf(row);
   for (let slot = 1; slot <= SLOTS; slot++) {
-    const next = slot < SLOTS ? ownerOf(cluster, slot) : NOBODY - 1;
+    if (slot < SLOTS && slots[slot] === row) continue;
+    row = slots[slot] ?? 0;
+    const next = slot < SLOTS ? ownerOf(row) : NOBODY - 1;
     if (next === owner) continue;
     if (owner !== NOBODY) ranges.push({ first, last: slot - 1, owner });
     first = slot;
