@@ -100,10 +100,11 @@ function walkArguments(
 ): void {
   let at = position;
   let isFixed = fixed;
-  for (let i = 0; i < args.length; i++) {
+  const last = args.findLastIndex(holdsKey);
+  for (let i = 0; i <= last; i++) {
     const of = args[i]!;
-    const rest = extentOf(args.slice(i + 1));
     if (holdsKey(of)) {
+      const rest = extentOf(args.slice(i + 1));
       if (of.token !== undefined) addKeywordSpec(walk, of, at);
       else if (isKeywordChoice(of)) for (const part of of.parts) addKeywordSpec(walk, part, at);
       else addIndexSpec(walk, of, args[i - 1], at, isFixed, rest.least + after, rest.most + after);

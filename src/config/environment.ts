@@ -37,13 +37,14 @@ function variableNames(): Map<string, string> {
 export function environmentSettings(
   env: Readonly<Record<string, string | undefined>>,
 ): EnvironmentSetting[] {
-  const names = variableNames();
+  let names: Map<string, string> | undefined;
   const settings: EnvironmentSetting[] = [];
   for (const variable of Object.keys(env).sort()) {
     const value = env[variable];
     if (!variable.startsWith(PREFIX) || value === undefined) continue;
     if (OTHER_VARIABLES.test(variable) || SERVICE_LINKS.test(variable)) continue;
     if (variable.endsWith("_PORT") && SERVICE_ADDRESS.test(value)) continue;
+    names ??= variableNames();
     const name = names.get(variable);
     settings.push({
       place: `environment ${variable}`,

@@ -149,27 +149,28 @@ function only(byte: number): ByteSet {
 }
 
 /** The classes such as %a, by their letter. Upper case stands for the complement. */
-const CLASSES: ReadonlyMap<number, ByteSet> = new Map(
-  Object.entries({
-    a: /[A-Za-z]/,
-    c: /[\0-\x1f\x7f]/,
-    d: /[0-9]/,
-    l: /[a-z]/,
-    p: /[!-/:-@[-`{-~]/,
-    s: /[ \t-\r]/,
-    u: /[A-Z]/,
-    w: /[A-Za-z0-9]/,
-    x: /[A-Fa-f0-9]/,
-    z: /\0/,
-  }).flatMap(([letter, members]) => {
-    const set = setOf((byte) => members.test(String.fromCharCode(byte)));
-    return [
-      [letter.charCodeAt(0), set],
-      [letter.toUpperCase().charCodeAt(0), complement(set)],
-    ] as const;
-  }),
-);
+const CLASSES: Readonly<Record<string, RegExp>> = {
+  a: /[A-Za-z]/,
+  c: /[\0-\x1f\x7f]/,
+  d: /[0-9]/,
+  l: /[a-z]/,
+  p: /[!-/:-@[-`{-~]/,
+  s: /[ \t-\r]/,
+  u: /[A-Z]/,
+  w: /[A-Za-z0-9]/,
+  x: /[A-Fa-f0-9]/,
+  z: /\0/,
+};
+const escapedBytes: ByteSet[] = [];
 
 function escaped(byte: number): ByteSet {
-  return CLASSES.get(byte) ?? only(byte);
+  escapedBytes[byte] ??= classOf(String.fromCharCode(byte)) ?? only(byte);
+  return escapedBytes[byte];
+}
+
+function classOf(letter: string): ByteSet | null {
+  const lower = letter.toLowerCase();
+  const members = CLASSES[lower];
+  if (members === undefined) return null;
+  return setOf((byte) => members.test(String.fromCharCode(byte)) === (letter === lower));
 }
