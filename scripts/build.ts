@@ -110,8 +110,8 @@ function computedModule(contents: string): Plugin {
 }
 
 /**
- * Node's modules are asked for as objects. An `import` of one makes a second module that has all
- * its exports, and for that runs getters which load what nobody uses: all streams, for `node:fs`.
+ * ES modules ask for Node's modules as objects. An `import` makes a second module that has all the
+ * exports, and for that runs getters which load what nobody uses: all streams, for `node:fs`.
  */
 const nodeModules: Plugin = {
   name: "node-modules",
@@ -123,12 +123,29 @@ const nodeModules: Plugin = {
   },
 };
 
-/** Leads every import of a door to the engine. */
+/**
+ * CommonJS asks for them in the same way, since a test runner may have replaced what `require`
+ * returns. The plugin would wrap every export in a getter, once for each file that imports it.
+ */
+function withBuiltins(source: string): string {
+  return source.replace(
+    /^(var \w+ = (?:__toESM\()?)require(?=\("node:)/gm,
+    "$1process.getBuiltinModule",
+  );
+}
+
+/** Runs before the engine is loaded, so a door that imports it holds it. */
+const PRELOAD = "../env/preload-engine.ts";
+
+/** Leads every other import of a door to the engine. */
 const throughEngine: Plugin = {
   name: "through-engine",
   setup(builder) {
-    builder.onResolve({ filter: /^\./ }, ({ importer }) =>
-      importer === "" ? undefined : { path: "./engine.cjs", external: true },
+    const [door] = builder.initialOptions.entryPoints as string[];
+    builder.onResolve({ filter: /^\./ }, ({ importer, path }) =>
+      importer === join(root, door!) && path !== PRELOAD
+        ? { path: "./engine.cjs", external: true }
+        : undefined,
     );
   },
 };
@@ -161,7 +178,7 @@ async function bundle(entry: Entry): Promise<void> {
     platform: "node",
     plugins: [
       computedModule(names),
-      nodeModules,
+      ...(isCommonJs ? [] : [nodeModules]),
       ...(entry.commonJs === "door" || isSetup ? [throughEngine] : []),
     ],
     target: "node20.19",
@@ -169,7 +186,8 @@ async function bundle(entry: Entry): Promise<void> {
     write: false,
   });
   for (const file of result.outputFiles) {
-    replaceIfChanged(file.path, file.contents, executable && file.path.endsWith(".js"));
+    const contents = isCommonJs ? Buffer.from(withBuiltins(file.text), "utf8") : file.contents;
+    replaceIfChanged(file.path, contents, executable && file.path.endsWith(".js"));
   }
   const notices = licenses(Object.keys(result.metafile.inputs));
   if (notices !== "") {

@@ -1,5 +1,6 @@
 /** `zerohop/testing`: servers and clusters for tests. */
 /// <reference types="node" preserve="true" />
+import { caching } from "../env/preload-engine.ts";
 import { startCluster as startNodes } from "../testing/cluster.ts";
 import {
   globalServer as current,
@@ -28,12 +29,12 @@ export function startServer(
 ): Promise<TestServer & { readonly store: TestStore }>;
 export function startServer(options: ServerOptions | undefined): Promise<TestServer>;
 export function startServer(options: ServerOptions = {}): Promise<TestServer> {
-  return start(options, `${import.meta.dirname}/main.js`);
+  return caching("server", start(options, `${import.meta.dirname}/main.js`));
 }
 
 /** Like `startServer`, for a cluster. It resolves when all nodes serve and replicas are in step. */
 export function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
-  return startNodes(options, `${import.meta.dirname}/main.js`);
+  return caching("cluster", startNodes(options, `${import.meta.dirname}/main.js`));
 }
 
 /**
@@ -41,7 +42,7 @@ export function startCluster(options: ClusterOptions = {}): Promise<TestCluster>
  * sets `REDIS_URL`, `REDIS_HOST` and `REDIS_PORT`. `zerohop/jest` and `zerohop/vitest` call it.
  */
 export function startGlobalServer(options: ServerOptions = {}): Promise<TestServer> {
-  return startGlobal(options, `${import.meta.dirname}/main.js`);
+  return caching("server", startGlobal(options, `${import.meta.dirname}/main.js`));
 }
 
 /** The server that the setup file has started for this test file. */

@@ -14,11 +14,11 @@ function bundleIn(t: TestContext) {
     caches,
     cache: () => join(caches, readdirSync(caches)[0]!),
     /** Loads a bundle whose function returns a digit, calls that, and saves the cache. */
-    run(digit: number) {
+    run(digit: number, stage = 0) {
       writeFileSync(path, `exports.digit = () => ${digit};`);
       const bundle = loadCached<{ digit(): number }>(path);
       const result = bundle.exports.digit();
-      bundle.save();
+      bundle.save(stage);
       return result;
     },
   };
@@ -30,6 +30,13 @@ test("the cache is written once", (t) => {
   const { ino } = statSync(cache());
   assert.equal(run(1), 1);
   assert.equal(statSync(cache()).ino, ino);
+});
+
+test("a later stage writes it again, and an earlier one does not", (t) => {
+  const { cache, run } = bundleIn(t);
+  const inodes = [0, 1, 0, 1].map((stage) => run(1, stage) && statSync(cache()).ino);
+  assert.notEqual(inodes[1], inodes[0]);
+  assert.deepEqual(inodes.slice(2), [inodes[1], inodes[1]]);
 });
 
 test("another source of the same length does not get the old code", (t) => {

@@ -5,56 +5,104 @@
  * Where it cannot be read or written, the bundle is compiled each time. Node has its own cache only
  * from version 22, and keeps it in a folder that all users share.
  *
- * A cache file is the CRC-32 of the source and of V8's data, then that data: V8 checks neither.
+ * A cache file is the CRC-32 of the source and of the rest of the file, since V8 checks neither;
+ * then a byte for the stage; then V8's data.
  */
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { isAscii } from "node:buffer";
+import {
+  closeSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { createRequire } from "node:module";
 import { basename, dirname, join } from "node:path";
 import { cachedDataVersionTag } from "node:v8";
 import { Script } from "node:vm";
+import { threadId } from "node:worker_threads";
 import { crc32 } from "node:zlib";
 import { isNode } from "./runtime.ts";
 
-const CHECKSUM_BYTES = 4;
+const STAGE_AT = 4;
+/** V8 copies data that is not aligned. */
+const DATA_AT = 8;
 
 export type CachedBundle<Exports> = {
   readonly exports: Exports;
-  /** Writes the cache if there was none, with the functions that have run so far. */
-  save(): void;
+  /**
+   * Writes the cache with the functions that have run so far, unless it has been written at this
+   * `stage` or a later one.
+   */
+  save(stage?: number): void;
 };
 
-export function loadCached<Exports>(path: string): CachedBundle<Exports> {
+/** Programs that run different parts of one bundle each name a `purpose`. */
+export function loadCached<Exports>(path: string, purpose = ""): CachedBundle<Exports> {
   const require = createRequire(path);
   if (!isNode) return { exports: require(path) as Exports, save() {} };
-  const source = readFileSync(path);
-  const seed = crc32(source);
-  const file = join(dirname(path), ".cache", `${basename(path)}-${cachedDataVersionTag()}`);
-  const cachedData = readCache(file, seed);
-  const wrapped = `(function (module, exports, require) {${source.toString()}\n})`;
-  const script = new Script(wrapped, { filename: path, cachedData });
+  const bytes = readPadded(path, "(function (module, exports, require) {", "\n})");
+  const seed = crc32(bytes);
+  // Node keeps long Latin-1 strings outside the heap, where they cause no collection.
+  const source = bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
+  release(bytes);
+  const name = `${basename(path)}-${purpose}${cachedDataVersionTag()}`;
+  const file = join(dirname(path), ".cache", name);
+  const cache = readCache(file, seed);
+  const script = new Script(source, { filename: path, cachedData: cache?.subarray(DATA_AT) });
+  let savedStage = script.cachedDataRejected === false ? cache![STAGE_AT]! : -1;
+  if (cache !== null) release(cache);
   const module = { exports: {} };
   script.runInThisContext()(module, module.exports, require);
-  const isCached = script.cachedDataRejected === false;
   return {
     exports: module.exports as Exports,
-    save() {
-      if (!isCached) writeCache(file, seed, script);
+    save(stage = 0) {
+      if (stage <= savedStage) return;
+      savedStage = stage;
+      writeCache(file, seed, stage, script);
     },
   };
 }
 
-function readCache(file: string, seed: number): Buffer | undefined {
+/** A file between two ASCII texts, in memory that `release` can give back. */
+function readPadded(path: string, before = "", after = ""): Buffer<ArrayBuffer> {
+  const file = openSync(path, "r");
   try {
-    const bytes = readFileSync(file);
-    const data = bytes.subarray(CHECKSUM_BYTES);
-    return bytes.readUInt32LE() === crc32(data, seed) ? data : undefined;
-  } catch {
-    return undefined;
+    const end = before.length + fstatSync(file).size;
+    const length = end + after.length;
+    const bytes = Buffer.from(new ArrayBuffer(length, { maxByteLength: length }), 0, length);
+    bytes.write(before);
+    bytes.write(after, end);
+    for (let at = before.length; at < end; ) {
+      const count = readSync(file, bytes, at, end - at, null);
+      if (count === 0) throw new Error(`${path} has changed while it was read`);
+      at += count;
+    }
+    return bytes;
+  } finally {
+    closeSync(file);
   }
 }
 
-function writeCache(file: string, seed: number, script: Script): void {
-  const fresh = `${file}.${process.pid}`;
+/** An idle thread may never collect its garbage. */
+function release(bytes: Buffer<ArrayBuffer>): void {
+  bytes.buffer.resize(0);
+}
+
+function readCache(file: string, seed: number): Buffer<ArrayBuffer> | null {
+  try {
+    const bytes = readPadded(file);
+    return bytes.readUInt32LE() === crc32(bytes.subarray(STAGE_AT), seed) ? bytes : null;
+  } catch {
+    return null;
+  }
+}
+
+function writeCache(file: string, seed: number, stage: number, script: Script): void {
+  const fresh = `${file}.${process.pid}.${threadId}`;
   try {
     mkdirSync(dirname(file), { recursive: true });
     // Fails before the costly part if the folder is read-only.
@@ -63,10 +111,10 @@ function writeCache(file: string, seed: number, script: Script): void {
     return;
   }
   try {
-    const data = script.createCachedData();
-    const checksum = Buffer.alloc(CHECKSUM_BYTES);
-    checksum.writeUInt32LE(crc32(data, seed));
-    writeFileSync(fresh, Buffer.concat([checksum, data]));
+    const bytes = Buffer.concat([Buffer.alloc(DATA_AT), script.createCachedData()]);
+    bytes[STAGE_AT] = stage;
+    bytes.writeUInt32LE(crc32(bytes.subarray(STAGE_AT), seed));
+    writeFileSync(fresh, bytes);
     renameSync(fresh, file);
   } catch {
     rmSync(fresh, { force: true });

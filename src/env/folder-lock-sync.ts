@@ -4,7 +4,6 @@
  * stores that open at the same moment may both be refused, but never both admitted.
  */
 import { readdirSync, symlinkSync, unlinkSync } from "node:fs";
-import { createServer } from "node:net";
 import { join, resolve } from "node:path";
 import { Worker } from "node:worker_threads";
 import { FOLDER_LOCK_ANSWER_MS } from "../limits.ts";
@@ -38,7 +37,7 @@ const PROBE = `
 export function lockFolderSync(folder: string, what: string, joins: boolean): FolderLock {
   const absolute = resolve(folder);
   const own = `${what}.lock.${process.pid}.${randomHex(6)}`;
-  const server = createServer((peer) => {
+  const server = process.getBuiltinModule("node:net").createServer((peer) => {
     peer.on("error", () => undefined);
     peer.unref().end(HOLDING);
   });

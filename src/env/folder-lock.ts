@@ -13,7 +13,7 @@
  * It holds between the processes of one machine, whatever containers they are in.
  */
 import { lstatSync, readdirSync, realpathSync, rmSync } from "node:fs";
-import { connect, createServer, type Server } from "node:net";
+import type { Server } from "node:net";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { FOLDER_LOCK_ANSWER_MS, FOLDER_LOCK_LOOK_MS } from "../limits.ts";
 import { errorText } from "./config-host.ts";
@@ -46,7 +46,7 @@ export async function lockFolder(folder: string, what = "zerohop"): Promise<Fold
   const own = `${what}.lock.${process.pid}.${randomHex(6)}`;
   const path = resolve(folder, own);
   let isHeld = false;
-  const server = createServer((peer) => {
+  const server = process.getBuiltinModule("node:net").createServer((peer) => {
     // It may be gone already.
     peer.on("error", () => undefined);
     peer.end(isHeld ? HOLDING : LOOKING);
@@ -116,7 +116,7 @@ async function stateOf(folder: string, name: string): Promise<Other> {
 function ask(path: string): Promise<Other> {
   return new Promise((answer) => {
     let text = "";
-    const peer = connect({ path });
+    const peer = process.getBuiltinModule("node:net").connect({ path });
     peer.setTimeout(FOLDER_LOCK_ANSWER_MS, () => {
       peer.destroy();
       answer("holding");

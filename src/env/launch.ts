@@ -2,7 +2,7 @@
  * Starts a server as a child process and waits for its ready line: for the test kit, the tests and
  * the benchmarks. The child is killed when this process exits.
  */
-import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
+import type { ChildProcess, SpawnOptions } from "node:child_process";
 import { atExit } from "./system.ts";
 
 export type Exit = { code: number | null; signal: NodeJS.Signals | null };
@@ -34,7 +34,7 @@ export function launch(
   options: LaunchOptions = {},
 ): Launched {
   const { cwd, env, hasInput, keepsOutput, limitMs } = options;
-  const child = spawn(program, words, {
+  const child = process.getBuiltinModule("node:child_process").spawn(program, words, {
     cwd,
     env,
     stdio: [hasInput ? "pipe" : "ignore", "pipe", "pipe"],

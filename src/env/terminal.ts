@@ -1,6 +1,5 @@
 /** What a command-line tool has of its process: words, standard streams, a person at a keyboard. */
 import { closeSync, fsyncSync, openSync, readFileSync, writeSync } from "node:fs";
-import { createInterface } from "node:readline";
 
 export type Terminal = {
   readonly words: readonly string[];
@@ -58,6 +57,7 @@ async function converse(
   complete: (line: string) => string[],
   answer: (line: string) => Promise<boolean>,
 ): Promise<void> {
+  const { createInterface } = process.getBuiltinModule("node:readline");
   const lines = createInterface({
     input: process.stdin,
     output: process.stdout,
@@ -79,6 +79,7 @@ async function converse(
 function question(prompt: string, isSecret: boolean): Promise<string> {
   // Without an output, readline echoes nothing.
   const output = isSecret ? undefined : process.stderr;
+  const { createInterface } = process.getBuiltinModule("node:readline");
   const lines = createInterface({ input: process.stdin, output, terminal: true });
   if (isSecret) process.stderr.write(prompt);
   return new Promise((resolve) => {

@@ -11,7 +11,7 @@ import type { Config } from "../config/config.ts";
 import type { DirectiveName } from "../config/directive-name.ts";
 import { load } from "../config/load.ts";
 import type { CallHost } from "../embed/call-host.ts";
-import { systemConfigHost } from "../env/config-host.ts";
+import { type SystemConfigHost, systemConfigHost } from "../env/config-host.ts";
 import { type Disk, deferredDisk, waitingDisk } from "../env/disk.ts";
 import { entropy } from "../env/entropy.ts";
 import { writeLog } from "../env/log.ts";
@@ -52,6 +52,7 @@ export class LocalSite implements Site {
     ...["--cluster-node-timeout", "500", "--loglevel", "nothing"],
     ...["--maxclients", "1000", "--memory-chunk", "64mb"],
   ];
+  readonly configHost: SystemConfigHost = systemConfigHost();
   readonly time: LiveTime = new LiveTime();
   readonly network: MemoryNetwork = new MemoryNetwork(this.time);
   readonly wall: { advancedMs: number } = this.time;
@@ -100,7 +101,7 @@ export class LocalRunner implements Runner {
     const { time } = site;
     const soon = (run: () => void): void => void time.after(0, run);
     const lockedDisk: Disk = dir === null ? new MemoryDisk().view((run) => run()) : waitingDisk;
-    const host = systemConfigHost();
+    const host = site.configHost;
     this.site = site;
     this.hasFiles = dir !== null;
     this.dir = host.resolvePath(host.cwd, Buffer.from(dir ?? ".").toString("latin1"));
@@ -145,7 +146,7 @@ export class LocalRunner implements Runner {
   }
 
   async start(words: readonly string[]): Promise<void> {
-    const config = configOf(words, this.dir);
+    const config = configOf(words, { ...this.site.configHost, cwd: this.dir });
     if (config.flag("cluster-enabled")) this.site.time.lateMsMax = LATE_MS;
     this.site.edgeMs = Math.max(EDGE_MS, 3 * config.number("cluster-node-timeout"));
     if (this.hasFiles) this.lock(config);
@@ -220,7 +221,7 @@ export class LocalRunner implements Runner {
   }
 
   private pathOf(name: string): string {
-    return systemConfigHost().resolvePath(this.dir, name);
+    return this.site.configHost.resolvePath(this.dir, name);
   }
 
   readFile(name: string): string {
@@ -268,12 +269,9 @@ export class LocalRunner implements Runner {
   }
 }
 
-function configOf(words: readonly string[], dir: string): Config {
+function configOf(words: readonly string[], host: SystemConfigHost): Config {
   const argv = words.map((word) => Buffer.from(word).toString("latin1"));
-  const loaded = load(
-    { ...systemConfigHost(), cwd: dir, argv, env: {} },
-    () => "needs a process of its own",
-  );
+  const loaded = load({ ...host, argv, env: {} }, () => "needs a process of its own");
   if (loaded.kind !== "start") {
     throw new StoreError(`OPTION ${loaded.message.replace(/^zerohop: (command line: )?/, "")}`);
   }

@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { symlinkSync, writeFileSync } from "node:fs";
+import { readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
@@ -121,6 +121,18 @@ for (const { name, words, passed, setDate, imports = "", forModules = [] } of RU
     assert.match(await node(`${name}.test.cjs`, common, words), passed);
   });
 }
+
+test("the kit keeps a code cache, and shares its classes with the store", async () => {
+  const source = `const { startServer } = require("zerohop/testing");
+    const { StoreError } = require("zerohop");
+    startServer().then(async (server) => {
+      await server.stop();
+      console.log(await server.snapshot().catch((error) => error instanceof StoreError));
+    });`;
+  for (const _ of ["writes", "reads"])
+    assert.match(await run(process.execPath, ["-e", source]), /^true$/m);
+  assert.match(String(readdirSync(path.join(folder, "node_modules/zerohop/dist/.cache"))), /kit/);
+});
 
 test("strict TypeScript takes it under four module settings", async () => {
   const source = `${IMPORTS}

@@ -1,5 +1,5 @@
 /** The client's side of a connection. It uses only Node's public modules, unlike the server's. */
-import { connect, isIP, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 
 export type TlsOptions = ConnectionOptions;
@@ -16,6 +16,7 @@ export type ClientSocket = {
 const KEEP_ALIVE_MS = 15_000;
 
 function dial({ host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
+  const { connect, isIP } = process.getBuiltinModule("node:net");
   if (host.startsWith("/")) return connect(host);
   if (tls === undefined) return connect({ host, port });
   const name = isIP(host) === 0 ? { servername: host } : {};

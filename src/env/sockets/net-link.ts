@@ -1,5 +1,5 @@
 /** Links and listeners of the portable I/O path, on the public API of `node:net`. */
-import { connect, createServer, type ListenOptions, type Server, type Socket } from "node:net";
+import type { ListenOptions, Server, Socket } from "node:net";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { Link, LinkHandler } from "../env.ts";
 import { isDenied, isNode } from "../runtime.ts";
@@ -52,6 +52,7 @@ export function listenNet(
   return new Promise((resolve, reject) => {
     // Node would throw its refusal where nobody can catch it.
     if (isDenied("net")) throw new Error("Node's --permission denies the network: add --allow-net");
+    const { createServer } = process.getBuiltinModule("node:net");
     const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (socket) =>
       accepted(new NetHandle(socket)),
     );
@@ -67,6 +68,7 @@ export function connectNet(
   done: (handle: NetHandle | null, isRefused: boolean) => void,
 ): () => void {
   const { host, port } = place;
+  const { connect } = process.getBuiltinModule("node:net");
   const socket = connect({ host, port, allowHalfOpen: true, autoSelectFamily: true });
   const handle = new NetHandle(socket);
   let isPending = true;
