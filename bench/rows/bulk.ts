@@ -19,8 +19,13 @@ const SLOT_RANGES = ["0 5460", "5461 10922", "10923 16383"];
 const CLUSTER_KEYS_MAX = 100_000;
 const SETS_AT_ONCE = 1000;
 
+/** A smoke run starts six servers, and a thread is half the cost of a start. */
+function threadsOf({ smoke, threads }: Options): number {
+  return smoke ? 1 : threads[0]!;
+}
+
 function planOf(options: Options, kind: Subject, ...words: string[]): ServerPlan {
-  return { ...planServer(options, kind, options.threads[0]!, undefined), extra: () => words };
+  return { ...planServer(options, kind, threadsOf(options), undefined), extra: () => words };
 }
 
 function untilInfo(control: Control, section: string, name: string, value: string): Promise<void> {
@@ -134,7 +139,7 @@ export const bulk: Row = {
       return [name, ...cells, formatRatio(pairedRatio(ours, theirs))];
     });
     return {
-      title: `bulk: ${formatCount(keys)} keys of ${bytes} bytes, ${options.threads[0]} threads`,
+      title: `bulk: ${formatCount(keys)} keys of ${bytes} bytes, threads ${threadsOf(options)}`,
       columns: ["figure", "ms", "redis ms", "ratio"],
       rows,
       notes: [
