@@ -72,7 +72,7 @@ function banner(entry: Entry): string {
     lines.push('import { createRequire } from "node:module";');
     lines.push("const require = createRequire(import.meta.url);");
   }
-  if (entry.commonJs !== "door") lines.push(nodeCheck(entry));
+  lines.push(nodeCheck(entry));
   return lines.join("\n");
 }
 
