@@ -7,6 +7,7 @@
  * acknowledged write may vanish only with the primary's own copies of it, or if the operator
  * promotes a replica that lacks it.
  */
+import { fieldOf } from "../../src/testing/exchange.ts";
 import { checkHeaps, unequalReplica, unlinked } from "../nodes/checks.ts";
 import { SimClient } from "../nodes/client.ts";
 import {
@@ -113,10 +114,13 @@ export function replicationWorld(stage: Stage): void {
     if (event.includes("Successful partial")) stage.count("partial resyncs");
 }
 
+/** A replica that loads beside its old data answers PING, but refuses REPLICAOF. */
 function notServing(servers: readonly SimServer[]): string | null {
-  return servers.every((server) => server.phase === "running" && server.ask("PING") === "PONG")
-    ? null
-    : "not all serve";
+  const serves = (server: SimServer): boolean =>
+    server.phase === "running" &&
+    server.ask("PING") === "PONG" &&
+    fieldOf(server.ask("INFO", "persistence"), "async_loading") === "0";
+  return servers.every(serves) ? null : "not all serve";
 }
 
 /** Makes `first` the primary, with the others beside each other or in a chain. */
