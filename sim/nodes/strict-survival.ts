@@ -127,6 +127,8 @@ export class StrictSurvival {
     for (const client of this.clients) {
       const { prefix, servers } = client.plan;
       const writer = writersOf(servers, prefix)[0]!;
+      // Just after it has given up unconfirmed writes, a server closes the clients that read.
+      this.stage.until(() => (writer.ask("LLEN", `${prefix}a`) === undefined ? "no reply" : null));
       const numbers = client.writesOn(writer);
       for (const [number, { atMs, server }] of client.acknowledged) {
         const when = `${server.name} at ${this.stage.elapsed(atMs)}`;
