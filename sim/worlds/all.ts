@@ -2,6 +2,7 @@
 import { collectGarbage } from "../../src/env/system.ts";
 import { Stage } from "../nodes/stage.ts";
 import { clusterWorld } from "./cluster.ts";
+import { failoversWorld } from "./failovers.ts";
 import { journalWorld } from "./journal.ts";
 import { quorumWorld, scopesWorld } from "./quorum.ts";
 import { replicationWorld } from "./replication.ts";
@@ -17,6 +18,7 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
   "sync-cluster": (stage) => clusterWorld(stage, { isOn: true }),
   "sync-quorum": (stage) => quorumWorld(stage, { isOn: true }),
   "sync-scopes": (stage) => scopesWorld(stage, { isOn: true }),
+  "sync-failovers": failoversWorld,
   // The same rule without the directive, which must fail.
   "unsynced-replication": (stage) => syncReplicationWorld(stage, { isOn: false }),
   "unsynced-cluster": (stage) => clusterWorld(stage, { isOn: false }),

@@ -119,7 +119,12 @@ export function clusterWorld(stage: Stage, sync?: SyncMode): void {
   checkHeaps(servers);
 }
 
-export function found(stage: Stage, servers: readonly SimServer[]): void {
+/** The first three become primaries; `primaryOf` tells which of them the nth replica follows. */
+export function found(
+  stage: Stage,
+  servers: readonly SimServer[],
+  primaryOf: (replica: number) => number = (replica) => (replica < 3 ? replica : 0),
+): void {
   const first = (index: number): number => Math.round((index * SLOTS) / 3);
   stage.until(() => unlinked(servers));
   for (const [index, server] of servers.entries()) {
@@ -128,7 +133,7 @@ export function found(stage: Stage, servers: readonly SimServer[]): void {
     if (index > 0) server.ask("CLUSTER", "MEET", servers[0]!.host, PORT);
   }
   for (const [index, server] of servers.slice(3).entries()) {
-    const id = String(servers[index < 3 ? index : 0]!.ask("CLUSTER", "MYID"));
+    const id = String(servers[primaryOf(index)]!.ask("CLUSTER", "MYID"));
     stage.until(() =>
       server.ask("CLUSTER", "REPLICATE", id) === "OK" ? null : "they do not meet",
     );

@@ -1,6 +1,6 @@
 /** Stories of cluster elections in which one copy is better than the others. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import { unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
 import { firewall } from "../nodes/faults.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
@@ -272,3 +272,22 @@ for (const wasStarted of [false, true]) {
 function lastPart({ disk }: SimServer): string {
   return [...disk.files.keys()].findLast((path) => path.endsWith(".incr.aof"))!;
 }
+
+test("a late message from before an election does not lead a replica back to the old primary", () => {
+  const { primary, replica, sibling, stage, writer } = cluster(7);
+  sibling.ask("CONFIG", "SET", "cluster-replica-no-failover", "yes");
+  const bus = `${replica.host}:${PORT + 10_000}`;
+  const link = [...stage.network.links].find(
+    (one) => one.machine === sibling && one.remote === bus,
+  )!;
+  const pongs = mock.method(link.peer, "write");
+  link.pause();
+  while (pongs.mock.callCount() === 0) stage.time.run(5);
+  primary.kill();
+  assert.equal(writer(), replica);
+  stage.time.run(100);
+  assert.equal(sibling.replication("master_host"), replica.host);
+  link.resume();
+  stage.time.run(100);
+  assert.equal(sibling.replication("master_host"), replica.host);
+});

@@ -5,6 +5,7 @@ import { firstFailure, testSeeds } from "./seeds.ts";
 
 testSeeds("sync-replication", 10, { writes: 3, reads: 3, "unequal offsets": 0.1 });
 testSeeds("sync-cluster", 1, { writes: 10, reads: 10 });
+testSeeds("sync-failovers", 1, { writes: 5, "new writers": 2 });
 testSeeds("sync-quorum", 1, { writes: 3, reads: 3 });
 testSeeds("sync-scopes", 1, { writes: 10, reads: 10 });
 

@@ -39,11 +39,13 @@ test(`every job whose add returned is completed (${seedText(seed)})`, needsLong(
   const random = new Random(seed);
   const mode = { ...syncMode("cluster", 1, [[0, 3, 4], [1], [2]]), lanes: [LANE] };
   const deployment = new Deployment(mode, (line) => t.diagnostic(line));
-  const closers: (() => unknown)[] = [() => deployment.stop(false)];
+  let keepsFiles = true;
+  const closers: (() => unknown)[] = [() => deployment.stop(keepsFiles)];
   t.after(async () => {
     for (const close of closers.toReversed()) await close();
   });
   await deployment.start(random);
+  t.diagnostic(`logs, kept after a failure: ${deployment.nodes.map(({ dir }) => dir).join(" ")}`);
   await deployment.settle();
   const seeds = deployment.nodes.map(({ publicPort }) => ({ host: "127.0.0.1", port: publicPort }));
   const connection = new Cluster(seeds, { redisOptions: { maxRetriesPerRequest: null } });
@@ -90,4 +92,5 @@ test(`every job whose add returned is completed (${seedText(seed)})`, needsLong(
   });
   t.diagnostic(`${added.length} of ${last} jobs were added through ${FAILOVERS} failovers`);
   assert.ok(added.length > FAILOVERS);
+  keepsFiles = false;
 });

@@ -16,6 +16,8 @@ export class Claims {
   readonly #busSender: BusSender;
   readonly #role: Role;
   readonly #sync: ShardSync | null;
+  /** Since when a node has sent nothing but headers that seem outdated. */
+  readonly #doubtedMs = new WeakMap<ClusterNode, number>();
 
   constructor(view: View, busSender: BusSender, role: Role, sync: ShardSync | null) {
     this.#sync = sync;
@@ -26,6 +28,7 @@ export class Claims {
 
   /** What the header of a ping says of its sender's role, epoch and slots. */
   heard(sender: ClusterNode, header: Header): void {
+    if (this.#isOutdated(sender, header)) return;
     this.#noteRole(sender, header);
     const claimant = sender.isPrimary ? sender : sender.primary;
     if (claimant !== null && !sameSlots(claimant.slots, header.slots)) {
@@ -52,6 +55,26 @@ export class Claims {
     view.changed();
     this.#apply(node, body.configEpoch, body.slots);
     this.#leaveChain();
+  }
+
+  /**
+   * Two nodes have two links, so a message from before the sender's election may come after one
+   * from afterwards. Only a node that has lost its promotion goes on saying so.
+   */
+  #isOutdated(sender: ClusterNode, { configEpoch, replicaOf }: Header): boolean {
+    const { nodes, nowMs, settings } = this.#view;
+    const undoesFailover =
+      replicaOf !== "" &&
+      sender.slotCount > 0 &&
+      configEpoch < sender.configEpoch &&
+      nodes.find(replicaOf)?.shardId === sender.shardId;
+    if (!undoesFailover) {
+      this.#doubtedMs.delete(sender);
+      return false;
+    }
+    const sinceMs = this.#doubtedMs.get(sender) ?? nowMs;
+    this.#doubtedMs.set(sender, sinceMs);
+    return nowMs - sinceMs < settings.nodeTimeoutMs;
   }
 
   #noteRole(sender: ClusterNode, header: Header): void {
