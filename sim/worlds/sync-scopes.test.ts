@@ -17,13 +17,13 @@ function send(server: SimServer, lines: string): Console {
 }
 
 /** The owner writes p:, q: and the keys outside scopes; the reader writes r:. */
-function members() {
+function members(needed = 1) {
   const stage = new Stage("sync scopes");
   stage.network.delayMs = () => 0.2;
   const all = {
     ...DIRECTIVES,
     scopes: "=n1|n2,p:=n1|n2,q:=n1|n2,r:=n3|n2",
-    "min-sync-replicas": 1,
+    "min-sync-replicas": needed,
     "repl-timeout": 60,
     "notify-keyspace-events": "KA",
   };
@@ -43,7 +43,7 @@ function members() {
   ] as const) {
     stage.until(() => (server.ask("SET", key, "old") === "OK" ? null : `nobody writes ${key}`));
   }
-  stage.until(() => (figure(owner, "sync_replicas") === "2" ? null : "followers are missing"));
+  stage.until(() => (owner.ask("WAIT", 2, 100) === "2" ? null : "followers are missing"));
   stage.time.run(200);
   return {
     ...{ stage, servers, owner, fallback, reader, writer },
@@ -192,3 +192,18 @@ test("MOVE-SCOPE closes no client, and the other scopes refuse no write", () => 
   assert.equal(moving.values.length, staying.values.length);
   assert.equal(Number(reader.ask("INCR", "p:n")), counted(moving) + 1);
 });
+
+for (const needed of [0, 1]) {
+  test(`min-sync-replicas ${needed}: a move's target dies while other scopes are busy`, () => {
+    const { owner, reader, servers, stage } = members(needed);
+    let count = 0;
+    stage.time.timers.every(1, () => send(owner, `SET q:k ${++count}`).session?.onClose());
+    owner.ask("MOVE-SCOPE", "p:", "FROM", "n1", "TO", "n3", "ASYNC");
+    const { seats } = owner.node!.servers[0]!.context;
+    while (seats!.isOwn(1)) stage.time.run(0.05);
+    reader.kill();
+    stage.time.run(3 * TIMEOUT_MS);
+    const [writer] = writersOf(servers, "p:");
+    assert.equal(writer?.ask("GET", "p:k"), "old", stage.events.slice(-20).join("\n"));
+  });
+}

@@ -293,7 +293,7 @@ export class Seat implements ElectionHost {
     this.stage = "closed";
     this.reign = null;
     this.parts.show();
-    if (wasOwner && this.parts.settings.syncReplicas) this.order({ kind: "close" });
+    if (wasOwner) this.order({ kind: "close" });
   }
 
   leaseUntil({ monotonicMs, unixMs }: LeaseEnd): void {

@@ -159,7 +159,25 @@ export class ScopeStream implements SeatStream {
         this.note();
         copies.drop(filter, end);
       });
-    } else done();
+    } else {
+      if (order.kind === "close") this.restLater();
+      done();
+    }
+  }
+
+  /**
+   * The writes of other scopes move this one's offset on, here and on its followers. If no successor
+   * comes, that must end, or no vote would find the candidate's offset current.
+   */
+  private restLater(): void {
+    const { changed, copies, files } = this.parts;
+    const { role } = this;
+    if (role.kind !== "leading") return;
+    files.after(LINGER_MS, () =>
+      copies.here(() => {
+        if (this.role === role) this.rest(changed);
+      }),
+    );
   }
 
   /** Reads stop, then waiting clients are closed, and only then may the commit point move on. */

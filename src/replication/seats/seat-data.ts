@@ -29,7 +29,7 @@ export type DataOrder =
   /** `final`: the last write of an owner that has resigned. */
   | { readonly kind: "lead"; readonly epoch: number; readonly final: Position | null }
   | { readonly kind: "follow"; readonly place: Place; readonly origin: Origin }
-  /** With `min-sync-replicas`: this member has stopped being the owner. */
+  /** This member has stopped being the owner. */
   | { readonly kind: "close" }
   /** Stops following and deletes the seat's keys. */
   | { readonly kind: "drop" }
