@@ -48,7 +48,10 @@ test(`every job whose add returned is completed (${seedText(seed)})`, needsLong(
   t.diagnostic(`logs, kept after a failure: ${deployment.nodes.map(({ dir }) => dir).join(" ")}`);
   await deployment.settle();
   const seeds = deployment.nodes.map(({ publicPort }) => ({ host: "127.0.0.1", port: publicPort }));
-  const connection = new Cluster(seeds, { redisOptions: { maxRetriesPerRequest: null } });
+  // If its ready check meets a cluster that is down, ioredis never settles `connect()`, with Redis
+  // too. A worker that reconnects during a failover would wait for that for ever.
+  const redisOptions = { maxRetriesPerRequest: null };
+  const connection = new Cluster(seeds, { enableReadyCheck: false, redisOptions });
   const options = { connection, prefix: LANE };
   const queue = new Queue("jobs", options);
   const stalls = { lockDuration: 5000, stalledInterval: 2000, maxStalledCount: 1000 };
