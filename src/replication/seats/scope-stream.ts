@@ -166,8 +166,8 @@ export class ScopeStream implements SeatStream {
   }
 
   /**
-   * The writes of other scopes move this one's offset on, here and on its followers. If no successor
-   * comes, that must end, or no vote would find the candidate's offset current.
+   * The writes of other scopes move this one's offset on, here and on its followers. If no
+   * successor comes, that must end, or no vote would find the candidate's offset current.
    */
   private restLater(): void {
     const { changed, copies, files } = this.parts;
