@@ -205,3 +205,20 @@ for (const step of ["source", "destination"]) {
     assert.equal(writer().ask("GET", "{b}"), "new");
   });
 }
+
+test("cluster: a script waits while the primary is without replicas for a moment", () => {
+  const { primary, stage } = cluster();
+  stage.time.run(3 * TIMEOUT_MS);
+  const script = ["EVAL", "return redis.call('SET', KEYS[1], 'new')", 1, "{b}"];
+  const loseReplicas = (): void => {
+    stage.network.isRefused = (_from, to) => to === primary;
+    primary.ask("CLIENT", "KILL", "TYPE", "replica");
+    stage.time.run(10);
+    assert.equal(figure(primary, "sync_state"), "no-replicas");
+  };
+  loseReplicas();
+  stage.network.isRefused = () => false;
+  assert.equal(primary.ask(...script), "OK");
+  loseReplicas();
+  assert.match(String(primary.ask(...script)), /^-NOREPLICAS/);
+});

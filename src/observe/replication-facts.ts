@@ -34,6 +34,8 @@ const NAMES = [
   "log_synced",
   /** Replicas that count for `min-sync-replicas`, and answer in time. */
   "sync_replicas",
+  /** Monotonic milliseconds at which they last became too few. */
+  "sync_lost_at",
   /** Monotonic milliseconds until which an elected primary with `min-sync-replicas` serves. */
   "sync_lease_until",
   /** The term of such a primary, 0 if it has none, and the offset at which it began. */

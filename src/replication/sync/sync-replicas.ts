@@ -136,7 +136,11 @@ export class SyncReplicas {
       .filter(([id, { keptUpMs }]) => keptUpMs >= oldestMs && this.isPromised(id))
       .map(([id]) => id);
     const members = this.isElected ? (this.sets.at(-1)?.members ?? []) : this.good;
-    facts.set("sync_replicas", this.good.filter((id) => members.includes(id)).length);
+    const count = this.good.filter((id) => members.includes(id)).length;
+    const { needed } = this.parts.context.syncGuard;
+    if (count < needed && facts.get("sync_replicas") >= needed)
+      facts.set("sync_lost_at", store.clock.monotonicMs());
+    facts.set("sync_replicas", count);
     this.onProgress();
   }
 

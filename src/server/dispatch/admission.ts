@@ -106,11 +106,10 @@ export class Admission {
     const isNew = session.progress === null;
     const refusal =
       isNew && !session.isApplying ? this.refusalOfServer(session, command, args) : null;
+    if (isNew && !session.isApplying && this.awaitsReplicas(session, command, flagBits, refusal)) {
+      return this.refusesBeforePause(session, command, args, reply) ? DONE : PARKED;
+    }
     if (refusal !== null) {
-      const { syncGuard } = context;
-      if (syncGuard.isOn && usesData(command) && syncGuard.postpones(refusal)) {
-        return this.refusesBeforePause(session, command, args, reply) ? DONE : PARKED;
-      }
       // An owner learns only at the end of a FAILOVER where to send a write.
       const isUndecided =
         context.replication.failover === "failover-in-progress" &&
@@ -145,6 +144,21 @@ export class Admission {
     return isNew && !session.isApplying
       ? this.afterHandOver(session, command, args, reply)
       : PASSED;
+  }
+
+  /** With `min-sync-replicas`. A script without flags would be refused only as it writes. */
+  private awaitsReplicas(
+    session: Session,
+    command: Command,
+    flagBits: number,
+    refusal: string | null,
+  ): boolean {
+    const { context, exec } = this.parts;
+    const { syncGuard } = context;
+    if (!syncGuard.isOn || !usesData(command)) return false;
+    if (refusal !== null) return syncGuard.postpones(refusal);
+    const mayWrite = (exec.flagBitsOf(session, command, flagBits) & FLAG_MAY_REPLICATE) !== 0;
+    return mayWrite && syncGuard.expectsReplicas;
   }
 
   /** A command waits while its slot is being handed to another node. */

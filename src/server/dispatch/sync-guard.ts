@@ -27,6 +27,8 @@ type GuardContext = {
 
 /** How long commands wait for a new primary to gather its replicas, before they are refused. */
 const TAKEOVER_MS = 2000;
+/** The same in a cluster after their loss. They may have left for a new primary, not yet known. */
+const LOSS_MS = 500;
 const UNCONFIRMED = "NOREPLICAS Not enough good replicas to confirm the data.";
 const CHANGING_OWNER = "NOREPLICAS The scope is changing its owner.";
 /** In place of a slot: the command reads only scopes that this member follows. */
@@ -112,9 +114,15 @@ export class SyncGuard {
 
   /** Whether a command should wait instead of getting this error: the server is about to serve. */
   postpones(refusal: string): boolean {
-    const { cluster, seats } = this.context;
-    if (this.hasScopes) return refusal === CHANGING_OWNER;
-    return (cluster !== null || seats !== null) && this.lacksReplicas && this.isNew;
+    return this.hasScopes ? refusal === CHANGING_OWNER : this.expectsReplicas;
+  }
+
+  /** This elected primary lacks replicas, but will soon have them or be a replica itself. */
+  get expectsReplicas(): boolean {
+    const { cluster, replicationFacts: facts, seats, store } = this.context;
+    if ((cluster === null && seats === null) || this.hasScopes || !this.lacksReplicas) return false;
+    const sinceLossMs = store.clock.monotonicMs() - facts.get("sync_lost_at");
+    return this.isNew || (cluster !== null && sinceLossMs < LOSS_MS);
   }
 
   /** The scope's changes would not wait for its followers yet, so its keys must not expire. */
