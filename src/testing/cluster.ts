@@ -2,11 +2,10 @@
 
 import { StoreError } from "../api/errors.ts";
 import type { Text } from "../api/words.ts";
-import { NODE_MYSELF } from "../cluster/bus/packet.ts";
-import { parseNodesConf, type SavedNode } from "../cluster/state/nodes-conf.ts";
 import { binary, type Dataset, datasetOf, slotOf, writeDataset } from "./dataset.ts";
 import { found, founderOf } from "./founding.ts";
 import { readSettings, takeSnapshot } from "./moments.ts";
+import { ownLine } from "./own-line.ts";
 import { HOST, type Runner, type Site } from "./runner.ts";
 import { type Origin, running, Server, siteOf } from "./server.ts";
 import { needsReplicas, unrest, until } from "./settling.ts";
@@ -82,14 +81,6 @@ function countNodes(primaries: number, replicas: number): number {
     throw new StoreError(`OPTION replicas: a whole number from 0 to ${most}, for each primary`);
   }
   return primaries * (1 + replicas);
-}
-
-/** A node's own line of its nodes.conf, which it writes before it tells anybody of a change. */
-function ownLine(runner: Runner): SavedNode | undefined {
-  const saved = parseNodesConf(runner.readFile("nodes.conf"), false);
-  return typeof saved === "string"
-    ? undefined
-    : saved.nodes.find(({ flags }) => flags & NODE_MYSELF);
 }
 
 /** A node that has run before goes back to its ports: the others look for it there. */

@@ -2,6 +2,7 @@
 import { StoreError } from "../api/errors.ts";
 import { realTime } from "../env/real-time.ts";
 import { fieldOf, type Value } from "./exchange.ts";
+import { ownLine } from "./own-line.ts";
 import type { Runner, Site } from "./runner.ts";
 
 const STEP_MS = 100;
@@ -70,6 +71,7 @@ export async function unrest(runners: readonly Runner[]): Promise<string | null>
     const own = ranges.find(({ primary }) => primary === String(port));
     if (own !== undefined && gathersReplicas(info, own.replicas.length))
       return `${port} does not count all its replicas yet`;
+    if (!hasSaved(runner, slots as Range[], info!)) return `${port} has not saved its role yet`;
     infos.set(String(port), info!);
   }
   for (const runner of runners) {
@@ -79,6 +81,16 @@ export async function unrest(runners: readonly Runner[]): Promise<string | null>
       return `${runner.port} is behind its primary`;
   }
   return null;
+}
+
+/** `isPrimary` and `primaryOf` read the node's file. */
+function hasSaved(runner: Runner, ranges: readonly Range[], info: Value): boolean {
+  const line = ownLine(runner)!;
+  const slotCount = ranges
+    .filter(([, , primary]) => primary![1] === String(runner.port))
+    .reduce((sum, [first, last]) => sum + Number(last) - Number(first) + 1, 0);
+  const isPrimary = fieldOf(info, "role") === "master";
+  return (line.primaryId === "") === isPrimary && line.slots.length === slotCount;
 }
 
 async function hasAll(replica: Runner, primary: Runner): Promise<boolean> {

@@ -26,7 +26,7 @@ export class ConfigFile {
   #isStale = false;
   #retryAtMs = 0;
   /** The last write. `part` stays the same while slots move between other nodes. */
-  #saved = { atMs: 0, wasAwaited: false, peers: "", part: "" };
+  #saved = { atMs: 0, wasAwaited: false, place: "", part: "" };
 
   constructor(view: View, afterWrite: () => void) {
     this.#view = view;
@@ -65,13 +65,15 @@ export class ConfigFile {
     const waiting = this.#waiting;
     const { all, myself } = this.#view.nodes;
     const peers = all.map(({ id, ip, busPort }) => id + ip + busPort).join();
+    const place = `${peers} ${myself.primary?.id}`;
     const roles = all.map(({ flags, primary }) => `${flags} ${primary?.id}`).join();
     const part = `${myself.slotCount} ${myself.configEpoch} ${roles}`;
     const saved = this.#saved;
-    // Without a new peer or address, this node might never find the cluster again.
-    const mayWait = peers === saved.peers && (saved.wasAwaited || part === saved.part);
+    // Without a new peer or address, this node might never find the cluster again. Without its new
+    // role, it would start as a primary with the data of a replica.
+    const mayWait = place === saved.place && (saved.wasAwaited || part === saved.part);
     if (waiting.length === 0 && mayWait && nowMs < saved.atMs + LAZY_MS) return;
-    this.#saved = { atMs: nowMs, wasAwaited: waiting.length > 0, peers, part };
+    this.#saved = { atMs: nowMs, wasAwaited: waiting.length > 0, place, part };
     this.#waiting = [];
     this.#isStale = false;
     this.#isWriting = true;
