@@ -6,6 +6,7 @@
 import type { EndOptions } from "../commands/server/host.ts";
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
+import { ringEach } from "../memory/doorbell.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
 import { AppendOnly } from "./append-only.ts";
@@ -102,11 +103,7 @@ export class FilePersistence implements Persistence {
       context,
       soon,
       after,
-      ringAll: (mask) => {
-        for (let thread = 0; thread < context.threads; thread++) {
-          if ((mask & (1 << (thread & 31))) !== 0) ring(thread);
-        }
-      },
+      ringAll: (mask) => ringEach(mask, context.threads, ring),
       failed: (error) => this.appendOnly.failed(error),
     });
     if (this.isMember) {

@@ -14,6 +14,13 @@ export function ringBell(bells: Int32Array, thread: number): void {
   if (Atomics.exchange(bells, at, 1) === 0) Atomics.notify(bells, at);
 }
 
+/** Rings the threads of a mask, which has a bit per thread modulo 32. */
+export function ringEach(mask: number, threads: number, ring: (thread: number) => void): void {
+  if (mask === 0) return;
+  for (let thread = 0; thread < threads; thread++)
+    if ((mask & (1 << (thread & 31))) !== 0) ring(thread);
+}
+
 /** The thread is about to look: from now on a ring counts as a new one. */
 export function takeBellBack(bells: Int32Array, thread: number): void {
   Atomics.store(bells, thread * BELL_WORDS, 0);

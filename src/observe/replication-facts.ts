@@ -3,6 +3,7 @@
  * that keeps the journal and read by INFO, ROLE, WAIT and the gate of every thread.
  */
 import { QUORUM_MEMBERS_MAX } from "../limits.ts";
+import { WAIT_REQUESTS_BYTES, WaitRequests } from "./wait-requests.ts";
 
 const NAMES = [
   /** Offset of the first byte of the log that is still there, and of the one behind the last. */
@@ -51,14 +52,17 @@ const INDEX = new Map<ReplicationFact, number>(NAMES.map((name, i) => [name, i])
 export const REPLICAS_MAX = 128;
 const ROW = 3;
 
-export const REPLICATION_FACTS_BYTES: number =
-  (NAMES.length + (REPLICAS_MAX + QUORUM_MEMBERS_MAX) * ROW) * 8;
+const VALUES: number = NAMES.length + (REPLICAS_MAX + QUORUM_MEMBERS_MAX) * ROW;
+
+export const REPLICATION_FACTS_BYTES: number = VALUES * 8 + WAIT_REQUESTS_BYTES;
 
 export class ReplicationFacts {
+  readonly waitRequests: WaitRequests;
   private readonly values: Float64Array;
 
   constructor(buffer: SharedArrayBuffer) {
-    this.values = new Float64Array(buffer);
+    this.values = new Float64Array(buffer, 0, VALUES);
+    this.waitRequests = new WaitRequests(buffer, VALUES * 8);
   }
 
   get(name: ReplicationFact): number {

@@ -100,6 +100,7 @@ export class ReplicationManager {
       offset: (found) => this.findOffset(found),
       askAll: () => this.primary.askAll(),
       soon: parts.soon,
+      ring: parts.ring,
     });
     this.switchover = this.openRoles();
     this.follower = this.openFollower();

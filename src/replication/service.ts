@@ -49,7 +49,8 @@ class ThreadReplication implements Replication {
     this.parts = parts;
     this.handover = new HandoverSender(journal);
     this.manager = context.thread === MANAGER_THREAD ? makeManager(parts) : null;
-    this.waits = new Waits(context, journal, this.manager?.waiters ?? null);
+    const ringJournal = (): void => parts.ring(MANAGER_THREAD);
+    this.waits = new Waits(context, ringJournal, this.manager?.waiters ?? null);
   }
 
   attach(id: number, wanted: WantedPart | null, options: ReplicaOptions): string | null {
@@ -138,6 +139,10 @@ class ThreadReplication implements Replication {
 
   wait(replicas: number, files: number, ofFiles: boolean, reached: () => void): ReplicaWait {
     return this.waits.begin({ replicas, files, ofFiles }, reached);
+  }
+
+  rung(): void {
+    this.waits.rung();
   }
 
   tick(): void {

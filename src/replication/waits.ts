@@ -1,12 +1,13 @@
 /**
- * WAIT and WAITAOF. The thread that keeps the journal finds the offset after all changes so far,
- * and tells the client's thread when enough replicas have it. Its own clients skip the mailbox.
+ * WAIT and WAITAOF. The thread that keeps the journal finds the offset after all changes so far and
+ * asks the replicas. Each thread compares their answers with the waits of its own clients.
  */
 
 import type { ReplicaWait } from "../commands/server/replication-host.ts";
+import { ringEach } from "../memory/doorbell.ts";
 import { REPLICAS_MAX } from "../observe/replication-facts.ts";
 import type { ThreadContext } from "../server/context.ts";
-import type { RpcClient, RpcServer, Topic } from "../server/threads/rpc.ts";
+import type { RpcServer, Topic } from "../server/threads/rpc.ts";
 
 /** What a client waits for: so many replicas, and so many files here. */
 export type Demand = {
@@ -18,14 +19,13 @@ export type Demand = {
 
 /** The offset behind all that was changed until now. */
 export const OFFSET: Topic<null, number> = { name: "wait-offset" };
-/** Answered once the demand is met, or the wait is cancelled. */
-const REACHED: Topic<Demand & { readonly number: number }, null> = { name: "wait-reached" };
-const CANCEL: Topic<number, null> = { name: "wait-cancel" };
 
 type Waiter = {
   readonly demand: Demand;
   /** -1 until it is known. */
   offset: number;
+  /** Off the journal's thread, the number of its request for the offset. */
+  request: number;
   readonly reached: () => void;
 };
 
@@ -47,52 +47,70 @@ export function countFiles({ config, replicationFacts }: ThreadContext, offset: 
   return config.flag("appendonly") && replicationFacts.get("log_synced") >= offset ? 1 : 0;
 }
 
+function isAnyBehind({ replication, replicationFacts }: ThreadContext, offset: number): boolean {
+  return replication.replicas.some(({ row }) => replicationFacts.appliedBy(row) < offset);
+}
+
 function isReached(context: ThreadContext, { demand, offset }: Waiter): boolean {
   if (offset < 0 || demand.files > countFiles(context, offset)) return false;
   return countReplicas(context, offset, demand.ofFiles) >= demand.replicas;
 }
 
-/** A client's end. */
+/** The waits of one thread's clients. */
 export class Waits {
   private readonly context: ThreadContext;
-  private readonly journal: RpcClient;
+  private readonly ringJournal: () => void;
   /** Null unless this thread keeps the journal. */
   private readonly waiters: Waiters | null;
-  private started = 0;
+  /** Those of any other thread. */
+  private readonly asking: Set<Waiter> = new Set();
 
-  constructor(context: ThreadContext, journal: RpcClient, waiters: Waiters | null) {
+  constructor(context: ThreadContext, ringJournal: () => void, waiters: Waiters | null) {
     this.context = context;
-    this.journal = journal;
+    this.ringJournal = ringJournal;
     this.waiters = waiters;
   }
 
   /** `reached` is not called before this returns. */
   begin(demand: Demand, reached: () => void): ReplicaWait {
     const { context, waiters } = this;
-    const waiter: Waiter = { demand, offset: -1, reached };
+    const waiter: Waiter = { demand, offset: -1, request: 0, reached };
     const end = waiters === null ? this.ask(waiter) : waiters.add(waiter);
     return {
-      count: () => (waiter.offset < 0 ? 0 : countReplicas(context, waiter.offset, demand.ofFiles)),
-      local: () => (waiter.offset < 0 ? 0 : countFiles(context, waiter.offset)),
+      count: () =>
+        this.hasOffset(waiter) ? countReplicas(context, waiter.offset, demand.ofFiles) : 0,
+      local: () => (this.hasOffset(waiter) ? countFiles(context, waiter.offset) : 0),
       end,
     };
   }
 
   private ask(waiter: Waiter): () => void {
-    const { journal } = this;
-    const number = ++this.started;
-    let isOver = false;
-    // A wait that times out counts the replicas at this offset.
-    journal.ask(OFFSET, null, (offset) => (waiter.offset = offset));
-    journal.ask(REACHED, { ...waiter.demand, number }, () => {
-      if (isOver) return;
-      isOver = true;
+    const { replicationFacts, thread } = this.context;
+    // In this order, since the request may be answered at once.
+    replicationFacts.waitRequests.wantRing(thread);
+    waiter.request = replicationFacts.waitRequests.ask();
+    this.asking.add(waiter);
+    this.ringJournal();
+    return () => void this.asking.delete(waiter);
+  }
+
+  private hasOffset(waiter: Waiter): boolean {
+    if (waiter.offset < 0 && this.waiters === null)
+      waiter.offset = this.context.replicationFacts.waitRequests.offsetFor(waiter.request);
+    return waiter.offset >= 0;
+  }
+
+  /** This thread's doorbell rang. */
+  rung(): void {
+    const { asking, context } = this;
+    this.waiters?.answerRequests();
+    if (asking.size === 0) return;
+    context.replicationFacts.waitRequests.wantRing(context.thread);
+    for (const waiter of asking) {
+      if (!this.hasOffset(waiter) || !isReached(context, waiter)) continue;
+      asking.delete(waiter);
       waiter.reached();
-    });
-    return () => {
-      if (!isOver) journal.ask(CANCEL, number, () => {});
-      isOver = true;
-    };
+    }
   }
 }
 
@@ -101,6 +119,7 @@ export type WaitersHost = {
   offset(found: (offset: number) => void): void;
   askAll(): void;
   soon(run: () => void): void;
+  readonly ring: (thread: number) => void;
 };
 
 /** The end of the thread that keeps the journal. */
@@ -108,29 +127,34 @@ export class Waiters {
   private readonly context: ThreadContext;
   private readonly host: WaitersHost;
   private readonly waiters: Set<Waiter> = new Set();
-  /** How to cancel the waits of other threads, by thread and number. */
-  private readonly asked: Map<string, () => void> = new Map();
   /** How to end the waits of `waitHere` early. */
   private readonly own: Set<() => void> = new Set();
+  /** The last request of another thread that was seen. */
+  private request = 0;
 
   constructor(context: ThreadContext, rpcServer: RpcServer, host: WaitersHost) {
     this.context = context;
     this.host = host;
     rpcServer.on(OFFSET, (_, answer) => host.offset(answer));
-    rpcServer.on(REACHED, (demand, answer, thread) => {
-      const key = `${thread} ${demand.number}`;
-      const end = (): void => {
-        remove();
-        this.asked.delete(key);
-        answer(null);
-      };
-      const remove = this.add({ demand, offset: -1, reached: end });
-      this.asked.set(key, end);
+  }
+
+  answerRequests(): void {
+    const { context, host } = this;
+    const { waitRequests } = context.replicationFacts;
+    const request = waitRequests.lastAsked;
+    if (request === this.request) return;
+    this.request = request;
+    host.offset((offset) => {
+      waitRequests.answer(request, offset);
+      const replicas = countReplicas(context, offset, false);
+      if (isAnyBehind(context, offset)) host.askAll();
+      if (replicas + countFiles(context, offset) > 0) this.ringWaiting();
     });
-    rpcServer.on(CANCEL, (number, answer, thread) => {
-      this.asked.get(`${thread} ${number}`)?.();
-      answer(null);
-    });
+  }
+
+  private ringWaiting(): void {
+    const { replicationFacts, threads } = this.context;
+    ringEach(replicationFacts.waitRequests.takeWaiting(), threads, this.host.ring);
   }
 
   /** Waits for all changes so far. The returned function cancels the wait. */
@@ -152,7 +176,7 @@ export class Waiters {
       if (this.own.delete(end)) done();
     };
     const demand = { replicas, files: 0, ofFiles: false };
-    const remove = this.add({ demand, offset: -1, reached: end });
+    const remove = this.add({ demand, offset: -1, request: 0, reached: end });
     this.own.add(end);
     return end;
   }
@@ -164,6 +188,7 @@ export class Waiters {
 
   /** Some replica, or the file here, has come further. */
   look(): void {
+    this.ringWaiting();
     for (const waiter of this.waiters) {
       if (!isReached(this.context, waiter)) continue;
       this.waiters.delete(waiter);

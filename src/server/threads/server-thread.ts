@@ -379,6 +379,7 @@ export class ServerThread {
     const { controlLog } = this.context;
     if (controlLog.isBehind()) controlLog.take();
     this.settings.lookAtScript();
+    this.replication.rung();
     this.persistence.rung();
     this.registry.held.rung();
     this.registry.resumeParked();
