@@ -4,7 +4,7 @@
  *
  * Keys that others change meanwhile are kept for it as they were (see keyspace/kept-values.ts). It
  * walks over one shard after another and holds that shard's lock alone, for a few keys at a time; a
- * shard that is locked is left for later. Large values are written step by step. What writers wait
+ * shard that is contended is left for later. Large values are written step by step. What writers wait
  * for, and what they have kept, goes first.
  */
 
@@ -39,6 +39,7 @@ import {
   shardRow,
   UNIT_MASK,
 } from "../memory/layout.ts";
+import { isAwaited } from "../memory/lock.ts";
 import { writeDatabase, writeKey, writeSelect } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import { isLarge, STRING_BIG } from "../structures/record.ts";
@@ -140,12 +141,16 @@ export class Snapshot {
   step(to: RdbWriter): boolean {
     if (this.parts.length === 0) this.putUrgentFirst();
     const shard = this.left[0]!;
+    let isContended = true;
     const got = this.locks.tryShard(shard, () => {
       // Writers make it fail under a lock, and keep nothing for it from then on.
-      if (this.problem === "" && this.stepLocked(shard, to)) this.leaveShard();
+      const isFinished = this.problem === "" && this.stepLocked(shard, to);
+      if (isFinished) this.leaveShard();
+      // The next step would have the lock again before a waiting thread is awake.
+      isContended = !isFinished && isAwaited(this.store.control, shardRow(shard));
     });
     this.writeBigs(to);
-    if (!got && this.parts.length === 0) this.left.push(this.left.shift()!);
+    if (isContended && this.parts.length === 0) this.left.push(this.left.shift()!);
     return got;
   }
 

@@ -168,6 +168,11 @@ export function release(words: Int32Array, line: number): number {
   return Atomics.exchange(words, line + LOCK_PARKED, 0);
 }
 
+/** For the holder: whether another thread sleeps on the lock, or has a session parked there. */
+export function isAwaited(words: Int32Array, line: number): boolean {
+  return words[line + LOCK_WORD] === HELD_SLEEPERS || words[line + LOCK_PARKED] !== 0;
+}
+
 /** Marks `thread` as having a session parked here; it must try the lock once more afterwards. */
 export function park(words: Int32Array, line: number, thread: number): void {
   Atomics.or(words, line + LOCK_PARKED, 1 << (thread & 31));
