@@ -67,7 +67,8 @@ export const systemWaiting: {
   wait(words, index, value, timeoutMs) {
     Atomics.wait(words, index, value, timeoutMs);
   },
-  now: () => performance.now(),
+  // The global is a getter, which costs as much as reading the clock.
+  now: () => ownPerformance.now(),
 };
 
 /** A generator with a seed from the system. */
