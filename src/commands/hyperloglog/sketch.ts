@@ -11,6 +11,7 @@
  *   1vvvvvnn            n + 1 registers of v + 1
  */
 import type { ByteRange } from "../../base/byte-range.ts";
+import { copyLong } from "../../base/bytes.ts";
 import { Q, REGISTERS } from "./hash.ts";
 
 export const HEADER_BYTES = 16;
@@ -72,21 +73,46 @@ export function readRegisters(range: ByteRange, into: Registers): boolean {
   return isSparse(range) ? readRuns(range, into) : readDense(range, into);
 }
 
+/** Dense registers, aligned: three words of them make four words of bytes. */
+const packed = new Uint8Array(DENSE_BYTES - HEADER_BYTES);
+const packedWords = new Int32Array(packed.buffer);
+const HIGH_BITS = 0x80808080 | 0;
+
+/** The first register of a word is its low byte. */
+function wordsOf(registers: Registers): Int32Array {
+  return new Int32Array(registers.buffer, registers.byteOffset, REGISTERS / 4);
+}
+
 function readDense({ source, start }: ByteRange, into: Registers): true {
-  // Three bytes hold four registers.
-  for (let i = 0, at = start + HEADER_BYTES; i < REGISTERS; i += 4, at += 3) {
-    const bits = source[at]! | (source[at + 1]! << 8) | (source[at + 2]! << 16);
-    into[i] = larger(into[i]!, bits & 63);
-    into[i + 1] = larger(into[i + 1]!, (bits >> 6) & 63);
-    into[i + 2] = larger(into[i + 2]!, (bits >> 12) & 63);
-    into[i + 3] = larger(into[i + 3]!, bits >> 18);
+  const words = wordsOf(into);
+  copyLong(packed, 0, source, start + HEADER_BYTES, packed.length);
+  for (let i = 0, at = 0; i < REGISTERS / 4; i += 4, at += 3) {
+    const a = packedWords[at]!;
+    const b = packedWords[at + 1]!;
+    const c = packedWords[at + 2]!;
+    words[i] = largerBytes(words[i]!, unpack(a));
+    words[i + 1] = largerBytes(words[i + 1]!, unpack((a >>> 24) | (b << 8)));
+    words[i + 2] = largerBytes(words[i + 2]!, unpack((b >>> 16) | (c << 16)));
+    words[i + 3] = largerBytes(words[i + 3]!, unpack(c >>> 8));
   }
   return true;
 }
 
-/** Without a branch, which random registers would mispredict half of the time. */
-function larger(a: number, b: number): number {
-  return a - ((a - b) & ((a - b) >> 31));
+/** The four registers in the low 24 bits, a byte each. */
+function unpack(bits: number): number {
+  const low = (bits & 0x3f) | ((bits << 2) & 0x3f00);
+  return low | ((bits << 4) & 0x3f0000) | ((bits << 6) & 0x3f000000);
+}
+
+function pack(word: number): number {
+  const low = (word & 0x3f) | ((word >> 2) & 0xfc0);
+  return low | ((word >> 4) & 0x3f000) | ((word >> 6) & 0xfc0000);
+}
+
+/** Of each pair of bytes below 128, without a branch, which random registers would mispredict. */
+function largerBytes(a: number, b: number): number {
+  const isFirst = ((a | HIGH_BITS) - b) & HIGH_BITS;
+  return b ^ ((a ^ b) & (isFirst - (isFirst >>> 7)));
 }
 
 export function denseRegister(source: Uint8Array, start: number, i: number): number {
@@ -148,13 +174,15 @@ export function denseSketch(registers: Registers, { source, start }: ByteRange):
 }
 
 export function writeDense(registers: Registers, sketch: Uint8Array): void {
-  for (let i = 0, at = HEADER_BYTES; i < REGISTERS; i += 4, at += 3) {
-    const low = registers[i]! | (registers[i + 1]! << 6);
-    const bits = low | (registers[i + 2]! << 12) | (registers[i + 3]! << 18);
-    sketch[at] = bits;
-    sketch[at + 1] = bits >> 8;
-    sketch[at + 2] = bits >> 16;
+  const words = wordsOf(registers);
+  for (let i = 0, at = 0; i < REGISTERS / 4; i += 4, at += 3) {
+    const b = pack(words[i + 1]!);
+    const c = pack(words[i + 2]!);
+    packedWords[at] = pack(words[i]!) | (b << 24);
+    packedWords[at + 1] = (b >> 8) | (c << 16);
+    packedWords[at + 2] = (c >> 16) | (pack(words[i + 3]!) << 8);
   }
+  copyLong(sketch, HEADER_BYTES, packed, 0, packed.length);
 }
 
 /** A sketch without elements, whose count is 0. */
@@ -190,7 +218,7 @@ export function runsOf(value: number, count: number): number[] {
 const times = new Int32Array(64);
 
 function countValues(registers: Registers): void {
-  const words = new Int32Array(registers.buffer, registers.byteOffset, REGISTERS / 4);
+  const words = wordsOf(registers);
   let zeros = 0;
   times.fill(0);
   for (let i = 0; i < REGISTERS / 4; i++) {
