@@ -7,7 +7,7 @@
 
 import { Args } from "../../base/args.ts";
 import { keySlot } from "../../base/crc16.ts";
-import type { Command } from "../../commands/command.ts";
+import { type Command, LOCKS_SCRIPT } from "../../commands/command.ts";
 import { FLAG_FAST } from "../../commands/flags.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { PREFETCHED_MAX, Prefetch } from "../../keyspace/prefetch.ts";
@@ -18,6 +18,15 @@ import type { ThreadContext } from "../context.ts";
 const MOST = PREFETCHED_MAX;
 const WIDTH = 32;
 const ARGS_MAX = 15;
+
+/** EVAL, EVALSHA and FCALL have it behind the script and the number of keys. */
+const FIRST_SCRIPT_KEY = 3;
+
+/** The argument that is worth prefetching, if the request has so many; 0 for none. */
+function likelyKeyOf({ isDirect, keyFirst, locks }: Command): number {
+  if (isDirect) return 1;
+  return locks === LOCKS_SCRIPT ? FIRST_SCRIPT_KEY : keyFirst;
+}
 
 export class Ahead {
   /** The request that `take` has chosen. */
@@ -75,12 +84,13 @@ export class Ahead {
         at = places[to]!;
       }
       this.commands[n] = command;
-      if (command === null || !command.isDirect || places[to + 1]! < 2) {
+      const key = command === null ? 0 : likelyKeyOf(command);
+      if (key <= 0 || places[to + 1]! <= key) {
         slots[n] = -1;
         continue;
       }
-      const keyStart = places[to + 4]!;
-      const keyEnd = places[to + 5]!;
+      const keyStart = places[to + 2 + 2 * key]!;
+      const keyEnd = places[to + 3 + 2 * key]!;
       slots[n] = keySlot(chunk, keyStart, keyEnd);
       hashes[n] = store.table.hash(view, keyStart, keyEnd);
     }
@@ -154,7 +164,7 @@ export class Ahead {
     args.slot[1] = prefetch.slots[n]!;
     args.hash[1] = prefetch.hashes[n]!;
     args.named = this.commands[n];
-    args.isPlaced = prefetch.slots[n]! >= 0;
+    args.isPlaced = prefetch.slots[n]! >= 0 && this.commands[n]!.isDirect;
     this.context.store.table.hint = prefetch.places[n]!;
     return places[from]!;
   }
