@@ -165,8 +165,10 @@ export class TreeNodes {
     const a = (from & UNIT_MASK) << 1;
     const b = (to & UNIT_MASK) << 1;
     if (this.hasOrder) {
-      const keys = HEADER_WORDS;
-      moveWords(m, a + keys + 2 * index, n, b + keys + 2 * target, 2 * count);
+      const source = this.view[from >>> CHUNK_SHIFT]!;
+      const sink = this.view[to >>> CHUNK_SHIFT]!;
+      const keys = HEADER_WORDS << 2;
+      moveKeys(source, (a << 2) + keys + 8 * index, sink, (b << 2) + keys + 8 * target, count);
     }
     moveWords(m, a + this.items + index, n, b + this.items + target, count);
     if (!this.hasTotals(from)) return;
@@ -387,4 +389,15 @@ export class TreeNodes {
 function moveWords(m: Int32Array, from: number, n: Int32Array, to: number, count: number): void {
   if (from < to) for (let i = count - 1; i >= 0; i--) n[to + i] = m[from + i]!;
   else for (let i = 0; i < count; i++) n[to + i] = m[from + i]!;
+}
+
+/** As `moveWords`, of doubles at byte offsets. */
+function moveKeys(m: DataView, from: number, n: DataView, to: number, count: number): void {
+  const bytes = count << 3;
+  if (from < to) {
+    for (let i = bytes - 8; i >= 0; i -= 8)
+      n.setFloat64(to + i, m.getFloat64(from + i, true), true);
+  } else {
+    for (let i = 0; i < bytes; i += 8) n.setFloat64(to + i, m.getFloat64(from + i, true), true);
+  }
 }
