@@ -19,6 +19,9 @@ const NOT_NUMBERS = "ERR One or more scores can't be converted into double";
 /** Key of an element that has nothing to be compared by: less than that of any text. */
 const WITHOUT = -1;
 
+/** Up to so many elements are sorted by insertion. */
+const INSERTED_MAX = 16;
+
 /** NaN if the text spells no number. */
 function numberOf({ source, start, end }: Texts): number {
   return parseDouble(source, start, end) ?? Number.NaN;
@@ -36,7 +39,7 @@ export function sortElements(db: Database, elements: Texts, order: Order): Int32
 /** Elements without a key to compare by count as 0; equal numbers have the order of the texts. */
 function numberKeys(db: Database, elements: Texts, by: SortPattern | null): Keys | string {
   const values = new Float64Array(elements.count);
-  const text = new Texts();
+  const text = by === null ? elements : new Texts();
   let areNumbers = true;
   for (let i = 0; i < elements.count; i++) {
     elements.open(i);
@@ -46,7 +49,7 @@ function numberKeys(db: Database, elements: Texts, by: SortPattern | null): Keys
       if (text.isFull) return OOM;
       text.open(0);
     }
-    values[i] = numberOf(by === null ? elements : text);
+    values[i] = numberOf(text);
     if (Number.isNaN(values[i]!)) areNumbers = false;
   }
   return areNumbers ? { values, compare: (a, b) => elements.compare(a, b) } : NOT_NUMBERS;
@@ -80,6 +83,7 @@ function textKeys(db: Database, elements: Texts, { by, breaksTies }: Order): Key
  */
 function sortByKeys({ values, compare }: Keys, sign: number): Int32Array {
   const count = values.length;
+  if (count <= INSERTED_MAX) return sortFew(values, compare, sign);
   const sorted = values.slice().sort();
   const packed = new Float64Array(count);
   for (let i = 0; i < count; i++) {
@@ -98,6 +102,22 @@ function sortByKeys({ values, compare }: Keys, sign: number): Int32Array {
     if (place !== before) start = k;
     before = place;
     if (k < count) order[k] = packed[k]! - place * TEXTS_MAX;
+  }
+  return order;
+}
+
+function sortFew(values: Float64Array, compare: Keys["compare"], sign: number): Int32Array {
+  const order = new Int32Array(values.length);
+  for (let i = 0; i < values.length; i++) {
+    let at = i;
+    for (; at > 0; at--) {
+      const other = order[at - 1]!;
+      const a = values[other]!;
+      const b = values[i]!;
+      if (sign * (a === b ? compare(other, i) : a - b) <= 0) break;
+      order[at] = other;
+    }
+    order[at] = i;
   }
   return order;
 }

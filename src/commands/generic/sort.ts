@@ -31,6 +31,9 @@ const NOTHING = new Uint8Array(0);
 /** The result of STORE, until its key has it. */
 const list = new LoadedValue();
 
+/** Allocating one costs more than to sort a few elements. */
+let spare: Texts | null = null;
+
 const OPTIONS = [
   opt(token("BY", display("pattern", pattern("by-pattern", 1)))),
   opt(token("LIMIT", block("limit", int("offset"), int("count")))),
@@ -93,7 +96,8 @@ function choose(
     by: options.isUnsorted ? null : options.by,
     breaksTies: isStoredSet,
   });
-  return typeof order === "string" ? order : order.subarray(skipped, skipped + count);
+  if (typeof order === "string" || count === total) return order;
+  return order.subarray(skipped, skipped + count);
 }
 
 /** Makes the result the list of the destination. */
@@ -164,12 +168,27 @@ function sort(db: Database, args: Args, canStore: boolean, reply: Reply, session
     return;
   }
   const p = db.findRead(args, 1);
-  const type = p === 0 ? null : db.typeOf(p);
-  if (type !== null && type.eachElement === undefined) {
+  if (p !== 0 && db.typeOf(p).eachElement === undefined) {
     reply.error(WRONGTYPE);
     return;
   }
-  const elements = new Texts();
+  const elements = spare ?? new Texts();
+  spare = null;
+  elements.clear();
+  answer(db, args, options, p, elements, reply, session);
+  if (elements.isSmall) spare = elements;
+}
+
+function answer(
+  db: Database,
+  args: Args,
+  options: SortOptions,
+  p: number,
+  elements: Texts,
+  reply: Reply,
+  session: Session,
+): void {
+  const type = p === 0 ? null : db.typeOf(p);
   const chosen = type === null ? NONE : choose(db, p, type, options, elements, session.isNested);
   if (typeof chosen === "string" || elements.isFull) {
     reply.error(typeof chosen === "string" ? chosen : OOM);

@@ -10,6 +10,7 @@ import type { Reply } from "../../protocol/reply.ts";
 export const TEXTS_MAX: number = 2 ** 26;
 /** Bytes of a text that `beginningOf` looks at. */
 const BEGINNING_BYTES = 6;
+const PADDINGS: readonly number[] = Array.from({ length: BEGINNING_BYTES + 1 }, (_, n) => 256 ** n);
 const INITIAL_BYTES = 4096;
 const INITIAL_TEXTS = 256;
 const BYTES_MAX: number = 2 ** 30;
@@ -47,6 +48,12 @@ export class Texts implements ViewedRange {
     this.count = 0;
   }
 
+  /** It has not grown, so it is worth keeping for another command. */
+  get isSmall(): boolean {
+    const { ends, isFull, source } = this;
+    return source.length === INITIAL_BYTES && ends.length === INITIAL_TEXTS && !isFull;
+  }
+
   private growBytes(least: number): void {
     const more = least > BYTES_MAX ? null : newBytes(Math.min(2 * least, BYTES_MAX));
     if (more === null) {
@@ -75,7 +82,7 @@ export class Texts implements ViewedRange {
     const end = Math.min(this.ends[i]!, start + BEGINNING_BYTES);
     let value = 0;
     for (let at = start; at < end; at++) value = value * 256 + source[at]!;
-    return value * 256 ** (start + BEGINNING_BYTES - end);
+    return value * PADDINGS[start + BEGINNING_BYTES - end]!;
   }
 
   /** Order of two texts by their bytes: negative, 0 or positive. */
