@@ -236,9 +236,13 @@ export abstract class RecordStorage {
   nextSlot(first: number, last: number): number {
     if (!this.attach()) return last + 1;
     const { base, cells } = this;
-    let slot = first;
-    while (slot <= last && cells[base + slot] === 0) slot++;
-    return slot;
+    const end = base + last;
+    let at = base + first;
+    if (at <= end && cells[at] !== 0) return first;
+    while (at + 3 <= end && (cells[at]! | cells[at + 1]! | cells[at + 2]! | cells[at + 3]!) === 0)
+      at += 4;
+    while (at <= end && cells[at] === 0) at++;
+    return at - base;
   }
 
   /** As `rootOf` for several slots; a slot of -1 has none. */
@@ -271,6 +275,7 @@ export abstract class RecordStorage {
   }
 
   hasKeys(): boolean {
+    if (!this.attach()) return false;
     for (let shard = 0; shard < this.store.shards; shard++) {
       if (this.shardKeys(shard) > 0) return true;
     }
@@ -304,9 +309,12 @@ export abstract class RecordStorage {
     const { cells } = this;
     const end = this.base + ROOT_UNITS_AT + last;
     let units = 0;
-    for (let at = this.base + ROOT_UNITS_AT + first; at <= end; at++) {
-      units += cells[at]! >>> 0;
+    let at = this.base + ROOT_UNITS_AT + first;
+    for (; at + 3 <= end; at += 4) {
+      const pair = (cells[at]! >>> 0) + (cells[at + 1]! >>> 0);
+      units += pair + ((cells[at + 2]! >>> 0) + (cells[at + 3]! >>> 0));
     }
+    for (; at <= end; at++) units += cells[at]! >>> 0;
     return units * 8;
   }
 

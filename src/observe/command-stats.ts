@@ -82,6 +82,19 @@ export class CommandStats {
     return sum;
   }
 
+  /** Microseconds of all calls of all commands. */
+  totalUsec(): number {
+    const { all, commands, rows } = this;
+    let usec = 0;
+    for (let command = 0; command < commands; command++) {
+      let calls = 0;
+      for (let row = 0; row < rows; row++)
+        calls += all[(row * commands + command) * FIELDS + CALLS]!;
+      if (calls > 0) usec += calls * (this.meanUsec(command, 0, rows) ?? 0);
+    }
+    return usec;
+  }
+
   /** Of the calls that were timed; undefined if none was. */
   private meanUsec(command: number, first: number, end: number): number | undefined {
     let calls = 0;

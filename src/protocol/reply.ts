@@ -7,7 +7,7 @@
  *
  * All text is binary: one character per byte. Text of an error has no leading "-".
  */
-import { copyLong, copyWords, latin1Bytes } from "../base/bytes.ts";
+import { copyLong, copyWords, latin1Bytes, writeLatin1 } from "../base/bytes.ts";
 import { DOUBLE_CHARS_MAX, writeDouble } from "../base/double.ts";
 import { formatInt64, INT64_CHARS_MAX } from "../base/int64.ts";
 import { singleLine } from "../base/text.ts";
@@ -306,13 +306,9 @@ export class Reply {
   text(text: string): void {
     const n = text.length;
     this.prefixed(DOLLAR, n);
-    let at = this.room(n + 2);
+    const at = this.room(n + 2);
     if (this.isOverflown) return;
-    const b = this.buffer;
-    for (let i = 0; i < n; i++) b[at++] = text.charCodeAt(i);
-    b[at] = CR;
-    b[at + 1] = LF;
-    this.length = at + 2;
+    this.endLine(this.putText(at, text));
   }
 
   nil(): void {
@@ -403,9 +399,7 @@ export class Reply {
   }
 
   private putText(at: number, text: string): number {
-    const b = this.buffer;
-    for (let i = 0; i < text.length; i++) b[at + i] = text.charCodeAt(i);
-    return at + text.length;
+    return writeLatin1(this.buffer, at, text);
   }
 
   /** Begins an array or set whose length is not known yet. Returns what its end needs. */

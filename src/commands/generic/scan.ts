@@ -164,9 +164,10 @@ class Matches {
   }
 
   /** Looks at some keys of a shard, whose slots in question are these. True if there are more. */
-  walk(db: Database, first: number, last: number): boolean {
+  walk(db: Database, shard: number, first: number, last: number): boolean {
     const { table } = db.store;
     const visit = (p: number): void => this.visit(db, p);
+    let unseen = db.shardKeys(shard);
     this.slot = Math.max(this.slot, first);
     for (let left = KEYS_VISITS_MAX; this.slot <= last; ) {
       const root = shownRoot(db, this.slot);
@@ -176,7 +177,8 @@ class Matches {
         eachRecord(table, root, visit);
         table.work.visited(1 + count);
         left -= count;
-        this.slot = db.nextSlot(this.slot + 1, last);
+        unseen -= count;
+        this.slot = unseen === 0 ? last + 1 : db.nextSlot(this.slot + 1, last);
       } else {
         // Keys of one slot, that of a hash tag: by pages, in an order that lasts.
         const next = scanTable(table, root, this.hash, KEYS_VISITS_MAX, visit);
@@ -222,7 +224,7 @@ export const KEYS: CommandSpec = {
       first = Math.max(first, only);
       last = Math.min(last, only);
     }
-    return matches.walk(db, first, last) ? "again" : "next";
+    return matches.walk(db, shard, first, last) ? "again" : "next";
   },
   finish(_db, state, _args, reply) {
     (state as Matches).keys.reply(reply);

@@ -6,7 +6,7 @@
 
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
-import { FLAG_FAST } from "../../commands/flags.ts";
+import { FLAG_FAST, FLAG_READONLY } from "../../commands/flags.ts";
 import type { Session } from "../../commands/session.ts";
 import type { AfterPart, EachCommand } from "../../commands/spec.ts";
 import type { Database } from "../../keyspace/database.ts";
@@ -17,6 +17,7 @@ import type { ThreadContext } from "../context.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 const LAST_SLOT = SLOTS - 1;
+const FEW_KEYS = 16;
 
 /** How far such a command has come, and how long it has run. */
 export type EachProgress = { state: unknown; shard: number; spentMs: number };
@@ -41,17 +42,19 @@ export class EachShard {
     const { state } = progress;
     let after = "stop" as AfterPart;
     const part = (): void => {
-      setScope(context, session, db);
       after = each.part(db, progress.shard, state);
     };
     const recorded = (): void => {
       locks.record(shardRow(progress.shard), command.id, -1);
       part();
     };
-    // The part of a fast command costs less than to time it.
-    const isBrief = (command.flagBits & FLAG_FAST) !== 0 && !session.isNested;
+    const isFast = (command.flagBits & FLAG_FAST) !== 0;
+    const isRead = (command.flagBits & FLAG_READONLY) !== 0;
+    setScope(context, session, db);
     while (progress.shard <= last) {
       const { shard } = progress;
+      // Such a part costs less than to time it.
+      const isBrief = !session.isNested && (isFast || (isRead && db.shardKeys(shard) <= FEW_KEYS));
       each.prepare?.(state);
       if (isBrief && !locks.holds(shard) && locks.brief.tryShard(shard, recorded)) {
         locks.taken++;

@@ -157,11 +157,9 @@ export const STATS: Section = {
       "Microseconds in which they did not wait, a tenth of a second old at most.",
       "eventloop_usec",
     ),
-    field("eventloop_duration_cmd_sum", "Microseconds of running commands.", (view) => {
-      let usec = 0;
-      for (const { id } of view.server.commands.list) usec += view.server.commandStats.use(id).usec;
-      return Math.round(usec);
-    }),
+    field("eventloop_duration_cmd_sum", "Microseconds of running commands.", ({ server }) =>
+      Math.round(server.commandStats.totalUsec()),
+    ),
     whole(
       "instantaneous_eventloop_cycles_per_sec",
       "Turns of the event loops in the last second.",

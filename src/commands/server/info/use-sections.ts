@@ -41,9 +41,10 @@ function errorLines(view: InfoView): string[] {
     ERROR_CODES.map((code) => [code, view.stat(errorStat(code))]),
   );
   for (const [cell, stat] of NAMED_ERRORS.entries()) {
+    const name = view.server.stats.errorNames.nameOf(cell);
+    if (name === "") continue;
     // A script's text must not break the form of the line.
-    const code = view.server.stats.errorNames.nameOf(cell).replace(/[#:\r\n]/g, "_");
-    if (code === "") continue;
+    const code = name.replace(/[#:\r\n]/g, "_");
     const count = view.stat(stat);
     counts.set(code, (counts.get(code) ?? 0) + count);
     counts.set("OTHER", counts.get("OTHER")! - count);

@@ -107,7 +107,7 @@ export class InfoView {
   #dataset(first: number, last: number): number {
     let bytes = 0;
     for (const db of this.server.store.databases) {
-      if (hasKeys(db)) bytes += db.slotRangeBytes(first, last);
+      if (db.hasKeys()) bytes += db.slotRangeBytes(first, last);
     }
     return bytes;
   }
@@ -116,7 +116,7 @@ export class InfoView {
   keyspace(): Keyspace[] {
     const { databases } = this.server.store;
     return databases
-      .filter(hasKeys)
+      .filter((db) => db.hasKeys())
       .map((db) => this.#keyspaceOf(db))
       .filter(({ keys }) => keys > 0);
   }
@@ -156,9 +156,4 @@ export class InfoView {
     found.keys += Math.round(db.shardKeys(shard) * part);
     found.expires += Math.round(db.shardExpires(shard) * part);
   }
-}
-
-function hasKeys(db: Database): boolean {
-  for (let shard = 0; shard < db.store.shards; shard++) if (db.shardKeys(shard) > 0) return true;
-  return false;
 }
