@@ -74,12 +74,13 @@ export async function runRedisBenchmark(plan: RedisBenchmarkPlan): Promise<Redis
   return readResult(plan.command, await run(redisBenchmarkArgs(plan), plan.cores));
 }
 
-/** Any request, in pipelines of 16; each "#" in its words is a random number below `keys`. */
+/** Any request, by default in pipelines of 16. Each "#" is a random number below `keys`. */
 export function runWords(
-  plan: Pick<RedisBenchmarkPlan, "port" | "requests" | "keys" | "cores">,
+  plan: Pick<RedisBenchmarkPlan, "port" | "requests" | "keys" | "cores"> & { pipeline?: number },
   words: string,
 ): Promise<string> {
-  const load = `-h 127.0.0.1 -p ${plan.port} -n ${plan.requests} -r ${plan.keys} -P 16 --csv`;
+  const { keys, pipeline = 16, port, requests } = plan;
+  const load = `-h 127.0.0.1 -p ${port} -n ${requests} -r ${keys} -P ${pipeline} --csv`;
   return run(`${load} ${words.replaceAll("#", "__rand_int__")}`.split(" "), plan.cores);
 }
 

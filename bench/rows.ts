@@ -7,6 +7,7 @@ import { commit } from "./rows/commit.ts";
 import { cpu } from "./rows/cpu.ts";
 import { embedded } from "./rows/embedded.ts";
 import { eviction } from "./rows/eviction.ts";
+import { floor } from "./rows/floor.ts";
 import { heap } from "./rows/heap.ts";
 import { memory } from "./rows/memory.ts";
 import { owners } from "./rows/owners.ts";
@@ -22,6 +23,7 @@ export const ROWS: readonly Row[] = [
   sessions,
   memory,
   startup,
+  floor,
   rest,
   owners,
   heap,

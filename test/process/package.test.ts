@@ -78,6 +78,8 @@ test("packed, installed without a registry, and run", needsOurs(), async () => {
     .map((stats) => (stats.isFile() ? stats.size : 0));
   const unpacked = sizes.reduce((sum, size) => sum + size);
   assert.ok(unpacked <= 6_000_000, `${unpacked} bytes unpacked`);
+  for (const name of readdirSync(path.join(own, "dist")).filter((one) => one.endsWith(".cjs")))
+    assert.match(readFileSync(path.join(own, "dist", name), "utf8"), /^"use strict";/, name);
   const licenses = readFileSync(path.join(own, "dist", "admin.licenses.txt"), "utf8");
   assert.match(licenses, /^prom-client \d+\.\d+\.\d+$/m);
 

@@ -1,0 +1,121 @@
+/** Row `floor`: what Node costs before any of our code runs, beside ZeroHop and redis-server. */
+import { setTimeout as delay } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { cpuUsOf, type Target, withTargets } from "../measure.ts";
+import { type Options, pinPlan } from "../options.ts";
+import { allowedCores, residentBytes } from "../process-stats.ts";
+import { runWords } from "../redis-benchmark.ts";
+import { progress, type Row } from "../row.ts";
+import { planServer, type ServerPlan, withServers } from "../server.ts";
+import { median, pairedRatio } from "../stats.ts";
+import { formatNumber, formatRatio } from "../table.ts";
+
+const FLOOR_SERVER = fileURLToPath(new URL("../floor-server.js", import.meta.url));
+/** V8 compiles during these. */
+const WARM_UP_ROUNDS = 5;
+const START_THREADS = 2;
+const SETTLE_MS = 500;
+
+type Case = {
+  readonly command: "GET" | "BITCOUNT";
+  readonly valueBytes: number;
+  readonly keys: number;
+  readonly pipeline: number;
+  /** About what a server does. */
+  readonly perSecond: number;
+};
+
+const CASES: readonly Case[] = [
+  { command: "GET", valueBytes: 16, keys: 100_000, pipeline: 1, perSecond: 60_000 },
+  { command: "GET", valueBytes: 16, keys: 100_000, pipeline: 16, perSecond: 500_000 },
+  { command: "GET", valueBytes: 1024, keys: 100_000, pipeline: 16, perSecond: 250_000 },
+  { command: "GET", valueBytes: 16_384, keys: 5000, pipeline: 1, perSecond: 30_000 },
+  { command: "BITCOUNT", valueBytes: 60_000, keys: 1, pipeline: 16, perSecond: 30_000 },
+];
+
+/** The floor, ours and redis-server. */
+function plansOf(options: Options, threads: number, cores: string | undefined): ServerPlan[] {
+  return [
+    planServer({ ...options, entry: FLOOR_SERVER }, "zerohop", threads, cores),
+    planServer(options, options.subject, threads, cores),
+    planServer(options, "redis-server", 1, cores),
+  ];
+}
+
+/** One figure of each server for every round. */
+async function inTurns<T, F>(
+  servers: readonly T[],
+  rounds: number,
+  measure: (server: T) => Promise<F>,
+): Promise<F[][]> {
+  const figures = servers.map((): F[] => []);
+  for (let round = 0; round < rounds; round++)
+    for (const [i, server] of servers.entries()) figures[i]!.push(await measure(server));
+  return figures;
+}
+
+function cellsOf(name: string, figures: readonly number[][]): string[] {
+  const ratios = figures.slice(0, 2).map((some) => formatRatio(pairedRatio(some, figures[2]!)));
+  return [name, ...figures.map((some) => formatNumber(median(some))), ...ratios];
+}
+
+function measureCpu(options: Options, one: Case): Promise<string[]> {
+  const { command, pipeline, valueBytes } = one;
+  const name = `${command} of ${valueBytes} bytes, pipeline ${pipeline}, us of CPU`;
+  progress(name);
+  const pin = pinPlan(allowedCores(), 1, options.pin);
+  const [floor, ...others] = plansOf(options, 1, pin.server);
+  const work = [command === "GET" ? "--reply-bytes" : "--read-bytes", String(valueBytes)];
+  const keys = options.smoke ? 1 : one.keys;
+  const requests = Math.ceil(one.perSecond * options.seconds);
+  const load = { keys, pipeline, requests, cores: pin.generator };
+  return withTargets([{ ...floor!, extra: () => work }, ...others], async (targets) => {
+    for (const { server } of targets.slice(1)) {
+      const fill = { ...load, port: server.port, pipeline: 16, requests: 5 * keys };
+      await runWords(fill, `SET key:# ${"x".repeat(valueBytes)}`);
+    }
+    const measure = async (target: Target): Promise<number> => {
+      const run = () => runWords({ ...load, port: target.server.port }, `${command} key:#`);
+      return (await cpuUsOf(target, run)) / requests;
+    };
+    await inTurns(targets, options.smoke ? 0 : WARM_UP_ROUNDS, measure);
+    return cellsOf(name, await inTurns(targets, options.pairs, measure));
+  });
+}
+
+async function measureStart(options: Options): Promise<string[][]> {
+  progress("start");
+  const plans = plansOf(options, START_THREADS, undefined);
+  const starts = await inTurns(plans, options.pairs, (plan) => {
+    const beganMs = performance.now();
+    return withServers([plan], async ([server]) => {
+      const ms = performance.now() - beganMs;
+      await delay(options.smoke ? 0 : SETTLE_MS);
+      return { ms, mib: residentBytes(server!.pid) / 2 ** 20 };
+    });
+  });
+  const figures = (name: "ms" | "mib"): number[][] =>
+    starts.map((some) => some.map((start) => start[name]));
+  return [
+    cellsOf(`start with ${START_THREADS} threads, ms`, figures("ms")),
+    cellsOf("RSS after that, MiB", figures("mib")),
+  ];
+}
+
+export const floor: Row = {
+  name: "floor",
+  summary: "a Node server that does nothing beside ours and redis-server: CPU, start and RSS",
+  defaults: { pairs: 15, seconds: 0.2 },
+  async run(options) {
+    const rows: string[][] = [];
+    for (const one of options.smoke ? CASES.slice(0, 1) : CASES)
+      rows.push(await measureCpu(options, one));
+    rows.push(...(await measureStart(options)));
+    return {
+      title: "floor: a server that answers a constant",
+      columns: ["figure", "floor", options.subject, "redis", "floor / redis", "ratio"],
+      rows,
+      notes: ["For BITCOUNT the floor only reads the bytes."],
+    };
+  },
+};
