@@ -4,8 +4,8 @@
  *
  * Keys that others change meanwhile are kept for it as they were (see keyspace/kept-values.ts). It
  * walks over one shard after another and holds that shard's lock alone, for a few keys at a time; a
- * shard that is contended is left for later. Large values are written step by step. What writers wait
- * for, and what they have kept, goes first.
+ * shard that is contended is left for later. Large values are written step by step. What writers
+ * wait for, and what they have kept, goes first.
  */
 
 import type { ViewedRange } from "../base/byte-range.ts";
