@@ -36,8 +36,10 @@ export async function startCluster(options: ClusterOptions = {}, program = ""): 
     program,
   );
   const dataset = await datasetOf(data ?? {});
+  const named = words.lastIndexOf("--cluster-config-file");
+  const nodesFile = named < 0 ? undefined : words[named + 1];
   const runners = Array.from({ length: count }, (_, index) =>
-    site.newRunner(dir === undefined ? null : `${dir}/node-${index + 1}`),
+    site.newRunner(dir === undefined ? null : `${dir}/node-${index + 1}`, nodesFile),
   );
   try {
     const starts = runners.map((runner, index) =>

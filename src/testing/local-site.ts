@@ -27,7 +27,7 @@ import { exchange, type Request, type Value } from "./exchange.ts";
 import { LiveTime } from "./machine/live-time.ts";
 import { MemoryNetwork } from "./machine/memory-network.ts";
 import { callHostOf, NodeStore } from "./node-store.ts";
-import { HOST, type Phase, type Runner, type Site } from "./runner.ts";
+import { HOST, NODES_FILE, type Phase, type Runner, type Site } from "./runner.ts";
 
 /** The address of the kit's own way in, which needs no password and exists only in memory. */
 const BACK_DOOR = "kit";
@@ -59,8 +59,8 @@ export class LocalSite implements Site {
   edgeMs: number = EDGE_MS;
   private readonly runners: LocalRunner[] = [];
 
-  newRunner(dir: string | null): LocalRunner {
-    const runner = new LocalRunner(this, dir);
+  newRunner(dir: string | null, nodesFile: string = NODES_FILE): LocalRunner {
+    const runner = new LocalRunner(this, dir, nodesFile);
     this.runners.push(runner);
     return runner;
   }
@@ -85,6 +85,7 @@ export class LocalSite implements Site {
 
 export class LocalRunner implements Runner {
   readonly host: string = HOST;
+  readonly nodesFile: string;
   port = 0;
   phase: Phase = "down";
   private readonly site: LocalSite;
@@ -97,12 +98,13 @@ export class LocalRunner implements Runner {
   private calls: CallHost | null = null;
   private nodeStore: NodeStore | null = null;
 
-  constructor(site: LocalSite, dir: string | null) {
+  constructor(site: LocalSite, dir: string | null, nodesFile: string) {
     const { time } = site;
     const soon = (run: () => void): void => void time.after(0, run);
     const lockedDisk: Disk = dir === null ? new MemoryDisk().view((run) => run()) : waitingDisk;
     const host = site.configHost;
     this.site = site;
+    this.nodesFile = nodesFile;
     this.hasFiles = dir !== null;
     this.dir = host.resolvePath(host.cwd, Buffer.from(dir ?? ".").toString("latin1"));
     lockedDisk.makeFolder(this.dir);

@@ -5,7 +5,7 @@ import type { Runner } from "./runner.ts";
 
 /** Its line of its nodes.conf. A claim is there before it is announced; a loss may come later. */
 export function ownLine(runner: Runner): SavedNode | undefined {
-  const saved = parseNodesConf(runner.readFile("nodes.conf"), false);
+  const saved = parseNodesConf(runner.readFile(runner.nodesFile), false);
   return typeof saved === "string"
     ? undefined
     : saved.nodes.find(({ flags }) => flags & NODE_MYSELF);

@@ -4,7 +4,7 @@ import { systemNetwork } from "../env/network.ts";
 import { realTime } from "../env/real-time.ts";
 import { ServerFolder, type ServerProcess, startServerProcess } from "../env/server-process.ts";
 import { exchange, type Request, type Value } from "./exchange.ts";
-import { HOST, type Phase, type Runner, type Site } from "./runner.ts";
+import { HOST, NODES_FILE, type Phase, type Runner, type Site } from "./runner.ts";
 
 export function processSite(program: string): Site {
   const refuse = (method: string): never => {
@@ -12,7 +12,8 @@ export function processSite(program: string): Site {
   };
   return {
     defaults: ["--cluster-node-timeout", "2000"],
-    newRunner: (dir) => new ProcessRunner(program, new ServerFolder(dir)),
+    newRunner: (dir, nodesFile = NODES_FILE) =>
+      new ProcessRunner(program, new ServerFolder(dir), nodesFile),
     pass: realTime.sleep,
     advance: () => refuse("advance"),
     wall: { advancedMs: 0 },
@@ -22,6 +23,7 @@ export function processSite(program: string): Site {
 
 class ProcessRunner implements Runner {
   readonly store = null;
+  readonly nodesFile: string;
   port = 0;
   phase: Phase = "down";
   private readonly program: string;
@@ -29,7 +31,8 @@ class ProcessRunner implements Runner {
   private server: ServerProcess | null = null;
   private login: Request[] = [];
 
-  constructor(program: string, folder: ServerFolder) {
+  constructor(program: string, folder: ServerFolder, nodesFile: string) {
+    this.nodesFile = nodesFile;
     this.program = program;
     this.folder = folder;
   }

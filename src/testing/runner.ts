@@ -3,6 +3,7 @@ import type { Request, Value } from "./exchange.ts";
 import type { TestStore } from "./types.ts";
 
 export const HOST = "127.0.0.1";
+export const NODES_FILE = "nodes.conf";
 
 export type Phase = "running" | "paused" | "down";
 
@@ -11,6 +12,8 @@ export type Runner = {
   readonly port: number;
   readonly phase: Phase;
   readonly store: TestStore | null;
+  /** Its `cluster-config-file`. */
+  readonly nodesFile: string;
   /** Starts the server with these words of a command line, on the files of the last run. */
   start(words: readonly string[]): Promise<void>;
   send(requests: readonly Request[]): Promise<Value[]>;
@@ -28,7 +31,7 @@ export type Site = {
   /** Directives that suit this site, as words of a command line. */
   readonly defaults: readonly string[];
   /** `dir` is null for files that nobody wants to keep. */
-  newRunner(dir: string | null): Runner;
+  newRunner(dir: string | null, nodesFile?: string): Runner;
   /** Lets so much of the servers' time pass, as fast as the site can. */
   pass(ms: number): Promise<void>;
   advance(ms: number): void;

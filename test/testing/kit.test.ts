@@ -136,6 +136,13 @@ describe("startCluster", needsOurs(), () => {
       await assert.rejects(kit.startCluster({ primaries }), /OPTION primaries: a whole number/);
     }
   });
+
+  test("knows the roles when nodes.conf has another name", async () => {
+    const cluster = await kit.startCluster({ clusterConfigFile: "mine.conf" });
+    const roles = cluster.nodes.map(({ isPrimary }) => isPrimary);
+    await cluster.stop();
+    assert.deepEqual(roles, [true, true, true, false, false, false]);
+  });
 });
 
 /** Runs a module that has the kit's functions, and returns the running process. */
