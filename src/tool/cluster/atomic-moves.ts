@@ -6,7 +6,8 @@
 import { parseSlots, rangesOf } from "../../base/slot-ranges.ts";
 import { type Member, productOf } from "../../client/cluster-view.ts";
 import type { Peers, Request } from "../../client/peers.ts";
-import { fieldsOf, itemsOf } from "../../client/reply-values.ts";
+import type { ServerReply } from "../../client/reply-reader.ts";
+import { checked, fieldsOf, itemsOf, stringOf } from "../../client/reply-values.ts";
 import { sleep } from "../../env/client-time.ts";
 import { type Context, order, Stopped, until } from "./job.ts";
 
@@ -48,7 +49,11 @@ export async function bestWay(peers: Peers, from: Member, to: Member): Promise<W
 /** The moves that a node takes or took part in; none if it cannot move atomically. */
 export async function tasksOf(peers: Peers, node: Member): Promise<Task[]> {
   const words = isValkey(node) ? ["GETSLOTMIGRATIONS"] : ["MIGRATION", "STATUS", "ALL"];
-  const tasks = itemsOf(await peers.ask(node.address, "CLUSTER", ...words)).map(fieldsOf);
+  return tasksIn(await peers.ask(node.address, "CLUSTER", ...words));
+}
+
+function tasksIn(reply: ServerReply): Task[] {
+  const tasks = itemsOf(reply).map(fieldsOf);
   return tasks.map((task) => ({
     id: task["id"] ?? task["name"] ?? "",
     slots: parseSlots(task["slots"] ?? task["slot_ranges"] ?? "") ?? [],
@@ -64,6 +69,17 @@ export async function runningTasks(peers: Peers, nodes: readonly Member[]): Prom
   const tasks = (await Promise.all(nodes.map((node) => tasksOf(peers, node)))).flat();
   const running = tasks.filter(({ state }) => state === "running");
   return [...new Map(running.map((task) => [task.id, task])).values()];
+}
+
+/**
+ * The slots in which a node counts the keys of a running move: only Valkey shows those before it
+ * owns the slots. Throws if the user may not ask.
+ */
+export async function arrivingSlots(peers: Peers, node: Member): Promise<number[]> {
+  if (!isValkey(node)) return [];
+  const reply = await peers.ask(node.address, "CLUSTER", "GETSLOTMIGRATIONS");
+  if (stringOf(reply).startsWith("NOPERM")) checked(reply);
+  return tasksIn(reply).flatMap(({ state, slots }) => (state === "running" ? slots : []));
 }
 
 export async function cancelTasks(peers: Peers, node: Member): Promise<void> {

@@ -13,6 +13,7 @@ import { calmView } from "../agreement.ts";
 import { findingsOf, stateOf } from "../findings.ts";
 import type { Context } from "../job.ts";
 import type { Finding } from "../plan.ts";
+import { strayFindings } from "../strays.ts";
 
 export type NodeRow = {
   readonly id: string;
@@ -64,5 +65,11 @@ export async function check(context: Context): Promise<Checkup> {
       callsPerSecond: figure(node, "instantaneous_ops_per_sec"),
     }),
   );
-  return { nodes, findings: [...findingsOf(view), ...(await functionFindings(context, view))] };
+  const all = [
+    ...findingsOf(view),
+    ...(await strayFindings(context, view)),
+    ...(await functionFindings(context, view)),
+  ];
+  const at = (level: Finding["level"]): Finding[] => all.filter((each) => each.level === level);
+  return { nodes, findings: [...at("problem"), ...at("warning")] };
 }

@@ -8,7 +8,6 @@ import { rangesOf, type SlotRange, slotsIn } from "../../../base/slot-ranges.ts"
 import {
   isLoading,
   isUp,
-  keyCount,
   livePrimaries,
   type Member,
   memberById,
@@ -30,6 +29,7 @@ import { named, openSlots, strangers } from "../findings.ts";
 import { type Context, type Job, order, type Step, until } from "../job.ts";
 import { KeyMover, setSlots, TURNED_REPLICA } from "../key-moves.ts";
 import { countKeys } from "../slot-loads.ts";
+import { straysOf } from "../strays.ts";
 import { askNew, meet, meetSteps } from "./join.ts";
 import { candidates, promoteStep } from "./promote.ts";
 
@@ -214,11 +214,9 @@ const closeSlots: Stage = async (context, view) =>
 
 const gatherStrays: Stage = async (context, view) => {
   const steps: Step[] = [];
-  for (const node of livePrimaries(view).filter((each) => keyCount(each) > 0)) {
-    const foreign = [...view.owners.keys()].filter((slot) => view.owners[slot] !== node);
-    const counts = await countKeys(context.peers, node, foreign);
+  for (const node of livePrimaries(view)) {
     const strays = new Map<Member, number[]>();
-    for (const slot of foreign.filter((_, i) => counts[i]! > 0))
+    for (const { slot } of await straysOf(context.peers, view, node))
       addTo(strays, view.owners[slot]!, slot);
     for (const [owner, slots] of strays) {
       const text = `Bring the keys that ${node.name} has in ${named(slots)} to their owner ${owner.name}`;
