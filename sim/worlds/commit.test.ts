@@ -120,6 +120,29 @@ for (const thread of [0, 1]) {
     assert.deepEqual(client.values, ["OK", "0", "OK", "QUEUED", ["0"]]);
   });
 
+  test(`thread ${thread}: a WAIT that times out is not held to a later WAIT's writes`, () => {
+    const { primary, replica, stage } = linked();
+    const [early, late] = [primary.open(thread), primary.open(thread)];
+    early.send(requests("SET k v; WAIT 2 300"));
+    stage.time.run(100);
+    replica.pause();
+    late.send(requests("SET j w; WAIT 1 100"));
+    stage.time.run(500);
+    assert.deepEqual(early.values, ["OK", "1"]);
+    assert.deepEqual(late.values, ["OK", "0"]);
+  });
+
+  test(`thread ${thread}: WAITAOF ends at once if the file has all, and a replica lags`, () => {
+    const { primary, replica, stage } = linked();
+    replica.pause();
+    const client = primary.open(thread);
+    client.send(requests("SET k v"));
+    stage.time.run(2000);
+    client.send(requests("WAITAOF 1 0 0"));
+    stage.time.run(4);
+    assert.deepEqual(client.values, ["OK", ["1", "0"]]);
+  });
+
   test(`thread ${thread}: a full disk holds the write, not the reads of others`, () => {
     const { primary, stage } = linked();
     const [writer, reader] = [primary.open(thread), primary.open(thread)];
