@@ -143,6 +143,33 @@ for (const thread of [0, 1]) {
     assert.deepEqual(client.values, ["OK", ["1", "0"]]);
   });
 
+  test(`thread ${thread}: WAITAOF that does not block counts only a synced file`, () => {
+    const stage = new Stage("commit");
+    const client = start(stage, 1, { ...LOGGED, appendfsync: "no" }).open(thread);
+    const answer = (lines: string) => {
+      client.send(requests(lines));
+      stage.time.run(2000);
+      return client.values.at(-1);
+    };
+    answer("SET k v");
+    assert.deepEqual(answer("WAITAOF 0 0 0"), ["0", "0"]);
+    assert.deepEqual(answer("MULTI; WAITAOF 1 0 0; EXEC"), [["0", "0"]]);
+    answer("CONFIG SET appendfsync everysec");
+    assert.deepEqual(answer("WAITAOF 0 0 0"), ["1", "0"]);
+  });
+
+  test(`thread ${thread}: WAIT counts a replica that lacks only PING and GETACK`, () => {
+    const { primary, replica, stage } = linked({ "repl-ping-replica-period": "1" });
+    const client = primary.open(thread);
+    client.send(requests("SET k v; WAIT 1 0; WAIT 0 0"));
+    stage.time.run(200);
+    replica.pause();
+    stage.time.run(2000);
+    client.send(requests("WAIT 1 0"));
+    stage.time.run(200);
+    assert.deepEqual(client.values, ["OK", "1", "1", "1"]);
+  });
+
   test(`thread ${thread}: a full disk holds the write, not the reads of others`, () => {
     const { primary, stage } = linked();
     const [writer, reader] = [primary.open(thread), primary.open(thread)];

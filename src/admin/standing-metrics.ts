@@ -19,7 +19,7 @@ function gauge(name: string, help: string, value: Value): Metric {
 function readReplicas({ replicationFacts, source }: Figures, emit: Emit): void {
   for (const { address, port, state, name, row } of source.standing.replication.replicas) {
     const labels = { slave_ip: address, slave_port: port, slave_state: state, name };
-    emit(labels, replicationFacts.appliedBy(row));
+    emit(labels, replicationFacts.shownOffset(row));
   }
 }
 

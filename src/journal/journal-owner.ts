@@ -47,6 +47,11 @@ export class JournalOwner {
     afterInFlightWrites(() => journal.flush(() => journal.stop()));
   }
 
+  /** See `StreamLog.changedEnd`. */
+  get changedEnd(): number {
+    return this.current?.log.changedEnd ?? 0;
+  }
+
   /** Calls back with the offset after all changes so far. */
   findOffset(found: (offset: number) => void): void {
     const journal = this.current;

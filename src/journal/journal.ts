@@ -35,6 +35,8 @@ export type JournalHost = {
   failed(error: string | null): void;
   /** More of the append-only file may be on the disk. */
   synced(): void;
+  /** The log may have grown. Called before any of that is committed. */
+  logged(): void;
   /** The file is worth nothing until its base is written. */
   lacksBase(): boolean;
 };
@@ -173,6 +175,7 @@ export class Journal {
   /** Moves the commit point as far as the file and the replicas allow. */
   commit(): void {
     const { offsets, places } = this;
+    this.host.logged();
     if (places.length === 0) return;
     const { safeOffset } = this;
     let place: number | undefined;

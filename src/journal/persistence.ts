@@ -99,6 +99,7 @@ export class FilePersistence implements Persistence {
     const { after, context, ring, soon } = this.parts;
     const journal = new Journal(makeRing(), this.position?.offset ?? this.restored.offset ?? 0, {
       synced: () => this.showSynced(),
+      logged: () => context.replicationFacts.set("log_changed", this.journals.changedEnd),
       lacksBase: () => this.appendOnly.owesBase && context.replication.primary === null,
       context,
       soon,

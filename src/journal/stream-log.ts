@@ -51,6 +51,9 @@ export class StreamLog {
   /** Parts that are for replicas alone, in ascending order; see `asideAt`. */
   private readonly asides: { readonly start: number; readonly end: number }[] = [];
   private last: Piece;
+  /** The last run of what `appendAside` has added. */
+  private saidStart = -1;
+  private saidEnd = -1;
 
   constructor(offset: number) {
     this.last = newPiece(offset);
@@ -60,6 +63,11 @@ export class StreamLog {
   /** Offset behind the last byte. */
   get end(): number {
     return this.last.offset + this.last.length;
+  }
+
+  /** Offset behind the last change: `end`, less the PINGs and GETACKs that follow that. */
+  get changedEnd(): number {
+    return this.saidEnd === this.end ? this.saidStart : this.end;
   }
 
   /** The first offset that can still be read. */
@@ -91,6 +99,7 @@ export class StreamLog {
   restart(offset: number): void {
     this.pieces.length = 0;
     this.asides.length = 0;
+    this.saidEnd = -1;
     this.last = newPiece(offset);
     this.pieces.push(this.last);
     for (const reader of this.readers) {
@@ -114,7 +123,9 @@ export class StreamLog {
 
   /** As `append`, of something that says nothing about the data: files leave it out. */
   appendAside(source: Uint8Array): void {
+    this.saidStart = this.changedEnd;
     this.append(source, new DataView(source.buffer, source.byteOffset), 0, source.length);
+    this.saidEnd = this.end;
     this.setAside(source.length);
   }
 

@@ -9,6 +9,8 @@ const NAMES = [
   /** Offset of the first byte of the log that is still there, and of the one behind the last. */
   "log_start",
   "log_end",
+  /** Behind the last change in the log, committed ones included. It is kept without a backlog too. */
+  "log_changed",
   /** Replicas whose last word is no older than `min-replicas-max-lag`. */
   "good_replicas",
   /** Unix milliseconds: the primary was last heard of, the link to it went down (0: it is up). */
@@ -81,8 +83,14 @@ export class ReplicationFacts {
     this.values[at + 2] = unixMs;
   }
 
+  /** -1 until it has acknowledged anything: even offset 0 stands for a snapshot. */
   appliedBy(row: number): number {
     return this.values[NAMES.length + row * ROW]!;
+  }
+
+  /** `appliedBy` as INFO, ROLE and the metrics have it. */
+  shownOffset(row: number): number {
+    return Math.max(0, this.appliedBy(row));
   }
 
   syncedBy(row: number): number {

@@ -105,10 +105,10 @@ export class Primary {
     replica.tookMs = this.nowMs;
     this.replicas.set(client.id, replica);
     this.syncReplicas.recount();
-    context.replicationFacts.heard(row, 0, -1, unixMs);
+    context.replicationFacts.heard(row, -1, -1, unixMs);
     client.beginStream({
       drained: () => this.drained(replica),
-      heard: () => this.hear(replica, 0, -1),
+      heard: () => this.hear(replica, -1, -1),
       closed: () => this.gone(replica),
     });
     if (goesOn) {
@@ -272,7 +272,7 @@ export class Primary {
       return;
     }
     replica.state = "online";
-    this.hear(replica, 0, -1);
+    this.hear(replica, -1, -1);
     context.log("notice", `Synchronization with replica ${replica.name} succeeded`);
     this.show();
     this.drained(replica);
@@ -289,7 +289,7 @@ export class Primary {
     const replica = this.replicas.get(client);
     if (replica === undefined) return;
     // Once the lease is over the replica may have voted, so what it gets now must not satisfy WAIT.
-    if (this.isUnelected) this.hear(replica, 0, 0);
+    if (this.isUnelected) this.hear(replica, -1, -1);
     else this.hear(replica, offset, synced);
     if (replica.state === "online" && !replica.isStreaming) {
       replica.isStreaming = true;

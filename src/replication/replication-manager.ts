@@ -98,6 +98,7 @@ export class ReplicationManager {
     new SlotImport(files, this.copies, this.durability).serve(rpcServer);
     this.waiters = new Waiters(context, rpcServer, {
       offset: (found) => this.findOffset(found),
+      changedEnd: () => persistence.journals.changedEnd,
       askAll: () => this.primary.askAll(),
       soon: parts.soon,
       ring: parts.ring,

@@ -75,7 +75,7 @@ export class Waits {
   begin(demand: Demand, reached: () => void): ReplicaWait {
     const { context, waiters } = this;
     const waiter: Waiter = { demand, offset: -1, request: 0, reached };
-    const end = waiters === null ? this.ask(waiter) : waiters.add(waiter);
+    const end = waiters === null ? this.ask(waiter) : waiters.add(waiter, "changes");
     return {
       count: () =>
         this.hasOffset(waiter) ? countReplicas(context, waiter.offset, demand.ofFiles) : 0,
@@ -117,6 +117,8 @@ export class Waits {
 export type WaitersHost = {
   /** Calls back with the offset after all changes so far. */
   offset(found: (offset: number) => void): void;
+  /** Within that call, the same offset without the PINGs and GETACKs behind the last change. */
+  changedEnd(): number;
   askAll(): void;
   soon(run: () => void): void;
   readonly ring: (thread: number) => void;
@@ -144,7 +146,8 @@ export class Waiters {
     const request = waitRequests.lastAsked;
     if (request === this.request) return;
     this.request = request;
-    host.offset((offset) => {
+    host.offset(() => {
+      const offset = host.changedEnd();
       waitRequests.answer(request, offset);
       const replicas = countReplicas(context, offset, false);
       if (isAnyBehind(context, offset)) host.askAll();
@@ -157,12 +160,12 @@ export class Waiters {
     ringEach(replicationFacts.waitRequests.takeWaiting(), threads, this.host.ring);
   }
 
-  /** Waits for all changes so far. The returned function cancels the wait. */
-  add(waiter: Waiter): () => void {
+  /** Waits for all changes so far, or the whole log. The returned function cancels the wait. */
+  add(waiter: Waiter, wanted: "changes" | "log"): () => void {
     const { context, host, waiters } = this;
     waiters.add(waiter);
-    host.offset((offset) => {
-      waiter.offset = offset;
+    host.offset((end) => {
+      waiter.offset = wanted === "log" ? end : host.changedEnd();
       if (isReached(context, waiter)) host.soon(() => this.look());
       else host.askAll();
     });
@@ -176,7 +179,7 @@ export class Waiters {
       if (this.own.delete(end)) done();
     };
     const demand = { replicas, files: 0, ofFiles: false };
-    const remove = this.add({ demand, offset: -1, request: 0, reached: end });
+    const remove = this.add({ demand, offset: -1, request: 0, reached: end }, "log");
     this.own.add(end);
     return end;
   }

@@ -1,5 +1,6 @@
 /** This server as the primary of real redis-servers. */
 import assert from "node:assert/strict";
+import { connect } from "node:net";
 import { describe, test } from "node:test";
 import { needs, needsOurs } from "../support/environment.ts";
 import { type Options, type Server, startRedis, startZeroHop } from "../support/servers.ts";
@@ -73,6 +74,19 @@ describe("a primary", { ...needsOurs(), ...needs("redis-server") }, () => {
     assert.equal(await figure(client, "sync_full"), "1");
     assert.equal(await figure(client, "sync_partial_ok"), "5");
     await replica.stop();
+    await primary.stop();
+  });
+
+  test("does not count its first replica before that has loaded the snapshot", async () => {
+    const primary = await start();
+    const client = await primary.connect();
+    await say(client, "SET", "key", "value");
+    const silent = connect(primary.port, "127.0.0.1").resume();
+    silent.write("PSYNC ? -1\r\n");
+    await until("it is online", async () => /state=online/.test(await figure(client, "slave0")));
+    assert.match(await figure(client, "slave0"), /offset=0,/);
+    assert.equal(await say(client, "WAIT", 1, 50), ":0");
+    silent.destroy();
     await primary.stop();
   });
 

@@ -16,7 +16,9 @@ const NOT_ON_REPLICAS =
 const AOF_NOT_ON_REPLICAS =
   "ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are " +
   "just local and are not propagated.";
-const DIFFERS = "A call of the embedded store does not wait, as if it stood in a transaction.";
+const DIFFERS =
+  "It waits for the earlier writes of other connections too. `call` of the embedded store does " +
+  "not wait, as if it stood in a transaction; `callAsync` does.";
 
 type Wanted = { readonly replicas: number; readonly files: number; readonly ofFiles: boolean };
 

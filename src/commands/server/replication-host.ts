@@ -176,7 +176,7 @@ export type ReplicationHost = {
   stopFollowing(done: () => void): void;
   /** Begins a FAILOVER, or with null aborts it; answers with the error, or null. */
   failOver(order: FailoverOrder | null, done: (error: string | null) => void): void;
-  /** Files here and replicas that have all that is in the log now. */
+  /** Files here and replicas that have all changes that are in the log now. */
   levelNow(ofFiles: boolean): { readonly files: number; readonly replicas: number };
   /** Calls `reached` once so many replicas, and so many files here, have all that was changed. */
   wait(replicas: number, files: number, ofFiles: boolean, reached: () => void): ReplicaWait;

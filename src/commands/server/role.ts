@@ -38,7 +38,7 @@ export const ROLE: CommandSpec = {
       reply.array(3);
       reply.text(address);
       reply.text(String(port));
-      reply.text(String(facts.appliedBy(row)));
+      reply.text(String(facts.shownOffset(row)));
     }
   },
 };

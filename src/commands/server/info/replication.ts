@@ -60,7 +60,7 @@ function replicaLines(view: InfoView): string[] {
     const named = name === "" ? "" : `,name=${name}`;
     const lag = state === "online" ? secondsSince(facts.heardAt(row), view) : 0;
     lines.push(
-      `slave${i}:ip=${address},port=${port},state=${state},offset=${facts.appliedBy(row)},lag=${lag}${named}`,
+      `slave${i}:ip=${address},port=${port},state=${state},offset=${facts.shownOffset(row)},lag=${lag}${named}`,
     );
   });
   return lines;
