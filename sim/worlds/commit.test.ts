@@ -170,6 +170,19 @@ for (const thread of [0, 1]) {
     assert.deepEqual(client.values, ["OK", "1", "1", "1"]);
   });
 
+  test(`thread ${thread}: a WAIT that outlives the log ends when a replica comes`, () => {
+    const stage = new Stage("commit");
+    const primary = start(stage, 1, LOGGED);
+    const client = primary.open(thread);
+    client.send(requests(`SET k ${"x".repeat(10_000)}; WAIT 1 0`));
+    stage.time.run(200);
+    primary.ask("CONFIG", "SET", "appendonly", "no");
+    stage.time.run(200);
+    start(stage, 2, { replicaof: `${primary.host} ${PORT}` });
+    stage.time.run(8000);
+    assert.deepEqual(client.values, ["OK", "1"]);
+  });
+
   test(`thread ${thread}: a full disk holds the write, not the reads of others`, () => {
     const { primary, stage } = linked();
     const [writer, reader] = [primary.open(thread), primary.open(thread)];

@@ -12,10 +12,12 @@ export class JournalOwner {
   /** Null while there is no subscriber, and on all other threads. */
   current: Journal | null = null;
   private readonly parts: JournalDeps;
-  private readonly make: () => Journal;
+  private readonly make: (offset: number | null) => Journal;
   private readonly subscribers: Set<Subscriber> = new Set();
+  /** Where the last journal ended. The next goes on there: clients may wait for its offsets. */
+  private lastEnd: number | null = null;
 
-  constructor(parts: JournalDeps, make: () => Journal) {
+  constructor(parts: JournalDeps, make: (offset: number | null) => Journal) {
     this.parts = parts;
     this.make = make;
   }
@@ -30,7 +32,7 @@ export class JournalOwner {
     const { context, settings } = this.parts;
     this.subscribers.add(subscriber);
     if (this.current !== null) return this.current;
-    const journal = this.make();
+    const journal = this.make(this.lastEnd);
     this.current = journal;
     settings.setJournal(journal.ring, context.thread);
     return journal;
@@ -43,6 +45,7 @@ export class JournalOwner {
     this.subscribers.delete(subscriber);
     if (journal === null || this.subscribers.size > 0) return;
     this.current = null;
+    this.lastEnd = journal.log.end;
     settings.setJournal(null, 0);
     afterInFlightWrites(() => journal.flush(() => journal.stop()));
   }

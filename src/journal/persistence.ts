@@ -41,7 +41,7 @@ export class FilePersistence implements Persistence {
     this.parts = journalDeps(parts);
     this.snapshot = new SnapshotFile(this.parts);
     this.appendOnly = new AppendOnly(this.parts, this.snapshot);
-    this.journals = new JournalOwner(this.parts, () => this.makeJournal());
+    this.journals = new JournalOwner(this.parts, (offset) => this.makeJournal(offset));
     this.producer = new Producer(this.parts, this.journals);
     const { appendOnly, journals, producer, snapshot } = this;
     this.shutdown = new Shutdown(this.parts, { appendOnly, journals, producer, snapshot });
@@ -95,9 +95,10 @@ export class FilePersistence implements Persistence {
     this.appendOnly.start(this.journals.subscribe("file"), done);
   }
 
-  private makeJournal(): Journal {
+  private makeJournal(offset: number | null): Journal {
     const { after, context, ring, soon } = this.parts;
-    const journal = new Journal(makeRing(), this.position?.offset ?? this.restored.offset ?? 0, {
+    const start = offset ?? this.position?.offset ?? this.restored.offset ?? 0;
+    const journal = new Journal(makeRing(), start, {
       synced: () => this.showSynced(),
       logged: () => context.replicationFacts.set("log_changed", this.journals.changedEnd),
       lacksBase: () => this.appendOnly.owesBase && context.replication.primary === null,
