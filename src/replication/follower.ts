@@ -271,6 +271,18 @@ export class Follower implements UpstreamHost {
   }
 
   lost(reason: string): void {
+    const { applier } = this;
+    if (!applier?.isBusy) {
+      this.disconnect(reason);
+      return;
+    }
+    // What has come was acknowledged to clients, so the link counts as up until that has run.
+    applier.drained = () => {
+      if (this.applier === applier) this.disconnect(reason);
+    };
+  }
+
+  private disconnect(reason: string): void {
     // A whole snapshot may be the last copy of the data, so its load goes on without the link.
     if (this.loader?.isReceived) return;
     const { config, log } = this.parts.context;
@@ -449,7 +461,7 @@ export class Follower implements UpstreamHost {
   }
 
   private timedOut(): void {
-    this.lost(
+    this.disconnect(
       this.isLinked
         ? "MASTER timeout: no data nor PING received..."
         : "Timeout connecting to the MASTER...",

@@ -19,6 +19,8 @@ export class StreamApplier {
   waitingBytes = 0;
   /** Called when more has run, and the file has it. */
   advanced: () => void = () => {};
+  /** Called when all that has come has run, or cannot. */
+  drained: () => void = () => {};
   private readonly parts: JournalDeps;
   private readonly log: StreamLog;
   private readonly failed: (reason: string) => void;
@@ -89,6 +91,11 @@ export class StreamApplier {
     else this.parts.after(ms, again);
   }
 
+  /** Something that has come is yet to run, as when it waits for a lock. */
+  get isBusy(): boolean {
+    return (this.state === "running" || this.state === "scheduled") && !this.isFileFailing;
+  }
+
   get isFileFailing(): boolean {
     const { config, files } = this.parts.context;
     return (
@@ -101,6 +108,7 @@ export class StreamApplier {
   private run(): void {
     if (this.isFileFailing) {
       this.schedule(DISK_RETRY_MS);
+      this.drained();
       return;
     }
     this.state = "running";
@@ -114,6 +122,7 @@ export class StreamApplier {
       this.failed(this.applier.problem);
     } else if (waitMs >= 0) this.schedule(waitMs);
     else this.rest();
+    if (!this.isBusy) this.drained();
   }
 
   private rest(): void {
