@@ -272,14 +272,16 @@ export class Follower implements UpstreamHost {
 
   lost(reason: string): void {
     const { applier } = this;
-    if (!applier?.isBusy) {
-      this.disconnect(reason);
-      return;
-    }
     // What has come was acknowledged to clients, so the link counts as up until that has run.
-    applier.drained = () => {
+    this.whenApplied(() => {
       if (this.applier === applier) this.disconnect(reason);
-    };
+    });
+  }
+
+  /** Calls back once the stream that has come so far has run. `stop` would drop the rest. */
+  whenApplied(done: () => void): void {
+    if (this.applier === null) done();
+    else this.applier.whenApplied(done);
   }
 
   private disconnect(reason: string): void {
@@ -461,6 +463,7 @@ export class Follower implements UpstreamHost {
   }
 
   private timedOut(): void {
+    if (this.applier?.isBusy) return;
     this.disconnect(
       this.isLinked
         ? "MASTER timeout: no data nor PING received..."

@@ -67,6 +67,8 @@ export class ReplicationManager {
   readonly terms: Terms;
   /** Changes of role that wait until the dataset is loaded. */
   private readonly orders: (() => void)[] = [];
+  /** Those of them that wait for the stream that had come before them to run. */
+  private earlyOrders = 0;
   private seatStreams: readonly SeatStream[] = [];
   private wholeStream: WholeStream | null = null;
 
@@ -176,7 +178,11 @@ export class ReplicationManager {
         else this.follow(place);
         answer(null);
       });
-      this.obey();
+      this.earlyOrders++;
+      this.whenApplied(() => {
+        this.earlyOrders--;
+        this.obey();
+      });
     });
     persistence.onSynced = () => {
       this.waiters.look();
@@ -186,7 +192,7 @@ export class ReplicationManager {
 
   private obey(): void {
     const isLoading = (this.parts.context.gate.reasons & LOADING) !== 0;
-    if (isLoading && !this.follower.mayBreakOff) return;
+    if (this.earlyOrders > 0 || (isLoading && !this.follower.mayBreakOff)) return;
     for (const order of this.orders.splice(0)) order();
   }
 
@@ -229,7 +235,6 @@ export class ReplicationManager {
       done(null);
       return;
     }
-    follower.stop();
     const end = (): void => {
       const position = this.filePosition();
       context.controlLog.take();
@@ -238,7 +243,12 @@ export class ReplicationManager {
     };
     // The request for acknowledgements goes into the log in a turn of its own.
     const secured = (): void => this.parts.soon(() => this.findOffset(end));
-    this.files.afterInFlightWrites(() => this.drain(primary === null ? waitMs : 0, secured));
+    const { changes } = this;
+    follower.whenApplied(() => {
+      // The shutdown may have been aborted meanwhile.
+      if (changes === this.changes) follower.stop();
+      this.files.afterInFlightWrites(() => this.drain(primary === null ? waitMs : 0, secured));
+    });
   }
 
   /** Makes a client a replica. Returns the error, or null. */
@@ -275,6 +285,10 @@ export class ReplicationManager {
 
   noteSeat(key: string, note: SeatNote): void {
     this.primary.keepBacklog().notes!.noteSeat(key, note);
+  }
+
+  whenApplied(done: () => void): void {
+    this.follower.whenApplied(done);
   }
 
   containedIn(id: string): void {

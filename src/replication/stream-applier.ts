@@ -19,8 +19,6 @@ export class StreamApplier {
   waitingBytes = 0;
   /** Called when more has run, and the file has it. */
   advanced: () => void = () => {};
-  /** Called when all that has come has run, or cannot. */
-  drained: () => void = () => {};
   private readonly parts: JournalDeps;
   private readonly log: StreamLog;
   private readonly failed: (reason: string) => void;
@@ -31,6 +29,9 @@ export class StreamApplier {
   /** Index of the first piece that is not run to its end. */
   private next = 0;
   private logged = 0;
+  private receivedBytes = 0;
+  /** Of `whenApplied`, with the bytes that had come by then. */
+  private readonly waits: { readonly bytes: number; readonly done: () => void }[] = [];
   private state: "waiting" | "running" | "scheduled" | "idle" | "over" = "waiting";
 
   constructor(
@@ -78,6 +79,7 @@ export class StreamApplier {
     const piece = { bytes, view, end, run: start, logged: start };
     this.pieces.push(piece);
     this.waitingBytes += end - start;
+    this.receivedBytes += end - start;
     if (this.state === "idle") this.run();
     if (piece.logged < end) keepRest(piece);
   }
@@ -96,6 +98,21 @@ export class StreamApplier {
     return (this.state === "running" || this.state === "scheduled") && !this.isFileFailing;
   }
 
+  /** Calls back once all that has come so far has run, or never will; at once if it has. */
+  whenApplied(done: () => void): void {
+    if (this.isBusy) this.waits.push({ bytes: this.receivedBytes, done });
+    else done();
+  }
+
+  /** Later, since those who wait may stop this applier. */
+  private endWaits(): void {
+    const { waits } = this;
+    const takenBytes = this.receivedBytes - this.waitingBytes;
+    // The last request that was taken may not have run.
+    while (waits.length > 0 && (!this.isBusy || waits[0]!.bytes < takenBytes))
+      this.parts.soon(waits.shift()!.done);
+  }
+
   get isFileFailing(): boolean {
     const { config, files } = this.parts.context;
     return (
@@ -108,7 +125,7 @@ export class StreamApplier {
   private run(): void {
     if (this.isFileFailing) {
       this.schedule(DISK_RETRY_MS);
-      this.drained();
+      this.endWaits();
       return;
     }
     this.state = "running";
@@ -122,7 +139,7 @@ export class StreamApplier {
       this.failed(this.applier.problem);
     } else if (waitMs >= 0) this.schedule(waitMs);
     else this.rest();
-    if (!this.isBusy) this.drained();
+    this.endWaits();
   }
 
   private rest(): void {
@@ -175,6 +192,7 @@ export class StreamApplier {
     this.log.feedAll();
     this.state = "over";
     this.applier.release();
+    this.endWaits();
   }
 }
 

@@ -19,6 +19,8 @@ export type WholeHost = {
   };
   logEnd(): number;
   findOffset(found: () => void): void;
+  /** Calls back once the primary's stream has run, as far as it has come. */
+  whenApplied(done: () => void): void;
   follow(place: Place): void;
   /** Follows nobody, under a new id. */
   beginHistory(): void;
@@ -61,6 +63,11 @@ export class WholeStream implements SeatStream {
   }
 
   obey(order: DataOrder, done: () => void): void {
+    if (order.kind === "lead") this.host.whenApplied(() => this.carryOut(order, done));
+    else this.carryOut(order, done);
+  }
+
+  private carryOut(order: DataOrder, done: () => void): void {
     const own = this.position();
     if (order.kind === "follow") {
       const { base, id, start } = order.origin;

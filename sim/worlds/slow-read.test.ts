@@ -1,0 +1,100 @@
+/** Stories of a replica whose stream waits for a lock, which a slow read on another thread holds. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
+import { PORT, SimServer, STALL } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
+import { discord, found } from "./cluster.ts";
+import { DIRECTIVES as QUORUM } from "./quorum.ts";
+
+const KEY = "{b}";
+const WRITES = 20;
+const SLOW_READ = ["EVAL_RO", `redis.log(redis.LOG_WARNING, '${STALL}')`, 1, KEY];
+
+/** The primary acknowledges writes and dies; `meanwhile` runs before the replica's read ends. */
+function crashBeside(primary: SimServer, replica: SimServer, meanwhile: () => void): void {
+  replica.stall(replica.open(1), [["READONLY"], SLOW_READ], () => {
+    for (let n = 1; n <= WRITES; n++) assert.equal(primary.ask("INCR", KEY), String(n));
+    primary.kill();
+    meanwhile();
+  });
+}
+
+function pair() {
+  const stage = new Stage("slow read");
+  const primary = new SimServer(stage, 1, {}, 2);
+  const directives = { replicaof: `${primary.host} ${PORT}`, appendonly: "yes" };
+  const replica = new SimServer(stage, 2, directives, 2);
+  stage.until(() => unlinked([primary, replica]));
+  stage.time.run(1000);
+  return { primary, replica, stage };
+}
+
+for (const ms of [100, 70_000]) {
+  test(`a replica applies what it has received after a read of ${ms} ms`, () => {
+    const { primary, replica, stage } = pair();
+    crashBeside(primary, replica, () => stage.time.run(ms));
+    stage.time.run(200);
+    assert.equal(replica.ask("GET", KEY), String(WRITES));
+    assert.match(String(replica.ask("INFO", "replication")), /master_link_status:down/);
+  });
+}
+
+test("REPLICAOF NO ONE waits for what has been received", () => {
+  const { primary, replica, stage } = pair();
+  const operator = replica.open(0);
+  crashBeside(primary, replica, () => {
+    stage.time.run(100);
+    operator.send([
+      ["REPLICAOF", "NO", "ONE"],
+      ["INCR", KEY],
+    ]);
+    stage.time.run(100);
+  });
+  stage.time.run(200);
+  assert.deepEqual(operator.values, ["OK", String(WRITES + 1)]);
+});
+
+test("SHUTDOWN of a replica keeps what has been received", () => {
+  const { primary, replica, stage } = pair();
+  crashBeside(primary, replica, () => {
+    stage.time.run(100);
+    replica.open(0).send([["SHUTDOWN"]]);
+    stage.time.run(100);
+  });
+  stage.until(() => (replica.phase === "running" ? "it still runs" : null));
+  replica.start();
+  stage.time.run(1000);
+  assert.equal(replica.ask("GET", KEY), String(WRITES));
+});
+
+for (const ms of [500, 8000]) {
+  test(`a cluster's replica is promoted with all it has received, after a read of ${ms} ms`, () => {
+    const stage = new Stage("slow read");
+    const directives = { "cluster-enabled": "yes", "cluster-node-timeout": 1000 };
+    const servers = [1, 2, 3, 4, 5, 6].map((n) => new SimServer(stage, n, directives, 2));
+    found(stage, servers);
+    stage.until(() => unlinked(servers) ?? discord(servers));
+    crashBeside(servers[0]!, servers[3]!, () => stage.time.run(ms));
+    stage.until(() => (writersOf(servers, KEY).length === 1 ? null : "nobody writes"));
+    assert.equal(writersOf(servers, KEY)[0]!.ask("GET", KEY), String(WRITES));
+  });
+
+  test(`a quorum elects with all that was received, after a read of ${ms} ms`, () => {
+    const stage = new Stage("slow read");
+    const servers = [1, 2, 3].map(
+      (n) => new SimServer(stage, n, { ...QUORUM, "quorum-node-id": `n${n}` }, 2),
+    );
+    const writer = (): SimServer => {
+      stage.until(() => (writersOf(servers, KEY).length === 1 ? null : "nobody writes"));
+      return writersOf(servers, KEY)[0]!;
+    };
+    const primary = writer();
+    stage.until(() => unlinked(servers) ?? unequalReplica(servers));
+    const [slow, other] = servers.filter((server) => server !== primary);
+    other!.stall(other!.open(1), [SLOW_READ], () => {
+      crashBeside(primary, slow!, () => stage.time.run(ms));
+    });
+    assert.equal(writer().ask("GET", KEY), String(WRITES));
+  });
+}
