@@ -11,7 +11,7 @@ import { isDenied } from "./runtime.ts";
 import { hasFastPath } from "./sockets/io-path.ts";
 import { type Listener, listenAt, listenTcp, type TcpPlace } from "./sockets/listen.ts";
 import { connectNet, linkOf } from "./sockets/net-link.ts";
-import type { AcceptedHandle } from "./sockets/socket-link.ts";
+import { type AcceptedHandle, SocketLink } from "./sockets/socket-link.ts";
 import { binding } from "./sockets/stream-binding.ts";
 
 export type Place = { readonly host: string; readonly port: number };
@@ -118,6 +118,12 @@ function portableNetwork(start: Start, holds: boolean): Network {
   };
 }
 
+/** A replica must get all that its primary has sent, though it cannot acknowledge any more. */
+function readingToEnd(link: Link): Link {
+  if (link instanceof SocketLink) link.readsToEnd = true;
+  return link;
+}
+
 function fastNetwork(start: Start, holds: boolean): Network {
   return {
     listen(place, accepted) {
@@ -138,7 +144,7 @@ function fastNetwork(start: Start, holds: boolean): Network {
         const addresses = found.map(({ address }) => address);
         stop = dialAny(addresses, place.port, (handle, isRefused) => {
           if (handle === null) opened(null, isRefused);
-          else start(handle, (link) => opened(link, false));
+          else start(handle, (link) => opened(readingToEnd(link), false));
         });
       });
       return () => {

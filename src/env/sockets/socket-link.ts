@@ -9,11 +9,12 @@
  * There is no net.Socket around the handle: making one costs more than the rest of a connect.
  */
 import { readSync } from "node:fs";
+import { getSystemErrorName } from "node:util";
 import type { Link, LinkHandler } from "../env.ts";
 import {
   END_OF_STREAM,
   lastRead,
-  lastWriteFailed,
+  lastWriteError,
   lastWriteWasAsync,
   newShutdownRequest,
   newWriteRequest,
@@ -84,6 +85,8 @@ export class SocketLink implements Link {
   readonly descriptor: number;
   /** Set right after construction, before anything can be read. */
   handler: LinkHandler | null = null;
+  /** When a write finds the peer gone, what the peer has sent is still read, up to its end. */
+  readsToEnd = false;
   private readonly handle: StreamHandle;
   private readonly queue: Queued[] = [];
   private pendingBytes = 0;
@@ -165,9 +168,9 @@ export class SocketLink implements Link {
   /** Gives bytes to the handle. True if the system took them all. */
   private send(bytes: Buffer, done: (() => void) | null): boolean {
     const request = spare;
-    const status = this.handle.writeBuffer(request, bytes);
-    if (lastWriteFailed(status)) {
-      this.destroy();
+    const error = lastWriteError(this.handle.writeBuffer(request, bytes));
+    if (error !== 0) {
+      if (!this.readsOnAfter(error)) this.destroy();
       return true;
     }
     if (!lastWriteWasAsync()) return true;
@@ -178,6 +181,11 @@ export class SocketLink implements Link {
     request.bytes = bytes;
     request.oncomplete = (status) => this.sent(status, bytes.length, done);
     return false;
+  }
+
+  private readsOnAfter(error: number): boolean {
+    const isReset = ["EPIPE", "ECONNRESET"].includes(getSystemErrorName(error));
+    return isReset && this.readsToEnd && this.input !== "ended";
   }
 
   private sent(status: number, length: number, done: (() => void) | null): void {

@@ -79,9 +79,9 @@ export function lastRead(): number {
   return streamBaseState[kReadBytesOrError]!;
 }
 
-/** `status` is what the write returned. */
-export function lastWriteFailed(status: number): boolean {
-  return status !== 0 || (kLastWriteErr !== undefined && streamBaseState[kLastWriteErr] !== 0);
+/** `status` is what the write returned. 0, or libuv's code of the error. */
+export function lastWriteError(status: number): number {
+  return status !== 0 || kLastWriteErr === undefined ? status : streamBaseState[kLastWriteErr]!;
 }
 
 export function lastWriteWasAsync(): boolean {
