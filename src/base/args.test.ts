@@ -49,3 +49,17 @@ test("room for a request of many arguments is given up, room for an ordinary one
     assert.ok(list.length <= 1024, `${list.length} places`);
   }
 });
+
+test("a kept argument that is used again has only the new bytes", () => {
+  let kept: Args | undefined;
+  for (const key of ["middle", "short", "", "the longest of all"]) {
+    const args = new Args();
+    args.buffer = new Uint8Array(Buffer.from(`WATCH${key}`));
+    [args.count, args.start[1], args.end[1]] = [2, 5, 5 + key.length];
+    kept = args.keep(1, kept);
+    args.buffer.fill(0);
+    const { end, source, start, view } = kept.range(1);
+    assert.equal(Buffer.from(source.subarray(start, end)).toString(), key);
+    assert.equal(view.buffer, source.buffer);
+  }
+});

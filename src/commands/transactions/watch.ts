@@ -14,13 +14,18 @@ import type { Transaction, Watch } from "./transaction.ts";
 
 const KEY = 1;
 
+/** Keys of watches that have ended: allocating one costs more than the rest of a WATCH. */
+const spareKeys: Args[] = [];
+const SPARE_KEYS_MAX = 64;
+const SPARE_KEY_BYTES_MAX = 128;
+
 /** Begins to watch the key in argument `i`, whose shard is locked. False when memory is out. */
 export function addWatch(db: Database, args: Args, i: number, transaction: Transaction): boolean {
   const { watches } = transaction;
   const rows = (transaction.watchedRows ??= new Set());
   if (watches.length === 0) rows.clear();
   const { interest } = db.store;
-  const own = args.keep(i);
+  const own = args.keep(i, spareKeys.pop());
   const key = own.range(KEY);
   const shard = db.store.shardOf(args.slot[i]!);
   if (rows.has(interest.find(shard, db.index, key))) return true;
@@ -46,7 +51,7 @@ export function hasChanged(store: Store, watch: Watch): boolean {
   return watch.wasThere && store.databases[watch.db]!.find(watch.args, KEY) === 0;
 }
 
-/** Ends a watch, whose shard is locked. */
+/** Ends a watch, whose shard is locked. Its key is not valid afterwards. */
 export function dropWatch(store: Store, watch: Watch): void {
   const { interest } = store;
   const shard = shardOfWatch(store, watch);
@@ -54,6 +59,8 @@ export function dropWatch(store: Store, watch: Watch): void {
   interest.setWord(row, I_WATCHERS, interest.word(row, I_WATCHERS) - 1);
   if (interest.word(row, I_WATCHERS) === 0) interest.count(shard, S_WATCHED_KEYS, -1);
   interest.dropIfUnused(shard, row);
+  if (spareKeys.length < SPARE_KEYS_MAX && watch.args.buffer.length <= SPARE_KEY_BYTES_MAX)
+    spareKeys.push(watch.args);
 }
 
 /** Forgets what a session watches. */
