@@ -68,6 +68,73 @@ test("SHUTDOWN of a replica keeps what has been received", () => {
   assert.equal(replica.ask("GET", KEY), String(WRITES));
 });
 
+test("SHUTDOWN ABORT of a replica keeps what has been received", () => {
+  const { primary, replica, stage } = pair();
+  const operator = replica.open(0);
+  crashBeside(primary, replica, () => {
+    stage.time.run(100);
+    replica.open(0).send([["SHUTDOWN"]]);
+    stage.time.run(100);
+    operator.send([["SHUTDOWN", "ABORT"]]);
+    stage.time.run(100);
+  });
+  stage.time.run(500);
+  assert.deepEqual(operator.values, ["OK"]);
+  assert.equal(replica.ask("GET", KEY), String(WRITES));
+});
+
+test("a forced FAILOVER promotes the replica with all it has received", () => {
+  const { primary, replica, stage } = pair();
+  replica.stall(replica.open(1), [SLOW_READ], () => {
+    for (let n = 1; n <= WRITES; n++) primary.ask("INCR", KEY);
+    primary.ask("FAILOVER", "TO", replica.host, PORT, "FORCE", "TIMEOUT", 100);
+    stage.time.run(1000);
+  });
+  stage.time.run(1000);
+  assert.equal(replica.ask("INCR", KEY), String(WRITES + 1));
+});
+
+test("of two REPLICAOF the later one holds, though the first has to wait", () => {
+  const { primary, replica, stage } = pair();
+  replica.stall(replica.open(1), [SLOW_READ], () => {
+    primary.ask("INCR", KEY);
+    stage.time.run(100);
+    replica.open(0).send([["REPLICAOF", "NO", "ONE"]]);
+    stage.time.run(100);
+    replica.open(0).send([["REPLICAOF", primary.host, PORT]]);
+    stage.time.run(100);
+  });
+  stage.time.run(1000);
+  assert.match(String(replica.ask("INFO", "replication")), /role:slave/);
+});
+
+for (const [name, scopes] of Object.entries({ quorum: {}, scope: { scopes: `${KEY}=n1|n3` } })) {
+  test(`a ${name} does not elect a member with less than a slow one has received`, () => {
+    const stage = new Stage("slow read");
+    const directives = { ...QUORUM, ...scopes, appendonly: "yes", appendfsync: "always" };
+    const servers = [1, 2, 3].map(
+      (n) => new SimServer(stage, n, { ...directives, "quorum-node-id": `n${n}` }, 2),
+    );
+    const writer = (): SimServer => {
+      stage.until(() => (writersOf(servers, KEY).length === 1 ? null : "nobody writes"));
+      return writersOf(servers, KEY)[0]!;
+    };
+    const primary = writer();
+    stage.time.run(3000);
+    const [slow, other] = servers.filter((server) => server !== primary);
+    slow!.stall(slow!.open(1), [SLOW_READ], () => {
+      primary.ask("INCR", KEY);
+      stage.time.run(200);
+      other!.kill();
+      assert.equal(primary.ask("INCR", KEY), "2");
+      primary.kill();
+      other!.start();
+      stage.time.run(8000);
+    });
+    assert.equal(writer().ask("GET", KEY), "2");
+  });
+}
+
 for (const ms of [500, 8000]) {
   test(`a cluster's replica is promoted with all it has received, after a read of ${ms} ms`, () => {
     const stage = new Stage("slow read");

@@ -121,6 +121,20 @@ export class Follower implements UpstreamHost {
     return this.loader?.isReceived === false && this.parts.context.files.get("emptied") === 0;
   }
 
+  get isStopped(): boolean {
+    return this.place === null;
+  }
+
+  /** Some of the stream has come and is yet to run. */
+  get isBusy(): boolean {
+    return this.applier?.isBusy === true;
+  }
+
+  /** That is because it waits for a lock, or is the rest of a link that has ended. */
+  get isHeldUp(): boolean {
+    return this.isBusy && (this.applier!.isStuck || this.upstream?.isOver === true);
+  }
+
   /** The primary has accepted this replica. */
   get isLinked(): boolean {
     return this.place !== null && (this.state === "sync" || this.state === "connected");
@@ -463,7 +477,7 @@ export class Follower implements UpstreamHost {
   }
 
   private timedOut(): void {
-    if (this.applier?.isBusy) return;
+    if (this.isBusy) return;
     this.disconnect(
       this.isLinked
         ? "MASTER timeout: no data nor PING received..."

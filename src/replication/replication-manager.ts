@@ -1,5 +1,6 @@
 /** Both sides of replication, on the thread that keeps the journal. */
 
+import { lowerText } from "../base/bytes.ts";
 import type { Position } from "../commands/server/replication-host.ts";
 import {
   NO_ID,
@@ -7,6 +8,7 @@ import {
   type ReplicationView,
   type WantedPart,
 } from "../commands/server/replication-host.ts";
+import type { Place } from "../env/network.ts";
 import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import type { Journal } from "../journal/journal.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
@@ -39,6 +41,9 @@ const RECOVERING = "NOMASTERLINK Can't SYNC until the replicas have reported the
 export const FOLLOW: Topic<{ readonly host: string; readonly port: number } | null, null> = {
   name: "follow",
 };
+
+/** Like `FOLLOW`, but answers false and keeps the link if it follows that server already. */
+export const REPLICA_OF: Topic<Place, boolean> = { name: "replica-of" };
 
 export const TOKEN: Topic<null, string> = { name: "token" };
 export const RELOAD_LOG: Topic<null, string | null> = { name: "reload-log" };
@@ -172,22 +177,31 @@ export class ReplicationManager {
       this.primary.keepBacklog();
       this.findOffset((offset) => answer(`${context.replication.id}:${offset}`));
     });
-    rpcServer.on(FOLLOW, (place, answer) => {
-      this.orders.push(() => {
-        if (place === null) this.lead();
-        else this.follow(place);
-        answer(null);
-      });
-      this.earlyOrders++;
-      this.whenApplied(() => {
-        this.earlyOrders--;
-        this.obey();
-      });
+    rpcServer.on(FOLLOW, (place, answer) => this.changeRole(place, () => answer(null)));
+    rpcServer.on(REPLICA_OF, (place, answer) => {
+      const { primary } = context.replication;
+      const isSame =
+        primary?.port === place.port && lowerText(primary.host) === lowerText(place.host);
+      if (isSame && this.orders.length === 0) answer(false);
+      else this.changeRole(place, () => answer(true));
     });
     persistence.onSynced = () => {
       this.waiters.look();
       soon(() => this.follower.acknowledge());
     };
+  }
+
+  private changeRole(place: Place | null, done: () => void): void {
+    this.orders.push(() => {
+      if (place === null) this.lead();
+      else this.follow(place);
+      done();
+    });
+    this.earlyOrders++;
+    this.whenApplied(() => {
+      this.earlyOrders--;
+      this.obey();
+    });
   }
 
   private obey(): void {
@@ -230,7 +244,10 @@ export class ReplicationManager {
     const { follower, journal } = this;
     const { primary } = context.replication;
     if (waitMs === null) this.waiters.endOwn();
-    if (waitMs === null && primary !== null) this.follow(primary);
+    if (waitMs === null && primary !== null) {
+      if (follower.isStopped) this.follow(primary);
+      else this.changes++;
+    }
     if (waitMs === null || journal === null || (context.gate.reasons & LOADING) !== 0) {
       done(null);
       return;
@@ -260,7 +277,15 @@ export class ReplicationManager {
     const { cluster, replicationFacts: facts } = this.parts.context;
     if (cluster !== null && facts.get("may_serve_syncs") === 0) return RECOVERING;
     if (options.subscription !== "") return this.copies.attach(client, options.subscription);
-    return this.primary.attach(client, wanted, options);
+    if (!wanted?.isFailover || !this.follower.isBusy)
+      return this.primary.attach(client, wanted, options);
+    this.whenApplied(() => {
+      // A primary that has aborted its FAILOVER has closed this connection.
+      if (!this.parts.clients.sessions.has(client.id)) return;
+      const refusal = this.primary.attach(client, wanted, options);
+      if (refusal !== null) client.refuse(refusal);
+    });
+    return null;
   }
 
   /** Lets FAILOVER and the elections of a quorum change this server's role. */
@@ -285,6 +310,10 @@ export class ReplicationManager {
 
   noteSeat(key: string, note: SeatNote): void {
     this.primary.keepBacklog().notes!.noteSeat(key, note);
+  }
+
+  get isHeldUp(): boolean {
+    return this.follower.isHeldUp;
   }
 
   whenApplied(done: () => void): void {

@@ -20,6 +20,7 @@ import { HandoverSender, type NewReplica } from "./handover.ts";
 import {
   FOLLOW,
   RELOAD_LOG,
+  REPLICA_OF,
   ReplicationManager,
   SAVE,
   SETTLE,
@@ -78,8 +79,8 @@ class ThreadReplication implements Replication {
     this.manager?.follower.acknowledge();
   }
 
-  follow(host: string, port: number, done: () => void): void {
-    this.parts.journal.ask(FOLLOW, { host, port }, done);
+  follow(host: string, port: number, done: (isNew: boolean) => void): void {
+    this.parts.journal.ask(REPLICA_OF, { host, port }, done);
   }
 
   stopFollowing(done: () => void): void {

@@ -17,6 +17,8 @@ type Piece = { bytes: Uint8Array; view: DataView; end: number; run: number; logg
 export class StreamApplier {
   /** Received and not run yet. */
   waitingBytes = 0;
+  /** The last turn has ended at a lock. */
+  isStuck = false;
   /** Called when more has run, and the file has it. */
   advanced: () => void = () => {};
   private readonly parts: JournalDeps;
@@ -130,6 +132,7 @@ export class StreamApplier {
     }
     this.state = "running";
     const waitMs = this.runPieces(this.parts.context.store.clock.monotonicMs() + BUDGET_MS);
+    this.isStuck = waitMs === RETRY_MS;
     this.logRun();
     this.log.feedAll();
     if ((this.state as string) === "over") return;

@@ -170,8 +170,8 @@ export type ReplicationHost = {
   acknowledged(client: number, offset: number, synced: number): void;
   /** Our own primary wants to know how far this server is. */
   acknowledge(): void;
-  /** Follows another server from now on. */
-  follow(host: string, port: number, done: () => void): void;
+  /** Follows another server from now on, or goes on following it. */
+  follow(host: string, port: number, done: (isNew: boolean) => void): void;
   /** Follows nobody: this server's history goes on by itself. */
   stopFollowing(done: () => void): void;
   /** Begins a FAILOVER, or with null aborts it; answers with the error, or null. */

@@ -176,7 +176,6 @@ export const SYNC: CommandSpec = {
 
 function follow(session: Session, args: Args, reply: Reply): void {
   const { replication: view, services } = session.server;
-  const { primary } = view;
   const { replication } = services;
   if (session.server.cluster !== null) {
     reply.error("ERR REPLICAOF not allowed in cluster mode.");
@@ -202,14 +201,12 @@ function follow(session: Session, args: Args, reply: Reply): void {
     reply.error("ERR Invalid master port");
     return;
   }
-  if (primary !== null && primary.port === port && primary.host.toLowerCase() === args.lower(1)) {
-    reply.simple("OK Already connected to specified master");
-    return;
-  }
   // Sentinel says CONFIG REWRITE in the same transaction.
   services.settings.publishConfig([{ name: "replicaof", text: `${host} ${port}` }]);
   const answer = session.hold();
-  replication.follow(host, port, () => answer((late) => late.ok()));
+  replication.follow(host, port, (isNew) =>
+    answer((late) => late.simple(isNew ? "OK" : "OK Already connected to specified master")),
+  );
 }
 
 const FOLLOWED = [

@@ -58,6 +58,8 @@ export class FilteredReplica {
   private waitingBytes = 0;
   /** Bytes of the first frame that have run. */
   private ranBytes = 0;
+  /** The last turn has ended at a lock. */
+  private isStuck = false;
   private waiters: { readonly offset: number; readonly done: () => void }[] = [];
   private readonly whenStopped: (() => void)[] = [];
   private heardMs = Number.NEGATIVE_INFINITY;
@@ -74,6 +76,11 @@ export class FilteredReplica {
 
   private get nowMs(): number {
     return this.parts.context.store.clock.monotonicMs();
+  }
+
+  /** Frames wait for a lock, or are the rest of a link that has ended. */
+  get isHeldUp(): boolean {
+    return this.frames.length > 0 && (this.isStuck || this.link === null);
   }
 
   private newApplier(): LogApplier {
@@ -260,6 +267,7 @@ export class FilteredReplica {
 
   private endTurn(isStuck = false): void {
     const { after, soon } = this.parts;
+    this.isStuck = isStuck;
     if (this.frames.length === 0) for (const done of this.whenStopped.splice(0)) done();
     else if (isStuck) after(RETRY_MS, () => this.turn());
     else soon(() => this.turn());

@@ -128,6 +128,10 @@ export class ScopeStream implements SeatStream {
     if (term.isServing) this.syncState = "serving";
   }
 
+  get isHeldUp(): boolean {
+    return this.role.kind === "following" && this.role.replica.isHeldUp;
+  }
+
   holding(): Holding {
     const { role } = this;
     const { keys, bytes } = role.kind === "following" ? role.replica : { keys: 0, bytes: 0 };

@@ -61,7 +61,7 @@ export type Holding = Position & {
   readonly isUnsafe?: boolean;
 };
 
-/** While a dataset is being loaded, the position says nothing about it. */
+/** While a dataset is being loaded, or a stream is held up, the position does not rank the data. */
 export type Report = Holding & { readonly isLoading: boolean };
 
 export const SEAT_DATA: Topic<{ readonly seat: number; readonly order: DataOrder }, Report> = {
@@ -73,6 +73,8 @@ export type SeatStream = {
   /** The files are loaded, and had these notes. */
   restore(notes: ReadonlyMap<string, SeatNote>): void;
   holding(): Holding;
+  /** It has received more than `holding` says, and cannot apply that at once. */
+  readonly isHeldUp: boolean;
   /** Calls back when every write that has begun is in the log. */
   settle(done: () => void): void;
   /** Runs after `settle`. */
@@ -108,7 +110,7 @@ export function serveSeats(
   const queues = streams.map((): Task[] => []);
   rpcServer.on(SEAT_DATA, ({ seat, order }, answer) => {
     const done = (holding: Holding): void =>
-      answer({ ...holding, isLoading: (parts.context.gate.reasons & LOADING) !== 0 });
+      answer({ ...holding, isLoading: parts.context.gate.isLoading || streams[seat]!.isHeldUp });
     if (order.kind === "look") done(streams[seat]!.holding());
     else if (order.kind === "secure")
       durability.secure((problem) =>

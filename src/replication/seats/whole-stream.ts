@@ -17,6 +17,7 @@ export type WholeHost = {
     readonly isIntact: boolean;
     elected(term: number, start: number, isSelf: boolean): void;
   };
+  readonly isHeldUp: boolean;
   logEnd(): number;
   findOffset(found: () => void): void;
   /** Calls back once the primary's stream has run, as far as it has come. */
@@ -46,6 +47,10 @@ export class WholeStream implements SeatStream {
     const note = notes.get(keyOf(NO_PREFIX));
     this.note = note ?? this.note;
     if (hasKeys(this.parts)) this.unranked = note === undefined ? "unnoted" : "foreign";
+  }
+
+  get isHeldUp(): boolean {
+    return this.host.isHeldUp;
   }
 
   holding(): Holding {
