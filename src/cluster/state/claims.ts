@@ -132,6 +132,7 @@ export class Claims {
       this.#role.claim(true);
     }
     if (lost.length === 0) return;
+    if (this.#hasOnlyGainedBeside(node)) slots.moveAll(myself, null);
     // Who has lost everything follows the slots, as do its replicas.
     const mayMove = this.#view.settings.allowReplicaMigration || count === lost.length;
     const next = mine.slotCount > 0 ? null : (this.#successor() ?? (mayMove ? node : null));
@@ -146,6 +147,17 @@ export class Claims {
     if (own === null || theirs === null || node.shardId === myself.shardId) return false;
     const isGiven = hasSlot(theirs.lost, slot) || hasSlot(theirs.giving?.ranges ?? [], slot);
     return isGiven && hasSlot(own.gained, slot);
+  }
+
+  /**
+   * With `min-sync-replicas`: this primary has claimed an import after `node` replaced it. The
+   * record gives those slots to the successor, which cannot serve before this node follows it.
+   */
+  #hasOnlyGainedBeside(node: ClusterNode): boolean {
+    const { myself, slots } = this.#view;
+    const record = this.#view.syncRecordOf(myself);
+    if (record === null || !myself.isPrimary || node.shardId !== myself.shardId) return false;
+    return slots.slotsOf(myself).every((slot) => hasSlot(record.gained, slot));
   }
 
   /** The primary that has taken over in this shard. The last slot may have gone to another. */
