@@ -1,4 +1,4 @@
-/** Stories of a replica whose stream waits for a lock, which a slow read on another thread holds. */
+/** Stories of a replica whose stream waits for the lock of a slow read on another thread. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
