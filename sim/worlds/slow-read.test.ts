@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
-import { PORT, SimServer, STALL } from "../nodes/server.ts";
+import { type Directives, PORT, SimServer, STALL } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
 import { discord, found } from "./cluster.ts";
 import { DIRECTIVES as QUORUM } from "./quorum.ts";
@@ -28,6 +28,18 @@ function pair() {
   stage.until(() => unlinked([primary, replica]));
   stage.time.run(1000);
   return { primary, replica, stage };
+}
+
+function quorum(directives: Directives) {
+  const stage = new Stage("slow read");
+  const servers = [1, 2, 3].map(
+    (n) => new SimServer(stage, n, { ...QUORUM, ...directives, "quorum-node-id": `n${n}` }, 2),
+  );
+  const writer = (): SimServer => {
+    stage.until(() => (writersOf(servers, KEY).length === 1 ? null : "nobody writes"));
+    return writersOf(servers, KEY)[0]!;
+  };
+  return { servers, stage, writer };
 }
 
 for (const ms of [100, 70_000]) {
@@ -110,15 +122,7 @@ test("of two REPLICAOF the later one holds, though the first has to wait", () =>
 
 for (const [name, scopes] of Object.entries({ quorum: {}, scope: { scopes: `${KEY}=n1|n3` } })) {
   test(`a ${name} does not elect a member with less than a slow one has received`, () => {
-    const stage = new Stage("slow read");
-    const directives = { ...QUORUM, ...scopes, appendonly: "yes", appendfsync: "always" };
-    const servers = [1, 2, 3].map(
-      (n) => new SimServer(stage, n, { ...directives, "quorum-node-id": `n${n}` }, 2),
-    );
-    const writer = (): SimServer => {
-      stage.until(() => (writersOf(servers, KEY).length === 1 ? null : "nobody writes"));
-      return writersOf(servers, KEY)[0]!;
-    };
+    const { servers, stage, writer } = quorum(scopes);
     const primary = writer();
     stage.time.run(3000);
     const [slow, other] = servers.filter((server) => server !== primary);
@@ -148,14 +152,7 @@ for (const ms of [500, 8000]) {
   });
 
   test(`a quorum elects with all that was received, after a read of ${ms} ms`, () => {
-    const stage = new Stage("slow read");
-    const servers = [1, 2, 3].map(
-      (n) => new SimServer(stage, n, { ...QUORUM, "quorum-node-id": `n${n}` }, 2),
-    );
-    const writer = (): SimServer => {
-      stage.until(() => (writersOf(servers, KEY).length === 1 ? null : "nobody writes"));
-      return writersOf(servers, KEY)[0]!;
-    };
+    const { servers, stage, writer } = quorum({});
     const primary = writer();
     stage.until(() => unlinked(servers) ?? unequalReplica(servers));
     const [slow, other] = servers.filter((server) => server !== primary);
