@@ -10,8 +10,8 @@ import type { Link, LinkHandler } from "./env.ts";
 import { isDenied } from "./runtime.ts";
 import { hasFastPath } from "./sockets/io-path.ts";
 import { type Listener, listenAt, listenTcp, type TcpPlace } from "./sockets/listen.ts";
-import { connectNet, linkOf } from "./sockets/net-link.ts";
-import { type AcceptedHandle, SocketLink } from "./sockets/socket-link.ts";
+import { connectNet, linkOf, type StartableLink } from "./sockets/net-link.ts";
+import type { AcceptedHandle } from "./sockets/socket-link.ts";
 import { binding } from "./sockets/stream-binding.ts";
 
 export type Place = { readonly host: string; readonly port: number };
@@ -68,23 +68,30 @@ const NEXT_ADDRESS_MS = 250;
  * end while ports and links are open.
  */
 export function systemNetwork(keepAliveSeconds: number, holds = true): Network {
-  const start = (handle: AcceptedHandle, handlerOf: (link: Link) => LinkHandler | null): void => {
+  return (hasFastPath() ? fastNetwork : portableNetwork)(keepAliveSeconds, holds);
+}
+
+type Start = (
+  handle: AcceptedHandle,
+  handlerOf: (link: StartableLink) => LinkHandler | null,
+) => void;
+
+function starter(keepAliveSeconds: number, holds: boolean): Start {
+  return (handle, handlerOf) => {
     if (!holds) handle.unref();
     const link = linkOf(handle, null, keepAliveSeconds);
     link.handler = handlerOf(link);
     if (link.handler === null) link.destroy();
     else link.start();
   };
-  return hasFastPath() ? fastNetwork(start, holds) : portableNetwork(start, holds);
 }
-
-type Start = (handle: AcceptedHandle, handlerOf: (link: Link) => LinkHandler | null) => void;
 
 function tcpPlace({ host, port }: Place): TcpPlace {
   return { host, port, backlog: BACKLOG, ipv6Only: host.includes(":"), reusePort: false };
 }
 
-function portableNetwork(start: Start, holds: boolean): Network {
+export function portableNetwork(keepAliveSeconds: number, holds = true): Network {
+  const start = starter(keepAliveSeconds, holds);
   type Reserved = { place: Place; listener: Listener; accepted: Parameters<Start>[1] };
   const reserved = new Set<Reserved>();
   return {
@@ -112,19 +119,20 @@ function portableNetwork(start: Start, holds: boolean): Network {
       }
       return connectNet(place, (handle, isRefused) => {
         if (handle === null) opened(null, isRefused);
-        else start(handle, (link) => opened(link, false));
+        else start(handle, (link) => opened(readingToEnd(link), false));
       });
     },
   };
 }
 
 /** A replica must get all that its primary has sent, though it cannot acknowledge any more. */
-function readingToEnd(link: Link): Link {
-  if (link instanceof SocketLink) link.readsToEnd = true;
+function readingToEnd(link: StartableLink): Link {
+  link.readToEnd();
   return link;
 }
 
-function fastNetwork(start: Start, holds: boolean): Network {
+function fastNetwork(keepAliveSeconds: number, holds: boolean): Network {
+  const start = starter(keepAliveSeconds, holds);
   return {
     listen(place, accepted) {
       const listener = listenAt(tcpPlace(place), (handle) => start(handle, accepted));

@@ -3,7 +3,7 @@ import type { ListenOptions, Server, Socket } from "node:net";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { Link, LinkHandler } from "../env.ts";
 import { isDenied, isNode } from "../runtime.ts";
-import { type AcceptedHandle, addressText, SocketLink } from "./socket-link.ts";
+import { type AcceptedHandle, addressText, isReset, SocketLink } from "./socket-link.ts";
 
 /**
  * Node finishes a write at once if the socket has room. Other runtimes report it later, so there a
@@ -11,8 +11,15 @@ import { type AcceptedHandle, addressText, SocketLink } from "./socket-link.ts";
  */
 const FULL_AFTER_MS = 20;
 
+type Written = (error?: NodeJS.ErrnoException | null) => void;
+
 /** A link that reads nothing until it has its handler and is started. */
-export type StartableLink = Link & { handler: LinkHandler | null; start(): void };
+export type StartableLink = Link & {
+  handler: LinkHandler | null;
+  start(): void;
+  /** From now on, all that the peer has sent is delivered even if the connection is reset. */
+  readToEnd(): void;
+};
 
 /** A connection that has no link yet. */
 export class NetHandle implements AcceptedHandle {
@@ -110,10 +117,7 @@ class NetLink implements Link {
       if (keepAliveSeconds > 0) socket.setKeepAlive(true, keepAliveSeconds * 1000);
     }
     socket.pause();
-    socket.on("data", (chunk: Buffer) => {
-      // Handlers expect a plain array at the start of its buffer.
-      this.handler?.onData(new Uint8Array(chunk), chunk.length);
-    });
+    socket.on("data", (chunk: Buffer) => this.deliver(chunk));
     socket.on("end", () => this.handler?.onEnd());
     socket.on("close", () => {
       clearTimeout(this.fullTimer);
@@ -123,6 +127,26 @@ class NetLink implements Link {
 
   start(): void {
     this.socket.resume();
+  }
+
+  private deliver(chunk: Buffer): void {
+    // Handlers expect a plain array at the start of its buffer.
+    this.handler?.onData(new Uint8Array(chunk), chunk.length);
+  }
+
+  /** Node destroys a socket at its first error, with what the kernel and the stream still hold. */
+  readToEnd(): void {
+    const { socket } = this;
+    const { _write: write, _writev: writev } = socket;
+    const forgiving = (done: Written): Written => {
+      return (error) => done(isReset(error?.code) && !socket.readableEnded ? null : error);
+    };
+    socket._write = (chunk, encoding, done) => write.call(socket, chunk, encoding, forgiving(done));
+    if (writev) socket._writev = (chunks, done) => writev.call(socket, chunks, forgiving(done));
+    socket.once("error", () => {
+      socket.removeAllListeners("data");
+      for (let rest = socket.read(); rest !== null; rest = socket.read()) this.deliver(rest);
+    });
   }
 
   write(source: Uint8Array, start: number, end: number): boolean {

@@ -85,8 +85,7 @@ export class SocketLink implements Link {
   readonly descriptor: number;
   /** Set right after construction, before anything can be read. */
   handler: LinkHandler | null = null;
-  /** When a write finds the peer gone, what the peer has sent is still read, up to its end. */
-  readsToEnd = false;
+  private readsToEnd = false;
   private readonly handle: StreamHandle;
   private readonly queue: Queued[] = [];
   private pendingBytes = 0;
@@ -125,6 +124,10 @@ export class SocketLink implements Link {
   /** Starts reading. */
   start(): void {
     this.resume();
+  }
+
+  readToEnd(): void {
+    this.readsToEnd = true;
   }
 
   private read(result: number): void {
@@ -184,12 +187,12 @@ export class SocketLink implements Link {
   }
 
   private readsOnAfter(error: number): boolean {
-    const isReset = ["EPIPE", "ECONNRESET"].includes(getSystemErrorName(error));
-    return isReset && this.readsToEnd && this.input !== "ended";
+    return this.readsToEnd && this.input !== "ended" && isReset(getSystemErrorName(error));
   }
 
   private sent(status: number, length: number, done: (() => void) | null): void {
-    if (status !== 0) this.destroy();
+    const hasFailed = status !== 0 && !this.readsOnAfter(status);
+    if (hasFailed) this.destroy();
     this.isWriting = false;
     this.pendingBytes -= length;
     done?.();
@@ -200,7 +203,7 @@ export class SocketLink implements Link {
       this.queuedBytes -= next.bytes.length;
       if (this.send(next.bytes, next.done)) next.done?.();
     }
-    if (this.pendingBytes > 0 || this.state === "closed" || status !== 0) return;
+    if (this.pendingBytes > 0 || this.state === "closed" || hasFailed) return;
     if (this.isEnding) this.finish();
     else this.handler?.onDrain();
   }
@@ -283,6 +286,11 @@ export class SocketLink implements Link {
     for (const { done } of this.queue.splice(0)) done?.();
     this.handler?.onClose();
   }
+}
+
+/** Whether a write that fails with this code has found the peer gone. */
+export function isReset(code: string | undefined): boolean {
+  return code === "EPIPE" || code === "ECONNRESET";
 }
 
 export function addressText(host: string | undefined, port: number | undefined): string {

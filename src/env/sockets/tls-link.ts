@@ -41,17 +41,27 @@ export function withTls(
   const link = new TlsLink(below, wire, role);
   link.handler = offer(link);
   if (link.handler === null) link.end();
+  const onDrain = (): void => {
+    const done = drained;
+    drained = null;
+    done?.();
+  };
   return {
     onData(chunk, length) {
       if (!wire.push(Buffer.from(chunk.subarray(0, length)))) below.pause();
     },
-    onDrain() {
-      const done = drained;
-      drained = null;
-      done?.();
-    },
+    onDrain,
     onEnd: () => wire.push(null),
-    onClose: () => wire.destroy(),
+    onClose() {
+      if (role.clientCertificate !== null) {
+        wire.destroy();
+        return;
+      }
+      // A replica must get all that has come, also what is yet to be decrypted.
+      wire.push(null);
+      link.closeAfterInput();
+      onDrain();
+    },
   };
 }
 
@@ -131,6 +141,12 @@ class TlsLink implements Link {
     });
     this.socket.uncork();
     if (this.isEnding) this.end();
+  }
+
+  closeAfterInput(): void {
+    const { socket } = this;
+    if (!this.isTrusted || socket.readableEnded) socket.destroy();
+    else socket.once("end", () => socket.destroy());
   }
 
   write(source: Uint8Array, start: number, end: number): boolean {
