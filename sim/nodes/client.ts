@@ -187,7 +187,10 @@ export class SimClient {
     };
     const script = ["EVAL", SCRIPT, 0, prefix, number, random.pick([1, 1, 2])];
     this.stage.note(`=== ${server.name}: write ${number} of ${prefix} stalls in a script`);
-    server.stall(line, [["SELECT", db], script], meanwhile);
+    server.stall(line, [["SELECT", db], script], () => {
+      if (server.isStalled) this.stage.count("stalled scripts");
+      meanwhile();
+    });
     this.stage.note(`=== ${server.name}: the script has ended`);
   }
 

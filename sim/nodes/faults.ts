@@ -3,6 +3,7 @@ import type { Machine } from "../../src/testing/machine/memory-network.ts";
 import { writersOf } from "./checks.ts";
 import type { SimClient } from "./client.ts";
 import type { SimServer } from "./server.ts";
+import { withinReads } from "./slow-reads.ts";
 import type { Stage } from "./stage.ts";
 
 export type Fault = (server: SimServer, stage: Stage, servers: readonly SimServer[]) => () => void;
@@ -130,7 +131,7 @@ export type Weather = {
   readonly faults: Faults;
   /** The servers that faults strike; all by default. */
   readonly victims?: readonly SimServer[];
-  /** Some faults happen while a script of one of these stands still. */
+  /** Some faults happen while a script of one of these, or a read of its keys, stands still. */
   readonly clients?: readonly SimClient[];
   readonly rounds: number;
   readonly longestMs: number;
@@ -142,7 +143,7 @@ export type Weather = {
 /** Draws faults, from a few kinds only so that rare combinations run pure, and ends them all. */
 export function inflict(stage: Stage, servers: readonly SimServer[], weather: Weather): void {
   const { random, time } = stage;
-  const { victims = servers } = weather;
+  const { clients = [], victims = servers } = weather;
   const names = Array.from({ length: 2 + random.below(5) }, () =>
     random.pick(Object.keys(weather.faults)),
   );
@@ -153,13 +154,12 @@ export function inflict(stage: Stage, servers: readonly SimServer[], weather: We
     ends.get(server)!();
     ends.delete(server);
   };
-  for (let round = 0; round < weather.rounds; round++) {
-    const server = random.pick(victims);
+  const strike = (server: SimServer): void => {
     const name = random.pick(names);
     end(server);
     stage.until(() => (server.phase === "running" ? null : `${server.name} is ${server.phase}`));
     time.run(random.below(200));
-    withinScript(stage, servers, weather.clients ?? [], (isStalled) => {
+    withinScript(stage, servers, clients, (isStalled) => {
       weather.beforeFault?.();
       stage.note(`=== ${server.name}: ${name}`);
       stage.count(name);
@@ -167,8 +167,21 @@ export function inflict(stage: Stage, servers: readonly SimServer[], weather: We
       const longestMs = isStalled ? STALL_MS : weather.longestMs;
       time.run(random.float() * random.pick([30, longestMs, longestMs]));
       // A script cannot go on in a process that is stopped.
-      if (isStalled && server.phase === "paused") end(server);
+      if ((isStalled || server.isStalled) && server.phase === "paused") end(server);
     });
+  };
+  for (let round = 0; round < weather.rounds; round++) {
+    const server = random.pick(victims);
+    let afterReadsMs = 0;
+    withinReads(stage, clients, (isHeldUp) => {
+      strike(server);
+      if (!isHeldUp) return;
+      // The reads outlast the fault, or meet another one, or end first.
+      if (random.chance(0.3)) end(server);
+      if (weather.recover === null && random.chance(0.4)) strike(random.pick(victims));
+      afterReadsMs = random.float() * random.pick([30, weather.longestMs]);
+    });
+    if (afterReadsMs > 0) time.run(afterReadsMs);
     end(weather.recover === null ? random.pick(victims) : server);
     weather.recover?.();
   }
@@ -184,6 +197,6 @@ function withinScript(
 ): void {
   const client = clients.length > 0 && random.chance(0.4) ? random.pick(clients) : null;
   const [writer] = client === null ? [] : writersOf(servers, client.plan.prefix);
-  if (writer === undefined || writer.threads === 1) run(false);
+  if (writer === undefined || writer.threads === 1 || writer.isStalled) run(false);
   else client!.writeSlowly(writer, () => run(true));
 }

@@ -22,6 +22,8 @@ import type { Stage } from "./stage.ts";
 export const PORT = 6379;
 /** See `SimServer.stall`. */
 export const STALL = "stall";
+/** A read that stalls with the locks of its keys. */
+export const SLOW_READ: string = `redis.log(redis.LOG_WARNING, '${STALL}')`;
 const START_UNIX_MS = 1_800_000_000_000;
 const COMMANDS = serverCommands();
 const DEL = COMMANDS.list.find(({ name }) => name === "del")!.id;
@@ -134,6 +136,11 @@ export class SimServer {
 
   get unixMs(): number {
     return this.stoppedAtMs ?? START_UNIX_MS + Math.floor(this.stage.time.nowMs) + this.skewMs;
+  }
+
+  /** Its last thread stands within a script. */
+  get isStalled(): boolean {
+    return this.node !== null && this.stalled === this.node;
   }
 
   private world(): World {
@@ -272,7 +279,6 @@ export class SimServer {
       this.stalled = node;
       hasRun = true;
       life.pause();
-      this.stage.count("stalled scripts");
       try {
         meanwhile();
       } catch (error) {

@@ -13,6 +13,8 @@ export class Stage {
   readonly events: string[] = [];
   /** How often each thing has happened, so that a test can tell a run in which nothing did. */
   readonly counts: Map<string, number> = new Map();
+  /** Drawn apart from `random`: a seed without slow reads runs the same whatever they draw. */
+  readonly hasSlowReads: boolean;
   private readonly cuts: Set<(from: Machine, to: Machine) => boolean> = new Set();
   private readonly beganMs = this.time.nowMs;
 
@@ -21,6 +23,7 @@ export class Stage {
     const mostMs = random.pick([0.2, 2, 10]);
     const splits = random.pick([0, 0.2]);
     this.random = random;
+    this.hasSlowReads = new Random(`${seed} reads`).chance(0.5);
     this.network.delayMs = () => random.float() * mostMs;
     this.network.readBytes = (waiting) =>
       random.chance(splits) ? 1 + random.below(waiting) : waiting;

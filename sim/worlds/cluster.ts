@@ -19,6 +19,7 @@ import {
   OF_PROCESSES,
 } from "../nodes/faults.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
+import { threadsFor } from "../nodes/slow-reads.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { StrictSurvival, type SyncMode, sparing } from "../nodes/strict-survival.ts";
 import { Survival } from "../nodes/survival.ts";
@@ -80,7 +81,7 @@ export function clusterWorld(stage: Stage, sync?: SyncMode): void {
     // Of eight nodes, the first shard has four.
     const needed = length === 8 && (index % 3 === 0 || index === 7) ? 2 : 1;
     const own = { ...directives, "min-sync-replicas": sync?.isOn ? needed : 0 };
-    return new SimServer(stage, index + 1, own);
+    return new SimServer(stage, index + 1, own, threadsFor(stage));
   });
   const recover = (): void => stage.until(() => unlinked(servers) ?? discord(servers));
   found(stage, servers);

@@ -15,6 +15,7 @@ import {
   OF_PROCESSES,
 } from "../nodes/faults.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
+import { threadsFor } from "../nodes/slow-reads.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { StrictSurvival, type SyncMode, sparing } from "../nodes/strict-survival.ts";
 import { Survival } from "../nodes/survival.ts";
@@ -76,9 +77,8 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[], sync?: S
   const { random } = stage;
   const numbers = sync && random.chance(0.4) ? [1, 2, 3, 4, 5] : NUMBERS;
   const needed = numbers === NUMBERS ? 1 : random.pick([1, 2]);
-  const servers = numbers.map(
-    (number) => new SimServer(stage, number, { appendonly: "yes", appendfsync: "always" }),
-  );
+  const alone = { appendonly: "yes", appendfsync: "always" };
+  const servers = numbers.map((number) => new SimServer(stage, number, alone, threadsFor(stage)));
   const founder = runAlone(stage, servers, prefixes);
   const appendfsync = random.pick(["always", "everysec"]);
   for (const server of servers) {

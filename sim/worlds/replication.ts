@@ -20,6 +20,7 @@ import {
 } from "../nodes/faults.ts";
 import { checkSnapshots, pressOnMemory } from "../nodes/pressure.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
+import { threadsFor } from "../nodes/slow-reads.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { writeEverything } from "../nodes/table-writer.ts";
 
@@ -71,7 +72,7 @@ export function replicationWorld(stage: Stage): void {
     databases: 5,
     save: random.pick(["", "1 1"]),
   };
-  const servers = [1, 2, 3].map((number) => new SimServer(stage, number, directives));
+  const servers = [1, 2, 3].map((n) => new SimServer(stage, n, directives, threadsFor(stage)));
   stage.until(() => notServing(servers));
   let primary = random.pick(servers);
   const clients = [0, 1].map(

@@ -2,18 +2,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
-import { type Directives, PORT, SimServer, STALL } from "../nodes/server.ts";
+import { type Directives, PORT, SimServer, SLOW_READ } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
 import { discord, found } from "./cluster.ts";
 import { DIRECTIVES as QUORUM } from "./quorum.ts";
 
 const KEY = "{b}";
 const WRITES = 20;
-const SLOW_READ = ["EVAL_RO", `redis.log(redis.LOG_WARNING, '${STALL}')`, 1, KEY];
+const READ = ["EVAL_RO", SLOW_READ, 1, KEY];
 
 /** The primary acknowledges writes and dies; `meanwhile` runs before the replica's read ends. */
 function crashBeside(primary: SimServer, replica: SimServer, meanwhile: () => void): void {
-  replica.stall(replica.open(1), [["READONLY"], SLOW_READ], () => {
+  replica.stall(replica.open(1), [["READONLY"], READ], () => {
     for (let n = 1; n <= WRITES; n++) assert.equal(primary.ask("INCR", KEY), String(n));
     primary.kill();
     meanwhile();
@@ -97,7 +97,7 @@ test("SHUTDOWN ABORT of a replica keeps what has been received", () => {
 
 test("a forced FAILOVER promotes the replica with all it has received", () => {
   const { primary, replica, stage } = pair();
-  replica.stall(replica.open(1), [SLOW_READ], () => {
+  replica.stall(replica.open(1), [READ], () => {
     for (let n = 1; n <= WRITES; n++) primary.ask("INCR", KEY);
     primary.ask("FAILOVER", "TO", replica.host, PORT, "FORCE", "TIMEOUT", 100);
     stage.time.run(1000);
@@ -108,7 +108,7 @@ test("a forced FAILOVER promotes the replica with all it has received", () => {
 
 test("of two REPLICAOF the later one holds, though the first has to wait", () => {
   const { primary, replica, stage } = pair();
-  replica.stall(replica.open(1), [SLOW_READ], () => {
+  replica.stall(replica.open(1), [READ], () => {
     primary.ask("INCR", KEY);
     stage.time.run(100);
     replica.open(0).send([["REPLICAOF", "NO", "ONE"]]);
@@ -126,7 +126,7 @@ for (const [name, scopes] of Object.entries({ quorum: {}, scope: { scopes: `${KE
     const primary = writer();
     stage.time.run(3000);
     const [slow, other] = servers.filter((server) => server !== primary);
-    slow!.stall(slow!.open(1), [SLOW_READ], () => {
+    slow!.stall(slow!.open(1), [READ], () => {
       primary.ask("INCR", KEY);
       stage.time.run(200);
       other!.kill();
@@ -156,7 +156,7 @@ for (const ms of [500, 8000]) {
     const primary = writer();
     stage.until(() => unlinked(servers) ?? unequalReplica(servers));
     const [slow, other] = servers.filter((server) => server !== primary);
-    other!.stall(other!.open(1), [SLOW_READ], () => {
+    other!.stall(other!.open(1), [READ], () => {
       crashBeside(primary, slow!, () => stage.time.run(ms));
     });
     assert.equal(writer().ask("GET", KEY), String(WRITES));

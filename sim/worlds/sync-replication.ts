@@ -7,6 +7,7 @@ import { unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
 import { SimClient } from "../nodes/client.ts";
 import { type Faults, inflict, OF_MACHINES, OF_MEMBERS, OF_NETWORKS } from "../nodes/faults.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
+import { threadsFor, withinReads } from "../nodes/slow-reads.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { StrictSurvival, type SyncMode } from "../nodes/strict-survival.ts";
 
@@ -35,7 +36,7 @@ export function syncReplicationWorld(stage: Stage, sync: SyncMode): void {
   };
   const servers = Array.from({ length: 1 + replicas }, (_, index) => {
     const replicaof = index === 0 ? "" : `10.0.0.1 ${PORT}`;
-    return new SimServer(stage, index + 1, { ...directives, replicaof });
+    return new SimServer(stage, index + 1, { ...directives, replicaof }, threadsFor(stage));
   });
   const first = servers[0]!;
   awaitReplicas(stage, servers, first);
@@ -44,9 +45,13 @@ export function syncReplicationWorld(stage: Stage, sync: SyncMode): void {
   const faults = { ...DELAYS, ...RESTARTS };
   inflict(stage, servers, { faults, rounds, longestMs: 300, recover: null });
   awaitReplicas(stage, servers, first);
-  lose(stage, servers, first, needed - 1);
-  const successor = promote(stage, servers, first);
-  awaitReplicas(stage, servers, successor);
+  let successor: SimServer | undefined;
+  withinReads(stage, [client], (isHeldUp) => {
+    lose(stage, servers, first, needed - 1);
+    if (isHeldUp && random.chance(0.5)) successor = promote(stage, servers, first);
+    if (isHeldUp) stage.time.run(random.below(random.pick([100, 4000])));
+  });
+  awaitReplicas(stage, servers, successor ?? promote(stage, servers, first));
   client.stop();
   survival.stop();
   stage.until(() => unequalReplica(servers));
