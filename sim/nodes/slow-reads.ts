@@ -3,8 +3,9 @@ import type { SimClient } from "./client.ts";
 import { type SimServer, SLOW_READ } from "./server.ts";
 import type { Stage } from "./stage.ts";
 
-/** Long enough for a client to write. */
-const LEAD_MS = 400;
+const STEP_MS = 20;
+/** How long the reads may wait for writes: from hardly at all to more than a node timeout. */
+const LEADS_MS = [STEP_MS, 500, 1500];
 
 /** For a new server. A slow read needs a thread beside that of the stream. */
 export function threadsFor({ hasSlowReads }: Stage): number | undefined {
@@ -17,17 +18,25 @@ export function withinReads(
   clients: readonly SimClient[],
   run: (isHeldUp: boolean) => void,
 ): void {
-  const { hasSlowReads, random, time } = stage;
+  const { hasSlowReads, random } = stage;
   const servers = hasSlowReads ? (clients[0]?.plan.servers ?? []) : [];
   const share = hasSlowReads ? random.pick([0, 0.5, 1]) : 0;
   const nest = ([reader, ...rest]: readonly SimServer[]): void => {
     if (reader !== undefined) readSlowly(stage, reader, clients, () => nest(rest));
     else if (servers.some(({ isStalled }) => isStalled)) {
-      time.run(random.below(LEAD_MS));
+      awaitWrites(stage, clients);
       run(true);
     } else run(false);
   };
   nest(servers.filter(({ phase }) => phase === "running" && random.chance(share)));
+}
+
+/** Only a write that was acknowledged while a stream is held up can get lost there. */
+function awaitWrites({ random, time }: Stage, clients: readonly SimClient[]): void {
+  const before = clients.map(({ acknowledged }) => acknowledged.size);
+  const endMs = time.nowMs + random.pick(LEADS_MS);
+  do time.run(STEP_MS);
+  while (time.nowMs < endMs && clients.some((one, i) => one.acknowledged.size === before[i]));
 }
 
 function readSlowly(
