@@ -1,6 +1,7 @@
 /** The faults and the operations that every mode gets. Each undoes itself before it returns. */
 import { setTimeout as delay } from "node:timers/promises";
 import { toolPath } from "../support/environment.ts";
+import { show } from "../support/resp-parser.ts";
 import { type Action, type Round, TIMEOUT_MS } from "./deployment.ts";
 import type { Incident, Loss } from "./history.ts";
 import type { ChaosNode } from "./node.ts";
@@ -9,9 +10,13 @@ import type { ChaosNode } from "./node.ts";
 const FULL_DISK_BYTES = 8000;
 
 /** Either too short for a timeout, or long enough for one and for the election after it. */
-function someTime({ random }: Round): Promise<void> {
+function someMs({ random }: Round): number {
   const isLong = random.chance(0.5);
-  return delay(isLong ? random.between(TIMEOUT_MS, 2 * TIMEOUT_MS) : random.below(TIMEOUT_MS / 3));
+  return isLong ? random.between(TIMEOUT_MS, 2 * TIMEOUT_MS) : random.below(TIMEOUT_MS / 3);
+}
+
+function someTime(round: Round): Promise<void> {
+  return delay(someMs(round));
 }
 
 async function during(incidents: readonly Incident[], run: () => Promise<unknown>): Promise<void> {
@@ -116,6 +121,34 @@ const FULL_DISK: Action = {
   },
 };
 
+/** Holds the lock of its key for ARGV[1] milliseconds. */
+const SLOW_SCRIPT = `
+local function now()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + time[2] / 1000
+end
+local last = now() + ARGV[1]
+while now() < last do end
+return 'done'`;
+
+/** It holds up a replica's stream. That is no incident: it excuses no loss. */
+const SLOW_READ: Action = {
+  name: "slow read",
+  async run(round, node) {
+    const { deployment, owners, random } = round;
+    const copies = [...owners].flatMap(([lane, owner]) =>
+      deployment.peersOf(owner).map((replica) => ({ lane, replica })),
+    );
+    const own = copies.filter(({ replica }) => replica === node);
+    if (copies.length === 0) return;
+    const { lane, replica } = random.pick(own.length > 0 ? own : copies);
+    const ms = someMs(round);
+    const read = ["EVAL_RO", SLOW_SCRIPT, 1, `${lane}probe`, ms];
+    const replies = await replica.send([["READONLY"], read], ms + TIMEOUT_MS);
+    round.note(`${replica.name} has read ${lane} for ${ms} ms: ${show(replies[1]!)}`);
+  },
+};
+
 const SETTINGS: readonly (readonly [name: string, ...values: string[]])[] = [
   ["appendfsync", "always", "everysec", "no"],
   ["snapshot-copy-limit", "0", "1000", "1mb"],
@@ -129,6 +162,7 @@ const SETTINGS: readonly (readonly [name: string, ...values: string[]])[] = [
 ];
 
 const OPERATIONS: readonly Action[] = [
+  SLOW_READ,
   {
     name: "snapshots",
     async run({ random }, node) {

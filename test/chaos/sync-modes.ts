@@ -38,7 +38,7 @@ function partition(name: string, isOut: boolean, isIn: boolean): Action {
 export const PARTITION: Action = partition("partition", true, true);
 
 export function syncFaults(): Action[] {
-  const names = ["kill", "restart", "stop", "cut", "reset links"];
+  const names = ["kill", "restart", "stop", "cut", "reset links", "slow read"];
   const common = commonActions().filter(({ name }) => names.includes(name));
   return [...common, PARTITION, partition("mute", true, false), partition("deaf", false, true)];
 }
