@@ -12,7 +12,9 @@ testSeeds("sync-scopes", 1, { writes: 10, reads: 10 });
 
 test("a replaced primary that completes an import follows its successor", () => {
   // In this seed it is paused between recording the import and claiming the slot.
-  assert.equal(runWorld("sync-cluster", 7706016).failure, null);
+  const { counts, failure } = runWorld("sync-cluster", 7706016);
+  assert.equal(failure, null);
+  assert.ok(counts.has("pause in a move") && !counts.has("slow reads"), "the seed has changed");
 });
 
 for (const mode of ["replication", "cluster", "quorum", "scopes"]) {

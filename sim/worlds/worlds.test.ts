@@ -16,10 +16,11 @@ testSeeds("replication", 40, {
   "partial resyncs": 0.5,
   evictions: 0.1,
   "stalled scripts": 0.3,
+  "slow reads": 0.5,
 });
-testSeeds("cluster", 25, { writes: 80, "new writers": 0.2 });
-testSeeds("quorum", 10, { writes: 20, "new writers": 0.2 });
-testSeeds("scopes", 5, { writes: 60, "new writers": 0.2 });
+testSeeds("cluster", 25, { writes: 80, "new writers": 0.2, "slow reads": 1 });
+testSeeds("quorum", 10, { writes: 20, "new writers": 0.2, "slow reads": 0.5 });
+testSeeds("scopes", 5, { writes: 60, "new writers": 0.2, "slow reads": 0.5 });
 
 test("planted: a replica that resumes in database 0", (t) => {
   t.mock.getter(StreamApplier.prototype, "database", () => 0);
@@ -52,6 +53,11 @@ test(
 test("planted: members that do not compare their data", (t) => {
   t.mock.method(Seat.prototype, "position", () => ({ generation: 1, offset: 0 }));
   assert.match(firstFailure("quorum"), /is lost/);
+});
+
+test("planted: a replica that drops what a slow read has held up", needsLong(), (t) => {
+  t.mock.method(StreamApplier.prototype, "whenApplied", (done: () => void) => done());
+  assert.match(firstFailure("cluster"), /is lost/);
 });
 
 test("planted: a flush that ends the snapshot under way", (t) => {
