@@ -139,13 +139,50 @@ for (const [name, scopes] of Object.entries({ quorum: {}, scope: { scopes: `${KE
   });
 }
 
+function cluster() {
+  const stage = new Stage("slow read");
+  const directives = { "cluster-enabled": "yes", "cluster-node-timeout": 1000 };
+  const servers = [1, 2, 3, 4, 5, 6].map((n) => new SimServer(stage, n, directives, 2));
+  found(stage, servers);
+  stage.until(() => unlinked(servers) ?? discord(servers));
+  return { servers, stage };
+}
+
+test("CLUSTER FAILOVER goes on after a read that outlasts the period of PINGs", () => {
+  const { servers, stage } = cluster();
+  const [primary, replica] = [servers[0]!, servers[3]!];
+  replica.stall(replica.open(1), [["READONLY"], READ], () => {
+    primary.ask("INCR", KEY);
+    replica.open(0).send([["CLUSTER", "FAILOVER"]]);
+    stage.time.run(2500);
+  });
+  stage.time.run(1000);
+  assert.equal(replica.ask("INCR", KEY), "2");
+  stage.until(() => unlinked(servers));
+  assert.match(String(replica.ask("INFO", "stats")), /sync_full:0/);
+});
+
+test("SHUTDOWN in the middle of a chain waits for the replica behind it", () => {
+  const { primary, replica, stage } = pair();
+  const last = new SimServer(stage, 3, { replicaof: `${replica.host} ${PORT}` }, 1);
+  stage.until(() => unlinked([primary, replica, last]));
+  stage.time.run(1000);
+  const mend = stage.cut((from, to) => from === replica && to === last);
+  for (let n = 1; n <= WRITES; n++) primary.ask("APPEND", KEY, "x".repeat(50_000));
+  stage.time.run(100);
+  primary.kill();
+  replica.open(0).send([["SHUTDOWN"]]);
+  stage.time.run(500);
+  assert.equal(replica.phase, "running");
+  mend();
+  stage.until(() => (replica.phase === "running" ? "it still runs" : null));
+  stage.time.run(100);
+  assert.equal(last.ask("STRLEN", KEY), String(WRITES * 50_000));
+});
+
 for (const ms of [500, 8000]) {
   test(`a cluster's replica is promoted with all it has received, after a read of ${ms} ms`, () => {
-    const stage = new Stage("slow read");
-    const directives = { "cluster-enabled": "yes", "cluster-node-timeout": 1000 };
-    const servers = [1, 2, 3, 4, 5, 6].map((n) => new SimServer(stage, n, directives, 2));
-    found(stage, servers);
-    stage.until(() => unlinked(servers) ?? discord(servers));
+    const { servers, stage } = cluster();
     crashBeside(servers[0]!, servers[3]!, () => stage.time.run(ms));
     stage.until(() => (writersOf(servers, KEY).length === 1 ? null : "nobody writes"));
     assert.equal(writersOf(servers, KEY)[0]!.ask("GET", KEY), String(WRITES));

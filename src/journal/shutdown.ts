@@ -54,14 +54,21 @@ export class Shutdown {
     const watchScript = (): void => {
       if (isOver || !context.isFrozen) return;
       const hasBase = this.appendOnly.isComplete || !config.flag("appendonly");
-      const mayLeave = options.saves === "nosave" || hasBase;
-      if (mayLeave && isScriptLate(store.control)) this.journals.sync(end);
+      const mayLeave = !isWanted && (options.saves === "nosave" || hasBase);
+      if (isScriptLate(store.control) && !this.killLateRead() && mayLeave) this.journals.sync(end);
       else after(POLL_MS, watchScript);
     };
     const isWanted =
       options.saves === "save" || (options.saves === "as-configured" && config.text("save") !== "");
     this.save(options, isWanted, end);
-    if (!isWanted && !isBlocking) watchScript();
+    if (!isBlocking) watchScript();
+  }
+
+  /** The stream of a primary may wait behind a runaway script. True if one is being ended. */
+  private killLateRead(): boolean {
+    const { replication, seats, services } = this.parts.context;
+    if (replication.primary === null && seats === null) return false;
+    return services.running.kill(false) === null || services.running.kill(true) === null;
   }
 
   private save({ forces, isNow }: EndOptions, isWanted: boolean, done: Done): void {

@@ -12,6 +12,7 @@ import type { StreamLog } from "../journal/stream-log.ts";
 import { statIndex } from "../observe/counters.ts";
 import type { StreamClients } from "../server/replication.ts";
 import { type Agreement, type Introduction, loginWords, type SyncOffer } from "./handshake.ts";
+import { Inflow } from "./inflow.ts";
 import { showPrimary } from "./primary-row.ts";
 import { SnapshotLoader } from "./snapshot-loader.ts";
 import { StreamApplier } from "./stream-applier.ts";
@@ -62,6 +63,9 @@ export type FollowerHost = {
 type Place = { readonly host: string; readonly port: number };
 
 export class Follower implements UpstreamHost {
+  /** Says how far this server is, though the primary has not asked. */
+  readonly acknowledgeSoon: () => void;
+  private readonly inflow: Inflow;
   private readonly parts: JournalDeps;
   private readonly host: FollowerHost;
   private place: Place | null = null;
@@ -98,6 +102,8 @@ export class Follower implements UpstreamHost {
   constructor(parts: JournalDeps, host: FollowerHost) {
     this.parts = parts;
     this.host = host;
+    this.inflow = new Inflow(parts);
+    this.acknowledgeSoon = this.inflow.deferring(() => this.acknowledge());
   }
 
   /** The database of the stream while it comes, else -1. */
@@ -292,10 +298,29 @@ export class Follower implements UpstreamHost {
     });
   }
 
-  /** Calls back once the stream that has come so far has run. `stop` would drop the rest. */
+  /** Calls back once the stream that has reached this machine has run. `stop` would drop it. */
   whenApplied(done: () => void): void {
+    this.whenRun(() => {
+      this.readOn();
+      this.whenRead(() => this.whenRun(done));
+    });
+  }
+
+  /** Calls back once the socket has been read; at once if there is none. */
+  whenRead(done: () => void): void {
+    if (this.upstream?.isOver === false) this.inflow.whenRead(done);
+    else done();
+  }
+
+  private whenRun(done: () => void): void {
     if (this.applier === null) done();
     else this.applier.whenApplied(done);
+  }
+
+  private readOn(): void {
+    if (this.state === "connected" && this.applier!.waitingBytes < WAITING_MOST / 2) {
+      this.upstream?.pause(false);
+    }
   }
 
   private disconnect(reason: string): void {
@@ -438,6 +463,7 @@ export class Follower implements UpstreamHost {
     const { applier, upstream } = this;
     if (applier === null) return;
     this.parts.context.stats.add(REPL_INPUT, end - start);
+    this.inflow.received(end - start);
     this.host.stamp();
     applier.receive(bytes, start, end);
     if (applier.waitingBytes > WAITING_MOST) upstream?.pause(true);
@@ -459,25 +485,27 @@ export class Follower implements UpstreamHost {
 
   tick(): void {
     if (this.place === null) return;
-    const { config } = this.parts.context;
     const { nowMs, upstream } = this;
     if (this.state === "connect") {
       if (nowMs - this.triedMs >= this.waitMs && !this.isLoading) this.connect();
       return;
     }
     if (nowMs - this.saidMs >= SECOND_MS) {
-      if (this.state === "connected") this.acknowledge();
+      if (this.state === "connected") this.acknowledgeSoon();
       else if (this.state === "sync") upstream?.showLife();
       this.saidMs = nowMs;
     }
-    if (this.state === "connected" && this.applier!.waitingBytes < WAITING_MOST / 2) {
-      upstream?.pause(false);
-    }
-    if (nowMs - this.heardMs > config.number("repl-timeout") * SECOND_MS) this.timedOut();
+    this.readOn();
+    if (this.isSilent) this.whenRead(() => this.timedOut());
+  }
+
+  private get isSilent(): boolean {
+    const timeoutMs = this.parts.context.config.number("repl-timeout") * SECOND_MS;
+    return this.state !== "connect" && !this.isBusy && this.nowMs - this.heardMs > timeoutMs;
   }
 
   private timedOut(): void {
-    if (this.isBusy) return;
+    if (this.place === null || !this.isSilent) return;
     this.disconnect(
       this.isLinked
         ? "MASTER timeout: no data nor PING received..."

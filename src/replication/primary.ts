@@ -42,6 +42,8 @@ export type PrimaryHost = {
   readonly journals: JournalOwner;
   /** See `FullSyncHost`. */
   streamDatabase(): number;
+  /** Writes wait for a CLUSTER FAILOVER. */
+  isHandingOver(): boolean;
   /** A replica has said how far it is. */
   heard(): void;
   lead(): void;
@@ -385,7 +387,8 @@ export class Primary {
     if (nowMs - this.pingedMs >= periodMs) {
       this.pingedMs = nowMs;
       // A primary that is ahead of its successor would need a full sync.
-      if (!this.parts.context.keepsKeys && !this.isUnelected) this.say(PING);
+      const isLeaving = this.parts.context.keepsKeys || this.host.isHandingOver();
+      if (!isLeaving && !this.isUnelected) this.say(PING);
     }
     const silentMs = config.number("repl-timeout") * 1000;
     for (const replica of [...this.replicas.values()]) this.check(replica, silentMs);

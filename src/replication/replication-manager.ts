@@ -26,6 +26,7 @@ import { SlotImport } from "./filtered/slot-import.ts";
 import { Follower } from "./follower.ts";
 import { type NewReplica, receiveReplicas } from "./handover.ts";
 import { newHistoryId } from "./history.ts";
+import { Inflow } from "./inflow.ts";
 import { LAG_NOTICE } from "./lag-notice.ts";
 import { Primary } from "./primary.ts";
 import { openScopeStreams } from "./seats/scope-streams.ts";
@@ -90,6 +91,7 @@ export class ReplicationManager {
     this.primary = new Primary(files, {
       journals: persistence.journals,
       streamDatabase: () => this.follower.database,
+      isHandingOver: () => parts.clients.pause.heldUntilMs > 0,
       heard: () => this.heard(),
       lead: () => this.lead(),
     });
@@ -155,7 +157,7 @@ export class ReplicationManager {
   }
 
   private answerOthers(): void {
-    const { rpcServer, context, soon } = this.parts;
+    const { rpcServer, context } = this.parts;
     const { persistence } = this;
     rpcServer.on(RELOAD_LOG, (_, answer) => persistence.reloadLog(answer));
     rpcServer.on(SAVE, (_, answer) => persistence.save(answer));
@@ -187,7 +189,7 @@ export class ReplicationManager {
     });
     persistence.onSynced = () => {
       this.waiters.look();
-      soon(() => this.follower.acknowledge());
+      if (!this.follower.isStopped) this.follower.acknowledgeSoon();
     };
   }
 
@@ -261,11 +263,12 @@ export class ReplicationManager {
     // The request for acknowledgements goes into the log in a turn of its own.
     const secured = (): void => this.parts.soon(() => this.findOffset(end));
     const { changes } = this;
-    follower.whenApplied(() => {
+    const stop = (): void => {
       // The shutdown may have been aborted meanwhile.
       if (changes === this.changes) follower.stop();
-      this.files.afterInFlightWrites(() => this.drain(primary === null ? waitMs : 0, secured));
-    });
+      this.files.afterInFlightWrites(() => this.drain(waitMs, secured));
+    };
+    this.copies.whenApplied(() => follower.whenApplied(stop));
   }
 
   /** Makes a client a replica. Returns the error, or null. */
@@ -277,14 +280,14 @@ export class ReplicationManager {
     const { cluster, replicationFacts: facts } = this.parts.context;
     if (cluster !== null && facts.get("may_serve_syncs") === 0) return RECOVERING;
     if (options.subscription !== "") return this.copies.attach(client, options.subscription);
-    if (!wanted?.isFailover || !this.follower.isBusy)
-      return this.primary.attach(client, wanted, options);
-    this.whenApplied(() => {
+    if (!wanted?.isFailover) return this.primary.attach(client, wanted, options);
+    const promote = (): void => {
       // A primary that has aborted its FAILOVER has closed this connection.
-      if (!this.parts.clients.sessions.has(client.id)) return;
+      if (client.phase !== "open") return;
       const refusal = this.primary.attach(client, wanted, options);
       if (refusal !== null) client.refuse(refusal);
-    });
+    };
+    new Inflow(this.files).whenRead(() => this.whenApplied(promote));
     return null;
   }
 
@@ -314,6 +317,10 @@ export class ReplicationManager {
 
   get isHeldUp(): boolean {
     return this.follower.isHeldUp;
+  }
+
+  whenRead(done: () => void): void {
+    this.follower.whenRead(done);
   }
 
   whenApplied(done: () => void): void {

@@ -18,6 +18,7 @@ export type Replication = ReplicationHost & {
 
 export type StreamClients = {
   readonly sessions: ReadonlyMap<number, StreamClient>;
+  readonly pause: { readonly heldUntilMs: number };
   connect(
     link: Link,
     ownerPort: number,

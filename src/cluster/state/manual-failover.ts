@@ -79,8 +79,9 @@ export class ManualFailover {
   progress(): void {
     const { host } = this.#view;
     // Before the first sync the offset is of another history, and 0 like that of a quiet primary.
-    const hasAll = host.isReplicating() && host.replicationOffset() === this.#primaryOffset;
-    if (this.isCatchingUp && hasAll) this.#phase = "standing";
+    if (!this.isCatchingUp || this.#primaryOffset === -1 || !host.isReplicating()) return;
+    // A WAIT on the primary moves the offset on, with no write.
+    if (host.replicationOffset() >= this.#primaryOffset) this.#phase = "standing";
   }
 
   step(): void {

@@ -35,6 +35,12 @@ export class Copies {
     return replica;
   }
 
+  /** Calls back once all that has reached this machine has run, for every filtered replica here. */
+  whenApplied(done: () => void, [first, ...rest]: FilteredReplica[] = this.replicas): void {
+    if (first === undefined) done();
+    else first.whenApplied(() => this.whenApplied(done, rest));
+  }
+
   /** Finds the position in this server's log behind every write that has begun. */
   here(done: (position: Position) => void): void {
     const { afterInFlightWrites, context, soon } = this.parts;

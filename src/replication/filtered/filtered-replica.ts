@@ -13,6 +13,7 @@ import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import { dropKeys } from "../../server/drop-keys.ts";
 import { loginWords } from "../handshake.ts";
+import { Inflow } from "../inflow.ts";
 import { choiceOf, type Position, type Subscription } from "./filter.ts";
 import { type Frame, SourceLink } from "./source-link.ts";
 
@@ -49,6 +50,8 @@ export class FilteredReplica {
   bytes = 0;
   private readonly parts: JournalDeps;
   private readonly plan: FollowPlan;
+  private readonly inflow: Inflow;
+  private readonly acknowledgeSoon: () => void;
   private applier: LogApplier;
   private link: SourceLink | null = null;
   private stopConnecting: (() => void) | null = null;
@@ -61,7 +64,10 @@ export class FilteredReplica {
   /** The last turn has ended at a lock. */
   private isStuck = false;
   private waiters: { readonly offset: number; readonly done: () => void }[] = [];
-  private readonly whenStopped: (() => void)[] = [];
+  /** Frames that have ever been queued. */
+  private queued = 0;
+  /** Of `whenRun`, with the frames that had been queued by then. */
+  private readonly runWaits: { readonly queued: number; readonly done: () => void }[] = [];
   private heardMs = Number.NEGATIVE_INFINITY;
   private saidMs = 0;
   private waitMs = 0;
@@ -69,6 +75,8 @@ export class FilteredReplica {
   constructor(parts: JournalDeps, plan: FollowPlan) {
     this.parts = parts;
     this.plan = plan;
+    this.inflow = new Inflow(parts);
+    this.acknowledgeSoon = this.inflow.deferring(() => this.acknowledge());
     this.position = plan.from;
     this.applier = this.newApplier();
     this.tick();
@@ -101,22 +109,42 @@ export class FilteredReplica {
     this.state = "stopped";
     this.waiters = [];
     this.disconnect();
+    this.whenRun(done);
+  }
+
+  /** Calls back once all that has reached this machine has run. */
+  whenApplied(done: () => void): void {
+    // With many frames waiting, the link is not read.
+    this.whenRun(() => this.whenRead(() => this.whenRun(done)));
+  }
+
+  /** Calls back once the socket has been read; at once if there is none. */
+  whenRead(done: () => void): void {
+    if (this.link === null) done();
+    else this.inflow.whenRead(done);
+  }
+
+  private whenRun(done: () => void): void {
     if (this.frames.length === 0) done();
-    else this.whenStopped.push(done);
+    else this.runWaits.push({ queued: this.queued, done });
   }
 
   tick(): void {
     if (this.state === "stopped") return;
-    const { config, gate } = this.parts.context;
+    const { gate } = this.parts.context;
     const { nowMs } = this;
-    if (nowMs - this.saidMs >= HEARTBEAT_MS) this.acknowledge();
+    if (nowMs - this.saidMs >= HEARTBEAT_MS) this.acknowledgeSoon();
     if (this.frames.length > 0) {
       this.heardMs = nowMs;
     } else if (this.link === null && this.stopConnecting === null) {
       if (nowMs - this.heardMs >= this.waitMs && (gate.reasons & LOADING) === 0) this.connect();
-    } else if (nowMs - this.heardMs > config.number("repl-timeout") * 1000) {
-      this.lost("the source is silent");
+    } else if (this.isSilent) {
+      this.whenRead(() => this.isSilent && this.lost("the source is silent"));
     }
+  }
+
+  private get isSilent(): boolean {
+    return this.nowMs - this.heardMs > this.parts.context.config.number("repl-timeout") * 1000;
   }
 
   private connect(): void {
@@ -137,7 +165,10 @@ export class FilteredReplica {
         return null;
       }
       this.link = new SourceLink(link, requests, {
-        heard: () => (this.heardMs = this.nowMs),
+        heard: (bytes) => {
+          this.heardMs = this.nowMs;
+          this.inflow.received(bytes);
+        },
         frame: (frame) => this.received(frame),
         lost: (reason) => this.lost(reason),
       });
@@ -206,6 +237,7 @@ export class FilteredReplica {
   private enqueue(frame: Frame): void {
     this.waitingBytes += frame.commands.length;
     this.link?.pause(this.waitingBytes > WAITING_BYTES_MAX);
+    this.queued++;
     if (this.frames.push(frame) === 1) this.parts.soon(() => this.turn());
   }
 
@@ -267,12 +299,14 @@ export class FilteredReplica {
 
   private endTurn(isStuck = false): void {
     const { after, soon } = this.parts;
+    const { frames, runWaits } = this;
     this.isStuck = isStuck;
-    if (this.frames.length === 0) for (const done of this.whenStopped.splice(0)) done();
-    else if (isStuck) after(RETRY_MS, () => this.turn());
-    else soon(() => this.turn());
+    if (frames.length > 0 && isStuck) after(RETRY_MS, () => this.turn());
+    else if (frames.length > 0) soon(() => this.turn());
     this.link?.pause(this.waitingBytes > WAITING_BYTES_MAX);
-    if (this.position !== null) this.acknowledge();
+    const ran = this.queued - frames.length;
+    while (runWaits.length > 0 && runWaits[0]!.queued <= ran) runWaits.shift()!.done();
+    if (this.position !== null) this.acknowledgeSoon();
     this.showState();
     for (const { offset, done } of this.waiters.splice(0)) this.whenAt(offset, done);
   }

@@ -16,7 +16,7 @@ export type Frame = { readonly commands: Uint8Array } & (
 );
 
 export type SourceEvents = {
-  heard(): void;
+  heard(bytes: number): void;
   frame(frame: Frame): void;
   lost(reason: string): void;
 };
@@ -55,7 +55,7 @@ export class SourceLink implements LinkHandler {
   }
 
   onData(chunk: Uint8Array, length: number): void {
-    this.events.heard();
+    this.events.heard(length);
     for (let at = 0; at < length && this.state !== "closed"; ) {
       if (this.frame === null) at += this.takeLine(chunk.subarray(at, length));
       const { frame } = this;

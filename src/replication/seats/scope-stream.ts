@@ -132,6 +132,16 @@ export class ScopeStream implements SeatStream {
     return this.role.kind === "following" && this.role.replica.isHeldUp;
   }
 
+  whenRead(done: () => void): void {
+    if (this.role.kind === "following") this.role.replica.whenRead(done);
+    else done();
+  }
+
+  private whenApplied(done: () => void): void {
+    if (this.role.kind === "following") this.role.replica.whenApplied(done);
+    else done();
+  }
+
   holding(): Holding {
     const { role } = this;
     const { keys, bytes } = role.kind === "following" ? role.replica : { keys: 0, bytes: 0 };
@@ -153,8 +163,9 @@ export class ScopeStream implements SeatStream {
       done();
     };
     if (order.kind !== "settle") this.endTerm();
-    if (order.kind === "lead") this.rest(() => this.lead(order.epoch, order.final, end));
-    else if (order.kind === "follow") {
+    if (order.kind === "lead") {
+      this.whenApplied(() => this.rest(() => this.lead(order.epoch, order.final, end)));
+    } else if (order.kind === "follow") {
       const { origin, place } = order;
       this.linger(origin, LINGER_MS, () => this.rest(() => this.follow(place, origin, end)));
     } else if (order.kind === "drop") {

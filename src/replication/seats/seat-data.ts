@@ -75,6 +75,8 @@ export type SeatStream = {
   holding(): Holding;
   /** It has received more than `holding` says, and cannot apply that at once. */
   readonly isHeldUp: boolean;
+  /** Calls back once the socket from the owner has been read, so that `isHeldUp` is current. */
+  whenRead(done: () => void): void;
   /** Calls back when every write that has begun is in the log. */
   settle(done: () => void): void;
   /** Runs after `settle`. */
@@ -111,7 +113,7 @@ export function serveSeats(
   rpcServer.on(SEAT_DATA, ({ seat, order }, answer) => {
     const done = (holding: Holding): void =>
       answer({ ...holding, isLoading: parts.context.gate.isLoading || streams[seat]!.isHeldUp });
-    if (order.kind === "look") done(streams[seat]!.holding());
+    if (order.kind === "look") streams[seat]!.whenRead(() => done(streams[seat]!.holding()));
     else if (order.kind === "secure")
       durability.secure((problem) =>
         done({ ...streams[seat]!.holding(), isUnsafe: problem !== null }),

@@ -20,6 +20,7 @@ export type WholeHost = {
   readonly isHeldUp: boolean;
   logEnd(): number;
   findOffset(found: () => void): void;
+  whenRead(done: () => void): void;
   /** Calls back once the primary's stream has run, as far as it has come. */
   whenApplied(done: () => void): void;
   follow(place: Place): void;
@@ -51,6 +52,10 @@ export class WholeStream implements SeatStream {
 
   get isHeldUp(): boolean {
     return this.host.isHeldUp;
+  }
+
+  whenRead(done: () => void): void {
+    this.host.whenRead(done);
   }
 
   holding(): Holding {

@@ -1,6 +1,7 @@
 /** A session as the room sees it that replicates the dataset. */
 import type { SessionUser } from "../../commands/server/host.ts";
 import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
+import type { Phase } from "./phase.ts";
 
 /** A connection that has become a stream to a replica. It still takes requests without a reply. */
 export type StreamClient = {
@@ -18,6 +19,7 @@ export type StreamClient = {
    * The descriptor, for another thread: this one hears nothing of it any more. Null if it has none.
    */
   giveAway(): AcceptedHandle | string | null;
+  readonly phase: Phase;
   readonly local: string;
   readonly isUnix: boolean;
   /** Answers with an error, and closes. */

@@ -1,0 +1,54 @@
+/**
+ * Tells when a replica has read what its socket holds. After a stall, mail and timers get their turn
+ * before the socket does, and the primary may have died meanwhile. Its last writes are then lost if
+ * the replica drops the link, and also if it sends anything: the primary's kernel answers with a
+ * reset, and discards what it has yet to send.
+ */
+import type { JournalDeps } from "../journal/journal-deps.ts";
+
+/** A poll that brings less has emptied the socket. */
+const BACKLOG_BYTES = 16384;
+/** A living primary may keep the socket full; reading what two kernels hold takes less. */
+const LIMIT_MS = 1000;
+
+export class Inflow {
+  private readonly parts: JournalDeps;
+  private bytes = 0;
+
+  constructor(parts: JournalDeps) {
+    this.parts = parts;
+  }
+
+  received(bytes: number): void {
+    this.bytes += bytes;
+  }
+
+  /** Calls back once a poll of the event loop that begins after this call finds no backlog. */
+  whenRead(done: () => void): void {
+    const { context, soon } = this.parts;
+    const endMs = context.store.clock.monotonicMs() + LIMIT_MS;
+    const poll = (): void => {
+      const { bytes } = this;
+      soon(() => {
+        const hasMore = this.bytes - bytes >= BACKLOG_BYTES;
+        if (hasMore && context.store.clock.monotonicMs() < endMs) poll();
+        else done();
+      });
+    };
+    // A poll lies between two such calls, but not always before the first.
+    soon(poll);
+  }
+
+  /** A function that has `run` called after `whenRead`: once for all its calls until then. */
+  deferring(run: () => void): () => void {
+    let isDue = false;
+    const end = (): void => {
+      isDue = false;
+      run();
+    };
+    return () => {
+      if (!isDue) this.whenRead(end);
+      isDue = true;
+    };
+  }
+}
