@@ -24,7 +24,7 @@ testSeeds("scopes", 5, { writes: 60, "new writers": 0.2, "slow reads": 0.5 });
 
 test("planted: a replica that resumes in database 0", (t) => {
   t.mock.getter(StreamApplier.prototype, "database", () => 0);
-  assert.match(firstFailure("replication"), /differ|lack data/);
+  assert.match(firstFailure("replication", /differ|lack data/), /differ|lack data/);
 });
 
 test("planted: a barrier that does not wait for scripts", (t) => {
