@@ -162,24 +162,6 @@ test("CLUSTER FAILOVER goes on after a read that outlasts the period of PINGs", 
   assert.match(String(replica.ask("INFO", "stats")), /sync_full:0/);
 });
 
-test("SHUTDOWN in the middle of a chain waits for the replica behind it", () => {
-  const { primary, replica, stage } = pair();
-  const last = new SimServer(stage, 3, { replicaof: `${replica.host} ${PORT}` }, 1);
-  stage.until(() => unlinked([primary, replica, last]));
-  stage.time.run(1000);
-  const mend = stage.cut((from, to) => from === replica && to === last);
-  for (let n = 1; n <= WRITES; n++) primary.ask("APPEND", KEY, "x".repeat(50_000));
-  stage.time.run(100);
-  primary.kill();
-  replica.open(0).send([["SHUTDOWN"]]);
-  stage.time.run(500);
-  assert.equal(replica.phase, "running");
-  mend();
-  stage.until(() => (replica.phase === "running" ? "it still runs" : null));
-  stage.time.run(100);
-  assert.equal(last.ask("STRLEN", KEY), String(WRITES * 50_000));
-});
-
 for (const ms of [500, 8000]) {
   test(`a cluster's replica is promoted with all it has received, after a read of ${ms} ms`, () => {
     const { servers, stage } = cluster();

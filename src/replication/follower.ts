@@ -318,9 +318,9 @@ export class Follower implements UpstreamHost {
   }
 
   private readOn(): void {
-    if (this.state === "connected" && this.applier!.waitingBytes < WAITING_MOST / 2) {
-      this.upstream?.pause(false);
-    }
+    const { applier, state, upstream } = this;
+    if (state !== "connected" || applier === null) return;
+    if (applier.waitingBytes < WAITING_MOST / 2) upstream?.pause(false);
   }
 
   private disconnect(reason: string): void {

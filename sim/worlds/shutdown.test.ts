@@ -1,0 +1,31 @@
+/** A server that shuts down while its replica lags. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { unlinked } from "../nodes/checks.ts";
+import { PORT, SimServer } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
+
+/** Together more than a socket holds. */
+const WRITES = 20;
+const VALUE = "x".repeat(50_000);
+
+for (const [index, name] of ["a primary", "the middle of a chain"].entries()) {
+  test(`SHUTDOWN of ${name} waits for the replica behind it`, () => {
+    const stage = new Stage("shutdown");
+    const chain = [new SimServer(stage, 1, {})];
+    for (const n of [2, 3])
+      chain.push(new SimServer(stage, n, { replicaof: `${chain.at(-1)!.host} ${PORT}` }));
+    const [leaving, behind] = [chain[index]!, chain[index + 1]!];
+    stage.until(() => unlinked(chain));
+    stage.time.run(1000);
+    const mend = stage.cut((from, to) => from === leaving && to === behind);
+    for (let n = 0; n < WRITES; n++) chain[0]!.ask("APPEND", "key", VALUE);
+    stage.time.run(100);
+    leaving.open(0).send([["SHUTDOWN"]]);
+    stage.time.run(500);
+    assert.equal(leaving.phase, "running");
+    mend();
+    stage.until(() => (leaving.phase === "running" ? "it still runs" : null));
+    assert.equal(behind.ask("STRLEN", "key"), String(WRITES * VALUE.length));
+  });
+}
