@@ -7,10 +7,14 @@ import { LZF_RATIO_MAX, lzfCompress, lzfDecompress, lzfLength } from "./lzf.ts";
 const GUARD = 0xa5;
 const MARGIN = 7;
 
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
 /** Compresses between guard bytes, none of which may change. */
 function compress(text: Uint8Array, most: number): Uint8Array {
   const to = new Uint8Array(most + 2 * MARGIN).fill(GUARD);
-  const bytes = lzfCompress(text, 0, text.length, to, MARGIN, most);
+  const bytes = lzfCompress(viewOf(text), 0, text.length, viewOf(to), MARGIN, most);
   assert.ok(bytes <= most);
   assert.ok(to.subarray(0, MARGIN).every((byte) => byte === GUARD));
   assert.ok(to.subarray(MARGIN + most).every((byte) => byte === GUARD));
@@ -21,7 +25,10 @@ function decompress(stream: Uint8Array): Uint8Array {
   const length = lzfLength(stream, 0, stream.length);
   assert.ok(length >= 0);
   const to = new Uint8Array(length + 2 * MARGIN).fill(GUARD);
-  assert.equal(lzfDecompress(stream, 0, stream.length, to, MARGIN), MARGIN + length);
+  assert.equal(
+    lzfDecompress(viewOf(stream), 0, stream.length, viewOf(to), MARGIN),
+    MARGIN + length,
+  );
   assert.ok(to.subarray(0, MARGIN).every((byte) => byte === GUARD));
   assert.ok(to.subarray(MARGIN + length).every((byte) => byte === GUARD));
   return to.slice(MARGIN, MARGIN + length);

@@ -9,6 +9,9 @@
  * The stream does not say how long the text is; whoever keeps it keeps that too.
  */
 
+import { copyWords } from "../base/bytes.ts";
+
+const WORD = 4;
 const LITERALS_MAX = 32;
 const COPY_MIN = 3;
 const COPY_MAX = 264;
@@ -29,9 +32,6 @@ const PLACES_MAX = 2 ** 30;
 const SKIP_SHIFT = 7;
 const SKIP_MAX = 7;
 
-/** Copies and distances from so many bytes on are copied in blocks when a stream is read. */
-const BLOCK_COPY_MIN = 24;
-
 /** Most bytes of text that one byte of a stream can stand for. */
 export const LZF_RATIO_MAX: number = COPY_MAX / 3;
 
@@ -41,10 +41,10 @@ export const LZF_RATIO_MAX: number = COPY_MAX / 3;
  * the same bytes.
  */
 export function lzfCompress(
-  from: Uint8Array,
+  from: DataView,
   start: number,
   end: number,
-  to: Uint8Array,
+  to: DataView,
   at: number,
   most: number,
 ): number {
@@ -58,12 +58,12 @@ export function lzfCompress(
   const toPlace = (nextPlace - start) | 0;
   nextPlace += length;
   const limit = at + most;
-  const last = end - COPY_MIN;
+  const last = end - WORD;
   let out = at;
   let literals = start;
   let i = start;
   while (i <= last) {
-    const triple = from[i]! | (from[i + 1]! << 8) | (from[i + 2]! << 16);
+    const triple = from.getInt32(i, true) & 0xffffff;
     const hash = Math.imul(triple, 0x9e3779b1) >>> shift;
     const match = (seen[hash]! - toPlace) | 0;
     seen[hash] = (i + toPlace) | 0;
@@ -71,16 +71,12 @@ export function lzfCompress(
     if (
       match < start ||
       distance > DISTANCE_MAX ||
-      from[match] !== from[i] ||
-      from[match + 1] !== from[i + 1] ||
-      from[match + 2] !== from[i + 2]
+      (from.getInt32(match, true) & 0xffffff) !== triple
     ) {
       i += 1 + Math.min((i - literals) >> SKIP_SHIFT, SKIP_MAX);
       continue;
     }
-    const stop = Math.min(end, i + COPY_MAX);
-    let next = i + COPY_MIN;
-    while (next < stop && from[next] === from[next - distance]) next++;
+    const next = endOfMatch(from, i + COPY_MIN, Math.min(end, i + COPY_MAX), distance);
     out = putLiterals(from, literals, i, to, out, limit);
     if (out === 0) return 0;
     out = putCopy(distance - 1, next - i - 2, to, out, limit);
@@ -92,22 +88,34 @@ export function lzfCompress(
   return out === 0 ? 0 : out - at;
 }
 
+/** The first byte from `start` on that differs from the one `distance` before it, or `end`. */
+function endOfMatch(from: DataView, start: number, end: number, distance: number): number {
+  let at = start;
+  for (; at + WORD <= end; at += WORD) {
+    const differing = from.getInt32(at) ^ from.getInt32(at - distance);
+    if (differing !== 0) return at + (Math.clz32(differing) >> 3);
+  }
+  while (at < end && from.getUint8(at) === from.getUint8(at - distance)) at++;
+  return at;
+}
+
 /** Returns the offset behind what it wrote, 0 if it does not fit. */
 function putLiterals(
-  from: Uint8Array,
+  from: DataView,
   start: number,
   end: number,
-  to: Uint8Array,
+  to: DataView,
   at: number,
   limit: number,
 ): number {
   const pieces = ((end - start + LITERALS_MAX - 1) / LITERALS_MAX) | 0;
   if (at + pieces + end - start > limit) return 0;
   let out = at;
-  for (let i = start; i < end; ) {
-    const stop = Math.min(end, i + LITERALS_MAX);
-    to[out++] = stop - i - 1;
-    while (i < stop) to[out++] = from[i++]!;
+  for (let i = start; i < end; i += LITERALS_MAX) {
+    const length = Math.min(end - i, LITERALS_MAX);
+    to.setUint8(out, length - 1);
+    copyWords(to, out + 1, from, i, length);
+    out += 1 + length;
   }
   return out;
 }
@@ -115,15 +123,15 @@ function putLiterals(
 function putCopy(
   distance: number,
   length: number,
-  to: Uint8Array,
+  to: DataView,
   at: number,
   limit: number,
 ): number {
   let out = at;
   if (out + (length < LONG ? 2 : 3) > limit) return 0;
-  to[out++] = (Math.min(length, LONG) << 5) | (distance >> 8);
-  if (length >= LONG) to[out++] = length - LONG;
-  to[out++] = distance & 0xff;
+  to.setUint8(out++, (Math.min(length, LONG) << 5) | (distance >> 8));
+  if (length >= LONG) to.setUint8(out++, length - LONG);
+  to.setUint8(out++, distance & 0xff);
   return out;
 }
 
@@ -152,44 +160,37 @@ export function lzfLength(from: Uint8Array, start: number, end: number): number 
 
 /** Writes the text of a stream that `lzfLength` found valid. Returns the offset behind it. */
 export function lzfDecompress(
-  from: Uint8Array,
+  from: DataView,
   start: number,
   end: number,
-  to: Uint8Array,
+  to: DataView,
   at: number,
 ): number {
   let out = at;
   for (let i = start; i < end; ) {
-    const control = from[i++]!;
+    const control = from.getUint8(i++);
     if (control < LITERALS_MAX) {
-      for (const stop = i + control + 1; i < stop; ) to[out++] = from[i++]!;
+      copyWords(to, out, from, i, control + 1);
+      i += control + 1;
+      out += control + 1;
       continue;
     }
     let copied = (control >> 5) + 2;
-    if (control >> 5 === LONG) copied += from[i++]!;
-    const distance = (((control & 31) << 8) | from[i++]!) + 1;
-    if (copied >= BLOCK_COPY_MIN && (distance === 1 || distance >= BLOCK_COPY_MIN)) {
-      copyBack(to, out, distance, copied);
-      out += copied;
-      continue;
-    }
-    let source = out - distance;
-    for (const stop = out + copied; out < stop; ) to[out++] = to[source++]!;
+    if (control >> 5 === LONG) copied += from.getUint8(i++);
+    copyBack(to, out, (((control & 31) << 8) | from.getUint8(i++)) + 1, out + copied);
+    out += copied;
   }
   return out;
 }
 
-/** As byte by byte: where the copy overlaps the bytes before `at`, it repeats them. */
-function copyBack(to: Uint8Array, at: number, distance: number, length: number): void {
+/** As byte by byte: where the copy overlaps the bytes before `start`, it repeats them. */
+function copyBack(to: DataView, start: number, distance: number, end: number): void {
+  let at = start;
   if (distance === 1) {
-    to.fill(to[at - 1]!, at, at + length);
-    return;
+    const word = Math.imul(to.getUint8(at - 1), 0x01010101);
+    for (; at + WORD <= end; at += WORD) to.setInt32(at, word, true);
+  } else if (distance >= WORD) {
+    for (; at + WORD <= end; at += WORD) to.setInt32(at, to.getInt32(at - distance, true), true);
   }
-  let made = Math.min(distance, length);
-  to.copyWithin(at, at - distance, at - distance + made);
-  while (made < length) {
-    const more = Math.min(made, length - made);
-    to.copyWithin(at + made, at, at + more);
-    made += more;
-  }
+  for (; at < end; at++) to.setUint8(at, to.getUint8(at - distance));
 }

@@ -178,7 +178,7 @@ export class RdbReader implements ViewedRange {
     this.end =
       found.form === "integer"
         ? writeDecimal(this.text, 0, found.value)
-        : lzfDecompress(this.input, found.start, found.end, this.text, 0);
+        : lzfDecompress(this.inputView, found.start, found.end, this.textView, 0);
     return this.went(to);
   }
 

@@ -175,7 +175,7 @@ export class RdbWriter {
     const length = end - start;
     if (!this.reserve(RDB_LZF_HEADER_BYTES_MAX + length)) return true;
     const at = this.length + RDB_LZF_HEADER_BYTES_MAX;
-    const bytes = lzfCompress(source, start, end, this.bytes, at, length - SAVED_MIN);
+    const bytes = lzfCompress(viewOf(source), start, end, this.view, at, length - SAVED_MIN);
     if (bytes === 0) return false;
     // The header tells the length of the stream, so it is written when that is known.
     const first = writeRdbLzfHeader(this.bytes, this.length, bytes, length);
@@ -245,6 +245,18 @@ export class RdbWriter {
     this.addToSum();
     this.length = writeCrc64(this.sum, this.bytes, this.length);
   }
+}
+
+/** Nearly all strings lie in a few chunks of the heap, which this must not keep alive. */
+const views = new WeakMap<Uint8Array, DataView>();
+
+function viewOf(bytes: Uint8Array): DataView {
+  let view = views.get(bytes);
+  if (view === undefined) {
+    view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    views.set(bytes, view);
+  }
+  return view;
 }
 
 function newBytes(length: number): Uint8Array | null {
