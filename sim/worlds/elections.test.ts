@@ -78,6 +78,30 @@ test("twenty crashes in a row are each over within half a second", () => {
   }
 });
 
+for (const restarts of [false, true]) {
+  const then = restarts ? ", also after another restart" : "";
+  test(`data of a later primary outranks that of the present one's earlier term${then}`, () => {
+    const { primary, replica, sibling, stage, writer } = cluster(7);
+    sibling.kill();
+    replica.ask("CLUSTER", "FAILOVER");
+    stage.time.run(1000);
+    assert.equal(replica.ask("SET", "{b}", "new"), "OK");
+    stage.time.run(1000);
+    stage.until(() => unequalReplica([primary, replica]));
+    replica.kill();
+    assert.equal(writer(), primary);
+    primary.kill();
+    primary.disk.erase((path) => /\.(rdb|aof|manifest)$/.test(path));
+    for (let round = restarts ? 0 : 1; round < 2; round++) {
+      for (const server of [sibling, replica]) server.kill();
+      for (const server of [sibling, replica]) server.start();
+      stage.time.run(500);
+    }
+    primary.start();
+    assert.equal(writer().ask("GET", "{b}"), "new");
+  });
+}
+
 test("a replica whose link was down does not replace a primary that restarts", () => {
   const { primary, stage, writeWithout, replica, writer } = cluster(6);
   writeWithout(replica);

@@ -21,6 +21,7 @@ import {
 import { clientPort } from "../topology/cluster-map.ts";
 import { answerTo } from "./answers.ts";
 import { ClusterBus } from "./bus/bus.ts";
+import { DataRank } from "./data-rank.ts";
 import { handOver, takeOver } from "./hand-over.ts";
 import { type MigrationParts, Migrations } from "./migration/migrations.ts";
 import { settingsOf } from "./settings.ts";
@@ -60,6 +61,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   readonly bus: ClusterBus;
   private readonly parts: MemberParts;
   private readonly view: View;
+  readonly rank: DataRank;
   private readonly rows: SlotRows;
   /** Null until the state is made, which calls this host already. */
   private readonly migrations: Migrations | null = null;
@@ -73,10 +75,6 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private isRestoringClaim = false;
   private pauses = 0;
   private restored: "loading" | "unranked" | "ready" = "loading";
-  /** Changes of role that the journal's thread has not made yet. */
-  private roleChanges = 0;
-  /** The shard that the data is of; empty if that is not known. */
-  private dataShardId = "";
 
   constructor(parts: MemberParts) {
     this.parts = parts;
@@ -90,7 +88,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       tidyMoves: () => this.migrations!.tidy(),
     });
     this.view = parts.saved === null ? newView(this) : restoreView(this, parts.saved);
-    if (this.view.myself.isPrimary) this.dataShardId = this.view.myself.shardId;
+    this.rank = new DataRank(this.view, parts.facts, parts.saved?.dataEpoch);
     this.rows = new SlotRows(this.view, parts.threads);
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
@@ -218,7 +216,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   dataState(): "loading" | "unranked" | "ready" {
-    const isChanging = this.roleChanges > 0 || this.parts.facts.get("is_replacing") !== 0;
+    const isChanging = this.rank.roleChanges > 0 || this.parts.facts.get("is_replacing") !== 0;
     return isChanging ? "loading" : this.restored;
   }
 
@@ -227,17 +225,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   replicationOffset(): number {
-    const { facts } = this.parts;
-    const isOfPrimary = this.roleChanges === 0 && facts.get("has_primary_data") !== 0;
-    const { isPrimary, shardId } = this.view.myself;
-    const offset = facts.get("log_end");
-    if (isPrimary || isOfPrimary) {
-      this.dataShardId = shardId;
-      return offset;
-    }
-    // Offsets of the shard's earlier primary do not compare, but its data is better than none.
-    const isWhole = facts.get("is_emptied") === 0;
-    return this.dataShardId === shardId && isWhole ? Math.min(offset, 1) : 0;
+    return this.rank.offset;
   }
 
   primarySilenceMs(): number {
@@ -266,10 +254,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
             host: primary.ip,
             port: clientPort(primary, this.parts.config.flag("tls-replication")),
           };
-    this.roleChanges++;
+    this.rank.roleChanges++;
     this.sync.leaseUntil(0);
     this.parts.threads.ask(FOLLOW, place, () => {
-      this.roleChanges--;
+      this.rank.roleChanges--;
       if (this.sync.needed > 0) this.state.enter(() => {});
     });
     if (primary === null) this.migrations?.promoted();

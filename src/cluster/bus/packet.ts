@@ -36,6 +36,8 @@ export const MESSAGE_FINAL: number = 8 << 16;
 export const MESSAGE_RECENT: number = 16 << 16;
 /** The sender is a primary that has lost data in a restart, and wants to be replaced. */
 export const MESSAGE_YIELDING: number = 32 << 16;
+/** The sender is a replica with data of an earlier term: its offset is a rank (`data-rank.ts`). */
+export const MESSAGE_EARLIER: number = 64 << 16;
 
 /** Kinds by their number on the wire, in the words of CLUSTER INFO. */
 export const PACKET_KINDS = [

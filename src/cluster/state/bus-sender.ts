@@ -9,6 +9,7 @@ import {
   type Body,
   type GossipEntry,
   type Header,
+  MESSAGE_EARLIER,
   MESSAGE_EXTENSIONS,
   MESSAGE_FINAL,
   MESSAGE_LOADING,
@@ -132,7 +133,8 @@ function messageFlagsOf({ hasRecentData, host, isPaused, myself, recovery }: Vie
   const flags = MESSAGE_EXTENSIONS | MESSAGE_ZEROHOP | (isPaused ? MESSAGE_PAUSED : 0);
   if (host.dataState() === "loading") return flags | MESSAGE_LOADING;
   if (myself.isPrimary) return flags | (recovery === "yielding" ? MESSAGE_YIELDING : 0);
-  return flags | (host.isReplicating() ? 0 : MESSAGE_FINAL) | (hasRecentData ? MESSAGE_RECENT : 0);
+  const age = (hasRecentData ? MESSAGE_RECENT : 0) | (host.rank?.isEarlier ? MESSAGE_EARLIER : 0);
+  return flags | age | (host.isReplicating() ? 0 : MESSAGE_FINAL);
 }
 
 /** A replica speaks for its primary. */

@@ -36,6 +36,8 @@ export type ClusterHost = {
   readonly random: RandomSource;
   /** A host without it takes no part in `min-sync-replicas`. */
   readonly sync?: SyncHost;
+  /** See `DataRank`. Without it, the data is always of the present primary's term. */
+  readonly rank?: { readonly isEarlier: boolean; readonly olderEpoch: number | undefined };
   /** 40 random hexadecimal digits that no other node ever gets. */
   newId(): string;
   log(level: "debug" | "verbose" | "notice" | "warning", text: string): void;
@@ -44,7 +46,7 @@ export type ClusterHost = {
   dataState(): "loading" | "unranked" | "ready";
   /** No replica has data that this node lost in its restart: they may sync with it. */
   recovered(): void;
-  /** Bytes of the replication stream that this node has; at most 1 if they are another primary's. */
+  /** Bytes of the replication stream that this node has; a small rank if of an earlier term. */
   replicationOffset(): number;
   /** The replicas were told on the bus that this node has the stream up to here. */
   offsetAnnounced(offset: number): void;

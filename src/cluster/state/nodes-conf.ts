@@ -5,7 +5,7 @@
  *     <flags> <id of its primary or -> <ping sent> <pong received> <config epoch> <connected>
  *     <slot or first-last> ... [<slot>->-<target>] ... [<slot>-<-<source>] ...
  *   vars currentEpoch <n> lastVoteEpoch <n> [releasedFrom <slot> releasedTo <slot>]...
- *     [sync:<entry of a shard, see sync/record.ts> 1]...
+ *     [dataEpoch <n>] [sync:<entry of a shard, see sync/record.ts> 1]...
  *
  * Redis skips the variables that it does not know.
  * Files of Redis before 7.2 have no `name=value` parts and those before 7.0 no comma.
@@ -71,6 +71,8 @@ export type SavedCluster = {
   currentEpoch: number;
   lastVoteEpoch: number;
   released: number[];
+  /** See `DataRank.olderEpoch`. */
+  dataEpoch?: number;
   shardEntries?: ShardEntry[];
 };
 
@@ -85,6 +87,8 @@ export function formatNodesConf(view: View): string {
   }
   const { currentEpoch, lastVoteEpoch } = view;
   text += `vars currentEpoch ${currentEpoch} lastVoteEpoch ${lastVoteEpoch}${releasedVars(view)}`;
+  const dataEpoch = view.host.rank?.olderEpoch;
+  if (dataEpoch !== undefined) text += ` dataEpoch ${dataEpoch}`;
   for (const entry of view.shardEntries.values()) text += ` ${SYNC_VAR}${formatEntry(entry)} 1`;
   return `${text}\n`;
 }
@@ -177,6 +181,7 @@ function readVars(fields: readonly string[], saved: SavedCluster): string | null
     const name = fields[i]!.toLowerCase();
     if (name === "currentepoch") saved.currentEpoch = value;
     if (name === "lastvoteepoch") saved.lastVoteEpoch = value;
+    if (name === "dataepoch") saved.dataEpoch = value;
     if (name === "releasedfrom") from = value;
     if (name === "releasedto") while (from <= value && from < SLOTS) saved.released.push(from++);
     if (!name.startsWith(SYNC_VAR)) continue;
