@@ -24,6 +24,10 @@ for (const [index, name] of ["a primary", "the middle of a chain"].entries()) {
     leaving.open(0).send([["SHUTDOWN"]]);
     stage.time.run(500);
     assert.equal(leaving.phase, "running");
+    const [offset, first] = [leaving, chain[0]!].map((one) =>
+      one.replication("master_repl_offset"),
+    );
+    assert.ok(Number(offset) <= Number(first), "a replica has added to its primary's stream");
     mend();
     stage.until(() => (leaving.phase === "running" ? "it still runs" : null));
     assert.equal(behind.ask("STRLEN", "key"), String(WRITES * VALUE.length));

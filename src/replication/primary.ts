@@ -356,13 +356,17 @@ export class Primary {
 
   /** Every replica is asked how far it is, once for all who want to know. */
   askAll(): void {
-    if (this.replicas.size > 0 && this.host.streamDatabase() < 0) this.journal?.sayNext(GETACK);
+    if (this.replicas.size > 0 && this.ownsStream) this.journal?.sayNext(GETACK);
   }
 
-  /** A primary's own words; those of our own primary are passed on as they are. */
+  /** A replica passes its primary's stream on as it is, even while it does not follow. */
+  private get ownsStream(): boolean {
+    return this.parts.context.replication.primary === null;
+  }
+
   private say(text: Uint8Array): void {
     const { journal } = this;
-    if (journal === null || this.host.streamDatabase() >= 0) return;
+    if (journal === null || !this.ownsStream) return;
     journal.merge.say(text);
     journal.log.feedAll();
   }
