@@ -78,6 +78,19 @@ test("twenty crashes in a row are each over within half a second", () => {
   }
 });
 
+test("a client that waits in vain costs no full sync in a CLUSTER FAILOVER", () => {
+  const { primary, replica, rest, sibling, stage, writer } = cluster(7);
+  const waiter = primary.open(0);
+  waiter.send([["INCR", "{b}n"], ...Array.from({ length: 500 }, () => ["WAIT", 3, 1])]);
+  stage.time.run(10);
+  replica.ask("CLUSTER", "FAILOVER");
+  stage.time.run(1000);
+  assert.equal(writer(), replica);
+  rest();
+  assert.match(String(replica.ask("INFO", "stats")), /sync_full:0/);
+  assert.equal(sibling.replication("master_host"), replica.host);
+});
+
 for (const restarts of [false, true]) {
   const then = restarts ? ", also after another restart" : "";
   test(`data of a later primary outranks that of the present one's earlier term${then}`, () => {

@@ -121,8 +121,35 @@ test("a shutdown waits for the first base of the log", () => {
   assert.equal(primary.ask("DBSIZE"), "300");
 });
 
-test("a shutdown does not wait for the snapshot of a replica that is cut off", () => {
-  const { follow, primary, reach, replica, slow, stage } = pair({ "repl-timeout": 600 });
+test("a shutdown lets a full sync end", () => {
+  const { follow, primary, reach, replica, slow, stage } = pair({});
+  slow(1);
+  follow();
+  reach(replica, "master_sync_in_progress", "1");
+  primary.askWithin(10_000, ["SHUTDOWN"]);
+  assert.equal(primary.phase, "down");
+  stage.time.run(1000);
+  assert.equal(replica.ask("DBSIZE"), "300");
+});
+
+for (const files of [{ save: "3600 1" }, { save: "", appendonly: "yes" }] as const) {
+  test(`a replica that shuts down keeps the snapshot it loads: ${Object.keys(files)}`, () => {
+    const { follow, primary, reach, replica, stage } = pair(files);
+    replica.ask("CONFIG", "SET", "key-load-delay", 1000);
+    follow();
+    reach(replica, "loading", "1");
+    primary.kill();
+    replica.askWithin(5000, ["SHUTDOWN"]);
+    assert.equal(replica.phase, "down");
+    replica.start();
+    stage.time.run(1000);
+    assert.equal(replica.ask("DBSIZE"), "300");
+  });
+}
+
+test("a shutdown gives up on the snapshot of a replica that is cut off", () => {
+  const directives = { "repl-timeout": 600, "shutdown-timeout": 3 };
+  const { follow, primary, reach, replica, slow, stage } = pair(directives);
   slow(1);
   follow();
   reach(replica, "master_sync_in_progress", "1");

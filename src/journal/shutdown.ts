@@ -3,7 +3,7 @@ import type { EndOptions } from "../commands/server/host.ts";
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
-import { isScriptLate } from "../server/dispatch/running-script.ts";
+import { isScriptLate, killLateReads } from "../server/dispatch/running-script.ts";
 import type { AppendOnly } from "./append-only.ts";
 import type { JournalDeps } from "./journal-deps.ts";
 import type { JournalOwner } from "./journal-owner.ts";
@@ -66,9 +66,9 @@ export class Shutdown {
 
   /** The stream of a primary may wait behind a runaway script. True if one is being ended. */
   private killLateRead(): boolean {
-    const { replication, seats, services } = this.parts.context;
-    if (replication.primary === null && seats === null) return false;
-    return services.running.kill(false) === null || services.running.kill(true) === null;
+    const { replication, seats, store, threads } = this.parts.context;
+    const follows = replication.primary !== null || seats !== null;
+    return follows && killLateReads(store.control, threads);
   }
 
   private save({ forces, isNow }: EndOptions, isWanted: boolean, done: Done): void {
@@ -112,11 +112,17 @@ export class Shutdown {
       this.snapshot.save(end, position && ((found) => found(position)));
     };
     if (isBlocking || !context.replication.hasBacklog) save(null);
-    else
-      context.services.replication.settle(
-        isNow ? 0 : context.config.number("shutdown-timeout") * 1000,
-        save,
-      );
+    else if (isNow) context.services.replication.settle(0, save);
+    else this.settle(isWanted || config.flag("appendonly"), save);
+  }
+
+  /** A snapshot that is being loaded may be the last copy of the data. */
+  private settle(keepsData: boolean, done: (position: Position | null) => void): void {
+    const { config, isFrozen, replicationFacts, services } = this.parts.context;
+    if (!isFrozen) done(null);
+    else if (keepsData && replicationFacts.get("loads_snapshot") !== 0)
+      this.parts.after(POLL_MS, () => this.settle(keepsData, done));
+    else services.replication.settle(config.number("shutdown-timeout") * 1000, done);
   }
 
   /** Writes are frozen. Calls back once the journal's thread has synced the earlier ones. */

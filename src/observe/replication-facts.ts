@@ -20,6 +20,8 @@ const NAMES = [
   "primary_is_up",
   /** 1 if the data was replicated from the current primary, perhaps before a restart. */
   "has_primary_data",
+  /** 1 while a snapshot that has arrived whole is being loaded. */
+  "loads_snapshot",
   /** 1 while a full sync replaces the data. */
   "is_replacing",
   /** 1 from then until a full sync has succeeded. */

@@ -224,6 +224,7 @@ export class Follower implements UpstreamHost {
     upstream?.stop();
     this.loader?.stop();
     this.loader = null;
+    this.parts.context.replicationFacts.set("loads_snapshot", 0);
     this.parts.context.replicationFacts.set("is_replacing", 0);
     this.hideRow();
     if (applier === null) return;
@@ -401,7 +402,7 @@ export class Follower implements UpstreamHost {
       return;
     }
     this.applier!.begin(database);
-    this.acknowledge();
+    this.acknowledgeSoon();
   }
 
   openFile(size: number): ReturnType<UpstreamHost["openFile"]> {
@@ -421,6 +422,7 @@ export class Follower implements UpstreamHost {
   snapshot(): void {
     // Behind what was read already the primary keeps the stream.
     this.upstream!.pause(true);
+    this.parts.context.replicationFacts.set("loads_snapshot", 1);
     this.loader!.received();
   }
 
@@ -443,6 +445,7 @@ export class Follower implements UpstreamHost {
       },
       done: (error, database) => {
         this.loader = null;
+        facts.set("loads_snapshot", 0);
         if (error !== null) {
           this.lost(`Failed trying to load the MASTER synchronization DB: ${error}`);
           return;

@@ -35,6 +35,8 @@ export type FullSyncHost = {
 type Wish = Pick<LivePlan, "choice" | "isWanted">;
 
 export class FullSync {
+  /** Syncs must make way for the last snapshot of a shutdown. */
+  isGivenUp = false;
   private readonly parts: JournalDeps;
   private readonly host: FullSyncHost;
   private readonly waiting: Set<Replica> = new Set();
@@ -73,9 +75,9 @@ export class FullSync {
   /** Redis: only a snapshot that is not kept waits for others who may want it. */
   private get isDue(): boolean {
     const { config, isFrozen, seats } = this.parts.context;
-    if (this.waiting.size === 0 || this.saving.length > 0 || isFrozen) return false;
+    if (this.waiting.size === 0 || this.saving.length > 0 || this.isGivenUp) return false;
     // Until the members of a quorum have synced, their primary has the only copy.
-    if (seats !== null || !this.isDiskless([...this.waiting])) return true;
+    if (seats !== null || isFrozen || !this.isDiskless([...this.waiting])) return true;
     const most = config.number("repl-diskless-sync-max-replicas");
     if (most > 0 && this.waiting.size >= most) return true;
     return this.nowMs - this.firstMs >= config.number("repl-diskless-sync-delay") * 1000;
@@ -103,7 +105,7 @@ export class FullSync {
     context.files.set("syncing", 1);
     const wish: Wish = {
       choice: wantsKeys ? ALL_KEYS : keysOfSlots([]),
-      isWanted: () => !context.isFrozen && replicas.some(({ isGone }) => !isGone),
+      isWanted: () => !this.isGivenUp && replicas.some(({ isGone }) => !isGone),
     };
     if (this.isDiskless(replicas)) this.sendLive(replicas, wish);
     else this.saveFirst(wish);

@@ -359,6 +359,17 @@ export class Primary {
     if (this.replicas.size > 0 && this.ownsStream) this.journal?.sayNext(GETACK);
   }
 
+  /** The stream must not grow: whoever got ahead of the successor would need a full sync. */
+  get isLeaving(): boolean {
+    const { failover } = this.parts.context.replication;
+    return failover !== "no-failover" || this.host.isHandingOver() || this.isUnelected;
+  }
+
+  /** A shutdown waits no longer for replicas. */
+  giveUpSyncs(): void {
+    this.fullSync.isGivenUp = true;
+  }
+
   /** A replica passes its primary's stream on as it is, even while it does not follow. */
   private get ownsStream(): boolean {
     return this.parts.context.replication.primary === null;
@@ -375,6 +386,7 @@ export class Primary {
     const { config, store } = this.parts.context;
     const { nowMs } = this;
     this.configure();
+    if (!this.parts.context.isFrozen) this.fullSync.isGivenUp = false;
     this.syncReplicas.tick(this.journal?.log.end ?? 0);
     this.scopeSync?.update();
     // Bytes in transit hold replies only until the socket is full, of which nothing tells.
@@ -390,9 +402,7 @@ export class Primary {
       : config.number("repl-ping-replica-period") * 1000;
     if (nowMs - this.pingedMs >= periodMs) {
       this.pingedMs = nowMs;
-      // A primary that is ahead of its successor would need a full sync.
-      const isLeaving = this.parts.context.keepsKeys || this.host.isHandingOver();
-      if (!isLeaving && !this.isUnelected) this.say(PING);
+      if (!this.isLeaving && !this.parts.context.isFrozen) this.say(PING);
     }
     const silentMs = config.number("repl-timeout") * 1000;
     for (const replica of [...this.replicas.values()]) this.check(replica, silentMs);

@@ -108,7 +108,9 @@ export class ReplicationManager {
     this.waiters = new Waiters(context, rpcServer, {
       offset: (found) => this.findOffset(found),
       changedEnd: () => persistence.journals.changedEnd,
-      askAll: () => this.primary.askAll(),
+      askAll: () => {
+        if (!this.primary.isLeaving) this.primary.askAll();
+      },
       soon: parts.soon,
       ring: parts.ring,
     });
@@ -257,6 +259,7 @@ export class ReplicationManager {
     const end = (): void => {
       const position = this.filePosition();
       context.controlLog.take();
+      if (context.isFrozen) this.primary.giveUpSyncs();
       if (context.isFrozen) journal.file?.note(noteOf(position));
       this.persistence.syncLog(() => done(position));
     };
@@ -368,9 +371,8 @@ export class ReplicationManager {
   /** For a shutdown: syncs the file, and gives the replicas this long to catch up. */
   private drain(waitMs: number, done: () => void): void {
     const { after, context } = this.parts;
-    const online = (): number =>
-      context.replication.replicas.filter(({ state }) => state === "online").length;
-    const replicas = online();
+    const connected = (): number => context.replication.replicas.length;
+    const replicas = connected();
     this.persistence.syncLog(() => {
       if (replicas === 0 || waitMs === 0) {
         done();
@@ -381,12 +383,12 @@ export class ReplicationManager {
         const restMs = leftMs;
         leftMs = 0;
         // A replica that has gone will not answer.
-        if (restMs > 0 && online() < replicas) this.drain(restMs, done);
+        if (restMs > 0 && connected() < replicas) this.drain(restMs, done);
         else done();
       });
       const look = (): void => {
         leftMs -= DRAIN_LOOK_MS;
-        if (leftMs <= 0 || online() < replicas) end();
+        if (leftMs <= 0 || connected() < replicas) end();
         else after(DRAIN_LOOK_MS, look);
       };
       after(DRAIN_LOOK_MS, look);

@@ -67,14 +67,20 @@ test("SHUTDOWN does not overtake the socket", needsOurs(), async (t) => {
   assert.equal(await line(await (await startReplica()).connect(), "GET", "key"), `${WRITES}`);
 });
 
-test("SIGTERM ends a runaway read, and the stream behind it is kept", needsOurs(), async (t) => {
-  const options = { "busy-reply-threshold": 100 };
-  const { replica, startReplica, threads, writeAndCrash } = await pair(t, options);
-  await readSlowly(replica, threads[1], 600_000);
-  await writeAndCrash();
-  await replica.stop();
-  assert.equal(await line(await (await startReplica()).connect(), "GET", "key"), `${WRITES}`);
-});
+for (const thread of [0, 1] as const) {
+  test(
+    `SIGTERM ends a runaway read on thread ${thread}, and keeps the stream`,
+    needsOurs(),
+    async (t) => {
+      const options = { "busy-reply-threshold": 100 };
+      const { replica, startReplica, threads, writeAndCrash } = await pair(t, options);
+      await readSlowly(replica, threads[thread], 600_000);
+      await writeAndCrash();
+      await replica.stop();
+      assert.equal(await line(await (await startReplica()).connect(), "GET", "key"), `${WRITES}`);
+    },
+  );
+}
 
 test("an overdue acknowledgement waits until the socket is empty", needsOurs(), async (t) => {
   const { primary, replica, threads, writer } = await pair(t);

@@ -34,6 +34,18 @@ export function scriptRunOn(control: Int32Array, thread: number): number {
   return state === 0 ? 0 : (state >>> RUN_SHIFT) + 1;
 }
 
+/** Kills the scripts that are past their time and have written nothing. False if there is none. */
+export function killLateReads(control: Int32Array, threads: number): boolean {
+  let hasKilled = false;
+  for (let thread = 0; thread < threads; thread++) {
+    const word = stateWord(thread);
+    const state = Atomics.load(control, word);
+    if ((state & (IS_LATE | HAS_WRITTEN)) !== IS_LATE) continue;
+    if (Atomics.compareExchange(control, word, state, state | MUST_END) === state) hasKilled = true;
+  }
+  return hasKilled;
+}
+
 const NOTBUSY = "NOTBUSY No scripts in execution right now.";
 const UNKILLABLE =
   "UNKILLABLE Sorry the script already executed write commands against the dataset. You can either " +

@@ -26,7 +26,7 @@ import { H_CONTROL_LOCK, H_CONTROL_SERIAL } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
 import type { TopologyNode } from "../../topology/slot-map.ts";
-import { isScriptLate } from "../dispatch/running-script.ts";
+import { isScriptLate, killLateReads, scriptRunOn } from "../dispatch/running-script.ts";
 import { Acceptor } from "./acceptor.ts";
 import type { BusMessage } from "./bus.ts";
 import type { ControlEntry } from "./control-entry.ts";
@@ -414,9 +414,21 @@ export class Supervisor {
       this.end(`Received ${signal} before it was ready`);
       return;
     }
+    if (this.standing.replication.primary !== null || this.plan.member !== null) this.freeFirst();
     this.signals.received(signal, (options) =>
       this.order(first, { kind: "prepare-end", options, reason: `Received ${signal}` }),
     );
+  }
+
+  /** A runaway read on the first thread would keep it from the order, and from a primary's stream. */
+  private freeFirst(): void {
+    const control = new Int32Array(this.plan.shared.control);
+    const run = scriptRunOn(control, 0);
+    if (run === 0) return;
+    const stop = systemTimers.every(WATCH_MS, () => {
+      if (scriptRunOn(control, 0) === run) killLateReads(control, 1);
+      else stop();
+    });
   }
 
   /** Ends the process once what is under way has been answered. */
