@@ -139,13 +139,33 @@ for (const [name, scopes] of Object.entries({ quorum: {}, scope: { scopes: `${KE
   });
 }
 
-function cluster() {
+function cluster(more: Directives = {}) {
   const stage = new Stage("slow read");
-  const directives = { "cluster-enabled": "yes", "cluster-node-timeout": 1000 };
+  const directives = { "cluster-enabled": "yes", "cluster-node-timeout": 1000, ...more };
   const servers = [1, 2, 3, 4, 5, 6].map((n) => new SimServer(stage, n, directives, 2));
   found(stage, servers);
   stage.until(() => unlinked(servers) ?? discord(servers));
   return { servers, stage };
+}
+
+for (const ms of [500, 8000]) {
+  test(`a primary that restarts empty waits for a replica's read of ${ms} ms`, () => {
+    // Without PINGs, and with a transaction first, the replica's offset stays 0.
+    const quiet = { "repl-ping-replica-period": 600, "repl-timeout": 3600, save: "" };
+    const { servers, stage } = cluster(quiet);
+    const [primary, replica] = [servers[0]!, servers[3]!];
+    replica.stall(replica.open(1), [["READONLY"], READ], () => {
+      const writer = primary.open(0);
+      writer.send([["MULTI"], ["SET", KEY, WRITES], ["SET", "{b}2", 1], ["EXEC"]]);
+      stage.time.run(10);
+      assert.deepEqual(writer.values.at(-1), ["OK", "OK"]);
+      primary.kill();
+      primary.start();
+      stage.time.run(ms);
+    });
+    stage.until(() => (writersOf(servers, KEY).length === 1 ? null : "nobody writes"));
+    assert.equal(writersOf(servers, KEY)[0]!.ask("GET", KEY), String(WRITES));
+  });
 }
 
 test("CLUSTER FAILOVER goes on after a read that outlasts the period of PINGs", () => {

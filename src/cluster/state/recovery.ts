@@ -3,7 +3,7 @@
  * the replicas have reported their offsets it serves neither clients nor syncs. If one has more, it
  * declares itself failed, which makes replicas of any kind hold an election.
  */
-import { MESSAGE_LOADING, NODE_NOFAILOVER } from "../bus/packet.ts";
+import { MESSAGE_FINAL, MESSAGE_LOADING, NODE_NOFAILOVER } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
@@ -56,7 +56,11 @@ export class Recovery {
   #isAwaited(replica: ClusterNode): boolean {
     const { host, nowMs, settings } = this.#view;
     if (replica.says(MESSAGE_LOADING)) return replica.isWorking;
-    if (nowMs - this.#startedMs > settings.nodeTimeoutMs) return false;
+    const isLate = nowMs - this.#startedMs > settings.nodeTimeoutMs;
+    // A slow read may hold up what the last process sent, and the replica's offset with it.
+    const isApplying = replica.isReplica && replica.isZeroHop && !replica.says(MESSAGE_FINAL);
+    if (isApplying) return replica.isWorking && (!isLate || host.replicationOffset() === 0);
+    if (isLate) return false;
     if (!replica.isReplica) return host.replicationOffset() === 0;
     if (replica.heardMs !== 0) return false;
     // An empty primary gives even a dead replica the time to come back.

@@ -323,7 +323,9 @@ export class SimNode implements ClusterHost {
 
   isReplicating(): boolean {
     const { primary } = this.state.view.myself;
-    return this.world.nodes.some((node) => node.isRunning && node.id === primary?.id);
+    const node = this.world.nodes.find((one) => one.isRunning && one.id === primary?.id);
+    // A primary that has restarted serves no sync before that.
+    return node?.state.view.recovery === "done";
   }
 
   primarySilenceMs(): number {
