@@ -1,8 +1,8 @@
 /**
- * Tells when a replica has read what its socket holds. After a stall, mail and timers get their turn
- * before the socket does, and the primary may have died meanwhile. Its last writes are then lost if
- * the replica drops the link, and also if it sends anything: the primary's kernel answers with a
- * reset, and discards what it has yet to send.
+ * Tells when a replica has read what its socket holds. After a stall, mail and timers get their
+ * turn before the socket does, and the primary may have died meanwhile. Its last writes are then
+ * lost if the replica drops the link, and also if it sends anything: the primary's kernel answers
+ * with a reset, and discards what it has yet to send.
  */
 import type { JournalDeps } from "../journal/journal-deps.ts";
 

@@ -365,7 +365,7 @@ export class Primary {
     return failover !== "no-failover" || this.host.isHandingOver() || this.isUnelected;
   }
 
-  /** A shutdown waits no longer for replicas. */
+  /** The wait of a shutdown for replicas is over. */
   giveUpSyncs(): void {
     this.fullSync.isGivenUp = true;
   }
