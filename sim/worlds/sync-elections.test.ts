@@ -6,7 +6,7 @@ import { writersOf } from "../nodes/checks.ts";
 import { OF_MEMBERS } from "../nodes/faults.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
-import { found } from "./cluster.ts";
+import { discord, found } from "./cluster.ts";
 import { figure } from "./pair.ts";
 import { DIRECTIVES } from "./quorum.ts";
 
@@ -111,7 +111,9 @@ test("cluster: a primary that restarts empty yields to a replica", () => {
 });
 
 test("cluster: a primary that is replaced without knowing it serves no old value", () => {
-  const { holder, primary, stage } = cluster();
+  const { holder, primary, servers, stage } = cluster();
+  // A voter ignores a node that it has not heard of yet.
+  stage.until(() => discord(servers));
   assert.equal(holder.ask("CLUSTER", "FAILOVER", "FORCE"), "OK");
   stage.cut((_, to) => to === primary);
   stage.until(() => (holder.ask("SET", "{b}", "new") === "OK" ? null : "it does not serve"));

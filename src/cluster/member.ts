@@ -9,7 +9,7 @@ import { saveFile } from "../env/save-file.ts";
 import { SLOTS } from "../limits.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
 import { LAG_NOTICE } from "../replication/lag-notice.ts";
-import { FOLLOW, RESTORED } from "../replication/replication-manager.ts";
+import { DETACH, FOLLOW, RESTORED } from "../replication/replication-manager.ts";
 import { SYNC_FORGET } from "../replication/sync/topics.ts";
 import { OFFSET } from "../replication/waits.ts";
 import {
@@ -246,7 +246,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.parts.soon(() => saveFile(disk, { path, text, mustSync }, done));
   }
 
-  follow(primary: ClusterNode | null): void {
+  follow(primary: ClusterNode | null, dropsData = false): void {
     const place =
       primary === null
         ? null
@@ -256,10 +256,12 @@ export class ClusterMember implements ClusterHost, ClusterPort {
           };
     this.rank.roleChanges++;
     this.sync.leaseUntil(0);
-    this.parts.threads.ask(FOLLOW, place, () => {
+    const changed = (): void => {
       this.rank.roleChanges--;
       if (this.sync.needed > 0) this.state.enter(() => {});
-    });
+    };
+    if (dropsData) this.parts.threads.ask(DETACH, null, changed);
+    else this.parts.threads.ask(FOLLOW, place, changed);
     if (primary === null) this.migrations?.promoted();
   }
 

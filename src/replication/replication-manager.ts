@@ -43,6 +43,9 @@ export const FOLLOW: Topic<{ readonly host: string; readonly port: number } | nu
   name: "follow",
 };
 
+/** Follows nobody at once, and drops the rest of the stream: all keys are about to be deleted. */
+export const DETACH: Topic<null, null> = { name: "detach" };
+
 /** Like `FOLLOW`, but answers false and keeps the link if it follows that server already. */
 export const REPLICA_OF: Topic<Place, boolean> = { name: "replica-of" };
 
@@ -182,6 +185,13 @@ export class ReplicationManager {
       this.findOffset((offset) => answer(`${context.replication.id}:${offset}`));
     });
     rpcServer.on(FOLLOW, (place, answer) => this.changeRole(place, () => answer(null)));
+    rpcServer.on(DETACH, (_, answer) => {
+      this.orders.push(() => {
+        this.lead();
+        answer(null);
+      });
+      this.obey();
+    });
     rpcServer.on(REPLICA_OF, (place, answer) => {
       const { primary } = context.replication;
       const isSame =

@@ -61,7 +61,7 @@ export type ClusterHost = {
    */
   save(text: string, mustSync: boolean, done: (error: string | null) => void): void;
   /** Replicate this node; null: be a primary. Said again when the address changes. */
-  follow(primary: ClusterNode | null): void;
+  follow(primary: ClusterNode | null, dropsData?: boolean): void;
   /** A primary must not take writes after this moment of the monotonic clock. */
   leaseUntil(endMs: number): void;
   /** Owner or state of these slots has changed, or what is known of the nodes. */

@@ -78,7 +78,7 @@ export class Role {
   detach(): void {
     const { myself, host } = this.#view;
     this.#view.becamePrimary(myself);
-    host.follow(null);
+    host.follow(null, true);
     host.empty();
     this.#manual.end();
     myself.shardId = host.newId();
@@ -90,7 +90,7 @@ export class Role {
     const { myself, nodes, slots, host } = this.#view;
     if (myself.isReplica) {
       this.#view.becamePrimary(myself);
-      host.follow(null);
+      host.follow(null, true);
       host.empty();
     }
     this.#manual.end();
