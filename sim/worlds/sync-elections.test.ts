@@ -120,6 +120,25 @@ test("cluster: a primary that is replaced without knowing it serves no old value
   assert.match(String(primary.ask("GET", "{b}")), /^-/);
 });
 
+test("cluster: a replaced primary that completes an import follows its successor", () => {
+  // Some of these pause it between recording the import and claiming the slot.
+  for (const afterMs of [2, 4, 6, 8, 10]) {
+    const { servers, stage } = cluster();
+    const dest = servers[1]!;
+    stage.until(() => discord(servers));
+    stage.time.run(500);
+    dest.ask("CLUSTER", "MIGRATION", "IMPORT", slotOf("{a}"), slotOf("{a}"));
+    const status = (): string => String(dest.ask("CLUSTER", "MIGRATION", "STATUS", "ALL"));
+    for (let n = 0; n < 800 && !status().includes("takeover"); n++) stage.time.run(0.5);
+    stage.time.run(afterMs);
+    dest.pause();
+    stage.time.run(3500);
+    dest.resume();
+    stage.time.run(2500);
+    assert.equal(dest.replication("role"), "slave", `paused after ${afterMs} ms`);
+  }
+});
+
 for (const when of ["known", "not yet known"]) {
   test(`cluster: no manual failover while half of the other shards are down, ${when}`, () => {
     const { holder, primary, servers, stage, writer } = cluster(15_000);
