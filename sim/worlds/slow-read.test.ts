@@ -1,6 +1,7 @@
 /** Stories of a replica whose stream waits for the lock of a slow read on another thread. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { slotOf } from "../../src/testing/dataset.ts";
 import { unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
 import { type Directives, PORT, SimServer, SLOW_READ } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
@@ -8,6 +9,9 @@ import { discord, found } from "./cluster.ts";
 import { DIRECTIVES as QUORUM } from "./quorum.ts";
 
 const KEY = "{b}";
+const SLOT = slotOf(KEY);
+/** In a cluster: of the same shard as `KEY`, and of the next one. */
+const [NEIGHBOR, OTHER] = ["{f}", "{c}"];
 const WRITES = 20;
 const READ = ["EVAL_RO", SLOW_READ, 1, KEY];
 
@@ -201,3 +205,63 @@ for (const ms of [500, 8000]) {
     assert.equal(writer().ask("GET", KEY), String(WRITES));
   });
 }
+
+function importSlot(dest: SimServer): void {
+  assert.match(String(dest.ask("CLUSTER", "MIGRATION", "IMPORT", SLOT, SLOT)), /^\w{40}$/);
+}
+
+test("a replica that takes over within an import drops the keys that it has yet to apply", () => {
+  const { servers, stage } = cluster();
+  const [source, dest, replica] = [servers[0]!, servers[1]!, servers[4]!];
+  const count = (server: SimServer) => server.ask("CLUSTER", "COUNTKEYSINSLOT", SLOT);
+  source.ask("SET", KEY, 1);
+  // More than the replica applies in one turn.
+  for (let n = 0; n < 300; n++) source.ask("SET", `${KEY}${n}`, "x".repeat(10_000));
+  dest.ask("SET", OTHER, 1);
+  stage.time.run(100);
+  replica.stall(replica.open(1), [["READONLY"], ["EVAL_RO", SLOW_READ, 1, OTHER]], () => {
+    dest.ask("INCR", OTHER);
+    importSlot(dest);
+    stage.time.run(500);
+    dest.kill();
+    replica.open(0).send([["CLUSTER", "FAILOVER", "TAKEOVER"]]);
+    stage.time.run(100);
+  });
+  stage.time.run(3000);
+  assert.equal(replica.ask("GET", OTHER), "2");
+  assert.equal(count(replica), "0");
+  assert.equal(source.ask("GET", KEY), "1");
+});
+
+test("a slot leaves a promoted replica only with what that has yet to apply", () => {
+  const { servers, stage } = cluster();
+  const [primary, dest, replica] = [servers[0]!, servers[1]!, servers[3]!];
+  replica.stall(replica.open(1), [["READONLY"], ["EVAL_RO", SLOW_READ, 1, NEIGHBOR]], () => {
+    primary.ask("INCR", NEIGHBOR);
+    for (let n = 1; n <= WRITES; n++) primary.ask("INCR", KEY);
+    primary.kill();
+    replica.open(0).send([["CLUSTER", "FAILOVER", "TAKEOVER"]]);
+    stage.time.run(500);
+    importSlot(dest);
+    stage.time.run(3000);
+  });
+  stage.until(() => (writersOf(servers, KEY)[0] === dest ? null : "the slot has not moved"));
+  assert.equal(dest.ask("GET", KEY), String(WRITES));
+});
+
+test("a promoted replica imports a slot only after what it has yet to apply", () => {
+  const { servers, stage } = cluster();
+  const [source, primary, replica] = [servers[0]!, servers[1]!, servers[4]!];
+  source.ask("SET", KEY, 1);
+  replica.stall(replica.open(1), [["READONLY"], ["EVAL_RO", SLOW_READ, 1, OTHER]], () => {
+    primary.ask("INCR", OTHER);
+    primary.ask("FLUSHALL");
+    primary.kill();
+    replica.open(0).send([["CLUSTER", "FAILOVER", "TAKEOVER"]]);
+    stage.time.run(500);
+    importSlot(replica);
+    stage.time.run(3000);
+  });
+  stage.until(() => (writersOf(servers, KEY)[0] === replica ? null : "the slot has not moved"));
+  assert.equal(replica.ask("GET", KEY), "1");
+});

@@ -65,8 +65,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private readonly rows: SlotRows;
   /** Null until the state is made, which calls this host already. */
   private readonly migrations: Migrations | null = null;
-  /** Slots whose keys go once the threads have stopped serving them. */
+  /** Slots whose keys go once the threads have stopped serving them, and no stream brings more. */
   private lost: number[] = [];
+  /** The last that the journal's thread was told to follow. */
+  private followed: ClusterNode | null = null;
   /** By the monotonic clock: until then nobody can have taken the place of this primary. */
   private leaseMs = 0;
   /** All keys go, whatever a record says. */
@@ -99,7 +101,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     });
     this.awaitLag();
     const { primary } = this.view.myself;
-    this.migrations = new Migrations(this.state, parts);
+    this.migrations = new Migrations(this.state, parts, () => this.isLeading);
     if (primary !== null) this.follow(primary);
     else if (parts.saved !== null) this.dropReleased();
   }
@@ -254,15 +256,22 @@ export class ClusterMember implements ClusterHost, ClusterPort {
             host: primary.ip,
             port: clientPort(primary, this.parts.config.flag("tls-replication")),
           };
+    this.followed = primary;
     this.rank.roleChanges++;
     this.sync.leaseUntil(0);
     const changed = (): void => {
       this.rank.roleChanges--;
-      if (this.sync.needed > 0) this.state.enter(() => {});
+      if (this.lost.length > 0) this.state.enter(() => this.view.changed());
+      else if (this.sync.needed > 0) this.state.enter(() => {});
     };
     if (dropsData) this.parts.threads.ask(DETACH, null, changed);
     else this.parts.threads.ask(FOLLOW, place, changed);
     if (primary === null) this.migrations?.promoted();
+  }
+
+  /** A replica that has taken over goes on applying what it has received before this is true. */
+  private get isLeading(): boolean {
+    return this.followed === null && this.rank.roleChanges === 0;
   }
 
   leaseUntil(endMs: number): void {
@@ -272,12 +281,13 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   changed(slots: readonly number[]): void {
-    const { lost } = this;
-    this.lost = [];
     const { myself, released, slots: table } = this.view;
+    const isBack = (slot: number): boolean => myself.hasSlot(slot) || table.importing.has(slot);
+    const mustWait = myself.isPrimary && !this.isLeading;
+    const lost = mustWait ? [] : this.lost;
+    this.lost = mustWait ? this.lost.filter((slot) => !isBack(slot)) : [];
     if (myself.isReplica) released.clear();
-    for (const slot of released.size > 0 ? slots : [])
-      if (myself.hasSlot(slot) || table.importing.has(slot)) released.delete(slot);
+    for (const slot of released.size > 0 ? slots : []) if (isBack(slot)) released.delete(slot);
     this.rows.update(slots);
     this.serve();
     this.migrations?.running?.look();

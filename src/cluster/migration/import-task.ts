@@ -90,6 +90,8 @@ export class ImportTask extends Task {
     }
     // A node that does not serve may be about to be replaced, and its copy would be dropped.
     if (!view.isOk) return;
+    // Its old primary's stream may still bring keys of these slots, or delete them.
+    if (!host.isLeading()) return;
     if (this.state === "failed") this.retries++;
     this.source = source;
     this.move = { ...this.move, source: source!.id, attempt: view.host.newId() };

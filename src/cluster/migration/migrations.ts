@@ -55,6 +55,7 @@ export class Migrations implements TaskHost {
   readonly config: Config;
   readonly threads: ClusterThreads;
   readonly recorded: RecordedMoves;
+  readonly isLeading: () => boolean;
   running: Task | null = null;
   private readonly timers: Timers;
   private readonly peers: Peers;
@@ -66,9 +67,10 @@ export class Migrations implements TaskHost {
   /** On a replica: the last import of its primary. */
   private noted: Move | null = null;
 
-  constructor(state: ClusterState, parts: MigrationParts) {
+  constructor(state: ClusterState, parts: MigrationParts, isLeading: () => boolean) {
     const { network, timers, unfinished } = parts;
     this.state = state;
+    this.isLeading = isLeading;
     this.config = parts.config;
     this.threads = parts.threads;
     this.recorded = new RecordedMoves(state, parts.threads);

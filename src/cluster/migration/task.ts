@@ -44,6 +44,8 @@ export type TaskHost = {
   readonly config: Config;
   readonly threads: ClusterThreads;
   readonly recorded: RecordedMoves;
+  /** False on a replica, and on one that has taken over until it has applied its stream. */
+  isLeading(): boolean;
   /** `done` gets the line that the node answers, or an error line that says why there is none. */
   say(node: ClusterNode, step: SyncStep, move: Move, done?: (line: string) => void): void;
   /** The running task is over, and another may begin. */
