@@ -38,6 +38,11 @@ export class Stage {
     return (atMs - this.beganMs).toFixed(1);
   }
 
+  /** True if nothing that `from` sends arrives, on any connection. */
+  isCut(from: Machine, to: Machine): boolean {
+    return [...this.cuts].some((cut) => cut(from, to));
+  }
+
   /** True if a cut or a firewall is between the two, in either direction. */
   areApart(a: Machine, b: Machine): boolean {
     const rules = [...this.cuts, this.network.isRefused];

@@ -126,6 +126,8 @@ export class StrictSurvival {
   check(): void {
     for (const client of this.clients) {
       const { prefix, servers } = client.plan;
+      // A scope may be on its way back to its owner.
+      this.stage.until(() => (writersOf(servers, prefix).length === 1 ? null : "no writer"));
       const writer = writersOf(servers, prefix)[0]!;
       // Just after it has given up unconfirmed writes, a server closes the clients that read.
       this.stage.until(() => (writer.ask("LLEN", `${prefix}a`) === undefined ? "no reply" : null));

@@ -40,6 +40,8 @@ type Moment = {
   /** Not running, or unable to write a vote. */
   readonly absent: readonly SimServer[];
   readonly cut: readonly (readonly [SimServer, SimServer])[];
+  /** Those of `cut` in which nothing gets from the first to the second. */
+  readonly blocked: readonly (readonly [SimServer, SimServer])[];
 };
 
 type Takeover = {
@@ -108,13 +110,15 @@ export class Survival {
 
   private look(): void {
     const { servers, stage } = this;
+    const cut = servers.flatMap((a) =>
+      servers.filter((b) => stage.areApart(a, b)).map((b) => [a, b] as const),
+    );
     this.moments.push({
       atMs: stage.time.nowMs,
       dead: servers.filter(({ phase }) => phase === "down"),
       absent: servers.filter(({ disk, phase }) => phase !== "running" || disk.state !== "sound"),
-      cut: servers.flatMap((a) =>
-        servers.filter((b) => stage.areApart(a, b)).map((b) => [a, b] as const),
-      ),
+      cut,
+      blocked: cut.filter(([from, to]) => stage.isCut(from, to)),
     });
     for (const watched of this.watched) this.lookAtWriter(watched);
   }
@@ -179,8 +183,10 @@ export class Survival {
     const moments = this.moments.filter(
       ({ atMs }) => atMs <= own.atMs && atMs > own.atMs - timeoutMs - ELECTION_MS,
     );
-    const isKeptOut = ({ absent, cut, dead }: Moment): boolean =>
+    const underWay = write.server === previous ? this.whileUnderWay(write, holder) : [];
+    const isKeptOut = ({ absent, atMs, cut, dead }: Moment): boolean =>
       absent.includes(holder) ||
+      underWay.includes(atMs) ||
       cut.some(([a, b]) => a === holder && (b === writer || (b !== previous && !dead.includes(b))));
     if (moments.filter(isKeptOut).length * LOOK_MS >= timeoutMs * (1 - HEARTBEAT_SHARE))
       return false;
@@ -189,6 +195,18 @@ export class Survival {
     const hasDied = ({ atMs, dead }: Moment): boolean =>
       dead.includes(holder) && atMs >= write.sentMs && atMs < write.atMs + IN_FLIGHT_MS + LOOK_MS;
     return holder === write.server && !moments.some(hasDied);
+  }
+
+  /** The moments of the cut behind which a write was made, and waited on its way to `holder`. */
+  private whileUnderWay({ server, sentMs }: Acknowledged, holder: SimServer): number[] {
+    const { moments } = this;
+    const isOpen = ({ blocked }: Moment): boolean =>
+      !blocked.some(([from, to]) => from === server && to === holder);
+    const sent = moments.findLastIndex(({ atMs }) => atMs < sentMs);
+    const first = moments.findLastIndex((moment, i) => i <= sent && isOpen(moment)) + 1;
+    const end = moments.findIndex((moment, i) => i > sent && isOpen(moment));
+    if (first > sent) return [];
+    return moments.slice(first, end < 0 ? undefined : end).map(({ atMs }) => atMs);
   }
 }
 

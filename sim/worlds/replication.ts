@@ -106,6 +106,8 @@ export function replicationWorld(stage: Stage): void {
   if (stopPressing !== null) checkSnapshots(stage, primary);
   stopPressing?.();
   stopWriting();
+  // `forgiveDestroyed` may still be waiting for the replies of a primary that has just been killed.
+  stage.time.run(REPLY_MS);
   for (const client of clients) client.stop();
   stage.until(() => unequalReplica(servers));
   for (const client of clients) client.check(primary);
