@@ -170,3 +170,22 @@ test("a restart drops the keys of a slot that has moved away since the snapshot"
   assert.equal(first.ask("DBSIZE"), "0");
   served();
 });
+
+for (const fault of ["kill", "cutPower"] as const) {
+  test(`slots that SETSLOT has brought are still there after ${fault}`, () => {
+    const { first, second, stage } = cluster();
+    const [from, to] = [first, second].map((one) => String(one.ask("CLUSTER", "MYID")));
+    for (let slot = 0; slot < 5; slot++) {
+      second.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", from!);
+      assert.equal(second.ask("CLUSTER", "SETSLOT", slot, "NODE", to!), "OK");
+    }
+    assert.ok(second.disk.files.has("/data/nodes.conf.wal"));
+    second[fault]();
+    second.start();
+    stage.until(() => (second.phase === "running" ? null : "it does not start"));
+    assert.match(String(second.ask("CLUSTER", "NODES")), /myself.* connected 0-4 5461-/);
+    stage.time.run(500);
+    assert.ok(!second.disk.files.has("/data/nodes.conf.wal"));
+    assert.match(String(second.disk.files.get("/data/nodes.conf")!.bytes), /myself.* 0-4 5461-/);
+  });
+}

@@ -76,10 +76,10 @@ function change(order: Change, to: Answering): void {
       to.count(null, (keys) => run(to, (node) => node.flushSlots(keys === 0)));
       return;
     case "open-slot":
-      run(to, (node) => onPrimary(to, () => node.openSlot(order.slot, order.state, order.id)));
+      setSlot(to, (node) => node.openSlot(order.slot, order.state, order.id));
       return;
     case "close-slot":
-      run(to, (node) => onPrimary(to, () => node.closeSlot(order.slot)));
+      setSlot(to, (node) => node.closeSlot(order.slot));
       return;
     case "give-slot":
       giveSlot(order.slot, order.id, to);
@@ -121,8 +121,7 @@ function change(order: Change, to: Answering): void {
 
 function giveSlot(slot: number, id: string, to: Answering): void {
   const { view } = to.state;
-  const give = (keys: number): void =>
-    run(to, (node) => onPrimary(to, () => node.giveSlot(slot, id, keys)));
+  const give = (keys: number): void => setSlot(to, (node) => node.giveSlot(slot, id, keys));
   // redis-cli tells the new owner first, so the bus has usually brought the news by now.
   if (isGiven(view, slot, id)) to.settled(() => to.done(OK));
   // Only the owner's keys can stand in the way.
@@ -135,8 +134,9 @@ function isGiven({ myself, slots }: View, slot: number, id: string): boolean {
   return myself.isPrimary && id !== myself.id && slots.ownerOf(slot)?.id === id && !isOpen;
 }
 
-function onPrimary({ state }: Answering, run: () => Refusal): Refusal {
-  return state.view.myself.isReplica ? ONLY_PRIMARIES : run();
+function setSlot(to: Answering, operation: (node: Operations) => Refusal): void {
+  const { myself } = to.state.view;
+  run(to, (node) => (myself.isReplica ? ONLY_PRIMARIES : operation(node)), undefined, true);
 }
 
 /** Answers once the file and all threads have the change. */
@@ -144,16 +144,18 @@ function run(
   to: Answering,
   operation: (node: Operations) => Refusal,
   answer: () => ClusterAnswer = () => OK,
+  isFrequent = false,
 ): void {
   const { state } = to;
   let left = 2;
   const end = (): void => {
     if (--left === 0) to.done(answer());
   };
-  state.order(operation, (error) => {
+  const saved = (error: Refusal): void => {
     if (error === null) end();
     else to.done({ kind: "error", text: error });
-  });
+  };
+  state.order(operation, saved, isFrequent);
   state.whenClaimed(() => to.settled(end));
 }
 

@@ -5,7 +5,6 @@
 
 import type { ClusterAnswer, ClusterOrder } from "../commands/cluster/host.ts";
 import type { Clock, Link, LinkHandler, RandomSource } from "../env/env.ts";
-import { saveFile } from "../env/save-file.ts";
 import { SLOTS } from "../limits.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
 import { LAG_NOTICE } from "../replication/lag-notice.ts";
@@ -24,11 +23,12 @@ import { ClusterBus } from "./bus/bus.ts";
 import { DataRank } from "./data-rank.ts";
 import { handOver, takeOver } from "./hand-over.ts";
 import { type MigrationParts, Migrations } from "./migration/migrations.ts";
+import { NodesFile } from "./nodes-file.ts";
 import { settingsOf } from "./settings.ts";
 import { SlotRows } from "./slot-rows.ts";
 import { findSlotsWithKeys } from "./slots-with-keys.ts";
 import { ClusterState } from "./state/cluster-state.ts";
-import type { ClusterHost, ClusterSettings } from "./state/host.ts";
+import type { ClusterHost, ClusterSettings, Save } from "./state/host.ts";
 import type { ClusterNode } from "./state/node.ts";
 import type { SavedCluster } from "./state/nodes-conf.ts";
 import { newView, restoreView } from "./state/restore.ts";
@@ -60,6 +60,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   readonly state: ClusterState;
   readonly bus: ClusterBus;
   private readonly parts: MemberParts;
+  private readonly file: NodesFile;
   private readonly view: View;
   readonly rank: DataRank;
   private readonly rows: SlotRows;
@@ -80,6 +81,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   constructor(parts: MemberParts) {
     this.parts = parts;
+    this.file = new NodesFile(parts.disk);
     this.settings = settingsOf(parts.config, parts.place);
     this.clock = parts.clock;
     this.random = parts.random;
@@ -241,11 +243,11 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     return this.parts.facts.get("primary_is_up") !== 0;
   }
 
-  save(text: string, mustSync: boolean, done: (error: string | null) => void): void {
-    const { config, disk } = this.parts;
+  save(text: string, how: Save, done: (error: string | null) => void): void {
+    const { config } = this.parts;
     const path = config.host.resolvePath(config.dir, config.text("cluster-config-file"));
     // After this step, so that the threads get its changes first and work on them meanwhile.
-    this.parts.soon(() => saveFile(disk, { path, text, mustSync }, done));
+    this.parts.soon(() => this.file.save(path, text, how, done));
   }
 
   follow(primary: ClusterNode | null, dropsData = false): void {

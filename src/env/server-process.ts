@@ -1,7 +1,7 @@
 /** A server in a process of its own, for as long as this process lives. */
 
 import type { ChildProcess } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { launch } from "./launch.ts";
@@ -40,8 +40,12 @@ export class ServerFolder {
 
   /** Empty if the file is missing. */
   read(name: string): string {
-    const path = join(this.path, name);
-    return existsSync(path) ? readFileSync(path, "latin1") : "";
+    try {
+      return readFileSync(join(this.path, name), "latin1");
+    } catch (error) {
+      if ((error as { code?: string }).code === "ENOENT") return "";
+      throw error;
+    }
   }
 
   drop(): void {

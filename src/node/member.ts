@@ -5,6 +5,7 @@
 
 import { ClusterMember } from "../cluster/member.ts";
 import { readMove } from "../cluster/migration/task-file.ts";
+import { readNodesFile } from "../cluster/nodes-file.ts";
 import { parseNodesConf } from "../cluster/state/nodes-conf.ts";
 import type { Config } from "../config/config.ts";
 import type { DirectiveName } from "../config/directive-name.ts";
@@ -78,7 +79,7 @@ function hasData(config: Config, { disk }: World): boolean {
 
 function planCluster(config: Config, world: World, log: Log): MemberPlan | string {
   const name = config.text("cluster-config-file");
-  const read = world.disk.readText(config.host.resolvePath(config.dir, name));
+  const read = readNodesFile(world.disk, config.host.resolvePath(config.dir, name));
   if (!read.ok && !read.isMissing) return `cluster-config-file ${name}: ${read.error}`;
   // An empty file means a new node. Beside data it means that the node has lost its identity.
   if (read.ok && read.file === "" && hasData(config, world))

@@ -96,7 +96,7 @@ export class TestNode implements ClusterHost {
     return 0;
   }
 
-  save(text: string, _mustSync: boolean, done: (error: string | null) => void): void {
+  save(text: string, _how: unknown, done: (error: string | null) => void): void {
     systemTimers.after(1, () => {
       this.disk = text;
       done(null);

@@ -131,20 +131,24 @@ export class ClusterState {
 
   /** Calls back once nodes.conf has all that this node believes, or cannot be written. */
   whenSaved(then: () => void): void {
-    this.file.persist(then, false);
+    this.file.persistOrder(then, false);
     this.#settle();
   }
 
   /** Runs one of `operations`. Answers once nodes.conf has the change, or with what is wrong. */
-  order(run: (operations: Operations) => Refusal, answer: (error: Refusal) => void): void {
+  order(
+    run: (operations: Operations) => Refusal,
+    answer: (error: Refusal) => void,
+    isFrequent = false,
+  ): void {
     const refusal = run(this.operations);
     if (refusal !== null) {
       answer(refusal);
       return;
     }
-    this.file.persist((error) => {
+    this.file.persistOrder((error) => {
       answer(error === null ? null : `ERR error saving the cluster node config: ${error}`);
-    }, false);
+    }, isFrequent);
     this.hurry();
     this.#settle();
   }

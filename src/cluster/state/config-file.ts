@@ -23,6 +23,8 @@ export class ConfigFile {
   #isWriting = false;
   /** Somebody waits for more than the end of this process: for that of the machine. */
   #mustSync = false;
+  /** The orders among those that wait. Only SETSLOT is frequent. */
+  #orders: "none" | "frequent" | "other" = "none";
   #isStale = false;
   #retryAtMs = 0;
   /** The last write. `part` stays the same while slots move between other nodes. */
@@ -33,13 +35,17 @@ export class ConfigFile {
     this.#afterWrite = afterWrite;
   }
 
-  /**
-   * Calls `written` once the file holds what the view says now. What nobody has heard of yet need
-   * not outlive the machine, only this process: operators wait for that.
-   */
-  persist(written: Written, mustSync = true): void {
+  /** Calls `written` once what the view says now would outlive the machine. */
+  persist(written: Written): void {
     this.#isStale = true;
-    this.#mustSync ||= mustSync;
+    this.#mustSync = true;
+    this.#waiting.push(written);
+  }
+
+  /** For an operator. What nobody has heard of yet need only outlive this process. */
+  persistOrder(written: Written, isFrequent: boolean): void {
+    this.#isStale = true;
+    this.#orders = isFrequent && this.#orders !== "other" ? "frequent" : "other";
     this.#waiting.push(written);
   }
 
@@ -75,11 +81,14 @@ export class ConfigFile {
     if (waiting.length === 0 && mayWait && nowMs < saved.atMs + LAZY_MS) return;
     this.#saved = { atMs: nowMs, wasAwaited: waiting.length > 0, place, part };
     this.#waiting = [];
-    this.#isStale = false;
-    this.#isWriting = true;
     const mustSync = this.#mustSync;
+    const isFrequent = this.#orders === "frequent";
+    // The file itself follows once the orders pause.
+    this.#isStale = isFrequent;
+    this.#isWriting = true;
     this.#mustSync = false;
-    host.save(formatNodesConf(this.#view), mustSync, (error) => {
+    this.#orders = "none";
+    host.save(formatNodesConf(this.#view), { mustSync, isFrequent }, (error) => {
       this.#isWriting = false;
       if (error !== null) {
         host.log("warning", `The cluster's configuration file cannot be written: ${error}`);

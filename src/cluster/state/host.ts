@@ -3,6 +3,13 @@ import type { Clock, RandomSource } from "../../env/env.ts";
 import type { SyncHost } from "../sync/host.ts";
 import type { ClusterNode } from "./node.ts";
 
+export type Save = {
+  /** It must outlive the machine too. */
+  readonly mustSync: boolean;
+  /** Many more are likely to follow. It is enough that the next start finds it. */
+  readonly isFrequent: boolean;
+};
+
 /** The directives; CONFIG SET may change them at any time. */
 export type ClusterSettings = {
   readonly nodeTimeoutMs: number;
@@ -55,11 +62,8 @@ export type ClusterHost = {
   /** False once the link to the primary has ended and all that came by it is applied. */
   isReplicating(): boolean;
 
-  /**
-   * Replaces nodes.conf. `done` is called once the file outlives this process, with `mustSync` also
-   * the machine, or with the system's error.
-   */
-  save(text: string, mustSync: boolean, done: (error: string | null) => void): void;
+  /** Saves nodes.conf. `done` is called once it outlives this process, or with the error. */
+  save(text: string, how: Save, done: (error: string | null) => void): void;
   /** Replicate this node; null: be a primary. Said again when the address changes. */
   follow(primary: ClusterNode | null, dropsData?: boolean): void;
   /** A primary must not take writes after this moment of the monotonic clock. */

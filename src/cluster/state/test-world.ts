@@ -332,7 +332,7 @@ export class SimNode implements ClusterHost {
     return this.silenceMs;
   }
 
-  save(text: string, _mustSync: boolean, done: (error: string | null) => void): void {
+  save(text: string, _how: unknown, done: (error: string | null) => void): void {
     const run = this.#run;
     const { random, slowWrites } = this.world;
     this.world.after(random.below(random.chance(slowWrites) ? 1500 : 20), () => {

@@ -1,0 +1,104 @@
+/**
+ * nodes.conf and its write-ahead log. Replacing a file takes a millisecond, and a reshard saves
+ * five times for each slot, so those saves are appended to the log until the file is next replaced.
+ *
+ * A record of the log is a line `<length> <sum>` and a whole text of nodes.conf. The sum is the
+ * SHA-1 of the file's text followed by the record's, so a log is void beside any other nodes.conf.
+ */
+import { latin1Bytes } from "../base/bytes.ts";
+import { sha1Hex } from "../base/sha1.ts";
+import type { Disk, DiskFile, Done, Opened } from "../env/disk.ts";
+import { saveFile } from "../env/save-file.ts";
+import type { Save } from "./state/host.ts";
+
+const RECORDS_MAX = 100;
+
+/** `base` is the text of the file at `path`, and outlives the machine. */
+type Log = { readonly path: string; readonly base: string; file: DiskFile | null; records: number };
+
+export function logOf(path: string): string {
+  return `${path}.wal`;
+}
+
+function sumOf(base: string, text: string): string {
+  return sha1Hex(latin1Bytes(base + text));
+}
+
+/** The text that was saved last, from those of the file and its log. */
+export function lastSaved(base: string, log: string): string {
+  let last = base;
+  const head = /(\d+) ([0-9a-f]{40})\n/y;
+  for (let found = head.exec(log); found !== null; found = head.exec(log)) {
+    const text = log.slice(head.lastIndex, head.lastIndex + Number(found[1]));
+    // A power cut may tear what was not synced.
+    if (sumOf(base, text) !== found[2]) break;
+    head.lastIndex += text.length;
+    last = text;
+  }
+  return last;
+}
+
+export function readNodesFile(disk: Disk, path: string): Opened<string> {
+  const base = disk.readText(path);
+  if (!base.ok) return base;
+  const log = disk.readText(logOf(path));
+  if (!log.ok) return log.isMissing ? base : log;
+  return { ok: true, file: lastSaved(base.file, log.file) };
+}
+
+/** One save at a time. */
+export class NodesFile {
+  private readonly disk: Disk;
+  /** Null while the next save must replace nodes.conf. */
+  private log: Log | null = null;
+
+  constructor(disk: Disk) {
+    this.disk = disk;
+  }
+
+  save(path: string, text: string, how: Save, done: Done): void {
+    const { log } = this;
+    if (how.isFrequent && log?.path === path && log.records < RECORDS_MAX)
+      this.append(log, text, how.mustSync, done);
+    else this.replace(path, text, how, done);
+  }
+
+  private append(log: Log, text: string, mustSync: boolean, done: Done): void {
+    const end: Done = (error) => {
+      // Nothing behind a torn record can be read.
+      if (error !== null) this.closeLog();
+      done(error);
+    };
+    if (log.file === null) {
+      const opened = this.disk.openOutput(logOf(log.path), 0);
+      if (!opened.ok) {
+        end(opened.error);
+        return;
+      }
+      log.file = opened.file;
+    }
+    const record = latin1Bytes(`${text.length} ${sumOf(log.base, text)}\n${text}`);
+    log.records++;
+    const error = log.file.appendNow(record);
+    if (error === null && mustSync) log.file.sync(end);
+    else end(error);
+  }
+
+  private replace(path: string, text: string, how: Save, done: Done): void {
+    const { disk } = this;
+    const hasLog = disk.sizeOf(logOf(path)) > 0;
+    // What the log has may have been promised to outlive the machine.
+    const mustSync = how.mustSync || how.isFrequent || hasLog;
+    this.closeLog();
+    saveFile(disk, { path, text, mustSync }, (problem) => {
+      const error = problem ?? (hasLog ? disk.remove(logOf(path)) : null);
+      if (error === null && mustSync) this.log = { path, base: text, file: null, records: 0 };
+      done(error);
+    });
+  }
+
+  private closeLog(): void {
+    this.log?.file?.close();
+    this.log = null;
+  }
+}
