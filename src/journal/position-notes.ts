@@ -7,6 +7,7 @@
  *       <offset>                            as of this offset of another member's log, or later
  *       log [<generation> <offset>]         as of this log; from that offset on, of that generation
  *       torn                                part of a copy
+ *       gone                                there is no such seat any more
  *
  * A member's file has every byte of its log, so counting gives the offset of its end. A snapshot
  * has the same lines in an auxiliary field. The offset ranks data and never resumes a stream, since
@@ -33,7 +34,7 @@ type Journal = {
 };
 
 const LOG_LINE = /^#ZH-LOG (\d+)(?: (\w+) (\w+))?\r\n$/;
-const SEAT_LINE = /^#ZH-SEAT (\w+) (\d+) (\d+|log|torn)(?: (\d+) (\d+))?\r\n$/;
+const SEAT_LINE = /^#ZH-SEAT (\w+) (\d+) (\d+|log|torn|gone)(?: (\d+) (\d+))?\r\n$/;
 
 /** Stands for a prefix or an address, which may be longer than Redis allows an annotation to be. */
 export function keyOf(text: string): string {
@@ -44,7 +45,9 @@ function logLine(offset: number, source: Source | null): string {
   return `#ZH-LOG ${offset}${source === null ? "" : ` ${source.id} ${source.place}`}\r\n`;
 }
 
-function seatLine(key: string, { extent, generation, next }: SeatNote): string {
+function seatLine(key: string, note: SeatNote | null): string {
+  if (note === null) return `#ZH-SEAT ${key} 0 gone\r\n`;
+  const { extent, generation, next } = note;
   const more = next === undefined ? "" : ` ${next.generation} ${next.offset}`;
   return `#ZH-SEAT ${key} ${generation} ${extent}${more}\r\n`;
 }
@@ -91,6 +94,10 @@ export class NoteReader {
     }
     const [, key, generation, extent, next, nextOffset] = SEAT_LINE.exec(line) ?? [];
     if (key === undefined) return false;
+    if (extent === "gone") {
+      this.seats.delete(key);
+      return true;
+    }
     this.seats.set(key, {
       generation: Number(generation),
       extent: extent === "log" || extent === "torn" ? extent : Number(extent),
@@ -126,10 +133,11 @@ export class PositionNotes {
     });
   }
 
-  noteSeat(key: string, note: SeatNote): void {
+  noteSeat(key: string, note: SeatNote | null): void {
     const { journal } = this;
     journal.mark(() => {
-      this.seats.set(key, note);
+      if (note === null) this.seats.delete(key);
+      else this.seats.set(key, note);
       journal.file?.note(seatLine(key, note));
     });
   }

@@ -23,14 +23,9 @@
  */
 import { assert } from "../base/assert.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
+import { comparePositions } from "../replication/seats/position.ts";
 import { Lease, type LeaseEnd, type LeaseTimes } from "./lease.ts";
-import {
-  comparePositions,
-  type ElectionMessage,
-  NO_ANSWER,
-  type Position,
-  WOULD_STAND_IN,
-} from "./message.ts";
+import { type ElectionMessage, NO_ANSWER, type Position, WOULD_STAND_IN } from "./message.ts";
 
 /** What must outlive the process: the last epoch this member voted in, and for whom. */
 export type Vote = { readonly epoch: number; readonly votedFor: string };
@@ -61,6 +56,8 @@ export type ElectionHost = {
   suffices(position: Position): boolean;
   /** For `min-sync-replicas`: this member has all that it ever acknowledged. */
   readonly isIntact?: boolean;
+  /** It must not stand yet, whatever its position. */
+  readonly isGathering?: boolean;
   /** An operator has given up the data of the members that are missing. */
   readonly acceptsLoss?: boolean;
   /** The member that wins ties, a scope's writer; empty for none. */
@@ -206,6 +203,10 @@ export class Election {
     return alive;
   }
 
+  isAlive(id: string): boolean {
+    return this.livePeers(this.host.clock.monotonicMs()).some(([one]) => one === id);
+  }
+
   private heardHeartbeat(from: string, message: ElectionMessage & { verb: "HB" }): void {
     const { epoch, answers, position, isEligible } = message;
     this.peers.set(from, {
@@ -319,6 +320,7 @@ export class Election {
     const { downAfterMs, electionTimeoutMs, id } = this.settings;
     const silence = now - this.primaryHeardMs;
     if (silence < downAfterMs || now < this.nextTryMs || !this.isSettled()) return false;
+    if (this.host.isGathering) return false;
     if (!this.host.isEligible() && !this.isNeededAsStandIn(now)) return false;
     if (!this.isBestKnown(id, this.host.position(), now)) return false;
     return silence > downAfterMs + electionTimeoutMs || this.winsTies(now);

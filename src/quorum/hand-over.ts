@@ -1,6 +1,8 @@
 /** A primary that is about to shut down runs FAILOVER to a member that is in step. */
+
+import { comparePositions } from "../replication/seats/position.ts";
 import { PRIMARY_SEAT } from "../topology/seat-map.ts";
-import { comparePositions } from "./message.ts";
+
 import type { Transfers, TransfersParts } from "./transfers.ts";
 
 const POLL_MS = 5;

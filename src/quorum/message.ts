@@ -63,9 +63,6 @@ export type SeatMessage =
   | ({ readonly verb: "WRITER" } & Move)
   /** To the target of a hand-over: follow me, and answer with HAS. */
   | { readonly verb: "COPY" }
-  | ({ readonly verb: "HAS" } & Progress);
-
-/** Positive if `a` has more than `b`. */
-export function comparePositions(a: Position, b: Position): number {
-  return a.generation - b.generation || a.offset - b.offset;
-}
+  | ({ readonly verb: "HAS" } & Progress)
+  /** After a change of the prefixes (see succession.ts). With `asks`, it wants the same back. */
+  | { readonly verb: "EARLIER"; readonly parts: string; readonly asks: boolean };

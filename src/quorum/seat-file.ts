@@ -29,6 +29,10 @@ export class SeatFile<Entry> {
     return null;
   }
 
+  get prefixes(): string[] {
+    return [...this.values.keys()].map((key) => key.slice(0, -1));
+  }
+
   get(prefix: string): Entry | null {
     return JSON.parse(this.values.get(`${prefix}*`) ?? "null") as Entry | null;
   }

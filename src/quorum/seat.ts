@@ -7,6 +7,7 @@ import { assert } from "../base/assert.ts";
 import type { ListedSeat, Roster } from "../config/roster.ts";
 import type { Done } from "../env/disk.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
+import { NOTHING } from "../replication/seats/position.ts";
 import type { DataOrder, Holding, Origin, Report } from "../replication/seats/seat-data.ts";
 import type { SeatRow } from "../topology/seat-map.ts";
 import type { Assignment } from "./assignment.ts";
@@ -14,6 +15,7 @@ import { Election, type ElectionHost, type ElectionSettings, type Vote } from ".
 import type { LeaseEnd } from "./lease.ts";
 import type { Position, SeatMessage } from "./message.ts";
 import type { SeatFile } from "./seat-file.ts";
+import { formatParts, Succession } from "./succession.ts";
 import { type Transfer, VOIDED } from "./transfer.ts";
 
 /** A record of `elect.meta`. The generation ranks data files that have no position notes. */
@@ -46,7 +48,6 @@ export type SeatParts = {
 };
 
 const NEW_SEAT: SavedSeat = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
-const NOTHING: Position = { generation: 0, offset: 0 };
 
 export class Seat implements ElectionHost {
   readonly parts: SeatParts;
@@ -69,8 +70,11 @@ export class Seat implements ElectionHost {
   private isTorn = false;
   /** Where the history of the last owner begins, which may be this member. */
   private reign: { readonly owner: string; readonly origin: Origin } | null = null;
-  /** The generation that the data was told to follow; 0 for none. */
+  /** The generation that the data was told to follow; 0 for none, -1 if it must yet be told. */
   private followed = 0;
+  /** Null unless the data is ranked by the scopes that there were before. */
+  private succession: Succession | null = null;
+  private awaited = "";
   /** The last write of an owner that resigned in favour of this member. */
   private final: Position | null = null;
   /** A member that has owned the seat keeps following it. */
@@ -123,11 +127,32 @@ export class Seat implements ElectionHost {
     this.spreadMove();
     if (!this.isLoading || this.election.phase !== "follower") this.election.tick();
     this.spreadOrigin();
+    const succession = this.election.hasPrimary ? null : this.succession;
+    if (succession !== null) this.askForParts(succession);
     if (this.isLooking) return;
     this.isLooking = true;
-    this.order({ kind: "look" }, () => {
+    const fetch = this.isPrimarySeat ? succession?.nextFetch(this.parts.votes.prefixes) : null;
+    this.order(fetch ?? { kind: "look" }, () => {
       this.isLooking = false;
     });
+  }
+
+  private get isPrimarySeat(): boolean {
+    return this.parts.listed.prefix === "";
+  }
+
+  get isGathering(): boolean {
+    return this.succession?.isComplete === false;
+  }
+
+  private askForParts({ missing, own }: Succession): void {
+    const { log, send, settings } = this.parts;
+    for (const id of settings.others)
+      send(id, { verb: "EARLIER", parts: formatParts(own), asks: true });
+    const awaited = missing.join(", ");
+    if (awaited !== "" && awaited !== this.awaited)
+      log(`the prefixes have changed; waiting to hear what ${awaited} had before`);
+    this.awaited = awaited;
   }
 
   spreadMove(): void {
@@ -154,6 +179,11 @@ export class Seat implements ElectionHost {
         return;
       case "HAS":
         this.transfer?.heard(from, message);
+        return;
+      case "EARLIER":
+        this.succession?.hear(from, message.parts);
+        if (message.asks && this.succession === null && !this.isLoading)
+          this.send(from, { verb: "EARLIER", parts: "", asks: false });
         return;
       case "PREVOTE":
       case "OFFER":
@@ -183,6 +213,7 @@ export class Seat implements ElectionHost {
       this.isTorn = isTorn;
       this.isIntact = holding.isIntact === true;
       this.isLoading = isLoading;
+      this.noteEarlier(holding);
       this.known = this.rank(holding);
       if ((generation > 0 || isGone) && !hasOldFiles && generation !== this.saved.generation) {
         this.keep({ generation, hasLed: holding.origin !== null }, () => {});
@@ -192,8 +223,21 @@ export class Seat implements ElectionHost {
     });
   }
 
+  private noteEarlier({ earlier }: Report): void {
+    if (earlier === undefined) {
+      this.succession = null;
+      return;
+    }
+    const isExcused = (id: string): boolean => this.acceptsLoss && !this.election.isAlive(id);
+    // A member that does not follow this seat may have keys of it.
+    if (this.succession === null && this.followed === 0) this.followed = -1;
+    this.succession ??= new Succession(this.parts.roster, isExcused);
+    this.succession.own = earlier;
+  }
+
   private rank({ generation, offset, unranked }: Holding): Position {
     if (generation > 0) return { generation, offset };
+    if (this.succession !== null) return this.succession.rank(this.isPrimarySeat);
     if (unranked === "none") return NOTHING;
     const { roster } = this.parts;
     const { saved } = this;
@@ -231,7 +275,8 @@ export class Seat implements ElectionHost {
   /** Lets an empty member be elected. False if this one is not waiting for a copy. */
   acceptLoss(): boolean {
     const isSync = Boolean(this.parts.settings.syncReplicas);
-    if ((this.suffices(this.known) && !isSync) || this.election.hasPrimary) return false;
+    const isWaiting = !this.suffices(this.known) || isSync || this.isGathering;
+    if (!isWaiting || this.election.hasPrimary) return false;
     if (isSync) this.parts.log(VOIDED);
     this.acceptsLoss = true;
     this.parts.log("an operator has given up the data of the members that are down");

@@ -2,9 +2,10 @@
 import { assert } from "../base/assert.ts";
 import { Random } from "../base/random.ts";
 import type { Clock } from "../env/env.ts";
+import { comparePositions } from "../replication/seats/position.ts";
 import { Election, type ElectionSettings, type Vote } from "./election.ts";
 import type { LeaseEnd, LeaseTimes } from "./lease.ts";
-import { comparePositions, type ElectionMessage, type Position } from "./message.ts";
+import type { ElectionMessage, Position } from "./message.ts";
 
 export type Times = LeaseTimes & { readonly electionTimeoutMs: number };
 

@@ -11,10 +11,11 @@
  */
 import { assert } from "../base/assert.ts";
 import type { Timers } from "../env/env.ts";
+import { comparePositions } from "../replication/seats/position.ts";
 import type { Holding } from "../replication/seats/seat-data.ts";
 import type { Assignment } from "./assignment.ts";
 import type { Election, ElectionSettings } from "./election.ts";
-import { comparePositions, type Position, type Progress, type SeatMessage } from "./message.ts";
+import type { Position, Progress, SeatMessage } from "./message.ts";
 
 const STATES = ["copying", "quiescing", "committing", "resigned", "committed", "aborted"] as const;
 export type TransferState = (typeof STATES)[number];

@@ -8,8 +8,9 @@ import type { Config } from "../config/config.ts";
 import type { Roster } from "../config/roster.ts";
 import type { Clock, Timers } from "../env/env.ts";
 import { SCOPE_MOVES_KEPT } from "../limits.ts";
+import { comparePositions } from "../replication/seats/position.ts";
 import { PRIMARY_SEAT } from "../topology/seat-map.ts";
-import { comparePositions } from "./message.ts";
+
 import type { Seat } from "./seat.ts";
 import { Transfer, type TransferPlan } from "./transfer.ts";
 

@@ -26,6 +26,7 @@ const FIELDS: Fields = {
   COPY: {},
   HAS: { position: "position", keys: "number", bytes: "number", isWriter: "flag", isOpen: "flag" },
   WRITER: { epoch: "number", writer: "text", from: "text" },
+  EARLIER: { parts: "text", asks: "flag" },
 };
 
 export function messageWords(seat: number, message: SeatMessage): string[] {

@@ -29,6 +29,7 @@ import { newHistoryId } from "./history.ts";
 import { Inflow } from "./inflow.ts";
 import { LAG_NOTICE } from "./lag-notice.ts";
 import { Primary } from "./primary.ts";
+import { EarlierScopes } from "./seats/earlier-scopes.ts";
 import { openScopeStreams } from "./seats/scope-streams.ts";
 import { type SeatStream, serveSeats } from "./seats/seat-data.ts";
 import { WholeStream } from "./seats/whole-stream.ts";
@@ -64,6 +65,7 @@ const DRAIN_LOOK_MS = 50;
 export class ReplicationManager {
   readonly primary: Primary;
   readonly copies: Copies;
+  readonly earlier: EarlierScopes;
   private readonly parts: ReplicationParts;
   private readonly files: JournalDeps;
   /** How often the role has changed: what was begun for an earlier one is not gone on with. */
@@ -99,6 +101,11 @@ export class ReplicationManager {
       lead: () => this.lead(),
     });
     this.copies = new Copies(files, () => this.primary.keepBacklog());
+    this.earlier = new EarlierScopes(files, {
+      copies: this.copies,
+      logEnd: () => this.logEnd(),
+      noteSeat: (key, note) => this.primary.keepBacklog().notes!.noteSeat(key, note),
+    });
     this.durability = new Durability(context, {
       findOffset: (found) => this.findOffset(found),
       syncLog: (done) => persistence.syncLog(done),
@@ -231,6 +238,8 @@ export class ReplicationManager {
     if (position !== null || seats !== null || (restored.offset ?? 0) > 0)
       this.primary.keepBacklog();
     this.follower.source = restored.source;
+    const keys = this.seatStreams.map(({ key }) => key);
+    if (seats !== null) this.earlier.restore(restored.seats, keys);
     for (const stream of this.seatStreams) stream.restore(restored.seats);
     this.terms.restore(restored.seats);
     // Members of a quorum compare their data by elections, not by replication ids.
@@ -320,12 +329,13 @@ export class ReplicationManager {
     if (!seats.isDivided) this.terms.serveQuorum(seats);
     this.wholeStream = seats.isDivided ? null : new WholeStream(files, this);
     this.seatStreams = this.wholeStream ? [this.wholeStream] : openScopeStreams(files, seats, this);
-    serveSeats(files, rpcServer, this.seatStreams, this.durability);
+    serveSeats(files, rpcServer, this.seatStreams, this.durability, this.earlier);
     return switchover;
   }
 
   noteSeat(key: string, note: SeatNote): void {
     this.primary.keepBacklog().notes!.noteSeat(key, note);
+    this.earlier.noted(key);
   }
 
   get isHeldUp(): boolean {

@@ -8,7 +8,7 @@ import type { Done } from "../../env/disk.ts";
 import type { Place } from "../../env/network.ts";
 import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
-import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
+import type { SeatNote } from "../../journal/position-notes.ts";
 import { hasKeys, setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";
 import type { Feed } from "../filtered/feed.ts";
@@ -28,6 +28,7 @@ export type ScopeParts = {
   readonly self: string;
   readonly seat: number;
   readonly prefix: string;
+  readonly key: string;
   readonly filter: Filter;
   noteSeat(key: string, note: SeatNote): void;
   logEnd(): number;
@@ -48,6 +49,7 @@ type Role =
   | { readonly kind: "following"; readonly origin: Origin; readonly replica: FilteredReplica };
 
 export class ScopeStream implements SeatStream {
+  readonly key: string;
   /** Null unless this member owns the scope with `min-sync-replicas`. */
   term: ScopeTerm | null = null;
   syncState: ScopeState = "idle";
@@ -58,13 +60,11 @@ export class ScopeStream implements SeatStream {
   /** The data as it was when the role began. */
   private before: Kept = { generation: 0, at: NOWHERE };
   private unranked: Holding["unranked"] = "none";
-  private readonly key: string;
   private notedGeneration = 0;
 
   constructor(parts: ScopeParts) {
     this.parts = parts;
-    // The note of an undivided dataset has the key of the empty prefix.
-    this.key = keyOf(`${parts.prefix}*`);
+    this.key = parts.key;
   }
 
   restore(notes: ReadonlyMap<string, SeatNote>): void {
@@ -157,7 +157,7 @@ export class ScopeStream implements SeatStream {
   }
 
   obey(order: DataOrder, done: () => void): void {
-    const { changed, copies, filter } = this.parts;
+    const { changed, copies, files, filter, prefix } = this.parts;
     const end = (): void => {
       changed();
       done();
@@ -169,11 +169,13 @@ export class ScopeStream implements SeatStream {
       const { origin, place } = order;
       this.linger(origin, LINGER_MS, () => this.rest(() => this.follow(place, origin, end)));
     } else if (order.kind === "drop") {
-      this.rest(() => {
+      const drop = (): void => {
         this.before = { generation: 0, at: NOWHERE };
         this.note();
         copies.drop(filter, end);
-      });
+      };
+      const isUnknown = this.unranked !== "none";
+      this.rest(() => (isUnknown ? setKeysAside(files, prefix, choiceOf(filter), drop) : drop()));
     } else {
       if (order.kind === "close") this.restLater();
       done();

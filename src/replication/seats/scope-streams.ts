@@ -6,10 +6,12 @@ import { REPLICAS_MAX } from "../../observe/replication-facts.ts";
 import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
 import type { Copies } from "../filtered/copies.ts";
 import { ScopeSync } from "../sync/scope-sync.ts";
+import { type EarlierScopes, outsideKey, scopeKey } from "./earlier-scopes.ts";
 import { ScopeStream } from "./scope-stream.ts";
 
 export type ScopesHost = {
   readonly copies: Copies;
+  readonly earlier: EarlierScopes;
   readonly primary: { scopeSync: ScopeSync | null };
   readonly journal: Journal | null;
   logEnd(): number;
@@ -47,6 +49,7 @@ export function openScopeStreams(
       self: roster.self.id,
       seat,
       prefix,
+      key: isInverse ? outsideKey(prefixes) : scopeKey(prefix),
       filter,
       noteSeat: (key, note) => host.noteSeat(key, note),
       logEnd: () => host.logEnd(),
@@ -58,7 +61,9 @@ export function openScopeStreams(
     host.primary.scopeSync = new ScopeSync(files, streams, () => host.journal);
   copies.heard = heard;
   copies.refusal = (_filter, name) =>
-    streams.some((stream) => stream.admits(name)) ? null : "ERR This member does not own the scope";
+    [host.earlier, ...streams].some((one) => one.admits(name))
+      ? null
+      : "ERR This member does not own the scope";
   return streams;
 }
 

@@ -8,12 +8,10 @@ import type { SeatNote } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { RpcServer, Topic } from "../../server/threads/rpc.ts";
 import type { Durability } from "../durability.ts";
+import type { EarlierScopes, Fetch, Parts } from "./earlier-scopes.ts";
+import type { Position } from "./position.ts";
 
-/**
- * How far a member's data goes. `generation` is the epoch of the owner whose history the data
- * belongs to, 0 for none; offsets compare only within one generation.
- */
-export type Position = { readonly generation: number; readonly offset: number };
+export type { Position };
 
 /** Where an owner's history begins. A member whose data is at `base` follows it without a copy. */
 export type Origin = {
@@ -36,7 +34,8 @@ export type DataOrder =
   /** Both change nothing; "settle" answers once every write that has begun is in the log. */
   | { readonly kind: "look" | "settle" }
   /** Like "look", but answers once the data is durable here, or with `isUnsafe`. */
-  | { readonly kind: "secure" };
+  | { readonly kind: "secure" }
+  | Fetch;
 
 export type Holding = Position & {
   /** Null unless the data leads. */
@@ -62,7 +61,11 @@ export type Holding = Position & {
 };
 
 /** While a dataset is being loaded, or a stream is held up, the position does not rank the data. */
-export type Report = Holding & { readonly isLoading: boolean };
+export type Report = Holding & {
+  readonly isLoading: boolean;
+  /** After a change of the prefixes, these rank the data. */
+  readonly earlier: Parts | undefined;
+};
 
 export const SEAT_DATA: Topic<{ readonly seat: number; readonly order: DataOrder }, Report> = {
   name: "seat-data",
@@ -70,6 +73,8 @@ export const SEAT_DATA: Topic<{ readonly seat: number; readonly order: DataOrder
 
 /** The replicated history of one seat's keys. */
 export type SeatStream = {
+  /** Of its note in the files. */
+  readonly key: string;
   /** The files are loaded, and had these notes. */
   restore(notes: ReadonlyMap<string, SeatNote>): void;
   holding(): Holding;
@@ -87,20 +92,22 @@ type Task = { readonly order: DataOrder; readonly done: (holding: Holding) => vo
 
 const RETRY_MS = 5;
 
-function work(parts: JournalDeps, stream: SeatStream, queue: Task[]): void {
+function work(parts: JournalDeps, earlier: EarlierScopes, stream: SeatStream, queue: Task[]): void {
   const { controlLog, gate } = parts.context;
   const unlessLoading = (run: () => void): void => {
     if ((gate.reasons & LOADING) === 0) run();
-    else parts.after(RETRY_MS, () => work(parts, stream, queue));
+    else parts.after(RETRY_MS, () => work(parts, earlier, stream, queue));
   };
   const { order, done } = queue[0]!;
   const end = (): void => {
     done(stream.holding());
     queue.shift();
-    if (queue.length > 0) work(parts, stream, queue);
+    if (queue.length > 0) work(parts, earlier, stream, queue);
   };
+  const run = (): void => stream.settle(() => unlessLoading(() => stream.obey(order, end)));
+  const changesKeys = order.kind === "lead" || order.kind === "follow" || order.kind === "drop";
   controlLog.take();
-  unlessLoading(() => stream.settle(() => unlessLoading(() => stream.obey(order, end))));
+  unlessLoading(() => (changesKeys ? earlier.retire(stream.key, run) : run()));
 }
 
 export function serveSeats(
@@ -108,16 +115,20 @@ export function serveSeats(
   rpcServer: RpcServer,
   streams: readonly SeatStream[],
   durability: Durability,
+  earlier: EarlierScopes,
 ): void {
   const queues = streams.map((): Task[] => []);
   rpcServer.on(SEAT_DATA, ({ seat, order }, answer) => {
-    const done = (holding: Holding): void =>
-      answer({ ...holding, isLoading: parts.context.gate.isLoading || streams[seat]!.isHeldUp });
-    if (order.kind === "look") streams[seat]!.whenRead(() => done(streams[seat]!.holding()));
+    const stream = streams[seat]!;
+    const done = (holding: Holding): void => {
+      const isLoading = parts.context.gate.isLoading || stream.isHeldUp;
+      answer({ ...holding, isLoading, earlier: earlier.partsFor(stream.key) });
+    };
+    if (order.kind === "fetch") earlier.fetch(order);
+    if (order.kind === "look" || order.kind === "fetch")
+      stream.whenRead(() => done(stream.holding()));
     else if (order.kind === "secure")
-      durability.secure((problem) =>
-        done({ ...streams[seat]!.holding(), isUnsafe: problem !== null }),
-      );
-    else if (queues[seat]!.push({ order, done }) === 1) work(parts, streams[seat]!, queues[seat]!);
+      durability.secure((problem) => done({ ...stream.holding(), isUnsafe: problem !== null }));
+    else if (queues[seat]!.push({ order, done }) === 1) work(parts, earlier, stream, queues[seat]!);
   });
 }

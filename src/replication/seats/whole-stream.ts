@@ -6,11 +6,10 @@
  */
 import type { Place } from "../../env/network.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
-import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
+import type { SeatNote } from "../../journal/position-notes.ts";
 import { hasKeys } from "../../journal/set-aside.ts";
+import { WHOLE_KEY } from "./earlier-scopes.ts";
 import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-data.ts";
-
-const NO_PREFIX = "";
 
 export type WholeHost = {
   readonly terms: {
@@ -32,6 +31,7 @@ export type WholeHost = {
 };
 
 export class WholeStream implements SeatStream {
+  readonly key: string = WHOLE_KEY;
   private readonly parts: JournalDeps;
   private readonly host: WholeHost;
   /** Of the last primary, which may be this member. */
@@ -45,7 +45,7 @@ export class WholeStream implements SeatStream {
   }
 
   restore(notes: ReadonlyMap<string, SeatNote>): void {
-    const note = notes.get(keyOf(NO_PREFIX));
+    const note = notes.get(this.key);
     this.note = note ?? this.note;
     if (hasKeys(this.parts)) this.unranked = note === undefined ? "unnoted" : "foreign";
   }
@@ -112,7 +112,7 @@ export class WholeStream implements SeatStream {
 
   private keep(note: SeatNote): void {
     this.note = note;
-    this.host.noteSeat(keyOf(NO_PREFIX), note);
+    this.host.noteSeat(this.key, note);
   }
 
   private position(): Position {

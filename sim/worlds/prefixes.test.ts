@@ -1,0 +1,124 @@
+/** Stories of members that restart with other prefixes in `scopes`. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { isLong } from "../../test/support/environment.ts";
+import { writersOf } from "../nodes/checks.ts";
+import { type Directives, PORT, SimServer } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
+import { DIRECTIVES } from "./quorum.ts";
+
+const KEYS = ["k", "x:k", "y:k", "y:a:k", "z:k"];
+const X = "x:=n1|n2";
+const LAYOUTS = ["", X, `${X},y:=n2|n3`, `${X},y:a:=n3|n1`, "y:=n3|n2,z:=n2|n1", "=n2|n3"];
+
+function quorum(seed: string, scopes: string, more: Directives = {}) {
+  const stage = new Stage(seed);
+  const servers = [1, 2, 3].map(
+    (n) => new SimServer(stage, n, { ...DIRECTIVES, ...more, "quorum-node-id": `n${n}`, scopes }),
+  );
+  const counts = new Map<string, number>();
+  const writer = (key: string): SimServer => {
+    stage.until(() => (writersOf(servers, key).length === 1 ? null : `nobody writes ${key}`));
+    return writersOf(servers, key)[0]!;
+  };
+  /** Increments a counter, which must have every increment so far. */
+  const count = (key: string): void => {
+    const wanted = String((counts.get(key) ?? 0) + 1);
+    stage.until(() => {
+      const reply = String(writer(key).ask("INCR", key));
+      if (reply.startsWith("-")) return reply;
+      assert.equal(reply, wanted, `${key}, seed ${seed}\n${stage.events.slice(-40).join("\n")}`);
+      return null;
+    });
+    counts.set(key, Number(wanted));
+  };
+  const restart = (next: string, some = servers): void => {
+    stage.note(`=== scopes "${next}"`);
+    for (const server of servers) server.kill();
+    for (const server of servers) server.directives = { ...server.directives, scopes: next };
+    for (const server of some) server.start();
+  };
+  return { count, restart, servers, stage, writer };
+}
+
+test("an added scope begins with the latest copy, not with that of its writer", () => {
+  for (const before of ["", X]) {
+    const { count, restart, servers } = quorum("add", before);
+    count("y:k");
+    servers[2]!.kill();
+    count("y:k");
+    restart(`${X},y:=n3|n2`);
+    count("y:k");
+  }
+});
+
+for (const next of [X, ""]) {
+  test(`with scopes "${next}", the primary gets a removed scope that it did not follow`, () => {
+    const { count, restart, stage } = quorum("remove", `${X},y:=n2|n3`, {
+      "scope-follow": "none",
+    });
+    for (const key of KEYS) count(key);
+    stage.time.run(100);
+    restart(next);
+    for (const key of KEYS) count(key);
+  });
+}
+
+test("the first election waits for every member, unless an operator gives one up", () => {
+  const { count, restart, servers, stage } = quorum("wait", `${X},y:=n2|n3`);
+  for (const key of KEYS) count(key);
+  stage.time.run(500);
+  const living = servers.slice(0, 2);
+  restart(X, living);
+  stage.time.run(5000);
+  assert.deepEqual(writersOf(servers, "y:k"), []);
+  assert.match(stage.events.join("\n"), /waiting to hear what n3 had before/);
+  count("x:k");
+  for (const server of living)
+    assert.equal(server.ask("FAILOVER", "TO", server.host, PORT, "FORCE", "TIMEOUT", 1), "OK");
+  for (const key of KEYS) count(key);
+});
+
+test("a change that is taken back before that election loses nothing", () => {
+  const before = `${X},y:=n3|n2`;
+  const { count, restart, servers, stage } = quorum("back", before, { "scope-follow": "none" });
+  for (const key of KEYS) count(key);
+  stage.time.run(500);
+  servers[1]!.kill();
+  count("y:k");
+  restart(X, [servers[0]!, servers[2]!]);
+  count("x:k");
+  stage.time.run(1000);
+  restart(before);
+  for (const key of KEYS) count(key);
+});
+
+for (const [name, more] of Object.entries({ "": {}, "sync, ": { "min-sync-replicas": 1 } })) {
+  test(`${name}no write is lost through any changes of the prefixes, with lag and crashes`, () => {
+    for (let seed = 1; seed <= (isLong ? 100 : 4); seed++) {
+      const { count, restart, servers, stage } = quorum(`prefixes ${seed}`, X, {
+        ...more,
+        "scope-follow": seed % 2 === 0 && name === "" ? "none" : "all",
+      });
+      const { random, time } = stage;
+      for (let round = 0; round < 4; round++) {
+        for (const key of KEYS) count(key);
+        time.run(3000);
+        // The last writes stay on their writers.
+        const mend =
+          name === ""
+            ? stage.cut((from, to) => servers.includes(to as SimServer) && from !== to)
+            : () => {};
+        for (const key of KEYS) count(key);
+        restart(random.pick(LAYOUTS));
+        mend();
+        // Somebody, or everybody, crashes in the middle of it.
+        time.run(random.below(1500));
+        const victims = random.chance(0.3) ? servers : [random.pick(servers)];
+        for (const server of victims) server.kill();
+        for (const server of victims) server.start();
+      }
+      for (const key of KEYS) count(key);
+    }
+  });
+}

@@ -1,0 +1,174 @@
+/**
+ * What a member holds of the seats that it had before a prefix was added to `scopes` or removed.
+ * The keys of a new seat, and those outside all scopes, have no history yet, so elections rank them
+ * by these parts until the seat has a note of its own (see quorum/succession.ts).
+ */
+import type { Place } from "../../env/network.ts";
+import type { JournalDeps } from "../../journal/journal-deps.ts";
+import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
+import { setKeysAside } from "../../journal/set-aside.ts";
+import type { Copies } from "../filtered/copies.ts";
+import { choiceOf } from "../filtered/filter.ts";
+import type { FilteredReplica } from "../filtered/filtered-replica.ts";
+import { comparePositions, NOTHING, type Position } from "./position.ts";
+
+/** By the key of an earlier scope, or `OUTSIDE`. */
+export type Parts = Readonly<Record<string, Position>>;
+
+/** Replaces this member's copy of a removed scope by a better one. */
+export type Fetch = {
+  readonly kind: "fetch";
+  readonly prefix: string;
+  readonly place: Place;
+  readonly position: Position;
+};
+
+export type EarlierHost = {
+  readonly copies: Copies;
+  logEnd(): number;
+  noteSeat(key: string, note: SeatNote | null): void;
+};
+
+/** The part of the keys outside all scopes, whose generations go on across changes. */
+export const OUTSIDE = "outside";
+/** The key of the note of an undivided dataset. */
+export const WHOLE_KEY: string = keyOf("");
+/** Begins the key of a note that no longer describes a seat, should its prefix come back. */
+const RETIRED = "old";
+/** Begins the key of a note which says only that a seat is not new: it may never get another. */
+const KNOWN = "has";
+const FETCHER = "earlier/";
+
+export function scopeKey(prefix: string): string {
+  return keyOf(`${prefix}*`);
+}
+
+/** With other prefixes, other keys are outside them, and so have another note. */
+export function outsideKey(prefixes: readonly string[]): string {
+  return scopeKey("") + keyOf(prefixes.join());
+}
+
+function partOf(noteKey: string): string {
+  const key = noteKey.startsWith(RETIRED) ? noteKey.slice(RETIRED.length) : noteKey;
+  return key === WHOLE_KEY || key.startsWith(scopeKey("")) ? OUTSIDE : key;
+}
+
+export class EarlierScopes {
+  private readonly files: JournalDeps;
+  private readonly host: EarlierHost;
+  /** By the key of their notes. */
+  private readonly earlier: Map<string, Position> = new Map();
+  /** The keys of the new seats that have no note yet. */
+  private readonly unnoted: Set<string> = new Set();
+  private running: { readonly order: Fetch; readonly replica: FilteredReplica } | null = null;
+
+  constructor(files: JournalDeps, host: EarlierHost) {
+    this.files = files;
+    this.host = host;
+  }
+
+  restore(notes: ReadonlyMap<string, SeatNote>, keys: readonly string[]): void {
+    const end = this.host.logEnd();
+    for (const [key, { extent, generation, next }] of [...notes]) {
+      if (keys.some((one) => key === one || key === KNOWN + one)) continue;
+      const offset = extent === "log" ? end : extent;
+      const hasNext = next !== undefined && end >= next.offset;
+      const latest = hasNext ? next.generation : generation;
+      // As a number, since other seats move the end of the log.
+      this.keep(key, offset === "torn" ? NOTHING : { generation: latest, offset });
+    }
+    const isChanged = [...this.earlier.values()].some(({ generation }) => generation > 0);
+    for (const key of keys) {
+      if (notes.has(key) || notes.has(KNOWN + key)) continue;
+      if (isChanged) this.unnoted.add(key);
+      else this.host.noteSeat(KNOWN + key, { generation: 0, extent: 0 });
+    }
+    this.noted("");
+  }
+
+  /** Undefined unless they rank the seat whose note has this key. */
+  partsFor(key: string): Parts | undefined {
+    if (this.earlier.size === 0 || !this.unnoted.has(key)) return undefined;
+    const parts: Record<string, Position> = {};
+    for (const [noteKey, position] of this.earlier) {
+      const part = partOf(noteKey);
+      if (comparePositions(position, parts[part] ?? NOTHING) > 0) parts[part] = position;
+    }
+    return parts;
+  }
+
+  /** True for the name of a member that fetches, while the earlier scopes are unchanged here. */
+  admits(name: string): boolean {
+    return name.startsWith(FETCHER) && this.isUnchanged;
+  }
+
+  private get isUnchanged(): boolean {
+    return [...this.earlier.keys()].some((key) => !key.startsWith(RETIRED));
+  }
+
+  /** The order is repeated until the part has its position. */
+  fetch(order: Fetch): void {
+    const { files, host, running } = this;
+    if (running !== null && JSON.stringify(running.order) !== JSON.stringify(order))
+      this.endFetch(() => {});
+    const { place, position, prefix } = order;
+    const key = scopeKey(prefix);
+    const own = this.earlier.get(key) ?? NOTHING;
+    if (running !== null || !this.isUnchanged || comparePositions(own, position) >= 0) return;
+    files.context.log("notice", `Copying the removed scope '${prefix}' from ${place.host}`);
+    const filter = { kind: "prefixes", prefixes: [prefix], isInverse: false } as const;
+    const isContained = own.generation === 0 || own.generation === position.generation;
+    const replica = host.copies.follow({
+      ...{ place, filter, from: null, name: FETCHER + files.context.seats!.roster.self.id },
+      hasOldCopy: () => own.generation > 0,
+      beforeDrop: (goOn) =>
+        isContained ? goOn() : setKeysAside(files, prefix, choiceOf(filter), goOn),
+      advanced: () => this.keep(key, replica.position === null ? NOTHING : position),
+    });
+    this.running = { order, replica };
+    replica.whenAt(0, () => this.endFetch(() => {}));
+  }
+
+  private endFetch(done: () => void): void {
+    const { running } = this;
+    const ended = (): void => {
+      if (this.running === running) this.running = null;
+      done();
+    };
+    if (running === null) done();
+    else running.replica.stop(ended);
+  }
+
+  /** Calls back once a seat may change keys of the earlier scopes. */
+  retire(seatKey: string, done: () => void): void {
+    if (!this.unnoted.has(seatKey) || !this.isUnchanged) {
+      done();
+      return;
+    }
+    this.endFetch(() => {
+      for (const feed of this.host.copies.feeds) if (feed.name.startsWith(FETCHER)) feed.close();
+      for (const [key, position] of [...this.earlier]) {
+        if (key.startsWith(RETIRED)) continue;
+        this.keep(RETIRED + key, position);
+        this.forget(key);
+      }
+      done();
+    });
+  }
+
+  /** A seat has a history of its own now. */
+  noted(seatKey: string): void {
+    this.unnoted.delete(seatKey);
+    if (this.unnoted.size === 0) for (const key of [...this.earlier.keys()]) this.forget(key);
+  }
+
+  private keep(key: string, position: Position): void {
+    this.earlier.set(key, position);
+    this.host.noteSeat(key, { generation: position.generation, extent: position.offset });
+  }
+
+  private forget(key: string): void {
+    this.earlier.delete(key);
+    this.host.noteSeat(key, null);
+  }
+}
