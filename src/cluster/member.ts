@@ -48,6 +48,16 @@ export type MemberParts = MigrationParts & {
   log(level: string, text: string): void;
 };
 
+/** Orders that wait while a replica takes over. */
+const CLAIMING: readonly ClusterOrder["kind"][] = [
+  "open-slot",
+  "close-slot",
+  "give-slot",
+  "change-slots",
+  "bump-epoch",
+];
+const PAUSED_RETRY_MS = 10;
+
 function allSlots(): number[] {
   return Array.from({ length: SLOTS }, (_, slot) => slot);
 }
@@ -166,6 +176,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.clock.refresh();
     const { threads } = this.parts;
     const migrations = this.migrations!;
+    if (this.state.manual.isPausing && CLAIMING.includes(order.kind)) {
+      this.parts.timers.after(PAUSED_RETRY_MS, () => this.ask(order, done));
+      return;
+    }
     const refusal = migrations.refusal(order);
     if (refusal !== null) {
       done({ kind: "error", text: refusal });
@@ -268,7 +282,6 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     };
     if (dropsData) this.parts.threads.ask(DETACH, null, changed);
     else this.parts.threads.ask(FOLLOW, place, changed);
-    if (primary === null) this.migrations?.promoted();
   }
 
   /** A replica that has taken over goes on applying what it has received before this is true. */
@@ -285,9 +298,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   changed(slots: readonly number[]): void {
     const { myself, released, slots: table } = this.view;
     const isBack = (slot: number): boolean => myself.hasSlot(slot) || table.importing.has(slot);
-    const mustWait = myself.isPrimary && !this.isLeading;
-    const lost = mustWait ? [] : this.lost;
-    this.lost = mustWait ? this.lost.filter((slot) => !isBack(slot)) : [];
+    const lost = this.takeLost(isBack);
     if (myself.isReplica) released.clear();
     for (const slot of released.size > 0 ? slots : []) if (isBack(slot)) released.delete(slot);
     this.rows.update(slots);
@@ -296,6 +307,26 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     if (this.isEmptying) this.parts.threads.run({ kind: "empty", slots: allSlots() }, () => {});
     else if (lost.length > 0) this.migrations!.recorded.empty(lost, () => {});
     this.isEmptying = false;
+  }
+
+  /** The lost slots whose keys may go now. */
+  private takeLost(isBack: (slot: number) => boolean): number[] {
+    if (this.lost.length === 0) return [];
+    const { myself, slots } = this.view;
+    // An import deletes the old keys itself.
+    const importing = new Set(this.migrations?.importing);
+    const all = this.lost.filter((slot) => !importing.has(slot));
+    const reopened = all.filter((slot) => slots.importing.has(slot));
+    if (reopened.length > 0 && this.isLeading) this.migrations!.recorded.empty(reopened, () => {});
+    const lost = all.filter((slot) => !isBack(slot));
+    const mustWait = myself.isPrimary && (!this.isLeading || this.state.briefing.isAwaited);
+    this.lost = mustWait ? lost : [];
+    return mustWait ? [] : lost;
+  }
+
+  isHandingSlotsOver(): boolean {
+    const { recorded, running } = this.migrations!;
+    return running?.state === "handoff" && !recorded.isOn;
   }
 
   /** Threads stop by themselves at the end of the lease, should this one be held up. */

@@ -123,7 +123,7 @@ export type Body =
       readonly configEpoch: number;
       readonly slots: Uint8Array;
     }
-  /** Ours, for `min-sync-replicas`: see `sync/message.ts`. */
+  /** Ours: see `sync/message.ts` and `state/briefing.ts`. */
   | { readonly kind: "module"; readonly text: string }
   | { readonly kind: "auth-req" | "auth-ack" | "mfstart" };
 

@@ -9,7 +9,7 @@ import {
 import { clientPort } from "../../topology/cluster-map.ts";
 import type { ClusterNode } from "../state/node.ts";
 import type { Term } from "../sync/term.ts";
-import { NOT_RUNNING, Task } from "./task.ts";
+import { FAILING_OVER, NOT_RUNNING, Task } from "./task.ts";
 
 /** A round of catching up that is this short is short enough for clients to wait for. */
 const LEVEL_MS = 5;
@@ -54,6 +54,7 @@ export class ImportTask extends Task {
     else if (source === null) {
       if (nowMs >= this.dueMs) this.attempt();
     } else if (!this.isOwnedBy(source)) this.fail("the slots have another owner");
+    else if (this.host.state.manual.isPausing) this.fail(FAILING_OVER);
     else if (this.term !== this.host.recorded.servingTerm)
       this.fail("this node has lost its lease");
     else if (this.state === "wait-stream-eof" && nowMs >= this.claimByMs) {
@@ -61,7 +62,6 @@ export class ImportTask extends Task {
     } else if (nowMs >= this.dueMs) {
       this.dueMs = nowMs + HEARTBEAT_MS;
       this.ask("ALIVE", () => {});
-      this.tellReplicas();
     }
   }
 
@@ -89,7 +89,7 @@ export class ImportTask extends Task {
       return;
     }
     // A node that does not serve may be about to be replaced, and its copy would be dropped.
-    if (!view.isOk) return;
+    if (!view.isOk || host.state.manual.isPausing) return;
     // Its old primary's stream may still bring keys of these slots, or delete them.
     if (!host.isLeading()) return;
     if (this.state === "failed") this.retries++;
@@ -99,18 +99,11 @@ export class ImportTask extends Task {
     this.startedMs = this.unixMs;
     this.dueMs = Number.POSITIVE_INFINITY;
     this.tellThreads(true, false);
-    this.tellReplicas();
     // This also waits until the dataset is loaded, and until an earlier drop of the slots is over.
     host.recorded.empty(
       this.slots,
       this.inAttempt<void>(() => this.ask("BEGIN", () => this.copy())),
     );
-  }
-
-  private tellReplicas(): void {
-    const { replicas } = this.host.state.view.myself;
-    for (const replica of replicas)
-      if (replica.isWorking) this.host.say(replica, "NOTE", this.move);
   }
 
   /** Wraps a callback so that it does nothing once this attempt is over. */

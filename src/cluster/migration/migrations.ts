@@ -27,7 +27,7 @@ import type { ClusterNode } from "../state/node.ts";
 import { ImportTask } from "./import-task.ts";
 import { MigrateTask } from "./migrate-task.ts";
 import { RecordedMoves } from "./recorded-moves.ts";
-import { NOT_RUNNING, type Task, type TaskHost } from "./task.ts";
+import { FAILING_OVER, NOT_RUNNING, type Task, type TaskHost } from "./task.ts";
 import { TaskFile } from "./task-file.ts";
 
 const TICK_MS = 50;
@@ -64,8 +64,6 @@ export class Migrations implements TaskHost {
   private finished: Task[] = [];
   private readonly whenEnded: (() => void)[] = [];
   private stopTicks: () => void = () => {};
-  /** On a replica: the last import of its primary. */
-  private noted: Move | null = null;
 
   constructor(state: ClusterState, parts: MigrationParts, isLeading: () => boolean) {
     const { network, timers, unfinished } = parts;
@@ -141,15 +139,9 @@ export class Migrations implements TaskHost {
     this.peers.ask(request, ({ lines }) => done?.(lines[0] ?? "-it does not answer"));
   }
 
-  /** This replica has taken over: drops the keys of an import that its primary never finished. */
-  promoted(): void {
-    const { slots, myself } = this.state.view;
-    const isStray = (slot: number): boolean => {
-      const owner = slots.ownerOf(slot);
-      return !slots.isFree(slot) && owner !== myself && owner?.id !== this.noted?.dest;
-    };
-    this.state.view.host.drop(slotsIn(this.noted?.ranges ?? []).filter(isStray));
-    this.noted = null;
+  /** The slots of the running import. */
+  get importing(): readonly number[] {
+    return this.running instanceof ImportTask ? this.running.slots : [];
   }
 
   /** The error for an order that would disturb the running task, or null. */
@@ -196,7 +188,8 @@ export class Migrations implements TaskHost {
         dest: myself.id,
         ranges,
       });
-      this.beginDurably(task, { kind: "bulk", text: id }, done);
+      // The step tells the replicas that the keys of these slots do not count yet.
+      this.state.enter(() => this.beginDurably(task, { kind: "bulk", text: id }, done));
       task.look();
     }
   }
@@ -226,10 +219,9 @@ export class Migrations implements TaskHost {
     const task = this.running;
     if (step === "BEGIN") this.migrate(move, done);
     else if (step === "OUTCOME") done(this.outcome(move));
-    else if (step === "NOTE") {
-      this.noted = move;
-      done(status("OK"));
-    } else if (step === "HOLD" && !this.state.view.isOk) {
+    else if (step === "NOTE") done(status("OK"));
+    else if (step === "HOLD" && this.state.manual.isPausing) done(error(`ERR ${FAILING_OVER}`));
+    else if (step === "HOLD" && !this.state.view.isOk) {
       // A successor may have newer writes.
       done(error(CLUSTERDOWN));
     } else if (task instanceof MigrateTask && task.isAttempting(move.attempt)) {

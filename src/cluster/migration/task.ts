@@ -10,7 +10,7 @@
  *
  * The source stops before the destination starts, and never goes on by a timeout alone: it asks the
  * destination for the OUTCOME, also after a restart, or waits until a majority calls it failed.
- * NOTE tells the destination's replicas of keys that they must drop if they take over too early.
+ * NOTE comes only from primaries of earlier releases, and is ignored.
  * `recorded-moves.ts` has what `min-sync-replicas` adds.
  */
 
@@ -24,6 +24,7 @@ import type { RecordedMoves } from "./recorded-moves.ts";
 
 /** The answer to a step of an attempt that the source does not know. Peers compare it. */
 export const NOT_RUNNING = "ERR the task is not running";
+export const FAILING_OVER = "a manual failover is in progress";
 
 /** Redis's words. */
 export type TaskState =

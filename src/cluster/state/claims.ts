@@ -6,7 +6,9 @@ import { equalBytes } from "../../base/bytes.ts";
 import type { Body, Header } from "../bus/packet.ts";
 import { hasSlot } from "../sync/record.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
+import type { Briefing } from "./briefing.ts";
 import type { BusSender } from "./bus-sender.ts";
+import type { ManualFailover } from "./manual-failover.ts";
 import { type ClusterNode, slotsBeyond } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
@@ -15,11 +17,21 @@ export class Claims {
   readonly #view: View;
   readonly #busSender: BusSender;
   readonly #role: Role;
+  readonly #briefing: Briefing;
+  readonly #manual: ManualFailover;
   readonly #sync: ShardSync | null;
   /** Since when a node has sent nothing but headers that seem outdated. */
   readonly #doubtedMs = new WeakMap<ClusterNode, number>();
 
-  constructor(view: View, busSender: BusSender, role: Role, sync: ShardSync | null) {
+  constructor(
+    view: View,
+    busSender: BusSender,
+    role: Role,
+    sync: ShardSync | null,
+    { briefing, manual }: { briefing: Briefing; manual: ManualFailover },
+  ) {
+    this.#briefing = briefing;
+    this.#manual = manual;
     this.#sync = sync;
     this.#view = view;
     this.#busSender = busSender;
@@ -137,7 +149,10 @@ export class Claims {
     const mayMove = this.#view.settings.allowReplicaMigration || count === lost.length;
     const next = mine.slotCount > 0 ? null : (this.#successor() ?? (mayMove ? node : null));
     if (next !== null) this.#role.follow(next);
-    else if (myself.isPrimary) this.#view.host.drop(lost);
+    else if (myself.isPrimary) {
+      this.#briefing.lost(lost, node);
+      this.#view.host.drop(lost);
+    }
   }
 
   /** With `min-sync-replicas`: the records say that the node claims a slot that it has given here. */
@@ -203,7 +218,8 @@ export class Claims {
   #resolveCollision(sender: ClusterNode, header: Header): void {
     const { myself, host } = this.#view;
     if (!myself.isPrimary || !sender.isPrimary || header.configEpoch !== myself.configEpoch) return;
-    if (sender.id < myself.id) return;
+    // A new epoch could outbid the replica that is taking over.
+    if (sender.id < myself.id || this.#manual.isPausing) return;
     this.#role.claim(true);
     host.log("verbose", `Node ${sender.id} has this node's epoch: it is ${myself.configEpoch} now`);
   }

@@ -20,6 +20,7 @@ import {
 import { parseMessage } from "../sync/message.ts";
 import { ShardSync } from "../sync/shard-sync.ts";
 import { Ballot } from "./ballot.ts";
+import { Briefing } from "./briefing.ts";
 import { BusSender } from "./bus-sender.ts";
 import { Claims } from "./claims.ts";
 import { ConfigFile } from "./config-file.ts";
@@ -45,6 +46,7 @@ export class ClusterState {
   readonly file: ConfigFile;
   readonly failures: FailureDetector;
   readonly manual: ManualFailover;
+  readonly briefing: Briefing;
   readonly role: Role;
   readonly election: Election;
   readonly operations: Operations;
@@ -75,8 +77,9 @@ export class ClusterState {
       if (this.file.unsavedClaims === 0) for (const then of this.#whenClaimed.splice(0)) then();
     });
     this.failures = new FailureDetector(view, this.busSender);
-    this.manual = new ManualFailover(view, this.busSender);
-    this.role = new Role(view, this.busSender, this.file, this.manual);
+    this.manual = new ManualFailover(view, this.busSender, this.file);
+    this.briefing = new Briefing(view, this.busSender);
+    this.role = new Role(view, this.busSender, this.file, this.manual, this.briefing);
     const { busSender, file, manual } = this;
     const host = view.host.sync;
     const sync = host ? new ShardSync({ view, busSender, file, manual, host }) : null;
@@ -86,7 +89,10 @@ export class ClusterState {
     this.#ballot = new Ballot(view, busSender, file, sync);
     this.#recovery = new Recovery(view, this.busSender);
     this.#health = new Health(view);
-    this.#claims = new Claims(view, this.busSender, this.role, sync);
+    this.#claims = new Claims(view, busSender, this.role, sync, {
+      briefing: this.briefing,
+      manual,
+    });
     this.#gossip = new Gossip(view, this.failures);
     this.#pings = new Pings(view, this.busSender, this.failures);
     this.#migration = new ReplicaMigration(view, this.role);
@@ -310,6 +316,7 @@ export class ClusterState {
       view.changed();
     }
     this.manual.heard(sender, header);
+    this.briefing.heardHeader(sender, header);
   }
 
   #heardPing(link: BusLink, sender: ClusterNode | null, header: Header, body: PingBody): void {
@@ -378,6 +385,7 @@ export class ClusterState {
         if (message?.kind === "prepare" || message?.kind === "record")
           this.#claims.heard(sender, header);
         if (message !== null) this.sync?.heard(sender, message);
+        else this.briefing.heard(sender, body.text);
         break;
       }
       case "mfstart":
@@ -395,6 +403,7 @@ export class ClusterState {
       this.sync?.step();
       this.#isSyncStepping = false;
     }
+    this.briefing.step();
     const hasChanged = view.isChanged;
     view.isChanged = false;
     if (hasChanged) this.#health.evaluate();

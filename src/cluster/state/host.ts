@@ -62,6 +62,9 @@ export type ClusterHost = {
   /** False once the link to the primary has ended and all that came by it is applied. */
   isReplicating(): boolean;
 
+  /** It holds slots for a destination that may claim them at any moment. */
+  isHandingSlotsOver?(): boolean;
+
   /** Saves nodes.conf. `done` is called once it outlives this process, or with the error. */
   save(text: string, how: Save, done: (error: string | null) => void): void;
   /** Replicate this node; null: be a primary. Said again when the address changes. */

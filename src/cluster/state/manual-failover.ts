@@ -2,10 +2,14 @@
  * CLUSTER FAILOVER without loss. The replica asks its primary to hold clients' writes back. The
  * primary does, and pings the replica with the end of its stream. Once the replica has everything
  * up to there it stands for election, and the voters elect it although its primary is up.
+ *
+ * The primary's claim must stand still meanwhile: one under a new epoch would win the shard back
+ * after the replica has taken writes. So those pings wait for slots that are changing hands.
  */
 import { CLUSTER_MANUAL_FAILOVER_MS, CLUSTER_PAUSE_MS } from "../../limits.ts";
 import { type Header, MESSAGE_PAUSED } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
+import type { ConfigFile } from "./config-file.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
@@ -15,12 +19,15 @@ type Phase =
   | "catchingUp"
   /** On the replica: it may stand for election. */
   | "standing"
-  /** On the primary: clients wait. */
+  /** On the primary: clients wait, and their last writes are on their way to the stream. */
+  | "pausing"
+  /** On the primary: no write can follow the offset that the pings carry. */
   | "paused";
 
 export class ManualFailover {
   readonly #view: View;
   readonly #busSender: BusSender;
+  readonly #file: ConfigFile;
   #phase: Phase = "none";
   #endsMs = 0;
   /** On the replica: where the primary's stream ends; -1: not told yet. */
@@ -28,7 +35,8 @@ export class ManualFailover {
   /** On the primary: who wants to take over. */
   #replica: ClusterNode | null = null;
 
-  constructor(view: View, busSender: BusSender) {
+  constructor(view: View, busSender: BusSender, file: ConfigFile) {
+    this.#file = file;
     this.#view = view;
     this.#busSender = busSender;
   }
@@ -36,6 +44,11 @@ export class ManualFailover {
   /** On a replica: it may stand though its primary works. */
   get isStanding(): boolean {
     return this.#phase === "standing";
+  }
+
+  /** On the primary: a replica is taking over, so no slot may change hands. */
+  get isPausing(): boolean {
+    return this.#replica !== null;
   }
 
   /** On a replica, by command. With `force` nobody asks the primary. */
@@ -50,13 +63,12 @@ export class ManualFailover {
   pauseFor(replica: ClusterNode): void {
     this.end();
     this.#endsMs = this.#view.nowMs + CLUSTER_MANUAL_FAILOVER_MS;
-    this.#phase = "paused";
+    this.#phase = "pausing";
     this.#replica = replica;
     this.#view.host.log("notice", `Replica ${replica.id} takes over: clients' writes wait`);
     this.#view.host.pauseWrites(CLUSTER_PAUSE_MS, () => {
-      // Only now no write can follow the offset that the pings carry.
       if (this.#replica !== replica) return;
-      this.#view.isPaused = true;
+      this.#phase = "paused";
       this.step();
     });
   }
@@ -92,13 +104,15 @@ export class ManualFailover {
       return;
     }
     this.progress();
+    const isMoving = this.#file.unsavedClaims > 0 || this.#view.host.isHandingSlotsOver?.();
+    if (this.#phase === "paused" && !isMoving) this.#view.isPaused = true;
     const link = this.#replica?.outbound;
     if (this.#view.isPaused && link) this.#busSender.ping(link, "ping");
   }
 
   /** Done, given up, or overtaken by another change of roles. */
   end(): void {
-    if (this.#phase === "paused") this.#view.host.resumeWrites();
+    if (this.isPausing) this.#view.host.resumeWrites();
     this.#view.isPaused = false;
     this.#phase = "none";
     this.#replica = null;

@@ -1,5 +1,6 @@
 /** This node's own changes of role. */
 import { assert } from "../../base/assert.ts";
+import type { Briefing } from "./briefing.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import type { ManualFailover } from "./manual-failover.ts";
@@ -11,8 +12,16 @@ export class Role {
   readonly #busSender: BusSender;
   readonly #file: ConfigFile;
   readonly #manual: ManualFailover;
+  readonly #briefing: Briefing;
 
-  constructor(view: View, busSender: BusSender, file: ConfigFile, manual: ManualFailover) {
+  constructor(
+    view: View,
+    busSender: BusSender,
+    file: ConfigFile,
+    manual: ManualFailover,
+    briefing: Briefing,
+  ) {
+    this.#briefing = briefing;
     this.#view = view;
     this.#busSender = busSender;
     this.#file = file;
@@ -40,6 +49,7 @@ export class Role {
     assert(old !== null, "only a replica takes over");
     this.#view.becamePrimary(myself);
     slots.moveAll(old, myself);
+    this.#briefing.inherit(old);
     myself.configEpoch = Math.max(myself.configEpoch, epoch);
     this.#view.currentEpoch = Math.max(this.#view.currentEpoch, epoch);
     this.#manual.end();

@@ -1,0 +1,143 @@
+/** Stories of failovers in the middle of slot moves. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { slotOf } from "../../src/testing/dataset.ts";
+import { unlinked, writersOf } from "../nodes/checks.ts";
+import { SimServer } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
+import { discord, found } from "./cluster.ts";
+
+/** Of the first shard, and of the second. */
+const [KEY, OTHER] = ["{b}", "{c}"];
+const SLOT = slotOf(KEY);
+
+function cluster() {
+  const stage = new Stage("moves");
+  const directives = { "cluster-enabled": "yes", "cluster-node-timeout": 1000, appendonly: "yes" };
+  const servers = [1, 2, 3, 4, 5, 6].map((n) => new SimServer(stage, n, directives));
+  found(stage, servers);
+  stage.until(() => unlinked(servers) ?? discord(servers));
+  stage.time.run(500);
+  const [source, dest, , sourceReplica, destReplica] = servers;
+  const writer = (key: string): SimServer => {
+    stage.until(() => (writersOf(servers, key).length === 1 ? null : `nobody writes ${key}`));
+    return writersOf(servers, key)[0]!;
+  };
+  const nodes = {
+    source: source!,
+    dest: dest!,
+    sourceReplica: sourceReplica!,
+    destReplica: destReplica!,
+  };
+  return { ...nodes, servers, stage, writer };
+}
+
+const idOf = (server: SimServer): string => String(server.ask("CLUSTER", "MYID"));
+const count = (server: SimServer) => server.ask("CLUSTER", "COUNTKEYSINSLOT", SLOT);
+const importSlot = (dest: SimServer) => dest.ask("CLUSTER", "MIGRATION", "IMPORT", SLOT, SLOT);
+
+/** Lets time pass in small steps until the last task of this server is in that state. */
+function untilState({ time }: Stage, server: SimServer, state: string): void {
+  for (let n = 0; n < 20_000; n++) {
+    const status = String(server.ask("CLUSTER", "MIGRATION", "STATUS", "ALL"));
+    if (/state,([\w-]+)/.exec(status)?.[1] === state) return;
+    time.run(0.1);
+  }
+  assert.fail(`the task never was in the state ${state}`);
+}
+
+for (const victim of ["source", "dest"] as const) {
+  test(`a move key by key goes on after a failover of its ${victim}`, () => {
+    const all = cluster();
+    const { dest, source, stage } = all;
+    // An import that is over must not count against the keys of a later move.
+    for (const to of [dest, source]) {
+      importSlot(to);
+      untilState(stage, to, "completed");
+      stage.time.run(200);
+    }
+    source.ask("RPUSH", `${KEY}moved`, "old");
+    source.ask("SET", `${KEY}stays`, 1);
+    assert.equal(dest.ask("CLUSTER", "SETSLOT", SLOT, "IMPORTING", idOf(source)), "OK");
+    assert.equal(source.ask("CLUSTER", "SETSLOT", SLOT, "MIGRATING", idOf(dest)), "OK");
+    assert.equal(source.ask("MIGRATE", dest.host, 6379, `${KEY}moved`, 0, 1000), "OK");
+    all[victim].kill();
+    stage.time.run(3000);
+    const [from, to] = victim === "source" ? [all.sourceReplica, dest] : [source, all.destReplica];
+    assert.equal(from.ask("RPUSH", `${KEY}moved`, "new"), `-ASK ${SLOT} ${to.host}:6379`);
+    assert.match(String(to.ask("CLUSTER", "NODES")), new RegExp(`\\[${SLOT}-<-${idOf(from)}]`));
+    to.ask("ASKING");
+    assert.deepEqual(to.ask("LRANGE", `${KEY}moved`, 0, -1), ["old"]);
+    assert.equal(from.ask("GET", `${KEY}stays`), "1");
+  });
+}
+
+test("a replica drops the keys of a slot that its primary died giving away", () => {
+  const { dest, source, sourceReplica, stage, writer } = cluster();
+  source.ask("SET", KEY, 1);
+  importSlot(dest);
+  untilState(stage, dest, "takeover");
+  source.kill();
+  stage.time.run(3000);
+  assert.equal(writer(KEY), dest);
+  assert.equal(sourceReplica.replication("role"), "master");
+  assert.equal(count(sourceReplica), "0");
+});
+
+test("a replica that takes over without the news of a move still has the keys", () => {
+  const { dest, servers, source, sourceReplica, stage, writer } = cluster();
+  source.ask("SET", KEY, 1);
+  stage.time.run(50);
+  importSlot(dest);
+  untilState(stage, dest, "takeover");
+  // Its disk holds up the promotion, and the announcement.
+  sourceReplica.disk.state = "slow";
+  const others = servers.filter((one) => one !== source);
+  const mend = stage.cut((from, to) => to === sourceReplica && others.includes(from as SimServer));
+  sourceReplica.open(0).send([["CLUSTER", "FAILOVER", "TAKEOVER"]]);
+  stage.time.run(20);
+  sourceReplica.open(0).send([["CLUSTER", "BUMPEPOCH"]]);
+  stage.time.run(600);
+  sourceReplica.disk.state = "sound";
+  mend();
+  stage.time.run(3000);
+  assert.equal(writer(KEY).ask("GET", KEY), "1");
+});
+
+for (const side of ["dest", "source"] as const) {
+  test(`CLUSTER FAILOVER of an import's ${side} loses no write, whenever it comes`, () => {
+    const timed = cluster();
+    const beganMs = timed.stage.time.nowMs;
+    importSlot(timed.dest);
+    untilState(timed.stage, timed.dest, "completed");
+    const tookMs = timed.stage.time.nowMs - beganMs;
+    for (let afterMs = 0; afterMs < tookMs; afterMs += tookMs / 16) {
+      const all = cluster();
+      const { dest, servers, stage, writer } = all;
+      const counts = new Map([KEY, OTHER].map((key) => [key, 0]));
+      const lines = servers.flatMap((server) =>
+        [KEY, OTHER].map((key) => {
+          const line = server.open(0);
+          line.onReply = () => {
+            const acknowledged = line.values.splice(0).filter((value) => Number(value) > 0);
+            counts.set(key, counts.get(key)! + acknowledged.length);
+          };
+          return () => line.isDestroyed || line.send([["INCR", key]]);
+        }),
+      );
+      const stop = stage.time.timers.every(2, () => lines.map((send) => send()));
+      stage.time.run(10);
+      dest.open(0).send([["CLUSTER", "MIGRATION", "IMPORT", SLOT, SLOT]]);
+      stage.time.run(afterMs);
+      all[`${side}Replica`].open(0).send([["CLUSTER", "FAILOVER"]]);
+      stage.time.run(400);
+      stop();
+      stage.time.run(6000);
+      for (const [key, acknowledged] of counts)
+        assert.ok(
+          Number(writer(key).ask("GET", key)) >= acknowledged,
+          `${key} after ${afterMs} ms`,
+        );
+    }
+  });
+}
