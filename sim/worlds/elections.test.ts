@@ -328,3 +328,14 @@ test("a late message from before an election does not lead a replica back to the
   stage.time.run(100);
   assert.equal(sibling.replication("master_host"), replica.host);
 });
+
+test("a snapshot that FLUSHALL has written outranks an older one", () => {
+  const { primary, replica, stage, writer } = cluster(6, { appendonly: "no", save: "900 1" });
+  assert.equal(replica.ask("SAVE"), "OK");
+  replica.kill();
+  assert.equal(primary.ask("FLUSHALL"), "OK");
+  primary.kill();
+  for (const server of [primary, replica]) server.start();
+  stage.time.run(100);
+  assert.equal(writer().ask("DBSIZE"), "0");
+});

@@ -96,7 +96,7 @@ export class FilePersistence implements Persistence {
   }
 
   private makeJournal(offset: number | null): Journal {
-    const { after, context, ring, soon } = this.parts;
+    const { after, context, ring, settings, soon } = this.parts;
     const start = offset ?? this.position?.offset ?? this.restored.offset ?? 0;
     const journal = new Journal(makeRing(), start, {
       synced: () => this.showSynced(),
@@ -109,7 +109,9 @@ export class FilePersistence implements Persistence {
       failed: (error) => this.appendOnly.failed(error),
     });
     if (this.isMember) {
-      journal.notes = new PositionNotes(journal, this.restored);
+      journal.notes = new PositionNotes(journal, this.restored, (notes) =>
+        settings.changeReplication({ notes }),
+      );
       journal.log.isFiledWhole = true;
     }
     return journal;

@@ -52,6 +52,11 @@ function seatLine(key: string, note: SeatNote | null): string {
   return `#ZH-SEAT ${key} ${generation} ${extent}${more}\r\n`;
 }
 
+/** The same notes, as of another offset of the log. */
+export function notesAt(notes: string, offset: number): string {
+  return notes.replace(/\d+/, String(offset));
+}
+
 /** Finds the position of the files that are being loaded. */
 export class NoteReader {
   /** Null if the files do not say. */
@@ -111,12 +116,16 @@ export class NoteReader {
 export class PositionNotes {
   private readonly journal: Journal;
   private readonly seats: Map<string, SeatNote>;
+  private readonly publish: (text: string) => void;
   private source: Source | null;
 
-  constructor(journal: Journal, restored: NoteReader) {
+  /** `publish` gets `text` whenever more than an offset has changed. */
+  constructor(journal: Journal, restored: NoteReader, publish: (text: string) => void) {
     this.journal = journal;
+    this.publish = publish;
     this.seats = new Map(restored.seats);
     this.source = restored.source;
+    publish(this.text);
   }
 
   /** All notes, as of the end of the log. */
@@ -130,15 +139,19 @@ export class PositionNotes {
     journal.mark(() => {
       this.source = source;
       journal.file?.note(logLine(journal.log.end, source));
+      this.publish(this.text);
     });
   }
 
   noteSeat(key: string, note: SeatNote | null): void {
     const { journal } = this;
     journal.mark(() => {
+      const before = this.seats.get(key);
       if (note === null) this.seats.delete(key);
       else this.seats.set(key, note);
       journal.file?.note(seatLine(key, note));
+      const hasOffsets = typeof before?.extent === "number" && typeof note?.extent === "number";
+      if (!hasOffsets || before.generation !== note.generation) this.publish(this.text);
     });
   }
 }

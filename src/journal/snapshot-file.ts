@@ -6,7 +6,7 @@ import type { Locked } from "../server/dispatch/barrier.ts";
 import { SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
 import { FileFeed } from "./file-feed.ts";
 import type { JournalDeps } from "./journal-deps.ts";
-import { NOTES_FACT, NoteReader } from "./position-notes.ts";
+import { NOTES_FACT, NoteReader, notesAt } from "./position-notes.ts";
 import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, RdbTaker } from "./rdb-file.ts";
 import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
@@ -224,6 +224,10 @@ export class SnapshotFile {
       problem ??= error;
     };
     beginRdb(context, writer, isBase);
+    const { hasBacklog, notes } = context.replication;
+    // The last changes, such as a flush, may not be in the log yet. No command is one byte long.
+    const offset = context.replicationFacts.get("log_end") + 1;
+    if (hasBacklog && notes !== "") writeFact(writer, NOTES_FACT, notesAt(notes, offset));
     saveAll(store, writer, () => {
       if (writer.length >= PIECE_BYTES && problem === null) file.flush(flushed);
     });

@@ -99,6 +99,8 @@ export type ReplicationView = {
   readonly tornSeats: readonly number[];
   /** With scopes and `min-sync-replicas`: by seat. */
   readonly scopeStates: readonly ScopeState[];
+  /** Of a member of a cluster or quorum: its position notes, with offsets that may be old. */
+  readonly notes: string;
 };
 
 /**
@@ -121,6 +123,7 @@ export function newReplicationView(id: string): ReplicationView {
     failover: "no-failover",
     tornSeats: [],
     scopeStates: [],
+    notes: "",
   };
 }
 
