@@ -281,3 +281,25 @@ test("a snapshot that ends within a value leaves no memory behind", () => {
   assert.match(String(primary.ask("DEBUG", "RELOAD", "NOSAVE")), /^-ERR/);
   checkHeaps([primary]);
 });
+
+for (const hasWritten of [true, false]) {
+  const what = hasWritten ? "rewrites its log for" : "keeps its log without";
+  test(`a promoted replica ${what} writes of its own`, () => {
+    const { follow, level, primary, replica, restart, stage } = pair({
+      ...LOGGED,
+      "replica-read-only": "no",
+    });
+    follow();
+    level();
+    primary.ask("SET", "own", 1);
+    level();
+    stage.time.run(500);
+    if (hasWritten) replica.ask("APPEND", "own", 2);
+    const rewrites = figure(replica, "aof_rewrites");
+    replica.ask("REPLICAOF", "NO", "ONE");
+    assert.equal(replica.ask("APPEND", "own", 3), hasWritten ? "3" : "2");
+    assert.equal(figure(replica, "aof_rewrites") !== rewrites, hasWritten);
+    restart(replica);
+    assert.equal(replica.ask("GET", "own"), hasWritten ? "123" : "13");
+  });
+}

@@ -133,6 +133,10 @@ export class Stats {
     this.all[row * ROW + index] = 0;
   }
 
+  own(index: number): number {
+    return this.all[this.base + index]!;
+  }
+
   of(row: number, name: StatName): number {
     return this.all[row * ROW + statIndex(name)]!;
   }

@@ -11,6 +11,8 @@ const NAMES = [
   "log_end",
   /** Behind the last change in the log, committed ones included. It is kept without a backlog too. */
   "log_changed",
+  /** On a replica: the sum of `dirty`, less the writes of its own clients. */
+  "dirty_logged",
   /** Replicas whose last word is no older than `min-replicas-max-lag`. */
   "good_replicas",
   /** Unix milliseconds: the primary was last heard of, the link to it went down (0: it is up). */

@@ -80,6 +80,7 @@ export class ReplicationManager {
   private readonly orders: (() => void)[] = [];
   /** Those of them that wait for the stream that had come before them to run. */
   private earlyOrders = 0;
+  private wasWritable = false;
   private seatStreams: readonly SeatStream[] = [];
   private wholeStream: WholeStream | null = null;
 
@@ -159,6 +160,7 @@ export class ReplicationManager {
         this.journal!.log.restart(offset);
         this.primary.watcher.show();
         this.changeHistory({ id });
+        this.forgetOwnWrites();
         persistence.refilled();
       },
       sourceChanged: (source) => {
@@ -451,6 +453,7 @@ export class ReplicationManager {
       begin();
       return;
     }
+    this.forgetOwnWrites();
     // From now on the log has what the primary says; first it must have all that was written here.
     settings.setJournal(null, context.thread);
     this.files.locked(
@@ -473,13 +476,29 @@ export class ReplicationManager {
     settings.setJournal(journal.ring, context.thread);
     settings.publishConfig([{ name: "replicaof", text: "" }]);
     this.changeHistory({ primary: null });
+    // Later writes would replay on other data than they ran on.
+    if (this.hasUnloggedWrites) this.persistence.emptied();
     this.persistence.refilled();
     context.log("notice", "MASTER MODE enabled");
   }
 
+  private forgetOwnWrites(): void {
+    const { replicationFacts, stats } = this.parts.context;
+    this.wasWritable = false;
+    replicationFacts.set("dirty_logged", stats.sum("dirty"));
+  }
+
+  /** Clients have written here while this server was a replica. */
+  private get hasUnloggedWrites(): boolean {
+    const { config, replicationFacts, stats } = this.parts.context;
+    const isPossible = this.wasWritable || !config.flag("replica-read-only");
+    return isPossible && stats.sum("dirty") > replicationFacts.get("dirty_logged");
+  }
+
   tick(): void {
     this.obey();
-    const { replication, syncGuard } = this.parts.context;
+    const { config, replication, syncGuard } = this.parts.context;
+    this.wasWritable ||= !config.flag("replica-read-only");
     if (syncGuard.needed > 0 && replication.primary !== null) this.journal?.abandon();
     this.primary.tick();
     this.primary.watcher.show();

@@ -6,6 +6,7 @@ import { LogApplier } from "../journal/apply.ts";
 import { ApplySession } from "../journal/apply-session.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { StreamLog } from "../journal/stream-log.ts";
+import { DIRTY } from "../keyspace/changes.ts";
 
 const BUDGET_MS = 5;
 const RETRY_MS = 1;
@@ -155,11 +156,14 @@ export class StreamApplier {
 
   /** Returns when to go on, -1 if all has run. */
   private runPieces(endMs: number): number {
-    const { clock } = this.parts.context.store;
+    const { replicationFacts: facts, stats, store } = this.parts.context;
+    const { clock } = store;
     while (this.next < this.pieces.length && (this.state as string) !== "over") {
       const piece = this.pieces[this.next]!;
       const { bytes, end, run, view } = piece;
+      const dirty = stats.own(DIRTY);
       piece.run = this.applier.takeLive(bytes, view, run, end);
+      facts.set("dirty_logged", facts.get("dirty_logged") + stats.own(DIRTY) - dirty);
       this.waitingBytes -= piece.run - run;
       if (this.applier.problem !== "") return -1;
       // A lock was not had.
