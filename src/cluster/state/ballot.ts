@@ -54,7 +54,7 @@ export class Ballot {
       view.host.log("notice", `This node votes for ${candidate.id} in epoch ${epoch}`);
       this.#sync?.tellRecords(candidate);
       // The epoch may be another by now, and this vote is not for that.
-      this.#busSender.tell(candidate, { kind: "auth-ack" }, { currentEpoch: epoch });
+      this.#busSender.answer(candidate, { kind: "auth-ack" }, { currentEpoch: epoch });
     });
   }
 

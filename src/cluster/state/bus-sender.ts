@@ -74,6 +74,12 @@ export class BusSender {
     if (node.outbound !== null) this.#send(node.outbound, body, special);
   }
 
+  /** To a node that has asked: it has a link of its own, even if it was met a moment ago. */
+  answer(node: ClusterNode, body: Body, special: Special = {}): void {
+    const link = node.outbound ?? node.inbound;
+    if (link !== null) this.#send(link, body, special);
+  }
+
   broadcast(
     body: Body,
     special: Special = {},

@@ -139,7 +139,8 @@ export class Acceptor {
 
   /** A replica that is elected becomes a voter, and must know what the voters know. */
   tellAll(to: ClusterNode): void {
-    for (const entry of this.#view.shardEntries.values()) this.send(to, { kind: "tell", entry });
+    for (const entry of this.#view.shardEntries.values())
+      this.#busSender.answer(to, { kind: "module", text: formatMessage({ kind: "tell", entry }) });
   }
 
   /** Drops the entries of shards that have no node any more. */
