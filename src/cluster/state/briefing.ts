@@ -52,7 +52,7 @@ export class Briefing {
     this.#busSender = busSender;
   }
 
-  /** The keys of lost slots must stay for now. */
+  /** While this is true, the keys of lost slots must stay. */
   get isAwaited(): boolean {
     return this.#unaware.size > 0;
   }

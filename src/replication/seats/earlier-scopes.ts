@@ -33,7 +33,7 @@ export type EarlierHost = {
 export const OUTSIDE = "outside";
 /** The key of the note of an undivided dataset. */
 export const WHOLE_KEY: string = keyOf("");
-/** Begins the key of a note that no longer describes a seat, should its prefix come back. */
+/** Begins the key of a note that must not describe a seat, should its prefix come back. */
 const RETIRED = "old";
 /** Begins the key of a note which says only that a seat is not new: it may never get another. */
 const KNOWN = "has";
