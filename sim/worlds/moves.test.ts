@@ -72,6 +72,64 @@ for (const victim of ["source", "dest"] as const) {
   });
 }
 
+function openSlot({ dest, source }: { dest: SimServer; source: SimServer }): void {
+  source.ask("SET", KEY, 1);
+  assert.equal(dest.ask("CLUSTER", "SETSLOT", SLOT, "IMPORTING", idOf(source)), "OK");
+  assert.equal(source.ask("CLUSTER", "SETSLOT", SLOT, "MIGRATING", idOf(dest)), "OK");
+}
+
+test("a replica keeps the keys of a slot that its primary died claiming", () => {
+  const all = cluster();
+  const { dest, destReplica, source, stage } = all;
+  openSlot(all);
+  assert.equal(source.ask("MIGRATE", dest.host, 6379, KEY, 0, 1000), "OK");
+  const id = idOf(dest);
+  dest.disk.state = "slow";
+  dest.open(0).send([["CLUSTER", "SETSLOT", SLOT, "NODE", id]]);
+  stage.time.run(15);
+  dest.kill();
+  stage.time.run(3000);
+  assert.equal(destReplica.replication("role"), "master");
+  assert.equal(count(destReplica), "1");
+});
+
+for (const order of ["CLUSTER FAILOVER", "SHUTDOWN"]) {
+  test(`${order} waits for a MIGRATE under way`, () => {
+    const all = cluster();
+    const { dest, source, sourceReplica, stage } = all;
+    openSlot(all);
+    dest.pause();
+    source.open(0).send([["MIGRATE", dest.host, 6379, KEY, 0, 5000]]);
+    stage.time.run(20);
+    (order === "SHUTDOWN" ? source : sourceReplica).open(0).send([order.split(" ")]);
+    stage.time.run(200);
+    dest.resume();
+    stage.time.run(3000);
+    assert.equal(sourceReplica.replication("role"), "master");
+    assert.deepEqual([count(sourceReplica), count(dest)], ["0", "1"]);
+  });
+}
+
+test("a destination keeps its slot if the source's successor has not heard of the move", () => {
+  const all = cluster();
+  const { dest, source, sourceReplica, stage, writer } = all;
+  openSlot(all);
+  assert.equal(source.ask("MIGRATE", dest.host, 6379, KEY, 0, 1000), "OK");
+  stage.time.run(50);
+  // With the newest epoch already, the destination takes no other for its claim.
+  dest.ask("CLUSTER", "BUMPEPOCH");
+  stage.time.run(100);
+  const mend = stage.cut((_from, to) => to === sourceReplica);
+  const mute = stage.cut((from, to) => from === dest && to === source);
+  assert.equal(dest.ask("CLUSTER", "SETSLOT", SLOT, "NODE", idOf(dest)), "OK");
+  sourceReplica.ask("CLUSTER", "FAILOVER", "TAKEOVER");
+  stage.time.run(100);
+  mend();
+  mute();
+  stage.time.run(3000);
+  assert.equal(writer(KEY).ask("GET", KEY), "1");
+});
+
 test("a replica drops the keys of a slot that its primary died giving away", () => {
   const { dest, source, sourceReplica, stage, writer } = cluster();
   source.ask("SET", KEY, 1);

@@ -1,7 +1,9 @@
 /** Brings the files to their end before the process exits, or refuses the shutdown. */
+
 import type { EndOptions } from "../commands/server/host.ts";
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
+import { isAnyMigrating } from "../keyspace/held.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import { isScriptLate, killLateReads } from "../server/dispatch/running-script.ts";
 import type { AppendOnly } from "./append-only.ts";
@@ -111,9 +113,15 @@ export class Shutdown {
       context.log("notice", "Saving the final RDB snapshot before exiting.");
       this.snapshot.save(end, position && ((found) => found(position)));
     };
-    if (isBlocking || !context.replication.hasBacklog) save(null);
-    else if (isNow) context.services.replication.settle(0, save);
-    else this.settle(isWanted || config.flag("appendonly"), save);
+    const begin = (): void => {
+      // A key that MIGRATE has delivered must not come back here.
+      if (!isNow && !isBlocking && context.isFrozen && isAnyMigrating(context.store))
+        after(POLL_MS, begin);
+      else if (isBlocking || !context.replication.hasBacklog) save(null);
+      else if (isNow) context.services.replication.settle(0, save);
+      else this.settle(isWanted || config.flag("appendonly"), save);
+    };
+    begin();
   }
 
   /** A snapshot that is being loaded may be the last copy of the data. */

@@ -98,8 +98,8 @@ export class Briefing {
     if (strays.length > 0) host.drop(strays);
   }
 
-  /** At the end of every step. */
-  step(): void {
+  /** At the end of every step. A claim that is not saved must not be told, nor what follows. */
+  step(hasUnsavedClaims: boolean): void {
     const view = this.#view;
     const { myself } = view;
     for (const [replica, slots] of this.#unaware) {
@@ -116,7 +116,7 @@ export class Briefing {
       const link = node.outbound;
       if (link === null) continue;
       if (!myself.isPrimary || node.primary !== myself) this.#told.delete(link);
-      else if (node.isZeroHop) this.#tell(node, link);
+      else if (node.isZeroHop && !hasUnsavedClaims) this.#tell(node, link);
     }
   }
 

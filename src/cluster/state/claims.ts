@@ -6,6 +6,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import type { Body, Header } from "../bus/packet.ts";
 import { hasSlot } from "../sync/record.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
+import { VOTE_TIMEOUTS } from "./ballot.ts";
 import type { Briefing } from "./briefing.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ManualFailover } from "./manual-failover.ts";
@@ -128,6 +129,7 @@ export class Claims {
     const wanted = slotsBeyond(claimed, node.slots);
     const count = wanted.length + slots.noteClaims(node, claimed);
     let isOutbid = false;
+    let hasKeys = false;
     for (const slot of wanted) {
       const owner = slots.ownerOf(slot);
       if (!slots.isFree(slot) && owner!.configEpoch >= configEpoch) continue;
@@ -135,11 +137,15 @@ export class Claims {
         isOutbid = true;
         continue;
       }
+      if (owner === myself && this.#wasImportedFrom(node, slot)) {
+        hasKeys = true;
+        continue;
+      }
       if (owner === mine) lost.push(slot);
       slots.assign(slot, node);
       this.#view.changed();
     }
-    if (isOutbid && this.#sync?.isServing) {
+    if ((isOutbid && this.#sync?.isServing) || (hasKeys && !this.#manual.isPausing)) {
       this.#view.currentEpoch = Math.max(this.#view.currentEpoch, configEpoch);
       this.#role.claim(true);
     }
@@ -153,6 +159,17 @@ export class Claims {
       this.#briefing.lost(lost, node);
       this.#view.host.drop(lost);
     }
+  }
+
+  /** The node has replaced the source of this slot's keys, and had not heard that they all left. */
+  #wasImportedFrom(node: ClusterNode, slot: number): boolean {
+    const { host, imported, myself, nowMs, settings, slots } = this.#view;
+    const move = imported.get(slot);
+    if (move === undefined || nowMs - move.atMs > VOTE_TIMEOUTS * settings.nodeTimeoutMs)
+      return false;
+    const isLeaving = slots.migrating.has(slot) || host.isHandingSlotsOver?.();
+    const isSuccessor = node !== move.from && node.shardId === move.shardId;
+    return isSuccessor && node.shardId !== myself.shardId && !isLeaving;
   }
 
   /** With `min-sync-replicas`: the records say that the node claims a slot that it has given here. */

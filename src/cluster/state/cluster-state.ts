@@ -403,7 +403,7 @@ export class ClusterState {
       this.sync?.step();
       this.#isSyncStepping = false;
     }
-    this.briefing.step();
+    this.briefing.step(file.unsavedClaims > 0);
     const hasChanged = view.isChanged;
     view.isChanged = false;
     if (hasChanged) this.#health.evaluate();

@@ -136,6 +136,8 @@ export class Operations {
     slots.assign(slot, node);
     this.#view.changed();
     if (node === myself && slots.importing.has(slot)) {
+      const from = slots.importing.get(slot)!;
+      this.#view.imported.set(slot, { from, shardId: from.shardId, atMs: this.#view.nowMs });
       slots.setImporting(slot, null);
       this.#role.claim(!this.#isNewest());
     } else if (wasOwn && myself.slotCount === 0 && settings.allowReplicaMigration) {

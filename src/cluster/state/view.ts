@@ -20,6 +20,8 @@ export class View {
    * other slot that this node does not own may be the only copy, left by an unfinished move.
    */
   readonly released: Set<number> = new Set();
+  /** Slots that have come key by key: from whom, and when. */
+  readonly imported: Map<number, { from: ClusterNode; shardId: string; atMs: number }> = new Map();
   /** By shard id, for `min-sync-replicas`. */
   readonly shardEntries: Map<string, ShardEntry> = new Map();
   /** Primaries with slots. */

@@ -4,6 +4,7 @@
  * Deleting keys can take long, so only later jobs about the same slots wait for that.
  */
 
+import { isAnyMigrating } from "../../keyspace/held.ts";
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 import { keysOfSlot } from "../../keyspace/walk.ts";
 import { rowNode, rowState, SLOT_IMPORTING } from "../../topology/slot-map.ts";
@@ -22,7 +23,7 @@ export type ShardJob =
   | { readonly kind: "empty"; readonly slots: readonly number[] }
   /** Counts the keys of a run of slots. */
   | { readonly kind: "count"; readonly first: number; readonly end: number }
-  /** Waits for the commands and scripts that have started. */
+  /** Waits for the commands and scripts that have started, MIGRATE included. */
   | { readonly kind: "visit" };
 
 type Run = Pick<RowRun, "first" | "end">;
@@ -61,7 +62,7 @@ export class ShardJobs {
       this.host.after(RETRY_MS, () => this.begin());
     } else if (job.kind === "empty" || job.kind === "visit") {
       if (job.kind === "empty") this.empty(keysOfSlots(job.slots), done);
-      else this.host.afterInFlightWrites(() => done(0));
+      else this.visit(done);
       this.tasks.shift();
       this.begin();
     } else {
@@ -69,6 +70,15 @@ export class ShardJobs {
       this.steps = this.stepsOf(job);
       this.goOn();
     }
+  }
+
+  private visit(done: (keys: number) => void): void {
+    const { context, host } = this;
+    host.afterInFlightWrites(() => {
+      if (isAnyMigrating(context.store)) host.after(RETRY_MS, () => this.visit(done));
+      // The last key may have been released by a thread that is still deleting it.
+      else host.afterInFlightWrites(() => done(0));
+    });
   }
 
   /** A slot must be empty before this node serves it again. */
