@@ -1,6 +1,7 @@
 /** Stories of members that restart with other prefixes in `scopes`. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { MemoryFile } from "../../src/env/memory-disk.ts";
 import { isLong } from "../../test/support/environment.ts";
 import { writersOf } from "../nodes/checks.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
@@ -39,6 +40,12 @@ function quorum(seed: string, scopes: string, more: Directives = {}) {
     for (const server of some) server.start();
   };
   return { count, restart, servers, stage, writer };
+}
+
+function putFile({ disk }: SimServer, name: string, bytes: Uint8Array): void {
+  const file = new MemoryFile();
+  file.append(bytes);
+  disk.files.set(name, file);
 }
 
 test("an added scope begins with the latest copy, not with that of its writer", () => {
@@ -93,6 +100,67 @@ test("a change that is taken back before that election loses nothing", () => {
   for (const key of KEYS) count(key);
 });
 
+for (const last of [`${X},z:=n2|n1`, `${X},y:=n3|n2`]) {
+  test(`files that have missed a change do not count at the next, to "${last}"`, () => {
+    const { count, restart, servers, stage } = quorum("missed", `${X},y:=n3|n2`);
+    const stale = servers[2]!;
+    for (const key of KEYS) count(key);
+    stage.time.run(500);
+    stale.kill();
+    const files = [...stale.disk.files].filter(([name]) => !name.endsWith(".meta"));
+    const copies = files.map(([name, { bytes }]) => [name, Buffer.from(bytes)] as const);
+    restart(X);
+    for (const key of KEYS) count(key);
+    stage.time.run(500);
+    restart(last, servers.slice(0, 2));
+    stale.disk.erase((name) => !name.endsWith(".meta"));
+    for (const [name, bytes] of copies) putFile(stale, name, bytes);
+    stale.start();
+    for (const key of KEYS) count(key);
+  });
+}
+
+test("a quorum that is restored from a snapshot keeps what it writes afterwards", () => {
+  const more = { appendonly: "no", save: "900 1" };
+  const old = quorum("backup", "", more);
+  for (let round = 0; round < 3; round++) {
+    old.count("old");
+    old.stage.time.run(200);
+    const primary = old.writer("old");
+    primary.kill();
+    old.writer("old");
+    primary.start();
+    old.stage.time.run(1000);
+  }
+  old.writer("old").ask("SAVE");
+  const { bytes } = old.writer("old").disk.files.get("/data/dump.rdb")!;
+  const { count, servers, stage, writer } = quorum("restore", "", more);
+  const first = servers[0]!;
+  first.kill();
+  putFile(first, "/data/dump.rdb", bytes);
+  first.start();
+  count("k");
+  stage.time.run(500);
+  first.kill();
+  first.start();
+  count("k");
+  assert.equal(writer("old").ask("GET", "old"), "3");
+});
+
+test("a scope returns to its writer when the member that it was moved to is taken off", () => {
+  const { count, restart, servers, stage, writer } = quorum("gone", X);
+  count("x:k");
+  assert.equal(writer("x:k").ask("MOVE-SCOPE", "x:", "FROM", "n1", "TO", "n3"), "OK");
+  count("x:k");
+  stage.time.run(500);
+  const peers = String(DIRECTIVES["quorum-peers"]).replace("n3@", "n4@");
+  for (const server of servers) server.directives = { ...server.directives, "quorum-peers": peers };
+  restart(X, servers.slice(0, 2));
+  stage.time.run(5000);
+  count("x:k");
+  assert.equal(writer("x:k"), servers[0]);
+});
+
 for (const [name, more] of Object.entries({ "": {}, "sync, ": { "min-sync-replicas": 1 } })) {
   test(`${name}no write is lost through any changes of the prefixes, with lag and crashes`, () => {
     for (let seed = 1; seed <= (isLong ? 100 : 4); seed++) {
@@ -117,6 +185,11 @@ for (const [name, more] of Object.entries({ "": {}, "sync, ": { "min-sync-replic
         const victims = random.chance(0.3) ? servers : [random.pick(servers)];
         for (const server of victims) server.kill();
         for (const server of victims) server.start();
+        // The operator may change it again before all have their copies.
+        if (!random.chance(0.5)) continue;
+        stage.until(() => (writersOf(servers, "k").length > 0 ? null : "nobody writes"));
+        time.run(random.below(30));
+        restart(random.pick(LAYOUTS));
       }
       for (const key of KEYS) count(key);
     }

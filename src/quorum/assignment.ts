@@ -29,10 +29,12 @@ export class Assignment {
   private readonly seat: ListedSeat;
   private readonly file: SeatFile<SavedMove>;
 
-  constructor(seat: ListedSeat, file: SeatFile<SavedMove>) {
+  constructor(seat: ListedSeat, file: SeatFile<SavedMove>, ids: readonly string[]) {
     this.seat = seat;
     this.file = file;
     this.move = (seat.writer === "" ? null : file.get(seat.prefix)) ?? NO_MOVE;
+    // A scope whose writer was taken off the list returns to the configured one.
+    if (!ids.includes(this.move.writer)) this.move = { ...this.move, writer: "" };
     // The configuration has caught up with the move: a later change of it must count again.
     if (this.move.writer !== "" && this.move.writer === seat.writer) this.save(this.move, () => {});
   }

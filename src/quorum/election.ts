@@ -353,6 +353,8 @@ export class Election {
 
   /** Finds out whether an election would be won, without disturbing a primary that others hear. */
   private ask(reason: string): void {
+    // Data from a backup comes without the votes, and must not outrank what is written next.
+    this.highestEpoch = Math.max(this.highestEpoch, this.host.position().generation);
     this.enter("preCandidate");
     this.lastReason = reason;
     this.requestVotes();

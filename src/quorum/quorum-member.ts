@@ -196,7 +196,12 @@ export class QuorumMember {
       listed,
       roster: this.roster,
       settings: this.settings,
-      assignment: new Assignment(listed, files.moves),
+      assignment: new Assignment(
+        listed,
+        files.moves,
+        members.map(({ id }) => id),
+      ),
+      primaryGeneration: () => this.seats[PRIMARY_SEAT]!.position().generation,
       votes: files.votes,
       lease: this.leases.subarray(seat * LEASE_DOUBLES, (seat + 1) * LEASE_DOUBLES),
       promises: this.leases.subarray(seats.length * LEASE_DOUBLES + seat * members.length),

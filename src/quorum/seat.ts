@@ -7,6 +7,7 @@ import { assert } from "../base/assert.ts";
 import type { ListedSeat, Roster } from "../config/roster.ts";
 import type { Done } from "../env/disk.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
+import { OUTSIDE, type Parts } from "../replication/seats/earlier-scopes.ts";
 import { NOTHING } from "../replication/seats/position.ts";
 import type { DataOrder, Holding, Origin, Report } from "../replication/seats/seat-data.ts";
 import type { SeatRow } from "../topology/seat-map.ts";
@@ -15,7 +16,7 @@ import { Election, type ElectionHost, type ElectionSettings, type Vote } from ".
 import type { LeaseEnd } from "./lease.ts";
 import type { Position, SeatMessage } from "./message.ts";
 import type { SeatFile } from "./seat-file.ts";
-import { formatParts, Succession } from "./succession.ts";
+import { formatParts, parseParts, Succession } from "./succession.ts";
 import { type Transfer, VOIDED } from "./transfer.ts";
 
 /** A record of `elect.meta`. The generation ranks data files that have no position notes. */
@@ -40,6 +41,8 @@ export type SeatParts = {
   readonly random: RandomSource;
   /** False with `replica-priority 0`. */
   mayBePrimary(): boolean;
+  /** Of this member's keys outside all scopes. */
+  primaryGeneration(): number;
   send(to: string, message: SeatMessage): void;
   order(order: DataOrder, done: (report: Report) => void): void;
   /** Tells every thread of the seat's row at once, if it has changed. */
@@ -75,6 +78,8 @@ export class Seat implements ElectionHost {
   /** Null unless the data is ranked by the scopes that there were before. */
   private succession: Succession | null = null;
   private awaited = "";
+  /** A generation from before the prefix was removed for a time; 0 for none. */
+  private outdated = 0;
   /** The last write of an owner that resigned in favour of this member. */
   private final: Position | null = null;
   /** A member that has owned the seat keeps following it. */
@@ -181,9 +186,7 @@ export class Seat implements ElectionHost {
         this.transfer?.heard(from, message);
         return;
       case "EARLIER":
-        this.succession?.hear(from, message.parts);
-        if (message.asks && this.succession === null && !this.isLoading)
-          this.send(from, { verb: "EARLIER", parts: "", asks: false });
+        this.heardParts(from, parseParts(message.parts), message.asks);
         return;
       case "PREVOTE":
       case "OFFER":
@@ -192,6 +195,16 @@ export class Seat implements ElectionHost {
       default:
         this.election.heard(from, message);
     }
+  }
+
+  private heardParts(from: string, parts: Parts, asks: boolean): void {
+    this.succession?.hear(from, parts);
+    if (!asks || this.succession !== null || this.isLoading) return;
+    this.send(from, { verb: "EARLIER", parts: "", asks: false });
+    // The prefix was removed and has come back, and this member's files have missed both.
+    const own = this.parts.primaryGeneration();
+    const isBehind = own > 0 && own < (parts[OUTSIDE]?.generation ?? 0);
+    if (isBehind && !this.isPrimarySeat) this.outdated ||= this.known.generation;
   }
 
   /** A vote must weigh every write that this member has acknowledged. */
@@ -228,15 +241,14 @@ export class Seat implements ElectionHost {
       this.succession = null;
       return;
     }
-    const isExcused = (id: string): boolean => this.acceptsLoss && !this.election.isAlive(id);
     // A member that does not follow this seat may have keys of it.
     if (this.succession === null && this.followed === 0) this.followed = -1;
-    this.succession ??= new Succession(this.parts.roster, isExcused);
+    this.succession ??= new Succession(this.parts.roster, this, (id) => this.election.isAlive(id));
     this.succession.own = earlier;
   }
 
   private rank({ generation, offset, unranked }: Holding): Position {
-    if (generation > 0) return { generation, offset };
+    if (generation > 0) return generation === this.outdated ? NOTHING : { generation, offset };
     if (this.succession !== null) return this.succession.rank(this.isPrimarySeat);
     if (unranked === "none") return NOTHING;
     const { roster } = this.parts;

@@ -2,46 +2,64 @@
  * Who may be the first owner of a seat after a prefix was added to `scopes` or removed. Its keys
  * come from several earlier seats, and the latest copy of each may be on another member. So all
  * members tell each other their parts. Whoever has the latest keys outside the earlier scopes
- * copies the removed scopes that others have more of, and only then stands.
+ * copies the removed scopes that others have more of, and only then stands. A scope that it does
+ * not list was merged before its data began, and is only on members that have missed that change.
  */
 import type { Roster } from "../config/roster.ts";
-import { type Fetch, OUTSIDE, type Parts, scopeKey } from "../replication/seats/earlier-scopes.ts";
+import {
+  type Fetch,
+  OUTSIDE,
+  type Part,
+  type Parts,
+  scopeKey,
+} from "../replication/seats/earlier-scopes.ts";
 import { comparePositions, NOTHING, type Position } from "../replication/seats/position.ts";
 
 /** Offsets that rank such data: above keys of no history at all, which have 1. */
 const [BEHIND, COMPLETE] = [2, 3];
 
 export function formatParts(parts: Parts): string {
-  const words = Object.entries(parts).map(([key, at]) => `${key}:${at.generation}:${at.offset}`);
+  const words = Object.entries(parts).map(([key, at]) =>
+    [key, at.generation, at.offset, Number(at.isRetired)].join(":"),
+  );
   return words.join();
 }
 
-function parseParts(text: string): Map<string, Position> {
-  const found = [...text.matchAll(/(\w+):(\d+):(\d+)/g)];
-  return new Map(
-    found.map(([, key, generation, offset]) => [
+export function parseParts(text: string): Parts {
+  const found = [...text.matchAll(/(\w+):(\d+):(\d+):([01])/g)];
+  return Object.fromEntries(
+    found.map(([, key, generation, offset, flag]) => [
       key!,
-      { generation: Number(generation), offset: Number(offset) },
+      { generation: Number(generation), offset: Number(offset), isRetired: flag === "1" },
     ]),
   );
 }
 
-type Lack = { readonly id: string; readonly key: string; readonly position: Position };
+type Lack = { readonly id: string; readonly key: string; readonly position: Part };
 
 export class Succession {
   own: Parts = {};
   private readonly roster: Roster;
-  private readonly isExcused: (id: string) => boolean;
-  private readonly heard: Map<string, Map<string, Position>> = new Map();
+  private readonly operator: { readonly acceptsLoss: boolean };
+  private readonly isAlive: (id: string) => boolean;
+  private readonly heard: Map<string, Parts> = new Map();
 
-  /** `isExcused` is true for a member whose data an operator has given up. */
-  constructor(roster: Roster, isExcused: (id: string) => boolean) {
+  constructor(
+    roster: Roster,
+    operator: { readonly acceptsLoss: boolean },
+    isAlive: (id: string) => boolean,
+  ) {
     this.roster = roster;
-    this.isExcused = isExcused;
+    this.operator = operator;
+    this.isAlive = isAlive;
   }
 
-  hear(from: string, parts: string): void {
-    this.heard.set(from, parseParts(parts));
+  private isExcused(id: string): boolean {
+    return this.operator.acceptsLoss && !this.isAlive(id);
+  }
+
+  hear(from: string, parts: Parts): void {
+    this.heard.set(from, parts);
   }
 
   /** The members that have yet to tell their parts. */
@@ -55,9 +73,19 @@ export class Succession {
   private get lacks(): Lack[] {
     return [...this.heard]
       .filter(([id]) => !this.isExcused(id))
-      .flatMap(([id, parts]) => [...parts].map(([key, position]) => ({ id, key, position })))
+      .flatMap(([id, parts]) =>
+        Object.entries(parts).map(([key, position]) => ({ id, key, position })),
+      )
       .filter(({ key, position }) => comparePositions(position, this.own[key] ?? NOTHING) > 0)
+      .filter((lack) => lack.key === OUTSIDE || this.counts(lack))
       .sort((a, b) => comparePositions(b.position, a.position));
+  }
+
+  private counts({ key, position }: Lack): boolean {
+    const own = this.own[key];
+    if (own === undefined) return false;
+    // What cannot be copied is on a member that has stood before, unless that has lost its files.
+    return !((own.isRetired || position.isRetired) && this.operator.acceptsLoss);
   }
 
   /** This member has the latest of every part. */
@@ -78,7 +106,9 @@ export class Succession {
     for (const { id, key, position } of lacks) {
       const prefix = prefixes.find((one) => scopeKey(one) === key);
       const { host, port } = this.roster.members.find((member) => member.id === id)!;
-      if (prefix !== undefined) return { kind: "fetch", prefix, place: { host, port }, position };
+      const { generation, isRetired, offset } = position;
+      if (prefix === undefined || isRetired) continue;
+      return { kind: "fetch", prefix, place: { host, port }, position: { generation, offset } };
     }
     return null;
   }

@@ -12,8 +12,10 @@ import { choiceOf } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
 import { comparePositions, NOTHING, type Position } from "./position.ts";
 
-/** By the key of an earlier scope, or `OUTSIDE`. */
-export type Parts = Readonly<Record<string, Position>>;
+/** `isRetired`: a new seat may have changed its keys here, so it is neither served nor replaced. */
+export type Part = Position & { readonly isRetired: boolean };
+/** By the key of an earlier scope, or `OUTSIDE`. Scopes of which there is no copy are listed too. */
+export type Parts = Readonly<Record<string, Part>>;
 
 /** Replaces this member's copy of a removed scope by a better one. */
 export type Fetch = {
@@ -37,6 +39,10 @@ export const WHOLE_KEY: string = keyOf("");
 const RETIRED = "old";
 /** Begins the key of a note which says only that a seat is not new: it may never get another. */
 const KNOWN = "has";
+/** Like `KNOWN`, but the seat is still ranked by the earlier ones. */
+const PENDING = "new";
+const MARKS = new RegExp(`^(${RETIRED}|${KNOWN}|${PENDING})+`);
+const EMPTY_NOTE: SeatNote = { generation: 0, extent: 0 };
 const FETCHER = "earlier/";
 
 export function scopeKey(prefix: string): string {
@@ -48,8 +54,12 @@ export function outsideKey(prefixes: readonly string[]): string {
   return scopeKey("") + keyOf(prefixes.join());
 }
 
+function isRetired(noteKey: string): boolean {
+  return noteKey.startsWith(RETIRED);
+}
+
 function partOf(noteKey: string): string {
-  const key = noteKey.startsWith(RETIRED) ? noteKey.slice(RETIRED.length) : noteKey;
+  const key = noteKey.replace(MARKS, "");
   return key === WHOLE_KEY || key.startsWith(scopeKey("")) ? OUTSIDE : key;
 }
 
@@ -70,18 +80,22 @@ export class EarlierScopes {
   restore(notes: ReadonlyMap<string, SeatNote>, keys: readonly string[]): void {
     const end = this.host.logEnd();
     for (const [key, { extent, generation, next }] of [...notes]) {
-      if (keys.some((one) => key === one || key === KNOWN + one)) continue;
+      if (keys.some((one) => [one, KNOWN + one, PENDING + one].includes(key))) continue;
       const offset = extent === "log" ? end : extent;
       const hasNext = next !== undefined && end >= next.offset;
       const latest = hasNext ? next.generation : generation;
       // As a number, since other seats move the end of the log.
       this.keep(key, offset === "torn" ? NOTHING : { generation: latest, offset });
     }
+    // Keys that were copied or written under later prefixes have replaced what is retired.
+    const isLater = (key: string): boolean => /^[0-9a-f]+$/.test(key) && partOf(key) === OUTSIDE;
+    const earlier = [...this.earlier.keys()];
+    if (earlier.some(isLater)) for (const key of earlier.filter(isRetired)) this.forget(key);
     const isChanged = [...this.earlier.values()].some(({ generation }) => generation > 0);
     for (const key of keys) {
       if (notes.has(key) || notes.has(KNOWN + key)) continue;
       if (isChanged) this.unnoted.add(key);
-      else this.host.noteSeat(KNOWN + key, { generation: 0, extent: 0 });
+      else this.host.noteSeat(KNOWN + key, EMPTY_NOTE);
     }
     this.noted("");
   }
@@ -89,10 +103,11 @@ export class EarlierScopes {
   /** Undefined unless they rank the seat whose note has this key. */
   partsFor(key: string): Parts | undefined {
     if (this.earlier.size === 0 || !this.unnoted.has(key)) return undefined;
-    const parts: Record<string, Position> = {};
+    const parts: Record<string, Part> = {};
     for (const [noteKey, position] of this.earlier) {
       const part = partOf(noteKey);
-      if (comparePositions(position, parts[part] ?? NOTHING) > 0) parts[part] = position;
+      if (comparePositions(position, parts[part] ?? NOTHING) >= 0)
+        parts[part] = { ...position, isRetired: isRetired(noteKey) };
     }
     return parts;
   }
@@ -103,7 +118,7 @@ export class EarlierScopes {
   }
 
   private get isUnchanged(): boolean {
-    return [...this.earlier.keys()].some((key) => !key.startsWith(RETIRED));
+    return [...this.earlier.keys()].some((key) => !isRetired(key));
   }
 
   /** The order is repeated until the part has its position. */
@@ -148,10 +163,11 @@ export class EarlierScopes {
     this.endFetch(() => {
       for (const feed of this.host.copies.feeds) if (feed.name.startsWith(FETCHER)) feed.close();
       for (const [key, position] of [...this.earlier]) {
-        if (key.startsWith(RETIRED)) continue;
+        if (isRetired(key)) continue;
         this.keep(RETIRED + key, position);
         this.forget(key);
       }
+      for (const key of this.unnoted) this.host.noteSeat(PENDING + key, EMPTY_NOTE);
       done();
     });
   }
