@@ -286,15 +286,18 @@ for (const hasWritten of [true, false]) {
   const what = hasWritten ? "rewrites its log for" : "keeps its log without";
   test(`a promoted replica ${what} writes of its own`, () => {
     const { follow, level, primary, replica, restart, stage } = pair({
-      ...LOGGED,
-      "replica-read-only": "no",
+      appendonly: "yes",
     });
     follow();
     level();
     primary.ask("SET", "own", 1);
     level();
     stage.time.run(500);
-    if (hasWritten) replica.ask("APPEND", "own", 2);
+    const setReadOnly = (value: string) => ["CONFIG", "SET", "replica-read-only", value];
+    const own = hasWritten ? ["APPEND", "own", 2] : ["PING"];
+    replica.open(0).send([setReadOnly("no"), own, setReadOnly("yes")]);
+    stage.time.run(50);
+    replica.ask("CONFIG", "SET", "rdb-key-save-delay", 1000);
     const rewrites = figure(replica, "aof_rewrites");
     replica.ask("REPLICAOF", "NO", "ONE");
     assert.equal(replica.ask("APPEND", "own", 3), hasWritten ? "3" : "2");

@@ -37,8 +37,8 @@ export type JournalHost = {
   synced(): void;
   /** The log may have grown. Called before any of that is committed. */
   logged(): void;
-  /** The file is worth nothing until its base is written. */
-  lacksBase(): boolean;
+  /** Replies wait for the base of the file, which is worth nothing without. */
+  awaitsBase(needsSync: boolean): boolean;
 };
 
 export class Journal {
@@ -164,7 +164,7 @@ export class Journal {
   /** Writes before this offset may be acknowledged. */
   private get safeOffset(): number {
     const { file, log, needsSync } = this;
-    if (needsSync && this.host.lacksBase()) return -1;
+    if (this.host.awaitsBase(needsSync)) return -1;
     // The changes may have been made under a `min-sync-replicas` that this thread does not know.
     if (this.host.context.controlLog.isBehind() && this.reader.owesCommit) return -1;
     const sent = Math.min(log.unsentFrom, this.replicaLimit(log.end));

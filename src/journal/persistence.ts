@@ -36,6 +36,8 @@ export class FilePersistence implements Persistence {
   private readonly appendOnly: AppendOnly;
   private readonly producer: Producer;
   private readonly shutdown: Shutdown;
+  /** The last log was given up for writes that it lacked, not for a full sync. */
+  private isOutdated = false;
 
   constructor(parts: PersistenceParts) {
     this.parts = journalDeps(parts);
@@ -101,7 +103,10 @@ export class FilePersistence implements Persistence {
     const journal = new Journal(makeRing(), start, {
       synced: () => this.showSynced(),
       logged: () => context.replicationFacts.set("log_changed", this.journals.changedEnd),
-      lacksBase: () => this.appendOnly.owesBase && context.replication.primary === null,
+      awaitsBase: (needsSync) =>
+        (needsSync || this.isOutdated) &&
+        this.appendOnly.owesBase &&
+        context.replication.primary === null,
       context,
       soon,
       after,
@@ -157,11 +162,18 @@ export class FilePersistence implements Persistence {
 
   /** A full sync removes all data. The files stay as they are until `refilled`. */
   emptied(): void {
+    this.isOutdated = false;
     this.parts.context.files.set("emptied", 1);
     this.journals.current?.closeFile();
     if (this.journals.of("file") !== null) this.appendOnly.stop("stop");
     this.journals.unsubscribe("file");
     this.showSynced();
+  }
+
+  /** The log lacks some writes, so later ones would replay on other data: it begins anew. */
+  outdated(): void {
+    this.emptied();
+    this.isOutdated = true;
   }
 
   /** What the store holds is the dataset again: the primary's, or nothing after a promotion. */

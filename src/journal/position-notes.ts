@@ -118,8 +118,9 @@ export class PositionNotes {
   private readonly seats: Map<string, SeatNote>;
   private readonly publish: (text: string) => void;
   private source: Source | null;
+  private isUnpublished = false;
 
-  /** `publish` gets `text` whenever more than an offset has changed. */
+  /** `publish` gets `text` when it has changed: at the next tick if only a seat's offset has. */
   constructor(journal: Journal, restored: NoteReader, publish: (text: string) => void) {
     this.journal = journal;
     this.publish = publish;
@@ -152,6 +153,12 @@ export class PositionNotes {
       journal.file?.note(seatLine(key, note));
       const hasOffsets = typeof before?.extent === "number" && typeof note?.extent === "number";
       if (!hasOffsets || before.generation !== note.generation) this.publish(this.text);
+      else this.isUnpublished = true;
     });
+  }
+
+  tick(): void {
+    if (this.isUnpublished) this.publish(this.text);
+    this.isUnpublished = false;
   }
 }

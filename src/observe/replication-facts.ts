@@ -13,6 +13,8 @@ const NAMES = [
   "log_changed",
   /** On a replica: the sum of `dirty`, less the writes of its own clients. */
   "dirty_logged",
+  /** 1 if `replica-read-only` has been off since then. */
+  "was_writable",
   /** Replicas whose last word is no older than `min-replicas-max-lag`. */
   "good_replicas",
   /** Unix milliseconds: the primary was last heard of, the link to it went down (0: it is up). */

@@ -80,7 +80,6 @@ export class ReplicationManager {
   private readonly orders: (() => void)[] = [];
   /** Those of them that wait for the stream that had come before them to run. */
   private earlyOrders = 0;
-  private wasWritable = false;
   private seatStreams: readonly SeatStream[] = [];
   private wholeStream: WholeStream | null = null;
 
@@ -476,29 +475,27 @@ export class ReplicationManager {
     settings.setJournal(journal.ring, context.thread);
     settings.publishConfig([{ name: "replicaof", text: "" }]);
     this.changeHistory({ primary: null });
-    // Later writes would replay on other data than they ran on.
-    if (this.hasUnloggedWrites) this.persistence.emptied();
+    if (this.hasUnloggedWrites) this.persistence.outdated();
     this.persistence.refilled();
     context.log("notice", "MASTER MODE enabled");
   }
 
   private forgetOwnWrites(): void {
-    const { replicationFacts, stats } = this.parts.context;
-    this.wasWritable = false;
+    const { config, replicationFacts, stats } = this.parts.context;
+    replicationFacts.set("was_writable", Number(!config.flag("replica-read-only")));
     replicationFacts.set("dirty_logged", stats.sum("dirty"));
   }
 
   /** Clients have written here while this server was a replica. */
   private get hasUnloggedWrites(): boolean {
-    const { config, replicationFacts, stats } = this.parts.context;
-    const isPossible = this.wasWritable || !config.flag("replica-read-only");
-    return isPossible && stats.sum("dirty") > replicationFacts.get("dirty_logged");
+    const { replicationFacts: facts, stats } = this.parts.context;
+    return facts.get("was_writable") !== 0 && stats.sum("dirty") > facts.get("dirty_logged");
   }
 
   tick(): void {
     this.obey();
-    const { config, replication, syncGuard } = this.parts.context;
-    this.wasWritable ||= !config.flag("replica-read-only");
+    const { replication, syncGuard } = this.parts.context;
+    this.journal?.notes?.tick();
     if (syncGuard.needed > 0 && replication.primary !== null) this.journal?.abandon();
     this.primary.tick();
     this.primary.watcher.show();

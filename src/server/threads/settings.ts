@@ -305,12 +305,13 @@ export class ThreadSettings implements SettingsHost {
 
   /** Those that follow from the configuration and from what is known of replication. */
   private findReasons(): void {
-    const { config, gate, replication, syncGuard } = this.parts.context;
+    const { config, gate, replication, replicationFacts, syncGuard } = this.parts.context;
     const { primary } = replication;
     syncGuard.update();
     gate.hold(SYNC_REPLICAS, syncGuard.isOn);
     const isStale = primary !== null && primary.state !== "connected";
     gate.hold(READONLY, primary !== null && config.flag("replica-read-only"));
+    if (!config.flag("replica-read-only")) replicationFacts.set("was_writable", 1);
     gate.hold(AGING, primary !== null && config.number("replica-max-staleness-ms") > 0);
     gate.hold(STALE, isStale && !config.flag("replica-serve-stale-data"));
     gate.hold(
