@@ -12,7 +12,7 @@ import { choiceOf } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
 import { comparePositions, NOTHING, type Position } from "./position.ts";
 
-/** `isRetired`: a new seat may have changed its keys here, so it is neither served nor replaced. */
+/** `isRetired`: a new seat may have changed its keys, so it is neither served nor replaced. */
 export type Part = Position & { readonly isRetired: boolean };
 /** By the key of an earlier scope, or `OUTSIDE`. Scopes of which there is no copy are listed too. */
 export type Parts = Readonly<Record<string, Part>>;
