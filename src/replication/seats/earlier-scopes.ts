@@ -14,7 +14,7 @@ import { comparePositions, NOTHING, type Position } from "./position.ts";
 
 /** `isRetired`: a new seat may have changed its keys, so it is neither served nor replaced. */
 export type Part = Position & { readonly isRetired: boolean };
-/** By the key of an earlier scope, or `OUTSIDE`. Scopes of which there is no copy are listed too. */
+/** By the key of an earlier scope, also one without a copy here, or `OUTSIDE`. */
 export type Parts = Readonly<Record<string, Part>>;
 
 /** Replaces this member's copy of a removed scope by a better one. */
