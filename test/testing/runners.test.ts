@@ -161,6 +161,7 @@ test("strict TypeScript takes it under four module settings", async () => {
 
 test("clusters that were stopped leave no descriptor and no memory", async (t) => {
   const clusters = isLong ? 200 : 15;
+  const mostBytes = 20e6;
   const source = `import { readdirSync } from "node:fs";
     import { setImmediate } from "node:timers/promises";
     import { startCluster } from "zerohop/testing";
@@ -178,12 +179,13 @@ test("clusters that were stopped leave no descriptor and no memory", async (t) =
     let [first, last] = [await use(3), await use(${clusters})];
     const countAlive = () => stores.filter((store) => store.deref()).length;
     // V8 holds on to a function's objects while another thread optimises it.
-    for (const endMs = Date.now() + 30_000; countAlive() > 0 && Date.now() < endMs; )
+    const isHeld = () => countAlive() > 0 || last.bytes - first.bytes >= ${mostBytes};
+    for (const endMs = Date.now() + 30_000; isHeld() && Date.now() < endMs; )
       last = await use(0);
     const alive = countAlive();
     console.log(JSON.stringify([alive, ...["files", "bytes", "rss"].map((name) => last[name] - first[name])]));`;
   const [alive, files, bytes, rss] = JSON.parse(await node("leak.mjs", source, ["--expose-gc"]));
   t.diagnostic(`${clusters} clusters left ${bytes} bytes; the resident size grew by ${rss}`);
   assert.deepEqual([alive, files], [0, 0]);
-  assert.ok(bytes < 20e6, `${bytes} bytes`);
+  assert.ok(bytes < mostBytes, `${bytes} bytes`);
 });
