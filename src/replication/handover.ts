@@ -9,6 +9,7 @@ import {
   type HandleSender,
   PASS_CONNECTION,
   receiveHandles,
+  type Ticket,
 } from "../env/sockets/handle-pipe.ts";
 import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import type { RpcClient, RpcServer, Topic } from "../server/threads/rpc.ts";
@@ -25,7 +26,7 @@ export type NewReplica = {
 
 type Numbered = NewReplica & { readonly number: number };
 
-const PIPE: Topic<string, null> = { name: "replica-pipe" };
+const PIPE: Topic<Ticket, null> = { name: "replica-pipe" };
 const REPLICA: Topic<Numbered, null> = { name: "replica" };
 
 /** The end of any other thread. */
@@ -55,7 +56,8 @@ export class HandoverSender {
       this.sender = sender;
       for (const send of this.early.splice(0)) send();
     });
-    this.journal.ask(PIPE, this.hub.ticket, () => {});
+    const { path, token } = this.hub.ticket;
+    this.journal.ask(PIPE, { path, token }, () => {});
   }
 }
 

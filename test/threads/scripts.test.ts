@@ -130,6 +130,27 @@ describe("scripts on several threads", needsOurs(), () => {
     await own.stop();
   });
 
+  test("a client that connects just before an endless script begins can kill it", async () => {
+    const own = await startZeroHop({
+      threads: 1,
+      "busy-reply-threshold": 100,
+      "enable-debug-command": "yes",
+    });
+    const victim = await own.connect();
+    // The thread does not come to its event loop between the two.
+    const sleep = encodeCommand(["DEBUG", "SLEEP", "0.5"]);
+    victim.sendRaw(Buffer.concat([sleep, encodeCommand(["EVAL", "while true do end", "0"])]));
+    const killers = await Promise.all([own.connect(), own.connect(), own.connect()]);
+    await Promise.all(
+      killers.map((killer) => until("BUSY", async () => (await say(killer, "PING")) === BUSY)),
+    );
+    assert.equal(await say(killers[0]!, "SCRIPT", "KILL"), "+OK");
+    await victim.next();
+    assert.match(show((await victim.next()).reply), /^-ERR Script killed/);
+    for (const killer of killers) assert.equal(await say(killer, "PING"), "+PONG");
+    await own.stop();
+  });
+
   /** Runs with the connections that an endless script has made wait, as they are refused. */
   async function whileEndless(
     script: string,

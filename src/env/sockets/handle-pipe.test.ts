@@ -21,12 +21,9 @@ const TEXT = { encoding: "utf8" } as const;
 type Arrival = { kind: number; owner: number; handle: AcceptedHandle | null };
 
 /** Both ends of a pipe, here in one thread. */
-function makePipe(
-  arrived: (arrival: Arrival) => void,
-  needsReceipts = false,
-): Promise<HandleSender> {
+function makePipe(arrived: (arrival: Arrival) => void): Promise<HandleSender> {
   return new Promise((resolve, reject) => {
-    const hub = new HandleHub(resolve, needsReceipts);
+    const hub = new HandleHub(resolve);
     const received = (kind: number, owner: number, handle: AcceptedHandle | null): void =>
       arrived({ kind, owner, handle });
     receiveHandles(hub.ticket, received, (reason) => reject(new Error(reason)));
@@ -52,7 +49,7 @@ async function accept(count: number, run: (handles: AcceptedHandle[]) => void): 
   return clients;
 }
 
-function arrivalOf(count: number, arrivals: readonly Arrival[]): Promise<void> {
+function arrivalOf(count: number, arrivals: readonly unknown[]): Promise<void> {
   const deadline = performance.now() + 60_000;
   return new Promise((resolve, reject) => {
     const look = (): void => {
@@ -179,10 +176,10 @@ test("a peer without the token gets nothing, and does not take the thread's plac
   assert.equal(senders, 1);
 });
 
-test("with receipts, a sender keeps each handle open until it has arrived", async () => {
+test("a sender keeps each handle open until it has arrived", async () => {
   const arrivals: Arrival[] = [];
   const released: Arrival[] = [];
-  const sender = await makePipe((arrival) => arrivals.push(arrival), true);
+  const sender = await makePipe((arrival) => arrivals.push(arrival));
   const clients = await accept(3, (handles) => {
     for (const [n, handle] of handles.entries()) {
       sender.send(PASS_CONNECTION, n, handle, () => {
@@ -198,4 +195,33 @@ test("with receipts, a sender keeps each handle open until it has arrived", asyn
     released.map((arrival) => arrival?.owner),
     [0, 1, 2],
   );
+});
+
+test("a handle is either recalled or received", async () => {
+  const arrivals: Arrival[] = [];
+  const returns: string[] = [];
+  // The first is claimed when the others are recalled.
+  const sender = await makePipe((arrival) => {
+    if (arrivals.push(arrival) > 1) return;
+    sender.recall();
+    send(3);
+  });
+  let handles: AcceptedHandle[] = [];
+  const send = (n: number): void =>
+    sender.send(PASS_CONNECTION, n, handles[n]!, (wasRecalled) =>
+      returns.push(`${n} ${wasRecalled ? "recalled" : "received"}`),
+    );
+  const clients = await accept(4, (accepted) => {
+    handles = accepted;
+  });
+  for (const n of [0, 1, 2]) send(n);
+  await arrivalOf(4, returns);
+  for (const handle of [...handles, ...arrivals.map((each) => each.handle)]) handle?.close();
+  for (const client of clients) client.destroy();
+  assert.deepEqual(returns, ["1 recalled", "2 recalled", "0 received", "3 received"]);
+  assert.deepEqual(
+    arrivals.map(({ owner }) => owner),
+    [0, 3],
+  );
+  assert.equal(sender.mayRecall, false);
 });

@@ -3,8 +3,10 @@
  * processes: the receiver gets a descriptor of its own, so no two threads ever hold the same one.
  * Node offers this only between processes; its internal pipe handles do it within one as well.
  *
- * A message is 4 bytes with one handle: kind, owner + 1 (u16, 0 for the plain port), and 1 if
- * the sender waits for a receipt, which is one byte.
+ * A message is 3 bytes with one handle: kind, and owner + 1 (u16, 0 for the plain port). Its receipt
+ * is one byte. Until then the sender keeps its handle: some versions of macOS close the connection
+ * otherwise, and it can be recalled from a thread that has stopped reading. A shared count of the
+ * messages that either end has claimed decides who has it.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,12 +21,10 @@ export const PASS_UNIX_CONNECTION = 2;
 export const PASS_LISTENER = 3;
 export const PASS_TLS_CONNECTION = 4;
 
-const MESSAGE_BYTES = 4;
+const MESSAGE_BYTES = 3;
 const TOKEN_BYTES = 16;
 const TOKEN_CHARS = 2 * TOKEN_BYTES;
 const BACKLOG = 128;
-/** Some versions of macOS close a connection that its sender closes before it is received. */
-const NEEDS_RECEIPTS = process.platform !== "linux";
 
 type PipeHandle = AcceptedHandle & {
   open(fd: number): number;
@@ -44,45 +44,76 @@ type PipeBinding = {
   constants: { IPC: number };
 };
 
+/** What the receiving end needs. It can do without `claims` if nothing is ever recalled. */
+export type Ticket = {
+  readonly token: string;
+  readonly path: string;
+  readonly claims?: Int32Array;
+};
+
+/** Gets the sender's handle back: to be closed, unless it was recalled. */
+export type Returned = (wasRecalled: boolean) => void;
+
 /** The sending end, one per receiving thread. */
 export class HandleSender {
   private readonly pipe: PipeHandle;
   /** Keeps the descriptor that the pipe was opened on. */
   private readonly accepted: AcceptedHandle;
-  /** Sends that wait for their receipts, oldest first; null if none are asked for. */
-  private readonly unconfirmed: (() => void)[] | null;
+  private readonly claims: Int32Array;
+  /** Sends that wait for their receipts, oldest first; null for one that was recalled. */
+  private readonly unconfirmed: (Returned | null)[] = [];
+  /** Counts of messages, which wrap as `claims` does. */
+  private confirmed = 0;
+  private written = 0;
 
-  constructor(accepted: AcceptedHandle, needsReceipts: boolean) {
+  constructor(accepted: AcceptedHandle, claims: Int32Array) {
     const { Pipe, constants } = binding("pipe_wrap") as PipeBinding;
     this.accepted = accepted;
+    this.claims = claims;
     this.pipe = new Pipe(constants.IPC);
     const status = this.pipe.open(accepted.fd ?? -1);
     if (status !== 0) throw new Error(`cannot open the pipe to a thread: ${status}`);
-    this.unconfirmed = needsReceipts ? [] : null;
-    if (!needsReceipts) return;
     this.pipe.onread = (data) => {
       // After the end of the pipe no receipt will come.
-      for (const done of this.unconfirmed!.splice(0, data?.byteLength ?? Infinity)) done();
+      const received = this.unconfirmed.splice(0, data?.byteLength ?? Infinity);
+      this.confirmed = (this.confirmed + received.length) | 0;
+      for (const returned of received) returned?.(false);
     };
     this.pipe.readStart();
     this.pipe.unref();
   }
 
-  /** Sends a handle and then calls `done`, which must close it here. */
-  send(kind: number, owner: number, handle: AcceptedHandle, done: () => void): void {
-    const { unconfirmed } = this;
+  get mayRecall(): boolean {
+    return this.unconfirmed.some((returned) => returned !== null);
+  }
+
+  send(kind: number, owner: number, handle: AcceptedHandle, returned: Returned): void {
     const request = newWriteRequest();
-    request.oncomplete = unconfirmed === null ? done : () => {};
+    request.oncomplete = () => {
+      this.written = (this.written + 1) | 0;
+    };
     request.handle = this.pipe;
-    const text = String.fromCharCode(
-      kind,
-      (owner + 1) & 0xff,
-      (owner + 1) >> 8,
-      unconfirmed === null ? 0 : 1,
-    );
-    const status = this.pipe.writeLatin1String(request, text, handle);
-    if (status === 0 && unconfirmed !== null) unconfirmed.push(done);
-    else if (status !== 0 || !lastWriteWasAsync()) done();
+    const text = String.fromCharCode(kind, (owner + 1) & 0xff, (owner + 1) >> 8);
+    if (this.pipe.writeLatin1String(request, text, handle) !== 0) {
+      returned(false);
+      return;
+    }
+    this.unconfirmed.push(returned);
+    if (!lastWriteWasAsync()) this.written = (this.written + 1) | 0;
+  }
+
+  /** Takes back the connections that lie in the pipe. A listener arrives all the same. */
+  recall(): void {
+    const { claims, confirmed, unconfirmed, written } = this;
+    let claimed: number;
+    do {
+      claimed = Atomics.load(claims, 0);
+      if (((written - claimed) | 0) <= 0) return;
+    } while (Atomics.compareExchange(claims, 0, claimed, written) !== claimed);
+    const [from, to] = [(claimed - confirmed) | 0, (written - confirmed) | 0];
+    const recalled = unconfirmed.slice(from, to);
+    unconfirmed.fill(null, from, to);
+    for (const returned of recalled) returned?.(true);
   }
 
   /** The descriptor of `accepted` ends with the process. */
@@ -97,21 +128,20 @@ export class HandleSender {
  */
 export class HandleHub {
   readonly path: string;
-  /** What `receiveHandles` needs: the token, then the path. */
-  readonly ticket: string;
+  readonly ticket: Required<Ticket>;
   private readonly listener: ListeningHandle;
   /** Peers that have not sent a whole token yet. */
   private readonly strangers = new Set<PipeHandle>();
 
   /** Calls `connected` once. Throws the system's error. */
-  constructor(connected: (sender: HandleSender) => void, needsReceipts: boolean = NEEDS_RECEIPTS) {
+  constructor(connected: (sender: HandleSender) => void) {
     const token = randomHex(TOKEN_BYTES);
     this.path = hubPath(`zerohop-${process.pid}-${randomHex(6)}`);
-    this.ticket = token + this.path;
+    this.ticket = { token, path: this.path, claims: new Int32Array(new SharedArrayBuffer(4)) };
     this.listener = listenPath(this.path, BACKLOG, (handle) =>
       this.authenticate(handle as PipeHandle, token, () => {
         this.close();
-        connected(new HandleSender(handle, needsReceipts));
+        connected(new HandleSender(handle, this.ticket.claims));
       }),
     );
   }
@@ -155,7 +185,7 @@ function hubPath(name: string): string {
  * where the start has failed meanwhile.
  */
 export function receiveHandles(
-  ticket: string,
+  { claims = new Int32Array(1), path, token }: Ticket,
   received: (kind: number, owner: number, handle: AcceptedHandle | null) => void,
   failed: (reason: string) => void,
 ): void {
@@ -166,25 +196,31 @@ export function receiveHandles(
   // take one connection in each turn of its event loop.
   const bytes = new Uint8Array(MESSAGE_BYTES);
   pipe.useUserBuffer(bytes);
+  let count = 0;
   pipe.onread = function () {
     const handle = this.pendingHandle;
     this.pendingHandle = null;
     if (lastRead() <= 0) return;
     const owner = ((bytes[1] ?? 0) | ((bytes[2] ?? 0) << 8)) - 1;
-    if (bytes[3] === 1) writeText(pipe, "+");
-    received(bytes[0] ?? 0, owner, handle);
+    const kind = bytes[0] ?? 0;
+    const before = count;
+    count = (count + 1) | 0;
+    const isClaimed = Atomics.compareExchange(claims, 0, before, count) === before;
+    writeText(pipe, "+");
+    if (isClaimed || kind === PASS_LISTENER) received(kind, owner, handle);
+    else handle?.close();
   };
   const connected = (status: number): void => {
     if (status !== 0) {
       failed(`cannot connect to the acceptor: ${getSystemErrorName(status)}`);
       return;
     }
-    writeText(pipe, ticket.slice(0, TOKEN_CHARS));
+    writeText(pipe, token);
     pipe.readStart();
     pipe.unref();
   };
   request.oncomplete = connected;
-  const status = pipe.connect(request, ticket.slice(TOKEN_CHARS));
+  const status = pipe.connect(request, path);
   if (status !== 0) connected(status);
 }
 

@@ -70,6 +70,8 @@ export class Acceptor {
   private senders: readonly HandleSender[] = [];
   /** Connections passed to each thread. */
   private readonly passed: number[];
+  /** Threads that may have connections in their pipes. */
+  private readonly watched: Set<number> = new Set();
   /** Connections that came before the threads could take them. */
   private readonly early: [Purpose, AcceptedHandle][] = [];
   private moves: Promise<void> = Promise.resolve();
@@ -143,8 +145,31 @@ export class Acceptor {
     if (owner < 0) this.passed[thread]!++;
     const passed = isTls ? PASS_TLS_CONNECTION : isUnix ? PASS_UNIX_CONNECTION : PASS_CONNECTION;
     const descriptor = handle.fd ?? -1;
-    if (isInScript && descriptor >= 0) this.parts.adopt(thread, { passed, owner, descriptor });
-    else senders[thread]!.send(passed, owner, handle, () => handle.close());
+    if (isInScript && descriptor >= 0) {
+      this.parts.adopt(thread, { passed, owner, descriptor });
+      return;
+    }
+    senders[thread]!.send(passed, owner, handle, (wasRecalled) => {
+      if (!wasRecalled) {
+        handle.close();
+        return;
+      }
+      if (owner < 0) this.passed[thread]!--;
+      this.pass(purpose, handle, scriptRunOn(control, thread), SCRIPT_WAITS_MAX);
+    });
+    if (!this.watched.has(thread)) this.watchPipe(thread);
+  }
+
+  /** The thread may begin an endless script before it reads its pipe. */
+  private watchPipe(thread: number): void {
+    const sender = this.senders[thread]!;
+    const run = scriptRunOn(this.control, thread);
+    this.watched.add(thread);
+    systemTimers.after(SCRIPT_WAITS_MAX, () => {
+      if (run !== 0 && run === scriptRunOn(this.control, thread)) sender.recall();
+      if (sender.mayRecall) this.watchPipe(thread);
+      else this.watched.delete(thread);
+    });
   }
 
   private leastLoaded(avoidsScript: boolean): number {

@@ -34,6 +34,7 @@ import {
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
   receiveHandles,
+  type Ticket,
 } from "../../env/sockets/handle-pipe.ts";
 import { type ListeningHandle, takeConnections } from "../../env/sockets/listen.ts";
 import { RelayedLink } from "../../env/sockets/relay.ts";
@@ -77,7 +78,7 @@ export type ThreadStart = {
   config: Change[];
   configFile: string;
   /** Where connections come from: the ticket of a hub, or a port on the portable I/O path. */
-  clients: string | ThreadPort;
+  clients: Ticket | ThreadPort;
   renames: Renames;
 };
 
@@ -180,7 +181,7 @@ class WorkerThread implements ThreadHost {
     // While the thread is idle its event loop takes messages off the channel before anybody asks.
     this.channel = openChannel(start.channel, (message) => this.bus.accept(message));
     this.bus = new Bus(this.channel);
-    if (typeof start.clients === "string") {
+    if ("token" in start.clients) {
       receiveHandles(
         start.clients,
         (kind, owner, handle) => this.received(kind, owner, handle),
