@@ -70,3 +70,20 @@ test("the log is void once an operator has edited or removed the file", () => {
   disk.remove(PATH);
   assert.equal(readNodesFile(disk, PATH).ok, false);
 });
+
+test("a power cut within a save leaves a whole text, and a crash the new one", () => {
+  seeded(8, (random) => {
+    for (let n = 0; n < 100; n++) {
+      const { faulty, read, save } = setUp(String(random.u32()));
+      const later: (() => void)[] = [];
+      const file = new NodesFile(faulty.view((run) => later.push(run)));
+      save(file, "the first text", { isFrequent: false, mustSync: true });
+      while (later.length > 0) later.shift()!();
+      save(file, "the second text", { isFrequent: false, mustSync: false });
+      for (let steps = random.below(4); steps > 0; steps--) later.shift()?.();
+      assert.equal(read(), "the second text");
+      faulty.cutPower();
+      assert.match(read(), /^the (first|second) text$/);
+    }
+  });
+});

@@ -1,6 +1,7 @@
 /**
  * nodes.conf and its write-ahead log. Replacing a file takes a millisecond, and a reshard saves
  * five times for each slot, so those saves are appended to the log until the file is next replaced.
+ * So is a save that must outlive the process before the disk has synced the new file.
  *
  * A record of the log is a line `<length> <sum>` and a whole text of nodes.conf. The sum is the
  * SHA-1 of the file's text followed by the record's, so a log is void beside any other nodes.conf.
@@ -58,9 +59,11 @@ export class NodesFile {
 
   save(path: string, text: string, how: Save, done: Done): void {
     const { log } = this;
-    if (how.isFrequent && log?.path === path && log.records < RECORDS_MAX)
-      this.append(log, text, how.mustSync, done);
-    else this.replace(path, text, how, done);
+    const replace = (): void => this.replace(path, text, done);
+    if (log?.path !== path || log.records >= RECORDS_MAX) replace();
+    else if (how.isFrequent) this.append(log, text, how.mustSync, done);
+    else if (how.mustSync) replace();
+    else this.append(log, text, false, replace);
   }
 
   private append(log: Log, text: string, mustSync: boolean, done: Done): void {
@@ -84,15 +87,13 @@ export class NodesFile {
     else end(error);
   }
 
-  private replace(path: string, text: string, how: Save, done: Done): void {
+  private replace(path: string, text: string, done: Done): void {
     const { disk } = this;
     const hasLog = disk.sizeOf(logOf(path)) > 0;
-    // What the log has may have been promised to outlive the machine.
-    const mustSync = how.mustSync || how.isFrequent || hasLog;
     this.closeLog();
-    saveFile(disk, { path, text, mustSync }, (problem) => {
+    saveFile(disk, path, text, (problem) => {
       const error = problem ?? (hasLog ? disk.remove(logOf(path)) : null);
-      if (error === null && mustSync) this.log = { path, base: text, file: null, records: 0 };
+      if (error === null) this.log = { path, base: text, file: null, records: 0 };
       done(error);
     });
   }

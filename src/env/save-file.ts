@@ -1,18 +1,8 @@
 import { latin1Bytes } from "../base/bytes.ts";
 import type { Disk, Done } from "./disk.ts";
 
-export type NewFile = {
-  readonly path: string;
-  readonly text: string;
-  /** It must outlive the machine, not only this process. */
-  readonly mustSync: boolean;
-};
-
-/**
- * Replaces a file: whatever happens, it is the old or the new one. Without `mustSync` this calls
- * back before it returns.
- */
-export function saveFile(disk: Disk, { path, text, mustSync }: NewFile, done: Done): void {
+/** Replaces a file: whatever happens to the machine, it is the old or the new one. */
+export function saveFile(disk: Disk, path: string, text: string, done: Done): void {
   const fresh = `${path}.new`;
   const opened = disk.openOutput(fresh, 0);
   if (!opened.ok) {
@@ -20,17 +10,10 @@ export function saveFile(disk: Disk, { path, text, mustSync }: NewFile, done: Do
     return;
   }
   const { file } = opened;
-  const bytes = latin1Bytes(text);
-  if (!mustSync) {
-    done(file.appendNow(bytes) ?? disk.move(fresh, path));
-    // A file system may lose what is in a file and keep its name.
-    file.sync(() => file.close());
-    return;
-  }
   const end: Done = (error) => {
     file.close();
     if (error === null) disk.rename(fresh, path, done);
     else done(error);
   };
-  file.append(bytes, (error) => (error === null ? file.sync(end) : end(error)));
+  file.append(latin1Bytes(text), (error) => (error === null ? file.sync(end) : end(error)));
 }

@@ -161,17 +161,10 @@ export class LogFiles {
   }
 
   private write(manifest: Manifest, done: Done): void {
-    saveFile(
-      this.disk,
-      {
-        path: this.pathOf(manifestName(this.fileName)),
-        text: writeManifest(manifest),
-        mustSync: true,
-      },
-      (error) => {
-        if (error === null) this.manifest = manifest;
-        done(error);
-      },
-    );
+    const path = this.pathOf(manifestName(this.fileName));
+    saveFile(this.disk, path, writeManifest(manifest), (error) => {
+      if (error === null) this.manifest = manifest;
+      done(error);
+    });
   }
 }

@@ -48,8 +48,7 @@ export class SeatFile<Entry> {
     if (this.isWriting || this.waiting.length === 0) return;
     this.isWriting = true;
     const callers = this.waiting.splice(0);
-    const file = { path: this.path, text: metaText(this.values), mustSync: true };
-    saveFile(this.disk, file, (error) => {
+    saveFile(this.disk, this.path, metaText(this.values), (error) => {
       this.isWriting = false;
       for (const done of callers) done(error);
       this.write();

@@ -46,7 +46,7 @@ export class TaskFile {
     const { done, move } = this.writes[0]!;
     const { ranges, ...ids } = move ?? { ranges: [] };
     const text = metaText(Object.entries({ ...ids, slots: formatRanges(ranges) }));
-    saveFile(this.disk, { path: pathOf(this.config), text, mustSync: true }, (error) => {
+    saveFile(this.disk, pathOf(this.config), text, (error) => {
       this.writes.shift();
       if (this.writes.length > 0) this.write();
       done(error);
