@@ -73,6 +73,8 @@ export class Route {
   private routing = 0;
   private keys = 0;
   private here = 0;
+  /** The first key, as argument 1, for as long as no other has been named. */
+  private onlyKey: Args | null = null;
 
   constructor(context: ThreadContext, session: Session) {
     this.context = context;
@@ -94,8 +96,12 @@ export class Route {
     this.routing |= routing;
     if (cluster?.isOpen(slot) !== true) return null;
     const db = context.store.databases[session.db]!;
-    this.keys += keys.count;
-    for (let k = 0; k < keys.count; k++) if (db.find(args, keys.at[k]!) !== 0) this.here++;
+    for (let k = 0; k < keys.count; k++) {
+      const i = keys.at[k]!;
+      if (this.onlyKey !== null && args.isSameAs(i, this.onlyKey, 1)) continue;
+      this.onlyKey = this.keys++ === 0 ? args.keep(i) : null;
+      if (db.find(args, i) !== 0) this.here++;
+    }
     return null;
   }
 
