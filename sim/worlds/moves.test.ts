@@ -199,3 +199,66 @@ for (const side of ["dest", "source"] as const) {
     }
   });
 }
+
+/** Opens the slot with a list that goes in pieces, and returns its length. */
+function openWithLarge(all: ReturnType<typeof cluster>): string {
+  const words = Array.from({ length: 1000 }, (_, n) => `${n}`.padEnd(100));
+  for (let n = 0; n < 5; n++) all.source.ask("RPUSH", `${KEY}large`, ...words);
+  openSlot(all);
+  all.stage.time.run(200);
+  return "5000";
+}
+
+function asking(server: SimServer, ...words: (string | number)[]) {
+  server.ask("ASKING");
+  return server.ask(...words);
+}
+
+test("half of a large value is never under its key, and does not stay", () => {
+  const all = cluster();
+  const { dest, source, sourceReplica, stage } = all;
+  const length = openWithLarge(all);
+  source.open(0).send([["MIGRATE", dest.host, 6379, `${KEY}large`, 0, 1000]]);
+  for (let n = 0; n < 1000 && count(dest) === "0"; n++) stage.time.run(0.1);
+  assert.equal(count(dest), "1");
+  source.kill();
+  stage.time.run(3000);
+  assert.equal(sourceReplica.ask("LLEN", `${KEY}large`), length);
+  assert.equal(sourceReplica.ask("DEL", `${KEY}large`), "1");
+  assert.equal(asking(dest, "RPUSH", `${KEY}large`, "new"), "1");
+  const [copy] = dest.ask("KEYS", "*:migrating:*") as string[];
+  assert.ok(Number(asking(dest, "TTL", copy!)) > 0);
+});
+
+for (const denied of [null, "-eval", "-rename", "-multi", "-unlink"]) {
+  test(`a large value arrives whole where the target's user has ${denied ?? "all rights"}`, () => {
+    const all = cluster();
+    const { dest, source } = all;
+    const length = openWithLarge(all);
+    dest.ask("ACL", "SETUSER", "mover", "on", ">secret", "~*", "+@all", denied ?? "+@all");
+    const migrate = ["MIGRATE", dest.host, 6379, `${KEY}large`, 0, 1000];
+    assert.equal(source.ask(...migrate, "AUTH2", "mover", "secret"), "OK");
+    assert.equal(asking(dest, "LLEN", `${KEY}large`), length);
+    assert.equal(asking(dest, "TTL", `${KEY}large`), "-1");
+    assert.equal(count(dest), "1");
+    const wasWhole = String(dest.ask("INFO", "commandstats")).includes("restore-asking");
+    assert.equal(wasWhole, denied !== null);
+  });
+}
+
+test("in an importing slot, a transaction on one missing key is not refused", () => {
+  const all = cluster();
+  openSlot(all);
+  const line = all.dest.open(0);
+  const twice = (other: string) => [
+    ["ASKING"],
+    ["MULTI"],
+    ["INCR", KEY],
+    ["INCR", other],
+    ["EXEC"],
+  ];
+  line.send([...twice(`${KEY}other`), ...twice(KEY)]);
+  all.stage.time.run(50);
+  assert.match(String(line.values[4]), /^-TRYAGAIN/);
+  assert.deepEqual(line.values[9], ["1", "2"]);
+});

@@ -89,6 +89,8 @@ class Peer implements LinkHandler {
   /** Lines in front of those that were asked for: the answers to AUTH and SELECT. */
   #before = 0;
   #wanted = 0;
+  /** Of an array, those that are still to come. */
+  #elements = 0;
   #done: ((answer: PeerAnswer, hasEnded: boolean) => void) | null = null;
   #stopWaiting: () => void = () => {};
   #timeoutMs = 0;
@@ -130,18 +132,32 @@ class Peer implements LinkHandler {
   onData(chunk: Uint8Array, length: number): void {
     const lines = (this.#text + latin1(chunk, 0, length)).split("\r\n");
     this.#text = lines.pop()!;
-    // One line for each reply: the only bulk strings here are the IDs that XADD returns.
-    for (const line of lines) if (!/^\$\d/.test(line)) this.#lines.push(line);
+    for (const line of lines) this.#take(line);
     if (this.#done === null) {
       this.#link.destroy();
       return;
     }
-    if (this.#lines.length >= this.#wanted) {
+    if (this.#lines.length >= this.#wanted && this.#elements === 0) {
       if (this.#lines.some((line) => line.startsWith("-"))) this.#database = NO_DATABASE;
       this.#answer(null, false);
       this.#owner.isFree();
     }
     this.#wait();
+  }
+
+  /**
+   * One line for each reply. The only bulk strings here are the IDs that XADD returns, and the only
+   * arrays those of EXEC, for which an error among their elements stands.
+   */
+  #take(line: string): void {
+    if (/^\$\d/.test(line)) return;
+    if (this.#elements === 0) {
+      this.#lines.push(line);
+      if (/^\*\d/.test(line)) this.#elements = Number(line.slice(1));
+      return;
+    }
+    this.#elements--;
+    if (line.startsWith("-")) this.#lines[this.#lines.length - 1] = line;
   }
 
   /** What was refused at the start was not done at all. */

@@ -129,7 +129,9 @@ test("MIGRATE sends large values in pieces that redis-server puts together", NEE
   ]);
   assert.deepEqual([moved, gone.slice(0, 4)], ["+OK", "-ASK"]);
   assert.equal(await say(to, "DEBUG", "DIGEST-VALUE", ...keys), before);
-  assert.equal(await figure(to, "cmdstat_restore-asking"), "");
+  // Only the key that was in the way is sent whole, for the target's own error.
+  assert.match(await figure(to, "cmdstat_restore-asking"), /^calls=1,.*failed_calls=1/);
   assert.match(await figure(to, "cmdstat_xadd"), /^calls=2099,/);
+  assert.equal(await say(to, "DBSIZE"), `:${keys.length}`);
   for (const node of nodes) await node.stop();
 });

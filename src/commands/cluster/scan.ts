@@ -4,7 +4,6 @@
  * a cursor of another process starts its slot again.
  */
 import type { Args } from "../../base/args.ts";
-import { latin1Bytes } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { lastSlotOf } from "../../keyspace/walk.ts";
@@ -13,6 +12,7 @@ import { CLUSTER_DISABLED } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { HASH_END } from "../../structures/table-walks.ts";
 import { redirectOf } from "../../topology/redirect.ts";
+import { tagOf } from "../../topology/slot-tags.ts";
 import { scanOptions } from "../generic/cursor.ts";
 import { Page } from "../generic/scan.ts";
 import { int, opt, pattern, str, token } from "../grammar.ts";
@@ -21,22 +21,6 @@ import type { CommandSpec } from "../spec.ts";
 
 const CURSOR = /^(\w+)-\{[^}]+\}-(\d{1,10})$/;
 const CURSOR_BYTES_MAX = 128;
-
-const tags: string[] = [];
-
-/** A short hash tag of a slot. */
-function tagOf(slot: number): string {
-  if (tags.length === 0) {
-    tags.length = SLOTS;
-    for (let n = 0, left = SLOTS; left > 0; n++) {
-      const bytes = latin1Bytes(n.toString(36));
-      const found = keySlot(bytes, 0, bytes.length);
-      if (tags[found] === undefined) left--;
-      tags[found] ??= n.toString(36);
-    }
-  }
-  return tags[slot]!;
-}
 
 function slotOf(args: Args): number {
   return keySlot(args.source(1), args.start[1]!, args.end[1]!);

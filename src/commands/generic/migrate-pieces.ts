@@ -1,25 +1,24 @@
 /**
  * Sends a large value of a migrating slot in pieces, so that neither node stalls. The copy grows
- * under the key's own name, which is safe because clients go there only once the key is gone here.
- * Until it is whole it has a short life, so that half a value does not outlive a crash for long.
+ * under a temporary name with a short life, and gets the key's name in one step once it is whole.
  */
 
 import type { Args } from "../../base/args.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
 import { heldVersion } from "../../keyspace/held.ts";
 import { beginValue } from "../../keyspace/save-key.ts";
-import { BUSYKEY } from "../../protocol/errors.ts";
 import { Rebuilder } from "../../protocol/rebuild.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { writeKey } from "../../rdb/file.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
+import { tagOf } from "../../topology/slot-tags.ts";
 import type { Server } from "../session.ts";
 import { soonUnderShard } from "../under-shard.ts";
 import type { PeerAnswer, PeerRequest } from "./host.ts";
 
 const WHOLE_ELEMENTS_MAX = 2048;
 const UNFINISHED_MS = "60000";
-const ASKING: Uint8Array = requestBytes(["ASKING"]);
 const COUNTERS: Readonly<Record<string, string>> = {
   hash: "HLEN",
   list: "LLEN",
@@ -28,6 +27,20 @@ const COUNTERS: Readonly<Record<string, string>> = {
   zset: "ZCARD",
 };
 const SENT: PeerAnswer = { lines: ["+OK"], failed: null };
+/**
+ * The target may have expired or evicted the copy between two pieces, so it is counted. In a slot
+ * that is imported, several keys are refused unless all exist: so only one is declared, and the key
+ * is set before RENAME.
+ */
+const FINISH = `
+local key, copy, counter, length, ms, replace = KEYS[1], unpack(ARGV)
+if redis.call(counter, copy) ~= tonumber(length) then return {err = 'ERR incomplete'} end
+if ms == '0' then redis.call('PERSIST', copy) else redis.call('PEXPIRE', copy, ms) end
+if replace == '1' then redis.call('UNLINK', key) end
+if not redis.call('SET', key, '', 'NX') then return {err = 'BUSYKEY'} end
+local reply = redis.pcall('RENAME', copy, key)
+if reply.err then redis.call('UNLINK', key) end
+return reply`;
 
 export function goesInPieces(db: Database, p: number): boolean {
   const type = db.typeOf(p);
@@ -45,99 +58,96 @@ export type PiecesPlan = {
   readonly target: Omit<PeerRequest, "commands"> & { readonly isReplacing: boolean };
   /** Gets what one RESTORE would have been answered. The caller compares the version afterwards. */
   done(answer: PeerAnswer): void;
+  /** In place of `done`: the target has refused something, which it need not do to a RESTORE. */
+  refused(): void;
 };
+
+type Words = readonly (string | Uint8Array)[];
 
 export class Pieces {
   private readonly plan: PiecesPlan;
+  private readonly copy: Uint8Array;
   private readonly writer: RdbWriter = new RdbWriter();
-  private readonly rebuilder: Rebuilder = new Rebuilder(() => this.beforeCommand());
+  private readonly rebuilder: Rebuilder = new Rebuilder(() => this.replies++);
   private replies = 0;
   private cursor = 0;
   private hasCopy = false;
 
   constructor(plan: PiecesPlan) {
+    const { random } = plan.db.store;
+    const unique = [random.u32(), random.u32()].map((n) => n.toString(36)).join("");
     this.plan = plan;
+    this.copy = latin1Bytes(`{${tagOf(plan.args.slot[1]!)}}:migrating:${unique}`);
     this.writer.isCompressing = false;
   }
 
   begin(): void {
-    const { done, target } = this.plan;
-    this.ask([target.isReplacing ? "UNLINK" : "EXISTS"], (line) => {
-      if (target.isReplacing || line === ":0") this.next();
-      else done({ lines: [`-${BUSYKEY}`], failed: null });
-    });
+    // An empty value would be left under the key's name if the script could not remove it.
+    this.add(["UNLINK", this.copy]);
+    this.send(() => this.next());
   }
 
-  private beforeCommand(): void {
-    this.rebuilder.commands.raw(ASKING);
-    this.replies += 2;
+  private add(words: Words): void {
+    this.rebuilder.commands.raw(requestBytes(words));
+    this.replies++;
   }
 
-  /** Sends the commands so far and one more about the key, whose reply goes to `then`. */
-  private ask([name = "", ...rest]: readonly string[], then: (line: string) => void): void {
-    const { args, done, server, target } = this.plan;
+  /** Sends the commands so far as a transaction, so that no piece is there without its expiry. */
+  private ask(done: (answer: PeerAnswer) => void): void {
+    const { server, target } = this.plan;
     const text = this.rebuilder.commands;
-    this.beforeCommand();
-    text.raw(requestBytes([name, args.buffer, ...rest]));
-    const request = {
-      ...target,
-      commands: [text.bytes.slice(0, text.length)],
-      replies: this.replies,
-    };
+    const [asking, multi, exec] = ["ASKING", "MULTI", "EXEC"].map((name) => requestBytes([name]));
+    const commands = [asking!, multi!, text.bytes.slice(0, text.length), exec!];
+    const replies = this.replies + 3;
     text.clear();
     this.replies = 0;
-    server.services.peers.ask(request, ({ failed, lines }) => {
-      const errors = lines.filter((line) => line.startsWith("-")).slice(0, 1);
-      if (failed === null && errors.length === 0) then(lines.at(-1)!);
-      else if (this.hasCopy) this.giveUp({ lines: errors, failed });
-      else done({ lines: errors, failed });
+    server.services.peers.ask({ ...target, commands, replies }, done);
+  }
+
+  private send(then: () => void): void {
+    const { done, refused } = this.plan;
+    this.ask(({ failed, lines }) => {
+      if (failed !== null) done({ lines: [], failed });
+      else if (lines.some((line) => line.startsWith("-"))) this.giveUp(refused);
+      else then();
     });
   }
 
-  private giveUp(answer: PeerAnswer): void {
-    this.hasCopy = false;
-    this.ask(["UNLINK"], () => this.plan.done(answer));
+  private giveUp(then: () => void): void {
+    this.add(["UNLINK", this.copy]);
+    this.ask(then);
   }
 
   private next(): void {
-    const { args, db, server, version } = this.plan;
+    const { args, db, refused, server, version } = this.plan;
     soonUnderShard(server, db.store.shardOf(args.slot[1]!), () => {
       const p = db.find(args, 1);
-      if (p === 0 || heldVersion(db, args, 1) !== version) this.giveUp(SENT);
+      if (p === 0 || heldVersion(db, args, 1) !== version) this.giveUp(refused);
       else if (this.cursor === SAVED && !this.rebuilder.hasMore) this.finish(p);
       else this.sendPiece(p);
     });
   }
 
   private sendPiece(p: number): void {
-    const { args, db } = this.plan;
-    const { writer } = this;
+    const { db } = this.plan;
+    const { copy, writer } = this;
     const type = db.typeOf(p);
-    if (!this.hasCopy)
-      writeKey(writer, 0, beginValue(db, p, writer), args.buffer, 0, args.length(1));
+    if (!this.hasCopy) writeKey(writer, 0, beginValue(db, p, writer), copy, 0, copy.length);
     this.hasCopy = true;
     if (this.cursor !== SAVED) this.cursor = type.save!(db, p, writer, this.cursor);
     this.rebuilder.push(writer.bytes.subarray(0, writer.length));
     writer.clear();
-    this.ask(["PEXPIRE", UNFINISHED_MS], () => this.next());
+    this.add(["PEXPIRE", copy, UNFINISHED_MS]);
+    this.send(() => this.next());
   }
 
-  /** The target may have expired or evicted the copy between two pieces, so it is counted. */
   private finish(p: number): void {
-    const { db, done } = this.plan;
+    const { args, db, done, target } = this.plan;
     const type = db.typeOf(p);
     const expiry = db.expiryOf(p);
-    const life =
-      expiry === 0 ? ["PERSIST"] : ["PEXPIRE", String(Math.max(1, expiry - db.store.now))];
-    const expect = (wanted: number, then: () => void) => (line: string) => {
-      if (line === `:${wanted}`) then();
-      else this.giveUp({ lines: ["-ERR the key changed there while it was sent"], failed: null });
-    };
-    const keep = (): void =>
-      this.ask(
-        life,
-        expect(1, () => done(SENT)),
-      );
-    this.ask([COUNTERS[type.name]!], expect(type.length(db, p), keep));
+    const ms = expiry === 0 ? 0 : Math.max(1, expiry - db.store.now);
+    const numbers = [type.length(db, p), ms, Number(target.isReplacing)].map(String);
+    this.add(["EVAL", FINISH, "1", args.buffer, this.copy, COUNTERS[type.name]!, ...numbers]);
+    this.send(() => done(SENT));
   }
 }

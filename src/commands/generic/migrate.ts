@@ -108,9 +108,23 @@ class Migration {
     const later = all.filter(({ command }) => command === null);
     const sent = small.length > 0 ? small : later.splice(0, 1);
     const done = (found: PeerAnswer): void => this.done(sent, later, found);
+    const refused = (): void => this.sendWhole(sent[0]!, later);
     const commands = small.map(({ command }) => command!);
     if (small.length > 0) server.services.peers.ask({ ...options, commands }, done);
-    else new Pieces({ ...sent[0]!, server, db, target: options, done }).begin();
+    else new Pieces({ ...sent[0]!, server, db, target: options, done, refused }).begin();
+  }
+
+  /** For a key that could not go in pieces. */
+  private sendWhole({ args }: Sent, again: Sent[]): void {
+    const { db, options, session } = this;
+    soonUnderShard(session.server, db.store.shardOf(args.slot[1]!), () => {
+      freeKey(db, args, 1);
+      const p = db.find(args, 1);
+      const whole = p === 0 ? null : prepareWhole(db, args, 1, p, options, session);
+      if (whole !== null) again.push(whole);
+      else if (p !== 0) this.error = OOM;
+      session.server.services.peers.soon(() => this.end(again));
+    });
   }
 
   private done(sent: readonly Sent[], again: Sent[], { failed, lines }: PeerAnswer): void {
@@ -163,22 +177,35 @@ class Migration {
   }
 }
 
-/** Holds a key and writes what makes it anew; null when memory is out. */
+/** Holds a key, to be sent whole or in pieces; null when memory is out. */
 function prepare(
   db: Database,
   args: Args,
   i: number,
   p: number,
-  { isCopy, isReplacing }: Options,
+  options: Options,
+  session: Session,
+): Sent | null {
+  const { cluster } = session.server;
+  const slot = args.slot[i]!;
+  const isMigrating = cluster?.isOpen(slot) === true && cluster.isOfShard(slot);
+  if (!isMigrating || options.isCopy || !goesInPieces(db, p))
+    return prepareWhole(db, args, i, p, options, session);
+  const kept = args.keep(i);
+  const version = holdKey(db, kept, 1);
+  return version < 0 ? null : { args: kept, version, command: null };
+}
+
+/** Holds a key and writes what makes it anew; null when memory is out. */
+function prepareWhole(
+  db: Database,
+  args: Args,
+  i: number,
+  p: number,
+  { isReplacing }: Options,
   { server }: Session,
 ): Sent | null {
   const kept = args.keep(i);
-  const slot = args.slot[i]!;
-  const isMigrating = server.cluster?.isOpen(slot) === true && server.cluster.isOfShard(slot);
-  if (isMigrating && !isCopy && goesInPieces(db, p)) {
-    const held = holdKey(db, kept, 1);
-    return held < 0 ? null : { args: kept, version: held, command: null };
-  }
   const payload = payloadOf(db, p);
   if (payload === null) return null;
   const expiry = db.expiryOf(p);
