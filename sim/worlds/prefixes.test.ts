@@ -195,3 +195,27 @@ for (const [name, more] of Object.entries({ "": {}, "sync, ": { "min-sync-replic
     }
   });
 }
+
+for (const isWritten of [true, false]) {
+  test(`a member that ran alone ${isWritten ? "sets its writes" : "sets nothing"} aside`, () => {
+    const { count, servers, stage } = quorum("alone", X);
+    count("x:k");
+    stage.time.run(100);
+    const member = servers[2]!;
+    const { directives } = member;
+    const runWith = (next: Directives): void => {
+      member.kill();
+      member.directives = next;
+      member.start();
+      stage.time.run(1000);
+    };
+    runWith({ appendonly: "yes" });
+    if (isWritten) member.ask("SET", "x:alone", 1);
+    runWith({ appendonly: "yes" });
+    runWith(directives);
+    count("x:k");
+    runWith({ dir: "/data/discarded", dbfilename: "single-server.rdb" });
+    assert.deepEqual(member.ask("KEYS", "x:alone"), isWritten ? ["x:alone"] : []);
+    assert.equal(member.ask("EXISTS", "x:k"), isWritten ? "1" : "0");
+  });
+}

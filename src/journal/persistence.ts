@@ -13,11 +13,12 @@ import { AppendOnly } from "./append-only.ts";
 import { Journal } from "./journal.ts";
 import { atOnce, type JournalDeps, journalDeps } from "./journal-deps.ts";
 import { JournalOwner } from "./journal-owner.ts";
-import { NoteReader, PositionNotes } from "./position-notes.ts";
+import { ALONE_LINE, NoteReader, PositionNotes } from "./position-notes.ts";
 import { Producer } from "./producer.ts";
 import { emptyStore } from "./rdb-file.ts";
 import { makeRing } from "./ring.ts";
 import type { Locate } from "./saved-position.ts";
+import { setDatasetAside } from "./set-aside.ts";
 import { Shutdown } from "./shutdown.ts";
 import { SnapshotFile } from "./snapshot-file.ts";
 
@@ -65,7 +66,7 @@ export class FilePersistence implements Persistence {
       const source = isLogged && !files.isEmpty ? this.appendOnly : this.snapshot;
       this.position = source.position;
       if (this.isMember) this.restored = source.notes;
-      if (problem === null && isLogged) this.beginLog(end);
+      if (problem === null && isLogged) this.resumeLog(source.notes, end);
       else end(problem);
     };
     const { files } = this.appendOnly;
@@ -95,6 +96,17 @@ export class FilePersistence implements Persistence {
   /** Begins the file of the journal. */
   private beginLog(done: Done): void {
     this.appendOnly.start(this.journals.subscribe("file"), done);
+  }
+
+  /** No election can rank what a single server has added to the files of a member. */
+  private resumeLog(notes: NoteReader, done: Done): void {
+    const begin = (): void =>
+      this.beginLog((error) => {
+        if (!this.isMember && notes.offset !== null) this.journals.current?.file?.note(ALONE_LINE);
+        done(error);
+      });
+    if (this.isMember && notes.hasForeignWrites) setDatasetAside(this.parts, this.snapshot, begin);
+    else begin();
   }
 
   private makeJournal(offset: number | null): Journal {

@@ -8,6 +8,7 @@
  *       log [<generation> <offset>]         as of this log; from that offset on, of that generation
  *       torn                                part of a copy
  *       gone                                there is no such seat any more
+ *   #ZH-ALONE                             what follows was written by a server that is no member
  *
  * A member's file has every byte of its log, so counting gives the offset of its end. A snapshot
  * has the same lines in an auxiliary field. The offset ranks data and never resumes a stream, since
@@ -17,6 +18,7 @@ import { latin1Bytes } from "../base/bytes.ts";
 import { sha256Hex } from "../env/sha256.ts";
 
 export const NOTES_FACT = "zerohop-position";
+export const ALONE_LINE = "#ZH-ALONE\r\n";
 
 /** The primary that the data was last replicated from: its history, and the key of its address. */
 export type Source = { readonly id: string; readonly place: string };
@@ -66,6 +68,13 @@ export class NoteReader {
   /** Bytes of the current file up to the end of its last position note. */
   notedBytes = 0;
   private countedBytes = 0;
+  /** The offset of the first `ALONE_LINE` that no member's note has followed. */
+  private aloneAt: number | null = null;
+
+  /** The files end with writes that are part of no member's history. */
+  get hasForeignWrites(): boolean {
+    return this.aloneAt !== null && this.offset! > this.aloneAt;
+  }
 
   /** Takes the auxiliary field of a snapshot. */
   readFact(text: string): void {
@@ -94,9 +103,11 @@ export class NoteReader {
     const [, offset, id, place = ""] = LOG_LINE.exec(line) ?? [];
     if (offset !== undefined) {
       this.offset = Number(offset);
+      this.aloneAt = null;
       this.source = id === undefined ? null : { id, place };
       return true;
     }
+    if (line === ALONE_LINE) this.aloneAt ??= this.offset;
     const [, key, generation, extent, next, nextOffset] = SEAT_LINE.exec(line) ?? [];
     if (key === undefined) return false;
     if (extent === "gone") {

@@ -2,9 +2,11 @@
  * A member that must drop data which its new primary may lack keeps the last such data in the
  * folder `discarded`, for an operator to recover. A failure to do so is logged and stops nothing.
  */
+import type { Done } from "../env/disk.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
 import type { JournalDeps } from "./journal-deps.ts";
 import { saveSnapshot } from "./save-job.ts";
+import type { SnapshotFile } from "./snapshot-file.ts";
 
 const FOLDER = "discarded";
 
@@ -38,6 +40,15 @@ export function setFilesAside(parts: JournalDeps): void {
   for (const name of filesIn(asideOf)) error ??= disk.remove(asideOf(name));
   for (const name of names) error ??= disk.link(pathOf(name), asideOf(name));
   report(parts, "The old files", aside, error);
+}
+
+/** Saves all keys: the append-only file is going to grow, so a second name would not keep them. */
+export function setDatasetAside(parts: JournalDeps, file: SnapshotFile, done: () => void): void {
+  const { disk, locked, lockedDisk, pathOf } = parts;
+  const path = `${pathOf(FOLDER)}/single-server.rdb`;
+  const end: Done = (error) => report(parts, "The data of the single server", path, error);
+  const problem = disk.makeFolder(pathOf(FOLDER));
+  locked(() => (problem === null ? file.write(lockedDisk, path, false, end) : end(problem)), done);
 }
 
 /** Saves the keys of one scope, which shares the files with the others. */
