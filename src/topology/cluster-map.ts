@@ -164,6 +164,11 @@ export class ClusterMap implements Router {
     );
   }
 
+  isOwn(slot: number): boolean {
+    const row = this.slots[slot]!;
+    return rowState(row) !== SLOT_NOBODY && rowNode(row) === 0;
+  }
+
   /** The slots that this node owns, in order. */
   ownSlots(): number[] {
     if (this.nodes[0]?.primary !== -1) return [];

@@ -82,3 +82,28 @@ test(
     for (const node of nodes) await node.end("SIGKILL");
   },
 );
+
+test("in a takeover the clients of both nodes are served or redirected", NEEDS, async () => {
+  const nodes = await start(["ours", "ours", "ours", "ours"]);
+  for (const node of nodes) await ask(node, "CONFIG SET repl-diskless-sync-delay 0");
+  const writes = Array.from({ length: 200 }, () => ["SET", "ledger", "x".repeat(1000)]);
+  const replies = new Set<string>();
+  const writeUntil = async (node: Server, last: string): Promise<void> => {
+    const client = await node.connect();
+    for (let reply = ""; reply !== last; ) {
+      for (const { raw } of await client.pipeline(writes)) {
+        reply = String(raw).split(/\s/)[0]!;
+        replies.add(reply);
+      }
+    }
+  };
+  let [primary, replica] = [nodes[0]!, nodes[3]!];
+  for (let round = 0; round < 10; round++) {
+    const writers = [writeUntil(primary, "-MOVED"), writeUntil(replica, "+OK")];
+    await Promise.all([...writers, ask(replica, "CLUSTER FAILOVER TAKEOVER")]);
+    [primary, replica] = [replica, primary];
+    await untilLinked(replica);
+  }
+  assert.deepEqual([...replies].sort(), ["+OK", "-MOVED"]);
+  for (const node of nodes) await node.end("SIGKILL");
+});

@@ -106,9 +106,12 @@ export class Admission {
     const isNew = session.progress === null;
     const refusal =
       isNew && !session.isApplying ? this.refusalOfServer(session, command, args) : null;
-    if (isNew && !session.isApplying && this.awaitsReplicas(session, command, flagBits, refusal)) {
-      return this.refusesBeforePause(session, command, args, reply) ? DONE : PARKED;
-    }
+    const mustWait =
+      isNew &&
+      !session.isApplying &&
+      (this.awaitsReplicas(session, command, flagBits, refusal) ||
+        this.awaitsRole(session, command, args, flagBits));
+    if (mustWait) return this.refusesBeforePause(session, command, args, reply) ? DONE : PARKED;
     if (refusal !== null) {
       // An owner learns only at the end of a FAILOVER where to send a write.
       const isUndecided =
@@ -144,6 +147,21 @@ export class Admission {
     return isNew && !session.isApplying
       ? this.afterHandOver(session, command, args, reply)
       : PASSED;
+  }
+
+  /**
+   * A cluster node's slots and its replication do not change in the same instant. While it has a
+   * slot and follows a primary, a write would be told READONLY, and a read could miss writes.
+   */
+  private awaitsRole(session: Session, command: Command, args: Args, flagBits: number): boolean {
+    const { context, nested } = this.parts;
+    const { cluster, gate, replication } = context;
+    if (cluster === null || replication.primary === null || gate.isLoading) return false;
+    if (!session.isPausable || session.node < 0 || !command.hasKeys) return false;
+    nested.findKeys(command, args);
+    if (nested.keys.count === 0) return false;
+    // For a write the redirect alone decides: the slot may change between two looks.
+    return (flagBits & FLAG_WRITE) !== 0 || cluster.isOwn(args.slot[nested.keys.at[0]!]!);
   }
 
   /** With `min-sync-replicas`. A script without flags would be refused only as it writes. */
