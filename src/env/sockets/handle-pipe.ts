@@ -3,10 +3,10 @@
  * processes: the receiver gets a descriptor of its own, so no two threads ever hold the same one.
  * Node offers this only between processes; its internal pipe handles do it within one as well.
  *
- * A message is 3 bytes with one handle: kind, and owner + 1 (u16, 0 for the plain port). Its receipt
- * is one byte. Until then the sender keeps its handle: some versions of macOS close the connection
- * otherwise, and it can be recalled from a thread that has stopped reading. A shared count of the
- * messages that either end has claimed decides who has it.
+ * A message is 3 bytes with one handle: kind, and owner + 1 (u16, 0 for the plain port). Its
+ * receipt is one byte. Until then the sender keeps its handle: some versions of macOS close the
+ * connection otherwise, and it can be recalled from a thread that has stopped reading. A shared
+ * count of the messages that either end has claimed decides who has it.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
