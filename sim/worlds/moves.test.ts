@@ -262,3 +262,22 @@ test("in an importing slot, a transaction on one missing key is not refused", ()
   assert.match(String(line.values[4]), /^-TRYAGAIN/);
   assert.deepEqual(line.values[9], ["1", "2"]);
 });
+
+for (const key of [KEY, `${KEY}large`]) {
+  test(`a source that is demoted within the MIGRATE of ${key} keeps what its primary has`, () => {
+    const all = cluster();
+    const { dest, source, sourceReplica, stage } = all;
+    openWithLarge(all);
+    dest.pause();
+    const line = source.open(0);
+    line.send([["MIGRATE", dest.host, 6379, key, 0, 5000]]);
+    stage.time.run(20);
+    sourceReplica.ask("CLUSTER", "FAILOVER", "TAKEOVER");
+    stage.time.run(300);
+    dest.resume();
+    stage.time.run(1000);
+    assert.deepEqual([count(sourceReplica), count(source)], ["2", "2"]);
+    assert.match(String(line.values), /^-READONLY/);
+    assert.equal(count(dest), key === KEY ? "1" : "0");
+  });
+}

@@ -219,3 +219,23 @@ for (const isWritten of [true, false]) {
     assert.equal(member.ask("EXISTS", "x:k"), isWritten ? "1" : "0");
   });
 }
+
+test("a member that loses a scope within a MIGRATE keeps what the new owner has", () => {
+  const { count, servers, stage, writer } = quorum("migrate", X);
+  const target = new SimServer(stage, 4, {});
+  count("x:k");
+  stage.time.run(500);
+  target.pause();
+  const line = servers[0]!.open(0);
+  line.send([["MIGRATE", target.host, PORT, "x:k", 0, 60_000]]);
+  servers[0]!.open(0).send([["MOVE-SCOPE", "x:", "FROM", "n1", "TO", "n3"]]);
+  stage.time.run(3000);
+  target.resume();
+  stage.time.run(3000);
+  assert.match(String(line.values), /^-READONLY/);
+  assert.equal(writer("x:k"), servers[2]);
+  assert.deepEqual(
+    servers.map((server) => server.ask("DBSIZE")),
+    ["1", "1", "1"],
+  );
+});

@@ -138,7 +138,14 @@ class Peer implements LinkHandler {
       return;
     }
     if (this.#lines.length >= this.#wanted && this.#elements === 0) {
-      if (this.#lines.some((line) => line.startsWith("-"))) this.#database = NO_DATABASE;
+      const isRefused = this.#lines.some((line) => line.startsWith("-"));
+      // A refused EXEC may have left the transaction open.
+      if (isRefused && this.#lines.includes("+QUEUED")) {
+        this.#answer(null, false);
+        this.#link.destroy();
+        return;
+      }
+      if (isRefused) this.#database = NO_DATABASE;
       this.#answer(null, false);
       this.#owner.isFree();
     }

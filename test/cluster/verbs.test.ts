@@ -110,6 +110,20 @@ for (const kinds of isLong ? MIXES : MIXES.slice(0, 1)) {
   });
 }
 
+test("MIGRATE sends a large value whole to a node that has no EXEC", NEEDS, async () => {
+  const theirs = await startNode("theirs", { "rename-command": ["EXEC", "RUN"] });
+  const nodes = [await startNode("ours"), theirs] as const;
+  await joinCluster(nodes, ["1 16383", "0 0"]);
+  const [from, to] = [await nodes[0].connect(), await theirs.connect()];
+  await say(from, "SADD", "foo", ...Array.from({ length: 3000 }, (_, n) => `member ${n}`));
+  await say(to, "CLUSTER", "SETSLOT", 12182, "IMPORTING", await ask(nodes[0], "CLUSTER MYID"));
+  await say(from, "CLUSTER", "SETSLOT", 12182, "MIGRATING", await ask(theirs, "CLUSTER MYID"));
+  assert.equal(await say(from, "MIGRATE", "127.0.0.1", theirs.port, "foo", 0, 60_000), "+OK");
+  await say(to, "ASKING");
+  assert.equal(await say(to, "SCARD", "foo"), ":3000");
+  for (const node of nodes) await node.stop();
+});
+
 test("MIGRATE sends large values in pieces that redis-server puts together", NEEDS, async () => {
   const nodes = [await startNode("ours"), await startNode("theirs")] as const;
   await joinCluster(nodes, ["1 16383", "0 0"]);

@@ -60,6 +60,8 @@ export type PiecesPlan = {
   done(answer: PeerAnswer): void;
   /** In place of `done`: the target has refused something, which it need not do to a RESTORE. */
   refused(): void;
+  /** False counts as a refusal. */
+  mayMove(): boolean;
 };
 
 type Words = readonly (string | Uint8Array)[];
@@ -119,9 +121,9 @@ export class Pieces {
   }
 
   private next(): void {
-    const { args, db, refused, server, version } = this.plan;
+    const { args, db, mayMove, refused, server, version } = this.plan;
     soonUnderShard(server, db.store.shardOf(args.slot[1]!), () => {
-      const p = db.find(args, 1);
+      const p = mayMove() ? db.find(args, 1) : 0;
       if (p === 0 || heldVersion(db, args, 1) !== version) this.giveUp(refused);
       else if (this.cursor === SAVED && !this.rebuilder.hasMore) this.finish(p);
       else this.sendPiece(p);

@@ -26,6 +26,8 @@ const FLAG_BITS: number = keyFlagBitsOf(FLAGS) | KEY_ACCESS | KEY_RW;
 const NOT_WITH_KEYS =
   "ERR When using MIGRATE KEYS option, the key argument must be set to the empty string";
 const NOT_NESTED = "ERR MIGRATE is not allowed in transactions and scripts";
+const DEMOTED =
+  "READONLY This server stopped being the primary, and has kept the keys it was sending";
 
 type Options = {
   readonly host: string;
@@ -91,6 +93,7 @@ class Migration {
   private readonly db: Database;
   private readonly options: Options;
   private readonly answer: (write: (reply: Reply) => void) => void;
+  private readonly wasReplica: boolean;
   private error: string | null = null;
 
   constructor(session: Session, db: Database, options: Options) {
@@ -98,6 +101,20 @@ class Migration {
     this.db = db;
     this.options = options;
     this.answer = session.hold();
+    this.wasReplica = session.server.replication.primary !== null;
+  }
+
+  /**
+   * Whether a key may still be moved; its shard is locked. On a server that has begun to follow
+   * another, a deletion would be in no log, and the copies would differ for good.
+   */
+  private mayMove({ buffer }: Args): boolean {
+    const { replication, seats } = this.session.server;
+    const isWritable =
+      (this.wasReplica || replication.primary === null) &&
+      (seats === null || seats.mayWrite(seats.seatOf(buffer, 0, buffer.length)));
+    if (!isWritable) this.error = DEMOTED;
+    return isWritable;
   }
 
   /** The small keys go first, all at once; then the large ones, one after another. */
@@ -109,9 +126,10 @@ class Migration {
     const sent = small.length > 0 ? small : later.splice(0, 1);
     const done = (found: PeerAnswer): void => this.done(sent, later, found);
     const refused = (): void => this.sendWhole(sent[0]!, later);
+    const mayMove = (): boolean => this.mayMove(sent[0]!.args);
     const commands = small.map(({ command }) => command!);
     if (small.length > 0) server.services.peers.ask({ ...options, commands }, done);
-    else new Pieces({ ...sent[0]!, server, db, target: options, done, refused }).begin();
+    else new Pieces({ ...sent[0]!, server, db, target: options, done, refused, mayMove }).begin();
   }
 
   /** For a key that could not go in pieces. */
@@ -119,7 +137,7 @@ class Migration {
     const { db, options, session } = this;
     soonUnderShard(session.server, db.store.shardOf(args.slot[1]!), () => {
       freeKey(db, args, 1);
-      const p = db.find(args, 1);
+      const p = this.mayMove(args) ? db.find(args, 1) : 0;
       const whole = p === 0 ? null : prepareWhole(db, args, 1, p, options, session);
       if (whole !== null) again.push(whole);
       else if (p !== 0) this.error = OOM;
@@ -129,7 +147,7 @@ class Migration {
 
   private done(sent: readonly Sent[], again: Sent[], { failed, lines }: PeerAnswer): void {
     const { db, session } = this;
-    const refusal = lines.find((line) => line.startsWith("-"));
+    const refusal = lines.find((line) => line !== "+OK");
     if (refusal !== undefined) {
       this.error = `ERR Target instance replied with error: ${refusal.slice(1)}`;
     } else if (failed !== null) {
@@ -138,7 +156,7 @@ class Migration {
     }
     let left = sent.length;
     for (const [i, one] of sent.entries()) {
-      const isThere = lines[i]?.startsWith("+") === true;
+      const isThere = lines[i] === "+OK";
       soonUnderShard(session.server, db.store.shardOf(one.args.slot[1]!), () => {
         this.letGo(one, isThere, again);
         // The answer runs the client's next commands, which take locks themselves.
@@ -151,7 +169,7 @@ class Migration {
   private letGo(one: Sent, isThere: boolean, again: Sent[]): void {
     const { db, options, session } = this;
     const version = freeKey(db, one.args, 1);
-    if (isThere && !options.isCopy) {
+    if (isThere && !options.isCopy && this.mayMove(one.args)) {
       const p = db.find(one.args, 1);
       if (p !== 0 && version === one.version) {
         db.moveAway(one.args, 1, p);
