@@ -239,3 +239,32 @@ test("a member that loses a scope within a MIGRATE keeps what the new owner has"
     ["1", "1", "1"],
   );
 });
+
+for (const scopes of ["", X]) {
+  for (const last of ["PING", "BGREWRITEAOF"]) {
+    test(`writes made alone and a ${last} do not outrank those of members, scopes "${scopes}"`, () => {
+      const { count, servers, stage, writer } = quorum("alone", scopes);
+      for (const key of KEYS) count(key);
+      stage.time.run(100);
+      const member = servers.findLast((server) => server !== writer("k"))!;
+      const { directives } = member;
+      const shutDown = (): void => {
+        member.open(0).send([["SHUTDOWN"]]);
+        stage.until(() => (member.phase === "running" ? "it still runs" : null));
+      };
+      shutDown();
+      for (const key of KEYS) count(key);
+      member.directives = { appendonly: "yes" };
+      member.start();
+      stage.time.run(500);
+      assert.equal(member.ask("SET", "alone", "x".repeat(100_000)), "OK");
+      member.ask(last);
+      stage.time.run(500);
+      shutDown();
+      for (const server of servers) if (server !== member) server.kill();
+      member.directives = directives;
+      for (const server of servers) server.start();
+      for (const key of KEYS) count(key);
+    });
+  }
+}

@@ -105,8 +105,13 @@ export class FilePersistence implements Persistence {
         if (!this.isMember && notes.offset !== null) this.journals.current?.file?.note(ALONE_LINE);
         done(error);
       });
-    if (this.isMember && notes.hasForeignWrites) setDatasetAside(this.parts, this.snapshot, begin);
-    else begin();
+    if (!this.isMember || !notes.hasForeignWrites) {
+      begin();
+      return;
+    }
+    notes.discountForeignWrites();
+    this.position = null;
+    setDatasetAside(this.parts, this.snapshot, begin);
   }
 
   private makeJournal(offset: number | null): Journal {

@@ -76,6 +76,12 @@ export class NoteReader {
     return this.aloneAt !== null && this.offset! > this.aloneAt;
   }
 
+  /** Such writes must not outrank those of members, and win only a tie: no command is one byte. */
+  discountForeignWrites(): void {
+    this.offset = this.aloneAt! + 1;
+    this.source = null;
+  }
+
   /** Takes the auxiliary field of a snapshot. */
   readFact(text: string): void {
     for (const line of text.split(/(?<=\n)/)) this.parse(line);

@@ -25,6 +25,8 @@ export type SavedSeat = Vote & {
   readonly hasLed: boolean;
   /** The seat has had an owner, so there may be data even if this member has none. */
   readonly wasOwned?: boolean;
+  /** Its files have had position notes, so the offset in any without them is another server's. */
+  readonly hadNotes?: boolean;
 };
 
 export type SeatParts = {
@@ -228,8 +230,10 @@ export class Seat implements ElectionHost {
       this.isLoading = isLoading;
       this.noteEarlier(holding);
       this.known = this.rank(holding);
-      if ((generation > 0 || isGone) && !hasOldFiles && generation !== this.saved.generation) {
-        this.keep({ generation, hasLed: holding.origin !== null }, () => {});
+      const isNew =
+        generation !== this.saved.generation || (generation > 0 && !this.saved.hadNotes);
+      if ((generation > 0 || isGone) && !hasOldFiles && isNew) {
+        this.keep({ generation, hasLed: holding.origin !== null, hadNotes: true }, () => {});
       }
       done(holding);
       this.parts.show();
@@ -256,7 +260,7 @@ export class Seat implements ElectionHost {
     // A server that brings its files into a new quorum ranks before the empty members.
     if (unranked === "foreign" || saved.generation === 0) return { generation: 0, offset: 1 };
     // Files of an earlier release tell their offset only after a shutdown, and not for scopes.
-    const isKnown = roster.seats.length === 1 && offset > 0;
+    const isKnown = roster.seats.length === 1 && offset > 0 && !saved.hadNotes;
     return { generation: saved.generation, offset: isKnown ? offset : saved.hasLed ? -1 : -2 };
   }
 
