@@ -151,6 +151,31 @@ describe("scripts on several threads", needsOurs(), () => {
     await own.stop();
   });
 
+  test("inline health checks are answered in an endless script, and leave room to kill it", async () => {
+    const own = await startZeroHop({ threads: 1, "busy-reply-threshold": 100, maxclients: 10 });
+    const victim = await own.connect();
+    victim.sendRaw(encodeCommand(["EVAL", "while true do end", "0"]));
+    const inline = async (text: string): Promise<string> => {
+      const client = await own.connect();
+      client.sendRaw(Buffer.from(text));
+      const { reply } = await client.next();
+      client.close();
+      return show(reply);
+    };
+    await until("BUSY", async () => (await inline("PING\r\n")) === BUSY);
+    for (let n = 0; n < 12; n++) {
+      assert.equal(await inline("\r\nPING\r\n"), BUSY);
+      assert.equal(await inline("QUIT\n"), "+OK");
+    }
+    const browser = await own.connect();
+    browser.sendRaw(Buffer.from("POST / HTTP/1.1\r\nHost: a\r\n\r\nSHUTDOWN NOSAVE\r\n"));
+    assert.equal(await inline("PING\r\n"), BUSY);
+    assert.equal(await inline('SCRIPT "KILL"\r\n'), "+OK");
+    assert.match(show((await victim.next()).reply), /^-ERR Script killed/);
+    assert.equal(await inline("PING\r\n"), "+PONG");
+    await own.stop();
+  });
+
   /** Runs with the connections that an endless script has made wait, as they are refused. */
   async function whileEndless(
     script: string,

@@ -77,6 +77,6 @@ export class Naming {
 }
 
 /** A browser that was led to the port: Redis closes without a reply. */
-function isHttp(args: Args): boolean {
+export function isHttp(args: Args): boolean {
   return args.is(0, "POST") || args.is(0, "HOST:");
 }

@@ -10,14 +10,18 @@ import { Args } from "../../base/args.ts";
 import { LOCKS_NONE } from "../../commands/command.ts";
 import { FLAG_ALLOW_BUSY } from "../../commands/flags.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
+import { splitInline } from "../../protocol/inline.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { ODD, scan } from "../../protocol/scan.ts";
 import { ABORTED, breakTransaction } from "../dispatch/admission.ts";
+import { isHttp } from "../dispatch/naming.ts";
 import { refusalFor } from "../dispatch/permissions.ts";
 import type { ClientSession } from "./client-session.ts";
 
 /** The responder reads no more from a session that has so much waiting. */
 const READ_BYTES = 16384;
+const LF = 10;
+const STAR = 42;
 
 export class BusyResponder {
   private readonly buffer: Uint8Array = new Uint8Array(READ_BYTES);
@@ -31,23 +35,41 @@ export class BusyResponder {
     const { backlog } = input;
     if (!session.isBetweenRequests) return;
     // Before the look at the output: a relayed link learns by reading what it has sent.
-    if (backlog.length < READ_BYTES)
-      backlog.keep(buffer, 0, Math.max(0, link.readNow?.(buffer) ?? 0));
+    const read = backlog.length < READ_BYTES ? (link.readNow?.(buffer) ?? 0) : 0;
+    backlog.keep(buffer, 0, Math.max(0, read));
     const { length } = backlog;
-    if (length === 0 || session.outputBytes > 0) return;
-    args.buffer = backlog.take();
-    args.view = new DataView(args.buffer.buffer);
+    if (session.outputBytes > 0) return;
+    if (length === 0) {
+      if (read < 0) free(session);
+      return;
+    }
+    const bytes = backlog.take();
     reply.proto = session.proto;
     let at = 0;
-    while (session.isBetweenRequests) {
-      const after = scan(args.buffer, at, length, args);
-      if (after === ODD || !this.answer(session, busy)) break;
+    while (at < length && session.isBetweenRequests) {
+      const after = this.parse(bytes, at, length);
+      if (after === ODD || (args.count > 0 && !this.answer(session, busy))) break;
       at = after;
     }
-    backlog.keep(args.buffer, at, length);
+    backlog.keep(bytes, at, length);
     if (reply.length > 0) link.write(reply.copy(), 0, reply.length);
     reply.discard();
-    if (session.phase === "closing") link.end();
+    if (session.phase !== "closing") return;
+    link.end();
+    if (session.outputBytes === 0) free(session);
+  }
+
+  /** Sets `args`, and returns the index behind the request, or ODD. */
+  private parse(bytes: Uint8Array, start: number, end: number): number {
+    const { args } = this;
+    const isInline = bytes[start] !== STAR;
+    const after = start + bytes.subarray(start, end).indexOf(LF) + 1;
+    // Splitting overwrites the line, which may have to stay in the backlog.
+    args.buffer = isInline ? bytes.slice(start, after) : bytes;
+    args.view = new DataView(args.buffer.buffer);
+    if (!isInline) return scan(bytes, start, end, args);
+    if (after === start || !splitInline(args.buffer, 0, after - start, args)) return ODD;
+    return args.count > 0 && isHttp(args) ? ODD : after;
   }
 
   /** False if the request must wait for the end of the script. */
@@ -70,4 +92,14 @@ export class BusyResponder {
     command!.runSession(session, args, reply);
     return true;
   }
+}
+
+/**
+ * Gives back the place of a client that has left, or health checks would use up `maxclients`. One
+ * that has left something in the store waits for the end of the script.
+ */
+function free(session: ClientSession): void {
+  const { isMonitoring, subscriptions, tracking, transaction } = session;
+  if (isMonitoring || tracking !== null || !subscriptions.isEmpty) return;
+  if (transaction.watches.length === 0) session.destroy();
 }
