@@ -399,6 +399,7 @@ export async function main(bundles: Bundles): Promise<void> {
     threadUrl: bundles.url("thread.cjs"),
     renames: names.renames(),
     reusePort: sharedPort(),
+    spareDescriptors: places.most - config.maxclients,
     isPortable: !hasFastPath(),
     facts: (tcpPort, ownerPorts, acceptMode) =>
       facts({ tcpPort, ownerPorts, acceptMode, oomScoreBefore }),

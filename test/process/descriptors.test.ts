@@ -168,6 +168,22 @@ describe("few open files", needed, () => {
     });
   }
 
+  test("a burst of as many connections as maxclients allows is served", async () => {
+    const server = await startZeroHop({ threads: 4 }, limited(500));
+    const watcher = await server.connect();
+    const length = (await maxclients(watcher)) - 1;
+    for (let round = 0; round < 5; round++) {
+      await until("the last burst is gone", async () =>
+        textOf((await watcher.call("INFO", "clients")).reply).includes("connected_clients:1\r"),
+      );
+      const clients = await Promise.all(Array.from({ length }, () => server.connect()));
+      for (const { reply } of await Promise.all(clients.map((client) => client.call("PING"))))
+        assert.equal(show(reply), "+PONG");
+      for (const client of clients) client.close();
+    }
+    await server.stop();
+  });
+
   test("a burst of more connections than there are descriptors leaves it serving", async () => {
     const server = await startZeroHop({ threads: 2 }, limited(120));
     const watcher = await server.connect();

@@ -223,5 +223,5 @@ test("a handle is either recalled or received", async () => {
     arrivals.map(({ owner }) => owner),
     [0, 3],
   );
-  assert.equal(sender.mayRecall, false);
+  assert.equal(sender.isIdle, true);
 });

@@ -54,8 +54,18 @@ export type Ticket = {
 /** Gets the sender's handle back: to be closed, unless it was recalled. */
 export type Returned = (wasRecalled: boolean) => void;
 
+type Send = {
+  readonly kind: number;
+  readonly owner: number;
+  readonly handle: AcceptedHandle;
+  readonly returned: Returned;
+};
+
 /** The sending end, one per receiving thread. */
 export class HandleSender {
+  /** Most handles in the pipe at once: each has a descriptor at both ends until its receipt. */
+  window: number = Number.POSITIVE_INFINITY;
+  private queue: Send[] = [];
   private readonly pipe: PipeHandle;
   /** Keeps the descriptor that the pipe was opened on. */
   private readonly accepted: AcceptedHandle;
@@ -78,16 +88,27 @@ export class HandleSender {
       const received = this.unconfirmed.splice(0, data?.byteLength ?? Infinity);
       this.confirmed = (this.confirmed + received.length) | 0;
       for (const returned of received) returned?.(false);
+      this.fillWindow();
     };
     this.pipe.readStart();
     this.pipe.unref();
   }
 
-  get mayRecall(): boolean {
-    return this.unconfirmed.some((returned) => returned !== null);
+  get isIdle(): boolean {
+    return this.queue.length === 0 && this.unconfirmed.every((returned) => returned === null);
   }
 
   send(kind: number, owner: number, handle: AcceptedHandle, returned: Returned): void {
+    this.queue.push({ kind, owner, handle, returned });
+    this.fillWindow();
+  }
+
+  private fillWindow(): void {
+    while (this.queue.length > 0 && this.unconfirmed.length < this.window)
+      this.write(this.queue.shift()!);
+  }
+
+  private write({ kind, owner, handle, returned }: Send): void {
     const request = newWriteRequest();
     request.oncomplete = () => {
       this.written = (this.written + 1) | 0;
@@ -102,18 +123,25 @@ export class HandleSender {
     if (!lastWriteWasAsync()) this.written = (this.written + 1) | 0;
   }
 
-  /** Takes back the connections that lie in the pipe. A listener arrives all the same. */
+  /** Takes back the connections that are on their way. A listener arrives all the same. */
   recall(): void {
+    const queued = this.queue.filter(({ kind }) => kind !== PASS_LISTENER);
+    this.queue = this.queue.filter(({ kind }) => kind === PASS_LISTENER);
+    for (const returned of this.claimWritten()) returned?.(true);
+    for (const { returned } of queued) returned(true);
+  }
+
+  private claimWritten(): (Returned | null)[] {
     const { claims, confirmed, unconfirmed, written } = this;
     let claimed: number;
     do {
       claimed = Atomics.load(claims, 0);
-      if (((written - claimed) | 0) <= 0) return;
+      if (((written - claimed) | 0) <= 0) return [];
     } while (Atomics.compareExchange(claims, 0, claimed, written) !== claimed);
     const [from, to] = [(claimed - confirmed) | 0, (written - confirmed) | 0];
     const recalled = unconfirmed.slice(from, to);
     unconfirmed.fill(null, from, to);
-    for (const returned of recalled) returned?.(true);
+    return recalled;
   }
 
   /** The descriptor of `accepted` ends with the process. */

@@ -34,6 +34,9 @@ import type { SharedState } from "./shared-state.ts";
 
 /** How often a connection waits a millisecond for a script before its thread counts as stuck. */
 const SCRIPT_WAITS_MAX = 50;
+/** Connections in the pipe to a thread. The least fit into `DESCRIPTORS_PER_THREAD`. */
+const WINDOW_MIN = 4;
+const WINDOW_MAX = 256;
 const CANNOT_LISTEN = "Unable to listen on this port. Check server logs.";
 const BIND_ERROR: ListenError = {
   directive: "bind",
@@ -51,6 +54,8 @@ export type AcceptorParts = {
   readonly config: Config;
   readonly shared: SharedState;
   readonly reusePort: boolean;
+  /** Those beyond `maxclients`. */
+  readonly spareDescriptors: number;
   adopt(thread: number, adoption: Adoption): void;
   /** On the portable I/O path, takes every connection in place of the pipes. */
   readonly relay: Connected | null;
@@ -99,6 +104,8 @@ export class Acceptor {
 
   /** The pipes to all threads are there. */
   open(senders: readonly HandleSender[]): void {
+    const spare = Math.floor(this.parts.spareDescriptors / senders.length);
+    for (const sender of senders) sender.window = Math.min(WINDOW_MIN + spare, WINDOW_MAX);
     this.senders = senders;
     this.isOpen = true;
     for (const [purpose, handle] of this.early.splice(0)) this.pass(purpose, handle);
@@ -167,8 +174,8 @@ export class Acceptor {
     this.watched.add(thread);
     systemTimers.after(SCRIPT_WAITS_MAX, () => {
       if (run !== 0 && run === scriptRunOn(this.control, thread)) sender.recall();
-      if (sender.mayRecall) this.watchPipe(thread);
-      else this.watched.delete(thread);
+      if (sender.isIdle) this.watched.delete(thread);
+      else this.watchPipe(thread);
     });
   }
 

@@ -70,6 +70,8 @@ export type Plan = {
   renames: Renames;
   /** Node's own sharing of a port among threads. */
   reusePort: boolean;
+  /** Those beyond `maxclients`. */
+  spareDescriptors: number;
   /** The portable I/O path, which has one thread. */
   isPortable: boolean;
   facts(tcpPort: number, ownerPorts: number[], acceptMode: string): ServerFacts;
