@@ -281,3 +281,18 @@ for (const key of [KEY, `${KEY}large`]) {
     assert.equal(count(dest), key === KEY ? "1" : "0");
   });
 }
+
+test("a waiting XREADGROUP follows its stream to the destination", () => {
+  const all = cluster();
+  const { dest, source, stage } = all;
+  const stream = `${KEY}stream`;
+  source.ask("XGROUP", "CREATE", stream, "group", "$", "MKSTREAM");
+  const line = source.open(0);
+  line.send([["XREADGROUP", "GROUP", "group", "reader", "BLOCK", 0, "STREAMS", stream, ">"]]);
+  openSlot(all);
+  stage.time.run(500);
+  assert.deepEqual(line.values, []);
+  assert.equal(source.ask("MIGRATE", dest.host, 6379, stream, 0, 1000), "OK");
+  stage.time.run(500);
+  assert.deepEqual(line.values, [`-ASK ${SLOT} ${dest.host}:6379`]);
+});

@@ -114,7 +114,8 @@ function join(
     reply.error(OOM);
     return;
   }
-  const { isWrite } = WAITING[place]!;
+  const { isReady, isWrite } = WAITING[place]!;
+  const needsKeys = isReady(db, 0);
   const { isDue } = wait;
   const routing = ROUTE_ASKING | (isWrite ? ROUTE_WRITES : 0);
   const words: string[] = [];
@@ -122,8 +123,9 @@ function join(
   session.block({
     words,
     failure: () => {
-      if (server.cluster) return redirectOf(server.cluster, session, names[0]!.slot[1]!, routing);
-      return isWrite ? movedScope(server, names) : null;
+      if (!server.cluster) return isWrite ? movedScope(server, names) : null;
+      const redirect = redirectOf(server.cluster, session, names[0]!.slot[1]!, routing);
+      return redirect ?? (needsKeys ? migratedKeys(session, db, names) : null);
     },
     forMs: wait.forMs,
     poll: isDue && (() => wakeIfDue(server, db, names, isDue)),
@@ -146,6 +148,20 @@ function wakeIfDue(
       if (p !== 0 && isDue(db, p)) db.wake(key, 1);
     });
   }
+}
+
+/** The redirection for keys that MIGRATE has taken from under a waiting client, or null. */
+function migratedKeys(session: Session, db: Database, keys: readonly Args[]): string | null {
+  const { cluster, services, store } = session.server;
+  const slot = keys[0]!.slot[1]!;
+  if (!cluster!.isOpen(slot) || !cluster!.isOwn(slot)) return null;
+  let redirect: string | null = null;
+  services.shards.withShard(store.shardOf(slot), () => {
+    const here = keys.filter((key) => db.peek(key, 1) !== 0).length;
+    if (cluster!.isOpen(slot))
+      redirect = cluster!.decideOpen(session, slot, 0, here, keys.length - here);
+  });
+  return redirect;
 }
 
 /** The redirection for a key whose scope another member owns by now, or null. */
