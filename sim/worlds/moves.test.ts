@@ -296,3 +296,81 @@ test("a waiting XREADGROUP follows its stream to the destination", () => {
   stage.time.run(500);
   assert.deepEqual(line.values, [`-ASK ${SLOT} ${dest.host}:6379`]);
 });
+
+/** Stops the destination while the source holds the slot for it. */
+function holdSlot({ dest, source, stage }: ReturnType<typeof cluster>): void {
+  importSlot(dest);
+  untilState(stage, source, "handoff");
+  dest.pause();
+}
+
+test("a waiting XREADGROUP claims nothing while its slot is handed over", () => {
+  const all = cluster();
+  const { dest, source, stage } = all;
+  const read = ["XREADGROUP", "GROUP", "group"];
+  source.ask("XADD", KEY, "1-1", "field", "value");
+  source.ask("XGROUP", "CREATE", KEY, "group", 0);
+  source.ask(...read, "first", "STREAMS", KEY, ">");
+  const line = source.open(0);
+  line.send([[...read, "second", "BLOCK", 0, "CLAIM", 400, "STREAMS", KEY, ">"]]);
+  holdSlot(all);
+  stage.time.run(600);
+  dest.resume();
+  stage.time.run(1000);
+  assert.deepEqual(line.values, [`-MOVED ${SLOT} ${dest.host}:6379`]);
+});
+
+test("a MIGRATE does not succeed once its slot is handed over with the key", () => {
+  const all = cluster();
+  const { dest, source, stage } = all;
+  const target = new SimServer(stage, 7, {});
+  source.ask("SET", KEY, 1);
+  target.pause();
+  const line = source.open(0);
+  line.send([["MIGRATE", target.host, 6379, KEY, 0, 5000]]);
+  importSlot(dest);
+  untilState(stage, dest, "completed");
+  target.resume();
+  stage.time.run(500);
+  assert.match(String(line.values), /^-READONLY/);
+  assert.equal(dest.ask("GET", KEY), "1");
+});
+
+/** A primary whose MIGRATE waits for its target. */
+function migrating() {
+  const stage = new Stage("moves");
+  const [primary, target] = [new SimServer(stage, 1, {}), new SimServer(stage, 2, {})];
+  const replica = new SimServer(stage, 3, { replicaof: `${primary.host} 6379` });
+  stage.until(() => unlinked([primary, replica]));
+  primary.ask("SET", KEY, 1);
+  target.pause();
+  const line = primary.open(0);
+  line.send([["MIGRATE", target.host, 6379, KEY, 0, 60_000]]);
+  stage.time.run(50);
+  return { line, primary, replica, stage, target };
+}
+
+test("a MIGRATE deletes nothing behind the last write of a FAILOVER", () => {
+  const { line, primary, replica, stage, target } = migrating();
+  replica.pause();
+  primary.ask("SET", OTHER, 1);
+  primary.ask("FAILOVER");
+  stage.time.run(50);
+  target.resume();
+  stage.time.run(50);
+  assert.match(String(line.values), /^-READONLY/);
+  assert.equal(primary.ask("GET", KEY), "1");
+});
+
+test("a MIGRATE does not go on after its server was a replica for a while", () => {
+  const { line, primary, replica, stage, target } = migrating();
+  replica.ask("REPLICAOF", "NO", "ONE");
+  primary.ask("SET", OTHER, 1);
+  primary.ask("REPLICAOF", replica.host, 6379);
+  stage.until(() => unlinked([replica, primary]));
+  primary.ask("REPLICAOF", "NO", "ONE");
+  target.resume();
+  stage.time.run(500);
+  assert.match(String(line.values), /^-READONLY/);
+  assert.equal(primary.ask("GET", KEY), "1");
+});

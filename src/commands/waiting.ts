@@ -142,7 +142,7 @@ function wakeIfDue(
 ): void {
   const { store } = server;
   for (const key of keys) {
-    server.services.shards.serveShard(store.shardOf(key.slot[1]!), () => {
+    server.services.shards.serveSlot(key.slot[1]!, () => {
       if (store.hasStaleSettings || isKeyHeld(db, key, 1)) return;
       const p = db.find(key, 1);
       if (p !== 0 && isDue(db, p)) db.wake(key, 1);

@@ -169,6 +169,11 @@ export class ClusterMap implements Router {
     return rowState(row) !== SLOT_NOBODY && rowNode(row) === 0;
   }
 
+  /** For a write that was admitted long ago: the slot is still here, and not being handed over. */
+  takesWrites(slot: number): boolean {
+    return (this.isOwn(slot) || this.isOpen(slot)) && this.isHeld?.(slot) !== true;
+  }
+
   /** The slots that this node owns, in order. */
   ownSlots(): number[] {
     if (this.nodes[0]?.primary !== -1) return [];

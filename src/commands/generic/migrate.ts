@@ -11,6 +11,7 @@ import type { Reply } from "../../protocol/reply.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { block, display, int, key, multiple, oneOf, opt, since, str, token } from "../grammar.ts";
 import { KEY_ACCESS, KEY_RW, KeyList, keyFlagBitsOf } from "../key-specs.ts";
+import type { ReplicationView } from "../server/replication-host.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import { soonUnderShard } from "../under-shard.ts";
@@ -26,8 +27,7 @@ const FLAG_BITS: number = keyFlagBitsOf(FLAGS) | KEY_ACCESS | KEY_RW;
 const NOT_WITH_KEYS =
   "ERR When using MIGRATE KEYS option, the key argument must be set to the empty string";
 const NOT_NESTED = "ERR MIGRATE is not allowed in transactions and scripts";
-const DEMOTED =
-  "READONLY This server stopped being the primary, and has kept the keys it was sending";
+const DEMOTED = "READONLY The keys are being handed to another primary, and were not removed";
 
 type Options = {
   readonly host: string;
@@ -93,7 +93,8 @@ class Migration {
   private readonly db: Database;
   private readonly options: Options;
   private readonly answer: (write: (reply: Reply) => void) => void;
-  private readonly wasReplica: boolean;
+  /** As it was at the beginning. */
+  private readonly replication: Pick<ReplicationView, "primary" | "previousId">;
   private error: string | null = null;
 
   constructor(session: Session, db: Database, options: Options) {
@@ -101,17 +102,22 @@ class Migration {
     this.db = db;
     this.options = options;
     this.answer = session.hold();
-    this.wasReplica = session.server.replication.primary !== null;
+    const { previousId, primary } = session.server.replication;
+    this.replication = { previousId, primary };
   }
 
   /**
-   * Whether a key may still be moved; its shard is locked. On a server that has begun to follow
-   * another, a deletion would be in no log, and the copies would differ for good.
+   * Whether a key may still be moved; its shard is locked. Once this server has begun to hand it
+   * over or to follow another, a deletion would not reach the next primary.
    */
-  private mayMove({ buffer }: Args): boolean {
-    const { replication, seats } = this.session.server;
+  private mayMove({ buffer, slot }: Args): boolean {
+    const { cluster, replication, seats } = this.session.server;
+    const { previousId, primary } = this.replication;
+    const isPrimaryStill = replication.primary === null && replication.previousId === previousId;
     const isWritable =
-      (this.wasReplica || replication.primary === null) &&
+      (primary !== null || isPrimaryStill) &&
+      replication.failover === "no-failover" &&
+      (cluster === null || cluster.takesWrites(slot[1]!)) &&
       (seats === null || seats.mayWrite(seats.seatOf(buffer, 0, buffer.length)));
     if (!isWritable) this.error = DEMOTED;
     return isWritable;

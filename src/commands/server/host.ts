@@ -131,8 +131,8 @@ export type MemoryUse = {
 export type ShardsHost = {
   /** Runs something under a shard's lock; false if that was not had within a millisecond. */
   withShard(shard: number, run: () => void): boolean;
-  /** As `withShard`, between commands; then serves those who wait for the keys that `run` woke. */
-  serveShard(shard: number, run: () => void): void;
+  /** Between commands, if the slot takes writes: serves those who wait for keys that `run` wakes. */
+  serveSlot(slot: number, run: () => void): void;
   /** Something that sessions of any thread may wait for has come: they try again. */
   resumeAll(): void;
 };

@@ -51,7 +51,6 @@ const FLAGS_NOT_SHOWN: number = FLAG_ADMIN | FLAG_SKIP_MONITOR;
 
 export type DispatcherParts = LockedParts & {
   readonly times: CallTimes;
-  readonly pause: PauseGate;
   readonly monitors: MonitorTap;
   readonly counters: LockCounters;
   readonly scripts: ScriptEngine;
@@ -332,10 +331,12 @@ export class Dispatcher extends LockedCalls {
     monitors.ran(session);
   }
 
-  serveShard(shard: number, run: () => void): void {
-    // Serving may write.
-    if (this.pause.isOn || this.context.isFrozen) return;
+  serveSlot(slot: number, run: () => void): void {
+    const { cluster, store } = this.context;
+    const shard = store.shardOf(slot);
+    if (this.serving.isPaused(slot)) return;
     this.withShard(shard, () => {
+      if (cluster !== null && !cluster.takesWrites(slot)) return;
       run();
       this.serving.run(shard);
     });

@@ -37,6 +37,7 @@ import { redirectOf } from "../../topology/redirect.ts";
 import { ROUTE_MIGRATE } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
 import { ABORTED } from "./admission.ts";
+import type { PauseGate } from "./care.ts";
 import { EachShard, setScope } from "./each.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { isForKeys, NestedCalls } from "./nested-calls.ts";
@@ -59,11 +60,12 @@ export type LockedParts = {
   readonly context: ThreadContext;
   readonly locks: DispatchLocks;
   readonly memory: MemoryGate;
+  readonly pause: PauseGate;
   readonly waiting: Waiting;
   readonly running: RunningScript;
 };
 
-export class LockedCalls implements Omit<ShardsHost, "serveShard"> {
+export class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
   /** Last command that was run or refused; -1 for an unknown one. */
   lastCommand = -1;
   protected readonly context: ThreadContext;
@@ -83,7 +85,7 @@ export class LockedCalls implements Omit<ShardsHost, "serveShard"> {
   /** The request under way was refused before it ran. */
   private wasRefused = false;
 
-  constructor({ context, locks, memory, running, waiting }: LockedParts) {
+  constructor({ context, locks, memory, pause, running, waiting }: LockedParts) {
     this.context = context;
     this.locks = locks;
     this.memory = memory;
@@ -94,7 +96,7 @@ export class LockedCalls implements Omit<ShardsHost, "serveShard"> {
     this.copy = context.store.blockCopy;
     this.each = new EachShard(context, locks);
     this.nested = new NestedCalls(context, this.each);
-    this.serving = new Serving(context, locks);
+    this.serving = new Serving(context, locks, pause);
   }
 
   protected runOneKey(session: Session, command: Command, args: Args, reply: Reply): number {

@@ -6,6 +6,7 @@
 
 import { Args } from "../../base/args.ts";
 import { keySlot } from "../../base/crc16.ts";
+import { FLAG_WRITE } from "../../commands/flags.ts";
 import { WAITING } from "../../commands/waiting.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { NO_COMMAND } from "../../keyspace/effects.ts";
@@ -14,6 +15,7 @@ import type { ReadyKey } from "../../keyspace/waiters.ts";
 import { DEMOTED } from "../../protocol/errors.ts";
 import { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
+import type { PauseGate } from "./care.ts";
 import { READONLY } from "./gate.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
@@ -29,12 +31,14 @@ const NO_SLOT = -1;
 export class Serving {
   private readonly context: ThreadContext;
   private readonly locks: DispatchLocks;
+  private readonly pause: PauseGate;
   private readonly args: Args = new Args();
   private readonly reply: Reply = new Reply();
   /** A shard that was locked for a key that was changed by serving another, or -1. */
   private alsoHeld = -1;
 
-  constructor(context: ThreadContext, locks: DispatchLocks) {
+  constructor(context: ThreadContext, locks: DispatchLocks, pause: PauseGate) {
+    this.pause = pause;
     this.context = context;
     this.locks = locks;
   }
@@ -74,11 +78,21 @@ export class Serving {
 
   /** Another shard is needed, which is locked for long. */
   private later(key: ReadyKey, shard: number): void {
+    const slot = key.args.slot[1]!;
     const run = (): void => {
-      this.serveLocked(key, shard, shard);
-      this.run(shard);
+      const { cluster } = this.context;
+      if (this.isPaused(slot)) this.later(key, shard);
+      else if (cluster === null || cluster.isOfShard(slot) || cluster.isOpen(slot)) {
+        this.serveLocked(key, shard, shard);
+        this.run(shard);
+      }
     };
     this.context.leftOvers.push({ shard, run });
+  }
+
+  /** Serving may write, and outside a command no admission has held it back for a hand-over. */
+  isPaused(slot: number): boolean {
+    return this.pause.holds(FLAG_WRITE) || this.context.cluster?.isHeld?.(slot) === true;
   }
 
   private serveLocked(key: ReadyKey, shard: number, held: number): void {
