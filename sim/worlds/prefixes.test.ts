@@ -268,3 +268,18 @@ for (const scopes of ["", X]) {
     });
   }
 }
+
+test("votes and moves follow CONFIG SET dir", () => {
+  const { count, servers, stage } = quorum("dir", X, { "enable-protected-configs": "yes" });
+  const member = servers[0]!;
+  count("x:k");
+  member.askWithin(5000, ["MOVE-SCOPE", "x:", "FROM", "n1", "TO", "n3"]);
+  stage.time.run(1000);
+  const text = (path: string) => member.disk.view((run) => run()).readText(path);
+  assert.equal(member.ask("CONFIG", "SET", "dir", "/other"), "OK");
+  stage.time.run(1000);
+  for (const name of ["elect.meta", "scopes.meta"]) {
+    assert.ok(text(`/data/${name}`).ok);
+    assert.deepEqual(text(`/other/${name}`), text(`/data/${name}`));
+  }
+});

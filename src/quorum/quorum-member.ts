@@ -49,8 +49,8 @@ const ROLES = {
 /** What the member kept in `dir`, or why it must not start. */
 export function readQuorumFiles(config: Config, disk: Disk): QuorumFiles | string {
   const pathOf = (name: string): string => config.host.resolvePath(config.dir, name);
-  const votes = new SeatFile<SavedSeat>(disk, pathOf("elect.meta"));
-  const moves = new SeatFile<SavedMove>(disk, pathOf("scopes.meta"));
+  const votes = new SeatFile<SavedSeat>(disk, () => pathOf("elect.meta"));
+  const moves = new SeatFile<SavedMove>(disk, () => pathOf("scopes.meta"));
   let problem = votes.load() ?? moves.load();
   for (const seat of rosterOf(config)!.seats) problem ??= contradiction(seat, moves);
   return problem ?? { votes, moves };
@@ -223,6 +223,8 @@ export class QuorumMember {
   }
 
   private tick(): void {
+    this.parts.files.votes.tick();
+    this.parts.files.moves.tick();
     this.mesh.tick();
     for (const [index, seat] of this.seats.entries()) {
       seat.tick();

@@ -5,15 +5,18 @@ import { metaText, metaValues } from "../topology/meta-text.ts";
 
 export class SeatFile<Entry> {
   private readonly disk: Disk;
-  private readonly path: string;
+  private readonly pathNow: () => string;
+  /** Where it was last read or written. */
+  private path: string;
   private values = new Map<string, string>();
   /** Callers whose change is not in the write under way. */
   private readonly waiting: Done[] = [];
   private isWriting = false;
 
-  constructor(disk: Disk, path: string) {
+  constructor(disk: Disk, pathNow: () => string) {
     this.disk = disk;
-    this.path = path;
+    this.pathNow = pathNow;
+    this.path = pathNow();
   }
 
   /** Reads the file if there is one. Returns why the member must not start, or null. */
@@ -44,11 +47,20 @@ export class SeatFile<Entry> {
     this.write();
   }
 
+  /** Writes the file again if `dir` has changed. */
+  tick(): void {
+    if (this.isWriting || this.values.size === 0 || this.path === this.pathNow()) return;
+    this.waiting.push(() => {});
+    this.write();
+  }
+
   private write(): void {
     if (this.isWriting || this.waiting.length === 0) return;
     this.isWriting = true;
     const callers = this.waiting.splice(0);
-    saveFile(this.disk, this.path, metaText(this.values), (error) => {
+    const path = this.pathNow();
+    saveFile(this.disk, path, metaText(this.values), (error) => {
+      if (error === null) this.path = path;
       this.isWriting = false;
       for (const done of callers) done(error);
       this.write();
