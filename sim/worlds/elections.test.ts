@@ -339,3 +339,20 @@ test("a snapshot that FLUSHALL has written outranks an older one", () => {
   stage.time.run(100);
   assert.equal(writer().ask("DBSIZE"), "0");
 });
+
+test("keys that expire as a primary restarts do not make up for the writes that it lost", () => {
+  const directives = { appendonly: "no", "failover-on-crash": "no" };
+  const { primary, replica, stage, writer } = cluster(6, directives);
+  for (let n = 0; n < 20; n++) primary.ask("SET", `{b}short-lived:${n}`, 1, "PX", 500);
+  primary.ask("SAVE");
+  primary.ask("SET", "{b}", "new");
+  assert.equal(primary.ask("WAIT", 1, 100), "1");
+  primary.kill();
+  replica.pause();
+  stage.time.run(600);
+  primary.start();
+  stage.time.run(1000);
+  replica.resume();
+  stage.time.run(1000);
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});

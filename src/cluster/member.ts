@@ -88,6 +88,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private isRestoringClaim = false;
   private pauses = 0;
   private restored: "loading" | "unranked" | "ready" = "loading";
+  private restoredOffset = 0;
 
   constructor(parts: MemberParts) {
     this.parts = parts;
@@ -107,7 +108,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
     const isNew = this.view.nodes.all.length === 1 && this.view.myself.slotCount === 0;
-    parts.threads.ask(RESTORED, null, ({ isRanked, isEmpty }) => {
+    parts.threads.ask(RESTORED, null, ({ isRanked, isEmpty, offset }) => {
+      this.restoredOffset = offset;
       this.restored = isRanked ? "ready" : "unranked";
       if (isNew && !isEmpty) findSlotsWithKeys(parts.threads, (slots) => this.claimLoaded(slots));
     });
@@ -243,7 +245,9 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   replicationOffset(): number {
-    return this.rank.offset;
+    const { myself, recovery } = this.view;
+    // Keys that expire meanwhile move the log on, and bring back no write that the files lack.
+    return myself.isPrimary && recovery !== "done" ? this.restoredOffset : this.rank.offset;
   }
 
   primarySilenceMs(): number {

@@ -50,11 +50,13 @@ export const DETACH: Topic<null, null> = { name: "detach" };
 /** Like `FOLLOW`, but answers false and keeps the link if it follows that server already. */
 export const REPLICA_OF: Topic<Place, boolean> = { name: "replica-of" };
 
+type Restored = { readonly isRanked: boolean; readonly isEmpty: boolean; readonly offset: number };
+
 export const TOKEN: Topic<null, string> = { name: "token" };
 export const RELOAD_LOG: Topic<null, string | null> = { name: "reload-log" };
 export const SAVE: Topic<null, string | null> = { name: "save" };
 /** Answered once the files are loaded. They are ranked unless they have keys and no offset. */
-export const RESTORED: Topic<null, { readonly isRanked: boolean; readonly isEmpty: boolean }> = {
+export const RESTORED: Topic<null, Restored> = {
   name: "restored",
 };
 /** See `ReplicationHost.settle`; null undoes it. */
@@ -178,7 +180,8 @@ export class ReplicationManager {
       this.orders.push(() => {
         const { position, restored } = persistence;
         const isEmpty = !hasKeys(this.files);
-        answer({ isRanked: position !== null || restored.offset !== null || isEmpty, isEmpty });
+        const offset = position?.offset ?? restored.offset;
+        answer({ isRanked: offset !== null || isEmpty, isEmpty, offset: offset ?? 0 });
       });
       this.obey();
     });
