@@ -374,3 +374,20 @@ test("a MIGRATE does not go on after its server was a replica for a while", () =
   assert.match(String(line.values), /^-READONLY/);
   assert.equal(primary.ask("GET", KEY), "1");
 });
+
+for (const side of ["source", "dest"] as const) {
+  test(`the ${side} of an open slot replays commands with several keys`, () => {
+    const all = cluster();
+    const { dest, source, stage } = all;
+    openWithLarge(all);
+    source.ask("CLUSTER", "SETSLOT", SLOT, "STABLE");
+    source.ask("MSET", `${KEY}a`, 1, `${KEY}b`, 2);
+    openSlot(all);
+    assert.equal(source.ask("MIGRATE", dest.host, 6379, `${KEY}large`, 0, 1000), "OK");
+    all[side].kill();
+    all[side].disk.state = "slow";
+    all[side].start();
+    stage.time.run(3000);
+    assert.equal(count(all[side]), side === "source" ? "3" : "1");
+  });
+}

@@ -87,7 +87,8 @@ export class Route {
   add(args: Args, keys: KeyList, routing: number): string | null {
     const { context, session } = this;
     const { cluster, config } = context;
-    if (keys.count === 0) return null;
+    // What comes from a file or a primary was routed when it first ran.
+    if (keys.count === 0 || session.node < 0) return null;
     const slot = args.slot[keys.at[0]!]!;
     const refusal = redirectOfKeys(context, session, args, keys, routing);
     if (refusal !== null) return refusal;
