@@ -1,50 +1,11 @@
 /** Stories of cluster elections in which one copy is better than the others. */
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
-import { unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
+import { unequalReplica, writersOf } from "../nodes/checks.ts";
 import { firewall } from "../nodes/faults.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
-import { discord, found } from "./cluster.ts";
-
-const TIMEOUT_MS = 5000;
-
-/** Three primaries with a replica each; with 7 nodes the first has two. Its key is {b}. */
-function cluster(nodes: 6 | 7, directives: Directives = {}) {
-  const stage = new Stage("elections");
-  stage.network.delayMs = () => 0.2;
-  const all = {
-    "cluster-enabled": "yes",
-    "cluster-node-timeout": TIMEOUT_MS,
-    "repl-timeout": 60,
-    appendonly: "yes",
-    appendfsync: "always",
-    ...directives,
-  };
-  const servers = Array.from({ length: nodes }, (_, n) => new SimServer(stage, n + 1, all));
-  const [primary, replica, sibling] = [servers[0]!, servers[3]!, servers.at(-1)!];
-  const rest = (): void => stage.until(() => unlinked(servers) ?? discord(servers));
-  found(stage, servers);
-  rest();
-  primary.ask("SET", "{b}", "old");
-  stage.time.run(200);
-  return {
-    ...{ stage, servers, primary, replica, sibling, rest },
-    writer(): SimServer {
-      const endMs = stage.time.nowMs + 10 * TIMEOUT_MS;
-      while (writersOf(servers, "{b}").length === 0 && stage.time.nowMs < endMs) stage.time.run(20);
-      return writersOf(servers, "{b}")[0] ?? assert.fail("nobody writes");
-    },
-    /** Writes what a replica does not get: its link is closed, and it cannot log in again. */
-    writeWithout(lagging: SimServer): void {
-      lagging.ask("CONFIG", "SET", "masterauth", "wrong");
-      for (const link of stage.network.links)
-        if (link.machine === lagging && link.remote === `${primary.host}:${PORT}`) link.reset();
-      stage.time.run(10);
-      assert.equal(primary.ask("SET", "{b}", "new"), "OK");
-    },
-  };
-}
+import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 test("a restarted primary that is about to be replaced imports no slot", () => {
   const { primary, rest, servers, stage, writer } = cluster(6, { appendonly: "no" });

@@ -143,10 +143,10 @@ for (const [name, scopes] of Object.entries({ quorum: {}, scope: { scopes: `${KE
   });
 }
 
-function cluster(more: Directives = {}) {
+function cluster(more: Directives = {}, length = 6) {
   const stage = new Stage("slow read");
   const directives = { "cluster-enabled": "yes", "cluster-node-timeout": 1000, ...more };
-  const servers = [1, 2, 3, 4, 5, 6].map((n) => new SimServer(stage, n, directives, 2));
+  const servers = Array.from({ length }, (_, n) => new SimServer(stage, n + 1, directives, 2));
   found(stage, servers);
   stage.until(() => unlinked(servers) ?? discord(servers));
   return { servers, stage };
@@ -203,6 +203,25 @@ for (const ms of [500, 8000]) {
       crashBeside(primary, slow!, () => stage.time.run(ms));
     });
     assert.equal(writer().ask("GET", KEY), String(WRITES));
+  });
+}
+
+for (const [early, late] of [
+  [3, 6],
+  [6, 3],
+] as const) {
+  test(`n${late + 1} does not stand for election while a read holds up its stream`, () => {
+    const { servers, stage } = cluster({ appendonly: "yes" }, 7);
+    const [first, last] = [servers[early]!, servers[late]!];
+    last.stall(last.open(1), [["READONLY"], READ], () => {
+      crashBeside(servers[0]!, first, () => stage.time.run(4000));
+      assert.doesNotMatch(stage.events.join("\n"), /has won the election/);
+      last.kill();
+    });
+    last.start();
+    stage.until(() => (writersOf(servers, KEY).length === 1 ? null : "nobody writes"));
+    assert.equal(writersOf(servers, KEY)[0], first);
+    assert.equal(first.ask("GET", KEY), String(WRITES));
   });
 }
 

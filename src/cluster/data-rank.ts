@@ -4,10 +4,13 @@
  * Offsets compare only within one primary's term, since a deposed primary may have written more
  * than its successor. So data of an earlier term gets a small number instead, which is the greater
  * the later its epoch: any epoch that its primary had while the data came. The terms of a shard
- * follow one another, so these epochs order them.
+ * follow one another, so these epochs order them. Within one epoch the number's fraction does,
+ * which is made of the offset.
  */
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
-import { MESSAGE_EARLIER } from "./bus/packet.ts";
+import { MESSAGE_EARLIER, RANK_STEPS } from "./bus/packet.ts";
+import type { Takeover } from "./state/host.ts";
+import type { SavedCluster } from "./state/nodes-conf.ts";
 import type { View } from "./state/view.ts";
 
 /** Less than the offset after any write. Data that is this many epochs old or older ranks 1. */
@@ -21,14 +24,16 @@ export class DataRank {
   /** The shard that the data is of; empty if that is not known. */
   private shardId: string;
   private epoch: number;
+  private lastTakeover: Takeover | undefined;
 
-  /** `savedEpoch` is what `olderEpoch` was when nodes.conf was written. */
-  constructor(view: View, facts: ReplicationFacts, savedEpoch: number | undefined) {
+  constructor(view: View, facts: ReplicationFacts, saved: SavedCluster | null) {
     const { myself } = view;
+    const { dataEpoch, takeoverEpoch: epoch, takeoverOffset: offset } = saved ?? {};
     this.view = view;
     this.facts = facts;
-    this.shardId = myself.isPrimary || savedEpoch !== undefined ? myself.shardId : "";
-    this.epoch = savedEpoch ?? myself.speaksFor.configEpoch;
+    this.shardId = myself.isPrimary || dataEpoch !== undefined ? myself.shardId : "";
+    this.epoch = dataEpoch ?? myself.speaksFor.configEpoch;
+    if (epoch !== undefined && offset !== undefined) this.lastTakeover = { epoch, offset };
   }
 
   get offset(): number {
@@ -36,7 +41,29 @@ export class DataRank {
     if (!this.isEarlier) return offset;
     const isWhole = this.facts.get("is_emptied") === 0;
     const isOfShard = this.shardId === this.view.myself.shardId;
-    return isOfShard && isWhole ? Math.min(offset, this.earlierRank) : 0;
+    return isOfShard && isWhole ? this.rankOf(this.epoch, offset) : 0;
+  }
+
+  /**
+   * Of a primary that has restarted. Files that end where it took over, or before, hold data of the
+   * earlier term. They compete as such, unless a replica has data of the present one.
+   */
+  ofFiles(offset: number): number {
+    const { takeover } = this;
+    if (takeover === undefined || offset > takeover.offset) return offset;
+    const isReplicated = this.view.myself.replicas.some((one) => one.offset >= EARLIER_MAX + 1);
+    return isReplicated ? offset : this.rankOf(takeover.epoch, offset);
+  }
+
+  /** This replica is about to take the place of its primary. */
+  takesOver(): void {
+    this.catchUp();
+    this.lastTakeover = { epoch: this.epoch, offset: this.facts.get("log_end") };
+  }
+
+  get takeover(): Takeover | undefined {
+    this.catchUp();
+    return this.lastTakeover;
   }
 
   /** The data is not known to be of the present primary's term. */
@@ -47,7 +74,7 @@ export class DataRank {
     if (!this.isFromPrimary) return true;
     // The primary may have lost its place and won it back, of which only a sibling's data tells.
     return myself.speaksFor.replicas.some(
-      (one) => one.says(MESSAGE_EARLIER) && one.offset > this.earlierRank,
+      (one) => one.says(MESSAGE_EARLIER) && Math.floor(one.offset) > this.placeOf(this.epoch),
     );
   }
 
@@ -70,13 +97,18 @@ export class DataRank {
     return this.view.myself.isPrimary || isLinked;
   }
 
-  private get earlierRank(): number {
-    const age = Math.max(0, this.view.myself.speaksFor.configEpoch - this.epoch);
+  private rankOf(epoch: number, offset: number): number {
+    return Math.min(offset, this.placeOf(epoch)) + (offset % RANK_STEPS) / RANK_STEPS;
+  }
+
+  private placeOf(epoch: number): number {
+    const age = Math.max(0, this.view.myself.speaksFor.configEpoch - epoch);
     return Math.max(1, EARLIER_MAX - age);
   }
 
   private catchUp(): void {
     const { myself } = this.view;
+    if (myself.isReplica) this.lastTakeover = undefined;
     if (myself.isPrimary || this.isFromPrimary) this.shardId = myself.shardId;
     if (!this.isCurrent || this.epoch === myself.speaksFor.configEpoch) return;
     this.epoch = myself.speaksFor.configEpoch;

@@ -8,7 +8,8 @@ import type { Clock, Link, LinkHandler, RandomSource } from "../env/env.ts";
 import { SLOTS } from "../limits.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
 import { LAG_NOTICE } from "../replication/lag-notice.ts";
-import { DETACH, FOLLOW, RESTORED } from "../replication/replication-manager.ts";
+import { APPLIED, DETACH, FOLLOW, RESTORED } from "../replication/replication-manager.ts";
+import { SKIP } from "../replication/skip.ts";
 import { SYNC_FORGET } from "../replication/sync/topics.ts";
 import { OFFSET } from "../replication/waits.ts";
 import {
@@ -24,6 +25,7 @@ import { DataRank } from "./data-rank.ts";
 import { handOver, takeOver } from "./hand-over.ts";
 import { type MigrationParts, Migrations } from "./migration/migrations.ts";
 import { NodesFile } from "./nodes-file.ts";
+import { OffsetLimit } from "./offset-limit.ts";
 import { settingsOf } from "./settings.ts";
 import { SlotRows } from "./slot-rows.ts";
 import { findSlotsWithKeys } from "./slots-with-keys.ts";
@@ -73,6 +75,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private readonly file: NodesFile;
   private readonly view: View;
   readonly rank: DataRank;
+  readonly offsetLimit: OffsetLimit;
   private readonly rows: SlotRows;
   /** Null until the state is made, which calls this host already. */
   private readonly migrations: Migrations | null = null;
@@ -87,6 +90,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   /** The claim has changed to agree with the record, and the threads may not know yet. */
   private isRestoringClaim = false;
   private pauses = 0;
+  private streamWaits = 0;
   private restored: "loading" | "unranked" | "ready" = "loading";
   private restoredOffset = 0;
 
@@ -103,7 +107,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       tidyMoves: () => this.migrations!.tidy(),
     });
     this.view = parts.saved === null ? newView(this) : restoreView(this, parts.saved);
-    this.rank = new DataRank(this.view, parts.facts, parts.saved?.dataEpoch);
+    this.rank = new DataRank(this.view, parts.facts, parts.saved);
+    this.offsetLimit = new OffsetLimit(this.view, parts.facts, parts.saved?.offsetLimit);
     this.rows = new SlotRows(this.view, parts.threads);
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
@@ -139,9 +144,11 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const { facts } = this.parts;
     // A node that has lost its slots has nobody to tell, and its last writes must not wait.
     facts.set("announced_offset", this.view.myself.isPrimary ? offset : facts.get("log_end"));
+    this.offsetLimit.look();
   }
 
   whenSaved(then: () => void): void {
+    this.offsetLimit.ended();
     this.state.whenSaved(then);
   }
 
@@ -237,7 +244,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   dataState(): "loading" | "unranked" | "ready" {
     const isChanging = this.rank.roleChanges > 0 || this.parts.facts.get("is_replacing") !== 0;
-    return isChanging ? "loading" : this.restored;
+    return isChanging || this.streamWaits > 0 ? "loading" : this.restored;
   }
 
   recovered(): void {
@@ -247,7 +254,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   replicationOffset(): number {
     const { myself, recovery } = this.view;
     // Keys that expire meanwhile move the log on, and bring back no write that the files lack.
-    return myself.isPrimary && recovery !== "done" ? this.restoredOffset : this.rank.offset;
+    const isRecovering = myself.isPrimary && recovery !== "done";
+    return isRecovering ? this.rank.ofFiles(this.restoredOffset) : this.rank.offset;
   }
 
   primarySilenceMs(): number {
@@ -259,6 +267,14 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   isReplicating(): boolean {
     return this.parts.facts.get("primary_is_up") !== 0;
+  }
+
+  awaitStream(then: () => void): void {
+    this.streamWaits++;
+    this.parts.threads.ask(APPLIED, null, () => {
+      this.streamWaits--;
+      this.state.enter(then);
+    });
   }
 
   save(text: string, how: Save, done: (error: string | null) => void): void {
@@ -277,6 +293,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
             port: clientPort(primary, this.parts.config.flag("tls-replication")),
           };
     this.followed = primary;
+    this.offsetLimit.becameReplica();
     this.rank.roleChanges++;
     this.sync.leaseUntil(0);
     const changed = (): void => {
@@ -335,6 +352,9 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   /** Threads stop by themselves at the end of the lease, should this one be held up. */
   private serve(): void {
+    const isServing = this.view.isOk && this.restored !== "loading";
+    const offset = isServing ? this.offsetLimit.takeSkip(this.restoredOffset) : null;
+    if (offset !== null) this.parts.threads.ask(SKIP, offset, () => {});
     this.parts.threads.serveUntil(this.view.isOk ? this.leaseMs : 0);
   }
 

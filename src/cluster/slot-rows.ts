@@ -143,7 +143,7 @@ export class SlotRows {
       tlsPort,
       primary: node.isReplica ? (primary === null ? INDICES : this.#indexOf(primary)) : -1,
       hasFailed: node.is(NODE_FAIL),
-      offset: this.#offsetOf(node),
+      offset: Math.floor(this.#offsetOf(node)),
     };
   }
 

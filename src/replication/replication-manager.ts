@@ -33,6 +33,7 @@ import { EarlierScopes } from "./seats/earlier-scopes.ts";
 import { openScopeStreams } from "./seats/scope-streams.ts";
 import { type SeatStream, serveSeats } from "./seats/seat-data.ts";
 import { WholeStream } from "./seats/whole-stream.ts";
+import { SKIP, skipTo } from "./skip.ts";
 import { FAIL_OVER, Switchover } from "./switchover.ts";
 import { Terms } from "./sync/terms.ts";
 import { Waiters } from "./waits.ts";
@@ -49,6 +50,9 @@ export const DETACH: Topic<null, null> = { name: "detach" };
 
 /** Like `FOLLOW`, but answers false and keeps the link if it follows that server already. */
 export const REPLICA_OF: Topic<Place, boolean> = { name: "replica-of" };
+
+/** Answered once the stream that has reached this machine has run. */
+export const APPLIED: Topic<null, null> = { name: "applied" };
 
 type Restored = { readonly isRanked: boolean; readonly isEmpty: boolean; readonly offset: number };
 
@@ -196,6 +200,11 @@ export class ReplicationManager {
       this.findOffset((offset) => answer(`${context.replication.id}:${offset}`));
     });
     rpcServer.on(FOLLOW, (place, answer) => this.changeRole(place, () => answer(null)));
+    rpcServer.on(APPLIED, (_, answer) => this.whenApplied(() => answer(null)));
+    rpcServer.on(SKIP, (offset, answer) => {
+      skipTo(this.files, this.primary, this.copies, offset);
+      answer(null);
+    });
     rpcServer.on(DETACH, (_, answer) => {
       this.orders.push(() => {
         this.lead();

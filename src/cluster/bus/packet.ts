@@ -38,6 +38,8 @@ export const MESSAGE_RECENT: number = 16 << 16;
 export const MESSAGE_YIELDING: number = 32 << 16;
 /** The sender is a replica with data of an earlier term: its offset is a rank (`data-rank.ts`). */
 export const MESSAGE_EARLIER: number = 64 << 16;
+/** A rank's fraction is a multiple of one in so many. With its whole part, that fits a double. */
+export const RANK_STEPS: number = 2 ** 47;
 
 /** Kinds by their number on the wire, in the words of CLUSTER INFO. */
 export const PACKET_KINDS = [
@@ -74,7 +76,7 @@ export type Header = {
   readonly slots: Uint8Array;
   /** Id of its primary; empty if it is one. */
   readonly replicaOf: string;
-  /** Bytes of the replication stream that it has. */
+  /** Bytes of the replication stream that it has, or a rank, which may have a fraction. */
   readonly offset: number;
   /** The sender thinks that the cluster is down. */
   readonly isDown: boolean;

@@ -146,7 +146,9 @@ export class Election {
     if (ageMs > timeoutMs * 2) this.#schedule(primary);
     else if (this.#epoch === 0 && this.#cause === "silence") this.#reconsider(primary);
     const isWaiting =
-      this.#epoch === 0 && this.#cause === "silence" && this.#awaitsSibling(primary);
+      this.#epoch === 0 &&
+      this.#cause === "silence" &&
+      (this.#awaitsSibling(primary) || host.dataState() === "loading");
     if (isWaiting && nowMs > this.#startMs) this.#startMs = nowMs;
     if (isWaiting || nowMs < this.#startMs) this.obstacle = "delay";
     else if (nowMs - this.#startMs > timeoutMs) this.obstacle = "expired";
@@ -255,8 +257,10 @@ export class Election {
     const delay = DELAY_MS + host.random.below(DELAY_RANDOM_MS) + this.#rank * DELAY_RANK_MS;
     this.#startMs =
       nowMs + { operator: 0, crash: this.#rank * CRASH_DELAY_MS, silence: delay }[this.#cause];
-    // Siblings get to know this node's offset.
-    this.#busSender.announce(this.#siblings(primary));
+    const tellOffset = (): void => this.#busSender.announce(this.#siblings(primary));
+    // A slow read may hold up the primary's last writes, and the offset with them.
+    if (this.#cause === "silence") host.awaitStream?.(tellOffset);
+    tellOffset();
   }
 
   /** Waits for siblings that have turned out to have more of the data. */

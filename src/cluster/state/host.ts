@@ -37,6 +37,9 @@ export type ClusterSettings = {
   readonly busPort: number;
 };
 
+/** The data with which a replica became the primary: its epoch and its offset. */
+export type Takeover = { readonly epoch: number; readonly offset: number };
+
 export type ClusterHost = {
   readonly settings: ClusterSettings;
   readonly clock: Clock;
@@ -44,7 +47,14 @@ export type ClusterHost = {
   /** A host without it takes no part in `min-sync-replicas`. */
   readonly sync?: SyncHost;
   /** See `DataRank`. Without it, the data is always of the present primary's term. */
-  readonly rank?: { readonly isEarlier: boolean; readonly olderEpoch: number | undefined };
+  readonly rank?: {
+    readonly isEarlier: boolean;
+    readonly olderEpoch: number | undefined;
+    readonly takeover: Takeover | undefined;
+    takesOver(): void;
+  };
+  /** See `OffsetLimit`. */
+  readonly offsetLimit?: { readonly saved: number | undefined };
   /** 40 random hexadecimal digits that no other node ever gets. */
   newId(): string;
   log(level: "debug" | "verbose" | "notice" | "warning", text: string): void;
@@ -61,6 +71,8 @@ export type ClusterHost = {
   primarySilenceMs(): number;
   /** False once the link to the primary has ended and all that came by it is applied. */
   isReplicating(): boolean;
+  /** The data is "loading" until all that has come from the primary is applied. Then calls back. */
+  awaitStream?(then: () => void): void;
 
   /** It holds slots for a destination that may claim them at any moment. */
   isHandingSlotsOver?(): boolean;

@@ -3,6 +3,7 @@
  * the replicas have reported their offsets it serves neither clients nor syncs. If one has more, it
  * declares itself failed, which makes replicas of any kind hold an election.
  */
+import { CLUSTER_START_MS } from "../../limits.ts";
 import { MESSAGE_FINAL, MESSAGE_LOADING, NODE_NOFAILOVER } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
@@ -63,8 +64,10 @@ export class Recovery {
     if (isLate) return false;
     if (!replica.isReplica) return host.replicationOffset() === 0;
     if (replica.heardMs !== 0) return false;
+    // That it has failed is what the last process knew, and nobody is served so soon anyway.
+    const mayAnswer = replica.isWorking || nowMs - this.#startedMs < CLUSTER_START_MS / 2;
     // An empty primary gives even a dead replica the time to come back.
-    return host.replicationOffset() === 0 || (replica.isWorking && replica.crashedMs === 0);
+    return host.replicationOffset() === 0 || (mayAnswer && replica.crashedMs === 0);
   }
 
   #yieldTo(replica: ClusterNode): void {
