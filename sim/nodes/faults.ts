@@ -110,6 +110,15 @@ export const OF_MEMBERS: Faults = {
     server.start();
     return nothing;
   },
+  "return to an earlier log"(server, { random, time }) {
+    server.kill();
+    const { files } = server.disk;
+    const last = files.get([...files.keys()].findLast((path) => path.endsWith(".incr.aof")) ?? "");
+    last?.truncate(random.below(last.size + 1));
+    time.run(random.below(100));
+    server.start();
+    return nothing;
+  },
   firewall(server, stage, servers) {
     const other = stage.random.pick(servers.filter((one) => one !== server));
     stage.note(`    with ${other.host}`);

@@ -12,7 +12,7 @@ import type { Console, SimServer } from "./server.ts";
 import type { Stage } from "./stage.ts";
 
 const READ_MS = 60;
-const DESTRUCTIVE = ["power cut", "loss of the data files"];
+const DESTRUCTIVE = ["power cut", "loss of the data files", "return to an earlier log"];
 
 /** `isOn` false checks the rule without the directive. */
 export type SyncMode = { readonly isOn: boolean };
