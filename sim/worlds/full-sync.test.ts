@@ -178,3 +178,18 @@ test("a writable replica expires what its clients wrote, and counts what fails f
   assert.equal(replica.ask("DBSIZE"), "301");
   assert.equal(figure(replica, "unexpected_error_replies"), "1");
 });
+
+test("a replica with save points has the data of its full sync after a crash", () => {
+  const { follow, level, primary, replica, stage } = pair({ save: "3600 1" });
+  replica.ask("SET", "old", 1);
+  replica.ask("SAVE");
+  follow();
+  level();
+  stage.time.run(200);
+  const keys = primary.ask("DBSIZE");
+  for (const server of [primary, replica]) server.kill();
+  replica.start();
+  stage.time.run(500);
+  assert.equal(replica.ask("DBSIZE"), keys);
+  assert.equal(replica.ask("EXISTS", "old"), "0");
+});

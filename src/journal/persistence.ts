@@ -202,6 +202,15 @@ export class FilePersistence implements Persistence {
     this.tickLog();
   }
 
+  /** A full sync has succeeded. What a restart would load must be its data. */
+  replaced(): void {
+    const { context, soon } = this.parts;
+    const { config } = context;
+    this.refilled();
+    this.snapshot.isOutdated = !config.flag("appendonly") && config.text("save") !== "";
+    if (this.snapshot.isOutdated) soon(() => this.tick());
+  }
+
   attach(ring: SharedArrayBuffer | null, thread: number): void {
     this.producer.attach(ring, thread);
   }

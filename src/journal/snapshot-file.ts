@@ -42,6 +42,8 @@ export class SnapshotFile {
   private readonly parts: JournalDeps;
   /** The last snapshot has failed, and writes are refused for that. */
   private isRefusing = false;
+  /** The file is of a dataset that a full sync has replaced: any save point is due at once. */
+  isOutdated = false;
 
   constructor(parts: JournalDeps) {
     this.parts = parts;
@@ -262,8 +264,10 @@ export class SnapshotFile {
     for (const { most, within } of savePoints(config.text("save"))) {
       const isDue = changes >= most && now - files.get("saved_at") > within;
       // While writes are refused, no save point would ever come due.
-      if (!isDue && !this.isRefusing) continue;
-      log("notice", `${most} changes in ${within} seconds. Saving...`);
+      if (!isDue && !this.isRefusing && !this.isOutdated) continue;
+      if (this.isOutdated) log("notice", "Saving the data of the full sync...");
+      else log("notice", `${most} changes in ${within} seconds. Saving...`);
+      this.isOutdated = false;
       save();
       return;
     }

@@ -166,7 +166,7 @@ export class ReplicationManager {
         this.primary.watcher.show();
         this.changeHistory({ id });
         this.forgetOwnWrites();
-        persistence.refilled();
+        persistence.replaced();
       },
       sourceChanged: (source) => {
         this.journal?.notes?.noteSource(source);
