@@ -159,6 +159,20 @@ for (const [what, begin, end] of [
   });
 }
 
+test("a primary that is back while the election is delayed takes no write", () => {
+  const quiet = { "repl-ping-replica-period": 3600, "repl-timeout": 7200 };
+  const { primary, replica, servers, sibling, stage, writer } = cluster(7, quiet);
+  const mend = stage.cut((a, b) => a === primary || b === primary);
+  while (!stage.events.some((event) => event.includes("has failed"))) stage.time.run(10);
+  stage.time.run(100);
+  for (const server of [replica, sibling]) server.pause();
+  mend();
+  stage.time.run(1.5 * TIMEOUT_MS);
+  assert.equal(writersOf(servers, "{b}").length, 0);
+  for (const server of [replica, sibling]) server.resume();
+  assert.equal(writer().ask("GET", "{b}"), "old");
+});
+
 test("a dead sibling does not delay the election", () => {
   const { primary, replica, sibling, stage, writer } = cluster(7);
   sibling.kill();

@@ -38,6 +38,8 @@ export const MESSAGE_RECENT: number = 16 << 16;
 export const MESSAGE_YIELDING: number = 32 << 16;
 /** The sender is a replica with data of an earlier term: its offset is a rank (`data-rank.ts`). */
 export const MESSAGE_EARLIER: number = 64 << 16;
+/** In a ping or pong: the receiver counts as failed, so the sender may vote for its replica. */
+export const MESSAGE_NO_LEASE: number = 128 << 16;
 /** A rank's fraction is a multiple of one in so many. With its whole part, that fits a double. */
 export const RANK_STEPS: number = 2 ** 47;
 

@@ -13,6 +13,7 @@ import {
   MESSAGE_EXTENSIONS,
   MESSAGE_FINAL,
   MESSAGE_LOADING,
+  MESSAGE_NO_LEASE,
   MESSAGE_PAUSED,
   MESSAGE_RECENT,
   MESSAGE_YIELDING,
@@ -59,7 +60,8 @@ export class BusSender {
     // The first ping without an answer counts, not the last.
     if (kind !== "pong" && node?.outbound === link) node.pingSentMs ||= this.#view.nowMs;
     const gossip = chooseGossip(this.#view, node);
-    this.#send(link, { kind, gossip, extensions: this.#extensionsFor(node) });
+    const messageFlags = node?.isReplaceable ? MESSAGE_NO_LEASE : 0;
+    this.#send(link, { kind, gossip, extensions: this.#extensionsFor(node) }, { messageFlags });
   }
 
   /** Tells nodes of the claim at once, by a PONG that nobody has asked for. */

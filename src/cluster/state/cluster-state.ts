@@ -323,6 +323,7 @@ export class ClusterState {
     if (sender !== null) {
       sender.knowsExtensions = (header.messageFlags & MESSAGE_EXTENSIONS) !== 0;
       sender.flags = (sender.flags & ~NODE_NOFAILOVER) | (header.flags & NODE_NOFAILOVER);
+      this.#health.heard(sender, header);
     }
     if (body.kind !== "pong") {
       this.#learnOwnAddress(link, body.kind);

@@ -73,6 +73,13 @@ export class FailureDetector {
     node.failedMs = this.#view.nowMs;
     this.#view.host.log("notice", `Node ${node.id} has failed: ${reason}`);
     this.#view.changed();
+    this.#tellOfLease(node);
+  }
+
+  /** The reports may be older than the last answer that this node has given it; see `Health`. */
+  #tellOfLease(node: ClusterNode): void {
+    if (this.#view.myself.isVoter && node.isVoter && node.isZeroHop)
+      this.#busSender.announce([node]);
   }
 
   /** A node has answered a ping. */
@@ -97,7 +104,9 @@ export class FailureDetector {
   }
 
   #recovered(node: ClusterNode): void {
+    const { isReplaceable } = node;
     node.flags &= ~(NODE_PFAIL | NODE_FAIL);
+    if (isReplaceable) this.#tellOfLease(node);
     this.#view.host.log("notice", `Node ${node.id} can be reached again`);
     this.#view.changed();
   }

@@ -4,7 +4,9 @@
  *
  * Nobody calls a primary failed who has heard of it within the node timeout. So a primary that
  * writes only until the timeout has passed since it sent the pings that a majority has answered
- * has stopped before it can be replaced. That end is its lease.
+ * has stopped before it can be replaced. That end is its lease. A voter that has been told of a
+ * failure answers pings again before it stops voting for the replicas, so it says which answers
+ * do not count.
  *
  * A primary that comes back, or out of a minority, waits before it serves: somebody may have its
  * slots, and must have time to say so. A new node has nothing to wait for.
@@ -15,7 +17,7 @@ import {
   CLUSTER_START_MS,
   SLOTS,
 } from "../../limits.ts";
-import { NODE_FAIL } from "../bus/packet.ts";
+import { type Header, MESSAGE_NO_LEASE, NODE_FAIL } from "../bus/packet.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
@@ -34,14 +36,21 @@ export class Health {
     this.#restartedMs = isNew ? Number.NEGATIVE_INFINITY : view.nowMs;
   }
 
+  /** A ping or a pong has come. */
+  heard(sender: ClusterNode, { messageFlags }: Header): void {
+    const deniesLease = (messageFlags & MESSAGE_NO_LEASE) !== 0;
+    if (deniesLease !== sender.deniesLease) this.#view.changed();
+    sender.deniesLease = deniesLease;
+  }
+
   evaluate(): void {
     const view = this.#view;
     const { settings, nowMs, myself, nodes, host } = view;
     const voters = nodes.all.filter((node) => node.isVoter);
     view.voters = voters.length;
-    const endMs = this.#leaseEnd(voters);
+    const endMs = this.#leaseEnd(voters.filter((node) => !(myself.isVoter && node.deniesLease)));
     host.leaseUntil(endMs);
-    const hasMajority = nowMs < endMs;
+    const hasMajority = nowMs < this.#leaseEnd(voters);
     if (nodes.all.length === 1) this.#aloneMs = nowMs;
     const isJoining = nowMs - this.#aloneMs < settings.nodeTimeoutMs;
     // Where nobody has had a slot yet, nobody can have taken one over.
@@ -55,7 +64,7 @@ export class Health {
     // The election that it has called for may still be won after it has stopped yielding.
     if (view.recovery === "yielding") this.#cutOffMs = nowMs;
     const isCovered = served === SLOTS || !settings.requireFullCoverage;
-    const isOk = hasMajority && isCovered && view.recovery === "done";
+    const isOk = nowMs < endMs && isCovered && view.recovery === "done";
     if (isOk && !view.isOk && myself.isPrimary) {
       const { nodeTimeoutMs } = settings;
       const rejoinMs = Math.min(

@@ -59,6 +59,8 @@ export class ClusterNode {
   pongMs = 0;
   /** When the last ping was sent that it has answered: it has heard of this node since. */
   confirmedMs = 0;
+  /** Its last ping or pong has said that it may vote for a replica of this node. */
+  deniesLease = false;
   /** When anything came from it. */
   heardMs = 0;
   failedMs = 0;
@@ -105,6 +107,13 @@ export class ClusterNode {
   /** True for a contender with more data, which will stand. One of Redis might never do so. */
   outranks(offset: number): boolean {
     return this.isContender && this.isZeroHop && this.offset > offset;
+  }
+
+  /** A primary that has failed, with a replica that may stand for election. */
+  get isReplaceable(): boolean {
+    return (
+      this.isVoter && this.is(NODE_FAIL) && this.replicas.some((one) => !one.is(NODE_NOFAILOVER))
+    );
   }
 
   get isPrimary(): boolean {
