@@ -67,6 +67,19 @@ test("a primary that nobody can reach does not pass its old snapshot off as the 
   assert.equal(writer().ask("GET", "{b}"), "new");
 });
 
+test("a primary that has crashed without a log waits for a dead replica", () => {
+  const { primary, replica, stage, writer } = cluster(6, { appendonly: "no" });
+  primary.ask("SAVE");
+  primary.ask("SET", "{b}", "new");
+  assert.equal(primary.ask("WAIT", 1, 0), "1");
+  replica.ask("SAVE");
+  for (const server of [replica, primary]) server.kill();
+  primary.start();
+  stage.time.run(0.8 * TIMEOUT_MS);
+  replica.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
 test("a new primary whose snapshot is older than its term yields to a replica of the last", () => {
   const { primary, replica, sibling, stage, writer } = cluster(7, { appendonly: "no" });
   replica.ask("SAVE");

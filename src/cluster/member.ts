@@ -247,6 +247,12 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     return isChanging || this.streamWaits > 0 ? "loading" : this.restored;
   }
 
+  hasStaleFiles(): boolean {
+    const { offsetLimit, rank, restoredOffset } = this;
+    if (restoredOffset < (rank.takeover?.offset ?? 0)) return true;
+    return !this.parts.config.flag("appendonly") && offsetLimit.isBeyond(restoredOffset);
+  }
+
   recovered(): void {
     this.parts.facts.set("may_serve_syncs", 1);
   }

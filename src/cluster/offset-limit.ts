@@ -29,7 +29,7 @@ export class OffsetLimit {
 
   /** For nodes.conf. After the last write it is exact, so that whole files cost no full sync. */
   get saved(): number | undefined {
-    if (this.view.myself.replicas.length === 0) return undefined;
+    if (this.view.shardPeers.length === 0) return undefined;
     if (this.hasEnded) return this.inherited ?? this.facts.get("log_end");
     this.look();
     return this.limit;
@@ -38,6 +38,11 @@ export class OffsetLimit {
   look(): void {
     const end = this.facts.get("log_end");
     if (end + LEAD_BYTES / 2 > this.limit) this.raise(end);
+  }
+
+  /** True if the last process may have written beyond this offset. */
+  isBeyond(offset: number): boolean {
+    return offset < (this.inherited ?? 0);
   }
 
   becameReplica(): void {
@@ -64,6 +69,6 @@ export class OffsetLimit {
 
   private raise(offset: number): void {
     this.limit = Math.max(this.limit, offset + LEAD_BYTES);
-    if (this.view.myself.replicas.length > 0) this.view.changed();
+    if (this.view.shardPeers.length > 0) this.view.changed();
   }
 }

@@ -61,6 +61,8 @@ export type ClusterHost = {
 
   /** "unranked": the files have keys and do not tell their offset. */
   dataState(): "loading" | "unranked" | "ready";
+  /** Of a primary that has restarted: its files are all but certain to lack its last writes. */
+  hasStaleFiles?(): boolean;
   /** No replica has data that this node lost in its restart: they may sync with it. */
   recovered(): void;
   /** Bytes of the replication stream that this node has; a small rank if of an earlier term. */

@@ -23,15 +23,7 @@ export class Recovery {
     this.#startedMs = view.nowMs;
     // With `min-sync-replicas`, each new term makes a stricter check.
     const hasTerms = (view.host.sync?.needed ?? 0) > 0 && view.syncRecordOf(view.myself) !== null;
-    if (!view.myself.isVoter || hasTerms || this.#peers.length === 0) this.#end();
-  }
-
-  /** Its replicas, and the primary that it has replaced, which may not know that yet. */
-  get #peers(): ClusterNode[] {
-    const { myself, nodes } = this.#view;
-    const isReplaced = (node: ClusterNode): boolean =>
-      node.isPrimary && !node.isVoter && node.shardId === myself.shardId;
-    return [...myself.replicas, ...nodes.all.filter(isReplaced)];
+    if (!view.myself.isVoter || hasTerms || view.shardPeers.length === 0) this.#end();
   }
 
   step(): void {
@@ -41,7 +33,7 @@ export class Recovery {
     const data = host.dataState();
     if (!myself.isVoter || data === "unranked") this.#end();
     if (!myself.isVoter || data !== "ready") return;
-    const replicas = this.#peers.filter((replica) => !replica.is(NODE_NOFAILOVER));
+    const replicas = view.shardPeers.filter((replica) => !replica.is(NODE_NOFAILOVER));
     const better = replicas.find((replica) => replica.isReplica && this.#hasMore(replica));
     if (better !== undefined) this.#yieldTo(better);
     else if (!replicas.some((replica) => this.#isAwaited(replica))) this.#end();
@@ -62,12 +54,13 @@ export class Recovery {
     const isApplying = replica.isReplica && replica.isZeroHop && !replica.says(MESSAGE_FINAL);
     if (isApplying) return replica.isWorking && (!isLate || host.replicationOffset() === 0);
     if (isLate) return false;
-    if (!replica.isReplica) return host.replicationOffset() === 0;
+    const hasLostWrites = host.replicationOffset() === 0 || host.hasStaleFiles?.() === true;
+    if (!replica.isReplica) return hasLostWrites;
     if (replica.heardMs !== 0) return false;
     // That it has failed is what the last process knew, and nobody is served so soon anyway.
     const mayAnswer = replica.isWorking || nowMs - this.#startedMs < CLUSTER_START_MS / 2;
-    // An empty primary gives even a dead replica the time to come back.
-    return host.replicationOffset() === 0 || (mayAnswer && replica.crashedMs === 0);
+    // A primary that is known to have less gives even a dead replica the time to come back.
+    return hasLostWrites || (mayAnswer && replica.crashedMs === 0);
   }
 
   #yieldTo(replica: ClusterNode): void {

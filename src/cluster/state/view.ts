@@ -94,6 +94,14 @@ export class View {
     return replicaValidityFactor === 0 || silenceMs <= mostMs;
   }
 
+  /** Its replicas, and the primary that it has replaced, which may not know that yet. */
+  get shardPeers(): ClusterNode[] {
+    const { myself, nodes } = this;
+    const isReplaced = (node: ClusterNode): boolean =>
+      node !== myself && node.isPrimary && !node.isVoter && node.shardId === myself.shardId;
+    return myself.isPrimary ? [...myself.replicas, ...nodes.all.filter(isReplaced)] : [];
+  }
+
   /** Null unless the node's shard has promised `min-sync-replicas`. */
   syncRecordOf({ shardId }: ClusterNode): ShardRecord | null {
     const record = this.shardEntries.get(shardId)?.record ?? null;
