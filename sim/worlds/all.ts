@@ -6,6 +6,7 @@ import { failoversWorld } from "./failovers.ts";
 import { journalWorld } from "./journal.ts";
 import { quorumWorld, scopesWorld } from "./quorum.ts";
 import { replicationWorld } from "./replication.ts";
+import { clusterStormWorld, quorumStormWorld } from "./storms.ts";
 import { syncReplicationWorld } from "./sync-replication.ts";
 
 export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
@@ -14,6 +15,8 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
   cluster: clusterWorld,
   quorum: quorumWorld,
   scopes: scopesWorld,
+  "cluster-storm": clusterStormWorld,
+  "quorum-storm": quorumStormWorld,
   "sync-replication": (stage) => syncReplicationWorld(stage, { isOn: true }),
   "sync-cluster": (stage) => clusterWorld(stage, { isOn: true }),
   "sync-quorum": (stage) => quorumWorld(stage, { isOn: true }),

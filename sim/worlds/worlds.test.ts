@@ -21,6 +21,8 @@ testSeeds("replication", 40, {
 testSeeds("cluster", 25, { writes: 80, "new writers": 0.2, "slow reads": 1 });
 testSeeds("quorum", 10, { writes: 20, "new writers": 0.2, "slow reads": 0.5 });
 testSeeds("scopes", 5, { writes: 60, "new writers": 0.2, "slow reads": 0.5 });
+testSeeds("cluster-storm", 12, { writes: 20, "new writers": 0.3 });
+testSeeds("quorum-storm", 8, { writes: 10, "new writers": 0.3 });
 
 test("planted: a replica that resumes in database 0", (t) => {
   t.mock.getter(StreamApplier.prototype, "database", () => 0);

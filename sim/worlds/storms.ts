@@ -1,0 +1,128 @@
+/**
+ * Many faults among the copies of one dataset, each aimed at a step of the election or the sync
+ * that the last one has caused. The rule is that of `Survival`, with any kind of files.
+ */
+import { checkHeaps, difference, unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
+import { SimClient } from "../nodes/client.ts";
+import { type Faults, nothing, OF_MACHINES, OF_MEMBERS, OF_NETWORKS } from "../nodes/faults.ts";
+import { type Directives, SimServer } from "../nodes/server.ts";
+import type { Stage } from "../nodes/stage.ts";
+import { Survival } from "../nodes/survival.ts";
+import { discord, found } from "./cluster.ts";
+import { DIRECTIVES as QUORUM } from "./quorum.ts";
+
+const PREFIX = "{b}";
+const ROUNDS = 14;
+const STEP = /failed|vote|won|taken over|elect|resync|sync:|loaded|is up|is a replica|writes/i;
+const FILES: readonly Directives[] = [
+  { appendonly: "yes", appendfsync: "always" },
+  { appendonly: "yes", appendfsync: "everysec" },
+  { appendonly: "no", save: "3 1" },
+  { appendonly: "no", save: "3600 1" },
+  { appendonly: "no", save: "" },
+];
+const FAULTS: Faults = { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS };
+
+type Storm = {
+  readonly servers: readonly SimServer[];
+  /** Those that hold the dataset. */
+  readonly victims: readonly SimServer[];
+  readonly faults: Faults;
+  readonly timeoutMs: number;
+  readonly skipsDead: boolean;
+  /** Null once the servers are at rest. */
+  unrest(): string | null;
+};
+
+export function clusterStormWorld(stage: Stage): void {
+  const { random } = stage;
+  const timeoutMs = random.pick([1000, 1000, 3000, 7000]);
+  const directives = {
+    "cluster-enabled": "yes",
+    "cluster-node-timeout": timeoutMs,
+    "cluster-allow-reads-when-down": "yes",
+    // Otherwise a shard whose copies are all old waits for an operator.
+    "cluster-replica-validity-factor": 0,
+    "cluster-allow-replica-migration": "no",
+    "failover-on-crash": random.pick(["yes", "yes", "no"]),
+    ...random.pick(FILES),
+  };
+  const length = random.pick([4, 5, 5, 6]);
+  const servers = Array.from({ length }, (_, n) => new SimServer(stage, n + 1, directives));
+  found(stage, servers, () => 0);
+  const failover = (server: SimServer): (() => void) => {
+    server.ask("CLUSTER", "FAILOVER");
+    return nothing;
+  };
+  run(stage, {
+    servers,
+    victims: [servers[0]!, ...servers.slice(3)],
+    faults: { ...FAULTS, failover },
+    timeoutMs,
+    skipsDead: true,
+    unrest: () => unlinked(servers) ?? unequalReplica(servers) ?? discord(servers),
+  });
+}
+
+export function quorumStormWorld(stage: Stage): void {
+  const directives = { ...QUORUM, ...stage.random.pick(FILES) };
+  const servers = [1, 2, 3].map(
+    (n) => new SimServer(stage, n, { ...directives, "quorum-node-id": `n${n}` }),
+  );
+  const [first, ...others] = servers;
+  run(stage, {
+    servers,
+    victims: servers,
+    faults: FAULTS,
+    timeoutMs: Number(QUORUM["quorum-down-after-ms"]),
+    skipsDead: false,
+    unrest: () =>
+      unlinked(servers) ??
+      others.map((other) => difference(first!, other)).find((one) => one !== null) ??
+      (writersOf(servers, PREFIX).length === 0 ? "nobody writes" : null),
+  });
+}
+
+function run(stage: Stage, storm: Storm): void {
+  const { random } = stage;
+  const { faults, servers, skipsDead, timeoutMs, unrest, victims } = storm;
+  stage.until(unrest);
+  const plan = { servers: victims, prefix: PREFIX, db: 0, replicas: 1, pauseMs: 150 };
+  const client = new SimClient(stage, plan);
+  const survival = new Survival(stage, [client], { timeoutMs, skipsDead, isLossless: false });
+  const names = Array.from({ length: 2 + random.below(4) }, () => random.pick(Object.keys(faults)));
+  const ends = new Map<SimServer, () => void>();
+  const end = (server: SimServer): void => {
+    if (!ends.has(server)) return;
+    stage.note(`=== ${server.name} is left in peace`);
+    ends.get(server)!();
+    ends.delete(server);
+  };
+  for (let round = 0; round < ROUNDS; round++) {
+    awaitSteps(stage, timeoutMs);
+    const [writer] = random.chance(0.4) ? writersOf(victims, PREFIX) : [];
+    const server = writer ?? random.pick(victims);
+    if (ends.has(server)) end(server);
+    else if (server.phase === "running") {
+      const name = random.pick([...names, "kill"]);
+      survival.readCopies();
+      stage.note(`=== ${server.name}: ${name}`);
+      stage.count(name);
+      ends.set(server, faults[name]!(server, stage, servers));
+    }
+  }
+  for (const server of victims) end(server);
+  client.stop();
+  stage.until(unrest);
+  survival.stop();
+  survival.check();
+  checkHeaps(servers);
+}
+
+/** Lets time pass until the servers have logged a few steps, or for a while. */
+function awaitSteps({ events, random, time }: Stage, timeoutMs: number): void {
+  const endMs = time.nowMs + random.float() * random.pick([300, 3000, 3 * timeoutMs]);
+  let left = random.chance(0.3) ? Number.POSITIVE_INFINITY : 1 + random.below(6);
+  for (let seen = events.length; left > 0 && time.nowMs < endMs; time.run(2))
+    for (; seen < events.length; seen++) if (STEP.test(events[seen]!)) left--;
+}
