@@ -91,8 +91,8 @@ test("a sync that stalls while too many changed keys are kept is tried again thr
   assert.ok(stage.events.some((event) => event.includes("target: disk")));
 });
 
-test("a replica saves what a full sync has brought", () => {
-  const { follow, level, reach, replica } = pair({ save: "1 1" });
+test("a replica saves what a full sync without a file has brought", () => {
+  const { follow, level, reach, replica } = pair({ save: "1 1", "repl-diskless-load": "swapdb" });
   follow();
   level();
   reach(replica, "rdb_saves", "1");
@@ -179,17 +179,31 @@ test("a writable replica expires what its clients wrote, and counts what fails f
   assert.equal(figure(replica, "unexpected_error_replies"), "1");
 });
 
-test("a replica with save points has the data of its full sync after a crash", () => {
-  const { follow, level, primary, replica, stage } = pair({ save: "3600 1" });
-  replica.ask("SET", "old", 1);
-  replica.ask("SAVE");
+for (const [name, directives] of Object.entries({
+  "save points": { save: "3600 1" },
+  "a snapshot": { save: "" },
+  "a snapshot of known size": { save: "", "repl-diskless-sync": "no" },
+})) {
+  test(`a replica with ${name} has the data of its full sync once its link is up`, () => {
+    const { follow, primary, replica, restart, stage } = pair(directives);
+    replica.ask("SET", "old", 1);
+    if (directives.save === "") replica.ask("SAVE");
+    replica.ask("CONFIG", "SET", "rdb-key-save-delay", 1_000_000);
+    replica.ask("BGSAVE");
+    follow();
+    while (figure(replica, "master_link_status") !== "up") stage.time.run(0.2);
+    const keys = primary.ask("DBSIZE");
+    primary.kill();
+    replica.cutPower();
+    restart(replica);
+    assert.equal(replica.ask("DBSIZE"), keys);
+    assert.equal(replica.ask("EXISTS", "old"), "0");
+  });
+}
+
+test("a replica without persistence keeps no file of its full sync", () => {
+  const { follow, level, replica } = pair({ save: "" });
   follow();
   level();
-  stage.time.run(200);
-  const keys = primary.ask("DBSIZE");
-  for (const server of [primary, replica]) server.kill();
-  replica.start();
-  stage.time.run(500);
-  assert.equal(replica.ask("DBSIZE"), keys);
-  assert.equal(replica.ask("EXISTS", "old"), "0");
+  assert.deepEqual([...replica.disk.files.keys()], []);
 });

@@ -113,3 +113,17 @@ for (const isSiblingAhead of [true, false]) {
     assert.equal(writer().ask("GET", "{b}"), "new");
   });
 }
+
+test("the snapshot of a full sync ranks a replica after a crash", () => {
+  const more = { appendonly: "no", save: "3600 1" };
+  const { primary, replica, rest, writer } = cluster(6, more);
+  primary.ask("SAVE");
+  primary.ask("SET", "{b}", "new");
+  replica.kill();
+  replica.disk.erase(isData);
+  replica.start();
+  rest();
+  for (const server of [primary, replica]) server.kill();
+  for (const server of [primary, replica]) server.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});

@@ -202,13 +202,9 @@ export class FilePersistence implements Persistence {
     this.tickLog();
   }
 
-  /** A full sync has succeeded. What a restart would load must be its data. */
-  replaced(): void {
-    const { context, soon } = this.parts;
-    const { config } = context;
-    this.refilled();
-    this.snapshot.isOutdated = !config.flag("appendonly") && config.text("save") !== "";
-    if (this.snapshot.isOutdated) soon(() => this.tick());
+  /** See `SnapshotFile.adopt`. */
+  adopt(path: string): string | null {
+    return this.snapshot.adopt(path);
   }
 
   attach(ring: SharedArrayBuffer | null, thread: number): void {

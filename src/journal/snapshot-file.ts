@@ -42,8 +42,6 @@ export class SnapshotFile {
   private readonly parts: JournalDeps;
   /** The last snapshot has failed, and writes are refused for that. */
   private isRefusing = false;
-  /** The file is of a dataset that a full sync has replaced: any save point is due at once. */
-  isOutdated = false;
 
   constructor(parts: JournalDeps) {
     this.parts = parts;
@@ -166,16 +164,30 @@ export class SnapshotFile {
 
   /** FLUSHALL has run, and all shards are still locked. With save points the file follows now. */
   flushed(): void {
-    const { context, lockedDisk } = this.parts;
-    const { config, files } = context;
+    const { config, files } = this.parts.context;
     if (config.text("save") === "" || config.text("dbfilename") === "") return;
     // The keys of a load are not the dataset yet.
     if (files.get("loading_since") !== 0 || files.get("emptied") !== 0) return;
-    const since = files.get("saving_since");
+    this.saveLocked(() => {}, this.overtake());
+  }
+
+  /** A whole snapshot of the present data takes the place of the file. Returns the error, or null. */
+  adopt(path: string): string | null {
+    let problem: string | null = null;
+    this.overtake();
+    this.parts.lockedDisk.rename(path, this.path, (error) => (problem = error));
+    return problem;
+  }
+
+  /** A snapshot under way must not replace the newer one that follows. True if there is one. */
+  private overtake(): boolean {
+    const { context, lockedDisk } = this.parts;
+    const { files } = context;
+    const isSaving = files.get("saving_since") !== 0;
     files.set("flush_saves", files.get("flush_saves") + 1);
     // Another thread may be about to rename its file, which then fails.
-    if (since !== 0) lockedDisk.remove(temporaryOf(this.parts, files.get("saving_id")));
-    this.saveLocked(() => {}, since !== 0);
+    if (isSaving) lockedDisk.remove(temporaryOf(this.parts, files.get("saving_id")));
+    return isSaving;
   }
 
   /**
@@ -264,10 +276,8 @@ export class SnapshotFile {
     for (const { most, within } of savePoints(config.text("save"))) {
       const isDue = changes >= most && now - files.get("saved_at") > within;
       // While writes are refused, no save point would ever come due.
-      if (!isDue && !this.isRefusing && !this.isOutdated) continue;
-      if (this.isOutdated) log("notice", "Saving the data of the full sync...");
-      else log("notice", `${most} changes in ${within} seconds. Saving...`);
-      this.isOutdated = false;
+      if (!isDue && !this.isRefusing) continue;
+      log("notice", `${most} changes in ${within} seconds. Saving...`);
       save();
       return;
     }

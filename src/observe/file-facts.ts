@@ -29,7 +29,7 @@ const NAMES = [
   "saving_since",
   /** Names the temporary file of the snapshot that began last. */
   "saving_id",
-  /** Snapshots that FLUSHALL has written. Each overtakes the one that is under way. */
+  /** Snapshots of FLUSHALL and of full syncs. Each overtakes the one that is under way. */
   "flush_saves",
   /** Calls of BGSAVE CANCEL. Each ends the snapshot that is under way. */
   "save_cancels",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { latin1Bytes, toHex } from "../base/bytes.ts";
 import { Random } from "../base/random.ts";
-import { type Crc64, crc64, writeCrc64 } from "./crc64.ts";
+import { type Crc64, crc64, undoCrc64, writeCrc64 } from "./crc64.ts";
 
 const valueOf = (state: Crc64): bigint => (BigInt(state.hi >>> 0) << 32n) | BigInt(state.lo >>> 0);
 
@@ -54,5 +54,17 @@ test("random ranges, whole or in parts, equal the bitwise sum", () => {
     crc64(bytes, middle, bytes.length, parts);
     assert.equal(valueOf(whole), naiveCrc64(bytes.subarray(start)), `case ${i}`);
     assert.deepEqual(parts, whole, `case ${i}`);
+  }
+});
+
+test("the last byte can be taken out of a sum", () => {
+  const state = { hi: 0, lo: 0 };
+  for (let n = 0; n < 4096; n++) {
+    const before = valueOf(state);
+    const byte = Uint8Array.of(n * 151);
+    crc64(byte, 0, 1, state);
+    const undone = { ...state };
+    undoCrc64(undone, byte[0]!);
+    assert.equal(valueOf(undone), before);
   }
 });

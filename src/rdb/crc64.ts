@@ -107,6 +107,16 @@ function addWords(view: DataView, start: number, end: number, state: Crc64): voi
   state.hi = hi;
 }
 
+/** Undoes the step that has taken this byte. No two entries of a table have the same top byte. */
+export function undoCrc64(state: Crc64, byte: number): void {
+  let index = 0;
+  while (TABLE[2 * index + 1]! >>> 24 !== state.hi >>> 24) index++;
+  const lo = state.lo ^ TABLE[2 * index]!;
+  const hi = state.hi ^ TABLE[2 * index + 1]!;
+  state.hi = (hi << 8) | (lo >>> 24);
+  state.lo = (lo << 8) | (index ^ byte);
+}
+
 /** Writes the sum as files hold it: eight bytes, little-endian. Returns the offset behind it. */
 export function writeCrc64(state: Crc64, buf: Uint8Array, at: number): number {
   for (let i = 0; i < 4; i++) {

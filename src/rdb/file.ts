@@ -13,9 +13,9 @@ import { assert } from "../base/assert.ts";
 import { copyBytes, latin1, latin1Bytes } from "../base/bytes.ts";
 import { int64, int64ToNumber } from "../base/int64.ts";
 import { RDB_VERSION_READ_MAX } from "../limits.ts";
-import { type Crc64, crc64 } from "./crc64.ts";
+import { type Crc64, crc64, undoCrc64, writeCrc64 } from "./crc64.ts";
 import { RdbReader, typeInVersion, VALKEY_VERSION } from "./reader.ts";
-import type { RdbWriter } from "./writer.ts";
+import { RdbWriter } from "./writer.ts";
 
 const SLOT_INFO = 244;
 const FUNCTION = 245;
@@ -99,6 +99,25 @@ export function writeKey(
 export function writeFileEnd(to: RdbWriter): void {
   to.byte(END);
   to.checkSum();
+}
+
+/** The opcode and the check sum. */
+export const FILE_END_BYTES = 9;
+
+/** What takes the place of these last bytes of a file, to give it one more fact. */
+export function fileEndWithFact(end: Uint8Array, name: string, value: string): Uint8Array {
+  const view = new DataView(end.buffer, end.byteOffset);
+  const sum = { lo: view.getInt32(1, true), hi: view.getInt32(5, true) };
+  const to = new RdbWriter();
+  writeFact(to, name, value);
+  writeFileEnd(to);
+  const sumAt = to.length - 8;
+  // A sum of 0 says that the file has none.
+  if (sum.lo !== 0 || sum.hi !== 0) {
+    undoCrc64(sum, END);
+    crc64(to.bytes, 0, sumAt, sum);
+  }
+  return to.bytes.subarray(0, writeCrc64(sum, to.bytes, sumAt));
 }
 
 /** The name of a fact that the reader adds; its value names a module whose record was skipped. */

@@ -14,6 +14,7 @@ import type { StreamClients } from "../server/replication.ts";
 import { type Agreement, type Introduction, loginWords, type SyncOffer } from "./handshake.ts";
 import { Inflow } from "./inflow.ts";
 import { showPrimary } from "./primary-row.ts";
+import type { ReceivedFile } from "./received-file.ts";
 import { SnapshotLoader } from "./snapshot-loader.ts";
 import { StreamApplier } from "./stream-applier.ts";
 import { unsupportedIn } from "./unsupported.ts";
@@ -56,6 +57,8 @@ export type FollowerHost = {
   emptied(): void;
   /** The data is that at an offset of the primary's history, where the log begins anew. */
   replaced(id: string, offset: number): void;
+  /** The loaded snapshot becomes this server's own. Returns the error, or null. */
+  keep(file: ReceivedFile): string | null;
   /** The stream of a primary begins; null: the data is no primary's any more. */
   sourceChanged(source: Source | null): void;
 };
@@ -89,7 +92,8 @@ export class Follower implements UpstreamHost {
   private heardMs = 0;
   /**
    * A command of the stream could not run. To go on in front of it would fail again, and repeat the
-   * rest of its transaction each time: only a full sync helps.
+   * rest of its transaction each time: only a full sync helps. So it does if the last one's
+   * snapshot could not be kept.
    */
   private hasDiverged = false;
   /** Null unless the primary of this link takes acknowledgements that it has not asked for. */
@@ -372,6 +376,7 @@ export class Follower implements UpstreamHost {
       context.log("notice", "Successful partial resynchronization with master.");
       if (how.id !== context.replication.id) this.host.renamed(how.id);
       this.host.resumed();
+      this.join();
       this.goOn(this.lastDatabase);
     }
   }
@@ -387,12 +392,16 @@ export class Follower implements UpstreamHost {
     };
   }
 
+  /** The data is a part of the primary's history. */
+  private join(): void {
+    this.host.terms.linked(this.offer);
+    this.setSource({ id: this.parts.context.replication.id, place: this.placeKey });
+  }
+
   private goOn(database: number): void {
     const upstream = this.upstream!;
     this.hideRow = showPrimary(this.host.clients, upstream.link, () => upstream.onClose());
     this.heard();
-    this.host.terms.linked(this.offer);
-    this.setSource({ id: this.parts.context.replication.id, place: this.placeKey });
     this.parts.context.replicationFacts.set("is_replacing", 0);
     this.obstacle = null;
     this.setState("connected");
@@ -444,6 +453,7 @@ export class Follower implements UpstreamHost {
         this.setSource(null);
       },
       done: (error, database) => {
+        const { file } = this.loader!;
         this.loader = null;
         facts.set("loads_snapshot", 0);
         if (error !== null) {
@@ -451,9 +461,15 @@ export class Follower implements UpstreamHost {
           return;
         }
         this.lastDatabase = database;
-        this.hasDiverged = false;
         facts.set("is_emptied", 0);
         this.host.replaced(id, offset);
+        this.join();
+        const problem = file?.isKept ? this.host.keep(file) : null;
+        this.hasDiverged = problem !== null;
+        if (problem !== null) {
+          this.lost(`Failed trying to keep the MASTER synchronization DB: ${problem}`);
+          return;
+        }
         log("notice", "MASTER <-> REPLICA sync: Finished with success");
         upstream.pause(false);
         this.goOn(database);

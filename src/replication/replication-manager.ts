@@ -166,7 +166,13 @@ export class ReplicationManager {
         this.primary.watcher.show();
         this.changeHistory({ id });
         this.forgetOwnWrites();
-        persistence.replaced();
+        persistence.refilled();
+      },
+      keep: (file) => {
+        const error =
+          file.finish(this.journal!.notes?.text ?? null) ?? persistence.adopt(file.path);
+        file.remove();
+        return error;
       },
       sourceChanged: (source) => {
         this.journal?.notes?.noteSource(source);

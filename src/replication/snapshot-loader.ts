@@ -19,6 +19,7 @@ import { emptyDatabase } from "../keyspace/flush.ts";
 import type { Locked } from "../server/dispatch/barrier.ts";
 import { ASYNC_LOADING, LOADING } from "../server/dispatch/gate.ts";
 import { MemoryPipe } from "./memory-pipe.ts";
+import { ReceivedFile } from "./received-file.ts";
 
 export type LoadHost = {
   /** The old data is about to go. */
@@ -32,8 +33,8 @@ export class SnapshotLoader {
   isReceived = false;
   private readonly parts: JournalDeps;
   private readonly host: LoadHost;
-  /** Of the file that takes the snapshot first; null without one. */
-  private readonly path: string | null;
+  /** It takes the snapshot first; null without one. */
+  readonly file: ReceivedFile | null;
   /** Empty unless the snapshot is loaded beside the old data. */
   private readonly staged: readonly Database[];
   private readonly reason: number;
@@ -47,13 +48,13 @@ export class SnapshotLoader {
 
   /** `id` names the history that the snapshot is of. */
   constructor(parts: JournalDeps, id: string, host: LoadHost) {
-    const { config, facts, replication, seats, store } = parts.context;
+    const { config, replication, seats, store } = parts.context;
     this.parts = parts;
     this.host = host;
     const way = config.text("repl-diskless-load");
     const isBeside = way === "swapdb";
     const isDiskless = isBeside || way === "flushdb" || (way === "on-empty-db" && this.isEmpty);
-    this.path = isDiskless ? null : parts.pathOf(`temp-${facts.processId}.received`);
+    this.file = isDiskless ? null : new ReceivedFile(parts);
     this.staged = isBeside ? store.databases.map((db) => db.staged()) : [];
     // Redis serves only data of the same history meanwhile. A member of a quorum must stay able to
     // change its role, however slowly the snapshot comes.
@@ -78,11 +79,11 @@ export class SnapshotLoader {
 
   /** Where the snapshot's bytes go, or why they cannot. `size` is -1 if it is not known. */
   open(size: number): OutputFile | string {
-    if (this.path !== null) {
-      const opened = this.parts.disk.openOutput(this.path, 0);
-      return opened.ok
-        ? opened.file
-        : `${this.path}: ${opened.error} (repl-diskless-load swapdb needs no file)`;
+    if (this.file !== null) {
+      const opened = this.file.open(size);
+      return typeof opened === "string"
+        ? `${this.file.path}: ${opened} (repl-diskless-load swapdb needs no file)`
+        : opened;
     }
     const pipe = new MemoryPipe(Math.max(size, 0), this.parts.soon);
     this.load(pipe.input);
@@ -94,18 +95,24 @@ export class SnapshotLoader {
     const { disk } = this.parts;
     this.isReceived = true;
     if (this.awaitsMark) this.end(null);
-    if (this.path === null) return;
-    const opened = disk.openInput(this.path);
-    disk.remove(this.path);
-    if (opened.ok) this.load(opened.file);
-    else this.host.done(opened.error, 0);
+    if (this.file === null) return;
+    const opened = disk.openInput(this.file.path);
+    if (opened.ok) {
+      this.file.loading(opened.file.size);
+      this.load(opened.file);
+    } else this.done(opened.error);
+  }
+
+  private done(error: string | null): void {
+    if (error !== null) this.file?.remove();
+    this.host.done(error, this.database);
   }
 
   /** The link is gone. `loading_since` tells when what was loaded is gone too. */
   stop(): void {
     this.isStopped = true;
     this.loader.problem = "the link to the master is gone";
-    if (this.path !== null) this.parts.disk.remove(this.path);
+    this.file?.remove();
     if (this.awaitsMark) this.end(this.loader.problem);
   }
 
@@ -128,7 +135,8 @@ export class SnapshotLoader {
     if (this.staged.length === 0) taker.beforeKeys = (goOn) => this.empty(goOn);
     new FileFeed(file, taker, (error) => {
       if (error === null && !this.isReceived) this.awaitsMark = true;
-      else this.end(error);
+      else if (this.file === null) this.end(error);
+      else this.file.whenSynced(() => this.end(error));
     });
   }
 
@@ -161,7 +169,7 @@ export class SnapshotLoader {
       if (hasSwapped) this.host.emptied();
       this.showLoading(false);
       if (this.isStopped) context.log("warning", "Internal error in RDB reading: it broke off");
-      else this.host.done(problem, this.database);
+      else this.done(problem);
     });
   }
 
@@ -178,7 +186,7 @@ export class SnapshotLoader {
     }
     this.tellClients();
     // The snapshot file still has the old data, so a save point must come due.
-    context.stats.add(DIRTY, Math.max(keys, 1));
+    if (!this.file?.isKept) context.stats.add(DIRTY, Math.max(keys, 1));
     context.files.set("loaded_keys", keys);
     context.log("notice", `Done loading RDB, keys loaded: ${keys}`);
     return null;

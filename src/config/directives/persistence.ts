@@ -67,7 +67,7 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     type: yesNo,
     default: "no",
     summary: "Deletes snapshots that were made for replication only.",
-    differs: "They are deleted in any case.",
+    differs: "Without save points, a replica keeps one only to replace its own snapshot.",
   },
   {
     name: "rdb-save-incremental-fsync",

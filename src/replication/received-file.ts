@@ -1,0 +1,90 @@
+/**
+ * The file that takes the snapshot of a full sync. Once it is loaded it takes the place of this
+ * server's own snapshot, so that a restart does not go back to the data from before the sync.
+ */
+import type { OutputFile } from "../env/disk.ts";
+import type { JournalDeps } from "../journal/journal-deps.ts";
+import { NOTES_FACT } from "../journal/position-notes.ts";
+import { FILE_END_BYTES, fileEndWithFact } from "../rdb/file.ts";
+
+/** Follows a snapshot of unknown size. */
+const MARK_BYTES = 40;
+
+export class ReceivedFile {
+  readonly path: string;
+  /** False for a server that neither writes snapshots nor has one. */
+  readonly isKept: boolean;
+  private readonly parts: JournalDeps;
+  private markBytes = 0;
+  private last: Uint8Array = new Uint8Array(0);
+  private problem: string | null = null;
+  /** Null unless a sync is under way. */
+  private afterSync: (() => void)[] | null = null;
+
+  constructor(parts: JournalDeps) {
+    const { context, disk, pathOf } = parts;
+    const { config } = context;
+    const name = config.text("dbfilename");
+    const replacesOne = disk.sizeOf(pathOf(name)) > 0 && !config.flag("rdb-del-sync-files");
+    this.parts = parts;
+    this.path = pathOf(`temp-${context.facts.processId}.received`);
+    this.isKept = name !== "" && (config.text("save") !== "" || replacesOne);
+  }
+
+  /** Where the bytes go, or why they cannot. `size` is -1 if it is not known. */
+  open(size: number): OutputFile | string {
+    const opened = this.parts.disk.openOutput(this.path, 0);
+    if (!opened.ok) return opened.error;
+    const { file } = opened;
+    this.markBytes = size < 0 ? MARK_BYTES : 0;
+    return {
+      size: 0,
+      append: (bytes, done) => {
+        const most = FILE_END_BYTES + this.markBytes;
+        this.last = Uint8Array.of(...this.last, ...bytes.subarray(-most)).subarray(-most);
+        file.append(bytes, done);
+      },
+      sync: (done) => file.sync(done),
+      close: () => file.close(),
+    };
+  }
+
+  /** The load begins. Meanwhile the file goes to the disk, so that `finish` hardly blocks. */
+  loading(size: number): void {
+    const opened = this.isKept ? this.parts.disk.openOutput(this.path, size) : null;
+    if (opened === null) this.remove();
+    if (!opened?.ok) return;
+    const waiting: (() => void)[] = [];
+    this.afterSync = waiting;
+    opened.file.sync((error) => {
+      opened.file.close();
+      this.problem = error;
+      this.afterSync = null;
+      for (const run of waiting) run();
+    });
+  }
+
+  whenSynced(run: () => void): void {
+    if (this.afterSync === null) run();
+    else this.afterSync.push(run);
+  }
+
+  /** Makes it a snapshot on the disk, with a member's position notes. Returns the error, or null. */
+  finish(notes: string | null): string | null {
+    if (this.problem !== null) return this.problem;
+    const { disk } = this.parts;
+    const end = this.last.subarray(0, FILE_END_BYTES);
+    const opened = disk.openOutput(this.path, disk.sizeOf(this.path) - this.last.length);
+    if (!opened.ok) return opened.error;
+    const { file } = opened;
+    const error =
+      file.appendNow(notes === null ? end : fileEndWithFact(end, NOTES_FACT, notes)) ??
+      file.syncNow();
+    file.close();
+    return error;
+  }
+
+  remove(): void {
+    this.parts.disk.remove(this.path);
+  }
+}
