@@ -127,3 +127,14 @@ test("the snapshot of a full sync ranks a replica after a crash", () => {
   for (const server of [primary, replica]) server.start();
   assert.equal(writer().ask("GET", "{b}"), "new");
 });
+
+test("a small snapshot that begins right after a write has its offset", () => {
+  const { primary, stage, writer } = cluster(6, { appendonly: "no" });
+  primary.open(0).send([["BGSAVE"], ["SET", "{b}", "saved"]]);
+  stage.time.run(200);
+  assert.match(primary.disk.files.get("/data/dump.rdb")!.bytes.toString(), /repl-offset/);
+  primary.ask("SET", "{b}", "new");
+  primary.kill();
+  primary.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});

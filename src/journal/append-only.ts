@@ -9,7 +9,6 @@
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
 import { writeFact } from "../rdb/file.ts";
-import type { RdbWriter } from "../rdb/writer.ts";
 import { LOG_FAILS } from "../server/dispatch/gate.ts";
 import { LogApplier } from "./apply.ts";
 import { ApplySession } from "./apply-session.ts";
@@ -21,7 +20,7 @@ import { type LogEvent, type LogState, nextLogState } from "./log-state.ts";
 import { LogTaker } from "./log-taker.ts";
 import type { LogPart } from "./manifest.ts";
 import { NOTES_FACT, NoteReader } from "./position-notes.ts";
-import { saveSnapshot } from "./save-job.ts";
+import { type SavePlan, saveSnapshot } from "./save-job.ts";
 import { positionOfNote } from "./saved-position.ts";
 import { REPLACED } from "./snapshot.ts";
 import type { SnapshotFile } from "./snapshot-file.ts";
@@ -264,21 +263,23 @@ export class AppendOnly {
       else end(problem);
     };
     let hasBegun = false;
-    let notes: string | undefined;
     const begun = (): void => {
       hasBegun = true;
       journal.mark(() => {
-        notes = journal.notes?.text;
         if (stopped()) half(null);
         else this.turnOver(journal, part, () => half(null));
       });
     };
-    const ended = (to: RdbWriter): void => {
-      if (notes !== undefined) writeFact(to, NOTES_FACT, notes);
-    };
+    const findLastFacts: SavePlan["findLastFacts"] = (found) =>
+      journal.mark(() => {
+        const notes = journal.notes?.text;
+        found((to) => {
+          if (notes !== undefined) writeFact(to, NOTES_FACT, notes);
+        });
+      });
     const saved: Done = (error) => (hasBegun ? half(error) : end(error));
     const isWanted = (): boolean => !stopped() && !(context.isFrozen && this.isComplete);
-    saveSnapshot(this.parts, { path, isBase: true, isWanted, begun, ended, done: saved });
+    saveSnapshot(this.parts, { path, isBase: true, isWanted, begun, findLastFacts, done: saved });
   }
 
   /** Everything behind this place of the log goes to a new part. */

@@ -9,6 +9,8 @@ import { CANCELLED, SnapshotJob } from "./snapshot-job.ts";
 /** Bytes that are written at once. */
 const PIECE_BYTES = 1 << 17;
 
+type FactWriter = (to: RdbWriter) => void;
+
 export type SavePlan = {
   readonly path: string;
   /** It is the beginning of an append-only log. */
@@ -18,8 +20,11 @@ export type SavePlan = {
   readonly choice?: KeyChoice;
   /** See `SnapshotPlan`. It may write more facts. */
   begun(to: RdbWriter): void;
-  /** All keys are written. It may write facts that were not known at the beginning. */
-  ended?(to: RdbWriter): void;
+  /**
+   * Called like `begun`. It calls back with what writes the facts behind the keys, once the journal
+   * has reached that moment. A few keys are written sooner, and the file waits.
+   */
+  findLastFacts?(found: (write: FactWriter) => void): void;
   isWanted(): boolean;
   readonly done: Done;
 };
@@ -45,6 +50,12 @@ export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
     done(error);
   };
   const objection = (): string | null => (isWanted() ? null : CANCELLED);
+  let writeLastFacts: FactWriter | null = plan.findLastFacts === undefined ? () => {} : null;
+  let hasKeys = false;
+  const finish = (): void => {
+    writeLastFacts!(writer);
+    file.finish(end, objection);
+  };
   new SnapshotJob(parts, {
     choice,
     isWanted,
@@ -52,16 +63,17 @@ export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
     pieceBytes: PIECE_BYTES,
     begun() {
       beginRdb(context, writer, isBase);
+      plan.findLastFacts?.((write) => {
+        writeLastFacts = write;
+        if (hasKeys) parts.soon(finish);
+      });
       plan.begun(writer);
     },
     flush: (flushed) => file.flush(flushed),
     done(error) {
-      if (error !== null) {
-        end(error);
-        return;
-      }
-      plan.ended?.(writer);
-      file.finish(end, objection);
+      hasKeys = error === null;
+      if (error !== null) end(error);
+      else if (writeLastFacts !== null) finish();
     },
   }).begin();
 }

@@ -10,13 +10,8 @@ import { NOTES_FACT, NoteReader, notesAt } from "./position-notes.ts";
 import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, RdbTaker } from "./rdb-file.ts";
 import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
-import { saveSnapshot, temporaryOf } from "./save-job.ts";
-import {
-  type FiledPosition,
-  type Locate,
-  positionOfFacts,
-  writePosition,
-} from "./saved-position.ts";
+import { type SavePlan, saveSnapshot, temporaryOf } from "./save-job.ts";
+import { type Locate, positionOfFacts, writePosition } from "./saved-position.ts";
 import { REPLACED } from "./snapshot.ts";
 import { CANCELLED } from "./snapshot-job.ts";
 
@@ -106,7 +101,6 @@ export class SnapshotFile {
       return;
     }
     let changes = 0;
-    let position: FiledPosition | null = null;
     const ended = this.begin(() => changes, done);
     const isFinal = context.isFrozen;
     const { files } = context;
@@ -116,7 +110,7 @@ export class SnapshotFile {
       flushSaves !== null && flushSaves !== files.get("flush_saves");
     const cancels = files.get("save_cancels");
     const isCancelled = (): boolean => context.isFrozen || files.get("save_cancels") !== cancels;
-    const plan = {
+    const plan: SavePlan = {
       id,
       isWanted: () => !isOvertaken() && (isFinal || !isCancelled()),
       path: this.path,
@@ -125,13 +119,12 @@ export class SnapshotFile {
         changes = context.stats.sum("dirty");
         flushSaves = files.get("flush_saves");
         files.set("saving_id", id);
-        if (locate === null) return;
         // In front of the keys it tells the loader to keep those that have expired.
-        writeFact(to, "repl-id", context.replication.id);
-        locate((found) => (position = found));
+        if (locate !== null) writeFact(to, "repl-id", context.replication.id);
       },
-      ended(to: RdbWriter) {
-        if (position !== null) writePosition(to, position);
+      findLastFacts(found) {
+        if (locate === null) found(() => {});
+        else locate((position) => found((to) => writePosition(to, position)));
       },
       done(error: string | null) {
         if (!isOvertaken()) {
