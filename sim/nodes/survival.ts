@@ -147,6 +147,12 @@ export class Survival {
 
   private readAll({ client, copies }: Watched): void {
     for (const server of this.servers) {
+      const { disk, phase, starts } = server;
+      const hasFiles = [...disk.files.keys()].some((path) => /\.(rdb|aof)$/.test(path));
+      if (phase === "down" && !hasFiles) {
+        copies.set(server, { atMs: this.stage.time.nowMs, starts, numbers: new Set() });
+        continue;
+      }
       const copy = this.read(client, server);
       if (copy === null) continue;
       // Only a fault destroys a copy. What a running server drops, it was told to drop.

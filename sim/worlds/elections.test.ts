@@ -165,11 +165,43 @@ test("a primary that is back while the election is delayed takes no write", () =
   const mend = stage.cut((a, b) => a === primary || b === primary);
   while (!stage.events.some((event) => event.includes("has failed"))) stage.time.run(10);
   stage.time.run(100);
-  for (const server of [replica, sibling]) server.pause();
+  // They cannot ask for votes without saving the epoch.
+  for (const { disk } of [replica, sibling]) disk.state = "full";
   mend();
   stage.time.run(1.5 * TIMEOUT_MS);
   assert.equal(writersOf(servers, "{b}").length, 0);
+  for (const { disk } of [replica, sibling]) disk.state = "sound";
+  assert.equal(writer().ask("GET", "{b}"), "old");
+});
+
+test("a replica that was stopped does not win with the votes from before", () => {
+  const { primary, replica, stage, writeWithout, writer } = cluster(6);
+  writeWithout(replica);
+  primary.kill();
+  while (!stage.events.some((event) => event.includes("votes for"))) stage.time.run(0.05);
+  replica.pause();
+  primary.start();
+  assert.equal(writer().ask("SET", "{b}", "newer"), "OK");
+  replica.resume();
+  stage.time.run(TIMEOUT_MS);
+  assert.equal(writer().ask("GET", "{b}"), "newer");
+});
+
+test("a primary that has yielded is not replaced by a replica that has lost its data since", () => {
+  const more = { appendonly: "no", "cluster-replica-validity-factor": 0 };
+  const { primary, replica, sibling, stage, writer } = cluster(7, more);
+  primary.ask("SAVE");
+  primary.ask("SET", "{b}later", 1);
+  primary.ask("WAIT", 2, 0);
+  stage.time.run(TIMEOUT_MS);
+  for (const server of [primary, replica, sibling]) server.pause();
+  primary.kill();
+  primary.start();
   for (const server of [replica, sibling]) server.resume();
+  while (!stage.events.some((event) => event.includes("it takes over"))) stage.time.run(10);
+  stage.time.run(50);
+  for (const server of [sibling, replica]) server.kill();
+  replica.start();
   assert.equal(writer().ask("GET", "{b}"), "old");
 });
 
@@ -249,7 +281,10 @@ test("a node knows its offset after a kill, a restart and a rewrite", () => {
     primary.start();
     stage.until(() => (primary.phase === "running" ? null : "it loads"));
     assert.equal(primary.replication("master_repl_offset"), offset);
-    assert.match(primary.disk.files.get(lastPart(primary))!.bytes.toString(), /#ZH-LOG \d+\r\n$/);
+    assert.match(
+      primary.disk.files.get(lastPart(primary))!.bytes.toString(),
+      /#ZH-LOG \d+\r\n(#ZH-GEN [\d ]+\r\n)+$/,
+    );
     rest();
   }
 });

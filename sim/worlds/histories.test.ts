@@ -2,9 +2,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unlinked } from "../nodes/checks.ts";
+import { PORT, SimServer } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
+import { discord, found } from "./cluster.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 const isData = (path: string) => /\.(rdb|aof|manifest)$/.test(path);
+
+function shutDown(stage: Stage, ...servers: SimServer[]): void {
+  for (const server of servers) {
+    server.ask("SHUTDOWN");
+    stage.until(() => (server.phase === "down" ? null : "it still runs"));
+  }
+}
 
 for (const [files, directives] of Object.entries({
   "append-only files": {},
@@ -28,10 +38,7 @@ for (const [files, directives] of Object.entries({
       assert.equal(writer().ask("SET", "{b}", "new"), "OK");
       stage.until(() => unlinked([primary, sibling]));
       assert.equal(primary.ask("WAIT", 1, 0), "1");
-      for (const server of [sibling, primary]) {
-        server.ask("SHUTDOWN");
-        stage.until(() => (server.phase === "down" ? null : "it still runs"));
-      }
+      shutDown(stage, sibling, primary);
       for (const server of [replica, isPrimaryBack ? primary : sibling]) server.start();
       assert.equal(writer().ask("GET", "{b}"), "new");
     });
@@ -40,10 +47,7 @@ for (const [files, directives] of Object.entries({
   test(`with ${files}, a replica that comes late after a shutdown needs no full sync`, () => {
     const quiet = { ...directives, "repl-ping-replica-period": 3600 };
     const { primary, replica, rest, stage, writer } = cluster(6, quiet);
-    for (const server of [replica, primary]) {
-      server.ask("SHUTDOWN");
-      stage.until(() => (server.phase === "down" ? null : "it still runs"));
-    }
+    shutDown(stage, replica, primary);
     primary.start();
     assert.equal(writer().ask("SET", "{b}", "new"), "OK");
     replica.start();
@@ -52,13 +56,15 @@ for (const [files, directives] of Object.entries({
   });
 }
 
-test("a primary that nobody can reach does not pass its old snapshot off as the best copy", () => {
-  const { primary, servers, stage, writer } = cluster(6, { appendonly: "no" });
-  primary.ask("SAVE");
+test("a primary that nobody can reach does not pass its old files off as the best copy", () => {
+  const { primary, servers, stage, writer } = cluster(6);
+  const log = [...primary.disk.files].findLast(([path]) => path.endsWith(".incr.aof"))![1];
+  const { size } = log;
   primary.ask("SET", "{b}", "new");
   assert.equal(primary.ask("WAIT", 1, 0), "1");
   for (const server of servers.slice(1)) server.pause();
   primary.kill();
+  log.truncate(size);
   primary.start();
   stage.time.run(2 * TIMEOUT_MS);
   primary.kill();
@@ -89,7 +95,7 @@ test("a new primary whose snapshot is older than its term yields to a replica of
   sibling.ask("CONFIG", "SET", "masterauth", "wrong", "cluster-replica-no-failover", "yes");
   stage.time.run(TIMEOUT_MS);
   primary.kill();
-  assert.equal(writer(), replica);
+  assert.equal(writer().name, replica.name);
   sibling.ask("CONFIG", "SET", "cluster-replica-no-failover", "no");
   stage.time.run(TIMEOUT_MS);
   replica.kill();
@@ -108,7 +114,7 @@ for (const isSiblingAhead of [true, false]) {
     primary.ask("CONFIG", "SET", "masterauth", "wrong");
     better.ask("CLUSTER", "FAILOVER");
     stage.time.run(TIMEOUT_MS);
-    assert.equal(writer(), better);
+    assert.equal(writer().name, better.name);
     better.kill();
     assert.equal(writer().ask("GET", "{b}"), "new");
   });
@@ -138,3 +144,117 @@ test("a small snapshot that begins right after a write has its offset", () => {
   primary.start();
   assert.equal(writer().ask("GET", "{b}"), "new");
 });
+
+test("a new primary that went on from an old snapshot does not yield to the one it replaced", () => {
+  const { primary, replica, stage, writer } = cluster(6, { appendonly: "no", save: "3600 1" });
+  replica.ask("SAVE");
+  primary.ask("SET", "{b}abandoned", "x".repeat(5000));
+  primary.ask("SAVE");
+  primary.kill();
+  assert.equal(writer().name, replica.name);
+  replica.kill();
+  replica.start();
+  assert.equal(writer().ask("SET", "{b}", "new"), "OK");
+  shutDown(stage, replica);
+  for (const server of [primary, replica]) server.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+for (const then of ["restarts", "is stopped"]) {
+  test(`a replica that has missed a failover and a failback loses when the primary ${then}`, () => {
+    const more = { appendonly: "no", save: "3600 1" };
+    const { primary, replica, sibling, stage, writer } = cluster(7, more);
+    primary.ask("SAVE");
+    primary.ask("SET", "{b}kept", 1);
+    primary.ask("WAIT", 2, 0);
+    replica.ask("SAVE");
+    primary.ask("SET", "{b}abandoned", "x".repeat(5000));
+    primary.ask("WAIT", 2, 0);
+    sibling.ask("SAVE");
+    for (const server of [sibling, replica, primary]) server.kill();
+    for (const server of [replica, primary]) server.start();
+    assert.equal(writer().name, replica.name);
+    stage.until(() => unlinked([primary, replica]));
+    primary.ask("CLUSTER", "FAILOVER");
+    stage.time.run(1000);
+    assert.equal(writer().name, primary.name);
+    assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+    assert.equal(primary.ask("WAIT", 1, 0), "1");
+    if (then === "restarts") {
+      shutDown(stage, replica, primary);
+      for (const server of [primary, replica]) server.start();
+    } else primary.pause();
+    sibling.start();
+    assert.equal(writer().ask("GET", "{b}"), "new");
+  });
+}
+
+test("a replica stays linked to a restarted primary whose other replica is away", () => {
+  const more = { appendonly: "no", "repl-ping-replica-period": 3600 };
+  const { primary, replica, sibling, stage, writer } = cluster(7, more);
+  for (const server of [primary, replica]) server.ask("SAVE");
+  for (const server of [sibling, replica, primary]) server.kill();
+  for (const server of [replica, primary]) server.start();
+  assert.equal(writer().ask("SET", "{b}", "new"), "OK");
+  stage.until(() => unlinked([primary, replica]));
+  assert.match(String(primary.ask("INFO", "stats")), /sync_full:0/);
+});
+
+test("a backup from before a rollback of the whole shard does not undo it", () => {
+  const { primary, replica, rest, writer } = cluster(6, { appendonly: "no" });
+  for (const server of [primary, replica]) server.ask("SAVE");
+  primary.ask("SET", "{b}abandoned", "x".repeat(5000));
+  primary.ask("WAIT", 1, 0);
+  const { files } = replica.disk;
+  const early = files.get("/data/dump.rdb")!;
+  replica.ask("SAVE");
+  const late = files.get("/data/dump.rdb")!;
+  for (const server of [replica, primary]) server.kill();
+  files.set("/data/dump.rdb", early);
+  for (const server of [primary, replica]) server.start();
+  rest();
+  assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+  primary.ask("SAVE");
+  for (const server of [replica, primary]) server.kill();
+  files.set("/data/dump.rdb", late);
+  for (const server of [primary, replica]) server.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+test("a snapshot from before the first replica does not empty that replica", () => {
+  const stage = new Stage("first replica");
+  const directives = { "cluster-enabled": "yes", "failover-on-crash": "no" };
+  const servers = [1, 2, 3].map((n) => new SimServer(stage, n, directives));
+  const [primary, replica] = [servers[0]!, new SimServer(stage, 4, directives)];
+  const all = [...servers, replica];
+  found(stage, servers);
+  stage.until(() => discord(servers));
+  primary.ask("SET", "{b}", "saved");
+  primary.ask("SAVE");
+  replica.ask("CLUSTER", "MEET", primary.host, PORT);
+  const id = String(primary.ask("CLUSTER", "MYID"));
+  stage.until(() => (replica.ask("CLUSTER", "REPLICATE", id) === "OK" ? null : "they do not meet"));
+  stage.until(() => unlinked(all) ?? discord(all));
+  primary.ask("SET", "{b}", "new");
+  assert.equal(primary.ask("WAIT", 1, 0), "1");
+  primary.kill();
+  primary.start();
+  stage.until(() => unlinked(all) ?? discord(all));
+  assert.equal(replica.ask("GET", "{b}"), "new");
+});
+
+for (const appendonly of ["yes", "no"]) {
+  test(`appendonly ${appendonly}: what an emptied primary writes outranks its absent replica`, () => {
+    const { primary, replica, stage, writer } = cluster(6, { appendonly, save: "3600 1" });
+    primary.ask("SET", "{b}abandoned", "x".repeat(5000));
+    primary.ask("WAIT", 1, 0);
+    shutDown(stage, replica);
+    primary.kill();
+    primary.disk.erase(isData);
+    primary.start();
+    assert.equal(writer().ask("SET", "{b}", "new"), "OK");
+    shutDown(stage, primary);
+    for (const server of [replica, primary]) server.start();
+    assert.equal(writer().ask("GET", "{b}"), "new");
+  });
+}

@@ -1,117 +1,57 @@
-/**
- * The offset that stands for this node's data in an election.
- *
- * Offsets compare only within one primary's term, since a deposed primary may have written more
- * than its successor. So data of an earlier term gets a small number instead, which is the greater
- * the later its epoch: any epoch that its primary had while the data came. The terms of a shard
- * follow one another, so these epochs order them. Within one epoch the number's fraction does,
- * which is made of the offset.
- */
+/** What this node's data counts for in an election. */
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
-import { MESSAGE_EARLIER, RANK_STEPS } from "./bus/packet.ts";
-import type { Takeover } from "./state/host.ts";
-import type { SavedCluster } from "./state/nodes-conf.ts";
+import { shardOf } from "../replication/generation.ts";
+import type { Rank } from "./state/rank.ts";
 import type { View } from "./state/view.ts";
 
-/** Less than the offset after any write. Data that is this many epochs old or older ranks 1. */
-const EARLIER_MAX = 32;
+const NOTHING: Rank = { generation: [0, 0], offset: 0 };
 
 export class DataRank {
-  /** Changes of role that the journal's thread has not made yet. */
-  roleChanges = 0;
+  /** Where the files ended at the start. */
+  restoredOffset = 0;
+  /** They had no position notes: Redis has written them, or format version 1. */
+  hasForeignFiles = false;
+  /** The offset at which this primary has shut down: the last process's, until this one ends. */
+  private endOffset: number | undefined;
+  private hasEnded = false;
   private readonly view: View;
   private readonly facts: ReplicationFacts;
-  /** The shard that the data is of; empty if that is not known. */
-  private shardId: string;
-  private epoch: number;
-  private lastTakeover: Takeover | undefined;
 
-  constructor(view: View, facts: ReplicationFacts, saved: SavedCluster | null) {
-    const { myself } = view;
-    const { dataEpoch, takeoverEpoch: epoch, takeoverOffset: offset } = saved ?? {};
+  constructor(view: View, facts: ReplicationFacts, finalOffset: number | undefined) {
     this.view = view;
     this.facts = facts;
-    this.shardId = myself.isPrimary || dataEpoch !== undefined ? myself.shardId : "";
-    this.epoch = dataEpoch ?? myself.speaksFor.configEpoch;
-    if (epoch !== undefined && offset !== undefined) this.lastTakeover = { epoch, offset };
+    this.endOffset = finalOffset;
   }
 
-  get offset(): number {
-    const offset = this.facts.get("log_end");
-    if (!this.isEarlier) return offset;
-    const isWhole = this.facts.get("is_emptied") === 0;
-    const isOfShard = this.shardId === this.view.myself.shardId;
-    return isOfShard && isWhole ? this.rankOf(this.epoch, offset) : 0;
-  }
-
-  /**
-   * Of a primary that has restarted. Files that end where it took over, or before, hold data of the
-   * earlier term. They compete as such, unless a replica has data of the present one.
-   */
-  ofFiles(offset: number): number {
-    const { takeover } = this;
-    if (takeover === undefined || offset > takeover.offset) return offset;
-    const isReplicated = this.view.myself.replicas.some((one) => one.offset >= EARLIER_MAX + 1);
-    return isReplicated ? offset : this.rankOf(takeover.epoch, offset);
-  }
-
-  /** This replica is about to take the place of its primary. */
-  takesOver(): void {
-    this.catchUp();
-    this.lastTakeover = { epoch: this.epoch, offset: this.facts.get("log_end") };
-  }
-
-  get takeover(): Takeover | undefined {
-    this.catchUp();
-    return this.lastTakeover;
-  }
-
-  /** The data is not known to be of the present primary's term. */
-  get isEarlier(): boolean {
+  get rank(): Rank {
+    const { facts } = this;
     const { myself } = this.view;
-    this.catchUp();
-    if (this.isCurrent) return false;
-    if (!this.isFromPrimary) return true;
-    // The primary may have lost its place and won it back, of which only a sibling's data tells.
-    return myself.speaksFor.replicas.some(
-      (one) => one.says(MESSAGE_EARLIER) && Math.floor(one.offset) > this.placeOf(this.epoch),
-    );
+    // Keys that expire meanwhile move the log on, and bring back no write that the files lack.
+    const offset = this.isRecovering ? this.restoredOffset : facts.get("log_end");
+    if (facts.get("generation_shard") === shardOf(myself.shardId) + 1)
+      return { generation: [facts.get("generation_epoch"), facts.get("generation_ms")], offset };
+    // A replica's data may be of any shard. Foreign files rank as a foreign primary's history does.
+    if (myself.isReplica || offset === 0) return NOTHING;
+    return { generation: [this.hasForeignFiles ? myself.configEpoch : 0, 0], offset };
   }
 
-  /** The epoch of the data, if the primary has a later one: a restart must not forget it. */
-  get olderEpoch(): number | undefined {
-    const { myself } = this.view;
-    this.catchUp();
-    const isOlder = this.epoch < myself.speaksFor.configEpoch;
-    const mayBeOfShard = this.shardId === myself.shardId || this.shardId === "";
-    return isOlder && mayBeOfShard ? this.epoch : undefined;
+  /** The files have all that the last process wrote, since it was shut down. */
+  get hasWholeFiles(): boolean {
+    return this.restoredOffset === this.endOffset;
   }
 
-  /** It came from the address of the present primary. */
-  private get isFromPrimary(): boolean {
-    return this.roleChanges === 0 && this.facts.get("has_primary_data") !== 0;
+  /** For nodes.conf. A crash leaves none there. */
+  get finalOffset(): number | undefined {
+    return this.hasEnded && this.view.shardPeers.length > 0 ? this.endOffset : undefined;
   }
 
-  private get isCurrent(): boolean {
-    const isLinked = this.isFromPrimary && this.facts.get("primary_is_up") !== 0;
-    return this.view.myself.isPrimary || isLinked;
+  /** Nothing is written any more. */
+  ended(): void {
+    this.hasEnded = true;
+    if (!this.isRecovering) this.endOffset = this.facts.get("log_end");
   }
 
-  private rankOf(epoch: number, offset: number): number {
-    return Math.min(offset, this.placeOf(epoch)) + (offset % RANK_STEPS) / RANK_STEPS;
-  }
-
-  private placeOf(epoch: number): number {
-    const age = Math.max(0, this.view.myself.speaksFor.configEpoch - epoch);
-    return Math.max(1, EARLIER_MAX - age);
-  }
-
-  private catchUp(): void {
-    const { myself } = this.view;
-    if (myself.isReplica) this.lastTakeover = undefined;
-    if (myself.isPrimary || this.isFromPrimary) this.shardId = myself.shardId;
-    if (!this.isCurrent || this.epoch === myself.speaksFor.configEpoch) return;
-    this.epoch = myself.speaksFor.configEpoch;
-    if (myself.isReplica) this.view.changed();
+  private get isRecovering(): boolean {
+    return this.view.myself.isPrimary && this.view.recovery !== "done";
   }
 }

@@ -6,6 +6,7 @@ import type { Timers } from "../env/env.ts";
 import { MESSAGE_FINAL, MESSAGE_LOADING } from "./bus/packet.ts";
 import type { ClusterState } from "./state/cluster-state.ts";
 import type { ClusterNode } from "./state/node.ts";
+import { compareRanks } from "./state/rank.ts";
 import type { View } from "./state/view.ts";
 import { NO_NEW_TERM } from "./sync/shard-sync.ts";
 
@@ -23,7 +24,7 @@ function candidates({ myself }: View): ClusterNode[] {
     Number(node.says(MESSAGE_FINAL | MESSAGE_LOADING));
   return myself.replicas
     .filter((node) => node.isContender && node.isZeroHop)
-    .sort((a, b) => isBehind(a) - isBehind(b) || b.offset - a.offset);
+    .sort((a, b) => isBehind(a) - isBehind(b) || compareRanks(b, a));
 }
 
 function hasMajority({ myself, nodes, quorum }: View): boolean {

@@ -7,9 +7,15 @@ import type { ClusterAnswer, ClusterOrder } from "../commands/cluster/host.ts";
 import type { Clock, Link, LinkHandler, RandomSource } from "../env/env.ts";
 import { SLOTS } from "../limits.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
+import { type Recovered, SHARD, shardOf } from "../replication/generation.ts";
 import { LAG_NOTICE } from "../replication/lag-notice.ts";
-import { APPLIED, DETACH, FOLLOW, RESTORED } from "../replication/replication-manager.ts";
-import { SKIP } from "../replication/skip.ts";
+import {
+  APPLIED,
+  DETACH,
+  FOLLOW,
+  RECOVERED,
+  RESTORED,
+} from "../replication/replication-manager.ts";
 import { SYNC_FORGET } from "../replication/sync/topics.ts";
 import { OFFSET } from "../replication/waits.ts";
 import {
@@ -25,7 +31,6 @@ import { DataRank } from "./data-rank.ts";
 import { handOver, takeOver } from "./hand-over.ts";
 import { type MigrationParts, Migrations } from "./migration/migrations.ts";
 import { NodesFile } from "./nodes-file.ts";
-import { OffsetLimit } from "./offset-limit.ts";
 import { settingsOf } from "./settings.ts";
 import { SlotRows } from "./slot-rows.ts";
 import { findSlotsWithKeys } from "./slots-with-keys.ts";
@@ -74,8 +79,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private readonly parts: MemberParts;
   private readonly file: NodesFile;
   private readonly view: View;
-  readonly rank: DataRank;
-  readonly offsetLimit: OffsetLimit;
+  readonly data: DataRank;
   private readonly rows: SlotRows;
   /** Null until the state is made, which calls this host already. */
   private readonly migrations: Migrations | null = null;
@@ -92,7 +96,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private pauses = 0;
   private streamWaits = 0;
   private restored: "loading" | "unranked" | "ready" = "loading";
-  private restoredOffset = 0;
+  /** Changes of role that the journal's thread has not made yet. */
+  private roleChanges = 0;
+  /** What that thread was last told of the shard. */
+  private toldShard = "";
 
   constructor(parts: MemberParts) {
     this.parts = parts;
@@ -107,14 +114,14 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       tidyMoves: () => this.migrations!.tidy(),
     });
     this.view = parts.saved === null ? newView(this) : restoreView(this, parts.saved);
-    this.rank = new DataRank(this.view, parts.facts, parts.saved);
-    this.offsetLimit = new OffsetLimit(this.view, parts.facts, parts.saved?.offsetLimit);
+    this.data = new DataRank(this.view, parts.facts, parts.saved?.finalOffset);
     this.rows = new SlotRows(this.view, parts.threads);
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
     const isNew = this.view.nodes.all.length === 1 && this.view.myself.slotCount === 0;
-    parts.threads.ask(RESTORED, null, ({ isRanked, isEmpty, offset }) => {
-      this.restoredOffset = offset;
+    parts.threads.ask(RESTORED, null, ({ hasNotes, isRanked, isEmpty, offset }) => {
+      this.data.hasForeignFiles = !hasNotes;
+      this.data.restoredOffset = offset;
       this.restored = isRanked ? "ready" : "unranked";
       if (isNew && !isEmpty) findSlotsWithKeys(parts.threads, (slots) => this.claimLoaded(slots));
     });
@@ -144,11 +151,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const { facts } = this.parts;
     // A node that has lost its slots has nobody to tell, and its last writes must not wait.
     facts.set("announced_offset", this.view.myself.isPrimary ? offset : facts.get("log_end"));
-    this.offsetLimit.look();
   }
 
   whenSaved(then: () => void): void {
-    this.offsetLimit.ended();
+    this.data.ended();
     this.state.whenSaved(then);
   }
 
@@ -243,25 +249,34 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   dataState(): "loading" | "unranked" | "ready" {
-    const isChanging = this.rank.roleChanges > 0 || this.parts.facts.get("is_replacing") !== 0;
+    const isChanging = this.roleChanges > 0 || this.parts.facts.get("is_replacing") !== 0;
     return isChanging || this.streamWaits > 0 ? "loading" : this.restored;
   }
 
   hasStaleFiles(): boolean {
-    const { offsetLimit, rank, restoredOffset } = this;
-    if (restoredOffset < (rank.takeover?.offset ?? 0)) return true;
-    return !this.parts.config.flag("appendonly") && offsetLimit.isBeyond(restoredOffset);
+    return !this.parts.config.flag("appendonly") && !this.data.hasWholeFiles;
   }
 
-  recovered(): void {
-    this.parts.facts.set("may_serve_syncs", 1);
+  recovered(as: Recovered): void {
+    this.tellShard();
+    this.parts.threads.ask(RECOVERED, as, () => {});
+  }
+
+  private tellShard(): void {
+    const { primary, shardId, speaksFor } = this.view.myself;
+    const place = primary && this.placeOf(primary);
+    const facts = { shard: shardOf(shardId), epoch: speaksFor.configEpoch, primary: place };
+    const text = JSON.stringify(facts);
+    if (text !== this.toldShard) this.parts.threads.ask(SHARD, facts, () => {});
+    this.toldShard = text;
+  }
+
+  private placeOf(node: ClusterNode): { host: string; port: number } {
+    return { host: node.ip, port: clientPort(node, this.parts.config.flag("tls-replication")) };
   }
 
   replicationOffset(): number {
-    const { myself, recovery } = this.view;
-    // Keys that expire meanwhile move the log on, and bring back no write that the files lack.
-    const isRecovering = myself.isPrimary && recovery !== "done";
-    return isRecovering ? this.rank.ofFiles(this.restoredOffset) : this.rank.offset;
+    return this.data.rank.offset;
   }
 
   primarySilenceMs(): number {
@@ -291,19 +306,13 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   follow(primary: ClusterNode | null, dropsData = false): void {
-    const place =
-      primary === null
-        ? null
-        : {
-            host: primary.ip,
-            port: clientPort(primary, this.parts.config.flag("tls-replication")),
-          };
+    const place = primary && this.placeOf(primary);
     this.followed = primary;
-    this.offsetLimit.becameReplica();
-    this.rank.roleChanges++;
+    this.tellShard();
+    this.roleChanges++;
     this.sync.leaseUntil(0);
     const changed = (): void => {
-      this.rank.roleChanges--;
+      this.roleChanges--;
       if (this.lost.length > 0) this.state.enter(() => this.view.changed());
       else if (this.sync.needed > 0) this.state.enter(() => {});
     };
@@ -313,7 +322,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   /** A replica that has taken over goes on applying what it has received before this is true. */
   private get isLeading(): boolean {
-    return this.followed === null && this.rank.roleChanges === 0;
+    return this.followed === null && this.roleChanges === 0;
   }
 
   leaseUntil(endMs: number): void {
@@ -326,6 +335,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const { myself, released, slots: table } = this.view;
     const isBack = (slot: number): boolean => myself.hasSlot(slot) || table.importing.has(slot);
     const lost = this.takeLost(isBack);
+    this.tellShard();
     if (myself.isReplica) released.clear();
     for (const slot of released.size > 0 ? slots : []) if (isBack(slot)) released.delete(slot);
     this.rows.update(slots);
@@ -358,9 +368,6 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   /** Threads stop by themselves at the end of the lease, should this one be held up. */
   private serve(): void {
-    const isServing = this.view.isOk && this.restored !== "loading";
-    const offset = isServing ? this.offsetLimit.takeSkip(this.restoredOffset) : null;
-    if (offset !== null) this.parts.threads.ask(SKIP, offset, () => {});
     this.parts.threads.serveUntil(this.view.isOk ? this.leaseMs : 0);
   }
 

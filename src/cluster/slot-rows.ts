@@ -143,7 +143,7 @@ export class SlotRows {
       tlsPort,
       primary: node.isReplica ? (primary === null ? INDICES : this.#indexOf(primary)) : -1,
       hasFailed: node.is(NODE_FAIL),
-      offset: Math.floor(this.#offsetOf(node)),
+      offset: this.#offsetOf(node),
     };
   }
 

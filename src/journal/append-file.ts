@@ -212,11 +212,6 @@ export class AppendFile implements LogReader {
     return this.offset === this.log.end && this.notes.length === 0;
   }
 
-  /** Nothing is left to do at an offset that the log has reached. */
-  get isLevel(): boolean {
-    return this.hasAll && this.turnover === null;
-  }
-
   get isFailing(): boolean {
     return this.error !== null;
   }

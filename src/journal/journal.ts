@@ -241,26 +241,6 @@ export class Journal {
     if (this.notes !== null) this.file?.note(this.notes.text);
   }
 
-  /**
-   * At a mark: the log goes on at a greater offset, and has nothing in front of it. False while the
-   * file, or a reader that `dropReaders` has yet to get rid of, needs what is there.
-   */
-  skipTo(offset: number, dropReaders: () => void): boolean {
-    this.file?.advance();
-    const { file, log } = this;
-    if (file?.isLevel === false) return false;
-    dropReaders();
-    if (log.isKeptBeside(file)) return false;
-    if (file !== null) log.remove(file);
-    log.restart(offset);
-    if (file !== null) {
-      file.offset = offset;
-      log.add(file);
-    }
-    this.beginPart();
-    return true;
-  }
-
   /** `aof-timestamp-enabled`: commands are about to be logged. */
   stamp(): void {
     const { config, store } = this.host.context;

@@ -3,6 +3,7 @@
  * after any kind of restart. The append-only file has it in annotations, which Redis skips:
  *
  *   #ZH-LOG <offset> [<id> <place>]       the next command is at this offset of the log
+ *   #ZH-GEN [<shard> <epoch> <ms>]        the generation of a cluster node's data
  *   #ZH-SEAT <key> <generation> <extent>  the seat's keys are of this generation; the extent is
  *       <offset>                            as of this offset of another member's log, or later
  *       log [<generation> <offset>]         as of this log; from that offset on, of that generation
@@ -18,10 +19,15 @@ import { latin1Bytes } from "../base/bytes.ts";
 import { sha256Hex } from "../env/sha256.ts";
 
 export const NOTES_FACT = "zerohop-position";
+/** Of a node that has never had a log. Any replica has synced since, and has no less. */
+export const FIRST_NOTES = "#ZH-LOG 0\r\n";
 export const ALONE_LINE = "#ZH-ALONE\r\n";
 
 /** The primary that the data was last replicated from: its history, and the key of its address. */
 export type Source = { readonly id: string; readonly place: string };
+
+/** See `replication/generation.ts`. */
+export type Generation = { readonly shard: number; readonly epoch: number; readonly ms: number };
 
 export type SeatNote = {
   readonly generation: number;
@@ -36,6 +42,7 @@ type Journal = {
 };
 
 const LOG_LINE = /^#ZH-LOG (\d+)(?: (\w+) (\w+))?\r\n$/;
+const GENERATION_LINE = /^#ZH-GEN(?: (\d+) (\d+) (\d+))?\r\n$/;
 const SEAT_LINE = /^#ZH-SEAT (\w+) (\d+) (\d+|log|torn|gone)(?: (\d+) (\d+))?\r\n$/;
 
 /** Stands for a prefix or an address, which may be longer than Redis allows an annotation to be. */
@@ -45,6 +52,10 @@ export function keyOf(text: string): string {
 
 function logLine(offset: number, source: Source | null): string {
   return `#ZH-LOG ${offset}${source === null ? "" : ` ${source.id} ${source.place}`}\r\n`;
+}
+
+function generationLine(of: Generation | null): string {
+  return `#ZH-GEN${of === null ? "" : ` ${of.shard} ${of.epoch} ${of.ms}`}\r\n`;
 }
 
 function seatLine(key: string, note: SeatNote | null): string {
@@ -64,6 +75,7 @@ export class NoteReader {
   /** Null if the files do not say. */
   offset: number | null = null;
   source: Source | null = null;
+  generation: Generation | null = null;
   readonly seats: Map<string, SeatNote> = new Map();
   /** Bytes of the current file up to the end of its last position note. */
   notedBytes = 0;
@@ -113,6 +125,12 @@ export class NoteReader {
       this.source = id === undefined ? null : { id, place };
       return true;
     }
+    const parts = GENERATION_LINE.exec(line);
+    if (parts !== null) {
+      const [shard, epoch, ms] = parts.slice(1).map(Number) as [number, number, number];
+      this.generation = parts[1] === undefined ? null : { shard, epoch, ms };
+      return true;
+    }
     if (line === ALONE_LINE) this.aloneAt ??= this.offset;
     const [, key, generation, extent, next, nextOffset] = SEAT_LINE.exec(line) ?? [];
     if (key === undefined) return false;
@@ -135,6 +153,7 @@ export class PositionNotes {
   private readonly seats: Map<string, SeatNote>;
   private readonly publish: (text: string) => void;
   private source: Source | null;
+  private generation: Generation | null;
   private isUnpublished = false;
 
   /** `publish` gets `text` when it has changed: at the next tick if only a seat's offset has. */
@@ -143,13 +162,15 @@ export class PositionNotes {
     this.publish = publish;
     this.seats = new Map(restored.seats);
     this.source = restored.source;
+    this.generation = restored.generation;
     publish(this.text);
   }
 
   /** All notes, as of the end of the log. */
   get text(): string {
     const seats = [...this.seats].map(([key, note]) => seatLine(key, note));
-    return logLine(this.journal.log.end, this.source) + seats.join("");
+    const generation = this.generation === null ? "" : generationLine(this.generation);
+    return logLine(this.journal.log.end, this.source) + generation + seats.join("");
   }
 
   noteSource(source: Source | null): void {
@@ -157,6 +178,15 @@ export class PositionNotes {
     journal.mark(() => {
       this.source = source;
       journal.file?.note(logLine(journal.log.end, source));
+      this.publish(this.text);
+    });
+  }
+
+  noteGeneration(generation: Generation | null): void {
+    const { journal } = this;
+    journal.mark(() => {
+      this.generation = generation;
+      journal.file?.note(generationLine(generation));
       this.publish(this.text);
     });
   }

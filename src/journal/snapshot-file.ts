@@ -6,7 +6,7 @@ import type { Locked } from "../server/dispatch/barrier.ts";
 import { SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
 import { FileFeed } from "./file-feed.ts";
 import type { JournalDeps } from "./journal-deps.ts";
-import { NOTES_FACT, NoteReader, notesAt } from "./position-notes.ts";
+import { FIRST_NOTES, NOTES_FACT, NoteReader, notesAt } from "./position-notes.ts";
 import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, RdbTaker } from "./rdb-file.ts";
 import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
@@ -115,12 +115,13 @@ export class SnapshotFile {
       isWanted: () => !isOvertaken() && (isFinal || !isCancelled()),
       path: this.path,
       isBase: false,
-      begun(to: RdbWriter) {
+      begun: (to) => {
         changes = context.stats.sum("dirty");
         flushSaves = files.get("flush_saves");
         files.set("saving_id", id);
         // In front of the keys it tells the loader to keep those that have expired.
         if (locate !== null) writeFact(to, "repl-id", context.replication.id);
+        else this.writeNotes(to);
       },
       findLastFacts(found) {
         if (locate === null) found(() => {});
@@ -231,16 +232,22 @@ export class SnapshotFile {
       problem ??= error;
     };
     beginRdb(context, writer, isBase);
-    const { hasBacklog, notes } = context.replication;
-    // The last changes, such as a flush, may not be in the log yet. No command is one byte long.
-    const offset = context.replicationFacts.get("log_end") + 1;
-    if (hasBacklog && notes !== "") writeFact(writer, NOTES_FACT, notesAt(notes, offset));
+    this.writeNotes(writer);
     saveAll(store, writer, () => {
       if (writer.length >= PIECE_BYTES && problem === null) file.flush(flushed);
     });
     if (problem === null) file.finish(flushed);
     if (problem !== null) file.giveUp();
     done(problem);
+  }
+
+  /** For a snapshot of a member that does not wait for the journal, or has none. */
+  private writeNotes(to: RdbWriter): void {
+    const { cluster, replication, replicationFacts } = this.parts.context;
+    // The last changes, such as a flush, may not be in the log yet. No command is one byte long.
+    const offset = replicationFacts.get("log_end") + 1;
+    if (replication.notes !== "") writeFact(to, NOTES_FACT, notesAt(replication.notes, offset));
+    else if (cluster !== null) writeFact(to, NOTES_FACT, FIRST_NOTES);
   }
 
   /** Begins or ends to refuse writes, as the last snapshot went. */

@@ -95,11 +95,6 @@ export class StreamLog {
     return piece.bytes.subarray(offset - piece.offset, Math.min(piece.length, end - piece.offset));
   }
 
-  /** True if a reader other than this one must have all. */
-  isKeptBeside(reader: LogReader | null): boolean {
-    return [...this.readers].some((other) => other !== reader && other.mustHaveAll);
-  }
-
   /** Forgets everything and goes on at another offset, of another history. */
   restart(offset: number): void {
     this.pieces.length = 0;

@@ -28,8 +28,10 @@ const NAMES = [
   "loads_snapshot",
   /** 1 while a full sync replaces the data. */
   "is_replacing",
-  /** 1 from then until a full sync has succeeded. */
-  "is_emptied",
+  /** The generation of a cluster node's data. The shard's number is one more; 0: it has none. */
+  "generation_shard",
+  "generation_epoch",
+  "generation_ms",
   /** 1 once a node of a cluster knows that no replica has data which its restart has lost. */
   "may_serve_syncs",
   /** The last offset that the main thread has announced to the replicas on the cluster bus. */

@@ -447,7 +447,6 @@ export class Follower implements UpstreamHost {
       emptied: () => {
         facts.set("primary_down_since", 0);
         facts.set("is_replacing", 1);
-        facts.set("is_emptied", 1);
         if (mayLose) setFilesAside(this.parts);
         this.host.emptied();
         this.setSource(null);
@@ -461,7 +460,6 @@ export class Follower implements UpstreamHost {
           return;
         }
         this.lastDatabase = database;
-        facts.set("is_emptied", 0);
         this.host.replaced(id, offset);
         this.join();
         const problem = file?.isKept ? this.host.keep(file) : null;

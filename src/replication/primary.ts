@@ -47,6 +47,8 @@ export type PrimaryHost = {
   /** A replica has said how far it is. */
   heard(): void;
   lead(): void;
+  /** Names a history that begins. */
+  newId(): string;
 };
 
 export class Primary {
@@ -202,7 +204,7 @@ export class Primary {
     this.aloneSinceMs = this.replicas.size === 0 ? this.nowMs : 0;
     const journal = this.journal ?? this.subscribe();
     if (context.replication.hasBacklog) return journal;
-    const id = newHistoryId(context.random);
+    const id = this.host.newId();
     this.configure();
     this.pingedMs = this.nowMs;
     settings.changeReplication({ hasBacklog: true, id, previousId: NO_ID, previousEnd: -1 });

@@ -24,6 +24,7 @@ import { Durability } from "./durability.ts";
 import { Copies } from "./filtered/copies.ts";
 import { SlotImport } from "./filtered/slot-import.ts";
 import { Follower } from "./follower.ts";
+import { Generations, type Recovered, SHARD } from "./generation.ts";
 import { type NewReplica, receiveReplicas } from "./handover.ts";
 import { newHistoryId } from "./history.ts";
 import { Inflow } from "./inflow.ts";
@@ -33,7 +34,6 @@ import { EarlierScopes } from "./seats/earlier-scopes.ts";
 import { openScopeStreams } from "./seats/scope-streams.ts";
 import { type SeatStream, serveSeats } from "./seats/seat-data.ts";
 import { WholeStream } from "./seats/whole-stream.ts";
-import { SKIP, skipTo } from "./skip.ts";
 import { FAIL_OVER, Switchover } from "./switchover.ts";
 import { Terms } from "./sync/terms.ts";
 import { Waiters } from "./waits.ts";
@@ -54,7 +54,15 @@ export const REPLICA_OF: Topic<Place, boolean> = { name: "replica-of" };
 /** Answered once the stream that has reached this machine has run. */
 export const APPLIED: Topic<null, null> = { name: "applied" };
 
-type Restored = { readonly isRanked: boolean; readonly isEmpty: boolean; readonly offset: number };
+/** A cluster node may serve syncs. */
+export const RECOVERED: Topic<Recovered, null> = { name: "recovered" };
+
+type Restored = {
+  readonly hasNotes: boolean;
+  readonly isRanked: boolean;
+  readonly isEmpty: boolean;
+  readonly offset: number;
+};
 
 export const TOKEN: Topic<null, string> = { name: "token" };
 export const RELOAD_LOG: Topic<null, string | null> = { name: "reload-log" };
@@ -82,6 +90,7 @@ export class ReplicationManager {
   private readonly switchover: Switchover;
   readonly follower: Follower;
   readonly terms: Terms;
+  private readonly generations: Generations;
   /** Changes of role that wait until the dataset is loaded. */
   private readonly orders: (() => void)[] = [];
   /** Those of them that wait for the stream that had come before them to run. */
@@ -99,7 +108,9 @@ export class ReplicationManager {
     this.parts = parts;
     this.files = files;
     this.persistence = persistence;
+    this.generations = new Generations(files, () => this.journal?.notes ?? null);
     this.primary = new Primary(files, {
+      newId: () => this.generations.newId(),
       journals: persistence.journals,
       streamDatabase: () => this.follower.database,
       isHandingOver: () => parts.clients.pause.heldUntilMs > 0,
@@ -155,6 +166,7 @@ export class ReplicationManager {
         persistence.emptied();
         this.wholeStream?.emptied();
         this.terms.emptied();
+        this.generations.emptied();
         this.changeHistory({
           id: newHistoryId(context.random),
           previousId: NO_ID,
@@ -176,6 +188,7 @@ export class ReplicationManager {
       },
       sourceChanged: (source) => {
         this.journal?.notes?.noteSource(source);
+        if (source !== null) this.generations.joined();
         this.wholeStream?.linked();
       },
     });
@@ -191,7 +204,12 @@ export class ReplicationManager {
         const { position, restored } = persistence;
         const isEmpty = !hasKeys(this.files);
         const offset = position?.offset ?? restored.offset;
-        answer({ isRanked: offset !== null || isEmpty, isEmpty, offset: offset ?? 0 });
+        answer({
+          hasNotes: restored.offset !== null,
+          isRanked: offset !== null || isEmpty,
+          isEmpty,
+          offset: offset ?? 0,
+        });
       });
       this.obey();
     });
@@ -207,9 +225,16 @@ export class ReplicationManager {
     });
     rpcServer.on(FOLLOW, (place, answer) => this.changeRole(place, () => answer(null)));
     rpcServer.on(APPLIED, (_, answer) => this.whenApplied(() => answer(null)));
-    rpcServer.on(SKIP, (offset, answer) => {
-      skipTo(this.files, this.primary, this.copies, offset);
+    rpcServer.on(SHARD, (facts, answer) => {
+      this.generations.told(facts);
       answer(null);
+    });
+    rpcServer.on(RECOVERED, (as, answer) => {
+      this.orders.push(() => {
+        this.recovered(as);
+        answer(null);
+      });
+      this.obey();
     });
     rpcServer.on(DETACH, (_, answer) => {
       this.orders.push(() => {
@@ -229,6 +254,18 @@ export class ReplicationManager {
       this.waiters.look();
       if (!this.follower.isStopped) this.follower.acknowledgeSoon();
     };
+  }
+
+  private recovered(as: Recovered): void {
+    const { replication, replicationFacts: facts } = this.parts.context;
+    if (as !== "replica" && replication.primary === null) {
+      // Without a log, writes would not count against the data of a replica that is away.
+      if (as === "new") this.primary.keepBacklog();
+      this.generations.isLeading = true;
+      // No replica knows the present name, so the one before it stays good for a partial resync.
+      if (this.journal !== null) this.changeHistory({ id: this.generations.newId(as !== "same") });
+    }
+    facts.set("may_serve_syncs", 1);
   }
 
   private changeRole(place: Place | null, done: () => void): void {
@@ -257,6 +294,7 @@ export class ReplicationManager {
     if (position !== null || seats !== null || (restored.offset ?? 0) > 0)
       this.primary.keepBacklog();
     this.follower.source = restored.source;
+    this.generations.restore(restored.generation);
     const keys = this.seatStreams.map(({ key }) => key);
     if (seats !== null) this.earlier.restore(restored.seats, keys);
     for (const stream of this.seatStreams) stream.restore(restored.seats);
@@ -451,6 +489,7 @@ export class ReplicationManager {
     const { context, settings } = this.parts;
     const { follower } = this;
     const wasLeading = context.replication.primary === null;
+    this.generations.isLeading = false;
     const journal = this.primary.keepBacklog();
     follower.stop();
     this.terms.begin(0, 0);
@@ -488,7 +527,8 @@ export class ReplicationManager {
     this.terms.leaves();
     const journal = this.primary.keepBacklog();
     journal.merge.forgetDatabase();
-    this.renameHistory(newHistoryId(context.random));
+    this.generations.isLeading = true;
+    this.renameHistory(this.generations.newId());
     this.follower.setSource(null);
     settings.setJournal(journal.ring, context.thread);
     settings.publishConfig([{ name: "replicaof", text: "" }]);

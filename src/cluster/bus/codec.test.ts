@@ -29,6 +29,7 @@ const HEADER: Header = {
   slots: Uint8Array.from({ length: 2048 }, (_, i) => i),
   replicaOf: OTHER,
   offset: 2 ** 53 - 1,
+  generation: null,
   isDown: true,
   messageFlags: 4,
 };

@@ -5,7 +5,8 @@
  *      0  "RCmb" | u32 length of the whole message | u16 version, 1 | u16 port
  *     12  u16 kind | u16 gossip entries | u64 current epoch | u64 config epoch | u64 offset
  *     40  40 sender | 2048 slots: slot n is bit n & 7 of byte n >> 3 | 40 id of its primary
- *   2168  46 ip | u16 extensions | 22 unused | u64 fraction of the offset, which is ours
+ *   2168  46 ip | u16 extensions | 14 unused
+ *   2230  u64 epoch | u64 time: the generation of the data, where Redis has 16 more unused
  *   2246  u16 other port | u16 bus port | u16 flags
  *   2252  u8 1: the cluster is down | u8 message flags | 2 unused
  *   2256  the body
@@ -36,7 +37,6 @@ import {
   type Packet,
   type PacketKind,
   type PingBody,
-  RANK_STEPS,
 } from "./packet.ts";
 
 const SIGNATURE = 0x52436d62;
@@ -97,8 +97,7 @@ export function decode(bytes: Uint8Array): Packet | null {
   if (!ID.test(sender) || (replicaOf !== "" && !ID.test(replicaOf))) return null;
   if (replicaOf === sender) return null;
   const messageFlags = bytes[2253]! | (bytes[2255]! << 16);
-  const offset = readU64(view, 32);
-  const steps = (messageFlags & MESSAGE_ZEROHOP) === 0 ? 0 : readU64(view, 2238);
+  const isZeroHop = (messageFlags & MESSAGE_ZEROHOP) !== 0;
   const header: Header = {
     sender,
     flags: view.getUint16(2250),
@@ -110,14 +109,14 @@ export function decode(bytes: Uint8Array): Packet | null {
     configEpoch: readU64(view, 24),
     slots: bytes.subarray(80, 80 + SLOTS_BYTES),
     replicaOf,
-    offset: offset + steps / RANK_STEPS,
+    offset: readU64(view, 32),
+    generation: isZeroHop ? [readU64(view, 2230), readU64(view, 2238)] : null,
     isDown: bytes[2252] !== 0,
     messageFlags,
   };
   const isExact =
     Math.max(header.currentEpoch, header.configEpoch) <= EPOCH_MAX &&
-    Number.isSafeInteger(offset) &&
-    steps < RANK_STEPS;
+    Number.isSafeInteger(header.offset);
   const body = isExact ? decodeBody(bytes, view, header) : null;
   return body === null ? null : { header, body };
 }
@@ -252,7 +251,7 @@ export function encode({ header, body }: Packet): Uint8Array {
     view.setUint16(14, body.gossip.length);
     view.setUint16(2214, parts.length - body.gossip.length);
   }
-  writeU64(view, 2238, (header.offset % 1) * RANK_STEPS);
+  for (const [i, part] of (header.generation ?? []).entries()) writeU64(view, 2230 + 8 * i, part);
   view.setUint16(2246, header.otherPort);
   view.setUint16(2248, header.busPort);
   view.setUint16(2250, header.flags);

@@ -18,6 +18,7 @@ const HEADER: Header = {
   slots: new Uint8Array(2048),
   replicaOf: "",
   offset: 0,
+  generation: null,
   isDown: false,
   messageFlags: 0,
 };

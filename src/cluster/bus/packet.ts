@@ -36,12 +36,8 @@ export const MESSAGE_FINAL: number = 8 << 16;
 export const MESSAGE_RECENT: number = 16 << 16;
 /** The sender is a primary that has lost data in a restart, and wants to be replaced. */
 export const MESSAGE_YIELDING: number = 32 << 16;
-/** The sender is a replica with data of an earlier term: its offset is a rank (`data-rank.ts`). */
-export const MESSAGE_EARLIER: number = 64 << 16;
 /** In a ping or pong: the receiver counts as failed, so the sender may vote for its replica. */
-export const MESSAGE_NO_LEASE: number = 128 << 16;
-/** A rank's fraction is a multiple of one in so many. With its whole part, that fits a double. */
-export const RANK_STEPS: number = 2 ** 47;
+export const MESSAGE_NO_LEASE: number = 64 << 16;
 
 /** Kinds by their number on the wire, in the words of CLUSTER INFO. */
 export const PACKET_KINDS = [
@@ -78,8 +74,9 @@ export type Header = {
   readonly slots: Uint8Array;
   /** Id of its primary; empty if it is one. */
   readonly replicaOf: string;
-  /** Bytes of the replication stream that it has, or a rank, which may have a fraction. */
+  /** These two are its `Rank`. */
   readonly offset: number;
+  readonly generation: readonly [epoch: number, ms: number] | null;
   /** The sender thinks that the cluster is down. */
   readonly isDown: boolean;
   /** MESSAGE_*. */

@@ -1,6 +1,6 @@
 /**
  * This node as a voter. It votes once in an epoch, for a replica whose primary has failed, and not
- * for one that has less of the data than a sibling that it can reach.
+ * for one that has less of the data than a sibling, or the primary, that it can reach.
  *
  * After a crash a replica asks before the primary counts as failed. That vote needs this node's own
  * proof of the crash, so the request waits for it.
@@ -11,10 +11,13 @@ import type { ShardSync } from "../sync/shard-sync.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import { type ClusterNode, hasBit } from "./node.ts";
+import { compareRanks } from "./rank.ts";
 import type { View } from "./view.ts";
 
 /** In node timeouts: how long votes are waited for, and between votes for two siblings. */
 export const VOTE_TIMEOUTS = 2;
+/** A candidate asks again rather than win with older votes. Until then its primary stays failed. */
+export const VOTE_FRESH_MS = 1000;
 /** How long a request waits for proof of the crash. */
 const PROOF_MS = 2000;
 
@@ -100,7 +103,15 @@ export class Ballot {
       const isHolder = [record.primary, ...record.members].includes(candidate.id);
       return isHolder ? null : "it is not one of the synchronous replicas";
     }
-    const better = primary.replicas.find((one) => one !== candidate && one.outranks(header.offset));
+    const { nodeTimeoutMs } = this.#view.settings;
+    const isBack = primary.crashedMs === 0 && nowMs - primary.confirmedMs < nodeTimeoutMs;
+    const isBehind = compareRanks(primary === myself ? this.#view.rank : primary, header) > 0;
+    if (
+      isBehind &&
+      (primary === myself || (isBack && primary.isZeroHop && primary.confirmedMs > 0))
+    )
+      return "its primary answers, and has more of the data";
+    const better = primary.replicas.find((one) => one !== candidate && one.outranks(header));
     return better === undefined ? null : `replica ${better.id} has more of the data`;
   }
 

@@ -9,7 +9,6 @@ import {
   type Body,
   type GossipEntry,
   type Header,
-  MESSAGE_EARLIER,
   MESSAGE_EXTENSIONS,
   MESSAGE_FINAL,
   MESSAGE_LOADING,
@@ -121,7 +120,7 @@ export class BusSender {
       otherPort: tlsCluster ? tcpPort : tlsPort,
       busPort: settings.busPort,
       currentEpoch: special.currentEpoch ?? view.currentEpoch,
-      offset: view.host.replicationOffset(),
+      ...view.rank,
       isDown: !view.isOk,
       messageFlags: messageFlagsOf(view) | (special.messageFlags ?? 0),
     };
@@ -141,7 +140,7 @@ function messageFlagsOf({ hasRecentData, host, isPaused, myself, recovery }: Vie
   const flags = MESSAGE_EXTENSIONS | MESSAGE_ZEROHOP | (isPaused ? MESSAGE_PAUSED : 0);
   if (host.dataState() === "loading") return flags | MESSAGE_LOADING;
   if (myself.isPrimary) return flags | (recovery === "yielding" ? MESSAGE_YIELDING : 0);
-  const age = (hasRecentData ? MESSAGE_RECENT : 0) | (host.rank?.isEarlier ? MESSAGE_EARLIER : 0);
+  const age = hasRecentData ? MESSAGE_RECENT : 0;
   return flags | age | (host.isReplicating() ? 0 : MESSAGE_FINAL);
 }
 

@@ -309,6 +309,7 @@ export class ClusterState {
     const { view } = this;
     this.failures.heard(sender);
     sender.offset = header.offset;
+    sender.generation = header.generation;
     sender.messageFlags = header.messageFlags;
     view.currentEpoch = Math.max(view.currentEpoch, header.currentEpoch);
     if (header.replicaOf === "" && header.configEpoch > sender.configEpoch) {

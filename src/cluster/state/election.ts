@@ -20,11 +20,12 @@ import {
   NODE_NOFAILOVER,
 } from "../bus/packet.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
-import { VOTE_TIMEOUTS } from "./ballot.ts";
+import { VOTE_FRESH_MS, VOTE_TIMEOUTS } from "./ballot.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import type { ClusterNode } from "./node.ts";
+import { compareRanks } from "./rank.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
 
@@ -76,6 +77,9 @@ export class Election {
   #askedMs = Number.NEGATIVE_INFINITY;
   /** Of the votes asked for; 0: none are. */
   #epoch = 0;
+  /** When the votes that are asked for become too old, and how long they have for that. */
+  #staleMs = 0;
+  #freshMs: number = VOTE_FRESH_MS;
   readonly #votes = new Set<ClusterNode>();
   #cause: Cause = "silence";
 
@@ -154,6 +158,7 @@ export class Election {
     else if (nowMs - this.#startMs > timeoutMs) this.obstacle = "expired";
     else if (this.#epoch === 0) this.#ask();
     else if (this.#votes.size < quorum || !this.#couldServe) this.obstacle = "votes";
+    else if (nowMs > this.#staleMs && this.#cause !== "operator") this.#askAgain();
     else {
       host.log("notice", `This node has won the election of epoch ${this.#epoch}`);
       this.obstacle = "none";
@@ -195,13 +200,12 @@ export class Election {
    * no less than that of a sibling that may stand, or more than that of a primary that yields.
    */
   #isBestOfRecent(primary: ClusterNode): boolean {
-    const offset = this.#view.host.replicationOffset();
-    if (primary.says(MESSAGE_YIELDING) && primary.offset < offset) return true;
+    const { rank } = this.#view;
+    if (primary.says(MESSAGE_YIELDING) && compareRanks(rank, primary) > 0) return true;
     const mayStand = (one: ClusterNode): boolean =>
       one.isContender && (one.isZeroHop ? one.says(MESSAGE_RECENT) : one.offset > 0);
-    return (
-      offset > 0 && this.#siblings(primary).some((one) => mayStand(one) && one.offset <= offset)
-    );
+    const isMatched = (one: ClusterNode): boolean => mayStand(one) && compareRanks(rank, one) >= 0;
+    return rank.offset > 0 && this.#siblings(primary).some(isMatched);
   }
 
   #siblings(primary: ClusterNode): ClusterNode[] {
@@ -226,33 +230,32 @@ export class Election {
 
   /** After a crash: no node that is left has more data than this one, or can get more. */
   #hasAllLeft(primary: ClusterNode): boolean {
-    const { host } = this.#view;
-    const offset = host.replicationOffset();
+    const { host, rank } = this.#view;
     const living = this.#siblings(primary).filter(({ crashedMs }) => crashedMs === 0);
     const unknown = living.filter(
       (one) => one.heardMs < primary.crashedMs || !one.says(MESSAGE_FINAL),
     );
     this.#askSiblings(unknown.filter(({ isZeroHop }) => isZeroHop));
-    if (unknown.length > 0 || host.isReplicating() || offset < primary.offset) return false;
-    return living.every((one) => one.offset <= offset);
+    if (unknown.length > 0 || host.isReplicating()) return false;
+    return [primary, ...living].every((one) => compareRanks(rank, one) >= 0);
   }
 
   /** After the timeout: a sibling that can be reached has more data, or has not said how much. */
   #awaitsSibling(primary: ClusterNode): boolean {
-    const { host, nowMs, settings } = this.#view;
+    const { nowMs, rank, settings } = this.#view;
     if (nowMs - primary.failedMs > settings.nodeTimeoutMs * VOTE_TIMEOUTS) return false;
     const contenders = this.#siblings(primary).filter(({ isContender }) => isContender);
     const unknown = contenders.filter(
       (one) => one.heardMs < primary.failedMs || one.says(MESSAGE_LOADING),
     );
     this.#askSiblings(unknown);
-    return unknown.length > 0 || contenders.some((one) => one.outranks(host.replicationOffset()));
+    return unknown.length > 0 || contenders.some((one) => one.outranks(rank));
   }
 
   #schedule(primary: ClusterNode): void {
     const { nowMs, host } = this.#view;
     this.#epoch = 0;
-    this.#votes.clear();
+    this.#freshMs = VOTE_FRESH_MS;
     this.#rank = this.#rankAmongSiblings(primary);
     const delay = DELAY_MS + host.random.below(DELAY_RANDOM_MS) + this.#rank * DELAY_RANK_MS;
     this.#startMs =
@@ -272,25 +275,34 @@ export class Election {
   }
 
   #rankAmongSiblings(primary: ClusterNode): number {
-    const offset = this.#view.host.replicationOffset();
-    const { myself } = this.#view;
+    const { myself, rank } = this.#view;
     // Without a random delay, equal siblings would stand at once and split the votes.
     const winsTie = (one: ClusterNode): boolean =>
       this.#cause === "crash" &&
       one.says(MESSAGE_RECENT) &&
-      one.offset === offset &&
+      compareRanks(one, rank) === 0 &&
       one.id < myself.id;
     return primary.replicas.filter(
       (replica) =>
         replica !== myself &&
         replica.crashedMs === 0 &&
         !replica.is(NODE_NOFAILOVER) &&
-        (replica.offset > offset || winsTie(replica)),
+        (compareRanks(replica, rank) > 0 || winsTie(replica)),
     ).length;
+  }
+
+  /** The primary may be back. Slow disks or networks get more time with each attempt. */
+  #askAgain(): void {
+    this.#view.host.log("notice", `The votes of epoch ${this.#epoch} have come late: asking again`);
+    this.#freshMs *= 2;
+    this.#startMs = this.#view.nowMs;
+    this.#ask();
   }
 
   #ask(): void {
     const view = this.#view;
+    this.#votes.clear();
+    this.#staleMs = view.nowMs + this.#freshMs;
     const epoch = ++view.currentEpoch;
     this.#epoch = epoch;
     const messageFlags = { operator: MESSAGE_FORCEACK, crash: MESSAGE_CRASH, silence: 0 }[

@@ -4,8 +4,10 @@
  * everybody is told.
  */
 import { MESSAGE_LOADING, MESSAGE_YIELDING, NODE_FAIL, NODE_PFAIL } from "../bus/packet.ts";
+import { VOTE_FRESH_MS } from "./ballot.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
+import { compareRanks } from "./rank.ts";
 import type { View } from "./view.ts";
 
 /** In node timeouts: how long a voter's word counts, and how long a failed primary stays failed. */
@@ -90,17 +92,19 @@ export class FailureDetector {
     node.pingSentMs = 0;
     // Not before its slots would have been taken, and it would have heard of that.
     const isTooEarly = nowMs - node.failedMs <= settings.nodeTimeoutMs * UNDO_TIMEOUTS;
-    if (!node.is(NODE_FAIL)) return;
+    const hasJustVoted = node.vote !== null && nowMs - node.vote.atMs < 2 * VOTE_FRESH_MS;
+    if (!node.is(NODE_FAIL) || hasJustVoted) return;
     if (!(node.isVoter && isTooEarly) || this.#hasBestCopy(node)) this.#recovered(node);
   }
 
   /** A voter does not replace a primary that is back with more data than any of its replicas. */
   #hasBestCopy(node: ClusterNode): boolean {
-    const { offset, replicas } = node;
+    const { replicas } = node;
     if (!this.#view.myself.isVoter || !node.isZeroHop || replicas.length === 0) return false;
-    return (
-      !node.says(MESSAGE_LOADING | MESSAGE_YIELDING) && replicas.every((one) => one.offset < offset)
-    );
+    // One that has as much, but cannot stand, is no reason to wait.
+    const isBeaten = (one: ClusterNode): boolean =>
+      one.isContender ? compareRanks(node, one) > 0 : compareRanks(node, one) >= 0;
+    return !node.says(MESSAGE_LOADING | MESSAGE_YIELDING) && replicas.every(isBeaten);
   }
 
   #recovered(node: ClusterNode): void {

@@ -1,7 +1,9 @@
 /** What the rules of the cluster need of the process, and what they order it to do. */
 import type { Clock, RandomSource } from "../../env/env.ts";
+import type { Recovered } from "../../replication/generation.ts";
 import type { SyncHost } from "../sync/host.ts";
 import type { ClusterNode } from "./node.ts";
+import type { Rank } from "./rank.ts";
 
 export type Save = {
   /** It must outlive the machine too. */
@@ -37,24 +39,14 @@ export type ClusterSettings = {
   readonly busPort: number;
 };
 
-/** The data with which a replica became the primary: its epoch and its offset. */
-export type Takeover = { readonly epoch: number; readonly offset: number };
-
 export type ClusterHost = {
   readonly settings: ClusterSettings;
   readonly clock: Clock;
   readonly random: RandomSource;
   /** A host without it takes no part in `min-sync-replicas`. */
   readonly sync?: SyncHost;
-  /** See `DataRank`. Without it, the data is always of the present primary's term. */
-  readonly rank?: {
-    readonly isEarlier: boolean;
-    readonly olderEpoch: number | undefined;
-    readonly takeover: Takeover | undefined;
-    takesOver(): void;
-  };
-  /** See `OffsetLimit`. */
-  readonly offsetLimit?: { readonly saved: number | undefined };
+  /** See `DataRank`. Without it, all data is of one generation. */
+  readonly data?: { readonly rank: Rank; readonly finalOffset: number | undefined };
   /** 40 random hexadecimal digits that no other node ever gets. */
   newId(): string;
   log(level: "debug" | "verbose" | "notice" | "warning", text: string): void;
@@ -64,8 +56,8 @@ export type ClusterHost = {
   /** Of a primary that has restarted: its files are all but certain to lack its last writes. */
   hasStaleFiles?(): boolean;
   /** No replica has data that this node lost in its restart: they may sync with it. */
-  recovered(): void;
-  /** Bytes of the replication stream that this node has; a small rank if of an earlier term. */
+  recovered(as: Recovered): void;
+  /** Bytes of the replication stream that this node has of its shard. */
   replicationOffset(): number;
   /** The replicas were told on the bus that this node has the stream up to here. */
   offsetAnnounced(offset: number): void;

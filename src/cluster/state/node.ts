@@ -8,6 +8,7 @@ import {
   NODE_PRIMARY,
   NODE_REPLICA,
 } from "../bus/packet.ts";
+import { compareRanks, type Rank } from "./rank.ts";
 
 /**
  * A connection of the bus. Each node opens one to every other and sends its pings there; the
@@ -50,8 +51,9 @@ export class ClusterNode {
   /** Null for a primary, and for a replica whose primary is not known. */
   primary: ClusterNode | null = null;
   replicas: ClusterNode[] = [];
-  /** Bytes of the replication stream that it has. */
+  /** These two are its `Rank`. */
   offset = 0;
+  generation: Rank["generation"] = null;
   readonly createdMs: number;
   /** Since when it owes an answer; 0: it has answered all pings. */
   pingSentMs = 0;
@@ -105,8 +107,8 @@ export class ClusterNode {
   }
 
   /** True for a contender with more data, which will stand. One of Redis might never do so. */
-  outranks(offset: number): boolean {
-    return this.isContender && this.isZeroHop && this.offset > offset;
+  outranks(rank: Rank): boolean {
+    return this.isContender && this.isZeroHop && compareRanks(this, rank) > 0;
   }
 
   /** A primary that has failed, with a replica that may stand for election. */

@@ -5,8 +5,7 @@
  *     <flags> <id of its primary or -> <ping sent> <pong received> <config epoch> <connected>
  *     <slot or first-last> ... [<slot>->-<target>] ... [<slot>-<-<source>] ...
  *   vars currentEpoch <n> lastVoteEpoch <n> [releasedFrom <slot> releasedTo <slot>]...
- *     [dataEpoch <n>] [takeoverEpoch <n> takeoverOffset <n>] [offsetLimit <n>]
- *     [sync:<entry of a shard, see sync/record.ts> 1]...
+ *     [finalOffset <n>] [sync:<entry of a shard, see sync/record.ts> 1]...
  *
  * Redis skips the variables that it does not know.
  * Files of Redis before 7.2 have no `name=value` parts and those before 7.0 no comma.
@@ -72,11 +71,8 @@ export type SavedCluster = {
   currentEpoch: number;
   lastVoteEpoch: number;
   released: number[];
-  /** See `DataRank.olderEpoch`. */
-  dataEpoch?: number;
-  takeoverEpoch?: number;
-  takeoverOffset?: number;
-  offsetLimit?: number;
+  /** See `DataRank.finalOffset`. */
+  finalOffset?: number;
   shardEntries?: ShardEntry[];
 };
 
@@ -91,15 +87,8 @@ export function formatNodesConf(view: View): string {
   }
   const { currentEpoch, lastVoteEpoch } = view;
   text += `vars currentEpoch ${currentEpoch} lastVoteEpoch ${lastVoteEpoch}${releasedVars(view)}`;
-  const { offsetLimit, rank } = view.host;
-  const ofData = {
-    dataEpoch: rank?.olderEpoch,
-    takeoverEpoch: rank?.takeover?.epoch,
-    takeoverOffset: rank?.takeover?.offset,
-    offsetLimit: offsetLimit?.saved,
-  };
-  for (const [name, value] of Object.entries(ofData))
-    if (value !== undefined) text += ` ${name} ${value}`;
+  const finalOffset = view.host.data?.finalOffset;
+  if (finalOffset !== undefined) text += ` finalOffset ${finalOffset}`;
   for (const entry of view.shardEntries.values()) text += ` ${SYNC_VAR}${formatEntry(entry)} 1`;
   return `${text}\n`;
 }
@@ -192,10 +181,7 @@ function readVars(fields: readonly string[], saved: SavedCluster): string | null
     const name = fields[i]!.toLowerCase();
     if (name === "currentepoch") saved.currentEpoch = value;
     if (name === "lastvoteepoch") saved.lastVoteEpoch = value;
-    if (name === "dataepoch") saved.dataEpoch = value;
-    if (name === "takeoverepoch") saved.takeoverEpoch = value;
-    if (name === "takeoveroffset") saved.takeoverOffset = value;
-    if (name === "offsetlimit") saved.offsetLimit = value;
+    if (name === "finaloffset") saved.finalOffset = value;
     if (name === "releasedfrom") from = value;
     if (name === "releasedto") while (from <= value && from < SLOTS) saved.released.push(from++);
     if (!name.startsWith(SYNC_VAR)) continue;

@@ -3,10 +3,11 @@
  * the replicas have reported their offsets it serves neither clients nor syncs. If one has more, it
  * declares itself failed, which makes replicas of any kind hold an election.
  */
-import { CLUSTER_START_MS } from "../../limits.ts";
+import { CLUSTER_REJOIN_MS_MIN, CLUSTER_START_MS } from "../../limits.ts";
 import { MESSAGE_FINAL, MESSAGE_LOADING, NODE_NOFAILOVER } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
+import { compareRanks } from "./rank.ts";
 import type { View } from "./view.ts";
 
 /** In node timeouts: how long a replica of Redis, which may refuse to stand, is waited for. */
@@ -16,6 +17,8 @@ export class Recovery {
   readonly #view: View;
   readonly #busSender: BusSender;
   readonly #startedMs: number;
+  /** When this node last could not reach a majority, and so perhaps not its replicas. */
+  #cutOffMs = Number.NEGATIVE_INFINITY;
 
   constructor(view: View, busSender: BusSender) {
     this.#view = view;
@@ -23,13 +26,17 @@ export class Recovery {
     this.#startedMs = view.nowMs;
     // With `min-sync-replicas`, each new term makes a stricter check.
     const hasTerms = (view.host.sync?.needed ?? 0) > 0 && view.syncRecordOf(view.myself) !== null;
-    if (!view.myself.isVoter || hasTerms || view.shardPeers.length === 0) this.#end();
+    if (!view.myself.isVoter || hasTerms || view.shardPeers.length === 0)
+      this.#end(hasTerms ? "same" : "new");
   }
 
   step(): void {
     const view = this.#view;
     const { host, myself } = view;
     if (view.recovery === "done") return;
+    const isHeard = (node: ClusterNode): boolean => node === myself || node.heardMs !== 0;
+    const voters = view.nodes.all.filter((node) => node.isVoter && node.isWorking && isHeard(node));
+    if (voters.length < view.quorum) this.#cutOffMs = view.nowMs;
     const data = host.dataState();
     if (!myself.isVoter || data === "unranked") this.#end();
     if (!myself.isVoter || data !== "ready") return;
@@ -40,10 +47,10 @@ export class Recovery {
   }
 
   #hasMore(replica: ClusterNode): boolean {
-    const { host, nowMs, settings } = this.#view;
+    const { nowMs, rank, settings } = this.#view;
     const isLate = nowMs - this.#startedMs > settings.nodeTimeoutMs * FOREIGN_TIMEOUTS;
     const isAlive = nowMs - replica.heardMs < settings.nodeTimeoutMs || replica.isWorking;
-    return isAlive && replica.offset > host.replicationOffset() && (replica.isZeroHop || !isLate);
+    return isAlive && compareRanks(replica, rank) > 0 && (replica.isZeroHop || !isLate);
   }
 
   #isAwaited(replica: ClusterNode): boolean {
@@ -53,7 +60,9 @@ export class Recovery {
     // A slow read may hold up what the last process sent, and the replica's offset with it.
     const isApplying = replica.isReplica && replica.isZeroHop && !replica.says(MESSAGE_FINAL);
     if (isApplying) return replica.isWorking && (!isLate || host.replicationOffset() === 0);
-    if (isLate) return false;
+    // Nobody is served meanwhile, and the replica may have been there for the others all the time.
+    const wasCutOff = nowMs - this.#cutOffMs < CLUSTER_REJOIN_MS_MIN;
+    if (isLate) return wasCutOff && replica.heardMs === 0 && replica.crashedMs === 0;
     const hasLostWrites = host.replicationOffset() === 0 || host.hasStaleFiles?.() === true;
     if (!replica.isReplica) return hasLostWrites;
     if (replica.heardMs !== 0) return false;
@@ -73,8 +82,10 @@ export class Recovery {
     this.#busSender.broadcast({ kind: "fail", id: view.myself.id });
   }
 
-  #end(): void {
+  #end(generation: "new" | "same" = "new"): void {
+    const { host, myself, shardPeers } = this.#view;
     this.#view.recovery = "done";
-    this.#view.host.recovered();
+    if (myself.isReplica) host.recovered("replica");
+    else host.recovered(shardPeers.length === 0 ? "alone" : generation);
   }
 }

@@ -47,7 +47,6 @@ export class Role {
     const { myself, slots, host } = this.#view;
     const old = myself.primary;
     assert(old !== null, "only a replica takes over");
-    host.rank?.takesOver();
     this.#view.becamePrimary(myself);
     slots.moveAll(old, myself);
     this.#briefing.inherit(old);

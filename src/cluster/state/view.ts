@@ -9,6 +9,7 @@ import type { ShardEntry, ShardRecord } from "../sync/record.ts";
 import type { ClusterHost, ClusterSettings } from "./host.ts";
 import { ClusterNode } from "./node.ts";
 import { NodeTable } from "./nodes.ts";
+import type { Rank } from "./rank.ts";
 import { SlotTable } from "./slots.ts";
 
 export class View {
@@ -92,6 +93,11 @@ export class View {
     const silenceMs = this.host.primarySilenceMs() - nodeTimeoutMs;
     const mostMs = replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
     return replicaValidityFactor === 0 || silenceMs <= mostMs;
+  }
+
+  get rank(): Rank {
+    const { host } = this;
+    return host.data?.rank ?? { generation: null, offset: host.replicationOffset() };
   }
 
   /** Its replicas, and the primary that it has replaced, which may not know that yet. */
