@@ -56,7 +56,13 @@ export class Claims {
   update(body: Body & { kind: "update" }): void {
     const view = this.#view;
     const node = view.nodes.find(body.id);
-    if (node === null || node.configEpoch >= body.configEpoch) return;
+    if (node === null || node.configEpoch > body.configEpoch) return;
+    // The epoch alone may be known from one of its replicas.
+    const mine = view.myself.speaksFor;
+    const isOutbid =
+      mine.configEpoch < body.configEpoch &&
+      slotsBeyond(body.slots, node.slots).some((slot) => mine.hasSlot(slot));
+    if (node.configEpoch === body.configEpoch && (!isOutbid || node === view.myself)) return;
     if (node === view.myself) {
       // Its file was older than what others know: they would not believe its claim.
       node.configEpoch = body.configEpoch;
