@@ -222,6 +222,18 @@ test("a replica that alone finds the primary's ports closed gets no votes", () =
   assert.deepEqual(writersOf(servers, "{b}"), [primary]);
 });
 
+test("a replica that has asked in vain does not get the votes when the primary crashes later", () => {
+  const { primary, replica, stage, writer } = cluster(6);
+  const mend = firewall(stage, primary, replica);
+  stage.time.run(500);
+  assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+  primary.kill();
+  mend();
+  stage.time.run(1000);
+  primary.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
 test("a primary without files that restarts at once leaves the shard to its replica", () => {
   const { primary, rest, servers, stage, writer } = cluster(6, { appendonly: "no" });
   for (let round = 0; round < 3; round++) {

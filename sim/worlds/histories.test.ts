@@ -1,6 +1,6 @@
 /** Stories of a cluster shard whose nodes hold data of different histories. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import { unlinked } from "../nodes/checks.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
@@ -258,3 +258,98 @@ for (const appendonly of ["yes", "no"]) {
     assert.equal(writer().ask("GET", "{b}"), "new");
   });
 }
+
+test("a replica that has only begun to catch up with a new primary does not outrank a whole one", () => {
+  const { primary, replica, sibling, stage, writeWithout, writer } = cluster(7);
+  writeWithout(sibling);
+  assert.equal(primary.ask("WAIT", 1, 0), "1");
+  primary.ask("CONFIG", "SET", "masterauth", "wrong");
+  replica.ask("CLUSTER", "FAILOVER");
+  stage.time.run(1000);
+  assert.equal(writer().name, replica.name);
+  // Its link brings the answer to PSYNC, and nothing behind it.
+  stage.network.readBytes = () => 1;
+  sibling.ask("CONFIG", "SET", "masterauth", "");
+  const isLinked = () => stage.events.at(-1)!.includes("Successful partial");
+  const log = mock.method(stage, "note", (text: string) => {
+    stage.events.push(text);
+    if (!isLinked()) return;
+    replica.cutPower();
+    for (const link of stage.network.links) if (link.machine === sibling) link.reset();
+    stage.network.readBytes = (waiting) => waiting;
+  });
+  stage.until(() => (replica.phase === "down" ? null : "it has not linked"));
+  log.mock.restore();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+test("a primary that was reset ranks with its new replica", () => {
+  const { primary, replica, servers, stage, writer } = cluster(6);
+  const others = servers.filter((server) => server !== primary && server !== replica);
+  for (const server of others) server.kill();
+  primary.ask("FLUSHALL");
+  for (const server of [replica, primary]) assert.equal(server.ask("CLUSTER", "RESET"), "OK");
+  primary.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
+  replica.ask("CLUSTER", "MEET", primary.host, PORT);
+  const id = String(primary.ask("CLUSTER", "MYID"));
+  stage.until(() => (replica.ask("CLUSTER", "REPLICATE", id) === "OK" ? null : "they do not meet"));
+  stage.until(() => unlinked([primary, replica]));
+  stage.time.run(TIMEOUT_MS);
+  shutDown(stage, replica);
+  assert.equal(writer().ask("SET", "{b}", "new"), "OK");
+  shutDown(stage, primary);
+  for (const server of [replica, primary]) server.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+test("a new primary whose log ends before its takeover waits for the dead one", () => {
+  const { primary, replica, stage, writer } = cluster(6);
+  const log = [...replica.disk.files].findLast(([path]) => path.endsWith(".incr.aof"))![1];
+  const { size } = log;
+  primary.ask("SET", "{b}", "new");
+  primary.ask("WAIT", 1, 0);
+  primary.kill();
+  assert.equal(writer().name, replica.name);
+  replica.kill();
+  log.truncate(size);
+  replica.start();
+  stage.time.run(0.8 * TIMEOUT_MS);
+  primary.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+test("a primary that joins a shard has no rank there before it has synced", () => {
+  const more = { "cluster-replica-validity-factor": 0 };
+  const { primary, replica, rest, sibling, stage, writer } = cluster(7, more);
+  assert.equal(sibling.ask("CLUSTER", "RESET"), "OK");
+  sibling.ask("CLUSTER", "MEET", primary.host, PORT);
+  rest();
+  sibling.ask("CONFIG", "SET", "masterauth", "wrong");
+  assert.equal(sibling.ask("CLUSTER", "REPLICATE", String(primary.ask("CLUSTER", "MYID"))), "OK");
+  stage.time.run(TIMEOUT_MS);
+  primary.kill();
+  assert.equal(writer().name, replica.name);
+});
+
+test("a deposed primary that hears of a dead successor from a third node takes no write", () => {
+  const { primary, replica, servers, sibling, stage, writer } = cluster(7);
+  primary.kill();
+  const second = writer();
+  const third = second === replica ? sibling : replica;
+  stage.until(() => unlinked([second, third]));
+  second.kill();
+  assert.equal(writer().name, third.name);
+  primary.start();
+  stage.time.run(1000);
+  third.kill();
+  // The first primary, now a replica, tells it the successor's epoch before anybody corrects it.
+  primary.ask("CONFIG", "SET", "cluster-replica-no-failover", "yes");
+  const voters = servers.filter((server) => ![primary, second, third].includes(server));
+  for (const voter of voters) voter.pause();
+  stage.network.isRefused = (from, to) => from === primary && to === second;
+  second.start();
+  stage.time.run(300);
+  for (const voter of voters) voter.resume();
+  stage.time.run(3000);
+  assert.equal(second.takesWrite("{b}probe"), false);
+});

@@ -1,16 +1,19 @@
 /** What this node's data counts for in an election. */
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
-import { shardOf } from "../replication/generation.ts";
+import { numberOf } from "../replication/generation.ts";
+import type { Restored } from "../replication/replication-manager.ts";
 import type { Rank } from "./state/rank.ts";
 import type { View } from "./state/view.ts";
 
-const NOTHING: Rank = { generation: [0, 0], offset: 0 };
+const NOTHING: Rank = { generation: [0, 0, 0], offset: 0 };
+/** Files of Redis do not say when their history began. On its primary they count as the latest. */
+const LATEST_MS: number = 2 ** 52;
 
 export class DataRank {
-  /** Where the files ended at the start. */
-  restoredOffset = 0;
-  /** They had no position notes: Redis has written them, or format version 1. */
-  hasForeignFiles = false;
+  /** Changes of role that the journal's thread has not made yet. */
+  roleChanges = 0;
+  /** What the files had at the start; null while they are loaded. */
+  restored: Restored | null = null;
   /** The offset at which this primary has shut down: the last process's, until this one ends. */
   private endOffset: number | undefined;
   private hasEnded = false;
@@ -27,17 +30,24 @@ export class DataRank {
     const { facts } = this;
     const { myself } = this.view;
     // Keys that expire meanwhile move the log on, and bring back no write that the files lack.
-    const offset = this.isRecovering ? this.restoredOffset : facts.get("log_end");
-    if (facts.get("generation_shard") === shardOf(myself.shardId) + 1)
-      return { generation: [facts.get("generation_epoch"), facts.get("generation_ms")], offset };
-    // A replica's data may be of any shard. Foreign files rank as a foreign primary's history does.
-    if (myself.isReplica || offset === 0) return NOTHING;
-    return { generation: [this.hasForeignFiles ? myself.configEpoch : 0, 0], offset };
+    const offset = this.isRecovering ? (this.restored?.offset ?? 0) : facts.get("log_end");
+    const shard = facts.get("generation_shard");
+    // A replica's data may be of the shard that it was in before.
+    const isFromPrimary = this.roleChanges === 0 && facts.get("has_primary_data") !== 0;
+    const isOfShard = isFromPrimary || shard === numberOf(myself.shardId);
+    if (myself.isReplica && (shard === 0 || !isOfShard)) return NOTHING;
+    const foreignId = this.restored?.foreignId ?? null;
+    if (shard === 0 && foreignId !== null)
+      return { generation: [myself.configEpoch, LATEST_MS, numberOf(foreignId)], offset };
+    const epoch = facts.get("generation_epoch");
+    const ms = facts.get("generation_ms");
+    return { generation: [epoch, ms, facts.get("generation_history")], offset };
   }
 
-  /** The files have all that the last process wrote, since it was shut down. */
-  get hasWholeFiles(): boolean {
-    return this.restoredOffset === this.endOffset;
+  /** Of a primary that has restarted: its files are all but certain to lack its last writes. */
+  hasStaleFiles(isLogged: boolean): boolean {
+    const { restored } = this;
+    return restored?.isReplicated === true || (!isLogged && restored?.offset !== this.endOffset);
   }
 
   /** For nodes.conf. A crash leaves none there. */

@@ -7,7 +7,7 @@ import type { ClusterAnswer, ClusterOrder } from "../commands/cluster/host.ts";
 import type { Clock, Link, LinkHandler, RandomSource } from "../env/env.ts";
 import { SLOTS } from "../limits.ts";
 import type { ReplicationFacts } from "../observe/replication-facts.ts";
-import { type Recovered, SHARD, shardOf } from "../replication/generation.ts";
+import { numberOf, type Recovered, SHARD } from "../replication/generation.ts";
 import { LAG_NOTICE } from "../replication/lag-notice.ts";
 import {
   APPLIED,
@@ -95,10 +95,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private isRestoringClaim = false;
   private pauses = 0;
   private streamWaits = 0;
-  private restored: "loading" | "unranked" | "ready" = "loading";
-  /** Changes of role that the journal's thread has not made yet. */
-  private roleChanges = 0;
-  /** What that thread was last told of the shard. */
+  /** What the journal's thread was last told of the shard. */
   private toldShard = "";
 
   constructor(parts: MemberParts) {
@@ -119,11 +116,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
     const isNew = this.view.nodes.all.length === 1 && this.view.myself.slotCount === 0;
-    parts.threads.ask(RESTORED, null, ({ hasNotes, isRanked, isEmpty, offset }) => {
-      this.data.hasForeignFiles = !hasNotes;
-      this.data.restoredOffset = offset;
-      this.restored = isRanked ? "ready" : "unranked";
-      if (isNew && !isEmpty) findSlotsWithKeys(parts.threads, (slots) => this.claimLoaded(slots));
+    parts.threads.ask(RESTORED, null, (restored) => {
+      this.data.restored = restored;
+      if (isNew && !restored.isEmpty)
+        findSlotsWithKeys(parts.threads, (slots) => this.claimLoaded(slots));
     });
     this.awaitLag();
     const { primary } = this.view.myself;
@@ -249,12 +245,14 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   dataState(): "loading" | "unranked" | "ready" {
-    const isChanging = this.roleChanges > 0 || this.parts.facts.get("is_replacing") !== 0;
-    return isChanging || this.streamWaits > 0 ? "loading" : this.restored;
+    const isChanging = this.data.roleChanges > 0 || this.parts.facts.get("is_replacing") !== 0;
+    const { restored } = this.data;
+    if (isChanging || this.streamWaits > 0 || restored === null) return "loading";
+    return restored.isRanked ? "ready" : "unranked";
   }
 
   hasStaleFiles(): boolean {
-    return !this.parts.config.flag("appendonly") && !this.data.hasWholeFiles;
+    return this.data.hasStaleFiles(this.parts.config.flag("appendonly"));
   }
 
   recovered(as: Recovered): void {
@@ -264,15 +262,11 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   private tellShard(): void {
     const { primary, shardId, speaksFor } = this.view.myself;
-    const place = primary && this.placeOf(primary);
-    const facts = { shard: shardOf(shardId), epoch: speaksFor.configEpoch, primary: place };
+    const epoch = speaksFor.configEpoch;
+    const facts = { shard: numberOf(shardId), primary: primary?.id ?? null, epoch };
     const text = JSON.stringify(facts);
     if (text !== this.toldShard) this.parts.threads.ask(SHARD, facts, () => {});
     this.toldShard = text;
-  }
-
-  private placeOf(node: ClusterNode): { host: string; port: number } {
-    return { host: node.ip, port: clientPort(node, this.parts.config.flag("tls-replication")) };
   }
 
   replicationOffset(): number {
@@ -306,13 +300,14 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   follow(primary: ClusterNode | null, dropsData = false): void {
-    const place = primary && this.placeOf(primary);
+    const isTls = this.parts.config.flag("tls-replication");
+    const place = primary && { host: primary.ip, port: clientPort(primary, isTls) };
     this.followed = primary;
     this.tellShard();
-    this.roleChanges++;
+    this.data.roleChanges++;
     this.sync.leaseUntil(0);
     const changed = (): void => {
-      this.roleChanges--;
+      this.data.roleChanges--;
       if (this.lost.length > 0) this.state.enter(() => this.view.changed());
       else if (this.sync.needed > 0) this.state.enter(() => {});
     };
@@ -322,7 +317,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   /** A replica that has taken over goes on applying what it has received before this is true. */
   private get isLeading(): boolean {
-    return this.followed === null && this.roleChanges === 0;
+    return this.followed === null && this.data.roleChanges === 0;
   }
 
   leaseUntil(endMs: number): void {

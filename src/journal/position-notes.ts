@@ -3,7 +3,7 @@
  * after any kind of restart. The append-only file has it in annotations, which Redis skips:
  *
  *   #ZH-LOG <offset> [<id> <place>]       the next command is at this offset of the log
- *   #ZH-GEN [<shard> <epoch> <ms>]        the generation of a cluster node's data
+ *   #ZH-GEN [<shard> <epoch> <ms> <history>]  the generation of a cluster node's data
  *   #ZH-SEAT <key> <generation> <extent>  the seat's keys are of this generation; the extent is
  *       <offset>                            as of this offset of another member's log, or later
  *       log [<generation> <offset>]         as of this log; from that offset on, of that generation
@@ -27,7 +27,12 @@ export const ALONE_LINE = "#ZH-ALONE\r\n";
 export type Source = { readonly id: string; readonly place: string };
 
 /** See `replication/generation.ts`. */
-export type Generation = { readonly shard: number; readonly epoch: number; readonly ms: number };
+export type Generation = {
+  readonly shard: number;
+  readonly epoch: number;
+  readonly ms: number;
+  readonly history: number;
+};
 
 export type SeatNote = {
   readonly generation: number;
@@ -42,7 +47,7 @@ type Journal = {
 };
 
 const LOG_LINE = /^#ZH-LOG (\d+)(?: (\w+) (\w+))?\r\n$/;
-const GENERATION_LINE = /^#ZH-GEN(?: (\d+) (\d+) (\d+))?\r\n$/;
+const GENERATION_LINE = /^#ZH-GEN(?: (\d+) (\d+) (\d+) (\d+))?\r\n$/;
 const SEAT_LINE = /^#ZH-SEAT (\w+) (\d+) (\d+|log|torn|gone)(?: (\d+) (\d+))?\r\n$/;
 
 /** Stands for a prefix or an address, which may be longer than Redis allows an annotation to be. */
@@ -55,7 +60,7 @@ function logLine(offset: number, source: Source | null): string {
 }
 
 function generationLine(of: Generation | null): string {
-  return `#ZH-GEN${of === null ? "" : ` ${of.shard} ${of.epoch} ${of.ms}`}\r\n`;
+  return `#ZH-GEN${of === null ? "" : ` ${of.shard} ${of.epoch} ${of.ms} ${of.history}`}\r\n`;
 }
 
 function seatLine(key: string, note: SeatNote | null): string {
@@ -127,8 +132,8 @@ export class NoteReader {
     }
     const parts = GENERATION_LINE.exec(line);
     if (parts !== null) {
-      const [shard, epoch, ms] = parts.slice(1).map(Number) as [number, number, number];
-      this.generation = parts[1] === undefined ? null : { shard, epoch, ms };
+      const [shard = 0, epoch = 0, ms = 0, history = 0] = parts.slice(1).map(Number);
+      this.generation = parts[1] === undefined ? null : { shard, epoch, ms, history };
       return true;
     }
     if (line === ALONE_LINE) this.aloneAt ??= this.offset;

@@ -28,10 +28,11 @@ const NAMES = [
   "loads_snapshot",
   /** 1 while a full sync replaces the data. */
   "is_replacing",
-  /** The generation of a cluster node's data. The shard's number is one more; 0: it has none. */
+  /** The generation of a cluster node's data. Its shard is 0 if it has none. */
   "generation_shard",
   "generation_epoch",
   "generation_ms",
+  "generation_history",
   /** 1 once a node of a cluster knows that no replica has data which its restart has lost. */
   "may_serve_syncs",
   /** The last offset that the main thread has announced to the replicas on the cluster bus. */

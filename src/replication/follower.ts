@@ -57,6 +57,8 @@ export type FollowerHost = {
   emptied(): void;
   /** The data is that at an offset of the primary's history, where the log begins anew. */
   replaced(id: string, offset: number): void;
+  /** More of the stream has run. */
+  advanced(): void;
   /** The loaded snapshot becomes this server's own. Returns the error, or null. */
   keep(file: ReceivedFile): string | null;
   /** The stream of a primary begins; null: the data is no primary's any more. */
@@ -386,9 +388,10 @@ export class Follower implements UpstreamHost {
       this.hasDiverged = true;
       this.upstream?.fail(`The stream of the master cannot be run: ${reason}`);
     });
-    if (this.offer === null) return;
+    const isUnasked = this.offer !== null;
     this.applier.advanced = () => {
-      if (this.host.log().end !== this.acknowledgedOffset) this.acknowledge();
+      this.host.advanced();
+      if (isUnasked && this.host.log().end !== this.acknowledgedOffset) this.acknowledge();
     };
   }
 

@@ -2,25 +2,28 @@
  * Orders the copies of a cluster shard. Offsets compare only within one history: a primary that
  * was deposed, or has gone on from older files, leaves copies that are further in a history which
  * it has abandoned. So a primary begins a generation whenever it names a new history, and the name
- * tells the replicas:
+ * tells the replicas, in hexadecimal digits:
  *
- *   8 first digits of the shard's ID | 14 config epoch | 11 Unix milliseconds | 7 random
+ *   6 a constant | 6 config epoch | 11 Unix milliseconds | 12 the offset it begins at | 5 random
  *
- * The epoch orders the primaries of a shard, and the time the starts of one of them. The history of
- * a primary that names it otherwise, as Redis does, counts as of its epoch and time 0.
+ * The epoch orders the primaries of a shard, and the time the starts of one of them. Redis names
+ * its histories at random. A replica dates such a history by its own first link, and keeps a part
+ * of the name, by which copies of it recognize each other.
  */
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { Generation, PositionNotes } from "../journal/position-notes.ts";
 import type { Topic } from "../server/threads/rpc.ts";
 import { newHistoryId } from "./history.ts";
 
-const [SHARD_END, EPOCH_END, TIME_END] = [8, 22, 33];
+const MARK = "2e7040";
+const NAME = new RegExp(`^${MARK}(.{6})(.{11})(.{12})`);
 
-/** The shard of this node, and the epoch and address of its primary: null if it is that itself. */
 export type ShardFacts = {
   readonly shard: number;
+  /** The ID of the node that this one follows, or null. */
+  readonly primary: string | null;
+  /** The config epoch of the shard's primary. */
   readonly epoch: number;
-  readonly primary: { readonly host: string; readonly port: number } | null;
 };
 
 /**
@@ -31,31 +34,60 @@ export type Recovered = "replica" | "alone" | "new" | "same";
 
 export const SHARD: Topic<ShardFacts, null> = { name: "shard" };
 
-export function shardOf(id: string): number {
-  return Number.parseInt(id.slice(0, SHARD_END), 16);
+/** A number above 0 that stands for the ID of a shard or a history. */
+export function numberOf(id: string): number {
+  return Number.parseInt(id.slice(0, 12), 16) + 1;
 }
 
-function hex(n: number, start: number, end: number): string {
-  return n.toString(16).padStart(end - start, "0");
+/** The greatest number of so many digits stands for all beyond it. */
+function hex(n: number, digits: number): string {
+  return Math.min(n, 16 ** digits - 1)
+    .toString(16)
+    .padStart(digits, "0");
 }
+
+function parse(id: string): { epoch: number; ms: number; start: number } | null {
+  const [epoch, ms, start] =
+    NAME.exec(id)
+      ?.slice(1)
+      .map((part) => Number.parseInt(part, 16)) ?? [];
+  return start === undefined ? null : { epoch: epoch!, ms: ms!, start };
+}
+
+export type GenerationHost = {
+  notes(): PositionNotes | null;
+  logEnd(): number;
+  /** A primary gives its history a new name, if it has a log. */
+  rename(): void;
+};
 
 export class Generations {
+  /** False for a replica, and for a restarted primary that has yet to hear from its replicas. */
+  isLeading = false;
   private readonly parts: JournalDeps;
-  private readonly notes: () => PositionNotes | null;
+  private readonly host: GenerationHost;
   /** Null outside of a cluster. */
   private facts: ShardFacts | null = null;
   private current: Generation | null = null;
-  /** False for a replica, and for a restarted primary that has yet to hear from its replicas. */
-  isLeading = false;
+  /** That of the primary, which a replica's data is of once it has reached `start`. */
+  private next: (Generation & { readonly start: number }) | null = null;
 
-  constructor(parts: JournalDeps, notes: () => PositionNotes | null) {
+  constructor(parts: JournalDeps, host: GenerationHost) {
     this.parts = parts;
-    this.notes = notes;
+    this.host = host;
   }
 
   told(facts: ShardFacts): void {
+    const { current, facts: last, next } = this;
+    const { shard } = facts;
     this.facts = facts;
-    if (this.parts.context.replication.primary?.state === "connected") this.joined();
+    if (last === null || last.shard === shard) return;
+    // After CLUSTER RESET the epochs of the last shard count no more.
+    if (facts.primary === null && this.isLeading) this.host.rename();
+    if (facts.primary === null || facts.primary !== last.primary) return;
+    // A new replica may link before it has heard the ID of its primary's shard.
+    this.next = next && { ...next, shard };
+    if (current?.shard === last.shard) this.set({ ...current, shard });
   }
 
   restore(generation: Generation | null): void {
@@ -65,41 +97,53 @@ export class Generations {
 
   /** Names a new history. That of a cluster's primary begins a generation, unless told not to. */
   newId(isNew = true): string {
-    const { random, store } = this.parts.context;
-    const id = newHistoryId(random);
-    if (this.facts === null || !this.isLeading) return id;
-    const { shard } = this.facts;
-    const last = this.current?.shard === shard ? this.current : null;
-    const epoch = Math.max(this.facts.epoch, last?.epoch ?? 0);
-    const ms = Math.max(Math.floor(store.clock.unixMs), (last?.ms ?? 0) + 1);
-    const next = isNew || last === null ? { shard, epoch, ms } : last;
-    this.set(next);
-    const head = hex(shard, 0, SHARD_END) + hex(next.epoch, SHARD_END, EPOCH_END);
-    return head + hex(next.ms, EPOCH_END, TIME_END) + id.slice(TIME_END);
+    const random = newHistoryId(this.parts.context.random);
+    if (this.facts === null || !this.isLeading) return random;
+    const { current } = this;
+    const { epoch, ms } = isNew || current === null ? this.following(this.facts) : current;
+    const head = MARK + hex(epoch, 6) + hex(ms, 11) + hex(this.host.logEnd(), 12);
+    const id = head + random.slice(head.length);
+    this.reach(id);
+    return id;
   }
 
-  /** The data is a part of the history of the primary that this server follows. */
-  joined(): void {
-    const { id, primary } = this.parts.context.replication;
+  /** Later than the present generation, whatever the clock says. */
+  private following({ epoch, shard }: ShardFacts): { epoch: number; ms: number } {
+    const last = this.current?.shard === shard ? this.current : { epoch: 0, ms: 0 };
+    const nowMs = Math.floor(this.parts.context.store.clock.unixMs);
+    return { epoch: Math.max(epoch, last.epoch), ms: Math.max(nowMs, last.ms + 1) };
+  }
+
+  /** The data is a part of this history. */
+  reach(id: string): void {
     const { facts } = this;
+    this.next = null;
     if (facts === null) return;
     const { shard } = facts;
-    const part = (start: number, end: number): number => Number.parseInt(id.slice(start, end), 16);
-    if (shardOf(id) === shard)
-      this.set({ shard, epoch: part(SHARD_END, EPOCH_END), ms: part(EPOCH_END, TIME_END) });
-    else if (facts.primary?.host === primary?.host && facts.primary?.port === primary?.port)
-      this.set({ shard, epoch: facts.epoch, ms: 0 });
+    const named = parse(id);
+    if (named !== null) this.next = { ...named, shard, history: 0 };
+    else if (this.current?.history !== numberOf(id))
+      this.next = { ...this.following(facts), shard, history: numberOf(id), start: 0 };
+    this.advanced();
+  }
+
+  /** More of the primary's stream has run. */
+  advanced(): void {
+    if (this.next === null || this.host.logEnd() < this.next.start) return;
+    const { start: _, ...generation } = this.next;
+    this.next = null;
+    this.set(generation);
   }
 
   emptied(): void {
+    this.next = null;
     this.set(null);
   }
 
-  private set(next: Generation | null): void {
-    const last = this.current;
-    if (last?.shard === next?.shard && last?.epoch === next?.epoch && last?.ms === next?.ms) return;
-    this.current = next;
-    this.notes()?.noteGeneration(next);
+  private set(generation: Generation | null): void {
+    if (generation === this.current) return;
+    this.current = generation;
+    this.host.notes()?.noteGeneration(generation);
     this.show();
   }
 
@@ -107,6 +151,7 @@ export class Generations {
     const { replicationFacts: facts } = this.parts.context;
     facts.set("generation_ms", this.current?.ms ?? 0);
     facts.set("generation_epoch", this.current?.epoch ?? 0);
-    facts.set("generation_shard", (this.current?.shard ?? -1) + 1);
+    facts.set("generation_history", this.current?.history ?? 0);
+    facts.set("generation_shard", this.current?.shard ?? 0);
   }
 }

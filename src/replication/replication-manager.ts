@@ -57,17 +57,21 @@ export const APPLIED: Topic<null, null> = { name: "applied" };
 /** A cluster node may serve syncs. */
 export const RECOVERED: Topic<Recovered, null> = { name: "recovered" };
 
-type Restored = {
-  readonly hasNotes: boolean;
+export type Restored = {
+  /** False if the files have keys and no offset. */
   readonly isRanked: boolean;
   readonly isEmpty: boolean;
   readonly offset: number;
+  /** They end with what this server had as a replica. */
+  readonly isReplicated: boolean;
+  /** The replication ID in files without position notes, such as those of Redis; else null. */
+  readonly foreignId: string | null;
 };
 
 export const TOKEN: Topic<null, string> = { name: "token" };
 export const RELOAD_LOG: Topic<null, string | null> = { name: "reload-log" };
 export const SAVE: Topic<null, string | null> = { name: "save" };
-/** Answered once the files are loaded. They are ranked unless they have keys and no offset. */
+/** Answered once the files are loaded. */
 export const RESTORED: Topic<null, Restored> = {
   name: "restored",
 };
@@ -108,7 +112,11 @@ export class ReplicationManager {
     this.parts = parts;
     this.files = files;
     this.persistence = persistence;
-    this.generations = new Generations(files, () => this.journal?.notes ?? null);
+    this.generations = new Generations(files, {
+      notes: () => this.journal?.notes ?? null,
+      logEnd: () => this.logEnd(),
+      rename: () => this.journal && this.renameHistory(this.generations.newId()),
+    });
     this.primary = new Primary(files, {
       newId: () => this.generations.newId(),
       journals: persistence.journals,
@@ -159,6 +167,7 @@ export class ReplicationManager {
       passesHeartbeats: () => this.primary.givesHeartbeats,
       stamp: () => this.journal?.stamp(),
       log: () => this.journal!.log,
+      advanced: () => this.generations.advanced(),
       resumed: () => this.journal!.beginPart(),
       renamed: (id) => this.renameHistory(id),
       emptied: () => {
@@ -188,7 +197,7 @@ export class ReplicationManager {
       },
       sourceChanged: (source) => {
         this.journal?.notes?.noteSource(source);
-        if (source !== null) this.generations.joined();
+        if (source !== null) this.generations.reach(source.id);
         this.wholeStream?.linked();
       },
     });
@@ -205,10 +214,11 @@ export class ReplicationManager {
         const isEmpty = !hasKeys(this.files);
         const offset = position?.offset ?? restored.offset;
         answer({
-          hasNotes: restored.offset !== null,
           isRanked: offset !== null || isEmpty,
           isEmpty,
           offset: offset ?? 0,
+          isReplicated: restored.source !== null,
+          foreignId: restored.offset === null ? (position?.id ?? null) : null,
         });
       });
       this.obey();

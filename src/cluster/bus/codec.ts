@@ -5,8 +5,8 @@
  *      0  "RCmb" | u32 length of the whole message | u16 version, 1 | u16 port
  *     12  u16 kind | u16 gossip entries | u64 current epoch | u64 config epoch | u64 offset
  *     40  40 sender | 2048 slots: slot n is bit n & 7 of byte n >> 3 | 40 id of its primary
- *   2168  46 ip | u16 extensions | 14 unused
- *   2230  u64 epoch | u64 time: the generation of the data, where Redis has 16 more unused
+ *   2168  46 ip | u16 extensions | 6 unused
+ *   2222  u64 epoch | u64 time | u64 history: the data's generation, in bytes unused by Redis
  *   2246  u16 other port | u16 bus port | u16 flags
  *   2252  u8 1: the cluster is down | u8 message flags | 2 unused
  *   2256  the body
@@ -110,7 +110,7 @@ export function decode(bytes: Uint8Array): Packet | null {
     slots: bytes.subarray(80, 80 + SLOTS_BYTES),
     replicaOf,
     offset: readU64(view, 32),
-    generation: isZeroHop ? [readU64(view, 2230), readU64(view, 2238)] : null,
+    generation: isZeroHop ? [readU64(view, 2222), readU64(view, 2230), readU64(view, 2238)] : null,
     isDown: bytes[2252] !== 0,
     messageFlags,
   };
@@ -251,7 +251,7 @@ export function encode({ header, body }: Packet): Uint8Array {
     view.setUint16(14, body.gossip.length);
     view.setUint16(2214, parts.length - body.gossip.length);
   }
-  for (const [i, part] of (header.generation ?? []).entries()) writeU64(view, 2230 + 8 * i, part);
+  for (const [i, part] of (header.generation ?? []).entries()) writeU64(view, 2222 + 8 * i, part);
   view.setUint16(2246, header.otherPort);
   view.setUint16(2248, header.busPort);
   view.setUint16(2250, header.flags);

@@ -76,7 +76,7 @@ export type Header = {
   readonly replicaOf: string;
   /** These two are its `Rank`. */
   readonly offset: number;
-  readonly generation: readonly [epoch: number, ms: number] | null;
+  readonly generation: readonly [epoch: number, ms: number, history: number] | null;
   /** The sender thinks that the cluster is down. */
   readonly isDown: boolean;
   /** MESSAGE_*. */

@@ -66,8 +66,9 @@ export class Ballot {
     for (const candidate of primary.replicas) {
       const request = this.#unproven.get(candidate);
       this.#unproven.delete(candidate);
-      if (request !== undefined && this.#view.nowMs - request.atMs < PROOF_MS)
-        this.asked(candidate, request.header);
+      // A primary that has answered since may have taken writes that the candidate lacks.
+      if (request === undefined || primary.confirmedMs >= request.atMs) continue;
+      if (this.#view.nowMs - request.atMs < PROOF_MS) this.asked(candidate, request.header);
     }
   }
 
@@ -96,6 +97,8 @@ export class Ballot {
     if (!hasFailed && primary.crashedMs === 0) {
       const kept = { ...header, slots: header.slots.slice() };
       this.#unproven.set(candidate, { header: kept, atMs: nowMs });
+      const { outbound, pingSentMs } = primary;
+      if (outbound !== null && pingSentMs === 0) this.#busSender.ping(outbound, "ping");
       return "this node has no proof yet that its primary has crashed";
     }
     const record = this.#view.syncRecordOf(primary);
