@@ -205,6 +205,20 @@ test("a primary that has yielded is not replaced by a replica that has lost its 
   assert.equal(writer().ask("GET", "{b}"), "old");
 });
 
+test("the better replica wins though it has missed a new epoch of its primary", () => {
+  const { primary, replica, sibling, stage, writeWithout, writer } = cluster(7);
+  writeWithout(replica);
+  assert.equal(String(primary.askWithin(5000, ["WAITAOF", 0, 1, 0])), "1,1");
+  sibling.kill();
+  assert.match(String(primary.ask("CLUSTER", "BUMPEPOCH")), /^BUMPED/);
+  stage.time.run(500);
+  primary.pause();
+  sibling.start();
+  const stoppedMs = stage.time.nowMs;
+  assert.equal(writer().ask("GET", "{b}"), "new");
+  assert.ok(stage.time.nowMs - stoppedMs < 3 * TIMEOUT_MS);
+});
+
 test("a dead sibling does not delay the election", () => {
   const { primary, replica, sibling, stage, writer } = cluster(7);
   sibling.kill();

@@ -86,7 +86,7 @@ export class Ballot {
     if (vote?.candidate !== candidate && sinceMs < settings.nodeTimeoutMs * VOTE_TIMEOUTS) {
       return `this node has voted for a replica of that primary ${Math.round(sinceMs)} ms ago`;
     }
-    return this.#newerOwner(header);
+    return this.#newerOwner(candidate, header);
   }
 
   /** Why a replica that no operator has chosen must not replace its primary. */
@@ -118,13 +118,17 @@ export class Ballot {
     return better === undefined ? null : `replica ${better.id} has more of the data`;
   }
 
-  #newerOwner(header: Header): string | null {
+  #newerOwner(candidate: ClusterNode, header: Header): string | null {
     const { slots } = this.#view;
     for (let slot = 0; slot < SLOTS; slot++) {
       if (!hasBit(header.slots, slot) || slots.isFree(slot)) continue;
       const owner = slots.ownerOf(slot)!;
-      if (owner.configEpoch > header.configEpoch) {
-        return `slot ${slot} has an owner of epoch ${owner.configEpoch}`;
+      const { configEpoch, id } = owner;
+      if (configEpoch > header.configEpoch) {
+        // Its primary cannot tell it any more, and no sibling with less data gets a vote.
+        const update = { kind: "update", id, configEpoch, slots: slots.claimsOf(owner) } as const;
+        this.#busSender.answer(candidate, update);
+        return `slot ${slot} has an owner of epoch ${configEpoch}`;
       }
     }
     return null;

@@ -77,6 +77,8 @@ export class Election {
   #askedMs = Number.NEGATIVE_INFINITY;
   /** Of the votes asked for; 0: none are. */
   #epoch = 0;
+  /** The primary's, as the request has it. */
+  #claimedEpoch = 0;
   /** When the votes that are asked for become too old, and how long they have for that. */
   #staleMs = 0;
   #freshMs: number = VOTE_FRESH_MS;
@@ -156,7 +158,7 @@ export class Election {
     if (isWaiting && nowMs > this.#startMs) this.#startMs = nowMs;
     if (isWaiting || nowMs < this.#startMs) this.obstacle = "delay";
     else if (nowMs - this.#startMs > timeoutMs) this.obstacle = "expired";
-    else if (this.#epoch === 0) this.#ask();
+    else if (this.#epoch === 0 || this.#isCorrected(primary)) this.#ask();
     else if (this.#votes.size < quorum || !this.#couldServe) this.obstacle = "votes";
     else if (nowMs > this.#staleMs && this.#cause !== "operator") this.#askAgain();
     else {
@@ -166,6 +168,11 @@ export class Election {
       this.#role.takeOver(this.#epoch);
       this.#epoch = 0;
     }
+  }
+
+  /** A voter has refused, and said that the primary's epoch is later than this node knew. */
+  #isCorrected(primary: ClusterNode): boolean {
+    return primary.configEpoch > this.#claimedEpoch && this.#cause !== "operator";
   }
 
   /** A primary that serves must not be replaced by one that cannot. */
@@ -302,6 +309,7 @@ export class Election {
   #ask(): void {
     const view = this.#view;
     this.#votes.clear();
+    this.#claimedEpoch = view.myself.speaksFor.configEpoch;
     this.#staleMs = view.nowMs + this.#freshMs;
     const epoch = ++view.currentEpoch;
     this.#epoch = epoch;
