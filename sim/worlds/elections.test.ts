@@ -219,6 +219,20 @@ test("the better replica wins though it has missed a new epoch of its primary", 
   assert.ok(stage.time.nowMs - stoppedMs < 3 * TIMEOUT_MS);
 });
 
+test("the old primary does not hear of a win that is not on the winner's disk", () => {
+  const { primary, replica, rest, stage, writer } = cluster(6);
+  primary.kill();
+  while (!stage.events.some((event) => event.includes("votes for"))) stage.time.run(0.05);
+  replica.disk.state = "full";
+  primary.start();
+  stage.time.run(1000);
+  replica.kill();
+  replica.disk.state = "sound";
+  replica.start();
+  rest();
+  assert.equal(writer().ask("GET", "{b}"), "old");
+});
+
 test("a dead sibling does not delay the election", () => {
   const { primary, replica, sibling, stage, writer } = cluster(7);
   sibling.kill();

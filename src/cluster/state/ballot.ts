@@ -123,12 +123,10 @@ export class Ballot {
     for (let slot = 0; slot < SLOTS; slot++) {
       if (!hasBit(header.slots, slot) || slots.isFree(slot)) continue;
       const owner = slots.ownerOf(slot)!;
-      const { configEpoch, id } = owner;
-      if (configEpoch > header.configEpoch) {
+      if (owner.configEpoch > header.configEpoch) {
         // Its primary cannot tell it any more, and no sibling with less data gets a vote.
-        const update = { kind: "update", id, configEpoch, slots: slots.claimsOf(owner) } as const;
-        this.#busSender.answer(candidate, update);
-        return `slot ${slot} has an owner of epoch ${configEpoch}`;
+        this.#busSender.correct(candidate, owner);
+        return `slot ${slot} has an owner of epoch ${owner.configEpoch}`;
       }
     }
     return null;

@@ -81,6 +81,15 @@ export class BusSender {
     if (link !== null) this.#send(link, body, special);
   }
 
+  /** Tells a node what `owner` claims, unless that is a claim of this node which is not durable. */
+  correct(node: ClusterNode, owner: ClusterNode): void {
+    const { myself, slots } = this.#view;
+    const { configEpoch, id } = owner;
+    const isUnsaved = this.#claim.replicaOf !== "" || this.#claim.configEpoch < configEpoch;
+    if (owner !== myself || !isUnsaved)
+      this.answer(node, { kind: "update", id, configEpoch, slots: slots.claimsOf(owner) });
+  }
+
   broadcast(
     body: Body,
     special: Special = {},

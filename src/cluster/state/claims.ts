@@ -226,15 +226,7 @@ export class Claims {
       if (owner === null) continue;
       if (owner.configEpoch > header.configEpoch && !slots.isFree(slot)) owners.add(owner);
     }
-    for (const owner of owners) {
-      const { id, configEpoch } = owner;
-      this.#busSender.tell(sender, {
-        kind: "update",
-        id,
-        configEpoch,
-        slots: slots.claimsOf(owner),
-      });
-    }
+    for (const owner of owners) this.#busSender.correct(sender, owner);
   }
 
   /** Of two primaries with one epoch the one with the smaller id takes a new one. */
