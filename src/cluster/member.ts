@@ -260,12 +260,17 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.parts.threads.ask(RECOVERED, as, () => {});
   }
 
-  private tellShard(): void {
+  beginGeneration(): void {
+    this.tellShard(true);
+  }
+
+  private tellShard(beginsGeneration = false): void {
     const { primary, shardId, speaksFor } = this.view.myself;
     const epoch = speaksFor.configEpoch;
     const facts = { shard: numberOf(shardId), primary: primary?.id ?? null, epoch };
     const text = JSON.stringify(facts);
-    if (text !== this.toldShard) this.parts.threads.ask(SHARD, facts, () => {});
+    if (text !== this.toldShard || beginsGeneration)
+      this.parts.threads.ask(SHARD, { ...facts, beginsGeneration }, () => {});
     this.toldShard = text;
   }
 

@@ -24,6 +24,8 @@ export type ShardFacts = {
   readonly primary: string | null;
   /** The config epoch of the shard's primary. */
   readonly epoch: number;
+  /** The primary has taken that epoch to outbid its own replicas. */
+  readonly beginsGeneration: boolean;
 };
 
 /**
@@ -81,6 +83,7 @@ export class Generations {
     const { current, facts: last, next } = this;
     const { shard } = facts;
     this.facts = facts;
+    if (facts.beginsGeneration && this.isLeading) this.host.rename();
     if (last === null || last.shard === shard) return;
     // After CLUSTER RESET the epochs of the last shard count no more.
     if (facts.primary === null && this.isLeading) this.host.rename();

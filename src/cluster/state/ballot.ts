@@ -51,7 +51,10 @@ export class Ballot {
     }
     const epoch = view.currentEpoch;
     view.lastVoteEpoch = epoch;
-    candidate.primary!.vote = { candidate, atMs: view.nowMs };
+    const primary = candidate.primary!;
+    // With a record, a winner's claim counts for nothing until it has a term.
+    const outcome = view.syncRecordOf(primary) === null ? "awaited" : "known";
+    primary.vote = { candidate, epoch, atMs: view.nowMs, outcome };
     this.#file.persist((error) => {
       if (error !== null) return;
       view.host.log("notice", `This node votes for ${candidate.id} in epoch ${epoch}`);
@@ -77,6 +80,8 @@ export class Ballot {
     const { primary } = candidate;
     if (header.currentEpoch < currentEpoch) return `the epoch is ${currentEpoch}`;
     if (lastVoteEpoch >= currentEpoch) return "this node has voted in it";
+    if (this.#view.isDoubted && primary !== this.#view.myself)
+      return "this node may have been replaced itself";
     if (!candidate.isReplica || primary === null) return "it is no replica of a known primary";
     const isForced = (header.messageFlags & MESSAGE_FORCEACK) !== 0;
     const objection = isForced ? null : this.#objection(candidate, primary, header);

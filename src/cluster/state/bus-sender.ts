@@ -13,6 +13,7 @@ import {
   MESSAGE_FINAL,
   MESSAGE_LOADING,
   MESSAGE_NO_LEASE,
+  MESSAGE_OPEN_VOTE,
   MESSAGE_PAUSED,
   MESSAGE_RECENT,
   MESSAGE_YIELDING,
@@ -59,7 +60,9 @@ export class BusSender {
     // The first ping without an answer counts, not the last.
     if (kind !== "pong" && node?.outbound === link) node.pingSentMs ||= this.#view.nowMs;
     const gossip = chooseGossip(this.#view, node);
-    const messageFlags = node?.isReplaceable ? MESSAGE_NO_LEASE : 0;
+    const messageFlags =
+      (node?.isReplaceable ? MESSAGE_NO_LEASE : 0) |
+      (node?.vote?.outcome === "overdue" ? MESSAGE_OPEN_VOTE : 0);
     this.#send(link, { kind, gossip, extensions: this.#extensionsFor(node) }, { messageFlags });
   }
 

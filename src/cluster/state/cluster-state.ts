@@ -31,6 +31,7 @@ import { Health } from "./health.ts";
 import type { ClusterHost } from "./host.ts";
 import { ManualFailover } from "./manual-failover.ts";
 import type { BusLink, ClusterNode } from "./node.ts";
+import { OpenVotes } from "./open-votes.ts";
 import { Operations, type Refusal } from "./operations.ts";
 import { Pings } from "./pings.ts";
 import { Recovery } from "./recovery.ts";
@@ -55,6 +56,7 @@ export class ClusterState {
   readonly received: number[] = PACKET_KINDS.map(() => 0);
   readonly #host: ClusterHost;
   readonly #ballot: Ballot;
+  readonly #openVotes: OpenVotes;
   readonly #recovery: Recovery;
   readonly #health: Health;
   readonly #claims: Claims;
@@ -87,6 +89,7 @@ export class ClusterState {
     this.election = new Election(view, busSender, file, manual, this.role, sync);
     this.operations = new Operations(view, this.role, manual, this.failures, sync);
     this.#ballot = new Ballot(view, busSender, file, sync);
+    this.#openVotes = new OpenVotes(view, busSender, this.role, manual);
     this.#recovery = new Recovery(view, this.busSender);
     this.#health = new Health(view);
     this.#claims = new Claims(view, busSender, this.role, sync, {
@@ -111,6 +114,7 @@ export class ClusterState {
     this.#recovery.step();
     this.manual.step();
     this.election.step();
+    this.#openVotes.step();
     this.#migration.step();
     this.sync?.tick();
     this.#health.evaluate();

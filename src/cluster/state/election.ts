@@ -160,7 +160,7 @@ export class Election {
     else if (nowMs - this.#startMs > timeoutMs) this.obstacle = "expired";
     else if (this.#epoch === 0 || this.#isCorrected(primary)) this.#ask();
     else if (this.#votes.size < quorum || !this.#couldServe) this.obstacle = "votes";
-    else if (nowMs > this.#staleMs && this.#cause !== "operator") this.#askAgain();
+    else if (nowMs > this.#staleMs) this.#askAgain();
     else {
       host.log("notice", `This node has won the election of epoch ${this.#epoch}`);
       this.obstacle = "none";

@@ -17,7 +17,7 @@ import {
   CLUSTER_START_MS,
   SLOTS,
 } from "../../limits.ts";
-import { type Header, MESSAGE_NO_LEASE, NODE_FAIL } from "../bus/packet.ts";
+import { type Header, MESSAGE_NO_LEASE, MESSAGE_OPEN_VOTE, NODE_FAIL } from "../bus/packet.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
@@ -39,8 +39,10 @@ export class Health {
   /** A ping or a pong has come. */
   heard(sender: ClusterNode, { messageFlags }: Header): void {
     const deniesLease = (messageFlags & MESSAGE_NO_LEASE) !== 0;
-    if (deniesLease !== sender.deniesLease) this.#view.changed();
-    sender.deniesLease = deniesLease;
+    const hasOpenVote = (messageFlags & MESSAGE_OPEN_VOTE) !== 0;
+    if (deniesLease !== sender.deniesLease || hasOpenVote !== sender.hasOpenVote)
+      this.#view.changed();
+    Object.assign(sender, { deniesLease, hasOpenVote });
   }
 
   evaluate(): void {
@@ -48,7 +50,9 @@ export class Health {
     const { settings, nowMs, myself, nodes, host } = view;
     const voters = nodes.all.filter((node) => node.isVoter);
     view.voters = voters.length;
-    const endMs = this.#leaseEnd(voters.filter((node) => !(myself.isVoter && node.deniesLease)));
+    const grants = (node: ClusterNode): boolean =>
+      node === myself ? node.vote?.outcome !== "overdue" : !(node.deniesLease || node.hasOpenVote);
+    const endMs = this.#leaseEnd(myself.isVoter ? voters.filter(grants) : voters);
     host.leaseUntil(endMs);
     const hasMajority = nowMs < this.#leaseEnd(voters);
     if (nodes.all.length === 1) this.#aloneMs = nowMs;

@@ -57,6 +57,8 @@ export type ClusterHost = {
   hasStaleFiles?(): boolean;
   /** No replica has data that this node lost in its restart: they may sync with it. */
   recovered(as: Recovered): void;
+  /** What this primary writes from now on outranks the data of all earlier epochs. */
+  beginGeneration?(): void;
   /** Bytes of the replication stream that this node has of its shard. */
   replicationOffset(): number;
   /** The replicas were told on the bus that this node has the stream up to here. */

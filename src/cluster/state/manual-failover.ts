@@ -98,7 +98,9 @@ export class ManualFailover {
 
   step(): void {
     if (this.#phase === "none") return;
-    if (this.#view.nowMs > this.#endsMs) {
+    // The replica may have won in the last moment.
+    const isAwaited = this.isPausing && this.#view.myself.vote?.outcome === "awaited";
+    if (this.#view.nowMs > this.#endsMs && !isAwaited) {
       this.#view.host.log("warning", "The manual failover has run out of time");
       this.end();
       return;

@@ -27,6 +27,14 @@ export type BusLink = {
   close(): void;
 };
 
+export type Vote = {
+  readonly candidate: ClusterNode;
+  readonly epoch: number;
+  readonly atMs: number;
+  /** See `open-votes.ts`. */
+  outcome: "awaited" | "overdue" | "known";
+};
+
 /** Times are those of the monotonic clock, in milliseconds; 0 is never. */
 export class ClusterNode {
   /** Of a node in handshake: a random one, until it says its own. */
@@ -63,6 +71,8 @@ export class ClusterNode {
   confirmedMs = 0;
   /** Its last ping or pong has said that it may vote for a replica of this node. */
   deniesLease = false;
+  /** Likewise: that it has voted for one, and does not know who has won. */
+  hasOpenVote = false;
   /** When anything came from it. */
   heardMs = 0;
   failedMs = 0;
@@ -73,7 +83,7 @@ export class ClusterNode {
   /** MESSAGE_* of its last message. */
   messageFlags = 0;
   /** This node's last vote for one of its replicas. */
-  vote: { readonly candidate: ClusterNode; readonly atMs: number } | null = null;
+  vote: Vote | null = null;
   /** Since when it has slots and no replica that works. */
   orphanedMs = 0;
   /** Primaries that cannot reach it, with the time of their last word. */

@@ -61,13 +61,18 @@ export class Role {
   }
 
   /** Has new slots, or the newest claim of all: an epoch that nobody was asked for. */
-  claim(takesEpoch: boolean): void {
+  claim(takesEpoch: boolean, durable: () => void = () => {}): void {
     const view = this.#view;
     if (takesEpoch) {
       view.currentEpoch = view.greatestEpoch + 1;
       view.myself.configEpoch = view.currentEpoch;
     }
-    this.#announceOnceDurable(() => {});
+    this.#announceOnceDurable(durable);
+  }
+
+  /** Takes an epoch, and a generation, beyond those of any replica that may have been elected. */
+  outbidReplicas(): void {
+    this.claim(true, () => this.#view.host.beginGeneration?.());
   }
 
   #announceOnceDurable(then: () => void): void {

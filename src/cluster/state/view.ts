@@ -173,6 +173,13 @@ export class View {
     this.changed();
   }
 
+  /** A voter does not know whether a replica of this node has won; see `open-votes.ts`. */
+  get isDoubted(): boolean {
+    const isOpen = (node: ClusterNode): boolean =>
+      node.isVoter && node.isWorking && node.hasOpenVote;
+    return this.myself.vote?.outcome === "overdue" || this.nodes.all.some(isOpen);
+  }
+
   /** The greatest epoch of all claims, and no less than the current one. */
   get greatestEpoch(): number {
     return this.nodes.all.reduce(

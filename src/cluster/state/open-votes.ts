@@ -1,0 +1,84 @@
+/**
+ * Elections whose outcome nobody has heard. A replica may have won, and crashed or lost its network
+ * before it could say so. If its old primary served again, the winner would depose it on its return,
+ * and all writes in between would be lost.
+ *
+ * So a voter gives the old primary no lease until it has heard from the candidate again, and
+ * the primary does not vote in other shards. If that takes a node timeout, the primary outbids the
+ * possible winner with a new epoch. For that, a majority without the primary itself must answer and
+ * know of no winner: the winner, who would count itself instead, can have had no majority then.
+ */
+import { CLUSTER_REJOIN_MS_MIN } from "../../limits.ts";
+import { VOTE_FRESH_MS } from "./ballot.ts";
+import type { BusSender } from "./bus-sender.ts";
+import type { ManualFailover } from "./manual-failover.ts";
+import type { ClusterNode, Vote } from "./node.ts";
+import type { Role } from "./role.ts";
+import type { View } from "./view.ts";
+
+/** How long a message may be under way, and an answer be waited for. */
+const TRANSIT_MS = 300;
+
+export class OpenVotes {
+  readonly #view: View;
+  readonly #busSender: BusSender;
+  readonly #role: Role;
+  readonly #manual: ManualFailover;
+  /** When no voter had an open vote against this node, and when no majority vouched for it. */
+  #trustedMs: number;
+  #unvouchedMs: number;
+
+  constructor(view: View, busSender: BusSender, role: Role, manual: ManualFailover) {
+    this.#view = view;
+    this.#busSender = busSender;
+    this.#role = role;
+    this.#manual = manual;
+    this.#trustedMs = view.nowMs;
+    this.#unvouchedMs = view.nowMs;
+  }
+
+  step(): void {
+    for (const node of this.#view.nodes.all)
+      if (node.vote !== null && node.vote.outcome !== "known") this.#follow(node, node.vote);
+    this.#outbid();
+  }
+
+  #follow(primary: ClusterNode, vote: Vote): void {
+    const { myself, nowMs } = this.#view;
+    const { atMs, candidate, epoch, outcome } = vote;
+    const heardFromMs = atMs + VOTE_FRESH_MS + TRANSIT_MS;
+    const hasLost = candidate.heardMs > heardFromMs && candidate.configEpoch < epoch;
+    if (hasLost || candidate.primary !== primary || primary.configEpoch >= epoch) {
+      vote.outcome = "known";
+    } else if (nowMs > heardFromMs) {
+      this.#ask(candidate);
+      if (nowMs > heardFromMs + TRANSIT_MS) vote.outcome = "overdue";
+    }
+    const isNews = (outcome === "overdue") !== (vote.outcome === "overdue");
+    if (!isNews || primary === myself) return;
+    if (candidate.isVoter) this.#busSender.correct(primary, candidate);
+    else this.#busSender.announce([primary]);
+  }
+
+  #ask({ outbound, pingSentMs }: ClusterNode): void {
+    if (outbound !== null && pingSentMs === 0) this.#busSender.ping(outbound, "ping");
+  }
+
+  #outbid(): void {
+    const { host, myself, nodes, nowMs, quorum, recovery, settings } = this.#view;
+    const others = nodes.all.filter((node) => node.isVoter && node !== myself);
+    if (!myself.isVoter || !this.#view.isDoubted) this.#trustedMs = nowMs;
+    const dueMs = this.#trustedMs + settings.nodeTimeoutMs;
+    const isDue = nowMs > dueMs && recovery === "done" && !this.#manual.isPausing;
+    if (isDue) for (const node of others) this.#ask(node);
+    const vouches = (node: ClusterNode): boolean =>
+      !node.deniesLease && node.confirmedMs > Math.max(dueMs, nowMs - settings.nodeTimeoutMs / 2);
+    if (!isDue || others.filter(vouches).length < Math.min(quorum, others.length))
+      this.#unvouchedMs = nowMs;
+    // A voter that knows of a winner says so right behind its answer.
+    if (nowMs - this.#unvouchedMs < CLUSTER_REJOIN_MS_MIN) return;
+    this.#trustedMs = nowMs;
+    host.log("notice", "A replica that may have been elected is silent: taking a new epoch");
+    this.#role.outbidReplicas();
+  }
+}
