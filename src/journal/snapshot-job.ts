@@ -1,17 +1,19 @@
 /**
  * Takes a snapshot while others write to the store: in short turns, and only as fast as
- * its receiver takes the bytes. One runs at a time in a process; the next waits.
+ * its receiver takes the bytes. One runs at a time in a process; the next waits. A thread of its
+ * own takes over the walk of a large one.
  */
 
 import type { Done } from "../env/disk.ts";
 import { holdForSnapshot } from "../keyspace/held.ts";
 import { SNAPSHOT_NONE } from "../keyspace/kept-values.ts";
-import type { KeyChoice } from "../keyspace/key-choice.ts";
+import { ALL_KEYS, type KeyChoice } from "../keyspace/key-choice.ts";
 import { H_KEPT_WAITING, H_SNAPSHOT } from "../memory/layout.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import type { JournalDeps } from "./journal-deps.ts";
 import { KeyDelay } from "./key-delay.ts";
 import { KEEPS_TOO_MUCH, Snapshot } from "./snapshot.ts";
+import { SnapshotThread } from "./snapshot-thread.ts";
 
 /**
  * A turn is as long as the clients had the thread since the last one, within these bounds: a lone
@@ -56,6 +58,7 @@ export class SnapshotJob {
   private readonly plan: SnapshotPlan;
   private readonly snapshot: Snapshot;
   private readonly delay: KeyDelay;
+  private thread: SnapshotThread | null = null;
   /** Bytes that may be kept beside the data while clients go on writing. */
   private keptMax = 0;
   /** When the flush that is under way began, or null. */
@@ -82,7 +85,7 @@ export class SnapshotJob {
       this.plan.begun();
     };
     const goOn = (): void => {
-      if (this.snapshot.isBegun) this.turn();
+      if (this.snapshot.isBegun) this.firstTurn();
       else after(BUSY_MS, () => this.begin());
     };
     if (!this.plan.isWanted()) this.plan.done(CANCELLED);
@@ -95,6 +98,11 @@ export class SnapshotJob {
     const limit = config.number("snapshot-copy-limit");
     if (limit > 0) return limit;
     return config.maxmemory > 0 ? config.maxmemory / 4 : Number.POSITIVE_INFINITY;
+  }
+
+  private firstTurn(): void {
+    if (this.plan.choice === ALL_KEYS) this.thread = SnapshotThread.start(this.parts);
+    this.turn();
   }
 
   private turn(pausedMs = 0): void {
@@ -111,6 +119,14 @@ export class SnapshotJob {
       return;
     }
     const again = (): void => this.turn();
+    if (this.thread?.isReady) {
+      if (this.delay.pauses(snapshot.keys, again)) return;
+      this.thread.fetch(snapshot, plan.writer, () => {
+        this.passOn();
+        this.resumeWriters();
+      });
+      return;
+    }
     const began = clock.monotonicMs();
     const turnMs = Math.min(Math.max(pausedMs, TURN_MIN_MS), TURN_MAX_MS);
     let misses = 0;
@@ -126,9 +142,19 @@ export class SnapshotJob {
       soon(() => this.turn(clock.monotonicMs() - now));
       return;
     }
+    this.passOn();
+  }
+
+  private passOn(): void {
+    const { snapshot } = this;
     if (snapshot.problem !== "") this.giveUp(snapshot.problem);
-    else if (snapshot.isDone) plan.done(null);
+    else if (snapshot.isDone && !this.thread?.hasMore) this.end(null);
     else this.flush();
+  }
+
+  private end(problem: string | null): void {
+    this.thread?.end();
+    this.plan.done(problem);
   }
 
   private flush(): void {
@@ -138,7 +164,8 @@ export class SnapshotJob {
       // It was given up meanwhile.
       if (this.flushingSinceMs === null) return;
       this.flushingSinceMs = null;
-      holdForSnapshot(store, Number.isFinite(this.keptMax));
+      // Once the walk is over, the next snapshot may have begun.
+      if (!this.snapshot.isDone) holdForSnapshot(store, Number.isFinite(this.keptMax));
       if (error === null) this.turn();
       else this.giveUp(error);
     });
@@ -167,7 +194,7 @@ export class SnapshotJob {
     this.flushingSinceMs = null;
     const isOver = this.snapshot.giveUp();
     this.resumeWriters();
-    if (isOver) this.plan.done(problem);
+    if (isOver) this.end(problem);
     else this.parts.soon(() => this.giveUp(problem));
   }
 }

@@ -70,6 +70,16 @@ type Big = {
   readonly bytes: number;
 };
 
+/** How far a snapshot is between two steps; enough for another thread to go on with it. */
+export type Progress = {
+  readonly keys: number;
+  readonly left: number[];
+  readonly parts: Part[];
+  readonly isPartBegun: boolean;
+  readonly database: number;
+  readonly sized: Set<number>;
+};
+
 export class Snapshot {
   isBegun = false;
   /** Keys written so far. */
@@ -77,15 +87,15 @@ export class Snapshot {
   private readonly store: Store;
   private readonly locks: ShardLocks;
   private readonly choice: KeyChoice;
-  private readonly left: number[] = [];
+  private left: number[] = [];
   /** Large values of the shard under way that wait for their turn. */
-  private readonly parts: Part[] = [];
+  private parts: Part[] = [];
   private readonly bigs: Big[] = [];
   /** Something of the first of them is written. */
   private isPartBegun = false;
   private database = -1;
   /** Databases that the file has the sizes of. */
-  private readonly sized: Set<number> = new Set();
+  private sized: Set<number> = new Set();
 
   constructor(store: Store, locks: ShardLocks, choice: KeyChoice = ALL_KEYS) {
     this.choice = choice;
@@ -113,6 +123,16 @@ export class Snapshot {
     this.store.kept.tables.begin();
     holdForSnapshot(this.store, Number.isFinite(keptMax));
     Atomics.store(control, H_SNAPSHOT, SNAPSHOT_RUNS);
+  }
+
+  get progress(): Progress {
+    const { database, isPartBegun, keys, left, parts, sized } = this;
+    return { database, isPartBegun, keys, left, parts, sized };
+  }
+
+  resume(progress: Progress): void {
+    Object.assign(this, progress);
+    this.isBegun = true;
   }
 
   /** The first chosen slot in `first..end`, else `end`. */

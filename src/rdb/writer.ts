@@ -6,6 +6,7 @@
  * Without memory for more, `isFull` is true, and nothing is written until `clear`.
  */
 
+import { assert } from "../base/assert.ts";
 import { copyLong, copyWords } from "../base/bytes.ts";
 import { formatInt64, INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../base/int64.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
@@ -67,8 +68,27 @@ export class RdbWriter {
   /** The bytes were taken; what follows is written over them. */
   drain(): void {
     this.addToSum();
+    this.skip();
+  }
+
+  /** As `drain`, for bytes that somebody else sums. */
+  skip(): void {
     this.length = 0;
     this.summed = 0;
+  }
+
+  /** The check sum of all that is written. */
+  sumSoFar(): Crc64 {
+    this.addToSum();
+    return { ...this.sum };
+  }
+
+  /** The first bytes of `source`, and `sumSoFar` with them. */
+  rawSummed(source: Uint8Array, length: number, sum: Crc64): void {
+    assert(this.summed === this.length, "nothing was written since `sumSoFar`");
+    this.raw(source, 0, length);
+    this.summed = this.length;
+    Object.assign(this.sum, sum);
   }
 
   private addToSum(): void {

@@ -2,7 +2,10 @@
 import type { PersistenceHost } from "../commands/server/host.ts";
 import type { ReplicationView } from "../commands/server/replication-host.ts";
 import type { Change } from "../config/config.ts";
+import type { SideThread } from "../env/side-thread.ts";
 import type { Devices } from "../env/world.ts";
+import type { ShardLocks } from "../keyspace/flush.ts";
+import type { Store } from "../keyspace/store.ts";
 import type { Waiting } from "../memory/lock.ts";
 import type { ThreadContext } from "./context.ts";
 import type { Dispatcher } from "./dispatch/dispatcher.ts";
@@ -59,6 +62,18 @@ export type PersistenceParts = Devices & {
   resume(): void;
   /** Says whether changes of this thread wait for room in the journal. */
   setUnflushed?(isOn: boolean): void;
+  /** Starts a thread that runs what `MakeStoreReader` makes; null where there can be none. */
+  startReader<Work, Reply>(): SideThread<Work, Reply> | null;
 };
+
+/** What a side thread has of the store. */
+export type ReaderParts = {
+  readonly store: Store;
+  readonly locks: ShardLocks;
+  sleep(ms: number): void;
+};
+
+/** Makes what answers the requests to a side thread. */
+export type MakeStoreReader = (parts: ReaderParts) => (work: never) => unknown;
 
 export type MakePersistence = (parts: PersistenceParts) => Persistence;

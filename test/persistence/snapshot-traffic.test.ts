@@ -1,10 +1,12 @@
 /** No traffic makes a snapshot fail, and each one still shows the moment at which it began. */
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { digests, figure, follow, say, until } from "../replication/support.ts";
 import { needsOurs } from "../support/environment.ts";
+import { everyType } from "../support/every-type.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import type { Argument, RespClient } from "../support/resp.ts";
 import type { Options, Server } from "../support/servers.ts";
@@ -126,5 +128,74 @@ describe("snapshots under traffic", needsOurs(), () => {
     await until("it ends", async () => (await figure(client, "rdb_bgsave_in_progress")) === "0");
     assert.equal(await figure(client, "rdb_last_bgsave_status"), "err");
     assert.equal(await say(client, "SET", "k", "v"), "+OK");
+  });
+});
+
+describe("large snapshots, which a thread of their own walks", needsOurs(), () => {
+  const SLOW = 5000;
+  const mixed: Traffic = (n) => [
+    ...["a large list in use", "a large string in use", "writes to every key"].flatMap((name) =>
+      TRAFFIC[name]!(n),
+    ),
+    ["SET", `new:${n}`, ITEM.repeat(100)],
+    ...(n === 3 ? [["SELECT", 9], ["FLUSHDB"], ["SWAPDB", 8, 9], ["SELECT", 0]] : []),
+  ];
+
+  /** A server with 20 MB, whose snapshots crawl until `hasMoved` has seen the thread take over. */
+  async function runLarge(t: TestContext, threads: number) {
+    const limits = { "snapshot-copy-limit": LIMIT, "rdb-key-save-delay": SLOW };
+    const server = await run(t, folder(t), { threads, loglevel: "verbose", ...limits });
+    const [admin, writer] = [await server.connect(), await server.connect()];
+    await fill(admin);
+    await admin.pipeline([
+      ...everyType("typed"),
+      ...[
+        ["SELECT", 9],
+        ["DEBUG", "POPULATE", 14_000, "more", 1000],
+        ["SELECT", 0],
+      ],
+      ["SET", "longer than a piece", randomBytes(1_500_000)],
+    ]);
+    const hasMoved = (times: number) =>
+      until(
+        "the thread has taken over",
+        async () => server.output().split("thread of its own").length > times,
+      );
+    const isOver = async () => (await figure(admin, "rdb_bgsave_in_progress")) === "0";
+    const setDelay = (us: number) => admin.call("CONFIG", "SET", "rdb-key-save-delay", us);
+    return { admin, hasMoved, isOver, server, setDelay, writer };
+  }
+
+  for (const threads of [1, 2]) {
+    test(`BGSAVE shows the moment at which it began, threads ${threads}`, async (t) => {
+      const { admin, hasMoved, isOver, setDelay, writer } = await runLarge(t, threads);
+      const before = await digest(admin);
+      await admin.call("BGSAVE");
+      await hasMoved(1);
+      await setDelay(10);
+      await keepBusy(writer, mixed, isOver);
+      assert.equal(await figure(admin, "rdb_last_bgsave_status"), "ok");
+      assert.equal(await say(admin, "DEBUG", "RELOAD", "NOSAVE"), "+OK");
+      assert.equal(await digest(admin), before);
+      assert.equal(await say(admin, "DEBUG", "HEAP-CHECK"), "+OK");
+    });
+  }
+
+  test("a cancelled one leaves nothing behind, and a full sync follows", async (t) => {
+    const { admin, hasMoved, isOver, server, setDelay, writer } = await runLarge(t, 1);
+    await admin.call("BGSAVE");
+    await hasMoved(1);
+    await writer.call("MSET", "key:1", "new", "key:2", "new");
+    assert.match(await say(admin, "BGSAVE", "CANCEL"), /^\+/);
+    await until("it ends", isOver);
+    assert.equal(await say(admin, "DEBUG", "HEAP-CHECK"), "+OK");
+    const reader = await (await run(t, folder(t))).connect();
+    let isLinked = false;
+    const linked = follow(reader, server).finally(() => (isLinked = true));
+    await hasMoved(2);
+    await setDelay(10);
+    await Promise.all([linked, keepBusy(writer, mixed, async () => isLinked)]);
+    const [ours, theirs] = await digests(admin, reader);
+    assert.equal(theirs, ours);
   });
 });

@@ -77,6 +77,7 @@ export class DispatchLocks implements ShardLocks {
   /** Shards of the command under way, ascending. */
   private readonly list: Int32Array;
   private count = 0;
+  private sharers = 0;
   /** Those of the list are held: what visits one of them from within does so at once. */
   private isHolding = false;
   /** The locks of scripts that the command under way takes before its shards. */
@@ -96,6 +97,12 @@ export class DispatchLocks implements ShardLocks {
     const rows = Array.from({ length: context.threads }, (_, thread) => scriptRow(thread));
     this.ownScriptLine = [scriptRow(context.thread)];
     this.allScriptLines = [H_SCRIPT_LOCK, ...rows];
+  }
+
+  /** A side thread begins or ends to take locks. Called between turns. */
+  share(isOn: boolean): void {
+    this.sharers += isOn ? 1 : -1;
+    this.isAlone = this.context.threads === 1 && this.sharers === 0;
   }
 
   /** The next command wants no shards yet. */

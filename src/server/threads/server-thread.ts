@@ -208,6 +208,7 @@ export class ServerThread {
       ring: (thread) => this.ring(thread),
       resume: () => registry.resumeParked(),
       setUnflushed: (isOn) => host.setUnflushed?.(isOn),
+      startReader: () => host.startReader?.() ?? null,
     };
   }
 

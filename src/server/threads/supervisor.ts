@@ -230,6 +230,7 @@ export class Supervisor {
       const { ports } = this;
       if (ports === null) connections.push(new Promise((resolve) => this.openHub(thread, resolve)));
       const start: ThreadStart = {
+        url: threadUrl.href,
         shared,
         chunks,
         channel: ports?.bus ?? this.channelName,

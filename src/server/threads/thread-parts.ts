@@ -4,7 +4,7 @@ import type { OomScoreFile } from "../../env/oom-score.ts";
 import type { Devices } from "../../env/world.ts";
 import type { LockCounters, Waiting } from "../../memory/lock.ts";
 import type { ContextParts } from "../context.ts";
-import type { MakePersistence } from "../persistence.ts";
+import type { MakePersistence, MakeStoreReader, PersistenceParts } from "../persistence.ts";
 import type { MakeReplication } from "../replication.ts";
 import type { MakeScripts } from "../scripts.ts";
 import type { ControlEntry } from "./control-entry.ts";
@@ -29,6 +29,7 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     readonly reservation?: Int32Array;
     /** See `PersistenceParts`. */
     setUnflushed?(isOn: boolean): void;
+    readonly startReader?: PersistenceParts["startReader"];
     /** Takes new connections although the event loop stands still. */
     acceptNow?(): void;
     log(level: string, text: string): void;
@@ -43,6 +44,7 @@ export type Subsystems = {
   readonly makePersistence: MakePersistence;
   readonly makeReplication: MakeReplication;
   readonly makeScripts: MakeScripts;
+  readonly makeStoreReader: MakeStoreReader;
 };
 
 export type ThreadParts = Subsystems &

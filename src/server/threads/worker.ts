@@ -23,10 +23,11 @@ import type { CommandTable } from "../../commands/table.ts";
 import { type Change, Config } from "../../config/config.ts";
 import { acceptTls } from "../../config/tls.ts";
 import { openChannel, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
-import { systemConfigHost } from "../../env/config-host.ts";
+import { errorText, systemConfigHost } from "../../env/config-host.ts";
 import type { Link, LoopUse } from "../../env/env.ts";
 import { writeLog } from "../../env/log.ts";
 import { type OomScoreFile, systemOomScore } from "../../env/oom-score.ts";
+import type { SideThread } from "../../env/side-thread.ts";
 import {
   adoptHandle,
   PASS_CONNECTION,
@@ -66,11 +67,14 @@ import type { RelayedClient } from "./relayed-clients.ts";
 import type { Answer, Question } from "./rpc.ts";
 import { ServerThread } from "./server-thread.ts";
 import { newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
+import { type ReaderStart, runStoreReader, startStoreReader } from "./store-reader.ts";
 import type { Subsystems, ThreadHost } from "./thread-parts.ts";
 
 const LEAVE_MS = 5;
 
 export type ThreadStart = {
+  /** Of this thread's bundle. */
+  url: string;
   shared: SharedState;
   chunks: { version: number; chunks: ChunkMessage[] };
   channel: string | ThreadPort;
@@ -126,7 +130,11 @@ export function runThread(
   subsystems: Subsystems,
   setUp: () => void,
 ): void {
-  const start = workerData as ThreadStart;
+  const start = workerData as ThreadStart | ReaderStart;
+  if ("isReader" in start) {
+    runStoreReader(start, subsystems.makeStoreReader);
+    return;
+  }
   const port = parentPort as MessagePort;
   const worker = new WorkerThread(start, port, commandsOf(start.renames), subsystems);
   process.on("uncaughtException", (error) => worker.die(error));
@@ -406,6 +414,22 @@ class WorkerThread implements ThreadHost {
         this.server?.main.answered(order.answer);
         return;
     }
+  }
+
+  startReader<Work, Reply>(): SideThread<Work, Reply> | null {
+    const { channel, shared, url } = this.start;
+    // A port, on the portable path, has room for no third thread.
+    if (typeof channel !== "string") return null;
+    const start = {
+      isReader: true,
+      channel,
+      shared,
+      url,
+      databases: this.config.databases,
+    } as const;
+    return startStoreReader(start, this.server!.context.store, (error) =>
+      this.log("warning", `A snapshot goes on without a thread of its own: ${errorText(error)}`),
+    );
   }
 
   askMain(question: Question): void {

@@ -1,0 +1,58 @@
+/** A thread that another one starts for a piece of work, and ends again. */
+import { type MessagePort, parentPort, Worker } from "node:worker_threads";
+import { THREAD_CODE_MB, THREAD_YOUNG_MB } from "../limits.ts";
+import { addressSpaceLeft } from "./process-limits.ts";
+
+export type SideThread<Request, Reply> = {
+  /** False while it starts, and for good if it cannot. */
+  readonly isReady: boolean;
+  /** One request at a time. */
+  ask(request: Request, answered: (reply: Reply) => void): void;
+  /** No request may be under way: the thread stops wherever it is. */
+  end(): void;
+};
+
+const resourceLimits = {
+  codeRangeSizeMb: THREAD_CODE_MB,
+  maxYoungGenerationSizeMb: THREAD_YOUNG_MB,
+};
+
+/** Null under `ulimit -v`, where V8 ends the process if it finds no room for the thread. */
+export function startSideThread<Request, Reply>(
+  url: string,
+  workerData: object,
+  notStarted: (error: unknown) => void,
+): SideThread<Request, Reply> | null {
+  if (addressSpaceLeft() !== Number.POSITIVE_INFINITY) return null;
+  let worker: Worker;
+  try {
+    worker = new Worker(new URL(url), { workerData, resourceLimits });
+  } catch (error) {
+    notStarted(error);
+    return null;
+  }
+  let waiting = (_: Reply): void => {
+    thread.isReady = true;
+  };
+  const thread = {
+    isReady: false,
+    ask(request: Request, answered: (reply: Reply) => void): void {
+      waiting = answered;
+      worker.postMessage(request);
+    },
+    end: (): void => void worker.terminate(),
+  };
+  worker.on("message", (reply: Reply) => waiting(reply));
+  worker.on("error", (error) => {
+    if (thread.isReady) throw error;
+    notStarted(error);
+  });
+  return thread;
+}
+
+/** On the side thread: reports that it is ready, and answers requests until it is ended. */
+export function answerRequests<Request, Reply>(answer: (request: Request) => Reply): void {
+  const port = parentPort as MessagePort;
+  port.on("message", (request: Request) => port.postMessage(answer(request)));
+  port.postMessage(null);
+}
