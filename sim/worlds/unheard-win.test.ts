@@ -8,7 +8,7 @@ import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 type Shard = ReturnType<typeof cluster>;
 
-/** Lets time pass until the replica wins, and cuts `side` off in that moment. Returns the repair. */
+/** Runs until the replica wins, and cuts `side` off in that moment. Returns the repair. */
 function cutAtWin(t: TestContext, { stage }: Shard, side: readonly SimServer[]): () => void {
   let heal: (() => void) | null = null;
   const { takeOver } = Role.prototype;

@@ -1,7 +1,7 @@
 /**
  * Elections whose outcome nobody has heard. A replica may have won, and crashed or lost its network
- * before it could say so. If its old primary served again, the winner would depose it on its return,
- * and all writes in between would be lost.
+ * before it could say so. If its old primary served again, the winner would depose it later, and
+ * all writes in between would be lost.
  *
  * So a voter gives the old primary no lease until it has heard from the candidate again, and
  * the primary does not vote in other shards. If that takes a node timeout, the primary outbids the
