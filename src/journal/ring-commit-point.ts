@@ -35,6 +35,10 @@ export class RingCommitPoint implements CommitPoint {
     return this.ring.isCommitted(place);
   }
 
+  isRead(place: number): boolean {
+    return this.ring.isRead(place);
+  }
+
   get lastChange(): number {
     return this.ring.lastChange;
   }

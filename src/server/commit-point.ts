@@ -4,6 +4,8 @@ export type CommitPoint = {
   readonly tail: number;
   /** Whether the writes before a place may be acknowledged. */
   isCommitted(place: number): boolean;
+  /** Whether the writes before a place count in the replication offset. */
+  isRead(place: number): boolean;
   /** With `min-sync-replicas`: the place after the last change of data. */
   readonly lastChange: number;
   /** With `min-sync-replicas`: whether all changes of a slot are committed; with -1, of any. */

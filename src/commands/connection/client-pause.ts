@@ -45,8 +45,8 @@ function pause(session: Session, args: Args): string | null {
 }
 
 /**
- * Once all threads have been told, a write that they had begun before has its locks; so when every
- * lock was had and given up again the last one is over, and nothing is written after the answer.
+ * Once all threads have been told, no write begins. The answer waits for those under way, so nothing
+ * is written after it; the time of the pause counts from the end of that wait.
  */
 export const CLIENT_PAUSE: CommandSpec = {
   name: "CLIENT PAUSE",
@@ -57,9 +57,9 @@ export const CLIENT_PAUSE: CommandSpec = {
   args: [int("timeout"), opt(since("6.2.0", oneOf("mode", token("WRITE"), token("ALL"))))],
   history: [["6.2.0", "Takes a mode: `WRITE` pauses only writes."]],
   locks: "each",
-  everywhere: true,
+  awaitsQuiet: (error) => error === null,
   begin: (_db, args, session) => pause(session, args),
-  part: (_db, _shard, error) => (error === null ? "next" : "stop"),
+  part: () => "stop",
   finish(_db, error, _args, reply) {
     if (error === null) reply.ok();
     else reply.error(error as string);

@@ -14,6 +14,7 @@ import { SLOTS } from "../../limits.ts";
 import { shardRow } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
+import { runWhenQuiet } from "./quiet.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 const LAST_SLOT = SLOTS - 1;
@@ -31,14 +32,15 @@ export class EachShard {
     this.locks = locks;
   }
 
-  /** Returns -1 when the reply is written, or the shard whose lock was not had. */
+  /** Returns -1 when the reply is written, else the shard whose lock was not had, or NOT_QUIET. */
   run(session: Session, command: Command, db: Database, args: Args, reply: Reply): number {
     const { each } = command;
     const { context, locks } = this;
     if (each === null) return -1;
+    if (each.awaitsQuiet) return runWhenQuiet(context, locks, { session, each, db, args, reply });
     const progress =
       (session.progress as EachProgress | null) ?? this.begin(session, each, db, args);
-    const last = each.everywhere ? context.shards - 1 : context.store.shardOf(db.scopeLast);
+    const last = context.store.shardOf(db.scopeLast);
     const { state } = progress;
     let after = "stop" as AfterPart;
     const part = (): void => {
@@ -71,7 +73,7 @@ export class EachShard {
 
   private begin(session: Session, each: EachCommand, db: Database, args: Args): EachProgress {
     const state = each.begin(db, args, session);
-    const first = each.everywhere ? 0 : this.context.store.shardOf(db.scopeFirst);
+    const first = this.context.store.shardOf(db.scopeFirst);
     return { state, shard: each.firstShard?.(db, state) ?? first, spentMs: 0 };
   }
 }

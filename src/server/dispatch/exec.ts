@@ -159,12 +159,14 @@ export class Exec {
     const { context, locks, nested } = this.parts;
     locks.wantNone();
     let areKnown = true;
+    let awaitsQuiet = false;
     for (const watch of transaction.watches) locks.want(shardOfWatch(context.store, watch));
     for (let index = 0; index < transaction.count; index++) {
       const command = this.commandOf(transaction, index);
       const args = transaction.request(index);
       const set = lockSetOf(command, args);
       if (set === LOCKS_SCRIPT) locks.wantScripts();
+      if (command.each?.awaitsQuiet) awaitsQuiet = true;
       if (set === LOCKS_KEYS || set === LOCKS_SCRIPT) {
         nested.findKeys(command, args);
         locks.wantKeys(nested.keys, args);
@@ -172,6 +174,7 @@ export class Exec {
         areKnown = false;
       }
     }
+    if (awaitsQuiet) locks.wantAllScripts();
     return areKnown;
   }
 
@@ -189,7 +192,7 @@ export class Exec {
     return orders;
   }
 
-  /** MIGRATE is sending a key away that would be changed. */
+  /** MIGRATE is sending a key away that would be changed, or must end before a pause. */
   private mustWait(session: Session, transaction: Transaction): boolean {
     const { context, nested } = this.parts;
     const db = context.store.databases[session.db]!;

@@ -42,6 +42,7 @@ import { EachShard, setScope } from "./each.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { isForKeys, NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
+import { NOT_QUIET } from "./quiet.ts";
 import { lockedRedirectOfKey, routingOf } from "./routing.ts";
 import type { RunningScript } from "./running-script.ts";
 import { Serving } from "./serving.ts";
@@ -238,6 +239,7 @@ export class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     setScope(this.context, session, db);
     if (lockSet === LOCKS_EACH) {
       const failed = this.each.run(session, command, db, args, reply);
+      if (failed === NOT_QUIET) return PARKED;
       return failed < 0 ? DONE : this.wait(session, command, reply, failed);
     }
     locks.wantNone();

@@ -75,6 +75,7 @@ export class NestedCalls {
   /** Whether a call with this lock set, whose keys `findKeys` found, must wait: see held.ts. */
   areHeld(db: Database, command: Command, args: Args, lockSet: number): boolean {
     const { keys } = this;
+    if (command.each?.awaitsQuiet) return isAnyMigrating(db.store);
     const isWrite = (command.flagBits & FLAG_WRITE) !== 0 && isForKeys(command, lockSet);
     if (!isWrite && lockSet !== LOCKS_SCRIPT) return false;
     if (lockSet === LOCKS_SCRIPT) {

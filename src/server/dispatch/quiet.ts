@@ -1,0 +1,62 @@
+/**
+ * Commands that are answered only once the writes under way are over, those of scripts and of
+ * MIGRATE included, and count in the replication offset.
+ */
+import type { Args } from "../../base/args.ts";
+import type { Session } from "../../commands/session.ts";
+import type { EachCommand } from "../../commands/spec.ts";
+import type { Database } from "../../keyspace/database.ts";
+import { isAnyMigrating } from "../../keyspace/held.ts";
+import type { Reply } from "../../protocol/reply.ts";
+import type { ThreadContext } from "../context.ts";
+import { LOG_FAILS } from "./gate.ts";
+import type { DispatchLocks } from "./shard-locks.ts";
+
+/** In place of a shard: the end of a MIGRATE, a commit or a tick resumes the session. */
+export const NOT_QUIET = -2;
+
+type Call = {
+  readonly session: Session;
+  readonly each: EachCommand;
+  readonly db: Database;
+  readonly args: Args;
+  readonly reply: Reply;
+};
+
+/** `place` is where the journal ended when all was quiet; null before that. */
+type Progress = { state: unknown; place: number | null; spentMs: number };
+
+/** Returns -1 when the reply is written, else the lock that was not had, or NOT_QUIET. */
+export function runWhenQuiet(context: ThreadContext, locks: DispatchLocks, call: Call): number {
+  const { args, db, each, reply, session } = call;
+  const resumed = session.progress as Progress | null;
+  const progress = resumed ?? { state: each.begin(db, args, session), place: null, spentMs: 0 };
+  // A transaction has waited for the writes already, and holds all locks.
+  if (!session.isNested && each.awaitsQuiet!(progress.state)) {
+    session.progress = progress;
+    const hasAsked = progress.place !== null;
+    if (!hasAsked) {
+      locks.wantNone();
+      locks.wantAllScripts();
+      locks.wantAll();
+      const failed = locks.acquire();
+      if (failed >= 0) return failed;
+      if (!isAnyMigrating(db.store)) {
+        if (resumed !== null) progress.state = each.begin(db, args, session);
+        progress.place = context.commitPoint?.tail ?? 0;
+      }
+      locks.release();
+    }
+    if (progress.place === null || !isInOffset(context, progress.place, hasAsked)) return NOT_QUIET;
+    session.progress = null;
+  }
+  each.finish(db, progress.state, args, reply);
+  return -1;
+}
+
+/** A commit is the surest sign, but a server whose disk or replicas stall must be pausable too. */
+function isInOffset(context: ThreadContext, place: number, hasAsked: boolean): boolean {
+  const { commitPoint, gate } = context;
+  if (commitPoint === null || (gate.reasons & LOG_FAILS) !== 0) return true;
+  return commitPoint.request(place, true) || (hasAsked && commitPoint.isRead(place));
+}
