@@ -61,6 +61,8 @@ export class Rebuilder {
   keys = 0;
   /** The input so far makes more commands: the caller takes these, and pushes no bytes. */
   hasMore = false;
+  /** For an input of one key: the bytes that follow the value in its RESTORE. */
+  appendix: Uint8Array = new Uint8Array(0);
   private readonly beforeCommand: () => void;
   private readonly input: RequestText = new RequestText();
   private readonly reader: RdbReader = new RdbReader();
@@ -232,6 +234,7 @@ export class Rebuilder {
     payload.byte(type);
     for (const number of front) payload.count(number);
     payload.raw(this.input.bytes, this.valueAt, this.at);
+    payload.raw(this.appendix, 0, this.appendix.length);
     payload.footer(Math.max(RDB_VERSION_DEFAULT, versionOfType(type)));
     this.valueAt = -1;
     this.aboutKey("RESTORE", 2).integer(0);

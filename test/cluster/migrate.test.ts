@@ -84,6 +84,15 @@ describe("MIGRATE between servers by themselves", needs("redis-server"), () => {
     assert.ok(replies.includes("0 a true expires"));
   });
 
+  test("a stream with a consumer that has never read arrives", async () => {
+    const replies = await same(
+      "XGROUP CREATE a group $ MKSTREAM",
+      "XGROUP CREATECONSUMER a group idle",
+      "MIGRATE TARGET a 0 5000 AUTH secret",
+    );
+    assert.ok(replies.includes("0 a true -1"));
+  });
+
   test("says what is wrong, and keeps the key", async () => {
     await same(
       "SET a 1",

@@ -3,7 +3,8 @@
  *
  *   u8 type | value | u16 RDB version | u64 CRC64 of all before it      little-endian
  *
- * Redis does not mind bytes between the value and the version.
+ * Redis does not mind bytes between the value and the version. Payloads that go straight to another
+ * server have an appendix there, with what the version cannot hold.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -34,6 +35,7 @@ const TTL = 2;
 const PAYLOAD = 3;
 const OPTIONS = 4;
 const FREQ_MAX = 255;
+const FOOTER_BYTES = 10;
 
 const NOTHING = new Uint8Array(0);
 
@@ -48,8 +50,8 @@ function replyPayload(reply: Reply): void {
   else reply.bulkOf(NOTHING, { source: bytes, start: 0, end: length, done: () => {} }, NOTHING);
 }
 
-/** Writes what DUMP answers for a record into `writer`. */
-function writePayload(db: Database, p: number): void {
+/** Writes the payload of a record into `writer`. */
+function writePayload(db: Database, p: number, hasAppendix: boolean): void {
   const type = db.typeOf(p);
   const rdbType = beginValue(db, p, writer);
   const version = Math.max(db.store.rdbWriteVersion, versionOfType(rdbType));
@@ -57,12 +59,13 @@ function writePayload(db: Database, p: number): void {
   writer.isCompressing = db.store.rdbCompression;
   writer.byte(rdbType);
   for (let at = 0; at !== SAVED; ) at = type.save!(db, p, writer, at);
+  if (hasAppendix) type.saveAppendix?.(db, p, writer);
   writer.footer(version);
 }
 
-/** What DUMP answers for a record; null when there is no memory for it. */
+/** The payload of a record, with its appendix; null when there is no memory for it. */
 export function payloadOf(db: Database, p: number): Uint8Array | null {
-  writePayload(db, p);
+  writePayload(db, p, true);
   const payload = writer.isFull ? null : writer.bytes.slice(0, writer.length);
   writer.clear();
   return payload;
@@ -86,7 +89,7 @@ export const DUMP: CommandSpec = {
       reply.nil();
       return;
     }
-    writePayload(db, p);
+    writePayload(db, p, false);
     if (writer.isFull) reply.error(OOM);
     else replyPayload(reply);
     writer.clear();
@@ -161,7 +164,11 @@ function loadOrReply(db: Database, args: Args, reply: Reply): boolean {
   const shard = db.store.shardOf(args.slot[1]!);
   loaded.begin();
   const outcome = type === null ? LOAD_BAD : type.load!(db, shard, rdbType, reader, loaded);
-  if (outcome === LOADED) return true;
+  if (outcome === LOADED) {
+    const left = end - FOOTER_BYTES - reader.at;
+    if (left > 0) type!.loadAppendix?.(db, loaded.block, reader, left);
+    return true;
+  }
   dropLoaded(db, shard, loaded);
   reply.error(outcome === LOAD_NO_MEMORY ? OOM : BAD_FORMAT);
   return false;

@@ -134,7 +134,12 @@ export class Pieces {
     const { db } = this.plan;
     const { copy, writer } = this;
     const type = db.typeOf(p);
-    if (!this.hasCopy) writeKey(writer, 0, beginValue(db, p, writer), copy, 0, copy.length);
+    if (!this.hasCopy) {
+      type.saveAppendix?.(db, p, writer);
+      this.rebuilder.appendix = writer.bytes.slice(0, writer.length);
+      writer.clear();
+      writeKey(writer, 0, beginValue(db, p, writer), copy, 0, copy.length);
+    }
     this.hasCopy = true;
     if (this.cursor !== SAVED) this.cursor = type.save!(db, p, writer, this.cursor);
     this.rebuilder.push(writer.bytes.subarray(0, writer.length));

@@ -89,7 +89,7 @@ function takeRawId({ start, view }: RdbReader, into: StreamId): void {
 }
 
 /** Unix milliseconds, NaN if there are no such bytes. */
-function readTime(from: RdbReader): number {
+export function readTime(from: RdbReader): number {
   return from.int64() ? int64ToNumber(int64.hi, int64.lo) : Number.NaN;
 }
 

@@ -170,7 +170,7 @@ function saveId(heap: Heap, head: number, word: number, to: RdbWriter): void {
   to.uint64(id.seqHi, id.seqLo);
 }
 
-function saveTime(unixMs: number, to: RdbWriter): void {
+export function saveTime(unixMs: number, to: RdbWriter): void {
   fromNumber(unixMs);
   to.int64(int64.hi, int64.lo);
 }

@@ -3,6 +3,7 @@ import type { ValueType } from "../../keyspace/database.ts";
 import { settleValue, setValueWord, V_TREE, valueWord } from "../../keyspace/large-value.ts";
 import { STREAM } from "../../structures/record.ts";
 import { ID_CHARS_MAX, StreamId } from "../../structures/stream-id.ts";
+import { loadActiveTimes, saveActiveTimes } from "./active-times.ts";
 import { duplicateBlock, eachTextBlock, freeBlock } from "./block.ts";
 import { StreamEntries } from "./entries.ts";
 import { copyProducers, eachProducerBlock, freeProducers } from "./producers.ts";
@@ -53,6 +54,8 @@ export const STREAM_TYPE: ValueType = {
   rdbType: streamRdbType,
   save: saveStream,
   load: loadStream,
+  saveAppendix: saveActiveTimes,
+  loadAppendix: loadActiveTimes,
   length: (db, p) => streamLength(db.store.heap, db.blockOf(p)),
   digest(db, p, into) {
     const { heap } = db.store;
