@@ -13,6 +13,7 @@ import { pairsOf, stringOf } from "../../client/reply-values.ts";
 import { nowMs, sleep } from "../../env/client-time.ts";
 import { Refusal } from "../flags.ts";
 import { runningTasks } from "./atomic-moves.ts";
+import { doubtfulImports, refuseDoubtful } from "./doubtful-keys.ts";
 import { disputeText, named, openSlots, strangers, unowned } from "./findings.ts";
 import { type Context, type Step, until } from "./job.ts";
 import { KeyMover } from "./key-moves.ts";
@@ -144,6 +145,7 @@ export async function readyToMove(context: Context): Promise<{ view: View; steps
   if (obstacle !== null) throw new Refusal(`${obstacle}.`, fix);
   const lost = unowned(view);
   if (lost.length > 0) throw new Refusal(`${named(lost, "has", "have")} no owner.`, fix);
+  refuseDoubtful(view, await doubtfulImports(context.peers, view));
   const steps = openSlots(view).map(({ slots, owner, to, marked }): Step => {
     if (to !== undefined) return finishStep(context, owner!, to, slots);
     const isOver = marked.every(

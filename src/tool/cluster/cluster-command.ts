@@ -135,7 +135,7 @@ class ClusterCommand {
       },
       copied: (progress) => this.#printer.print({ type: "progress", ...progress }),
       rescue: rescueFile(terminal, (path) =>
-        note(`Some keys exist twice. The owner's copies stay; the others go to ${path}.`),
+        note(`The keys of each slot's owner stay; the others go to ${path}.`),
       ),
     };
   }

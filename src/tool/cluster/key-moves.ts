@@ -56,13 +56,33 @@ export class KeyMover {
     await order(this.#context, this.#from, setSlots(slots, "STABLE"));
   }
 
+  /** Saves stray keys and deletes them. The target, which owns their slots, stays as it is. */
+  async setAside(slots: readonly number[]): Promise<void> {
+    const [context, from] = [this.#context, this.#from];
+    await order(context, from, setSlots(slots, "IMPORTING", this.#to.id));
+    for (const slot of slots) {
+      for (let keys = await this.#list(slot); keys.length > 0; keys = await this.#list(slot)) {
+        for (const key of keys) {
+          await this.#rescue(key, from);
+          await order(context, from, [["ASKING"], ["UNLINK", key]]);
+        }
+      }
+    }
+    await order(context, from, setSlots(slots, "STABLE"));
+  }
+
+  /** The next batch of the source's keys. */
+  async #list(slot: number): Promise<Buffer[]> {
+    const listing = ["CLUSTER", "GETKEYSINSLOT", slot, this.#batch];
+    return itemsOf((await order(this.#context, this.#from, [listing]))[0]).map(bytesOf);
+  }
+
   /** `loser` is the end that does not own the slots: where both have a key, its copy goes. */
   async #drain(slots: readonly number[], loser: Member): Promise<void> {
     const counts = await countKeys(this.#context.peers, this.#from, slots);
     for (const slot of slots.filter((_, i) => counts[i]! > 0)) {
       for (;;) {
-        const listing = ["CLUSTER", "GETKEYSINSLOT", slot, this.#batch];
-        const keys = itemsOf((await order(this.#context, this.#from, [listing]))[0]).map(bytesOf);
+        const keys = await this.#list(slot);
         if (keys.length === 0) break;
         const beganMs = nowMs();
         const isClean = await this.#migrate(keys);
@@ -97,11 +117,15 @@ export class KeyMover {
 
   async #settleTwin(key: Buffer, loser: Member): Promise<void> {
     if (await this.#migrate([key])) return;
-    const reads = [["ASKING"], ["DUMP", key], ["ASKING"], ["PTTL", key]];
-    const [, dump, , ttl] = await order(this.#context, loser, reads);
-    const expiryMs = numberOf(ttl) >= 0 ? unixMs() + numberOf(ttl) : 0;
-    if (dump!.mark !== "nil") this.#context.rescue({ key, dump: bytesOf(dump), expiryMs });
+    await this.#rescue(key, loser);
     if (loser === this.#to) await this.#migrate([key], "REPLACE");
     else await order(this.#context, loser, [["ASKING"], ["UNLINK", key]]);
+  }
+
+  async #rescue(key: Buffer, node: Member): Promise<void> {
+    const reads = [["ASKING"], ["DUMP", key], ["ASKING"], ["PTTL", key]];
+    const [, dump, , ttl] = await order(this.#context, node, reads);
+    const expiryMs = numberOf(ttl) >= 0 ? unixMs() + numberOf(ttl) : 0;
+    if (dump!.mark !== "nil") this.#context.rescue({ key, dump: bytesOf(dump), expiryMs });
   }
 }

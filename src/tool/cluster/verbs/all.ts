@@ -27,7 +27,7 @@ export const VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ],
   ["rebalance", { words: [1, 1], flags: ["by=", "weight=", "limit="], plan: rebalance }],
   ["failover", { words: [1, 2], flags: ["away-from="], plan: failover }],
-  ["fix", { words: [1, Infinity], flags: ["force"], plan: fix }],
+  ["fix", { words: [1, Infinity], flags: ["force", "strays="], plan: fix }],
 ]);
 
 /** These use local files, so the console does not have them. */
@@ -52,6 +52,7 @@ Look after one. ADDRESS is any node of it, NODE a name, an address or the beginn
   rebalance  ADDRESS              spread evenly    [--by slots|keys|memory|calls] [--weight NODE=2]
   failover   ADDRESS NODE         make this replica a primary  or all --away-from HOST
   fix        ADDRESS ...          make a broken cluster whole  [--force: give up dead primaries]
+                                  keys outside their owner     [--strays gather|set-aside]
   backup     ADDRESS FOLDER       save all keys and functions in a new folder
   restore    ADDRESS FOLDER       load a backup into an empty cluster of any size
 

@@ -25,6 +25,12 @@ import {
   untilAgreed,
 } from "../agreement.ts";
 import { cancelTasks, runningTasks } from "../atomic-moves.ts";
+import {
+  doubtfulImports,
+  type Holding,
+  hasInheritedKeys,
+  refuseDoubtful,
+} from "../doubtful-keys.ts";
 import { named, openSlots, strangers } from "../findings.ts";
 import { type Context, type Job, order, type Step, until } from "../job.ts";
 import { KeyMover, setSlots, TURNED_REPLICA } from "../key-moves.ts";
@@ -199,31 +205,54 @@ const cancelMoves: Stage = async (context, view) => {
   return slots.length === 0 ? [] : [{ text: `Cancel the running move of ${named(slots)}`, run }];
 };
 
-const closeSlots: Stage = async (context, view) =>
-  openSlots(view).map(({ slots, owner, to, marked }) => {
-    if (to !== undefined) return finishStep(context, owner!, to, slots);
-    return {
-      text: `Close ${named(slots)}, which ${owner!.name} keeps`,
-      async run() {
-        await order(context, owner!, setSlots(slots, "STABLE"));
-        for (const node of marked)
-          if (node !== owner) await new KeyMover(context, node, owner!).gather(slots);
-      },
+/** Slots with doubtful keys are left to the next stage. */
+const closeSlots: Stage = async (context, view) => {
+  const doubtful = new Set((await doubtfulImports(context.peers, view)).map(({ slot }) => slot));
+  return openSlots(view).flatMap(({ slots: all, owner, to, marked }): Step[] => {
+    const slots = all.filter((slot) => !doubtful.has(slot));
+    if (slots.length === 0) return [];
+    if (to !== undefined) return [finishStep(context, owner!, to, slots)];
+    const run = async (): Promise<void> => {
+      await order(context, owner!, setSlots(slots, "STABLE"));
+      for (const node of marked)
+        if (node !== owner) await new KeyMover(context, node, owner!).gather(slots);
     };
+    return [{ text: `Close ${named(slots)}, which ${owner!.name} keeps`, run }];
   });
+};
 
-const gatherStrays: Stage = async (context, view) => {
-  const steps: Step[] = [];
+function straySteps(
+  context: Context,
+  view: View,
+  holdings: readonly Holding[],
+  isGathering: boolean,
+): Step[] {
+  return livePrimaries(view).flatMap((node) => {
+    const byOwner = new Map<Member, number[]>();
+    for (const { slot } of holdings.filter((holding) => holding.node === node))
+      addTo(byOwner, view.owners[slot]!, slot);
+    return [...byOwner].map(([owner, slots]): Step => {
+      const mover = new KeyMover(context, node, owner);
+      const keys = `the keys that ${node.name} has in ${named(slots)}`;
+      return isGathering
+        ? { text: `Bring ${keys} to their owner ${owner.name}`, run: () => mover.gather(slots) }
+        : { text: `Save ${keys} to a file, and delete them`, run: () => mover.setAside(slots) };
+    });
+  });
+}
+
+const gatherStrays: Stage = async (context, view, flags) => {
+  const certain: Holding[] = [];
+  const doubtful = await doubtfulImports(context.peers, view);
   for (const node of livePrimaries(view)) {
-    const strays = new Map<Member, number[]>();
-    for (const { slot } of await straysOf(context.peers, view, node))
-      addTo(strays, view.owners[slot]!, slot);
-    for (const [owner, slots] of strays) {
-      const text = `Bring the keys that ${node.name} has in ${named(slots)} to their owner ${owner.name}`;
-      steps.push({ text, run: () => new KeyMover(context, node, owner).gather(slots) });
-    }
+    for (const stray of await straysOf(context.peers, view, node))
+      (hasInheritedKeys(node) ? doubtful : certain).push({ ...stray, node });
   }
-  return steps;
+  const choice = flags.text("strays");
+  if (choice !== undefined)
+    return straySteps(context, view, [...certain, ...doubtful], choice === "gather");
+  if (certain.length === 0) refuseDoubtful(view, doubtful);
+  return straySteps(context, view, certain, true);
 };
 
 const STAGES: readonly (readonly [string, Stage])[] = [
@@ -236,6 +265,8 @@ const STAGES: readonly (readonly [string, Stage])[] = [
 ];
 
 export async function fix(context: Context, flags: Flags): Promise<Job> {
+  if (!["gather", "set-aside", undefined].includes(flags.text("strays")))
+    flags.refuse("--strays takes gather or set-aside.");
   const view = await calmView(context);
   // The stages would take a loading primary for dead, and give its slots away.
   refuseLoading(view.members.filter(({ slots }) => slots.length > 0));
