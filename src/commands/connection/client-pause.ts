@@ -45,8 +45,8 @@ function pause(session: Session, args: Args): string | null {
 }
 
 /**
- * Once all threads have been told, no write begins. The answer waits for those under way, so nothing
- * is written after it; the time of the pause counts from the end of that wait.
+ * Once all threads have been told, no write begins. The answer waits for those under way, so
+ * nothing is written after it; the time of the pause counts from the end of that wait.
  */
 export const CLIENT_PAUSE: CommandSpec = {
   name: "CLIENT PAUSE",

@@ -47,7 +47,10 @@ export function runWhenQuiet(context: ThreadContext, locks: DispatchLocks, call:
       }
       locks.release();
     }
-    if (progress.place === null || !isInOffset(context, progress.place, hasAsked)) return NOT_QUIET;
+    const { place } = progress;
+    // A direct call of the embedded store would keep its thread from doing what it waits for.
+    if (session.mayBlock && (place === null || !isInOffset(context, place, hasAsked)))
+      return NOT_QUIET;
     session.progress = null;
   }
   each.finish(db, progress.state, args, reply);

@@ -16,7 +16,7 @@ export type Holding = {
   readonly keys: number;
 };
 
-/** Each of these is above 0 on a node that was a replica or has loaded files. None lasts for ever. */
+/** Above 0 on a node that was a replica or has loaded files. None of them lasts for ever. */
 const SIGNS = ["second_repl_offset", "total_net_repl_input_bytes", "rdb_last_load_keys_loaded"];
 
 export function hasInheritedKeys(node: Member): boolean {
