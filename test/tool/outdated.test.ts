@@ -40,7 +40,7 @@ async function promoteStale(t: TestContext) {
 test("fix revives no key unasked, and sets it aside if told to", async (t) => {
   const { ask, cluster, heir, owner } = await promoteStale(t);
   const refuses = async (line: string, reason: RegExp): Promise<void> => {
-    const { code, text } = await tool(`${line} --yes`);
+    const { code, text } = await tool(line);
     assert.equal(owner.store!.get(KEY), null);
     assert.match(text, reason);
     assert.equal(code, 2);
@@ -73,8 +73,14 @@ test("reshard does not finish a move that would revive a key; fix gathers it if 
   await ask(heir, "CLUSTER", "SETSLOT", SLOT, "IMPORTING", owner.id);
   // The last command of a connection tells whether another tool is at work.
   for (const node of [heir, owner]) await ask(node, "PING");
-  const { text } = await tool(`reshard ${owner.port} --to ${owner.port} --slots 0 --yes`);
+  const { text } = await tool(`reshard ${owner.port} --to ${owner.port} --slots 0`);
   assert.match(text, /^Refused: .* has 1 key in slot 3300/);
   await done(`fix ${owner.port} --strays gather`);
+  assert.deepEqual([owner.store!.get(KEY), heir.store!.dbsize()], ["deleted", 0]);
+});
+
+test("fix --yes gathers such keys, as scripts expect, and says what it doubts", async (t) => {
+  const { heir, owner } = await promoteStale(t);
+  assert.match(await done(`fix ${owner.port}`), /may be old copies/);
   assert.deepEqual([owner.store!.get(KEY), heir.store!.dbsize()], ["deleted", 0]);
 });

@@ -125,6 +125,7 @@ class ClusterCommand {
       bytesPerSecond: rateLimit(flags),
       peers: await logIn(terminal, flags, seed, terminal.variable("ZEROHOP_PASSWORD")),
       seed,
+      isUnattended: flags.has("yes"),
       isStopping: false,
       isPaused: false,
       openSlots: [],

@@ -251,8 +251,9 @@ const gatherStrays: Stage = async (context, view, flags) => {
   const choice = flags.text("strays");
   if (choice !== undefined)
     return straySteps(context, view, [...certain, ...doubtful], choice === "gather");
-  if (certain.length === 0) refuseDoubtful(view, doubtful);
-  return straySteps(context, view, certain, true);
+  if (certain.length > 0) return straySteps(context, view, certain, true);
+  refuseDoubtful(context, view, doubtful);
+  return straySteps(context, view, doubtful, true);
 };
 
 const STAGES: readonly (readonly [string, Stage])[] = [
