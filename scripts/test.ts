@@ -84,6 +84,9 @@ if (files.length === 0) {
 }
 const reporter = pathToFileURL(join(import.meta.dirname, "test-reporter.js")).href;
 const fileWatchdog = pathToFileURL(join(import.meta.dirname, "test-watchdog.js")).href;
+// With it Node reads all root certificates at every start, and the tests start thousands of
+// processes. Only long forms reach a registry.
+const { NODE_EXTRA_CA_CERTS: _, ...withoutCertificates } = process.env;
 const runner = spawn(
   process.execPath,
   [
@@ -97,7 +100,11 @@ const runner = spawn(
     "--test-reporter-destination=stdout",
     ...files,
   ],
-  { cwd: root, stdio: ["inherit", "pipe", "inherit"] },
+  {
+    cwd: root,
+    env: isLong ? process.env : withoutCertificates,
+    stdio: ["inherit", "pipe", "inherit"],
+  },
 );
 const watchdog = setTimeout(() => {
   process.stderr.write(`test: no file has ended for ${SILENCE_MAX_MS / 1000} s\n`);
