@@ -20,7 +20,7 @@ type Shard = {
 };
 
 /** Three primaries with a replica each; with 7 nodes the first has two. Its key is {b}. */
-export function cluster(nodes: 6 | 7, directives: Directives = {}): Shard {
+export function cluster(nodes: 6 | 7, directives: Directives = {}, threads?: number): Shard {
   const stage = new Stage("elections");
   stage.network.delayMs = () => 0.2;
   const all = {
@@ -31,7 +31,10 @@ export function cluster(nodes: 6 | 7, directives: Directives = {}): Shard {
     appendfsync: "always",
     ...directives,
   };
-  const servers = Array.from({ length: nodes }, (_, n) => new SimServer(stage, n + 1, all));
+  const servers = Array.from(
+    { length: nodes },
+    (_, n) => new SimServer(stage, n + 1, all, threads),
+  );
   const [primary, replica, sibling] = [servers[0]!, servers[3]!, servers.at(-1)!];
   const rest = (): void => stage.until(() => unlinked(servers) ?? discord(servers));
   found(stage, servers);

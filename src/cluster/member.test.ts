@@ -20,6 +20,7 @@ function stage() {
       }),
     ask() {},
     serveUntil() {},
+    tenure: { countLoss() {}, setEnd() {} },
   };
   const member = new ClusterMember({
     ...{ facts: idle, disk: idle, network: idle, saved: null, unfinished: null, threads },

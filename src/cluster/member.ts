@@ -25,6 +25,7 @@ import {
   type Spread,
 } from "../server/threads/cluster-port.ts";
 import { clientPort } from "../topology/cluster-map.ts";
+import { Tenure } from "../topology/tenure.ts";
 import { answerTo } from "./answers.ts";
 import { ClusterBus } from "./bus/bus.ts";
 import { DataRank } from "./data-rank.ts";
@@ -89,6 +90,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private followed: ClusterNode | null = null;
   /** By the monotonic clock: until then nobody can have taken the place of this primary. */
   private leaseMs = 0;
+  private readonly tenure: Tenure;
   /** All keys go, whatever a record says. */
   private isEmptying = false;
   /** The claim has changed to agree with the record, and the threads may not know yet. */
@@ -104,6 +106,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.settings = settingsOf(parts.config, parts.place);
     this.clock = parts.clock;
     this.random = parts.random;
+    this.tenure = new Tenure(parts.threads.tenure, parts.clock);
     this.sync = threadHost({
       ...parts,
       enter: (run) => this.state.enter(run),
@@ -368,7 +371,13 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   /** Threads stop by themselves at the end of the lease, should this one be held up. */
   private serve(): void {
-    this.parts.threads.serveUntil(this.view.isOk ? this.leaseMs : 0);
+    const { leaseMs, tenure } = this;
+    const { isOk, myself } = this.view;
+    // The cluster may be down for the slots of others, which does not end the lease.
+    if (!myself.isVoter) tenure.end(this, true);
+    else if (isOk || tenure.holds(this)) tenure.renew(this, leaseMs);
+    tenure.tick();
+    this.parts.threads.serveUntil(isOk ? leaseMs : 0);
   }
 
   drop(slots: readonly number[]): void {

@@ -4,13 +4,14 @@
  *
  * It works in turns, and each ends with a commit: the place in the ring up to which writes may be
  * acknowledged, because the file and the replicas' sockets have them (with `appendfsync always`,
- * the disk). A thread that holds replies asks for a turn. For changes that nobody waits for, the
- * journal polls once a millisecond while there was something to read a moment ago; after that it
- * sleeps until a writer wakes it.
+ * the disk), and a member still has its lease. A thread that holds replies asks for a turn. For
+ * changes that nobody waits for, the journal polls once a millisecond while there was something to
+ * read a moment ago; after that it sleeps until a writer wakes it.
  */
 import type { Disk, Done } from "../env/disk.ts";
 import type { ThreadContext } from "../server/context.ts";
 import { AppendFile, type SyncPolicy } from "./append-file.ts";
+import { LeaseCheck } from "./lease-check.ts";
 import { Merge } from "./merge.ts";
 import type { PositionNotes } from "./position-notes.ts";
 import { RingReader } from "./ring.ts";
@@ -29,6 +30,7 @@ export type JournalHost = {
   /** Runs something on this thread once the current turn is over, or after so many milliseconds. */
   soon(run: () => void): void;
   after(ms: number, run: () => void): void;
+  afterInFlightWrites(next: () => void): void;
   /** Threads of this mask (modulo 32) must look at the ring again. */
   ringAll(mask: number): void;
   /** The append-only file cannot be written, for this reason; null: it can again. */
@@ -55,6 +57,7 @@ export class Journal {
   afterWrites: () => Uint8Array | null = () => null;
   /** Of a member of a cluster or quorum. */
   notes: PositionNotes | null = null;
+  readonly leaseCheck: LeaseCheck;
   private stampedAt = 0;
   private readonly reader: RingReader;
   private readonly host: JournalHost;
@@ -74,6 +77,12 @@ export class Journal {
     this.reader = new RingReader(ring);
     this.log = new StreamLog(offset);
     this.merge = new Merge(this.reader, this.log);
+    this.leaseCheck = new LeaseCheck(host.context, {
+      afterRunning: (run) => host.soon(() => host.afterInFlightWrites(() => this.mark(run))),
+      closeWaiting: () => {
+        if (!this.reader.isAllCommitted) this.closeWaiting();
+      },
+    });
     this.wake();
   }
 
@@ -178,6 +187,12 @@ export class Journal {
     this.host.logged();
     if (places.length === 0) return;
     const { safeOffset } = this;
+    if (!this.leaseCheck.allowsCommit()) {
+      // Nothing rings when the lease is renewed or lost.
+      this.lastMs = this.nowMs;
+      if (!this.isPolling) this.wake();
+      return;
+    }
     let place: number | undefined;
     while (offsets.length > 0 && offsets[0]! <= safeOffset) {
       offsets.shift();
@@ -291,6 +306,7 @@ export class Journal {
     this.state = "stopped";
     this.closeFile();
     if (this.host.context.syncGuard.isOn && this.reader.owesCommit) this.reader.abandon();
+    else if (!this.reader.isAllCommitted && !this.leaseCheck.allowsCommit()) this.closeWaiting();
     this.host.ringAll(this.reader.finish());
   }
 }

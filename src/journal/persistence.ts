@@ -115,7 +115,7 @@ export class FilePersistence implements Persistence {
   }
 
   private makeJournal(offset: number | null): Journal {
-    const { after, context, ring, settings, soon } = this.parts;
+    const { after, afterInFlightWrites, context, ring, settings, soon } = this.parts;
     const start = offset ?? this.position?.offset ?? this.restored.offset ?? 0;
     const journal = new Journal(makeRing(), start, {
       synced: () => this.showSynced(),
@@ -127,6 +127,7 @@ export class FilePersistence implements Persistence {
       context,
       soon,
       after,
+      afterInFlightWrites,
       ringAll: (mask) => ringEach(mask, context.threads, ring),
       failed: (error) => this.appendOnly.failed(error),
     });
@@ -267,6 +268,7 @@ export class FilePersistence implements Persistence {
   }
 
   tick(): void {
+    this.journals.current?.leaseCheck.look();
     if (this.parts.context.files.get("emptied") !== 0) return;
     this.snapshot.tick(() => this.save(() => {}));
     this.tickLog();

@@ -85,6 +85,10 @@ export const H_CLOSED = 131;
 /** Handle that keeps house, plus 1, and the low 32 bits of the unix milliseconds it last did. */
 export const H_LEASE = 132;
 export const H_LEASE_TIME = 133;
+/** Two doubles and a count: see `topology/tenure.ts`. */
+export const H_TENURE = 134;
+export const H_TENURE_UNIX = 136;
+export const H_LOST_LEASES = 138;
 
 /**
  * As two halves of a double: the monotonic time until which a node of a cluster serves keys, unless

@@ -2,6 +2,7 @@
  * This process as a member of a quorum, on its main thread: joins the seats to the directives, the
  * files, the other members and the threads.
  */
+
 import { latin1Bytes } from "../base/bytes.ts";
 import type { QuorumAnswer, QuorumOrder, Shown } from "../commands/quorum/host.ts";
 import type { Config } from "../config/config.ts";
@@ -13,6 +14,7 @@ import { sha256Hex } from "../env/sha256.ts";
 import { SEAT_DATA } from "../replication/seats/seat-data.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
 import { type ElectionFacts, LEASE_DOUBLES, PRIMARY_SEAT } from "../topology/seat-map.ts";
+import { Tenure } from "../topology/tenure.ts";
 import { Assignment, contradiction, type SavedMove } from "./assignment.ts";
 import type { ElectionSettings } from "./election.ts";
 import { handOver } from "./hand-over.ts";
@@ -29,7 +31,7 @@ export type QuorumFiles = {
 
 export type QuorumParts = {
   readonly config: Config;
-  readonly threads: Pick<ClusterThreads, "publish" | "ask" | "deliver">;
+  readonly threads: Pick<ClusterThreads, "publish" | "ask" | "deliver" | "tenure">;
   readonly files: QuorumFiles;
   readonly network: Network;
   readonly timers: Timers;
@@ -89,6 +91,7 @@ export class QuorumMember {
   private readonly transfers: Transfers;
   private readonly sentinel: Sentinel;
   private readonly leases: Float64Array;
+  private readonly tenure: Tenure;
   private readonly stopTicks: () => void;
   /** What the threads were told last, for each seat. */
   private readonly shown: string[] = [];
@@ -110,6 +113,7 @@ export class QuorumMember {
     };
     const doubles = roster.seats.length * (LEASE_DOUBLES + roster.members.length);
     this.leases = new Float64Array(new SharedArrayBuffer(doubles * 8));
+    this.tenure = new Tenure(threads.tenure, parts.clock);
     this.mesh = new Mesh({
       ...parts,
       roster,
@@ -205,6 +209,7 @@ export class QuorumMember {
       votes: files.votes,
       lease: this.leases.subarray(seat * LEASE_DOUBLES, (seat + 1) * LEASE_DOUBLES),
       promises: this.leases.subarray(seats.length * LEASE_DOUBLES + seat * members.length),
+      tenure: this.tenure,
       clock,
       random,
       mayBePrimary: () => config.number("replica-priority") > 0,
@@ -231,6 +236,7 @@ export class QuorumMember {
       this.show(index);
     }
     this.transfers.tick();
+    this.tenure.tick();
   }
 
   /** Tells the threads of all seats if this one has changed. */

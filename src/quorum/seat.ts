@@ -3,6 +3,7 @@
  * the election decides. The seat opens for writes only when the data leads and a lease holds; it
  * closes before the data follows anybody.
  */
+
 import { assert } from "../base/assert.ts";
 import type { ListedSeat, Roster } from "../config/roster.ts";
 import type { Done } from "../env/disk.ts";
@@ -11,6 +12,7 @@ import { OUTSIDE, type Parts } from "../replication/seats/earlier-scopes.ts";
 import { NOTHING } from "../replication/seats/position.ts";
 import type { DataOrder, Holding, Origin, Report } from "../replication/seats/seat-data.ts";
 import type { SeatRow } from "../topology/seat-map.ts";
+import type { Tenure } from "../topology/tenure.ts";
 import type { Assignment } from "./assignment.ts";
 import { Election, type ElectionHost, type ElectionSettings, type Vote } from "./election.ts";
 import type { LeaseEnd } from "./lease.ts";
@@ -39,6 +41,7 @@ export type SeatParts = {
   readonly lease: Float64Array;
   /** From where it has the members' promises for this seat. */
   readonly promises: Float64Array;
+  readonly tenure: Tenure;
   readonly clock: Clock;
   readonly random: RandomSource;
   /** False with `replica-priority 0`. */
@@ -354,6 +357,7 @@ export class Seat implements ElectionHost {
     this.stage = "closed";
     this.reign = null;
     this.parts.show();
+    this.parts.tenure.end(this, this.transfer?.state === "resigned");
     if (wasOwner) this.order({ kind: "close" });
   }
 
@@ -364,6 +368,7 @@ export class Seat implements ElectionHost {
     const { lease } = this.election;
     if (settings.syncReplicas)
       promises.set(roster.members.map(({ id }) => (isLeading ? lease.promiseEnd(id) : 0)));
+    if (isLeading) this.parts.tenure.renew(this, monotonicMs, unixMs);
     this.parts.lease[0] = monotonicMs;
     this.parts.lease[1] = unixMs;
     if (this.stage === "promoted" && monotonicMs > 0) this.stage = "open";

@@ -21,6 +21,7 @@ import { busPortOf, Coordinator } from "../../server/threads/coordinator.ts";
 import { type Answer, LISTEN, type Question, type Topic } from "../../server/threads/rpc.ts";
 import type { SharedState } from "../../server/threads/shared-state.ts";
 import type { Subsystems } from "../../server/threads/thread-parts.ts";
+import { SharedTenure } from "../../topology/tenure.ts";
 import type { CallHost } from "../call-host.ts";
 import { HandleTasks } from "./handle-tasks.ts";
 
@@ -54,6 +55,7 @@ export class StoreNode {
   private readonly handle: NodeHandle;
   private readonly life: OwnedWorld;
   private readonly coordinator: Coordinator;
+  private readonly tenure: SharedTenure;
   private readonly releases: (() => void)[] = [];
   /** Holds the reply of a call while other work uses the thread's. */
   private spare: Reply | null = null;
@@ -63,6 +65,7 @@ export class StoreNode {
     const guarded = (run: () => void): void => void handle.guarded(run);
     const soon = (run: () => void): void => this.tasks.soon(() => guarded(run));
     this.handle = handle;
+    this.tenure = new SharedTenure(new Int32Array(shared.control));
     const disk = deferredDisk(waitingDisk, soon);
     this.life = new OwnedWorld({ ...systemWorld(KEEP_ALIVE_SECONDS), disk, soon }, guarded);
     this.world = this.life.world;
@@ -218,6 +221,7 @@ export class StoreNode {
    */
   afterCall(): string | null {
     const { context, persistence } = this.handle.server;
+    const losses = context.seats === null ? 0 : this.tenure.losses;
     const hasLapsed = context.seats?.takeLapse();
     if (!context.store.needsCommit) return this.afterRead();
     context.store.needsCommit = false;
@@ -227,6 +231,7 @@ export class StoreNode {
       if (persistence.isFlushing) return NOT_TAKEN;
     }
     const error = context.config.flag("appendonly") ? this.commit() : null;
+    if (context.seats !== null && this.tenure.losses !== losses) return LAPSED;
     if (error !== null || this.world.clock.monotonicMs() - this.turnMs < TURN_MS) return error;
     this.aside(() => {
       for (let round = 0; round < TURN_ROUNDS && this.turn(); round++);

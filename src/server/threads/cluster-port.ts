@@ -3,6 +3,7 @@
 import type { ClusterAnswer, ClusterOrder } from "../../commands/cluster/host.ts";
 import type { QuorumAnswer, QuorumOrder } from "../../commands/quorum/host.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
+import type { SharedTenure } from "../../topology/tenure.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { Topic } from "./rpc.ts";
 import type { ShardJob } from "./shard-jobs.ts";
@@ -51,6 +52,8 @@ export type ClusterThreads = {
   ): void;
   /** Keys are served until this time of the monotonic clock. */
   serveUntil(endMs: number): void;
+  /** Until when writes are acknowledged. */
+  readonly tenure: Pick<SharedTenure, "countLoss" | "setEnd">;
 };
 
 /** Where the node is, as bound. */

@@ -9,6 +9,7 @@ import type { DirectiveName } from "../../config/directive-name.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
 import { H_SERVED_UNTIL } from "../../memory/layout.ts";
+import { SharedTenure } from "../../topology/tenure.ts";
 import { type ClusterPlace, type ClusterThreads, HAND_OVER, JOB, SPREAD } from "./cluster-port.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import { type Answer, type Question, RpcClient, RpcServer } from "./rpc.ts";
@@ -106,6 +107,7 @@ export class Coordinator {
       serveUntil: (endMs) => {
         times[H_SERVED_UNTIL / 2] = endMs;
       },
+      tenure: new SharedTenure(new Int32Array(shared.control)),
     };
     this.member = plan?.open({ place, shared, threads, rpcServer }) ?? null;
     this.early = null;
