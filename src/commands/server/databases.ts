@@ -8,7 +8,7 @@ import { int32OrReply } from "../generic/integer-arguments.ts";
 import type { Argument } from "../grammar.ts";
 import { int, oneOf, opt, since, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellFlush, tellSwap } from "./tell-databases.ts";
+import { tellFlush, tellFlushAll, tellSwap } from "./tell-databases.ts";
 
 const FLUSH_TYPE: Argument = opt(
   oneOf("flush-type", since("4.0.0", token("ASYNC")), since("6.2.0", token("SYNC"))),
@@ -93,7 +93,7 @@ export const FLUSHALL: CommandSpec = {
       each.scopeFirst = db.scopeFirst;
       each.scopeLast = db.scopeLast;
     }
-    tellFlush(db, db.databases);
+    tellFlushAll(db);
     for (const each of db.databases) {
       each.changesAll(keysInScope(each));
       atOnceMax -= Math.min(emptyDatabase(each, atOnceMax), atOnceMax);

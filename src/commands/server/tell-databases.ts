@@ -10,6 +10,9 @@ import { SLOTS } from "../../limits.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
 import { payloadOf } from "../generic/dump.ts";
 
+/** A PING with this word ends the deletions of a FLUSHALL. A FLUSHALL right after it finds no keys. */
+export const KEYS_FLUSHED = "FLUSHED";
+
 const KEYS_MAX = 10_000;
 const SWAPPED_BYTES_MAX: number = 8 << 20;
 
@@ -42,20 +45,33 @@ function tellDeletions(effects: Effects, db: Database, records: readonly number[
   for (const p of records) putKey(words, db, p);
 }
 
-/** A client of database `selected` is about to empty these databases. */
-export function tellFlush(selected: Database, databases: readonly Database[]): void {
+/** A client of database `selected` is about to empty these databases. True if keys were named. */
+export function tellFlush(selected: Database, databases: readonly Database[]): boolean {
   const records = recordsOf(databases);
-  if (records === null) return;
+  if (records === null) return false;
   const effects = selected.store.effects!;
   for (const [i, db] of databases.entries()) tellDeletions(effects, db, records[i]!);
   select(effects, selected);
+  return true;
+}
+
+/** Like `tellFlush`, for FLUSHALL, which makes those who get it write a snapshot. */
+export function tellFlushAll(selected: Database): void {
+  if (!tellFlush(selected, selected.databases)) return;
+  const effects = selected.store.effects!;
+  effects.command("PING", 2).text(KEYS_FLUSHED);
+  // For whole replicas.
+  if (isWhole(selected)) effects.command("FLUSHALL", 1);
+}
+
+function isWhole(db: Database): boolean {
+  return db.scopeFirst === 0 && db.scopeLast === SLOTS - 1;
 }
 
 /** A client of database `selected` is about to exchange two databases. */
 export function tellSwap(selected: Database, first: Database, second: Database): void {
   const pair = [first, second];
-  const isWhole = pair.every((db) => db.scopeFirst === 0 && db.scopeLast === SLOTS - 1);
-  const records = isWhole ? recordsOf(pair) : null;
+  const records = pair.every(isWhole) ? recordsOf(pair) : null;
   if (records === null) return;
   const bytes = first.slotRangeBytes(0, SLOTS - 1) + second.slotRangeBytes(0, SLOTS - 1);
   if (bytes > SWAPPED_BYTES_MAX) return;

@@ -9,13 +9,16 @@
  *                                           have all that was written before this link or copy
  *
  * The commands follow the line, and no transaction spans frames. An empty line is a heartbeat. The
- * replica answers `REPLCONF ACK <offset>`.
+ * replica answers `REPLCONF ACK <offset>`. Among the commands, `FLUSHED_NOTE` says that the
+ * deletions before it were a FLUSHALL.
  */
 
 import { equalBytes, latin1Bytes } from "../../base/bytes.ts";
 import { isSlotRange, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
 import type { Position } from "../../commands/server/replication-host.ts";
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
+
+export const FLUSHED_NOTE = "#FLUSHED\r\n";
 
 export type Filter =
   | { readonly kind: "slots"; readonly ranges: readonly SlotRange[] }

@@ -14,7 +14,7 @@ import { LOADING } from "../../server/dispatch/gate.ts";
 import { dropKeys } from "../../server/drop-keys.ts";
 import { loginWords } from "../handshake.ts";
 import { Inflow } from "../inflow.ts";
-import { choiceOf, type Position, type Subscription } from "./filter.ts";
+import { choiceOf, FLUSHED_NOTE, type Position, type Subscription } from "./filter.ts";
 import { type Frame, SourceLink } from "./source-link.ts";
 
 const TURN_MS = 1;
@@ -33,6 +33,8 @@ export type FollowPlan = Subscription & {
   beforeDrop?(goOn: () => void): void;
   /** `position` has changed, and with `hasChanged` the keys too. It is not acknowledged yet. */
   advanced?(hasChanged: boolean): void;
+  /** After `advanced`: a FLUSHALL has run, or a copy has become whole. */
+  replaced?(): void;
   /** It has all that the source had when this link began. Only with `min-sync-replicas`. */
   caughtUp?(): void;
   /** Calls back once the changes so far may be acknowledged, or with the reason why not. */
@@ -61,6 +63,8 @@ export class FilteredReplica {
   private waitingBytes = 0;
   /** Bytes of the first frame that have run. */
   private ranBytes = 0;
+  /** Where the last FLUSHALL is that the plan has not been told of. */
+  private flush: "none" | "in this frame" | "behind position" = "none";
   /** The last turn has ended at a lock. */
   private isStuck = false;
   private waiters: { readonly offset: number; readonly done: () => void }[] = [];
@@ -94,8 +98,11 @@ export class FilteredReplica {
   private newApplier(): LogApplier {
     const { context, dispatcher } = this.parts;
     const session = new ApplySession(context, dispatcher);
+    const noted = (line: string): void => {
+      if (line === FLUSHED_NOTE) this.flush = "in this frame";
+    };
     // The applier's `problem` ends the link, and is logged then.
-    return new LogApplier({ dispatcher, session, mayDiffer: () => false, failed: () => {} });
+    return new LogApplier({ dispatcher, session, mayDiffer: () => false, failed: () => {}, noted });
   }
 
   /** Calls `done` once the keys are as of this offset of the source's log, or newer. */
@@ -262,6 +269,9 @@ export class FilteredReplica {
       // Without a link `showState` does not tell that the copy is whole.
       if (position === null && this.link === null) plan.changed?.();
     }
+    const isFlushed = this.flush === "behind position";
+    if (isFlushed) this.flush = "none";
+    if (this.position !== null && (isFlushed || position === null)) plan.replaced?.();
     this.endTurn(isStuck);
   }
 
@@ -289,6 +299,7 @@ export class FilteredReplica {
       frames.shift();
       this.ranBytes = 0;
       this.waitingBytes -= commands.length;
+      if (this.flush === "in this frame") this.flush = "behind position";
       if (frame.kind === "at") this.position = frame.position;
       else if (frame.kind === "part") this.count(frame);
       else this.plan.caughtUp?.();

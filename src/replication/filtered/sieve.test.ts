@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { COMMANDS } from "../../commands/all.ts";
 import { CommandTable } from "../../commands/table.ts";
 import { requestBytes } from "../../protocol/request.ts";
-import { type Filter, parseSubscription } from "./filter.ts";
+import { type Filter, FLUSHED_NOTE, parseSubscription } from "./filter.ts";
 import { Sieve } from "./sieve.ts";
 
 const TABLE = new CommandTable(COMMANDS);
@@ -55,6 +55,14 @@ test("stops in front of what a filtered replica cannot run", () => {
     assert.equal(sieve.offset, 0);
     assert.notEqual(sieve.obstacle, "");
   }
+});
+
+test("a FLUSHALL whose keys were named becomes a note, and only that one", () => {
+  const sieve = new Sieve(TABLE, A, 0, 0);
+  const picked = sieve.sift(bytesOf("MULTI; DEL a:1 b; PING FLUSHED; FLUSHALL; EXEC; FLUSHALL"));
+  const wanted = `${bytesOf("MULTI; SELECT 0; DEL a:1")}${FLUSHED_NOTE}${bytesOf("EXEC")}`;
+  assert.equal(Buffer.from(picked).toString(), wanted);
+  assert.equal(sieve.obstacle, "flushall");
 });
 
 test("a malformed subscription is none", () => {

@@ -1,13 +1,15 @@
 /** Picks the commands about a filter's keys from the bytes of this server's log. */
 import { Args } from "../../base/args.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import type { Command } from "../../commands/command.ts";
 import { KEY_RO, KeyList } from "../../commands/key-specs.ts";
+import { KEYS_FLUSHED } from "../../commands/server/tell-databases.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import type { KeyChoice } from "../../keyspace/key-choice.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { RequestText } from "../../protocol/request-text.ts";
-import { choiceOf, type Filter, takesKeyless } from "./filter.ts";
+import { choiceOf, type Filter, FLUSHED_NOTE, takesKeyless } from "./filter.ts";
 
 const CR = 13;
 const ZERO = 48;
@@ -38,6 +40,8 @@ export class Sieve {
   private inputDatabase: number;
   private outputDatabase = -1;
   private transaction: "none" | "unsent" | "sent" = "none";
+  /** The last command has said that all keys are deleted. */
+  private isFlushed = false;
 
   constructor(commands: CommandTable, filter: Filter, offset: number, database: number) {
     this.commands = commands;
@@ -110,7 +114,11 @@ export class Sieve {
     const command = this.commands.logged(args);
     if (command === null || !command.takes(args.count)) return;
     const { name } = command;
+    const isSpelledOut = this.isFlushed && name === "flushall";
+    this.isFlushed = name === "ping" && args.count === 2 && args.is(1, KEYS_FLUSHED);
+    if (isSpelledOut) return;
     if (command.hasKeys) this.decideByKeys(command, start);
+    else if (this.isFlushed) this.output.raw(latin1Bytes(FLUSHED_NOTE));
     else if (name === "select") this.inputDatabase = args.integer(1) ?? 0;
     else if (name === "multi") this.transaction = "unsent";
     else if (name === "exec") {

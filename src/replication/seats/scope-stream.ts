@@ -15,6 +15,7 @@ import type { Feed } from "../filtered/feed.ts";
 import { choiceOf, type Filter, type Position as LogPosition } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
 import { ScopeTerm } from "../sync/scope-term.ts";
+import type { ScopeSnapshots } from "./scope-snapshots.ts";
 import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-data.ts";
 
 /** After a hand-over, a follower has this long to get the last writes; else it copies anew. */
@@ -25,6 +26,7 @@ const NOWHERE: LogPosition = { id: "", offset: -1, database: 0 };
 export type ScopeParts = {
   readonly files: JournalDeps;
   readonly copies: Copies;
+  readonly snapshots: ScopeSnapshots;
   readonly self: string;
   readonly seat: number;
   readonly prefix: string;
@@ -274,9 +276,10 @@ export class ScopeStream implements SeatStream {
   }
 
   private follow(place: Place, origin: Origin, done: () => void): void {
-    const { changed, copies, files, filter, self } = this.parts;
+    const { changed, copies, files, filter, self, snapshots } = this.parts;
     const name = this.nameOf(self, origin);
     const from = this.resumption(origin);
+    const isSync = files.context.syncGuard.hasScopes;
     const replica = copies.follow({
       ...{ place, filter, name, from, changed },
       hasOldCopy: () => this.position.generation > 0 || this.unranked !== "none",
@@ -285,10 +288,14 @@ export class ScopeStream implements SeatStream {
         if (hasChanged || this.position.generation !== this.notedGeneration) this.note();
         if (this.isTorn) this.isIntact = false;
       },
-      ...(files.context.syncGuard.hasScopes && {
-        caughtUp: () => this.caughtUp(),
-        whenKept: (kept) => this.whenKept(kept),
-      }),
+      replaced: () => {
+        // The note must be that of the new position, and no thread may take the scope for torn.
+        this.note();
+        changed();
+        snapshots.outdated();
+      },
+      whenKept: (kept) => snapshots.whenSaved(() => (isSync ? this.whenKept(kept) : kept(null))),
+      ...(isSync && { caughtUp: () => this.caughtUp() }),
     });
     this.role = { kind: "following", origin, replica };
     done();

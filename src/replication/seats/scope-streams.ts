@@ -7,6 +7,7 @@ import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
 import type { Copies } from "../filtered/copies.ts";
 import { ScopeSync } from "../sync/scope-sync.ts";
 import { type EarlierScopes, outsideKey, scopeKey } from "./earlier-scopes.ts";
+import { ScopeSnapshots } from "./scope-snapshots.ts";
 import { ScopeStream } from "./scope-stream.ts";
 
 export type ScopesHost = {
@@ -28,6 +29,7 @@ export function openScopeStreams(
   const { context, settings } = files;
   const { copies } = host;
   const { roster } = seats;
+  const snapshots = new ScopeSnapshots(files, () => host.journal!);
   const heard = (): void => {
     showAcknowledged(files, seats, streams);
     host.primary.scopeSync?.update();
@@ -37,6 +39,7 @@ export function openScopeStreams(
     const tornSeats = streams.flatMap(({ isTorn }, seat) => (isTorn ? [seat] : []));
     if (tornSeats.join() !== context.replication.tornSeats.join())
       settings.changeReplication({ tornSeats });
+    snapshots.look();
     heard();
   };
   const streams: ScopeStream[] = roster.seats.map(({ prefix }, seat) => {
@@ -46,6 +49,7 @@ export function openScopeStreams(
     return new ScopeStream({
       files,
       copies,
+      snapshots,
       self: roster.self.id,
       seat,
       prefix,
