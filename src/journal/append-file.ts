@@ -72,6 +72,8 @@ export class AppendFile implements LogReader {
   private writtenNotes = 0;
   private syncedNotes = 0;
   private turnover: Turnover | null = null;
+  /** So many notes belong in front of it. */
+  private turnoverNotes = 0;
   /** In ascending order. */
   private readonly waiters: SyncWaiter[] = [];
 
@@ -112,7 +114,7 @@ export class AppendFile implements LogReader {
   }
 
   private get isAtTurnover(): boolean {
-    return this.turnover?.offset === this.offset;
+    return this.turnover?.offset === this.offset && this.writtenNotes >= this.turnoverNotes;
   }
 
   /** Writes what is new, begins a sync or a turnover that is due, and tells of the results. */
@@ -203,8 +205,23 @@ export class AppendFile implements LogReader {
 
   /** Puts text that is no part of the log into the file, behind what the log has now. */
   note(text: string): void {
-    this.notes.push({ offset: this.log.end, bytes: latin1Bytes(text) });
+    this.insert(latin1Bytes(text));
     this.advance();
+  }
+
+  /** Like `note`, but the bytes wait for the next `take` or `advance`. */
+  insert(bytes: Uint8Array): void {
+    this.notes.push({ offset: this.log.end, bytes });
+  }
+
+  /** All notes so far. */
+  get noteCount(): number {
+    return this.writtenNotes + this.notes.length;
+  }
+
+  /** How many of them the disk has, or else the kernel. */
+  keptNotes(needsSync: boolean): number {
+    return needsSync ? this.syncedNotes : this.writtenNotes;
   }
 
   /** The kernel has the whole log and all notes. */
@@ -287,6 +304,7 @@ export class AppendFile implements LogReader {
     const isAhead = this.turnover === null && turnover.offset >= this.offset;
     assert(isAhead, "a file ends before what it has");
     this.turnover = turnover;
+    this.turnoverNotes = this.noteCount;
     this.advance();
   }
 
@@ -317,8 +335,7 @@ export class AppendFile implements LogReader {
 
   /** Calls back once everything that the log has is on the disk, or cannot be written. */
   whenSynced(done: Done): void {
-    const notes = this.writtenNotes + this.notes.length;
-    this.waiters.push({ offset: this.log.end, notes, done });
+    this.waiters.push({ offset: this.log.end, notes: this.noteCount, done });
     this.advance();
   }
 

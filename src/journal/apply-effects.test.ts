@@ -11,6 +11,7 @@ import { TestStore } from "../commands/test-store.ts";
 import { expireSlice } from "../keyspace/expiry.ts";
 import { JournalWriter } from "./journal-writer.ts";
 import { Merge } from "./merge.ts";
+import { OwnWrites } from "./own-writes.ts";
 import { makeRing, RingReader, RingWriter } from "./ring.ts";
 import { StreamLog } from "./stream-log.ts";
 import { WriteCalls } from "./test-write-calls.ts";
@@ -32,12 +33,13 @@ class LoggedStore extends TestStore {
     const writer = new RingWriter(ring, 0);
     this.writer = writer;
     this.reader = new RingReader(ring);
-    this.merge = new Merge(this.reader, this.log);
+    this.merge = new Merge(this.reader, this.log, new OwnWrites(() => {}));
     const host = {
       guard: { isOn: false, dropsMessages: false },
       wake: () => {},
       isFull: () => this.drain(),
       holds: () => true,
+      applied: () => {},
     };
     this.store.effects = new JournalWriter(this.store, writer, this.commands, host);
     this.log.backlogBytes = Number.POSITIVE_INFINITY;

@@ -34,6 +34,8 @@ export type ApplyParts = {
   mayDiffer(): boolean;
   /** A command was answered with an error, which it was not when it was logged. */
   failed(command: string, error: string, offset: number): void;
+  /** A request has run, and `applied` does not count it yet. */
+  ran?(): void;
   /** An annotation has ended at this offset. */
   noted?(line: string, end: number): void;
 };
@@ -197,6 +199,7 @@ export class LogApplier {
     while (outcome === AGAIN) outcome = dispatcher.execute(session, request, reply);
     reply.errorLog = null;
     if (outcome !== DONE) return false;
+    this.parts.ran?.();
     if (this.errors.length > 0)
       for (const error of this.errors.splice(0)) this.fail(request, error);
     this.lastNote = "";

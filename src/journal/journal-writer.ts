@@ -18,7 +18,7 @@ import type { Store } from "../keyspace/store.ts";
 import { RequestText } from "../protocol/request-text.ts";
 import type { AcrossScopes } from "./across-scopes.ts";
 import { requestNames } from "./request-names.ts";
-import { ASIDE, GROUP, type RingWriter, SELECTS } from "./ring.ts";
+import { ASIDE, GROUP, OWN, type RingWriter, SELECTS } from "./ring.ts";
 
 export const MULTI: Uint8Array = latin1Bytes("*1\r\n$5\r\nMULTI\r\n");
 const EXEC: Uint8Array = latin1Bytes("*1\r\n$4\r\nEXEC\r\n");
@@ -49,10 +49,14 @@ export type WriterHost = {
   isFull(): void;
   /** The command under way keeps the lock of this slot's shard until it ends. */
   holds(slot: number): boolean;
+  /** With `isOwnOnly`: a command of the primary's stream has run, and still has its locks. */
+  applied(): void;
 };
 
 export class JournalWriter implements Effects {
   isMuted = false;
+  /** On a writable replica: only what its clients change is told, and only to the file. */
+  isOwnOnly = false;
   /** Set on a member with scopes. */
   across: AcrossScopes | null = null;
   readonly ring: RingWriter;
@@ -152,13 +156,21 @@ export class JournalWriter implements Effects {
 
   private send(text: RequestText, start: number, db: number, slot: number, flags: number): void {
     const { bytes, length, view } = text;
-    if (this.ring.append(bytes, view, start, length, db, slot, flags)) this.host.wake();
+    if (this.isOwnOnly && this.store.isApplying) return;
+    const kind = this.isOwnOnly ? OWN : flags;
+    if (this.ring.append(bytes, view, start, length, db, slot, kind)) this.host.wake();
     if (this.host.guard.isOn && (flags & ASIDE) === 0) this.ring.noteChange(slot);
     if (this.ring.isWaiting) this.host.isFull();
   }
 
   commit(command: number, selected: number, slot: number, args: Args): void {
     const { store } = this;
+    if (this.isOwnOnly && store.isApplying) {
+      this.seen = store.changes;
+      this.forget();
+      this.host.applied();
+      return;
+    }
     const flags = command === NO_COMMAND ? 0 : this.commandList[command]!.flagBits;
     if (store.changes === this.seen) {
       if (this.commands !== this.before) this.forget();
@@ -181,7 +193,7 @@ export class JournalWriter implements Effects {
   }
 
   published(name: string, database: number, args: Args): void {
-    if (this.isMuted || this.host.guard.dropsMessages) return;
+    if (this.isMuted || this.isOwnOnly || this.host.guard.dropsMessages) return;
     const words = this.command(name, args.count);
     for (let i = 1; i < args.count; i++) words.word(args.source(i), args.start[i]!, args.end[i]!);
     this.messages++;

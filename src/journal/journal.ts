@@ -9,13 +9,15 @@
  * read a moment ago; after that it sleeps until a writer wakes it.
  */
 import type { Disk, Done } from "../env/disk.ts";
+import { requestBytes } from "../protocol/request.ts";
 import type { ThreadContext } from "../server/context.ts";
 import { AppendFile, type SyncPolicy } from "./append-file.ts";
 import { LeaseCheck } from "./lease-check.ts";
 import { Merge } from "./merge.ts";
+import { OwnWrites } from "./own-writes.ts";
 import type { PositionNotes } from "./position-notes.ts";
 import { RingReader } from "./ring.ts";
-import { StreamLog } from "./stream-log.ts";
+import { type Interleaving, StreamLog } from "./stream-log.ts";
 
 const ENTRIES_PER_TURN = 20_000;
 /** How long it looks by itself after the last entry. */
@@ -43,7 +45,7 @@ export type JournalHost = {
   awaitsBase(needsSync: boolean): boolean;
 };
 
-export class Journal {
+export class Journal implements Interleaving {
   readonly ring: SharedArrayBuffer;
   readonly log: StreamLog;
   readonly merge: Merge;
@@ -68,6 +70,11 @@ export class Journal {
   /** Places of the ring that were read and are not committed, and the log's end at each. */
   private readonly places: number[] = [];
   private readonly offsets: number[] = [];
+  /** For each of them, how many notes the file must have: own writes of a replica are such. */
+  private readonly noteCounts: number[] = [];
+  private ownNotes = 0;
+  /** The ring's tail when a command of the primary's stream last had its locks; null if it was read. */
+  private appliedAt: number | null = null;
   /** For replicas, after what the next turn reads. */
   private trailer: Uint8Array | null = null;
 
@@ -76,7 +83,8 @@ export class Journal {
     this.host = host;
     this.reader = new RingReader(ring);
     this.log = new StreamLog(offset);
-    this.merge = new Merge(this.reader, this.log);
+    this.log.interleaving = this;
+    this.merge = new Merge(this.reader, this.log, new OwnWrites((own) => this.fileOwn(own)));
     this.leaseCheck = new LeaseCheck(host.context, {
       afterRunning: (run) => host.soon(() => host.afterInFlightWrites(() => this.mark(run))),
       closeWaiting: () => {
@@ -146,15 +154,16 @@ export class Journal {
     this.wake();
   }
 
-  private take(runsMarks: boolean): number {
+  private take(runsMarks: boolean, until: number | null = null): number {
     const { file, log, merge, reader } = this;
     const isFileBehind = file !== null && file.lag > FILE_LAG_MAX;
     if (!reader.isEmpty && runsMarks) this.stamp();
-    const taken = isFileBehind ? 0 : merge.take(ENTRIES_PER_TURN, runsMarks);
+    const taken = isFileBehind ? 0 : merge.take(ENTRIES_PER_TURN, runsMarks, until);
     if (taken > 0) {
       const at = Math.min(this.places.length, PENDING_TURNS_MAX);
       this.places[at] = reader.next;
       this.offsets[at] = log.end;
+      this.noteCounts[at] = this.ownNotes;
       this.trailer ??= this.afterWrites();
     }
     if (this.trailer !== null) merge.say(this.trailer);
@@ -163,6 +172,36 @@ export class Journal {
     if (waiting !== 0) this.host.ringAll(waiting);
     log.feedAll();
     return taken;
+  }
+
+  private fileOwn(commands: Uint8Array): void {
+    const { file } = this;
+    if (file === null) return;
+    file.insert(commands);
+    this.selectStream();
+    this.ownNotes = file.noteCount;
+    file.take();
+  }
+
+  /** On a writable replica: a command of the stream has run, and still has its locks. */
+  applied(): void {
+    this.appliedAt = this.reader.isEmpty ? null : this.reader.tail;
+  }
+
+  catchUp(): boolean {
+    if (!this.reader.isEmpty) this.turn();
+    // A mark stands for the data of its moment, so the stream must not pass it.
+    return !this.merge.hasMarks;
+  }
+
+  get isOvertaken(): boolean {
+    return this.appliedAt !== null;
+  }
+
+  takeEarlier(): void {
+    this.take(false, this.appliedAt);
+    this.appliedAt = null;
+    this.wake();
   }
 
   private get needsSync(): boolean {
@@ -183,7 +222,7 @@ export class Journal {
 
   /** Moves the commit point as far as the file and the replicas allow. */
   commit(): void {
-    const { offsets, places } = this;
+    const { noteCounts, offsets, places } = this;
     this.host.logged();
     if (places.length === 0) return;
     const { safeOffset } = this;
@@ -194,7 +233,9 @@ export class Journal {
       return;
     }
     let place: number | undefined;
-    while (offsets.length > 0 && offsets[0]! <= safeOffset) {
+    const keptNotes = this.ownNotes === 0 ? 0 : this.file!.keptNotes(this.needsSync);
+    while (offsets.length > 0 && offsets[0]! <= safeOffset && noteCounts[0]! <= keptNotes) {
+      noteCounts.shift();
       offsets.shift();
       place = places.shift();
     }
@@ -212,6 +253,7 @@ export class Journal {
     reader.abandon();
     this.places.length = 0;
     this.offsets.length = 0;
+    this.noteCounts.length = 0;
     const waiting = reader.commit(reader.next);
     if (waiting !== 0) this.host.ringAll(waiting);
   }
@@ -248,12 +290,17 @@ export class Journal {
 
   /** The file's next command must not depend on an earlier SELECT. */
   beginPart(): void {
-    const database = String(this.streamDatabase());
-    this.merge.forgetDatabase();
     this.stampedAt = 0;
-    if (database !== "-1")
-      this.file?.note(`*2\r\n$6\r\nSELECT\r\n$${database.length}\r\n${database}\r\n`);
+    if (this.selectStream()) this.file?.advance();
     if (this.notes !== null) this.file?.note(this.notes.text);
+  }
+
+  /** True if the file gets a SELECT now, as on a replica; else the log gets one when it needs it. */
+  private selectStream(): boolean {
+    const database = this.streamDatabase();
+    this.merge.forgetDatabase();
+    if (database >= 0) this.file?.insert(requestBytes(["SELECT", String(database)]));
+    return database >= 0;
   }
 
   /** `aof-timestamp-enabled`: commands are about to be logged. */
@@ -271,6 +318,9 @@ export class Journal {
     const { file } = this;
     this.log.remove(file);
     this.file = null;
+    if (this.ownNotes > file.keptNotes(this.needsSync)) this.closeWaiting();
+    this.ownNotes = 0;
+    this.noteCounts.fill(0);
     file.close();
   }
 

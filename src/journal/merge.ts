@@ -5,7 +5,8 @@
 
 import { latin1Bytes } from "../base/bytes.ts";
 import { MULTI } from "./journal-writer.ts";
-import { ASIDE, GROUP, MORE, type RingReader, SELECTS } from "./ring.ts";
+import type { OwnWrites } from "./own-writes.ts";
+import { ASIDE, GROUP, MORE, OWN, type RingReader, SELECTS } from "./ring.ts";
 import type { StreamLog } from "./stream-log.ts";
 
 const UNKNOWN = -1;
@@ -16,6 +17,7 @@ type Mark = { readonly place: number; readonly run: () => void };
 export class Merge {
   private readonly ring: RingReader;
   private readonly log: StreamLog;
+  private readonly own: OwnWrites;
   /** The one that the last command in the log was for. */
   private database: number = UNKNOWN;
   /** The last piece that was read is not the end of its entry. */
@@ -24,9 +26,10 @@ export class Merge {
   /** For replicas, once the entry under way is whole. */
   private readonly unsaid: Uint8Array[] = [];
 
-  constructor(ring: RingReader, log: StreamLog) {
+  constructor(ring: RingReader, log: StreamLog, own: OwnWrites) {
     this.ring = ring;
     this.log = log;
+    this.own = own;
   }
 
   /** The next command is preceded by its database: what comes is read without what was. */
@@ -51,7 +54,10 @@ export class Merge {
 
   /** Does what is to be done here. */
   runMarks(): void {
-    while (this.isAtMark) this.marks.shift()!.run();
+    while (this.isAtMark) {
+      this.own.flush();
+      this.marks.shift()!.run();
+    }
   }
 
   private get isAtMark(): boolean {
@@ -59,25 +65,36 @@ export class Merge {
     return marks.length > 0 && ((ring.next - marks[0]!.place) | 0) >= 0;
   }
 
-  /** Takes up to so many entries, and returns how many. It runs marks, or stops at the first. */
-  take(most: number, runsMarks: boolean): number {
-    const { log, ring } = this;
+  /**
+   * Takes up to so many entries, and returns how many. It runs marks, or stops at the first. With
+   * `until` it also stops at that place.
+   */
+  take(most: number, runsMarks: boolean, until: number | null = null): number {
+    const { own, ring } = this;
     let taken = 0;
     while (taken < most) {
       if (runsMarks) this.runMarks();
-      if (this.isAtMark || !ring.read()) break;
-      const start =
-        this.isWithin || ring.database === this.database ? ring.start : this.selectFirst();
-      log.append(ring.source, ring.view, start, ring.end);
-      if ((ring.flags & ASIDE) !== 0) log.setAside(ring.end - start);
-      if ((ring.flags & SELECTS) !== 0) this.database = UNKNOWN;
+      if (this.isAtMark || ring.next === until || !ring.read()) break;
+      if ((ring.flags & OWN) === OWN) own.add(ring);
+      else this.append();
       this.isWithin = (ring.flags & MORE) !== 0;
       ring.drop();
       if (!this.isWithin && this.unsaid.length > 0)
-        for (const text of this.unsaid.splice(0)) log.appendAside(text);
+        for (const text of this.unsaid.splice(0)) this.log.appendAside(text);
       taken++;
     }
+    own.flush();
     return taken;
+  }
+
+  private append(): void {
+    const { log, own, ring } = this;
+    own.flush();
+    const start =
+      this.isWithin || ring.database === this.database ? ring.start : this.selectFirst();
+    log.append(ring.source, ring.view, start, ring.end);
+    if ((ring.flags & ASIDE) !== 0) log.setAside(ring.end - start);
+    if ((ring.flags & SELECTS) !== 0) this.database = UNKNOWN;
   }
 
   /** Selects the entry's database, behind its MULTI as in Redis. Returns where the rest begins. */

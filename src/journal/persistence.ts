@@ -199,6 +199,7 @@ export class FilePersistence implements Persistence {
     const { config, files } = this.parts.context;
     if (files.get("emptied") === 0) return;
     files.set("emptied", 0);
+    this.producer.skipChanges();
     if (config.flag("appendonly")) this.appendOnly.refilled();
     this.tickLog();
   }
@@ -210,6 +211,10 @@ export class FilePersistence implements Persistence {
 
   attach(ring: SharedArrayBuffer | null, thread: number): void {
     this.producer.attach(ring, thread);
+  }
+
+  careChanged(): void {
+    this.producer.update();
   }
 
   attached(): { ring: SharedArrayBuffer | null; thread: number } {
@@ -243,6 +248,7 @@ export class FilePersistence implements Persistence {
       // The log and the replicas must be told when a key expires, so the load drops none.
       context.store.setApplying(this.producer.ring !== null || context.keepsKeys);
       this.snapshot.load(opened.file, atOnce, failed);
+      this.producer.skipChanges();
     };
     if (isBlocking) locked(run, () => done(problem));
     else soon(() => locked(run, () => done(problem)));

@@ -34,7 +34,34 @@ export class Producer {
     this.reader = reader;
     if (ring !== null && this.writer?.ring.buffer === ring) this.writer.resume();
     else if (ring !== null) this.writer = this.openWriter(ring, reader);
-    this.parts.context.store.effects = ring === null ? null : this.writer;
+    this.connect(this.logsOwnWrites);
+  }
+
+  /** The configuration or the role may have changed. */
+  update(): void {
+    const { logsOwnWrites, writer } = this;
+    if (writer !== null && writer.isOwnOnly !== logsOwnWrites) this.connect(logsOwnWrites);
+  }
+
+  /** Changes that were made on this thread without a command are not the next command's. */
+  skipChanges(): void {
+    if (this.writer?.isOwnOnly) this.writer.resume();
+  }
+
+  /** A replica keeps the ring that it had as a primary. Members take no writes as replicas. */
+  private get logsOwnWrites(): boolean {
+    const { cluster, config, replication, seats } = this.parts.context;
+    if (this.ring !== null || replication.primary === null) return false;
+    // With `min-sync-replicas` a replica commits nothing.
+    if (cluster !== null || seats !== null || config.number("min-sync-replicas") > 0) return false;
+    return config.flag("appendonly") && !config.flag("replica-read-only");
+  }
+
+  private connect(isOwnOnly: boolean): void {
+    const { ring, writer } = this;
+    if (writer !== null) writer.isOwnOnly = isOwnOnly;
+    this.skipChanges();
+    this.parts.context.store.effects = ring !== null || isOwnOnly ? writer : null;
   }
 
   private openWriter(ring: SharedArrayBuffer, reader: number): JournalWriter {
@@ -47,6 +74,7 @@ export class Producer {
       wake: () => this.wakeReader(),
       isFull: () => this.flushLater(end),
       holds: (slot) => locks.holds(store.shardOf(slot)),
+      applied: () => journals.current?.applied(),
     });
     if (context.seats?.isDivided) writer.across = new AcrossScopes(context);
     context.commitPoint = new RingCommitPoint(end, waiting, {

@@ -54,6 +54,8 @@ export const MORE: number = 1 << 17;
 export const SELECTS: number = 1 << 18;
 /** It is for replicas alone. */
 export const ASIDE: number = 1 << 31;
+/** Both flags, which no other entry has: it is for the file alone. See `own-writes.ts`. */
+export const OWN: number = ASIDE | SELECTS;
 /** It begins with MULTI. */
 export const GROUP: number = 1 << 30;
 const DATABASE_SHIFT = 19;

@@ -29,6 +29,16 @@ export type LogReader = {
   lost(): void;
 };
 
+/** For the stream of a primary, between whose commands the file gets the replica's own writes. */
+export type Interleaving = {
+  /** Before the stream runs: takes what clients have changed. False if it must wait for that. */
+  catchUp(): boolean;
+  /** Own writes came before the command that has just run, and are not taken yet. */
+  readonly isOvertaken: boolean;
+  /** Takes those, once the log has all earlier commands. */
+  takeEarlier(): void;
+};
+
 type Piece = {
   readonly offset: number;
   readonly bytes: Uint8Array;
@@ -46,6 +56,8 @@ export class StreamLog {
   backlogBytes = 0;
   /** Files get every byte, so that their length tells the offset. */
   isFiledWhole = false;
+  /** Set by the journal. */
+  interleaving: Interleaving | null = null;
   private readonly pieces: Piece[] = [];
   private readonly readers: Set<LogReader> = new Set();
   /** Parts that are for replicas alone, in ascending order; see `asideAt`. */

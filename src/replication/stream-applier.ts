@@ -32,6 +32,8 @@ export class StreamApplier {
   /** Index of the first piece that is not run to its end. */
   private next = 0;
   private logged = 0;
+  /** The session's, except within `ran`, where it is still that of the command before. */
+  private appliedDatabase: number;
   private receivedBytes = 0;
   /** Of `whenApplied`, with the bytes that had come by then. */
   private readonly waits: { readonly bytes: number; readonly done: () => void }[] = [];
@@ -49,11 +51,19 @@ export class StreamApplier {
     this.failed = failed;
     this.session = new ApplySession(context, dispatcher);
     this.session.db = database;
+    this.appliedDatabase = database;
     this.applier = new LogApplier({
       dispatcher,
       session: this.session,
       // Only its own clients can give a replica a reason to refuse a write.
       mayDiffer: () => !context.config.flag("replica-read-only"),
+      ran: () => {
+        if (log.interleaving?.isOvertaken) {
+          this.logRun();
+          log.interleaving.takeEarlier();
+        }
+        this.appliedDatabase = this.session.db;
+      },
       failed: (command, error, offset) => {
         context.log(
           "warning",
@@ -66,12 +76,13 @@ export class StreamApplier {
 
   /** The database that the stream is in. */
   get database(): number {
-    return this.session.db;
+    return this.appliedDatabase;
   }
 
   /** From now on it runs what has come and comes. */
   begin(database: number): void {
     this.session.db = database;
+    this.appliedDatabase = database;
     this.state = "idle";
     this.run();
   }
@@ -132,6 +143,11 @@ export class StreamApplier {
       return;
     }
     this.state = "running";
+    if (this.log.interleaving?.catchUp() === false) {
+      if (this.state === "running") this.schedule(RETRY_MS);
+      return;
+    }
+    if (this.state !== "running") return;
     const waitMs = this.runPieces(this.parts.context.store.clock.monotonicMs() + BUDGET_MS);
     this.isStuck = waitMs === RETRY_MS;
     this.logRun();
@@ -193,6 +209,7 @@ export class StreamApplier {
 
   /** Runs what has arrived, as far as locks allow, and no more. What has run is in the log. */
   stop(): void {
+    if (this.state === "scheduled") this.log.interleaving?.catchUp();
     if (this.state === "over") return;
     if (this.state === "scheduled") this.runPieces(Number.POSITIVE_INFINITY);
     this.logRun();

@@ -21,6 +21,8 @@ export type Persistence = PersistenceHost & {
   tick(): void;
   /** Changes go to this ring from now on, which a thread reads; null: to none. */
   attach(ring: SharedArrayBuffer | null, thread: number): void;
+  /** The configuration or the role may have changed. */
+  careChanged(): void;
   /** The ring as of now, for a thread that comes late. */
   attached(): { ring: SharedArrayBuffer | null; thread: number };
   /** This thread has changes for which the ring had no room. */

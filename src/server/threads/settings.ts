@@ -51,6 +51,7 @@ export type SettingsParts = {
 
 /** Where this thread tells its changes to: see `Persistence`. */
 type JournalEnd = {
+  careChanged(): void;
   attach(ring: SharedArrayBuffer | null, thread: number): void;
   attached(): { ring: SharedArrayBuffer | null; thread: number };
 };
@@ -280,6 +281,7 @@ export class ThreadSettings implements SettingsHost {
   /** Whether commands and turns must take the longer path may have changed. */
   careChanged(): void {
     this.findReasons();
+    this.persistence?.careChanged();
     const { context, dispatcher, host, registry } = this.parts;
     const { clientMemory, monitors, pause } = registry;
     const isReplica = context.replication.primary !== null;

@@ -1,0 +1,82 @@
+/** Stories of a replica with an append-only file whose own clients write to it. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Request } from "../../src/testing/exchange.ts";
+import { type Directives, PORT, SimServer } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
+import { figure } from "./pair.ts";
+
+function writable(threads: number, directives: Directives = {}) {
+  const stage = new Stage("writable");
+  const own = { appendonly: "yes", "replica-read-only": "no", ...directives };
+  const primary = new SimServer(stage, 1, {}, 1);
+  const replica = new SimServer(stage, 2, own, threads);
+  stage.time.run(100);
+  primary.ask("SET", "k", "v");
+  replica.ask("REPLICAOF", primary.host, PORT);
+  stage.until(() => (figure(replica, "master_link_status") === "up" ? null : "no link"));
+  stage.time.run(500);
+  return {
+    ...{ stage, primary, replica },
+    /** Returns the replies in the instant in which the last one has come. */
+    write(...requests: Request[]): unknown[] {
+      const line = replica.open(threads - 1);
+      line.send(requests);
+      for (let n = 0; n < 20_000 && line.values.length < requests.length; n++) stage.time.run(0.05);
+      return line.values;
+    },
+    restart(isPowerCut = false): void {
+      if (isPowerCut) replica.cutPower();
+      else replica.kill();
+      replica.start();
+      stage.until(() => (replica.phase === "running" ? null : "it does not start"));
+    },
+  };
+}
+
+for (const threads of [1, 2]) {
+  test(`${threads} threads: a key that a replica has deleted stays so after its promotion`, () => {
+    const { replica, restart, write } = writable(threads);
+    replica.ask("CONFIG", "SET", "rdb-key-save-delay", 1_000_000);
+    assert.deepEqual(write(["SET", "own", 1], ["DEL", "k"]), ["OK", "1"]);
+    assert.equal(replica.ask("REPLICAOF", "NO", "ONE"), "OK");
+    restart();
+    assert.deepEqual(replica.ask("MGET", "k", "own"), [null, "1"]);
+  });
+
+  test(`${threads} threads: with appendfsync always, a replica's own write outlives a power cut`, () => {
+    const directives = { appendfsync: "always", "replica-read-only": "yes" };
+    const { replica, restart, write } = writable(threads, directives);
+    const allow = ["CONFIG", "SET", "replica-read-only", "no"];
+    assert.deepEqual(write(allow, ["DEL", "k"]), ["OK", "1"]);
+    restart(true);
+    assert.equal(replica.ask("EXISTS", "k"), "0");
+  });
+}
+
+test("the file has own writes in their order with the stream, through rewrites", () => {
+  const { primary, replica, restart, stage } = writable(2);
+  const { random } = stage;
+  const lines = [primary.open(0), replica.open(0), replica.open(1)];
+  for (let n = 0; n < 1500; n++) {
+    const append = ["APPEND", "log", n % 300 === 0 ? "x".repeat(70_000) : `${n} `];
+    const select = ["SELECT", random.below(2)];
+    const steps = [[append], [append, append], [select], [["MULTI"], append, select, ["EXEC"]]];
+    random.pick(lines).send(random.pick(steps));
+    if (n % 200 === 0 && n < 1200) lines[1]!.send([["BGREWRITEAOF"]]);
+    if (n % 200 < 150) stage.time.run(random.pick([0, 0, 0.02, 0.3, 3]));
+  }
+  stage.time.run(300);
+  assert(Number(figure(replica, "aof_rewrites")) > 2);
+  assert.equal(figure(replica, "master_repl_offset"), figure(primary, "master_repl_offset"));
+  assert.equal(figure(primary, "sync_full"), "1");
+  const digest = replica.ask("DEBUG", "DIGEST");
+  restart();
+  assert.equal(replica.ask("DEBUG", "DIGEST"), digest);
+});
+
+test("a replica does not acknowledge an own write that its file cannot take", () => {
+  const { replica, write } = writable(1);
+  replica.disk.state = "full";
+  assert.deepEqual(write(["DEL", "k"]), []);
+});
