@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { checkHeaps } from "../nodes/checks.ts";
-import type { Directives } from "../nodes/server.ts";
+import { type Directives, PORT, SimServer } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
 import { figure, pair } from "./pair.ts";
 
 const LOGGED = { appendonly: "yes", appendfsync: "always" };
@@ -306,3 +307,19 @@ for (const hasWritten of [true, false]) {
     assert.equal(replica.ask("GET", "own"), hasWritten ? "123" : "13");
   });
 }
+
+test("a whole replica of a member with scopes has a FLUSHALL in its snapshot", () => {
+  const stage = new Stage("flush");
+  const member = { "quorum-node-id": "n1", "quorum-peers": `n1@10.0.0.1:${PORT}`, scopes: "x:=n1" };
+  const owner = new SimServer(stage, 1, member);
+  const replica = new SimServer(stage, 2, { save: "900 1" });
+  stage.time.run(6000);
+  assert.equal(owner.ask("SET", "x:gone", "v"), "OK");
+  replica.ask("REPLICAOF", owner.host, PORT);
+  stage.time.run(500);
+  const isSaved = (): boolean => replica.disk.files.get("/data/dump.rdb")!.bytes.includes("x:gone");
+  assert(isSaved());
+  owner.ask("FLUSHALL");
+  stage.time.run(50);
+  assert(!isSaved());
+});

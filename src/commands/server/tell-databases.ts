@@ -10,7 +10,7 @@ import { SLOTS } from "../../limits.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
 import { payloadOf } from "../generic/dump.ts";
 
-/** A PING with this word ends the deletions of a FLUSHALL. A FLUSHALL right after it finds no keys. */
+/** A PING with this word ends the deletions of a FLUSHALL. One right after it finds no keys. */
 export const KEYS_FLUSHED = "FLUSHED";
 
 const KEYS_MAX = 10_000;
