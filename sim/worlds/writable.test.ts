@@ -80,3 +80,21 @@ test("a replica does not acknowledge an own write that its file cannot take", ()
   replica.disk.state = "full";
   assert.deepEqual(write(["DEL", "k"]), []);
 });
+
+test("an own write between two commands of one piece of the stream keeps its place", () => {
+  const { primary, replica, restart, stage } = writable(2);
+  const other = replica.open(1);
+  const { dispatcher } = replica.node!.servers[0]!;
+  const execute = dispatcher.execute.bind(dispatcher);
+  dispatcher.execute = (session, args, reply) => {
+    if (session.isApplying && args.is(0, "MULTI")) other.send([["APPEND", "k", "2"]]);
+    return execute(session, args, reply);
+  };
+  const append = (text: string): Request => ["APPEND", "k", text];
+  primary.open(0).send([append("1"), ["MULTI"], append("3"), ["SELECT", 1], append("x"), ["EXEC"]]);
+  stage.time.run(100);
+  assert.equal(replica.ask("GET", "k"), "v123");
+  const digest = replica.ask("DEBUG", "DIGEST");
+  restart();
+  assert.equal(replica.ask("DEBUG", "DIGEST"), digest);
+});

@@ -73,7 +73,7 @@ export class Journal implements Interleaving {
   /** For each of them, how many notes the file must have: own writes of a replica are such. */
   private readonly noteCounts: number[] = [];
   private ownNotes = 0;
-  /** The ring's tail when a command of the primary's stream last had its locks; null if it was read. */
+  /** The ring's tail when a command of the stream last had its locks; null if that was read. */
   private appliedAt: number | null = null;
   /** For replicas, after what the next turn reads. */
   private trailer: Uint8Array | null = null;
