@@ -353,3 +353,20 @@ test("a deposed primary that hears of a dead successor from a third node takes n
   stage.time.run(3000);
   assert.equal(second.takesWrite("{b}probe"), false);
 });
+
+test("the base file after a full sync tells its generation without the part behind it", () => {
+  const { primary, replica, sibling, stage, writer } = cluster(7, {
+    "cluster-replica-validity-factor": 0,
+  });
+  shutDown(stage, replica);
+  replica.disk.erase(isData);
+  sibling.kill();
+  assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+  replica.start();
+  stage.until(() => unlinked([primary, replica]));
+  stage.time.run(200);
+  for (const server of [replica, primary]) server.kill();
+  for (const [path, file] of replica.disk.files) if (path.endsWith(".incr.aof")) file.truncate(0);
+  for (const server of [replica, sibling]) server.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});

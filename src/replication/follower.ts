@@ -57,6 +57,8 @@ export type FollowerHost = {
   emptied(): void;
   /** The data is that at an offset of the primary's history, where the log begins anew. */
   replaced(id: string, offset: number): void;
+  /** Its place in that history is noted too, so a new base file has it. */
+  refilled(): void;
   /** More of the stream has run. */
   advanced(): void;
   /** The loaded snapshot becomes this server's own. Returns the error, or null. */
@@ -465,6 +467,7 @@ export class Follower implements UpstreamHost {
         this.lastDatabase = database;
         this.host.replaced(id, offset);
         this.join();
+        this.host.refilled();
         const problem = file?.isKept ? this.host.keep(file) : null;
         this.hasDiverged = problem !== null;
         if (problem !== null) {

@@ -187,8 +187,8 @@ export class ReplicationManager {
         this.primary.watcher.show();
         this.changeHistory({ id });
         this.forgetOwnWrites();
-        persistence.refilled();
       },
+      refilled: () => persistence.refilled(),
       keep: (file) => {
         const error =
           file.finish(this.journal!.notes?.text ?? null) ?? persistence.adopt(file.path);
