@@ -11,7 +11,8 @@ import type { PieceReply, PieceRequest } from "./snapshot-walker.ts";
 
 /** Less data is written before a thread has started. */
 const DATA_BYTES_MIN: number = 16 << 20;
-const PIECE_BYTES: number = 1 << 17;
+/** Each piece wakes the job's thread twice. */
+const PIECE_BYTES: number = 1 << 19;
 
 export class SnapshotThread {
   /** Keys are written that no piece has brought yet. */
