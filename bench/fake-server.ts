@@ -9,8 +9,6 @@ export interface FakeFigures {
   readonly bytesPerKey: number | undefined;
   /** Microseconds that each read of a socket wastes. */
   readonly wasteUs: number;
-  /** js_heap_used; undefined leaves the field out. */
-  readonly jsHeap: number | undefined;
 }
 
 interface State {
@@ -23,7 +21,6 @@ function infoText({ figures, data, calls }: State): string {
   const used = 1_000_000 + Math.round(data.size * (figures.bytesPerKey ?? 0));
   const lines = [`allocator_active:${used + data.size}`];
   if (figures.bytesPerKey !== undefined) lines.push(`used_memory:${used}`);
-  if (figures.jsHeap !== undefined) lines.push(`js_heap_used:${figures.jsHeap}`);
   for (const [name, count] of calls) lines.push(`cmdstat_${name}:calls=${count},usec=1`);
   return lines.join("\r\n");
 }

@@ -5,6 +5,7 @@
  *   --port N  --threads N   so many idle workers are started first
  *   --reply-bytes N         of the constant
  *   --read-bytes N          it reads so much memory for each request, a word at a time
+ *   --relay 1               each read goes to a second thread and back before it is answered
  */
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
@@ -31,12 +32,18 @@ function read(): void {
   if (seen !== 0) process.exit(1);
 }
 
+const ECHO = `const { parentPort } = require("node:worker_threads");
+  parentPort.on("message", (count) => parentPort.postMessage(count));`;
+const relay = option("relay") === 0 ? null : new Worker(ECHO, { eval: true });
+
 function serve(link: SocketLink): void {
+  const answer = (requests: number): void => void link.write(replies, 0, requests * reply.length);
   const onData = (chunk: Uint8Array, length: number): void => {
     let requests = 0;
     for (let i = 0; i < length; i++) if (chunk[i] === STAR) requests++;
     for (let n = 0; n < requests; n++) read();
-    link.write(replies, 0, requests * reply.length);
+    if (relay === null) answer(requests);
+    else relay.once("message", answer).postMessage(requests);
   };
   link.handler = { onData, onDrain() {}, onEnd: () => link.destroy(), onClose() {} };
   link.start();

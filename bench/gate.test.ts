@@ -19,7 +19,7 @@ const gate = fileURLToPath(new URL("./gate.js", import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), "zerohop-gate-test-"));
 after(() => rmSync(folder, { recursive: true, force: true }));
 
-const PLAIN: FakeFigures = { bytesPerKey: 40, wasteUs: 0, jsHeap: undefined };
+const PLAIN: FakeFigures = { bytesPerKey: 40, wasteUs: 0 };
 const BUILD = "node build.mjs";
 const BUILD_SCRIPT = `import { cpSync } from "node:fs";
 cpSync("src/main.ts", "dist/main.js");

@@ -1,10 +1,10 @@
 /**
- * The bench's command line: one row with its options, all rows tiny, a list, or the targets.
+ * The bench's command line: one row with its options, all rows tiny, or a list.
  *
  *   npm run bench -- cpu --pin --keys 1m      npm run bench -- --smoke [row ...] [options]
- *   npm run bench -- --list                   npm run bench -- targets [--only NAME,...]
+ *   npm run bench -- --list
  *
- * Exit codes: 0 done, 1 a target fell short or a run failed, 2 usage, 3 a figure is missing.
+ * Exit codes: 0 done, 1 a run failed, 2 usage, 3 a figure is missing.
  */
 import { writeFileSync } from "node:fs";
 import { loadavg } from "node:os";
@@ -14,7 +14,6 @@ import { DEFAULTS, OPTION_HELP, parseOptions, SMOKE, UsageError } from "./option
 import type { Row } from "./row.ts";
 import { ROWS } from "./rows.ts";
 import { formatTable } from "./table.ts";
-import { runTargets } from "./targets.ts";
 
 function print(text: string): void {
   process.stdout.write(text);
@@ -22,7 +21,6 @@ function print(text: string): void {
 
 function listRows(): void {
   for (const row of ROWS) print(`${row.name.padEnd(10)} ${row.summary}\n`);
-  print(`${"targets".padEnd(10)} the figures this project promises, each with its verdict\n`);
   print(`\noptions:\n${OPTION_HELP.map((line) => `  ${line}\n`).join("")}`);
 }
 
@@ -79,7 +77,6 @@ async function run(args: readonly string[]): Promise<number> {
     await runSmoke(args.slice(1));
     return 0;
   }
-  if (args[0] === "targets") return runTargets(args.slice(1), print);
   const { names, rest } = splitNames(args);
   if (names.length === 0) throw new UsageError("which row? --list names them");
   const rows = names.map(findRow);

@@ -57,14 +57,14 @@ for (const row of ROWS.filter(({ name }) => isLong || name === "cpu")) {
 }
 
 test("bytes per key are the growth of used_memory over the keys", needed, () => {
-  const entry = fakeEntry("memory", { bytesPerKey: 41.5, wasteUs: 0, jsHeap: undefined });
+  const entry = fakeEntry("memory", { bytesPerKey: 41.5, wasteUs: 0 });
   const { code, out, err } = bench("memory", "--keys", "2k", "--entry", entry);
   assert.equal(code, 0, err);
   assert.deepEqual(cells(out, "embstr").slice(0, 3), ["embstr", "2k", "41.5"]);
 });
 
 test("a server that burns CPU costs more per command than redis-server", needed, () => {
-  const entry = fakeEntry("slow", { bytesPerKey: 40, wasteUs: 200, jsHeap: undefined });
+  const entry = fakeEntry("slow", { bytesPerKey: 40, wasteUs: 200 });
   const { code, out, err } = bench("--smoke", "cpu", "--commands", "GET", "--entry", entry);
   assert.equal(code, 0, err);
   // 200 us wasted on each read of at most 16 requests.
@@ -72,41 +72,11 @@ test("a server that burns CPU costs more per command than redis-server", needed,
   assert.ok(used > 10, `${used} us per command in\n${out}`);
 });
 
-test("the heap row needs a figure that grows with nothing", () => {
-  const entry = fakeEntry("heap", { bytesPerKey: 40, wasteUs: 0, jsHeap: 3 << 20 });
-  const { code, out, err } = bench("--smoke", "heap", "--entry", entry);
-  assert.equal(code, 0, err);
-  assert.deepEqual(cells(out, "2k"), ["2k", "2", "3.00", "3.00", "0.00"]);
-});
-
 test("a figure that the server does not have is missing, not zero", () => {
-  const entry = fakeEntry("bare", { bytesPerKey: undefined, wasteUs: 0, jsHeap: undefined });
-  for (const row of ["memory", "heap"]) {
-    const { code, out, err } = bench("--smoke", row, "--entry", entry);
-    assert.equal(code, 3, `${out}\n${err}`);
-    assert.match(err, /missing figure: INFO (used_memory|threads)/);
-  }
-});
-
-test("targets tell short, passed and not measured apart", () => {
-  const entry = fakeEntry("targets", { bytesPerKey: 37, wasteUs: 0, jsHeap: undefined });
-  const { code, out } = bench(
-    "targets",
-    "--only",
-    "bytes-int-100k,bytes-embstr-100k",
-    "--entry",
-    entry,
-  );
-  assert.equal(code, 1, out);
-  assert.match(
-    cells(out, "bytes-int-100k").join("|"),
-    /\|37\.0\|.*\|<= 36 bytes\|.*short by 1\.00 bytes/,
-  );
-  assert.match(cells(out, "bytes-embstr-100k").join("|"), /\|pass\|/);
-  assert.match(out, /1 passed, 1 short, 0 not measured/);
-  const missing = bench("targets", "--only", "bytes-int-100k", "--entry", join(folder, "none.js"));
-  assert.equal(missing.code, 3, missing.out);
-  assert.match(missing.out, /not measured: .*none\.js is missing/);
+  const entry = fakeEntry("bare", { bytesPerKey: undefined, wasteUs: 0 });
+  const { code, out, err } = bench("--smoke", "memory", "--entry", entry);
+  assert.equal(code, 3, `${out}\n${err}`);
+  assert.match(err, /missing figure: INFO used_memory/);
 });
 
 test("usage errors are exit code 2 and one line", () => {
@@ -117,7 +87,6 @@ test("usage errors are exit code 2 and one line", () => {
     ["cpu", "--entry", join(folder, "absent.js")],
     ["owners", "--subject", "redis-server", "--threads", "1"],
     ["cpu", "--subject", "redis-server", "--keys", "100m", "--values", "1048576"],
-    ["targets", "--only", "nosuchtarget"],
     ["--pin"],
   ]) {
     const { code, err } = bench(...args);

@@ -8,12 +8,10 @@ import { cpu } from "./rows/cpu.ts";
 import { embedded } from "./rows/embedded.ts";
 import { eviction } from "./rows/eviction.ts";
 import { floor } from "./rows/floor.ts";
-import { heap } from "./rows/heap.ts";
 import { memory } from "./rows/memory.ts";
 import { owners } from "./rows/owners.ts";
 import { rest } from "./rows/rest.ts";
 import { sessions } from "./rows/sessions.ts";
-import { startup } from "./rows/startup.ts";
 import { sweep } from "./rows/sweep.ts";
 
 export const ROWS: readonly Row[] = [
@@ -22,11 +20,9 @@ export const ROWS: readonly Row[] = [
   sweep,
   sessions,
   memory,
-  startup,
   floor,
   rest,
   owners,
-  heap,
   eviction,
   embedded,
   commit,

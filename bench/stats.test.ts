@@ -35,7 +35,6 @@ test("spread is the range over the median", () => {
     median: 100,
     min: 90,
     max: 120,
-    middle: [95, 110],
     spread: 0.3,
   });
   assert.equal(summarize([7]).spread, 0);

@@ -40,8 +40,6 @@ export interface Summary {
   readonly median: number;
   readonly min: number;
   readonly max: number;
-  /** What half of the samples lie between. */
-  readonly middle: readonly [number, number];
   /** (max - min) / median, as a fraction; 0 for a single sample and for an all-zero series. */
   readonly spread: number;
 }
@@ -50,9 +48,8 @@ export function summarize(values: readonly number[]): Summary {
   const center = median(values);
   const min = Math.min(...values);
   const max = Math.max(...values);
-  const middle = [quantile(values, 0.25), quantile(values, 0.75)] as const;
   const spread = max === min ? 0 : (max - min) / Math.abs(center);
-  return { median: center, min, max, middle, spread };
+  return { median: center, min, max, spread };
 }
 
 /** Ratio a/b of each pair, summarized. Pairs are measured back to back, so drift cancels. */

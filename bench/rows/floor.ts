@@ -1,13 +1,14 @@
 /** Row `floor`: what Node costs before any of our code runs, beside ZeroHop and redis-server. */
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { Worker } from "node:worker_threads";
 import { cpuUsOf, type Target, withTargets } from "../measure.ts";
 import { type Options, pinPlan } from "../options.ts";
 import { allowedCores, residentBytes } from "../process-stats.ts";
 import { runWords } from "../redis-benchmark.ts";
 import { progress, type Row } from "../row.ts";
 import { planServer, type ServerPlan, withServers } from "../server.ts";
-import { median, pairedRatio } from "../stats.ts";
+import { median, pairedRatio, quantile } from "../stats.ts";
 import { formatNumber, formatRatio } from "../table.ts";
 
 const FLOOR_SERVER = fileURLToPath(new URL("../floor-server.js", import.meta.url));
@@ -15,6 +16,7 @@ const FLOOR_SERVER = fileURLToPath(new URL("../floor-server.js", import.meta.url
 const WARM_UP_ROUNDS = 5;
 const START_THREADS = 2;
 const SETTLE_MS = 500;
+const WAITS_PER_SECOND = 15_000;
 
 type Case = {
   readonly command: "GET" | "BITCOUNT";
@@ -83,6 +85,56 @@ function measureCpu(options: Options, one: Case): Promise<string[]> {
   });
 }
 
+/** A quantile of one client's waits for so many replies, in microseconds. */
+async function waitUs(
+  { control }: Target,
+  words: string,
+  count: number,
+  share: number,
+): Promise<number> {
+  const waits: number[] = [];
+  for (let n = 0; n < count; n++) {
+    const beganMs = performance.now();
+    await control.call(...words.split(" "));
+    waits.push((performance.now() - beganMs) * 1000);
+  }
+  return quantile(waits, share);
+}
+
+/** As during a snapshot: one core is taken. */
+function measureCrowded(options: Options): Promise<string[]> {
+  const name = "p99 of GET beside a thread that computes, us";
+  progress(name);
+  return withTargets(plansOf(options, START_THREADS, undefined), async (targets) => {
+    const count = Math.ceil(options.seconds * WAITS_PER_SECOND);
+    const measure = (target: Target): Promise<number> => waitUs(target, "GET key", count, 0.99);
+    await inTurns(targets, options.smoke ? 0 : WARM_UP_ROUNDS, measure);
+    const busy = new Worker("for (;;);", { eval: true });
+    return cellsOf(
+      name,
+      await inTurns(targets, options.pairs, measure).finally(() => busy.terminate()),
+    );
+  });
+}
+
+/** Only the main thread knows the cluster's state, so a reshard asks it for every slot. */
+function measureRelayed(options: Options): Promise<string[]> {
+  const name = "CLUSTER INFO, which a second thread answers, us";
+  progress(name);
+  const [floor, ...others] = plansOf(options, START_THREADS, undefined);
+  const inCluster = (plan: ServerPlan): ServerPlan => ({
+    ...plan,
+    extra: (port) => ["--cluster-enabled", "yes", "--cluster-port", String(port + 1)],
+    morePorts: 1,
+  });
+  const plans = [{ ...floor!, extra: () => ["--relay", "1"] }, ...others.map(inCluster)];
+  return withTargets(plans, async (targets) => {
+    const count = Math.ceil(options.seconds * WAITS_PER_SECOND) >> 3;
+    const measure = (target: Target): Promise<number> => waitUs(target, "CLUSTER INFO", count, 0.5);
+    return cellsOf(name, await inTurns(targets, options.pairs, measure));
+  });
+}
+
 async function measureStart(options: Options): Promise<string[][]> {
   progress("start");
   const plans = plansOf(options, START_THREADS, undefined);
@@ -104,12 +156,14 @@ async function measureStart(options: Options): Promise<string[][]> {
 
 export const floor: Row = {
   name: "floor",
-  summary: "a Node server that does nothing beside ours and redis-server: CPU, start and RSS",
+  summary:
+    "a Node server that does nothing beside ours and redis-server: CPU, waits, start and RSS",
   defaults: { pairs: 15, seconds: 0.2 },
   async run(options) {
     const rows: string[][] = [];
     for (const one of options.smoke ? CASES.slice(0, 1) : CASES)
       rows.push(await measureCpu(options, one));
+    rows.push(await measureCrowded(options), await measureRelayed(options));
     rows.push(...(await measureStart(options)));
     return {
       title: "floor: a server that answers a constant",
