@@ -1,7 +1,7 @@
 /** DEBUG's subcommands about keys and the heap they are in. */
 
 import { Args } from "../../base/args.ts";
-import { latin1Bytes } from "../../base/bytes.ts";
+import { latin1Bytes, writeLatin1 } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { int64, int64ToNumber, isInt32 } from "../../base/int64.ts";
 import { checkHeap } from "../../keyspace/check/heap-check.ts";
@@ -156,13 +156,11 @@ function replyTables(db: Database, args: Args, reply: Reply): void {
   );
 }
 
-/** `head`, filled with zeros to a size; null if there is no array as large as that. */
-function padded(head: Uint8Array, size: number): Uint8Array | null {
+/** Null if there is no array as large as that. */
+function zeros(size: number): Uint8Array | null {
   if (size >= CHUNK_BYTES_MAX) return null;
   try {
-    const bytes = new Uint8Array(size);
-    bytes.set(head);
-    return bytes;
+    return new Uint8Array(size);
   } catch {
     // A RangeError: the system has not the memory.
     return null;
@@ -174,26 +172,25 @@ function padded(head: Uint8Array, size: number): Uint8Array | null {
  * there is no memory for it.
  */
 function addSample(db: Database, request: Args, prefix: string, n: number, size: number): boolean {
-  const key = latin1Bytes(`${prefix}:${n}`);
-  const text = `value:${n}`;
-  const length = size === 0 ? text.length : size;
-  const head = latin1Bytes(`${prefix}:${n}${text.slice(0, length)}`);
-  const bytes = padded(head, key.length + length);
-  if (bytes === null) return false;
-  request.buffer = bytes;
-  request.view = new DataView(bytes.buffer);
-  request.start.set([0, 0, key.length]);
-  request.end.set([0, key.length, bytes.length]);
-  request.slot[1] = keySlot(bytes, 0, key.length);
-  request.hash[1] = db.store.table.hash(request.view, 0, key.length);
+  const bytes = request.buffer;
+  // Names and texts only get longer, so nothing of an earlier one is left.
+  const keyEnd = writeLatin1(bytes, 0, `${prefix}:${n}`);
+  const textEnd = writeLatin1(bytes, keyEnd, `value:${n}`);
+  const end = size === 0 ? textEnd : keyEnd + size;
+  request.start[1] = 0;
+  request.end[1] = keyEnd;
+  request.start[2] = keyEnd;
+  request.end[2] = end;
+  request.slot[1] = keySlot(bytes, 0, keyEnd);
+  request.hash[1] = db.store.table.hash(request.view, 0, keyEnd);
   if (db.find(request, 1) !== 0) return true;
   if (!setString(db, request, 1, 2, 0, NO_EXPIRY_MS)) return false;
   db.changed("set", request, 1);
   const { effects } = db.store;
   if (effects === null) return true;
   const words = effects.command("SET", 3);
-  words.word(bytes, 0, key.length);
-  words.word(bytes, key.length, bytes.length);
+  words.word(bytes, 0, keyEnd);
+  words.word(bytes, keyEnd, end);
   effects.commit(NO_COMMAND, db.index, request.slot[1]!, request);
   return true;
 }
@@ -204,10 +201,12 @@ function populate(db: Database, args: Args, reply: Reply): void {
   const size = args.count < 5 ? 0 : countOrReply(args, 4, reply);
   if (Number.isNaN(size)) return;
   const prefix = args.count < 4 ? PREFIX : args.text(3);
+  const bytes = zeros(`${prefix}:${count}value:${count}`.length + size);
   const request = new Args();
   request.count = 3;
+  if (bytes !== null) Object.assign(request, { buffer: bytes, view: new DataView(bytes.buffer) });
   for (let n = 0; n < count; n++) {
-    if (addSample(db, request, prefix, n, size)) continue;
+    if (bytes !== null && addSample(db, request, prefix, n, size)) continue;
     reply.error(OOM);
     return;
   }
