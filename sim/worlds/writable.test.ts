@@ -98,3 +98,31 @@ test("an own write between two commands of one piece of the stream keeps its pla
   restart();
   assert.equal(replica.ask("DEBUG", "DIGEST"), digest);
 });
+
+for (const threads of [1, 2]) {
+  test(`${threads} threads: a pop that the primary's push has served is in the file, behind it`, () => {
+    const { primary, replica, restart, stage } = writable(threads);
+    const push = (item: string): Request => ["RPUSH", "from", item];
+    const streams = [[push("a")], [["MULTI"], push("b"), push("c"), ["EXEC"], ["LPOP", "from"]]];
+    const line = replica.open(threads - 1);
+    for (const stream of streams) {
+      line.send([["BLMOVE", "from", "to", "LEFT", "RIGHT", 0]]);
+      stage.time.run(10);
+      primary.open(0).send(stream);
+      stage.time.run(10);
+    }
+    assert.deepEqual(line.values, ["a", "b"]);
+    restart();
+    assert.deepEqual(replica.ask("LRANGE", "to", 0, -1), ["a", "b"]);
+    assert.equal(replica.ask("EXISTS", "from"), "0");
+  });
+}
+
+test("own writes are kept when appendonly is turned off and on again at once", () => {
+  const { replica, restart, stage, write } = writable(2);
+  const turn = (how: string): Request => ["CONFIG", "SET", "appendonly", how];
+  write(turn("no"), ["SET", "own", 1], ["DEL", "k"], turn("yes"));
+  stage.time.run(1000);
+  restart();
+  assert.deepEqual(replica.ask("MGET", "k", "own"), [null, "1"]);
+});

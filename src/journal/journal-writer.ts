@@ -98,6 +98,11 @@ export class JournalWriter implements Effects {
     return this.across !== null;
   }
 
+  /** The change is the stream's, and not that of a blocked client which the stream has woken. */
+  private get isOfPrimary(): boolean {
+    return this.isOwnOnly && this.store.isApplying && !this.store.isServing;
+  }
+
   /** Tells changes again, of those that are made from now on. */
   resume(): void {
     this.seen = this.store.changes;
@@ -156,7 +161,7 @@ export class JournalWriter implements Effects {
 
   private send(text: RequestText, start: number, db: number, slot: number, flags: number): void {
     const { bytes, length, view } = text;
-    if (this.isOwnOnly && this.store.isApplying) return;
+    if (this.isOfPrimary) return;
     const kind = this.isOwnOnly ? OWN : flags;
     if (this.ring.append(bytes, view, start, length, db, slot, kind)) this.host.wake();
     if (this.host.guard.isOn && (flags & ASIDE) === 0) this.ring.noteChange(slot);
@@ -165,7 +170,7 @@ export class JournalWriter implements Effects {
 
   commit(command: number, selected: number, slot: number, args: Args): void {
     const { store } = this;
-    if (this.isOwnOnly && store.isApplying) {
+    if (this.isOfPrimary) {
       this.seen = store.changes;
       this.forget();
       this.host.applied();

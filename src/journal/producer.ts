@@ -54,7 +54,8 @@ export class Producer {
     if (this.ring !== null || replication.primary === null) return false;
     // With `min-sync-replicas` a replica commits nothing.
     if (cluster !== null || seats !== null || config.number("min-sync-replicas") > 0) return false;
-    return config.flag("appendonly") && !config.flag("replica-read-only");
+    // Whatever `appendonly` says: the file stays open for a moment after it is turned off.
+    return !config.flag("replica-read-only");
   }
 
   private connect(isOwnOnly: boolean): void {

@@ -163,6 +163,8 @@ export class StoreContext {
   hasStaleSettings = false;
   /** Changes of a log are applied, which tell themselves of what expires. */
   isApplying = false;
+  /** The command of a blocked client runs, within the one that has woken it. */
+  isServing = false;
   /** True for a slot whose keys are still coming from another node: clients do not see them. */
   isArriving: ((slot: number) => boolean) | null = null;
   /** The running command is a cluster client's, for whom there is no database but 0. */

@@ -100,7 +100,9 @@ export class Serving {
     const { isHiding } = store;
     // A waiter may write to a key that has expired, which must then be removed first.
     store.isHiding = false;
+    store.isServing = true;
     this.serveQueue(key, shard, held);
+    store.isServing = false;
     store.isHiding = isHiding;
   }
 
