@@ -59,3 +59,16 @@ for (const threads of [1, 4]) {
     await cutOff;
   });
 }
+
+test("a CLIENT PAUSE that has waited for a script and got -BUSY holds nobody back", async () => {
+  const server = await startZeroHop({ threads: 2, "busy-reply-threshold": 500 });
+  const [runner, operator] = [await server.connect(), await server.connect()];
+  const script = "redis.log(redis.LOG_WARNING, 'it runs') while true do end";
+  const ended = say(runner, "EVAL", script, "0");
+  await untilAll([server], async () => server.output().includes("it runs"));
+  assert.match(await say(operator, "CLIENT", "PAUSE", "600000"), /^-BUSY/);
+  assert.equal(await say(operator, "SCRIPT", "KILL"), "+OK");
+  await ended;
+  assert.equal(await say(runner, "SET", "key", "1"), "+OK");
+  await server.stop();
+});

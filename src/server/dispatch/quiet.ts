@@ -29,31 +29,34 @@ type Progress = { state: unknown; place: number | null; spentMs: number };
 /** Returns -1 when the reply is written, else the lock that was not had, or NOT_QUIET. */
 export function runWhenQuiet(context: ThreadContext, locks: DispatchLocks, call: Call): number {
   const { args, db, each, reply, session } = call;
-  const resumed = session.progress as Progress | null;
-  const progress = resumed ?? { state: each.begin(db, args, session), place: null, spentMs: 0 };
   // A transaction has waited for the writes already, and holds all locks.
-  if (!session.isNested && each.awaitsQuiet!(progress.state)) {
-    session.progress = progress;
-    const hasAsked = progress.place !== null;
-    if (!hasAsked) {
-      locks.wantNone();
-      locks.wantAllScripts();
-      locks.wantAll();
-      const failed = locks.acquire();
-      if (failed >= 0) return failed;
-      if (!isAnyMigrating(db.store)) {
-        if (resumed !== null) progress.state = each.begin(db, args, session);
-        progress.place = context.commitPoint?.tail ?? 0;
-      }
-      locks.release();
-    }
-    const { place } = progress;
-    // A direct call of the embedded store would keep its thread from doing what it waits for.
-    if (session.mayBlock && (place === null || !isInOffset(context, place, hasAsked)))
-      return NOT_QUIET;
-    session.progress = null;
+  if (session.isNested) {
+    each.finish(db, each.begin(db, args, session), args, reply);
+    return -1;
   }
-  each.finish(db, progress.state, args, reply);
+  let progress = session.progress as Progress | null;
+  const hasAsked = progress !== null && progress.place !== null;
+  if (progress === null || !hasAsked) {
+    locks.wantNone();
+    locks.wantAllScripts();
+    locks.wantAll();
+    const failed = locks.acquire();
+    // Who waits for a lock may be refused with -BUSY, so nothing must have begun by then.
+    if (failed >= 0) return progress === null ? failed : NOT_QUIET;
+    const isQuiet = !isAnyMigrating(db.store);
+    if (progress === null || isQuiet) {
+      const place = isQuiet ? (context.commitPoint?.tail ?? 0) : null;
+      progress = { state: each.begin(db, args, session), place, spentMs: 0 };
+    }
+    locks.release();
+  }
+  const { place, state } = progress;
+  // A direct call of the embedded store would keep its thread from doing what it waits for.
+  const mayWait = session.mayBlock && each.awaitsQuiet!(state);
+  const mustWait = mayWait && (place === null || !isInOffset(context, place, hasAsked));
+  session.progress = mustWait ? progress : null;
+  if (mustWait) return NOT_QUIET;
+  each.finish(db, state, args, reply);
   return -1;
 }
 
