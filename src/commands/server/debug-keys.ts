@@ -184,6 +184,7 @@ function addSample(db: Database, request: Args, prefix: string, n: number, size:
   request.slot[1] = keySlot(bytes, 0, keyEnd);
   request.hash[1] = db.store.table.hash(request.view, 0, keyEnd);
   if (db.find(request, 1) !== 0) return true;
+  db.store.kept.keep(db.index, request, 1);
   if (!setString(db, request, 1, 2, 0, NO_EXPIRY_MS)) return false;
   db.changed("set", request, 1);
   const { effects } = db.store;
