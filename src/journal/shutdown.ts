@@ -50,6 +50,7 @@ export class Shutdown {
     const end: Done = (error) => {
       if (isOver) return;
       isOver = true;
+      if (error === null) this.removeTemporaryFiles();
       done(error);
     };
     // A runaway script never passes the barrier. With nothing left to save, it is not waited for.
@@ -64,6 +65,14 @@ export class Shutdown {
       options.saves === "save" || (options.saves === "as-configured" && config.text("save") !== "");
     this.save(options, isWanted, end);
     if (!isBlocking) watchScript();
+  }
+
+  /** Those of snapshots and syncs under way, which will never be whole. */
+  private removeTemporaryFiles(): void {
+    const { context, lockedDisk, pathOf } = this.parts;
+    const isOwn = new RegExp(`^temp-${context.facts.processId}[-.]`);
+    for (const name of lockedDisk.list(pathOf(".")))
+      if (isOwn.test(name)) lockedDisk.remove(pathOf(name));
   }
 
   /** The stream of a primary may wait behind a runaway script. True if one is being ended. */

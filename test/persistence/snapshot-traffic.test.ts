@@ -28,6 +28,7 @@ const TRAFFIC: Readonly<Record<string, Traffic>> = {
     Array.from({ length: 200 }, (_, k) => ["SET", `key:${(n * 200 + k) % KEYS}`, n]),
   FLUSHDB: () => [["FLUSHDB"], ["MSET", ...Array.from({ length: 1200 }, (_, k) => k)]],
   FLUSHALL: () => [["FLUSHALL"], ["MSET", ...Array.from({ length: 1200 }, (_, k) => k)]],
+  "DEBUG POPULATE": (n) => [["DEBUG", "POPULATE", 50, `new:${n}`]],
   SWAPDB: (n) => [
     ["SWAPDB", n % 3, (n + 1) % 3],
     ["SET", `key:${n}`, n],
@@ -112,6 +113,21 @@ describe("snapshots under traffic", needsOurs(), () => {
     assert.equal(await figure(admin, "sync_full"), "1");
     const [ours, theirs] = await digests(admin, reader);
     assert.equal(theirs, ours);
+  });
+
+  test("a shutdown that does not wait for a BGSAVE removes its file", async (t) => {
+    const dir = folder(t);
+    const server = await run(t, dir, { rdbcompression: "no", "rdb-key-save-delay": 2000 });
+    const client = await server.connect();
+    await fill(client);
+    await client.call("BGSAVE");
+    await until("it has begun", async () => hasBegun(dir));
+    await assert.rejects(client.call("SHUTDOWN", "NOSAVE"));
+    await server.end(undefined);
+    assert.deepEqual(
+      readdirSync(dir).filter((name) => name.endsWith(".rdb")),
+      [],
+    );
   });
 
   test("an abandoned BGSAVE counts as failed, and refuses no write", async (t) => {
