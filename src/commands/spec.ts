@@ -78,8 +78,8 @@ export type EachCommand = CommandMeta & {
   /** Called once, before the first shard. What it returns is passed to every part. */
   begin(db: Database, args: Args, session: Session): unknown;
   /**
-   * With this it visits no shard, and begins once no command or script is under way. True: it
-   * finishes once no MIGRATE is either, and if it has had to wait, `begin` is called again then.
+   * With this it visits no shard, and begins once no script runs. True: it finishes once no
+   * command or MIGRATE is under way, and if it has had to wait, `begin` is called again then.
    */
   awaitsQuiet?(state: unknown): boolean;
   /** Called before every part with no lock held: the place to allocate what it will fill. */

@@ -12,7 +12,7 @@ import type { ThreadContext } from "../context.ts";
 import { LOG_FAILS } from "./gate.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
-/** In place of a shard: the end of a MIGRATE, a commit or a tick resumes the session. */
+/** In place of a shard: a released lock, a MIGRATE that ends, a commit or a tick resumes it. */
 export const NOT_QUIET = -2;
 
 type Call = {
@@ -34,30 +34,52 @@ export function runWhenQuiet(context: ThreadContext, locks: DispatchLocks, call:
     each.finish(db, each.begin(db, args, session), args, reply);
     return -1;
   }
-  let progress = session.progress as Progress | null;
-  const hasAsked = progress !== null && progress.place !== null;
-  if (progress === null || !hasAsked) {
+  const isResumed = session.progress !== null;
+  if (!isResumed) {
+    // A running script may have the command refused with -BUSY, so nothing begins beside one.
+    locks.wantNone();
+    locks.wantAllScripts();
+    const failed = locks.acquire();
+    if (failed >= 0) return failed;
+    session.progress = { state: each.begin(db, args, session), place: null, spentMs: 0 };
+    locks.release();
+  }
+  const progress = session.progress as Progress;
+  if (each.awaitsQuiet!(progress.state) && !isQuiet(context, locks, call, isResumed))
+    return NOT_QUIET;
+  session.progress = null;
+  each.finish(db, progress.state, args, reply);
+  return -1;
+}
+
+function isQuiet(
+  context: ThreadContext,
+  locks: DispatchLocks,
+  call: Call,
+  isResumed: boolean,
+): boolean {
+  const { args, db, each, session } = call;
+  const progress = session.progress as Progress;
+  const hasAsked = progress.place !== null;
+  if (!hasAsked) {
     locks.wantNone();
     locks.wantAllScripts();
     locks.wantAll();
     const failed = locks.acquire();
-    // Who waits for a lock may be refused with -BUSY, so nothing must have begun by then.
-    if (failed >= 0) return progress === null ? failed : NOT_QUIET;
-    const isQuiet = !isAnyMigrating(db.store);
-    if (progress === null || isQuiet) {
-      const place = isQuiet ? (context.commitPoint?.tail ?? 0) : null;
-      progress = { state: each.begin(db, args, session), place, spentMs: 0 };
+    if (failed >= 0) {
+      // It has begun, so it is not refused any more.
+      locks.park(failed);
+      return false;
+    }
+    if (!isAnyMigrating(db.store)) {
+      if (isResumed) progress.state = each.begin(db, args, session);
+      progress.place = context.commitPoint?.tail ?? 0;
     }
     locks.release();
   }
-  const { place, state } = progress;
+  const { place } = progress;
   // A direct call of the embedded store would keep its thread from doing what it waits for.
-  const mayWait = session.mayBlock && each.awaitsQuiet!(state);
-  const mustWait = mayWait && (place === null || !isInOffset(context, place, hasAsked));
-  session.progress = mustWait ? progress : null;
-  if (mustWait) return NOT_QUIET;
-  each.finish(db, state, args, reply);
-  return -1;
+  return !session.mayBlock || (place !== null && isInOffset(context, place, hasAsked));
 }
 
 /** A commit is the surest sign, but a server whose disk or replicas stall must be pausable too. */
