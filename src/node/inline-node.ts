@@ -183,6 +183,7 @@ export function cannotListen(host: string, port: number, cause: unknown): Error 
 function noWaiting(stopwatchMs = (): number => 0): Waiting {
   let waitedMs = 0;
   return {
+    spins: 0,
     wait(_words, _index, _value, timeoutMs) {
       waitedMs += Math.ceil(timeoutMs);
     },
