@@ -64,6 +64,20 @@ test("copies of every length and offset move exactly the range", () => {
   }
 });
 
+test("a copy by words keeps every bit of what looks like an odd double", () => {
+  const odd = [0x7ff0000000000001n, 0xfff7fffffff7ffffn, 0x7ff8000000000123n, 1n << 63n, 1n];
+  const to = new BigUint64Array(new SharedArrayBuffer(40));
+  const from = new BigUint64Array(5);
+  const [toView, fromView] = [new DataView(to.buffer), new DataView(from.buffer)];
+  // Often enough for the optimizing compiler.
+  for (let round = 0; round < 50_000; round++) {
+    from.fill(BigInt(round));
+    from[round % 4] = odd[round % odd.length]!;
+    copyWords(toView, 0, fromView, 0, 40);
+    assert.ok(to.every((bits, i) => bits === from[i]));
+  }
+});
+
 test("long copies move exactly the range however its ends are aligned", () => {
   const bytes = Uint8Array.from({ length: 200_000 }, (_, i) => (i * 7) >>> 3);
   const shared = new Uint8Array(new SharedArrayBuffer(bytes.length));

@@ -108,12 +108,13 @@ export function copyWords(
   length: number,
 ): void {
   let i = 0;
-  // Four words a turn: half the time of one.
-  for (const fours = length - 15; i < fours; i += 16) {
-    to.setInt32(at + i, from.getInt32(start + i, true), true);
-    to.setInt32(at + i + 4, from.getInt32(start + i + 4, true), true);
-    to.setInt32(at + i + 8, from.getInt32(start + i + 8, true), true);
-    to.setInt32(at + i + 12, from.getInt32(start + i + 12, true), true);
+  // Doubles are the widest loads there are. Only a NaN may lose bits on its way.
+  for (const pairs = length - 15; i < pairs; i += 16) {
+    const first = from.getFloat64(start + i, true);
+    const second = from.getFloat64(start + i + 8, true);
+    if (Number.isNaN(first) || Number.isNaN(second)) break;
+    to.setFloat64(at + i, first, true);
+    to.setFloat64(at + i + 8, second, true);
   }
   for (const words = length - 3; i < words; i += 4) {
     to.setInt32(at + i, from.getInt32(start + i, true), true);
