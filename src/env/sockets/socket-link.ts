@@ -20,16 +20,10 @@ import {
   newWriteRequest,
   type WriteRequest,
 } from "./stream-binding.ts";
+import { viewToWrite } from "./write-views.ts";
 
 const READ_BYTES = 65536;
 const readBuffer = new Uint8Array(new ArrayBuffer(READ_BYTES));
-
-/** Short writes from the start of a buffer use views of it that are made once. */
-const CACHED_VIEWS = 256;
-type Views = { from: ArrayBufferLike | null; byLength: (Buffer | undefined)[] };
-/** Of the two buffers that were written from last: a thread's replies, and those that it held. */
-let cached: Views = { from: null, byLength: [] };
-let cachedBefore: Views = { from: null, byLength: [] };
 
 /** A request that completes at once is not kept by the handle and serves for the next one. */
 let spare: WriteRequest = newWriteRequest();
@@ -59,25 +53,6 @@ type StreamHandle = AcceptedHandle & {
 };
 
 type Queued = { bytes: Buffer; done: (() => void) | null };
-
-function view(source: Uint8Array, start: number, end: number): Buffer {
-  const length = end - start;
-  if (start !== 0 || source.byteOffset !== 0 || length >= CACHED_VIEWS) {
-    return Buffer.from(source.buffer, source.byteOffset + start, length);
-  }
-  if (source.buffer !== cached.from) {
-    const other = cachedBefore;
-    cachedBefore = cached;
-    cached = other;
-    if (source.buffer !== other.from) {
-      other.from = source.buffer;
-      other.byLength = new Array(CACHED_VIEWS);
-    }
-  }
-  const bytes = cached.byLength[length] ?? Buffer.from(source.buffer, 0, length);
-  cached.byLength[length] = bytes;
-  return bytes;
-}
 
 export class SocketLink implements Link {
   readonly remote: string;
@@ -149,7 +124,7 @@ export class SocketLink implements Link {
       this.enqueue(Buffer.from(source.buffer, source.byteOffset + start, end - start), null);
       return false;
     }
-    return this.send(view(source, start, end), null);
+    return this.send(viewToWrite(source, start, end), null);
   }
 
   writeShared(chunk: Uint8Array, done: () => void): void {
