@@ -60,6 +60,31 @@ describe("LuaTable", () => {
     assert.deepEqual(keysOf(LuaTable.of([1, undefined, 3])), [1, 3]);
   });
 
+  it("makes of deferred assignments what the model makes, whatever is done first", () => {
+    seeded(4712, (random) => {
+      for (let round = 0; round < 1000; round++) {
+        const model = new TableModel();
+        const entries = Array.from({ length: random.below(17) }, (_, i) => {
+          const [key, value] = [`k${random.below(12)}`, random.below(3) === 0 ? undefined : i];
+          model.set(key, value);
+          return [key, value];
+        });
+        const table = LuaTable.assigned(entries.flat());
+        for (let i = 0; i < 12; i++) assert.equal(table.get(`k${i}`), model.get(`k${i}`));
+        assert.equal(table.length, 0);
+        const [first, second] = model.keys();
+        if (second !== undefined && random.below(3) === 0)
+          assert.equal(table.keyAt(table.placeAfter(first, table.visited)), second);
+        for (let i = random.below(3); i > 0; i--) {
+          const key = randomKey(random, 12, 2);
+          table.set(key, i);
+          model.set(key, i);
+        }
+        assert.deepEqual(keysOf(table), model.keys());
+      }
+    });
+  });
+
   it("makes of a record what a constructor makes", () => {
     for (const count of [1, 2, 5, 8, 9, 20]) {
       const entries = Array.from({ length: count }, (_, i) => [`key${i}`, i]).flat();

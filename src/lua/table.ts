@@ -53,6 +53,10 @@ const SCANNED_MAX = 8;
 /** Work on so many entries, as a power of two, counts like one step of a script. */
 const STEP_SHIFT = 3;
 const NO_ENTRIES: LuaValue[] = [];
+/** In place of a capacity: the entries are assignments that have not been made yet. */
+const DEFERRED = -1;
+/** More assignments than this are not worth deferring, since each read scans them. */
+export const DEFERRED_MAX = 16;
 
 export class LuaTable {
   meta: LuaTable | undefined = undefined;
@@ -65,7 +69,7 @@ export class LuaTable {
   #entries: LuaValue[] = NO_ENTRIES;
   /** From each key to the offset of its value. */
   #index: Map<LuaValue, number> | undefined = undefined;
-  /** Nodes of the hash part: a power of two, or 0. */
+  /** Nodes of the hash part: a power of two, 0, or DEFERRED. */
   #capacity = 0;
   /** Nodes that it had when the first of `#entries` was added. */
   #firstCapacity = 0;
@@ -98,6 +102,24 @@ export class LuaTable {
     return table;
   }
 
+  /**
+   * The table that assignments of these keys and values in turn make of an empty one, the keys
+   * being strings. Most such tables are only read by key, which needs no nodes.
+   */
+  static assigned(entries: LuaValue[]): LuaTable {
+    const table = new LuaTable();
+    if (entries.length === 0) return table;
+    table.#entries = entries;
+    table.#capacity = DEFERRED;
+    return table;
+  }
+
+  #assignDeferred(): void {
+    const entries = this.#entries;
+    this.#clearHash(0);
+    for (let i = 0; i < entries.length; i += 2) this.set(entries[i], entries[i + 1]);
+  }
+
   /** An empty table with room for so many elements and other keys. */
   static sized(elements: number, keys: number): LuaTable {
     const table = new LuaTable();
@@ -117,7 +139,8 @@ export class LuaTable {
       return at === undefined ? undefined : this.#entries[at];
     }
     const entries = this.#entries;
-    for (let i = 0; i < entries.length; i += 2) if (entries[i] === key) return entries[i + 1];
+    // Of deferred assignments to one key, the last counts.
+    for (let i = entries.length - 2; i >= 0; i -= 2) if (entries[i] === key) return entries[i + 1];
     return undefined;
   }
 
@@ -143,6 +166,7 @@ export class LuaTable {
 
   /** Makes room for so many elements in the array part, as a constructor does at its end. */
   reserve(elements: number): void {
+    if (this.#capacity === DEFERRED) this.#assignDeferred();
     if (elements > this.size) this.#resize(elements, this.#capacity);
   }
 
@@ -197,8 +221,8 @@ export class LuaTable {
     let next = place + 1;
     for (; next < array.length; next++) if (array[next] !== undefined) return next;
     if (this.#capacity === 0) return -1;
-    const entries = this.#entries;
     const { entryAt } = this.#placed();
+    const entries = this.#entries;
     for (let node = Math.max(next - size, 0); node < entryAt.length; node++) {
       const entry = entryAt[node]!;
       if (entry >= 0 && entries[entry * 2 + 1] !== undefined) return size + node;
@@ -240,6 +264,7 @@ export class LuaTable {
   }
 
   #placed(): Nodes {
+    if (this.#capacity === DEFERRED) this.#assignDeferred();
     this.#nodes ??= Nodes.of(this.#entries, this.#firstCapacity);
     return this.#nodes;
   }
@@ -250,6 +275,7 @@ export class LuaTable {
 
   /** The offset of a key's value in the entries, or -1. */
   #find(key: LuaValue): number {
+    if (this.#capacity === DEFERRED) this.#assignDeferred();
     if (this.#index !== undefined) return this.#index.get(key) ?? -1;
     const entries = this.#entries;
     for (let i = 0; i < entries.length; i += 2) if (entries[i] === key) return i + 1;

@@ -3,7 +3,7 @@
 import { index, setRaw } from "../access.ts";
 import { spend } from "../budget.ts";
 import { fail, failArgument, NATIVE } from "../errors.ts";
-import { LuaTable, type LuaValue } from "../table.ts";
+import { DEFERRED_MAX, LuaTable, type LuaValue } from "../table.ts";
 import { integerArgument, textArgument } from "./arguments.ts";
 import { bytesToFloat, bytesToInteger, floatBytes, integerBytes } from "./bytes.ts";
 import { libraryTable } from "./library.ts";
@@ -175,12 +175,19 @@ class Unpacker {
   }
 
   #map(length: number): LuaTable {
-    const table = new LuaTable();
+    const named: LuaValue[] = [];
+    let table: LuaTable | undefined;
     for (let i = 0; i < length; i++) {
       const key = this.value();
-      setRaw(table, key, this.value(), NATIVE);
+      const value = this.value();
+      if (table === undefined && typeof key === "string" && length <= DEFERRED_MAX) {
+        named.push(key, value);
+      } else {
+        table ??= LuaTable.assigned(named);
+        setRaw(table, key, value, NATIVE);
+      }
     }
-    return table;
+    return table ?? LuaTable.assigned(named);
   }
 }
 
