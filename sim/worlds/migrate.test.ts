@@ -1,6 +1,7 @@
 /** What a value keeps when MIGRATE carries it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Args } from "../../src/base/args.ts";
 import { slotOf } from "../../src/testing/dataset.ts";
 import { unlinked } from "../nodes/checks.ts";
 import { SimServer } from "../nodes/server.ts";
@@ -47,3 +48,15 @@ for (const [way, entries] of Object.entries({ whole: 3, "in pieces": 2100 })) {
     assert.deepEqual([groupsOf(dest), groupsOf(destReplica)], [before, before]);
   });
 }
+
+test("keys that are named twice go once, without comparing each with all others", (t) => {
+  const stage = new Stage("migrate");
+  const [source, dest] = [new SimServer(stage, 1, {}), new SimServer(stage, 2, {})];
+  stage.until(() => unlinked([source, dest]));
+  const keys = Array.from({ length: 50 }, (_, n) => `key:${n}`);
+  for (const key of keys) source.ask("SET", key, key);
+  const compare = t.mock.method(Args.prototype, "isSameAs");
+  assert.equal(source.ask("MIGRATE", dest.host, 6379, "", 0, 1000, "KEYS", ...keys, ...keys), "OK");
+  assert.deepEqual([source.ask("DBSIZE"), dest.ask("MGET", ...keys)], ["0", keys]);
+  assert.ok(compare.mock.callCount() <= 2 * keys.length);
+});

@@ -5,7 +5,7 @@
 
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { freeKey, holdKey } from "../../keyspace/held.ts";
+import { freeKey, holdKey, isKeyMigrating } from "../../keyspace/held.ts";
 import { NOT_AN_INTEGER, OOM, oneLine, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { requestBytes } from "../../protocol/request.ts";
@@ -260,8 +260,8 @@ function migrate(db: Database, args: Args, reply: Reply, session: Session): void
   for (let k = 0; k < keys.count; k++) {
     const i = keys.at[k]!;
     const p = db.findRead(args, i);
-    // A key that is named twice is sent once.
-    if (p === 0 || sent.some((one) => args.isSameAs(i, one.args, 1))) continue;
+    // The command has waited for the keys of other MIGRATEs, so this one is named twice.
+    if (p === 0 || isKeyMigrating(db, args, i)) continue;
     const one = prepare(db, args, i, p, options, session);
     if (one === null) {
       for (const { args: kept } of sent) freeKey(db, kept, 1);
