@@ -124,15 +124,17 @@ export type ToSupervisor =
 
 type OwnListener = { listener: ListeningHandle; isPlain: boolean };
 
-/** Runs the thread that this worker was started for. The first calls `setUp` before it serves. */
+/** Runs the thread that this worker was started for. */
 export function runThread(
   commandsOf: (renames: Renames) => CommandTable,
   subsystems: Subsystems,
-  setUp: () => void,
+  saveCache: () => void,
 ): void {
   const start = workerData as ThreadStart | ReaderStart;
   if ("isReader" in start) {
     runStoreReader(start, subsystems.makeStoreReader);
+    // V8's flags have changed since the start, so the first thread's cache is of no use here.
+    saveCache();
     return;
   }
   const port = parentPort as MessagePort;
@@ -144,7 +146,7 @@ export function runThread(
       return;
     }
     worker.serve(message);
-    if (start.thread === 0) setUp();
+    if (start.thread === 0) saveCache();
     port.postMessage({ kind: "serving" } satisfies ToSupervisor);
   });
 }
