@@ -2,6 +2,7 @@
 
 import type { Row } from "./row.ts";
 import { bulk } from "./rows/bulk.ts";
+import { bullmq } from "./rows/bullmq.ts";
 import { commands } from "./rows/commands.ts";
 import { commit } from "./rows/commit.ts";
 import { cpu } from "./rows/cpu.ts";
@@ -19,6 +20,7 @@ export const ROWS: readonly Row[] = [
   commands,
   sweep,
   sessions,
+  bullmq,
   memory,
   floor,
   rest,

@@ -1,4 +1,4 @@
-/** Row `sessions`: queues, messages and storms of connections beside redis-server. */
+/** Row `sessions`: blocked clients, messages and storms of connections beside redis-server. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
@@ -107,23 +107,7 @@ const firstRequest: Measure = async ({ control, server }, scale) => {
   return median(times);
 };
 
-const jobs: Measure = async ({ server }, scale) => {
-  const { Queue, Worker } = await import("bullmq");
-  const connection = { host: "127.0.0.1", port: server.port };
-  const count = 5000 * scale;
-  const began = performance.now();
-  const queue = new Queue("jobs", { connection });
-  await queue.addBulk(Array.from({ length: count }, (_, n) => ({ name: "job", data: { n } })));
-  const worker = new Worker("jobs", async () => {}, { connection, concurrency: 50 });
-  let done = 0;
-  await new Promise((resolve) => worker.on("completed", () => ++done === count && resolve(null)));
-  const seconds = (performance.now() - began) / 1000;
-  await Promise.all([queue.close(), worker.close()]);
-  return count / seconds;
-};
-
 const MEASURES: Readonly<Record<string, Measure>> = {
-  "BullMQ, jobs a second": jobs,
   "BLPOP hand-over, p50 us": handOver,
   "PUBLISH to 50, us of CPU": publish,
   "first reply under load, ms": firstRequest,
@@ -134,7 +118,7 @@ const MEASURES: Readonly<Record<string, Measure>> = {
 
 export const sessions: Row = {
   name: "sessions",
-  summary: "BullMQ, blocked clients, subscribers and storms of connections beside redis-server",
+  summary: "blocked clients, subscribers and storms of connections beside redis-server",
   defaults: { pairs: 3, threads: [1, 2] },
   async run(options) {
     const rows: string[][] = [];
@@ -149,7 +133,7 @@ export const sessions: Row = {
       });
     }
     return {
-      title: "sessions: queues, messages and storms of connections",
+      title: "sessions: blocked clients, messages and storms of connections",
       columns: ["figure", "threads", "ours", "redis", "ratio"],
       rows,
       notes: [],
