@@ -9,6 +9,7 @@
 
 import { relative, sep } from "node:path";
 import { inspect } from "node:util";
+import { withSourcePositions } from "./source-positions.ts";
 
 type TestError = Error & {
   readonly failureType?: string;
@@ -64,7 +65,7 @@ function describeError(error: unknown): string {
     parts.push(at instanceof Error && at.stack !== undefined ? at.stack : inspect(at));
     at = at instanceof Error ? at.cause : undefined;
   }
-  return parts.join("\ncaused by ");
+  return withSourcePositions(parts.join("\ncaused by "));
 }
 
 class Report {
@@ -142,7 +143,7 @@ class Report {
       this.#failed.push(run.name);
     }
     if (run.output !== "") {
-      text += `    it printed:\n${indent(run.output)}\n`;
+      text += `    it printed:\n${indent(withSourcePositions(run.output))}\n`;
     }
     return text === "" ? "" : `\n✖ ${run.name}\n${text}`;
   }

@@ -90,7 +90,8 @@ const { NODE_EXTRA_CA_CERTS: _, ...withoutCertificates } = process.env;
 const runner = spawn(
   process.execPath,
   [
-    "--enable-source-maps",
+    // Our reporter maps the positions of a failure itself.
+    ...(options.includes("--verbose") ? ["--enable-source-maps"] : []),
     "--expose-gc",
     `--import=${fileWatchdog}`,
     "--test",
