@@ -1,6 +1,8 @@
 /** Stories of a replica that wins an election, and is gone before anybody has heard of that. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { ConfigFile } from "../../src/cluster/state/config-file.ts";
+import { Election } from "../../src/cluster/state/election.ts";
 import { Role } from "../../src/cluster/state/role.ts";
 import { unlinked, writersOf } from "../nodes/checks.ts";
 import type { SimServer } from "../nodes/server.ts";
@@ -21,6 +23,20 @@ function cutAtWin(t: TestContext, { stage }: Shard, side: readonly SimServer[]):
   return heal!;
 }
 
+/** Brings the winner back after the old primary has written. */
+function assertWriteLasts(
+  { primary, replica, rest, stage, writer }: Shard,
+  heal: () => void,
+): void {
+  assert.equal(writer().name, primary.name);
+  assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+  heal();
+  replica.start();
+  stage.time.run(TIMEOUT_MS);
+  rest();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+}
+
 const CAUSES: Record<string, (shard: Shard) => () => void> = {
   "a crash": ({ primary }) => {
     primary.kill();
@@ -39,18 +55,12 @@ const CAUSES: Record<string, (shard: Shard) => () => void> = {
 for (const [name, cause] of Object.entries(CAUSES)) {
   test(`the old primary keeps what it writes when an unheard winner returns, after ${name}`, (t) => {
     const shard = cluster(6);
-    const { primary, replica, rest, stage, writer } = shard;
+    const { replica } = shard;
     const comeBack = cause(shard);
     const heal = cutAtWin(t, shard, [replica]);
     replica.kill();
     comeBack();
-    assert.equal(writer().name, primary.name);
-    assert.equal(primary.ask("SET", "{b}", "new"), "OK");
-    heal();
-    replica.start();
-    stage.time.run(TIMEOUT_MS);
-    rest();
-    assert.equal(writer().ask("GET", "{b}"), "new");
+    assertWriteLasts(shard, heal);
   });
 }
 
@@ -89,4 +99,67 @@ test("a shard has one writer when the network splits its voters as the replica w
   rest();
   assert.deepEqual(writersOf(servers, "{b}"), [writer()]);
   assert.equal(writer().name, replica.name);
+});
+
+test("voters remember an open vote through a power cut, and only while it is open", (t) => {
+  const shard = cluster(6);
+  const { primary, replica, servers } = shard;
+  primary.kill();
+  const heal = cutAtWin(t, shard, [replica]);
+  replica.kill();
+  const voters = servers.slice(1, 3);
+  for (const voter of voters) voter.cutPower();
+  for (const server of [...voters, primary]) server.start();
+  assertWriteLasts(shard, heal);
+  for (const { disk } of voters)
+    assert.doesNotMatch(disk.files.get("/data/nodes.conf")!.bytes.toString(), /openVote/);
+});
+
+test("a vote stays open when a second replica gets a vote, and does not win", (t) => {
+  const shard = cluster(7);
+  const { primary, replica, sibling, stage } = shard;
+  sibling.ask("CONFIG", "SET", "cluster-replica-no-failover", "yes");
+  stage.time.run(TIMEOUT_MS);
+  primary.kill();
+  const heal = cutAtWin(t, shard, [replica]);
+  replica.kill();
+  stage.time.run(2 * TIMEOUT_MS);
+  const lostVotes = t.mock.method(Election.prototype, "gotVote", () => {});
+  sibling.ask("CLUSTER", "FAILOVER", "FORCE");
+  stage.time.run(TIMEOUT_MS);
+  assert(lostVotes.mock.callCount() >= 2);
+  primary.start();
+  shard.writer();
+  sibling.ask("CONFIG", "SET", "cluster-replica-no-failover", "no");
+  assertWriteLasts(shard, heal);
+});
+
+test("a winner whose disk is slow does not pass for a loser", (t) => {
+  const shard = cluster(6);
+  const { primary, replica, rest, stage, writer } = shard;
+  const { flush, persistClaim } = ConfigFile.prototype;
+  let slow: ConfigFile | null = null;
+  t.mock.method(
+    ConfigFile.prototype,
+    "persistClaim",
+    function (this: ConfigFile, then: () => void) {
+      slow ??= this;
+      persistClaim.call(this, then);
+    },
+  );
+  const held = t.mock.method(
+    ConfigFile.prototype,
+    "flush",
+    function (this: ConfigFile, isNew: boolean) {
+      if (this !== slow) flush.call(this, isNew);
+    },
+  );
+  primary.kill();
+  stage.until(() => (slow === null ? `${replica.name} has not won` : null));
+  primary.start();
+  assert.equal(writer().ask("SET", "{b}", "new"), "OK");
+  held.mock.restore();
+  stage.time.run(TIMEOUT_MS);
+  rest();
+  assert.equal(writer().ask("GET", "{b}"), "new");
 });

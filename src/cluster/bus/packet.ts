@@ -40,6 +40,8 @@ export const MESSAGE_YIELDING: number = 32 << 16;
 export const MESSAGE_NO_LEASE: number = 64 << 16;
 /** In a ping or pong: the sender has voted for a replica of the receiver, and that is silent. */
 export const MESSAGE_OPEN_VOTE: number = 128 << 16;
+/** The same bit from a replica: it has won an election, and is saving that before it claims. */
+export const MESSAGE_ELECTED: number = 128 << 16;
 
 /** Kinds by their number on the wire, in the words of CLUSTER INFO. */
 export const PACKET_KINDS = [

@@ -52,9 +52,9 @@ export class Ballot {
     const epoch = view.currentEpoch;
     view.lastVoteEpoch = epoch;
     const primary = candidate.primary!;
+    primary.vote = { candidate, epoch, atMs: view.nowMs, isOverdue: false };
     // With a record, a winner's claim counts for nothing until it has a term.
-    const outcome = view.syncRecordOf(primary) === null ? "awaited" : "known";
-    primary.vote = { candidate, epoch, atMs: view.nowMs, outcome };
+    if (view.syncRecordOf(primary) === null) primary.openVotes.set(candidate, primary.vote);
     this.#file.persist((error) => {
       if (error !== null) return;
       view.host.log("notice", `This node votes for ${candidate.id} in epoch ${epoch}`);

@@ -9,6 +9,7 @@ import {
   type Body,
   type GossipEntry,
   type Header,
+  MESSAGE_ELECTED,
   MESSAGE_EXTENSIONS,
   MESSAGE_FINAL,
   MESSAGE_LOADING,
@@ -62,7 +63,7 @@ export class BusSender {
     const gossip = chooseGossip(this.#view, node);
     const messageFlags =
       (node?.isReplaceable ? MESSAGE_NO_LEASE : 0) |
-      (node?.vote?.outcome === "overdue" ? MESSAGE_OPEN_VOTE : 0);
+      (node?.mayBeReplaced && this.#claim.replicaOf === "" ? MESSAGE_OPEN_VOTE : 0);
     this.#send(link, { kind, gossip, extensions: this.#extensionsFor(node) }, { messageFlags });
   }
 
@@ -121,6 +122,7 @@ export class BusSender {
     const { settings, myself } = view;
     const { tlsCluster, tcpPort, tlsPort } = settings;
     const { flags, configEpoch, slots, replicaOf } = this.#claim;
+    const elected = myself.isVoter && replicaOf !== "" ? MESSAGE_ELECTED : 0;
     const header: Header = {
       flags,
       configEpoch,
@@ -134,7 +136,7 @@ export class BusSender {
       currentEpoch: special.currentEpoch ?? view.currentEpoch,
       ...view.rank,
       isDown: !view.isOk,
-      messageFlags: messageFlagsOf(view) | (special.messageFlags ?? 0),
+      messageFlags: messageFlagsOf(view) | elected | (special.messageFlags ?? 0),
     };
     return encode({ header, body });
   }

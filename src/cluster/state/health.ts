@@ -37,9 +37,9 @@ export class Health {
   }
 
   /** A ping or a pong has come. */
-  heard(sender: ClusterNode, { messageFlags }: Header): void {
+  heard(sender: ClusterNode, { messageFlags, replicaOf }: Header): void {
     const deniesLease = (messageFlags & MESSAGE_NO_LEASE) !== 0;
-    const hasOpenVote = (messageFlags & MESSAGE_OPEN_VOTE) !== 0;
+    const hasOpenVote = replicaOf === "" && (messageFlags & MESSAGE_OPEN_VOTE) !== 0;
     if (deniesLease !== sender.deniesLease || hasOpenVote !== sender.hasOpenVote)
       this.#view.changed();
     Object.assign(sender, { deniesLease, hasOpenVote });
@@ -51,7 +51,7 @@ export class Health {
     const voters = nodes.all.filter((node) => node.isVoter);
     view.voters = voters.length;
     const grants = (node: ClusterNode): boolean =>
-      node === myself ? node.vote?.outcome !== "overdue" : !(node.deniesLease || node.hasOpenVote);
+      node === myself ? !node.mayBeReplaced : !(node.deniesLease || node.hasOpenVote);
     const endMs = this.#leaseEnd(myself.isVoter ? voters.filter(grants) : voters);
     host.leaseUntil(endMs);
     const hasMajority = nowMs < this.#leaseEnd(voters);

@@ -99,7 +99,8 @@ export class ManualFailover {
   step(): void {
     if (this.#phase === "none") return;
     // The replica may have won in the last moment.
-    const isAwaited = this.isPausing && this.#view.myself.vote?.outcome === "awaited";
+    const { mayBeReplaced, openVotes } = this.#view.myself;
+    const isAwaited = this.isPausing && openVotes.size > 0 && !mayBeReplaced;
     if (this.#view.nowMs > this.#endsMs && !isAwaited) {
       this.#view.host.log("warning", "The manual failover has run out of time");
       this.end();

@@ -31,8 +31,8 @@ export type Vote = {
   readonly candidate: ClusterNode;
   readonly epoch: number;
   readonly atMs: number;
-  /** See `open-votes.ts`. */
-  outcome: "awaited" | "overdue" | "known";
+  /** The candidate should have told the outcome by now. */
+  isOverdue: boolean;
 };
 
 /** Times are those of the monotonic clock, in milliseconds; 0 is never. */
@@ -84,6 +84,8 @@ export class ClusterNode {
   messageFlags = 0;
   /** This node's last vote for one of its replicas. */
   vote: Vote | null = null;
+  /** By candidate: those votes whose outcome this node has not heard. See `open-votes.ts`. */
+  readonly openVotes: Map<ClusterNode, Vote> = new Map();
   /** Since when it has slots and no replica that works. */
   orphanedMs = 0;
   /** Primaries that cannot reach it, with the time of their last word. */
@@ -126,6 +128,12 @@ export class ClusterNode {
     return (
       this.isVoter && this.is(NODE_FAIL) && this.replicas.some((one) => !one.is(NODE_NOFAILOVER))
     );
+  }
+
+  /** One of its replicas may have won unheard, with this node's vote. */
+  get mayBeReplaced(): boolean {
+    for (const vote of this.openVotes.values()) if (vote.isOverdue) return true;
+    return false;
   }
 
   get isPrimary(): boolean {

@@ -6,6 +6,7 @@
  *     <slot or first-last> ... [<slot>->-<target>] ... [<slot>-<-<source>] ...
  *   vars currentEpoch <n> lastVoteEpoch <n> [releasedFrom <slot> releasedTo <slot>]...
  *     [finalOffset <n>] [sync:<entry of a shard, see sync/record.ts> 1]...
+ *     [openVote:<id of the primary>:<id of the candidate> <epoch>]...
  *
  * Redis skips the variables that it does not know.
  * Files of Redis before 7.2 have no `name=value` parts and those before 7.0 no comma.
@@ -40,6 +41,7 @@ const FLAG_NAMES: readonly (readonly [name: string, flag: number])[] = [
   ["nofailover", NODE_NOFAILOVER],
 ];
 const SYNC_VAR = "sync:";
+const OPEN_VOTE_VAR = /^openvote:(\w+):(\w+)$/;
 const NO_FLAGS = "noflags";
 const OPEN_SLOT = /^\[(\d+)-([<>])-([a-z0-9]{40})\]$/;
 const SLOT_RANGE = /^(\d+)(?:-(\d+))?$/;
@@ -74,6 +76,7 @@ export type SavedCluster = {
   /** See `DataRank.finalOffset`. */
   finalOffset?: number;
   shardEntries?: ShardEntry[];
+  openVotes?: (readonly [primaryId: string, candidateId: string, epoch: number])[];
 };
 
 export function formatNodesConf(view: View): string {
@@ -90,6 +93,9 @@ export function formatNodesConf(view: View): string {
   const finalOffset = view.host.data?.finalOffset;
   if (finalOffset !== undefined) text += ` finalOffset ${finalOffset}`;
   for (const entry of view.shardEntries.values()) text += ` ${SYNC_VAR}${formatEntry(entry)} 1`;
+  for (const { id, openVotes } of view.nodes.all)
+    for (const { candidate, epoch } of openVotes.values())
+      text += ` openVote:${id}:${candidate.id} ${epoch}`;
   return `${text}\n`;
 }
 
@@ -184,6 +190,8 @@ function readVars(fields: readonly string[], saved: SavedCluster): string | null
     if (name === "finaloffset") saved.finalOffset = value;
     if (name === "releasedfrom") from = value;
     if (name === "releasedto") while (from <= value && from < SLOTS) saved.released.push(from++);
+    const vote = OPEN_VOTE_VAR.exec(name);
+    if (vote !== null) saved.openVotes = [...(saved.openVotes ?? []), [vote[1]!, vote[2]!, value]];
     if (!name.startsWith(SYNC_VAR)) continue;
     const entry = parseEntry(name.slice(SYNC_VAR.length));
     if (entry === null) return `wrong record "${name}"`;

@@ -7,8 +7,11 @@
  * the primary does not vote in other shards. If that takes a node timeout, the primary outbids the
  * possible winner with a new epoch. For that, a majority without the primary itself must answer and
  * know of no winner: the winner, who would count itself instead, can have had no majority then.
+ *
+ * Open votes are in nodes.conf, in the write that each vote waits for anyway.
  */
 import { CLUSTER_REJOIN_MS_MIN } from "../../limits.ts";
+import { MESSAGE_ELECTED } from "../bus/packet.ts";
 import { VOTE_FRESH_MS } from "./ballot.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ManualFailover } from "./manual-failover.ts";
@@ -39,23 +42,27 @@ export class OpenVotes {
 
   step(): void {
     for (const node of this.#view.nodes.all)
-      if (node.vote !== null && node.vote.outcome !== "known") this.#follow(node, node.vote);
+      for (const vote of node.openVotes.values()) this.#follow(node, vote);
     this.#outbid();
   }
 
   #follow(primary: ClusterNode, vote: Vote): void {
     const { myself, nowMs } = this.#view;
-    const { atMs, candidate, epoch, outcome } = vote;
+    const { atMs, candidate, epoch } = vote;
+    const { mayBeReplaced } = primary;
     const heardFromMs = atMs + VOTE_FRESH_MS + TRANSIT_MS;
-    const hasLost = candidate.heardMs > heardFromMs && candidate.configEpoch < epoch;
+    const hasLost =
+      candidate.heardMs > heardFromMs &&
+      candidate.configEpoch < epoch &&
+      !candidate.says(MESSAGE_ELECTED);
     if (hasLost || candidate.primary !== primary || primary.configEpoch >= epoch) {
-      vote.outcome = "known";
+      primary.openVotes.delete(candidate);
+      this.#view.changed();
     } else if (nowMs > heardFromMs) {
       this.#ask(candidate);
-      if (nowMs > heardFromMs + TRANSIT_MS) vote.outcome = "overdue";
+      if (nowMs > heardFromMs + TRANSIT_MS) vote.isOverdue = true;
     }
-    const isNews = (outcome === "overdue") !== (vote.outcome === "overdue");
-    if (!isNews || primary === myself) return;
+    if (mayBeReplaced === primary.mayBeReplaced || primary === myself) return;
     if (candidate.isVoter) this.#busSender.correct(primary, candidate);
     else this.#busSender.announce([primary]);
   }

@@ -34,6 +34,12 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
   view.currentEpoch = saved.currentEpoch;
   view.currentEpoch = view.greatestEpoch;
   view.lastVoteEpoch = saved.lastVoteEpoch;
+  for (const [primaryId, candidateId, epoch] of saved.openVotes ?? []) {
+    const [primary, candidate] = [view.nodes.find(primaryId), view.nodes.find(candidateId)];
+    // Its age is unknown: the candidate may have won long ago, or may still win.
+    if (candidate !== null)
+      primary?.openVotes.set(candidate, { candidate, epoch, atMs: nowMs, isOverdue: true });
+  }
   for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);
   view.release(
     saved.released.filter((slot) => !myself.hasSlot(slot) && !view.slots.importing.has(slot)),

@@ -161,6 +161,7 @@ export class View {
     node.flags = (node.flags & ~(NODE_PRIMARY | NODE_MIGRATE_TO)) | NODE_REPLICA;
     // The election that replaced it is over.
     node.vote = null;
+    node.openVotes.clear();
     if (primary === null) return;
     this.nodes.attach(node, primary);
     this.setShard(node, primary.shardId);
@@ -177,7 +178,7 @@ export class View {
   get isDoubted(): boolean {
     const isOpen = (node: ClusterNode): boolean =>
       node.isVoter && node.isWorking && node.hasOpenVote;
-    return this.myself.vote?.outcome === "overdue" || this.nodes.all.some(isOpen);
+    return this.myself.mayBeReplaced || this.nodes.all.some(isOpen);
   }
 
   /** The greatest epoch of all claims, and no less than the current one. */
