@@ -4,6 +4,7 @@ import { type TestContext, test } from "node:test";
 import { ConfigFile } from "../../src/cluster/state/config-file.ts";
 import { Election } from "../../src/cluster/state/election.ts";
 import { Role } from "../../src/cluster/state/role.ts";
+import { SharedTenure } from "../../src/topology/tenure.ts";
 import { unlinked, writersOf } from "../nodes/checks.ts";
 import type { SimServer } from "../nodes/server.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
@@ -162,4 +163,29 @@ test("a winner whose disk is slow does not pass for a loser", (t) => {
   stage.time.run(TIMEOUT_MS);
   rest();
   assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+test("a lease that is given up just before the next begins costs no writer its connection", (t) => {
+  const shard = cluster(6, { "cluster-ping-interval": 500 }, 2);
+  const { primary, replica, stage } = shard;
+  const outbids = t.mock.method(Role.prototype, "outbidReplicas").mock;
+  const losses = t.mock.method(SharedTenure.prototype, "countLoss").mock;
+  const runUntil = (isDone: () => boolean): void => {
+    for (let ms = 0; ms < 2 * TIMEOUT_MS && !isDone(); ms++) stage.time.run(1);
+    assert(isDone());
+  };
+  replica.ask("CLUSTER", "FAILOVER");
+  cutAtWin(t, shard, [replica]);
+  replica.kill();
+  runUntil(() => outbids.callCount() > 0);
+  assert.equal(losses.callCount(), 0);
+  const heal = stage.cut((_from, to) => to === primary);
+  runUntil(() => losses.callCount() > 0);
+  heal();
+  const line = primary.open(1);
+  runUntil(() => {
+    line.send([["SET", "{b}", "new"]]);
+    return line.isDestroyed || line.values.includes("OK");
+  });
+  assert.equal(line.isDestroyed, false);
 });

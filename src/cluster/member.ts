@@ -334,6 +334,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.serve();
   }
 
+  isClosingWriters(): boolean {
+    return this.tenure.isClosing;
+  }
+
   changed(slots: readonly number[]): void {
     const { myself, released, slots: table } = this.view;
     const isBack = (slot: number): boolean => myself.hasSlot(slot) || table.importing.has(slot);

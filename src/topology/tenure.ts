@@ -11,6 +11,8 @@ import { H_LOST_LEASES, H_TENURE, H_TENURE_UNIX } from "../memory/layout.ts";
 
 /** How long replies wait for a renewal, from when the main thread sees that one is needed. */
 const RENEWAL_MS = 2000;
+/** The journal sees a loss at its next tick, and threads close waiting clients for two more. */
+const CLOSING_MS = 500;
 
 /** The words in shared memory. */
 export class SharedTenure {
@@ -54,10 +56,16 @@ export class Tenure {
   private readonly shared: Pick<SharedTenure, "countLoss" | "setEnd">;
   private readonly clock: Clock;
   private readonly leases: Map<object, Held> = new Map();
+  private lostMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(shared: Pick<SharedTenure, "countLoss" | "setEnd">, clock: Clock) {
     this.shared = shared;
     this.clock = clock;
+  }
+
+  /** A write that is admitted now may be taken for one of a lost lease. */
+  get isClosing(): boolean {
+    return this.clock.monotonicMs() - this.lostMs < CLOSING_MS;
   }
 
   holds(holder: object): boolean {
@@ -75,7 +83,10 @@ export class Tenure {
   /** The holder takes no more writes. Only a hand-over within the lease carries all of them on. */
   end(holder: object, isHandOver: boolean): void {
     if (!this.leases.has(holder)) return;
-    if (!isHandOver || !this.holds(holder)) this.shared.countLoss();
+    if (!isHandOver || !this.holds(holder)) {
+      this.shared.countLoss();
+      this.lostMs = this.clock.monotonicMs();
+    }
     this.leases.delete(holder);
     this.show();
   }

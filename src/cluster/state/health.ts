@@ -76,6 +76,7 @@ export class Health {
         CLUSTER_REJOIN_MS_MAX,
       );
       if (nowMs - this.#restartedMs < CLUSTER_START_MS || nowMs - this.#cutOffMs < rejoinMs) return;
+      if (host.isClosingWriters?.()) return;
     }
     if (view.isOk === isOk) return;
     view.isOk = isOk;

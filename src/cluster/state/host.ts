@@ -79,6 +79,8 @@ export type ClusterHost = {
   follow(primary: ClusterNode | null, dropsData?: boolean): void;
   /** A primary must not take writes after this moment of the monotonic clock. */
   leaseUntil(endMs: number): void;
+  /** The writers of a lost lease are being closed, and new ones would be closed with them. */
+  isClosingWriters?(): boolean;
   /** Owner or state of these slots has changed, or what is known of the nodes. */
   changed(slots: readonly number[]): void;
   /** This node has lost these slots: what is left of their keys must go. */
