@@ -79,7 +79,7 @@ function change(order: Change, to: Answering): void {
       setSlot(to, (node) => node.openSlot(order.slot, order.state, order.id));
       return;
     case "close-slot":
-      setSlot(to, (node) => node.closeSlot(order.slot));
+      closeSlot(order.slot, to);
       return;
     case "give-slot":
       giveSlot(order.slot, order.id, to);
@@ -117,6 +117,12 @@ function change(order: Change, to: Answering): void {
       run(to, () => null);
       return;
   }
+}
+
+function closeSlot(slot: number, to: Answering): void {
+  const close = (isEmpty: boolean): void => setSlot(to, (node) => node.closeSlot(slot, isEmpty));
+  if (to.state.view.slots.importing.has(slot)) to.count(slot, (keys) => close(keys === 0));
+  else close(false);
 }
 
 function giveSlot(slot: number, id: string, to: Answering): void {

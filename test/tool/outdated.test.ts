@@ -10,8 +10,11 @@ const clusterNodeTimeout = 10_000;
 const KEY = "b";
 const SLOT = slotOf(KEY);
 
-/** The heir still has a key that has moved to the owner, and was deleted there. */
-async function promoteStale(t: TestContext) {
+/**
+ * The heir has missed that a key has moved to the owner, and was deleted there. After DELSLOTS,
+ * which leaves keys where they are, it cannot know that its copy is outdated.
+ */
+async function promoteStale(t: TestContext, usesDelSlots = true) {
   const cluster = await startCluster({ clusterNodeTimeout, clusterReplicaNoFailover: true });
   t.after(() => cluster.stop());
   const [source, heir] = [cluster.primaryOf(KEY), cluster.replicasOf(KEY)[0]!];
@@ -27,13 +30,15 @@ async function promoteStale(t: TestContext) {
   await ask(owner, "CLUSTER", "SETSLOT", SLOT, "IMPORTING", source.id);
   await ask(source, "CLUSTER", "SETSLOT", SLOT, "MIGRATING", owner.id);
   await ask(source, "MIGRATE", "127.0.0.1", owner.port, KEY, 0, 60_000);
+  if (usesDelSlots) await ask(source, "CLUSTER", "DELSLOTS", SLOT);
   for (const node of [source, owner]) await ask(node, "CLUSTER", "SETSLOT", SLOT, "NODE", owner.id);
   await cluster.advance(2 * clusterNodeTimeout);
   assert.equal(owner.store!.del(KEY), 1);
   await source.kill();
   await ask(heir, "CLUSTER", "FAILOVER", "FORCE");
   await cluster.advance(3 * clusterNodeTimeout);
-  assert.deepEqual([heir.isPrimary, heir.store!.dbsize()], [true, 1]);
+  assert(heir.isPrimary);
+  if (usesDelSlots) assert.equal(heir.store!.dbsize(), 1);
   return { ask, cluster, heir, owner };
 }
 
@@ -83,4 +88,10 @@ test("fix --yes gathers such keys, as scripts expect, and says what it doubts", 
   const { heir, owner } = await promoteStale(t);
   assert.match(await done(`fix ${owner.port}`), /may be old copies/);
   assert.deepEqual([owner.store!.get(KEY), heir.store!.dbsize()], ["deleted", 0]);
+});
+
+test("fix --yes revives no key of a move that has ended", async (t) => {
+  const { heir, owner } = await promoteStale(t, false);
+  await done(`fix ${owner.port}`);
+  assert.deepEqual([owner.store!.get(KEY), heir.store!.dbsize()], [null, 0]);
 });

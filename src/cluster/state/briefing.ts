@@ -3,7 +3,8 @@
  * keys, but not why they come or go, so the primary tells its replicas on the bus:
  *
  * - its open slots, so that a move key by key goes on after a failover;
- * - in which slots keys are outdated copies once another shard owns them;
+ * - in which slots keys are outdated copies once another shard owns them. The replica keeps this in
+ *   nodes.conf, since it may miss a move while it is down;
  * - that it has lost slots. It deletes their keys only when the replicas know, or one that took
  *   over meanwhile would claim the slots without the keys.
  */
@@ -77,15 +78,17 @@ export class Briefing {
 
   heard(sender: ClusterNode, text: string): void {
     const moves = sender === this.#view.myself.primary ? parseMoves(text) : null;
-    if (moves !== null) this.#heard = { from: sender, moves };
+    if (moves === null) return;
+    this.#heard = { from: sender, moves };
+    if (String(moves.expendable) !== String(this.#view.expendable)) this.#view.changed();
+    this.#view.expendable = moves.expendable;
   }
 
   /** This replica has just taken the place of `old`. */
   inherit(old: ClusterNode): void {
-    const { host, myself, nodes, slots } = this.#view;
-    const moves = this.#heard?.from === old ? this.#heard.moves : null;
+    const { expendable, host, myself, nodes, slots } = this.#view;
+    const moves = this.#heard?.from === old ? this.#heard.moves : { migrating: [], importing: [] };
     this.#heard = null;
-    if (moves === null) return;
     for (const [slot, id] of moves.migrating)
       if (myself.hasSlot(slot)) slots.setMigrating(slot, nodes.find(id));
     for (const [slot, id] of moves.importing)
@@ -94,7 +97,7 @@ export class Briefing {
       !slots.isFree(slot) &&
       slots.ownerOf(slot)!.shardId !== myself.shardId &&
       !moves.importing.some(([one]) => one === slot);
-    const strays = slotsIn(moves.expendable).filter(isStray);
+    const strays = slotsIn(expendable).filter(isStray);
     if (strays.length > 0) host.drop(strays);
   }
 

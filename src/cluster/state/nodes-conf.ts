@@ -7,11 +7,13 @@
  *   vars currentEpoch <n> lastVoteEpoch <n> [releasedFrom <slot> releasedTo <slot>]...
  *     [finalOffset <n>] [sync:<entry of a shard, see sync/record.ts> 1]...
  *     [openVote:<id of the primary>:<id of the candidate> <epoch>]...
+ *     [expendableFrom <slot> expendableTo <slot>]...
  *
  * Redis skips the variables that it does not know.
  * Files of Redis before 7.2 have no `name=value` parts and those before 7.0 no comma.
  */
 
+import { isSlotRange, type SlotRange } from "../../base/slot-ranges.ts";
 import { CLUSTER_PORT_OFFSET, PORT_MAX, SLOTS } from "../../limits.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
 import { isNodeId } from "../bus/codec.ts";
@@ -73,6 +75,7 @@ export type SavedCluster = {
   currentEpoch: number;
   lastVoteEpoch: number;
   released: number[];
+  expendable?: SlotRange[];
   /** See `DataRank.finalOffset`. */
   finalOffset?: number;
   shardEntries?: ShardEntry[];
@@ -96,6 +99,8 @@ export function formatNodesConf(view: View): string {
   for (const { id, openVotes } of view.nodes.all)
     for (const { candidate, epoch } of openVotes.values())
       text += ` openVote:${id}:${candidate.id} ${epoch}`;
+  for (const [first, last] of view.myself.isReplica ? view.expendable : [])
+    text += ` expendableFrom ${first} expendableTo ${last}`;
   return `${text}\n`;
 }
 
@@ -188,7 +193,11 @@ function readVars(fields: readonly string[], saved: SavedCluster): string | null
     if (name === "currentepoch") saved.currentEpoch = value;
     if (name === "lastvoteepoch") saved.lastVoteEpoch = value;
     if (name === "finaloffset") saved.finalOffset = value;
-    if (name === "releasedfrom") from = value;
+    if (name === "releasedfrom" || name === "expendablefrom") from = value;
+    if (name === "expendableto" && isSlotRange([from, value])) {
+      saved.expendable ??= [];
+      saved.expendable.push([from, value]);
+    }
     if (name === "releasedto") while (from <= value && from < SLOTS) saved.released.push(from++);
     const vote = OPEN_VOTE_VAR.exec(name);
     if (vote !== null) saved.openVotes = [...(saved.openVotes ?? []), [vote[1]!, vote[2]!, value]];

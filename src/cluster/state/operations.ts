@@ -114,8 +114,9 @@ export class Operations {
     return null;
   }
 
-  /** SETSLOT STABLE. */
-  closeSlot(slot: number): Refusal {
+  /** SETSLOT STABLE. `isEmpty`: this node is known to have no key in the slot. */
+  closeSlot(slot: number, isEmpty = false): Refusal {
+    if (isEmpty && !this.#view.myself.hasSlot(slot)) this.#view.release([slot]);
     this.#view.slots.setMigrating(slot, null);
     this.#view.slots.setImporting(slot, null);
     this.#view.changed();
@@ -134,6 +135,8 @@ export class Operations {
     }
     if (keys === 0) slots.setMigrating(slot, null);
     slots.assign(slot, node);
+    // A snapshot, or a replica that lags, may still have the keys that have left.
+    if (wasOwn && node !== myself) this.#view.release([slot]);
     this.#view.changed();
     if (node === myself && slots.importing.has(slot)) {
       const from = slots.importing.get(slot)!;

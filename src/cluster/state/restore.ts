@@ -41,6 +41,7 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
       primary?.openVotes.set(candidate, { candidate, epoch, atMs: nowMs, isOverdue: true });
   }
   for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);
+  view.expendable = saved.expendable ?? [];
   view.release(
     saved.released.filter((slot) => !myself.hasSlot(slot) && !view.slots.importing.has(slot)),
   );

@@ -33,6 +33,7 @@ export class Role {
     const { myself, slots, host } = this.#view;
     assert(primary !== myself, "a node cannot replicate itself");
     if (myself.isPrimary) slots.closeAll();
+    if (myself.primary !== primary) this.#view.expendable = [];
     this.#view.becameReplica(myself, primary);
     this.#view.changed();
     this.#manual.end();

@@ -4,6 +4,7 @@
  * follow at the end of the step.
  */
 import { assert } from "../../base/assert.ts";
+import type { SlotRange } from "../../base/slot-ranges.ts";
 import { NODE_MIGRATE_TO, NODE_PRIMARY, NODE_REPLICA } from "../bus/packet.ts";
 import type { ShardEntry, ShardRecord } from "../sync/record.ts";
 import type { ClusterHost, ClusterSettings } from "./host.ts";
@@ -21,6 +22,8 @@ export class View {
    * other slot that this node does not own may be the only copy, left by an unfinished move.
    */
   readonly released: Set<number> = new Set();
+  /** Of a replica: slots whose keys are outdated once another shard owns them. See `Briefing`. */
+  expendable: readonly SlotRange[] = [];
   /** Slots that have come key by key: from whom, and when. */
   readonly imported: Map<number, { from: ClusterNode; shardId: string; atMs: number }> = new Map();
   /** By shard id, for `min-sync-replicas`. */
