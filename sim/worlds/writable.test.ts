@@ -5,6 +5,7 @@ import type { Request } from "../../src/testing/exchange.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
 import { figure } from "./pair.ts";
+import { cluster } from "./shard.ts";
 
 function writable(threads: number, directives: Directives = {}) {
   const stage = new Stage("writable");
@@ -126,3 +127,95 @@ test("own writes are kept when appendonly is turned off and on again at once", (
   restart();
   assert.deepEqual(replica.ask("MGET", "k", "own"), [null, "1"]);
 });
+
+test("an own write that is larger than the ring stays in front of the stream", () => {
+  const { primary, replica, restart, stage } = writable(2);
+  const other = replica.open(1);
+  const { dispatcher } = replica.node!.servers[0]!;
+  const execute = dispatcher.execute.bind(dispatcher);
+  dispatcher.execute = (session, args, reply) => {
+    if (session.isApplying && args.is(0, "SET")) other.send([["SET", "k", "x".repeat(9 << 20)]]);
+    return execute(session, args, reply);
+  };
+  primary.ask("SET", "k", "last");
+  stage.time.run(100);
+  assert.deepEqual(other.values, ["OK"]);
+  assert.equal(replica.ask("STRLEN", "k"), "4");
+  restart();
+  assert.equal(replica.ask("STRLEN", "k"), "4");
+});
+
+test("with min-sync-replicas, a replica's own write waits for its file alone", () => {
+  const { replica, restart, write } = writable(2, {
+    "min-sync-replicas": 1,
+    appendfsync: "always",
+  });
+  assert.deepEqual(write(["SET", "own", 1], ["DEL", "k"]), ["OK", "1"]);
+  restart(true);
+  assert.deepEqual(replica.ask("MGET", "k", "own"), [null, "1"]);
+});
+
+test("a write that no replica has confirmed is not acknowledged along with an own write", () => {
+  const { primary, replica, stage } = writable(1);
+  primary.ask("CONFIG", "SET", "min-sync-replicas", 1, "replica-read-only", "no");
+  stage.time.run(1100);
+  stage.cut(() => true);
+  const line = primary.open(0);
+  line.send([["SET", "k", "unconfirmed"]]);
+  primary.open(0).send([
+    ["REPLICAOF", replica.host, PORT],
+    ["SET", "own", 1],
+  ]);
+  stage.time.run(500);
+  assert.deepEqual(line.values, []);
+  assert(line.isDestroyed);
+  assert.equal(primary.ask("SET", "own", 2), "OK");
+});
+
+const SHARD: Directives = { "replica-read-only": "no", "cluster-node-timeout": 1000 };
+
+function reboot(stage: Stage, server: SimServer): void {
+  server.kill();
+  server.start();
+  stage.until(() => (server.phase === "running" ? null : "it does not start"));
+}
+
+test("a cluster replica has its own library in its file, where it adds nothing to the offset", () => {
+  const { primary, replica, stage } = cluster(6, SHARD, 1);
+  const library = "#!lua name=own\nredis.register_function('f', function() return 1 end)";
+  assert.equal(replica.ask("FUNCTION", "LOAD", library), "own");
+  primary.ask("SET", "{b}", "new");
+  stage.time.run(10);
+  const offset = figure(replica, "master_repl_offset");
+  replica.kill();
+  primary.kill();
+  reboot(stage, replica);
+  assert.match(String(replica.ask("FUNCTION", "LIST")), /own/);
+  assert.equal(figure(replica, "master_repl_offset"), offset);
+});
+
+for (const [flush, files] of Object.entries({
+  FLUSHDB: {},
+  FLUSHALL: { appendonly: "no", save: "900 1" },
+})) {
+  test(`a cluster replica keeps its own ${flush}, and those files win no election`, () => {
+    const { primary, replica, rest, stage, writer } = cluster(6, { ...SHARD, ...files }, 1);
+    primary.ask("SAVE");
+    assert.equal(replica.ask(flush), "OK");
+    replica.kill();
+    primary.kill();
+    for (let n = 0; n < 2; n++) {
+      reboot(stage, replica);
+      assert.equal(replica.ask("DBSIZE"), "0");
+      assert.equal(figure(replica, "master_repl_offset"), "0");
+    }
+    primary.start();
+    assert.equal(writer().ask("GET", "{b}"), "old");
+    rest();
+    stage.time.run(200);
+    replica.kill();
+    primary.kill();
+    reboot(stage, replica);
+    assert.notEqual(figure(replica, "master_repl_offset"), "0");
+  });
+}

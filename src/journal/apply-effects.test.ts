@@ -40,6 +40,7 @@ class LoggedStore extends TestStore {
       isFull: () => this.drain(),
       holds: () => true,
       applied: () => {},
+      flushed: () => {},
     };
     this.store.effects = new JournalWriter(this.store, writer, this.commands, host);
     this.log.backlogBytes = Number.POSITIVE_INFINITY;

@@ -34,6 +34,8 @@ export type ApplyParts = {
   mayDiffer(): boolean;
   /** A command was answered with an error, which it was not when it was logged. */
   failed(command: string, error: string, offset: number): void;
+  /** True while the next request must wait, as for a lock. */
+  mustWait?(): boolean;
   /** A request has run, and `applied` does not count it yet. */
   ran?(): void;
   /** An annotation has ended at this offset. */
@@ -193,6 +195,7 @@ export class LogApplier {
   private run(request: Args, bytes: number): boolean {
     const { dispatcher, session } = this.parts;
     const { commands, reply } = session.server;
+    if (this.parts.mustWait?.()) return false;
     if (request.count > 0) request.named = commands.logged(request);
     let outcome: number = request.count === 0 ? DONE : AGAIN;
     reply.errorLog = this.errors;

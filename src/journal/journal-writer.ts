@@ -51,6 +51,8 @@ export type WriterHost = {
   holds(slot: number): boolean;
   /** With `isOwnOnly`: a command of the primary's stream has run, and still has its locks. */
   applied(): void;
+  /** With `isOwnOnly`: a client's FLUSHDB has run. FLUSHALL tells persistence by itself. */
+  flushed(): void;
 };
 
 export class JournalWriter implements Effects {
@@ -190,6 +192,7 @@ export class JournalWriter implements Effects {
       this.forget();
       return;
     }
+    if (this.isOwnOnly && this.commandList[command]?.name === "flushdb") this.host.flushed();
     const database = this.across?.concerns(command, args)
       ? this.tellValues(this.across, command, selected, args)
       : selected;

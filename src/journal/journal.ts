@@ -8,6 +8,7 @@
  * changes that nobody waits for, the journal polls once a millisecond while there was something to
  * read a moment ago; after that it sleeps until a writer wakes it.
  */
+import { latin1Bytes } from "../base/bytes.ts";
 import type { Disk, Done } from "../env/disk.ts";
 import { requestBytes } from "../protocol/request.ts";
 import type { ThreadContext } from "../server/context.ts";
@@ -15,7 +16,7 @@ import { AppendFile, type SyncPolicy } from "./append-file.ts";
 import { LeaseCheck } from "./lease-check.ts";
 import { Merge } from "./merge.ts";
 import { OwnWrites } from "./own-writes.ts";
-import type { PositionNotes } from "./position-notes.ts";
+import { flushedNote, OWN_LINE, type PositionNotes } from "./position-notes.ts";
 import { RingReader } from "./ring.ts";
 import { type Interleaving, StreamLog } from "./stream-log.ts";
 
@@ -75,6 +76,8 @@ export class Journal implements Interleaving {
   private ownNotes = 0;
   /** The ring's tail when a command of the stream last had its locks; null if that was read. */
   private appliedAt: number | null = null;
+  /** Until that command is in the log, the ring is read no further than this, and marks wait. */
+  private fence: number | null = null;
   /** For replicas, after what the next turn reads. */
   private trailer: Uint8Array | null = null;
 
@@ -134,7 +137,7 @@ export class Journal implements Interleaving {
   /** Returns how many entries. */
   private read(): number {
     const { controlLog } = this.host.context;
-    const taken = this.take(true);
+    const taken = this.take(this.fence === null);
     // The entries may have been made under a stricter `appendfsync` than this thread knows of.
     if (controlLog.isBehind()) controlLog.take();
     this.file?.advance();
@@ -154,11 +157,11 @@ export class Journal implements Interleaving {
     this.wake();
   }
 
-  private take(runsMarks: boolean, until: number | null = null): number {
+  private take(runsMarks: boolean): number {
     const { file, log, merge, reader } = this;
     const isFileBehind = file !== null && file.lag > FILE_LAG_MAX;
     if (!reader.isEmpty && runsMarks) this.stamp();
-    const taken = isFileBehind ? 0 : merge.take(ENTRIES_PER_TURN, runsMarks, until);
+    const taken = isFileBehind ? 0 : merge.take(ENTRIES_PER_TURN, runsMarks, this.fence);
     if (taken > 0) {
       const at = Math.min(this.places.length, PENDING_TURNS_MAX);
       this.places[at] = reader.next;
@@ -174,22 +177,29 @@ export class Journal implements Interleaving {
     return taken;
   }
 
+  get flushedNote(): string {
+    return flushedNote(this.host.context);
+  }
+
   private fileOwn(commands: Uint8Array): void {
-    const { file } = this;
+    const { file, notes } = this;
     if (file === null) return;
+    // Wherever a member's file is cut off, these commands must not raise its rank.
+    if (notes !== null) file.insert(latin1Bytes(OWN_LINE + this.flushedNote));
     file.insert(commands);
     this.selectStream();
+    if (notes !== null) file.insert(latin1Bytes(notes.text));
     this.ownNotes = file.noteCount;
     file.take();
   }
 
   /** On a writable replica: a command of the stream has run, and still has its locks. */
   applied(): void {
-    this.appliedAt = this.reader.isEmpty ? null : this.reader.tail;
+    if (this.fence === null) this.appliedAt = this.reader.isEmpty ? null : this.reader.tail;
   }
 
   catchUp(): boolean {
-    if (!this.reader.isEmpty) this.turn();
+    if (!this.reader.isEmpty || this.merge.hasMarks) this.turn();
     // A mark stands for the data of its moment, so the stream must not pass it.
     return !this.merge.hasMarks;
   }
@@ -198,9 +208,17 @@ export class Journal implements Interleaving {
     return this.appliedAt !== null;
   }
 
-  takeEarlier(): void {
-    this.take(false, this.appliedAt);
+  takeEarlier(): boolean {
+    const { merge, reader } = this;
+    if (((reader.next - this.appliedAt!) | 0) >= 0) return true;
+    this.fence = this.appliedAt;
+    this.take(false);
+    return reader.next === this.fence || merge.isAtMark;
+  }
+
+  takeLater(): void {
     this.appliedAt = null;
+    this.fence = null;
     this.wake();
   }
 
@@ -215,7 +233,9 @@ export class Journal implements Interleaving {
     if (this.host.awaitsBase(needsSync)) return -1;
     // The changes may have been made under a `min-sync-replicas` that this thread does not know.
     if (this.host.context.controlLog.isBehind() && this.reader.owesCommit) return -1;
-    const sent = Math.min(log.unsentFrom, this.replicaLimit(log.end));
+    // The own writes of a replica go to no other replica.
+    const limit = this.merge.hasLogged ? this.replicaLimit(log.end) : log.end;
+    const sent = Math.min(log.unsentFrom, limit);
     if (file === null) return sent;
     return Math.min(sent, needsSync ? file.syncedOffset : file.offset);
   }
@@ -239,23 +259,27 @@ export class Journal implements Interleaving {
       offsets.shift();
       place = places.shift();
     }
-    const waiting = place === undefined ? 0 : this.reader.commit(place);
+    if (place !== undefined) this.commitTo(place);
+  }
+
+  private commitTo(place: number): void {
+    const waiting = this.reader.commit(place);
+    if (place === this.reader.next) this.merge.hasLogged = false;
     if (waiting !== 0) this.host.ringAll(waiting);
   }
 
   /**
    * This server has stopped being the primary, so what is not committed may be lost: the clients
-   * that wait for it are closed.
+   * that wait for it are closed. Own writes alone are no reason for that.
    */
   abandon(): void {
     const { reader } = this;
-    if (reader.isAllCommitted) return;
+    if (!this.merge.hasLogged) return;
     reader.abandon();
     this.places.length = 0;
     this.offsets.length = 0;
     this.noteCounts.length = 0;
-    const waiting = reader.commit(reader.next);
-    if (waiting !== 0) this.host.ringAll(waiting);
+    this.commitTo(reader.next);
   }
 
   /** Like `abandon`, but the commit point stays: other writes before it may yet be confirmed. */
@@ -328,7 +352,7 @@ export class Journal implements Interleaving {
   mark(run: () => void): void {
     this.merge.whenAt(this.reader.tail, run);
     // The log of a replica has changes that never were in the ring.
-    if (this.reader.isEmpty) this.merge.runMarks();
+    if (this.reader.isEmpty && this.fence === null) this.merge.runMarks();
     else this.wake();
   }
 

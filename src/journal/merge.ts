@@ -22,6 +22,8 @@ export class Merge {
   private database: number = UNKNOWN;
   /** The last piece that was read is not the end of its entry. */
   isWithin = false;
+  /** Set by each entry that goes into the log, unlike own writes. The journal clears it. */
+  hasLogged = false;
   private readonly marks: Mark[] = [];
   /** For replicas, once the entry under way is whole. */
   private readonly unsaid: Uint8Array[] = [];
@@ -60,7 +62,7 @@ export class Merge {
     }
   }
 
-  private get isAtMark(): boolean {
+  get isAtMark(): boolean {
     const { marks, ring } = this;
     return marks.length > 0 && ((ring.next - marks[0]!.place) | 0) >= 0;
   }
@@ -90,6 +92,7 @@ export class Merge {
   private append(): void {
     const { log, own, ring } = this;
     own.flush();
+    this.hasLogged = true;
     const start =
       this.isWithin || ring.database === this.database ? ring.start : this.selectFirst();
     log.append(ring.source, ring.view, start, ring.end);

@@ -66,6 +66,10 @@ export class FilePersistence implements Persistence {
       const source = isLogged && !files.isEmpty ? this.appendOnly : this.snapshot;
       this.position = source.position;
       if (this.isMember) this.restored = source.notes;
+      if (this.restored.isFlushed) {
+        this.restored.discountAll();
+        this.position = null;
+      }
       if (problem === null && isLogged) this.resumeLog(source.notes, end);
       else end(problem);
     };
@@ -103,6 +107,7 @@ export class FilePersistence implements Persistence {
     const begin = (): void =>
       this.beginLog((error) => {
         if (!this.isMember && notes.offset !== null) this.journals.current?.file?.note(ALONE_LINE);
+        if (notes.isFlushed) this.journals.current?.notes?.noteGeneration(null);
         done(error);
       });
     if (!this.isMember || !notes.hasForeignWrites) {
@@ -270,6 +275,7 @@ export class FilePersistence implements Persistence {
   }
 
   flushed(): void {
+    this.producer.flushed();
     if ((this.parts.context.gate.reasons & LOADING) === 0) this.snapshot.flushed();
   }
 

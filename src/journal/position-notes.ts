@@ -9,6 +9,9 @@
  *       log [<generation> <offset>]         as of this log; from that offset on, of that generation
  *       torn                                part of a copy
  *       gone                                there is no such seat any more
+ *   #ZH-OWN                               up to the next #ZH-LOG, commands are no part of the log
+ *   #ZH-FLUSHED                           a client has flushed this replica; it holds until a
+ *                                           #ZH-LOG without an id, as after a promotion
  *   #ZH-ALONE                             what follows was written by a server that is no member
  *
  * A member's file has every byte of its log, so counting gives the offset of its end. A snapshot
@@ -17,11 +20,14 @@
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import { sha256Hex } from "../env/sha256.ts";
+import type { ThreadContext } from "../server/context.ts";
 
 export const NOTES_FACT = "zerohop-position";
 /** Of a node that has never had a log. Any replica has synced since, and has no less. */
 export const FIRST_NOTES = "#ZH-LOG 0\r\n";
 export const ALONE_LINE = "#ZH-ALONE\r\n";
+export const OWN_LINE = "#ZH-OWN\r\n";
+const FLUSHED_LINE = "#ZH-FLUSHED\r\n";
 
 /** The primary that the data was last replicated from: its history, and the key of its address. */
 export type Source = { readonly id: string; readonly place: string };
@@ -43,6 +49,7 @@ export type SeatNote = {
 type Journal = {
   readonly log: { readonly end: number };
   readonly file: { note(text: string): void } | null;
+  readonly flushedNote: string;
   mark(run: () => void): void;
 };
 
@@ -70,6 +77,11 @@ function seatLine(key: string, note: SeatNote | null): string {
   return `#ZH-SEAT ${key} ${generation} ${extent}${more}\r\n`;
 }
 
+/** Empty unless this server is a replica that one of its own clients has flushed. */
+export function flushedNote({ replication, replicationFacts: facts }: ThreadContext): string {
+  return replication.primary !== null && facts.get("was_flushed") !== 0 ? FLUSHED_LINE : "";
+}
+
 /** The same notes, as of another offset of the log. */
 export function notesAt(notes: string, offset: number): string {
   return notes.replace(/\d+/, String(offset));
@@ -84,7 +96,10 @@ export class NoteReader {
   readonly seats: Map<string, SeatNote> = new Map();
   /** Bytes of the current file up to the end of its last position note. */
   notedBytes = 0;
+  /** The files lack keys that their position stands for. */
+  isFlushed = false;
   private countedBytes = 0;
+  private isInOwnWrites = false;
   /** The offset of the first `ALONE_LINE` that no member's note has followed. */
   private aloneAt: number | null = null;
 
@@ -97,6 +112,15 @@ export class NoteReader {
   discountForeignWrites(): void {
     this.offset = this.aloneAt! + 1;
     this.source = null;
+  }
+
+  /** The files rank like those of a node that has never synced. */
+  discountAll(): void {
+    this.offset = this.hasForeignWrites ? 1 : 0;
+    this.aloneAt = 0;
+    this.source = null;
+    this.generation = null;
+    for (const key of this.seats.keys()) this.seats.set(key, { generation: 0, extent: 0 });
   }
 
   /** Takes the auxiliary field of a snapshot. */
@@ -119,7 +143,8 @@ export class NoteReader {
   }
 
   private countTo(bytes: number): void {
-    if (this.offset !== null) this.offset += Math.max(0, bytes - this.countedBytes);
+    if (this.offset !== null && !this.isInOwnWrites)
+      this.offset += Math.max(0, bytes - this.countedBytes);
   }
 
   private parse(line: string): boolean {
@@ -127,6 +152,8 @@ export class NoteReader {
     if (offset !== undefined) {
       this.offset = Number(offset);
       this.aloneAt = null;
+      this.isInOwnWrites = false;
+      this.isFlushed &&= id !== undefined;
       this.source = id === undefined ? null : { id, place };
       return true;
     }
@@ -136,9 +163,11 @@ export class NoteReader {
       this.generation = parts[1] === undefined ? null : { shard, epoch, ms, history };
       return true;
     }
+    if (line === FLUSHED_LINE) this.isFlushed = true;
+    if (line === OWN_LINE || line === ALONE_LINE) this.isInOwnWrites = line === OWN_LINE;
     if (line === ALONE_LINE) this.aloneAt ??= this.offset;
     const [, key, generation, extent, next, nextOffset] = SEAT_LINE.exec(line) ?? [];
-    if (key === undefined) return false;
+    if (key === undefined) return line === FLUSHED_LINE;
     if (extent === "gone") {
       this.seats.delete(key);
       return true;
@@ -161,18 +190,22 @@ export class PositionNotes {
   private generation: Generation | null;
   private isUnpublished = false;
 
-  /** `publish` gets `text` when it has changed: at the next tick if only a seat's offset has. */
+  /** `publish` gets `position` when it has changed: at the next tick if only a seat's offset has. */
   constructor(journal: Journal, restored: NoteReader, publish: (text: string) => void) {
     this.journal = journal;
     this.publish = publish;
     this.seats = new Map(restored.seats);
     this.source = restored.source;
     this.generation = restored.generation;
-    publish(this.text);
+    publish(this.position);
   }
 
   /** All notes, as of the end of the log. */
   get text(): string {
+    return this.position + this.journal.flushedNote;
+  }
+
+  private get position(): string {
     const seats = [...this.seats].map(([key, note]) => seatLine(key, note));
     const generation = this.generation === null ? "" : generationLine(this.generation);
     return logLine(this.journal.log.end, this.source) + generation + seats.join("");
@@ -183,7 +216,7 @@ export class PositionNotes {
     journal.mark(() => {
       this.source = source;
       journal.file?.note(logLine(journal.log.end, source));
-      this.publish(this.text);
+      this.publish(this.position);
     });
   }
 
@@ -192,7 +225,7 @@ export class PositionNotes {
     journal.mark(() => {
       this.generation = generation;
       journal.file?.note(generationLine(generation));
-      this.publish(this.text);
+      this.publish(this.position);
     });
   }
 
@@ -204,13 +237,13 @@ export class PositionNotes {
       else this.seats.set(key, note);
       journal.file?.note(seatLine(key, note));
       const hasOffsets = typeof before?.extent === "number" && typeof note?.extent === "number";
-      if (!hasOffsets || before.generation !== note.generation) this.publish(this.text);
+      if (!hasOffsets || before.generation !== note.generation) this.publish(this.position);
       else this.isUnpublished = true;
     });
   }
 
   tick(): void {
-    if (this.isUnpublished) this.publish(this.text);
+    if (this.isUnpublished) this.publish(this.position);
     this.isUnpublished = false;
   }
 }

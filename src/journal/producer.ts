@@ -48,12 +48,16 @@ export class Producer {
     if (this.writer?.isOwnOnly) this.writer.resume();
   }
 
-  /** A replica keeps the ring that it had as a primary. Members take no writes as replicas. */
+  /** A FLUSHALL or FLUSHDB has run on this thread, and still has its locks. */
+  flushed(): void {
+    const { replicationFacts: facts, store } = this.parts.context;
+    if (this.writer?.isOwnOnly && !store.isApplying) facts.set("was_flushed", 1);
+  }
+
+  /** A replica keeps the ring that it had as a primary. In a quorum it takes no writes. */
   private get logsOwnWrites(): boolean {
-    const { cluster, config, replication, seats } = this.parts.context;
-    if (this.ring !== null || replication.primary === null) return false;
-    // With `min-sync-replicas` a replica commits nothing.
-    if (cluster !== null || seats !== null || config.number("min-sync-replicas") > 0) return false;
+    const { config, replication, seats } = this.parts.context;
+    if (this.ring !== null || replication.primary === null || seats !== null) return false;
     // Whatever `appendonly` says: the file stays open for a moment after it is turned off.
     return !config.flag("replica-read-only");
   }
@@ -76,6 +80,7 @@ export class Producer {
       isFull: () => this.flushLater(end),
       holds: (slot) => locks.holds(store.shardOf(slot)),
       applied: () => journals.current?.applied(),
+      flushed: () => this.flushed(),
     });
     if (context.seats?.isDivided) writer.across = new AcrossScopes(context);
     context.commitPoint = new RingCommitPoint(end, waiting, {

@@ -6,7 +6,7 @@ import type { Locked } from "../server/dispatch/barrier.ts";
 import { SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
 import { FileFeed } from "./file-feed.ts";
 import type { JournalDeps } from "./journal-deps.ts";
-import { FIRST_NOTES, NOTES_FACT, NoteReader, notesAt } from "./position-notes.ts";
+import { FIRST_NOTES, flushedNote, NOTES_FACT, NoteReader, notesAt } from "./position-notes.ts";
 import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, RdbTaker } from "./rdb-file.ts";
 import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
@@ -246,7 +246,12 @@ export class SnapshotFile {
     const { cluster, replication, replicationFacts } = this.parts.context;
     // The last changes, such as a flush, may not be in the log yet. No command is one byte long.
     const offset = replicationFacts.get("log_end") + 1;
-    if (replication.notes !== "") writeFact(to, NOTES_FACT, notesAt(replication.notes, offset));
+    if (replication.notes !== "")
+      writeFact(
+        to,
+        NOTES_FACT,
+        notesAt(replication.notes, offset) + flushedNote(this.parts.context),
+      );
     else if (cluster !== null) writeFact(to, NOTES_FACT, FIRST_NOTES);
   }
 

@@ -35,8 +35,10 @@ export type Interleaving = {
   catchUp(): boolean;
   /** Own writes came before the command that has just run, and are not taken yet. */
   readonly isOvertaken: boolean;
-  /** Takes those, once the log has all earlier commands. */
-  takeEarlier(): void;
+  /** Takes those, once the log has all earlier commands. False if some are not in the ring yet. */
+  takeEarlier(): boolean;
+  /** The command goes into the log now, so later own writes may be taken again. */
+  takeLater(): void;
 };
 
 type Piece = {

@@ -15,6 +15,8 @@ const NAMES = [
   "dirty_logged",
   /** 1 if `replica-read-only` has been off since then. */
   "was_writable",
+  /** 1 if one of those writes was a flush. */
+  "was_flushed",
   /** Replicas whose last word is no older than `min-replicas-max-lag`. */
   "good_replicas",
   /** Unix milliseconds: the primary was last heard of, the link to it went down (0: it is up). */

@@ -551,6 +551,7 @@ export class ReplicationManager {
   private forgetOwnWrites(): void {
     const { config, replicationFacts, stats } = this.parts.context;
     replicationFacts.set("was_writable", Number(!config.flag("replica-read-only")));
+    replicationFacts.set("was_flushed", 0);
     replicationFacts.set("dirty_logged", stats.sum("dirty"));
   }
 

@@ -32,8 +32,10 @@ export class StreamApplier {
   /** Index of the first piece that is not run to its end. */
   private next = 0;
   private logged = 0;
-  /** The session's, except within `ran`, where it is still that of the command before. */
+  /** The session's, except while own writes are filed in front of the last command. */
   private appliedDatabase: number;
+  /** The last command has run, and stays out of the log until earlier own writes are filed. */
+  private awaitsOwnWrites = false;
   private receivedBytes = 0;
   /** Of `whenApplied`, with the bytes that had come by then. */
   private readonly waits: { readonly bytes: number; readonly done: () => void }[] = [];
@@ -57,13 +59,8 @@ export class StreamApplier {
       session: this.session,
       // Only its own clients can give a replica a reason to refuse a write.
       mayDiffer: () => !context.config.flag("replica-read-only"),
-      ran: () => {
-        if (log.interleaving?.isOvertaken) {
-          this.logRun();
-          log.interleaving.takeEarlier();
-        }
-        this.appliedDatabase = this.session.db;
-      },
+      mustWait: () => this.awaitsOwnWrites,
+      ran: () => this.ran(),
       failed: (command, error, offset) => {
         context.log(
           "warning",
@@ -72,6 +69,22 @@ export class StreamApplier {
         );
       },
     });
+  }
+
+  private ran(): void {
+    const { interleaving } = this.log;
+    if (interleaving?.isOvertaken) {
+      this.logRun();
+      this.awaitsOwnWrites = true;
+      if (interleaving.takeEarlier()) this.passOwnWrites();
+    } else this.appliedDatabase = this.session.db;
+  }
+
+  private passOwnWrites(): void {
+    this.awaitsOwnWrites = false;
+    this.appliedDatabase = this.session.db;
+    this.logRun();
+    this.log.interleaving!.takeLater();
   }
 
   /** The database that the stream is in. */
@@ -137,6 +150,11 @@ export class StreamApplier {
   }
 
   private run(): void {
+    if (this.awaitsOwnWrites && this.log.interleaving!.takeEarlier()) this.passOwnWrites();
+    if (this.awaitsOwnWrites) {
+      this.schedule(RETRY_MS);
+      return;
+    }
     if (this.isFileFailing) {
       this.schedule(DISK_RETRY_MS);
       this.endWaits();
@@ -185,6 +203,7 @@ export class StreamApplier {
       // A lock was not had.
       if (piece.run < end || this.applier.isStuck) return RETRY_MS;
       this.next++;
+      if (this.awaitsOwnWrites) return RETRY_MS;
       this.logRun();
       if (clock.monotonicMs() > endMs) return 0;
     }
@@ -194,7 +213,7 @@ export class StreamApplier {
   /** Brings what has run into the log. */
   logRun(): void {
     const { applier, log, pieces } = this;
-    while (this.logged < applier.applied) {
+    while (this.logged < applier.applied && !this.awaitsOwnWrites) {
       const piece = pieces[0]!;
       const { bytes, logged, view } = piece;
       const end = Math.min(piece.end, logged + applier.applied - this.logged);
@@ -211,7 +230,10 @@ export class StreamApplier {
   stop(): void {
     if (this.state === "scheduled") this.log.interleaving?.catchUp();
     if (this.state === "over") return;
-    if (this.state === "scheduled") this.runPieces(Number.POSITIVE_INFINITY);
+    do {
+      if (this.awaitsOwnWrites) this.passOwnWrites();
+      if (this.state === "scheduled") this.runPieces(Number.POSITIVE_INFINITY);
+    } while (this.awaitsOwnWrites);
     this.logRun();
     this.log.feedAll();
     this.state = "over";
