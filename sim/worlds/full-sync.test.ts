@@ -201,9 +201,27 @@ for (const [name, directives] of Object.entries({
   });
 }
 
-test("a replica without persistence keeps no file of its full sync", () => {
-  const { follow, level, replica } = pair({ save: "" });
+test("a replica without persistence restarts with the data of its full sync", () => {
+  const { follow, level, replica, restart } = pair({ save: "" });
   follow();
   level();
-  assert.deepEqual([...replica.disk.files.keys()], []);
+  restart(replica);
+  assert.equal(replica.ask("DBSIZE"), "300");
+});
+
+test("so does a primary that has sent it through a file", () => {
+  const { follow, level, primary, reach, restart } = pair({ save: "", "repl-diskless-sync": "no" });
+  follow();
+  level();
+  reach(primary, "rdb_bgsave_in_progress", "0");
+  restart(primary);
+  assert.equal(primary.ask("DBSIZE"), "300");
+});
+
+test("with rdb-del-sync-files and no save points, a full sync leaves no file", () => {
+  const directives = { save: "", "rdb-del-sync-files": "yes", "repl-diskless-sync": "no" };
+  const { follow, level, primary, replica } = pair(directives);
+  follow();
+  level();
+  assert.deepEqual([...primary.disk.files.keys(), ...replica.disk.files.keys()], []);
 });

@@ -18,6 +18,7 @@ import type { RdbWriter } from "../rdb/writer.ts";
 import { FileTransfer } from "./file-transfer.ts";
 import { newHistoryId } from "./history.ts";
 import { type LivePlan, LiveTransfer } from "./live-transfer.ts";
+import { keepsSyncFiles } from "./received-file.ts";
 import type { Replica } from "./replica.ts";
 
 const ALIVE_EVERY_MS = 1000;
@@ -184,6 +185,7 @@ export class FullSync {
         else this.fail(replica, opened.error);
       }
       disk.remove(path);
+      if (problem === null && wish.choice === ALL_KEYS) this.saveOwn();
       this.host.changed();
     };
     saveSnapshot(this.parts, {
@@ -194,6 +196,14 @@ export class FullSync {
       // The same way as in `split`, so that the file comes behind the offset.
       done: (problem) => journal.mark(() => soon(() => saved(problem))),
     });
+  }
+
+  /** Redis keeps the file that it sends. Ours lacks the position that a restart needs. */
+  private saveOwn(): void {
+    const { config, files, isFrozen, seats, services } = this.parts.context;
+    if (config.flag("repl-diskless-sync") || config.flag("appendonly") || seats !== null) return;
+    if (isFrozen || files.get("saving_since") !== 0 || files.get("emptied") !== 0) return;
+    if (keepsSyncFiles(this.parts)) services.persistence.save(() => {});
   }
 
   private send(replica: Replica, file: InputFile): void {

@@ -10,9 +10,20 @@ import { FILE_END_BYTES, fileEndWithFact } from "../rdb/file.ts";
 /** Follows a snapshot of unknown size. */
 const MARK_BYTES = 40;
 
+/** Whether a full sync through a file leaves this server a snapshot. */
+export function keepsSyncFiles({ context, disk, isBlocking, pathOf }: JournalDeps): boolean {
+  const { config, seats } = context;
+  const name = config.text("dbfilename");
+  if (name === "") return false;
+  if (config.text("save") !== "") return true;
+  if (config.flag("rdb-del-sync-files")) return false;
+  // The embedded store makes no file unasked. Members of a quorum that restart without data wait
+  // for all others, whereas with an old snapshot they would elect each other.
+  return (!isBlocking && seats === null) || disk.sizeOf(pathOf(name)) > 0;
+}
+
 export class ReceivedFile {
   readonly path: string;
-  /** False for a server that neither writes snapshots nor has one. */
   readonly isKept: boolean;
   private readonly parts: JournalDeps;
   private markBytes = 0;
@@ -22,13 +33,10 @@ export class ReceivedFile {
   private afterSync: (() => void)[] | null = null;
 
   constructor(parts: JournalDeps) {
-    const { context, disk, pathOf } = parts;
-    const { config } = context;
-    const name = config.text("dbfilename");
-    const replacesOne = disk.sizeOf(pathOf(name)) > 0 && !config.flag("rdb-del-sync-files");
+    const { context, pathOf } = parts;
     this.parts = parts;
     this.path = pathOf(`temp-${context.facts.processId}.received`);
-    this.isKept = name !== "" && (config.text("save") !== "" || replacesOne);
+    this.isKept = keepsSyncFiles(parts);
   }
 
   /** Where the bytes go, or why they cannot. `size` is -1 if it is not known. */

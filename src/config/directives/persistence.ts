@@ -67,7 +67,8 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     type: yesNo,
     default: "no",
     summary: "Deletes snapshots that were made for replication only.",
-    differs: "Without save points, a replica keeps one only to replace its own snapshot.",
+    differs:
+      "Without save points, a member of a quorum keeps one only to replace its own snapshot.",
   },
   {
     name: "rdb-save-incremental-fsync",
