@@ -33,8 +33,8 @@ export type FollowPlan = Subscription & {
   beforeDrop?(goOn: () => void): void;
   /** `position` has changed, and with `hasChanged` the keys too. It is not acknowledged yet. */
   advanced?(hasChanged: boolean): void;
-  /** After `advanced`: a FLUSHALL has run, or a copy has become whole. */
-  replaced?(): void;
+  /** After `advanced`: a FLUSHALL has run, or a copy is whole. Acknowledged only after `saved`. */
+  replaced?(saved: () => void): void;
   /** It has all that the source had when this link began. Only with `min-sync-replicas`. */
   caughtUp?(): void;
   /** Calls back once the changes so far may be acknowledged, or with the reason why not. */
@@ -65,6 +65,8 @@ export class FilteredReplica {
   private ranBytes = 0;
   /** Where the last FLUSHALL is that the plan has not been told of. */
   private flush: "none" | "in this frame" | "behind position" = "none";
+  /** The offset in front of each change that `replaced` has yet to save; -1 for a copy. */
+  private readonly unsaved: number[] = [];
   /** The last turn has ended at a lock. */
   private isStuck = false;
   private waiters: { readonly offset: number; readonly done: () => void }[] = [];
@@ -211,7 +213,10 @@ export class FilteredReplica {
     this.saidMs = this.nowMs;
     const { link, plan } = this;
     if (link === null) return;
-    const offset = this.position?.offset ?? -1;
+    const offset = Math.min(
+      this.position?.offset ?? -1,
+      this.unsaved[0] ?? Number.POSITIVE_INFINITY,
+    );
     const send: Done = (error) => {
       if (link === this.link) link.acknowledge(error === null ? offset : -1);
     };
@@ -271,8 +276,17 @@ export class FilteredReplica {
     }
     const isFlushed = this.flush === "behind position";
     if (isFlushed) this.flush = "none";
-    if (this.position !== null && (isFlushed || position === null)) plan.replaced?.();
+    if (this.position !== null && (isFlushed || position === null)) this.replaced(position);
     this.endTurn(isStuck);
+  }
+
+  private replaced(before: Position | null): void {
+    if (this.plan.replaced === undefined) return;
+    this.unsaved.push(before?.offset ?? -1);
+    this.plan.replaced(() => {
+      this.unsaved.shift();
+      this.acknowledgeSoon();
+    });
   }
 
   private drop(): void {

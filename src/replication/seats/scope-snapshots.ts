@@ -14,64 +14,91 @@ export class ScopeSnapshots {
   private readonly files: JournalDeps;
   private readonly journal: () => Journal;
   private isDue = false;
-  /** Of `whenSaved`; null unless a snapshot is about to be written or begun. */
-  private waiting: (() => void)[] | null = null;
+  /** A snapshot is about to be written or begun. */
+  private isPreparing = false;
+  /** Calls of `outdated` so far, and the callbacks of the last ones, which no snapshot has yet. */
+  private changes = 0;
+  private readonly waiting: (() => void)[] = [];
 
   constructor(files: JournalDeps, journal: () => Journal) {
     this.files = files;
     this.journal = journal;
   }
 
-  /** The keys of a scope were flushed, or replaced by a copy. Its position is noted already. */
-  outdated(): void {
+  /**
+   * The keys of a scope were flushed, or replaced by a copy. Its position is noted already. Calls
+   * back, in order, once a snapshot has that, or if none can be written now.
+   */
+  outdated(done: () => void): void {
+    this.changes++;
+    this.waiting.push(done);
+    this.ask();
+  }
+
+  private ask(): void {
     this.isDue = true;
     this.look();
   }
 
-  /** Calls back once a snapshot that is due is written, unless that would take long. */
-  whenSaved(done: () => void): void {
-    if (this.waiting === null) done();
-    else this.waiting.push(done);
+  private release(changes: number): void {
+    const { waiting } = this;
+    for (const done of waiting.splice(0, waiting.length - (this.changes - changes))) done();
   }
 
   /** The last scope that had only half a copy may be whole now. */
   look(): void {
+    if (!this.isDue || this.isPreparing) return;
+    const { changes } = this;
     const { context, locked, soon } = this.files;
     const { config, replication } = context;
     if (config.text("save") === "" || config.text("dbfilename") === "") this.isDue = false;
-    if (!this.isDue || this.waiting !== null || replication.tornSeats.length > 0) return;
-    const waiting: (() => void)[] = [];
-    this.waiting = waiting;
+    // Half a copy lasts as long as its scope has no owner, which must not hold up other scopes.
+    if (!this.isDue || replication.tornSeats.length > 0) {
+      this.release(changes);
+      return;
+    }
+    this.isPreparing = true;
     this.isDue = false;
-    const saved = (): void => {
-      this.waiting = null;
+    let isLarge = false;
+    const save = (): void => {
+      isLarge = this.mayWrite() && !this.saveIfSmall();
+    };
+    const unlocked = (): void => {
+      this.isPreparing = false;
+      if (isLarge) this.saveInBackground(changes);
+      else this.release(changes);
       this.look();
-      for (const done of waiting) this.whenSaved(done);
     };
     const journal = this.journal();
     // An election ranks the snapshot by the positions in it, so they must include this change.
     journal.mark(() => {
       journal.notes?.tick();
-      soon(() => locked(() => this.save(), saved));
+      soon(() => locked(save, () => soon(unlocked)));
     });
   }
 
-  private save(): void {
-    const { isFrozen, replication, services, store } = this.files.context;
+  private mayWrite(): boolean {
+    const { isFrozen, replication } = this.files.context;
     // Half a copy must not take the place of the whole one in the file.
     const isTorn = replication.tornSeats.length > 0;
     this.isDue ||= isTorn;
-    if (isFrozen || isTorn) return;
-    const bytes = store.databases.reduce((sum, db) => sum + db.slotRangeBytes(0, SLOTS - 1), 0);
-    if (bytes <= LOCKED_BYTES_MAX) services.persistence.flushed();
-    else this.files.soon(() => this.saveInBackground());
+    return !isFrozen && !isTorn;
   }
 
-  private saveInBackground(): void {
-    const { config, files, isFrozen, services } = this.files.context;
+  private saveIfSmall(): boolean {
+    const { services, store } = this.files.context;
+    const bytes = store.databases.reduce((sum, db) => sum + db.slotRangeBytes(0, SLOTS - 1), 0);
+    if (bytes > LOCKED_BYTES_MAX) return false;
+    services.persistence.flushed();
+    return true;
+  }
+
+  private saveInBackground(changes: number): void {
+    const { config, files, services } = this.files.context;
     // The append-only file has the change, and is the one that a start loads.
-    if (isFrozen || config.flag("appendonly")) return;
-    if (files.get("saving_since") === 0) services.persistence.save(() => {});
-    else this.files.after(RETRY_MS, () => this.outdated());
+    if (config.flag("appendonly") || !this.mayWrite()) this.release(changes);
+    else if (files.get("saving_since") === 0)
+      services.persistence.save(() => this.release(changes));
+    else this.files.after(RETRY_MS, () => this.ask());
   }
 }

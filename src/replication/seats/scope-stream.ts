@@ -288,13 +288,13 @@ export class ScopeStream implements SeatStream {
         if (hasChanged || this.position.generation !== this.notedGeneration) this.note();
         if (this.isTorn) this.isIntact = false;
       },
-      replaced: () => {
+      replaced: (saved) => {
         // The note must be that of the new position, and no thread may take the scope for torn.
         this.note();
         changed();
-        snapshots.outdated();
+        snapshots.outdated(saved);
       },
-      whenKept: (kept) => snapshots.whenSaved(() => (isSync ? this.whenKept(kept) : kept(null))),
+      whenKept: (kept) => (isSync ? this.whenKept(kept) : kept(null)),
       ...(isSync && { caughtUp: () => this.caughtUp() }),
     });
     this.role = { kind: "following", origin, replica };
