@@ -15,9 +15,10 @@ describe(
   needsOurs(),
   () => {
     for (const mode of Object.keys(MODES)) {
-      test(mode, async () => {
+      test(mode, async (t) => {
         const plan = isLong ? { rounds: 20 } : SHORT;
-        const { confirmed } = await runChaos({ ...plan, mode, seed, say: () => {} });
+        const { confirmed, excuses } = await runChaos({ ...plan, mode, seed, say: () => {} });
+        for (const { reason, writes } of excuses) t.diagnostic(`${writes} lost in ${reason}`);
         assert.ok(confirmed > 0, "no write was confirmed");
       });
     }

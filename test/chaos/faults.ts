@@ -57,9 +57,9 @@ function cut(
   });
 }
 
-/** Notes that the replication links of a node are broken or turned around. */
-export function relink({ history }: Round, node: ChaosNode): void {
-  history.add(node.index, "relinked");
+/** Notes that the replication links of a node's group may be turned around from now on. */
+export function relink({ deployment, history }: Round, node: ChaosNode): void {
+  for (const { index } of [node, ...deployment.peersOf(node)]) history.add(index, "relinked");
 }
 
 export const KILL: Action = { name: "kill", run: (round, node) => restart(round, node, "SIGKILL") };
@@ -94,14 +94,17 @@ const FAULTS: readonly Action[] = [
       const other = round.random.pick(round.deployment.nodes.filter((one) => one !== node));
       round.note(`${node.name} is cut off from ${other.name}`);
       const incidents = [node, other].map(({ index }) => round.history.add(index, "cut"));
+      incidents[0]!.other = other.index;
+      incidents[1]!.other = node.index;
       return cut(round, incidents, (a, b) => a === node.index && b === other.index);
     },
   },
   {
     name: "reset links",
     async run(round, node) {
-      relink(round, node);
+      const incident = round.history.add(node.index, "relinked");
       round.deployment.network.reset(node.index);
+      incident.toMs = performance.now();
     },
   },
 ];

@@ -5,6 +5,15 @@ import { type Confirmation, History, type Incident, type Loss } from "./history.
 
 const TIMEOUT_MS = 3000;
 const WIPED = "all";
+const WRITE: Confirmation = {
+  lane: "a:",
+  node: 0,
+  peers: [1, 2],
+  isFirstOwner: true,
+  sentMs: 9990,
+  answeredMs: 10_000,
+  replicas: 0,
+};
 
 type Line = [node: number, kind: Incident["kind"], fromMs: number, toMs: number, loss?: Loss];
 
@@ -15,14 +24,7 @@ function mayVanish(replicas: number, ...lines: Line[]): boolean {
     const incident = Object.assign(history.add(node, kind, fromMs), { toMs });
     if (loss !== undefined) incident.loss = loss;
   }
-  const write: Confirmation = {
-    node: 0,
-    peers: [1, 2],
-    sentMs: 9990,
-    answeredMs: 10_000,
-    replicas,
-  };
-  return history.mayVanish(write);
+  return history.excuse({ ...WRITE, replicas }) !== null;
 }
 
 test("without a fault nothing may vanish", () => {
@@ -42,7 +44,7 @@ test("the only copy may vanish if it is out of reach for a whole timeout", () =>
 });
 
 test("a short restart excuses nothing, and a lost disk only its own copy", () => {
-  const lagging: Line = [1, "relinked", 9000, 9000];
+  const lagging: Line = [0, "relinked", 9000, 9000];
   assert.equal(mayVanish(0, lagging, [0, "down", 10_100, 11_000]), false);
   assert.equal(mayVanish(0, lagging, [0, "down", 10_100, 11_000, WIPED]), true);
   assert.equal(mayVanish(1, lagging, [0, "down", 10_100, 11_000, WIPED]), false);
@@ -58,4 +60,42 @@ test("a write that WAIT confirmed needs all of its copies away at the same time"
     mayVanish(2, primary, [1, "down", 12_000, 18_000], [2, "down", 12_000, 18_000]),
     false,
   );
+});
+
+test("a primary must not acknowledge what it gets after its lease, or after its return", () => {
+  assert.equal(mayVanish(0, [0, "isolated", 6000, 14_000]), false);
+  assert.equal(mayVanish(0, [0, "down", 7200, 9900]), false);
+});
+
+test("a fault of one replica says nothing of the other's copy", () => {
+  assert.equal(mayVanish(0, [1, "down", 9000, 9500], [0, "down", 10_100, 20_000]), false);
+});
+
+test("a primary that is shutting down still feeds its replicas", () => {
+  assert.equal(mayVanish(0, [0, "down", 9900, 20_000]), false);
+});
+
+test("the copies that are left must be away together for a whole timeout", () => {
+  const replica: Line = [1, "down", 13_900, 18_000];
+  assert.equal(mayVanish(1, [0, "isolated", 10_100, 14_000], replica), false);
+});
+
+test("a cut keeps a replica out of an election only if it is from a third node", () => {
+  for (const other of [0, 2]) {
+    const history = new History(TIMEOUT_MS);
+    history.add(0, "isolated", 10_100);
+    history.add(1, "cut", 10_100).other = other;
+    assert.equal(history.excuse({ ...WRITE, replicas: 1 }) !== null, other === 2);
+  }
+});
+
+test("a later WAIT vouches for a write, and an earlier one for links that were broken", () => {
+  for (const sentMs of [9500, 10_010]) {
+    const history = new History(TIMEOUT_MS);
+    history.add(0, "relinked", 9000).toMs = 9000;
+    history.add(0, "down", 10_100).toMs = 14_100;
+    assert.equal(history.excuse(WRITE), "node0 was down for 4.0 s; no other copy is certain");
+    history.confirm({ ...WRITE, sentMs, answeredMs: sentMs + 10, replicas: 2 });
+    assert.equal(history.excuse(WRITE), null);
+  }
 });

@@ -42,10 +42,14 @@ export type Batch = {
   answered(replies: readonly Reply[], sentMs: number): boolean;
 };
 
+export type Verdict = {
+  readonly violations: string[];
+  /** How many confirmed writes have vanished as the rule allows, by reason. */
+  readonly excused: Map<string, number>;
+};
+
 export class Ledger {
   confirmed = 0;
-  /** Confirmed writes that have vanished as the rule allows. */
-  excused = 0;
   private readonly writes: Write[] = [];
 
   batch(lane: string, node: ChaosNode, peers: readonly ChaosNode[], random: Random): Batch {
@@ -67,7 +71,7 @@ export class Ledger {
     const answered = (replies: readonly Reply[], sentMs: number): boolean => {
       const last = replies.at(-1)!;
       const replicas = waits && last.mark === ":" ? Number(last.value) : 0;
-      const about = { node: node.index, peers: peers.map(({ index }) => index), replicas };
+      const about = { lane, node: node.index, peers: peers.map(({ index }) => index), replicas };
       const confirmation = { ...about, sentMs, answeredMs: performance.now() };
       let at = -1;
       for (const write of writes) {
@@ -84,11 +88,20 @@ export class Ledger {
   }
 
   /** Compares the record with the data of one lane, which all its copies agree on. */
-  check(lane: string, { elements, keys }: Dataset, round: Round, beganMs: number): string[] {
+  check(
+    lane: string,
+    { elements, keys }: Dataset,
+    owner: ChaosNode,
+    round: Round,
+    beganMs: number,
+  ): Verdict {
+    const excused = new Map<string, number>();
     const violations: string[] = [];
     const counts = new Map<string, number>();
     for (const id of elements.get(lane) ?? []) counts.set(id, (counts.get(id) ?? 0) + 1);
-    for (const write of this.writes.filter((one) => one.lane === lane)) {
+    const writes = this.writes.filter((one) => one.lane === lane);
+    for (const { confirmation } of writes) if (confirmation) round.history.confirm(confirmation);
+    for (const write of writes) {
       const names = keysOf(write);
       const found =
         names.filter((name) => keys.has(`0 ${name}`)).length + (counts.get(write.id) ?? 0);
@@ -100,28 +113,41 @@ export class Ledger {
       } else if (isThere && (write.state === "refused" || write.state === "gone")) {
         violations.push(`${about} exists`);
       } else if (!isThere && wasKept) {
-        if (mayVanish(write, round, beganMs)) this.excused++;
+        const reason = excuse(write, owner, round, beganMs);
+        if (reason !== null) excused.set(reason, (excused.get(reason) ?? 0) + 1);
         else violations.push(`${about} is lost: ${describe(write.confirmation, beganMs)}`);
       }
       write.state = isThere ? "kept" : "gone";
       write.confirmation = null;
     }
-    return violations;
+    return { violations, excused };
   }
 }
 
-function mayVanish({ confirmation, lane }: Write, round: Round, beganMs: number): boolean {
+/** `owner` has the lane at the end of the round. */
+function excuse(
+  { confirmation, lane }: Write,
+  owner: ChaosNode,
+  round: Round,
+  beganMs: number,
+): string | null {
   const { deployment, history, moves, owners } = round;
   const heldBy = (node: ChaosNode, sentMs: number, answeredMs: number): Confirmation => {
     const peers = deployment.peersOf(node).map(({ index }) => index);
-    return { node: node.index, peers, sentMs, answeredMs, replicas: 0 };
+    return { lane, node: node.index, peers, sentMs, answeredMs, replicas: 0 };
   };
   // An earlier round has found it on every copy.
   const old = heldBy(owners.get(lane)!, beganMs, Number.NEGATIVE_INFINITY);
-  if (history.mayVanish(confirmation ?? { ...old, replicas: old.peers.length })) return true;
+  const write = confirmation ?? { ...old, replicas: old.peers.length };
+  let reason = history.excuse({ ...write, isFirstOwner: write.node === old.node });
   // A move confirms all keys anew, on the destination and on its online replicas.
-  const own = moves.filter((move) => move.lane === lane && move.toMs > (confirmation?.sentMs ?? 0));
-  return own.some(({ fromMs, to, toMs }) => history.mayVanish(heldBy(to, fromMs, toMs)));
+  for (const { fromMs, to, toMs } of moves.filter((move) => move.lane === lane)) {
+    const moved = heldBy(to, fromMs, toMs);
+    const hasMoved = Number.isFinite(toMs) || [moved.node, ...moved.peers].includes(owner.index);
+    if (hasMoved && toMs > write.sentMs && write.node !== moved.node)
+      reason ??= history.excuse(moved);
+  }
+  return reason;
 }
 
 function describe(confirmation: Confirmation | null, beganMs: number): string {

@@ -56,9 +56,11 @@ let seed = wholeNumber("seed", options.seed, Date.now() % 1_000_000);
 do {
   for (const mode of modes) {
     try {
-      const { confirmed, excused } = await runChaos({ mode, seed, rounds, say });
+      const { confirmed, excuses } = await runChaos({ mode, seed, rounds, say });
+      const excused = excuses.reduce((sum, { writes }) => sum + writes, 0);
       const counts = `${confirmed} writes confirmed, ${excused} lost within the rule`;
       console.log(`ok ${mode}, seed ${seed}: ${counts}`);
+      for (const { reason, writes } of excuses) console.log(`  ${writes} in ${reason}`);
     } catch (error) {
       console.log(`FAILED --mode ${mode} --seed ${seed}\n${(error as Error).message}`);
       process.exitCode = 1;

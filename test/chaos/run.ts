@@ -28,7 +28,10 @@ export type Plan = {
   say(line: string): void;
 };
 
-export type Outcome = { readonly confirmed: number; readonly excused: number };
+/** Confirmed writes that have vanished as the rule allows. */
+export type Excuse = { readonly writes: number; readonly reason: string };
+
+export type Outcome = { readonly confirmed: number; readonly excuses: readonly Excuse[] };
 
 /** Rejects at the first violation, and then keeps the nodes' folders with their logs. */
 export async function runChaos(plan: Plan): Promise<Outcome> {
@@ -43,12 +46,13 @@ export async function runChaos(plan: Plan): Promise<Outcome> {
     throw new Error(lines.join("\n"), { cause: error });
   }
   await run.deployment.stop(false);
-  return run.ledger;
+  return { confirmed: run.ledger.confirmed, excuses: run.excuses };
 }
 
 class Run {
   readonly deployment: Deployment;
   readonly ledger: Ledger = new Ledger();
+  readonly excuses: Excuse[] = [];
   /** Of the current round. */
   notes: string[] = [];
   private readonly plan: Plan;
@@ -99,9 +103,12 @@ class Run {
       await workload.stop();
     }
     const datasets = await this.equalCopies();
-    const violations = [...datasets].flatMap(([lane, dataset]) =>
-      ledger.check(lane, dataset, round, beganMs),
-    );
+    const violations = [...datasets].flatMap(([lane, [dataset, owner]]) => {
+      const verdict = ledger.check(lane, dataset, owner, round, beganMs);
+      for (const [reason, writes] of verdict.excused)
+        this.excuses.push({ writes, reason: `round ${number}, lane "${lane}": ${reason}` });
+      return verdict.violations;
+    });
     if (violations.length === 0) return;
     const shown = [...violations.slice(0, SHOWN_MAX), ...violations.slice(SHOWN_MAX).slice(-1)];
     throw new Error([`${violations.length} violations`, ...shown].join("\n"));
@@ -134,10 +141,10 @@ class Run {
   }
 
   /** Waits until the nodes of each group have the same keys, and returns the data of each lane. */
-  private async equalCopies(): Promise<Map<string, Dataset>> {
+  private async equalCopies(): Promise<Map<string, [Dataset, owner: ChaosNode]>> {
     const { deployment } = this;
     const { groups, lanes } = deployment.mode;
-    const datasets = new Map<string, Dataset>();
+    const datasets = new Map<string, [Dataset, ChaosNode]>();
     // Keys go on expiring, so two readings may differ for a moment.
     await deployment.until(async () => {
       const owners = await deployment.settle();
@@ -152,7 +159,7 @@ class Run {
         for (const [lane, { index }] of owners) {
           const isOwn = index === first || others.includes(index);
           const stray = [...all[first!]!.keys.keys()].find((key) => key.startsWith(`0 ${lane}`));
-          if (isOwn) datasets.set(lane, all[index]!);
+          if (isOwn) datasets.set(lane, [all[index]!, deployment.nodes[index]!]);
           else if (stray !== undefined) return `node${first} has "${stray}" of another shard`;
         }
       }
