@@ -26,10 +26,9 @@ export type Origin = {
 
 /** The site and the command line that the options ask for. `program` is the server's executable. */
 export function siteOf(options: ServerOptions, program: string): { site: Site; words: string[] } {
-  const { process: isApart, port: _port, data: _data, dir, ...directives } = options;
+  const { process: isApart, port: _port, data: _data, dir: _dir, ...directives } = options;
   const site = isApart === true ? processSite(program) : new LocalSite();
   const words = [...DEFAULTS, ...site.defaults];
-  if (dir !== undefined) words.push("--rdb-del-sync-files", "yes");
   for (const [option, value] of Object.entries(directives)) {
     if (value === undefined) continue;
     const text = textOf(value);
