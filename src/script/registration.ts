@@ -26,6 +26,8 @@ import { FLAGS } from "./shebang.ts";
 const DEPTH_MAX = 2000;
 /** As in Redis. */
 const LOADING_MAX_MS = 500;
+/** For a library from a file or a primary: it has met that limit once, perhaps on a faster machine. */
+const RELOADING_MAX_MS = 60_000;
 const SOURCE = "@user_function";
 
 export type LibraryFunction = Script & {
@@ -68,8 +70,10 @@ export class Registration {
     const head = parseLibraryHead(text);
     if ("error" in head) return head;
     const code = text.slice(head.length);
-    const { clock } = this.context.store;
-    const endMs = clock.monotonicMs() + LOADING_MAX_MS;
+    const { files, store } = this.context;
+    const { clock } = store;
+    const isStored = store.isApplying || files.get("loading_since") !== 0;
+    const endMs = clock.monotonicMs() + (isStored ? RELOADING_MAX_MS : LOADING_MAX_MS);
     const interrupt = (): void => {
       if (clock.monotonicMs() > endMs) throw new Stop(0);
     };

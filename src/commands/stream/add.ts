@@ -69,7 +69,7 @@ function completeId(wanted: Wanted, nowMs: number): boolean {
 }
 
 function add(db: Database, args: Args, reply: Reply): void {
-  const { heap, thresholds } = db.store;
+  const { heap } = db.store;
   const idAt = options.readOrReply(args, true, reply);
   if (idAt < 0) return;
   let wanted: Wanted = "all";
@@ -82,7 +82,7 @@ function add(db: Database, args: Args, reply: Reply): void {
     reply.error(NOT_AUTOMATIC);
     return;
   }
-  if (!options.limitOrReply(true, thresholds, reply)) return;
+  if (!options.limitOrReply(true, db, reply)) return;
   const from = idAt + 1;
   if (args.count - from < 2 || (args.count - from) % 2 === 1) {
     reply.error(wrongArity("xadd"));

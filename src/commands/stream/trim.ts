@@ -3,7 +3,6 @@ import type { Args } from "../../base/args.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { CommandWriter } from "../../keyspace/effects.ts";
-import type { Thresholds } from "../../keyspace/thresholds.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { StreamId } from "../../structures/stream-id.ts";
@@ -108,7 +107,10 @@ export class TrimOptions {
    * Sets the limit where none was given. False if the options are wrong together, which is
    * answered.
    */
-  limitOrReply(isAdd: boolean, { streamEntries }: Thresholds, reply: Reply): boolean {
+  limitOrReply(isAdd: boolean, { store }: Database, reply: Reply): boolean {
+    const { streamEntries } = store.thresholds;
+    // Redis logs "~" as "=" with the threshold that was reached, and leaves the LIMIT in place.
+    if (store.isApplying && !this.isRough) this.limit = -1;
     const problem = this.problem(isAdd);
     if (problem !== "") {
       reply.error(problem);

@@ -150,9 +150,9 @@ export const XSETID: CommandSpec = {
 };
 
 function trimKey(db: Database, args: Args, reply: Reply): void {
-  const { heap, thresholds } = db.store;
+  const { heap } = db.store;
   if (options.readOrReply(args, false, reply) < 0) return;
-  if (!options.limitOrReply(false, thresholds, reply)) return;
+  if (!options.limitOrReply(false, db, reply)) return;
   const p = db.findWrite(args, 1);
   if (!isStreamOrReply(db, p, reply)) return;
   if (p === 0) {
