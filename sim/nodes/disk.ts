@@ -4,21 +4,35 @@
  * new.
  */
 import type { Random } from "../../src/base/random.ts";
+import type { Disk } from "../../src/env/disk.ts";
 import { folderOf, MemoryDisk, type MemoryFile } from "../../src/env/memory-disk.ts";
 
 /** Small, since the files of a run are. */
 const SECTOR_BYTES = 64;
+const REFUSED = "Too many open files";
 
 export class FaultyDisk extends MemoryDisk {
   state: "sound" | "slow" | "full" = "sound";
   /** Files in which a power cut has left a sector of zeros. */
   readonly holed: Set<MemoryFile> = new Set();
+  /** Single calls that fail, as when the process is out of descriptors. */
+  refuses: (call: "open" | "sync name", path: string) => boolean = () => false;
   private readonly random: Random;
   private durable: Map<string, MemoryFile> = new Map();
 
   constructor(random: Random) {
     super();
     this.random = random;
+  }
+
+  override view(later: (run: () => void) => void): Disk {
+    const disk = super.view(later);
+    const refused = { ok: false, isMissing: false, error: REFUSED } as const;
+    return {
+      ...disk,
+      openOutput: (path, kept) =>
+        this.refuses("open", path) ? refused : disk.openOutput(path, kept),
+    };
   }
 
   delayMs(): number {
@@ -42,7 +56,8 @@ export class FaultyDisk extends MemoryDisk {
     return super.sync(file, size);
   }
 
-  protected override syncName(path: string): null {
+  protected override syncName(path: string): string | null {
+    if (this.refuses("sync name", path)) return REFUSED;
     this.settleNames((other) => folderOf(other) === folderOf(path));
     return null;
   }

@@ -67,7 +67,7 @@ export class AppendOnly {
 
   /** The files that the manifest names are all of the dataset. */
   get isComplete(): boolean {
-    return this.parts.context.files.get("log_whole") !== 0;
+    return this.parts.context.files.isLogWhole;
   }
 
   /** Loads all parts in their order. */
@@ -147,6 +147,7 @@ export class AppendOnly {
   /** Goes on with the log that was loaded, or begins one. */
   start(journal: Journal, done: Done): void {
     this.advance("start");
+    this.parts.context.files.set("log_restarts", 0);
     this.begin(journal, done);
   }
 
@@ -248,7 +249,8 @@ export class AppendOnly {
       this.files.removeUnnamed([base, part]);
       done(stopped() ?? error);
     };
-    const failure = this.files.makeFolder();
+    // Later, a part that cannot be made would stop the log.
+    const failure = this.files.makeFolder() ?? (journal.file && this.files.tryMaking(part));
     if (failure !== null) {
       end(failure);
       return;

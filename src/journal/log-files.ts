@@ -19,8 +19,14 @@ import {
   writeManifest,
 } from "./manifest.ts";
 
+function partsOf({ base, increments }: Manifest): readonly LogPart[] {
+  return base === null ? increments : [base, ...increments];
+}
+
 export class LogFiles {
   manifest: Manifest = NO_PARTS;
+  /** Named by manifests that came into place and could not be synced. */
+  private readonly perhapsNamed: Map<string, LogPart> = new Map();
   private readonly disk: Disk;
   private readonly config: Config;
 
@@ -81,19 +87,29 @@ export class LogFiles {
 
   /** The files to load, in their order. */
   get parts(): readonly LogPart[] {
-    const { base, increments } = this.manifest;
-    return base === null ? increments : [base, ...increments];
+    return partsOf(this.manifest);
   }
 
   /** A part for what the log gets from now on, which no manifest names yet. */
   nextPart(): LogPart {
-    const sequence = nextIncrement(this.manifest);
+    let sequence = nextIncrement(this.manifest);
+    while (this.perhapsNamed.has(incrementName(this.fileName, sequence))) sequence++;
     return { name: incrementName(this.fileName, sequence), sequence };
   }
 
   nextBase(): LogPart {
-    const sequence = (this.manifest.base?.sequence ?? 0) + 1;
+    let sequence = (this.manifest.base?.sequence ?? 0) + 1;
+    while (this.perhapsNamed.has(baseName(this.fileName, sequence))) sequence++;
     return { name: baseName(this.fileName, sequence), sequence };
+  }
+
+  /** Why a new part cannot be made, or null. It leaves no file. */
+  tryMaking({ name }: LogPart): string | null {
+    const opened = this.disk.openOutput(this.pathOf(name), 0);
+    if (!opened.ok) return opened.error;
+    opened.file.close();
+    this.disk.remove(this.pathOf(name));
+    return null;
   }
 
   /** Makes one more part, empty, and names it. */
@@ -152,6 +168,7 @@ export class LogFiles {
   /** Removes the files of a rewrite that the manifest has not come to name. */
   removeUnnamed(made: readonly LogPart[]): void {
     for (const { name } of made) {
+      if (this.perhapsNamed.has(name)) continue;
       if (!this.parts.some((part) => part.name === name)) this.disk.remove(this.pathOf(name));
     }
   }
@@ -162,8 +179,19 @@ export class LogFiles {
 
   private write(manifest: Manifest, done: Done): void {
     const path = this.pathOf(manifestName(this.fileName));
-    saveFile(this.disk, path, writeManifest(manifest), (error) => {
-      if (error === null) this.manifest = manifest;
+    const rename: Disk["rename"] = (from, to, renamed) =>
+      this.disk.rename(from, to, (error) => {
+        const isInPlace = error !== null && this.disk.sizeOf(from) === 0;
+        if (isInPlace) for (const part of partsOf(manifest)) this.perhapsNamed.set(part.name, part);
+        renamed(error);
+      });
+    saveFile({ ...this.disk, rename }, path, writeManifest(manifest), (error) => {
+      if (error === null) {
+        const doubtful = [...this.perhapsNamed.values()];
+        this.manifest = manifest;
+        this.perhapsNamed.clear();
+        this.removeUnnamed(doubtful);
+      }
       done(error);
     });
   }

@@ -291,7 +291,8 @@ export class FilePersistence implements Persistence {
     this.showSynced();
     const isWanted = config.flag("appendonly");
     const journal = this.journals.of("file");
-    if (!isWanted && this.appendOnly.state !== "off") this.endLog();
+    const restarts = journal !== null && files.get("log_restarts") !== 0;
+    if (restarts || (!isWanted && this.appendOnly.state !== "off")) this.endLog();
     else if (journal !== null) {
       journal.tick();
       this.appendOnly.tick(journal);

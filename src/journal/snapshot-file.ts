@@ -35,11 +35,14 @@ export class SnapshotFile {
   position: Position | null = null;
   readonly notes: NoteReader = new NoteReader();
   private readonly parts: JournalDeps;
-  /** The last snapshot has failed, and writes are refused for that. */
-  private isRefusing = false;
 
   constructor(parts: JournalDeps) {
     this.parts = parts;
+  }
+
+  /** A snapshot of any thread has failed, and writes are refused for that. */
+  private get isRefusing(): boolean {
+    return (this.parts.context.gate.reasons & SNAPSHOT_FAILS) !== 0;
   }
 
   open(disk: Disk): Opened<InputFile> {
@@ -264,7 +267,6 @@ export class SnapshotFile {
       config.text("save") !== "" &&
       config.flag("stop-writes-on-bgsave-error");
     if (isBad === this.isRefusing) return;
-    this.isRefusing = isBad;
     settings.setReason(SNAPSHOT_FAILS, isBad, MISCONF);
   }
 

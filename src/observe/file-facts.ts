@@ -40,6 +40,8 @@ const NAMES = [
   "log_on",
   /** 1 once it has a base, without which its files do not hold the dataset. */
   "log_whole",
+  /** 1 if it was switched off and on again before it had ended: its files may be gone or moved. */
+  "log_restarts",
   /** 1 while that cannot be written. */
   "log_failed",
   /** Not 0 while a thread waits until all that was logged is on the disk. */
@@ -75,6 +77,11 @@ export class FileFacts {
 
   get(name: FileFact): number {
     return this.values[INDEX.get(name)!]!;
+  }
+
+  /** The files of the append-only log hold the dataset. */
+  get isLogWhole(): boolean {
+    return this.get("log_whole") !== 0 && this.get("log_restarts") === 0;
   }
 
   set(name: FileFact, value: number): void {

@@ -35,7 +35,7 @@ export class Durability {
   /** Why this server cannot keep new data safely now, or null. */
   obstacle(): string | null {
     const { config, files, gate, replication } = this.context;
-    const lacksBase = config.flag("appendonly") && files.get("log_whole") === 0;
+    const lacksBase = config.flag("appendonly") && !files.isLogWhole;
     const isFailing = (gate.reasons & LOG_FAILS) !== 0;
     if (isFailing || (lacksBase && files.get("rewrite_failures") > 0)) return LOG_ERROR;
     if ((gate.reasons & SNAPSHOT_FAILS) !== 0) return "this node cannot write its snapshot";

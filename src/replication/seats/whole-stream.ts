@@ -60,7 +60,7 @@ export class WholeStream implements SeatStream {
 
   holding(): Holding {
     const { config, files, replication } = this.parts.context;
-    const hasOldFiles = config.flag("appendonly") && files.get("log_whole") === 0;
+    const hasOldFiles = config.flag("appendonly") && !files.isLogWhole;
     const origin = replication.primary === null ? this.origin : null;
     const { unranked } = this;
     const rest = { isIntact: this.host.terms.isIntact, isTorn: false, keys: 0, bytes: 0 };

@@ -329,6 +329,12 @@ export class ThreadSettings implements SettingsHost {
   }
 
   publishConfig(changes: Change[]): void {
+    const { config, files, replicationFacts } = this.parts.context;
+    const wantsLog = changes.some(({ name, text }) => name === "appendonly" && text === "yes");
+    if (wantsLog && !config.flag("appendonly") && files.get("log_on") !== 0) {
+      files.set("log_restarts", 1);
+      replicationFacts.set("log_synced", -1);
+    }
     this.publish({ kind: "config", changes });
     this.parts.dispatcher.times.trimSlowLog();
   }

@@ -102,7 +102,8 @@ export const PERSISTENCE: Section = {
       "1 while the log is rewritten, or about to be.",
       ({ server }) => {
         const { config, files } = server;
-        const isStarting = config.flag("appendonly") && files.get("log_on") === 0;
+        const isDue = files.get("log_restarts") !== 0 || files.get("log_on") === 0;
+        const isStarting = config.flag("appendonly") && isDue;
         return isStarting || files.get("rewrite_asked") + files.get("rewriting_since") > 0 ? 1 : 0;
       },
     ),
