@@ -36,6 +36,34 @@ describe("a store with a folder", () => {
     removeFolder(dir);
   });
 
+  for (const appendonly of [false, true]) {
+    test(`writes the base of a log that was just switched on${appendonly ? " again" : ""}`, async () => {
+      const dir = temporaryFolder();
+      const store = open({ appendonly, dir, save: "" });
+      store.call("CONFIG", "SET", "appendonly", "no");
+      store.set("before", "1");
+      removeFolder(path.join(dir, "appendonlydir"));
+      store.call("CONFIG", "SET", "appendonly", "yes");
+      store.set("after", "2");
+      await store.close();
+      const again = open({ appendonly: true, dir });
+      assert.deepEqual(again.call("MGET", "before", "after"), ["1", "2"]);
+      await again.close();
+      removeFolder(dir);
+    });
+  }
+
+  test("stays open while such a base cannot be written", async () => {
+    const dir = temporaryFolder();
+    const store = open({ dir, save: "" });
+    writeFileSync(path.join(dir, "appendonlydir"), "no folder");
+    store.call("CONFIG", "SET", "appendonly", "yes");
+    await assert.rejects(store.close(), /DATA .* has no base/);
+    store.call("CONFIG", "SET", "appendonly", "no");
+    await store.close();
+    removeFolder(dir);
+  });
+
   test("is not opened with a damaged file, and stays open while it cannot be saved", async () => {
     const dir = temporaryFolder();
     writeFileSync(path.join(dir, "dump.rdb"), "no snapshot");

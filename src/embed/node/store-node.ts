@@ -38,6 +38,7 @@ const POLL_MS = 0.2;
 const OWN_PORT =
   "The port of an embedded store belongs to its application: use listen() and close().";
 const FIRST_CLOSED = "MISCONF The handle that made this store is closed, and its journal with it";
+const NO_BASE = "the append-only file has no base";
 const NOT_LOGGED = "MISCONF The write is made, but the append-only file cannot be written";
 const NOT_TAKEN =
   "TIMEOUT The write is made, but not logged: the thread that made the store does not run";
@@ -256,12 +257,30 @@ export class StoreNode {
     this.finish((done) => server.journal.ask(OFFSET, null, () => done(null)));
   }
 
+  private get lacksBase(): boolean {
+    const { files } = this.handle.server.context;
+    return !files.isLogWhole && files.get("emptied") === 0;
+  }
+
+  /** A log that was just switched on would begin only at the next tick. */
+  private writeBase(): void {
+    const { context, persistence } = this.handle.server;
+    const { files } = context;
+    this.hurry(() => {
+      if (!this.lacksBase) return true;
+      this.handle.work(() => persistence.tick());
+      const isIdle = files.get("log_on") !== 0 && files.get("rewriting_since") === 0;
+      return isIdle && files.get("rewrite_failures") > 0;
+    });
+  }
+
   /** Writes what the handle owes to the files. Throws if that fails, and the handle stays open. */
   save(isLast: boolean): void {
     const { row, server } = this.handle;
     const { context, persistence, settings } = server;
     const { config } = context;
     const isLogged = config.flag("appendonly");
+    if (row === 0 && isLogged) this.writeBase();
     this.hurry(
       () =>
         !persistence.isFlushing &&
@@ -270,7 +289,7 @@ export class StoreNode {
           (context.gate.reasons & LOG_FAILS) !== 0),
     );
     const endsJournal = row === 0 && persistence.attached().ring !== null;
-    let problem = row === 0 && isLogged ? this.sync() : null;
+    let problem = row === 0 && isLogged ? (this.lacksBase ? NO_BASE : this.sync()) : null;
     if (
       problem === null &&
       isLast &&
