@@ -26,7 +26,7 @@ import { FLAGS } from "./shebang.ts";
 const DEPTH_MAX = 2000;
 /** As in Redis. */
 const LOADING_MAX_MS = 500;
-/** For a library from a file or a primary: it has met that limit once, perhaps on a faster machine. */
+/** A library from a file or a primary has met that limit once, perhaps on a faster machine. */
 const RELOADING_MAX_MS = 60_000;
 const SOURCE = "@user_function";
 
