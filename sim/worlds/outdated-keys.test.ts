@@ -69,3 +69,23 @@ for (const [name, story] of Object.entries(STORIES)) {
     assert.equal(server.ask("DBSIZE"), keys);
   });
 }
+
+test("a replica that restarts and takes over keeps the keys of a slot that is moving back", () => {
+  const { primary, replica, servers, stage } = cluster(6, TIMEOUT);
+  beginMove(primary, servers[1]!);
+  for (const server of [servers[1]!, primary]) setSlot(server, "NODE", servers[1]);
+  stage.time.run(3000);
+  beginMove(servers[1]!, primary);
+  stage.time.run(1000);
+  for (const server of [primary, replica]) server.kill();
+  replica.start();
+  stage.time.run(500);
+  replica.ask("CLUSTER", "FAILOVER", "FORCE");
+  stage.time.run(2000);
+  assert.deepEqual([replica.replication("role"), replica.ask("DBSIZE")], ["master", "1"]);
+});
+
+test("a cluster replica without persistence keeps no snapshot that could win an election", () => {
+  const { replica } = cluster(6, { ...TIMEOUT, appendonly: "no", save: "" });
+  assert.ok(!replica.disk.files.has("/data/dump.rdb"));
+});

@@ -119,10 +119,17 @@ function change(order: Change, to: Answering): void {
   }
 }
 
+/** The keys of an import are counted once it is closed, when no client can add one. */
 function closeSlot(slot: number, to: Answering): void {
-  const close = (isEmpty: boolean): void => setSlot(to, (node) => node.closeSlot(slot, isEmpty));
-  if (to.state.view.slots.importing.has(slot)) to.count(slot, (keys) => close(keys === 0));
-  else close(false);
+  const { myself, slots } = to.state.view;
+  const wasImporting = slots.importing.has(slot);
+  const release = (keys: number): void => {
+    if (keys > 0 || slots.importing.has(slot) || myself.hasSlot(slot)) to.done(OK);
+    else setSlot(to, (node) => node.closeSlot(slot, true));
+  };
+  const done = (answer: ClusterAnswer): void =>
+    wasImporting && answer === OK ? to.count(slot, release) : to.done(answer);
+  setSlot({ ...to, done }, (node) => node.closeSlot(slot));
 }
 
 function giveSlot(slot: number, id: string, to: Answering): void {

@@ -140,7 +140,7 @@ export class Briefing {
       importing: listed(slots.importing),
       expendable: [
         ...own.map(([first, last]): SlotRange => [first, last]),
-        ...rangesOf([...released]),
+        ...rangesOf([...released].filter((slot) => !slots.importing.has(slot))),
       ],
     };
   }

@@ -68,7 +68,7 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     default: "no",
     summary: "Deletes snapshots that were made for replication only.",
     differs:
-      "Without save points, a member of a quorum keeps one only to replace its own snapshot.",
+      "Without save points, a cluster or quorum member keeps one only to replace its own snapshot.",
   },
   {
     name: "rdb-save-incremental-fsync",
