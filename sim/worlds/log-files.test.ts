@@ -116,3 +116,22 @@ for (const appendonly of ["yes", "no"]) {
     assert.match(String(server.ask("FUNCTION", "LOAD", "REPLACE", library)), /LOAD timeout/);
   });
 }
+
+test("a new log whose part cannot be made leaves the old one", () => {
+  const { restart, server, stage } = single();
+  server.disk.refuses = (call, path) => call === "open" && path.endsWith(".2.incr.aof");
+  for (const value of ["no", "yes"]) server.ask("CONFIG", "SET", "appendonly", value);
+  stage.time.run(700);
+  restart();
+  assert.equal(server.ask("GET", "old"), "1");
+});
+
+test("a field loads that Valkey has logged with a later expiry than Redis takes", () => {
+  const { restart, server } = single();
+  server.ask("HSET", "h", "f", "v");
+  server.kill();
+  const log = server.disk.files.get(`${FOLDER}/appendonly.aof.1.incr.aof`)!;
+  log.append(requestBytes("HPEXPIREAT h 9007199254740991 FIELDS 1 f".split(" ")));
+  restart();
+  assert.equal(server.ask("HGET", "h", "f"), "v");
+});

@@ -261,8 +261,9 @@ export class AppendOnly {
     const half: Done = (error) => {
       problem ??= error ?? stopped();
       if (!isHalf) isHalf = true;
-      else if (problem === null) this.files.rebase(base, part, end);
-      else end(problem);
+      else if (problem !== null) end(problem);
+      else if (this.files.has(part)) this.files.rebase(base, part, end);
+      else end(`${part.name} could not be made`);
     };
     let hasBegun = false;
     const begun = (): void => {

@@ -103,6 +103,10 @@ export class LogFiles {
     return { name: baseName(this.fileName, sequence), sequence };
   }
 
+  has({ name }: LogPart): boolean {
+    return this.disk.list(this.folder).includes(name);
+  }
+
   /** Why a new part cannot be made, or null. It leaves no file. */
   tryMaking({ name }: LogPart): string | null {
     const opened = this.disk.openOutput(this.pathOf(name), 0);

@@ -68,6 +68,8 @@ export function timeOrReply(
   const ms = unit === "EX" || unit === "EXAT" ? time * 1000 : time;
   const from = unit === "EX" || unit === "PX" ? db.store.now : 0;
   if (ms <= TIME_MS_MAX - from) return ms + from;
+  // Valkey takes and logs later times.
+  if (db.store.isApplying) return TIME_MS_MAX;
   reply.error(invalidExpire(name));
   return -1;
 }
