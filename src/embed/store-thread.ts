@@ -20,6 +20,7 @@ import { ringBell } from "../memory/doorbell.ts";
 import {
   H_ATTENTION,
   H_BROKEN,
+  H_CLOSING,
   H_CONTROL_LOCK,
   H_CONTROL_SERIAL,
   H_RESERVED_UNITS,
@@ -406,7 +407,17 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   close(saves = true): boolean {
     if (!this.isOpen) return false;
     this.breakIfCutOff();
-    if (saves && this.control[H_BROKEN] === 0) this.node.save(this.members.count() === 1);
+    // Of handles that close at the same time, the last to begin saves.
+    const closing = Atomics.add(this.control, H_CLOSING, 1) + 1;
+    try {
+      if (saves && this.control[H_BROKEN] === 0) this.node.save(closing >= this.members.count());
+      return this.leaveStore();
+    } finally {
+      Atomics.sub(this.control, H_CLOSING, 1);
+    }
+  }
+
+  private leaveStore(): boolean {
     const { control, members, server } = this;
     this.halt();
     this.housekeeper.giveUpLease();

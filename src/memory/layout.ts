@@ -89,6 +89,8 @@ export const H_LEASE_TIME = 133;
 export const H_TENURE = 134;
 export const H_TENURE_UNIX = 136;
 export const H_LOST_LEASES = 138;
+/** Handles of an embedded store that are within `close`. */
+export const H_CLOSING = 139;
 
 /**
  * As two halves of a double: the monotonic time until which a node of a cluster serves keys, unless

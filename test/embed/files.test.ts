@@ -53,6 +53,17 @@ describe("a store with a folder", () => {
     });
   }
 
+  test("saves by the settings that another handle has just made", async () => {
+    const dir = temporaryFolder();
+    const store = open({ dir, save: "" });
+    const other = open({ handle: store.handle });
+    other.call("CONFIG", "SET", "save", "900 1");
+    await other.close();
+    await store.close();
+    assert.ok(existsSync(path.join(dir, "dump.rdb")));
+    removeFolder(dir);
+  });
+
   test("stays open while such a base cannot be written", async () => {
     const dir = temporaryFolder();
     const store = open({ dir, save: "" });

@@ -149,8 +149,15 @@ export class StoreNode {
       coordinator.open(plan, place);
     });
     if (config.text("replicaof") !== "") releases.push(holdProcess());
-    if (config.flag("appendonly"))
-      releases.push(atExit(() => handle.guarded(() => {}) && this.sync()));
+    if (file !== "") releases.push(atExit(() => this.finishLog()));
+  }
+
+  /** The process exits without `close`. */
+  private finishLog(): void {
+    const { config, controlLog } = this.handle.server.context;
+    if (!this.handle.guarded(() => controlLog.take()) || !config.flag("appendonly")) return;
+    this.writeBase();
+    this.sync();
   }
 
   /** Runs the tasks of this thread's handles until `isDone`, or until none has come for long. */
@@ -279,6 +286,8 @@ export class StoreNode {
     const { row, server } = this.handle;
     const { context, persistence, settings } = server;
     const { config } = context;
+    // Another handle may have changed what is to be written.
+    this.handle.guarded(() => context.controlLog.take());
     const isLogged = config.flag("appendonly");
     if (row === 0 && isLogged) this.writeBase();
     this.hurry(
