@@ -10,7 +10,6 @@ import {
   NOT_AN_INTEGER,
   OOM,
   OVERFLOW,
-  STRING_TOO_LONG,
 } from "../protocol/errors.ts";
 
 /** How such errors begin. Redis gives most of them no code of their own. */
@@ -25,7 +24,6 @@ const DATA_ERRORS: readonly string[] = [
   NOT_A_FLOAT,
   OVERFLOW,
   NAN_OR_INFINITY,
-  STRING_TOO_LONG,
   "ERR hash value is not ",
   "ERR index out of range",
   "ERR resulting score is not a number",

@@ -7,7 +7,7 @@
 
 import type { Args } from "../base/args.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
-import { RDB_VERSION_DEFAULT, SLOTS } from "../limits.ts";
+import { CHUNK_BYTES_MAX, RDB_VERSION_DEFAULT, SLOTS } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
 import { H_BASE_SECONDS, H_SHARDS, S_EXPIRY_DUE, S_TIME_LOW, shardRow } from "../memory/layout.ts";
 import type { Stats } from "../observe/counters.ts";
@@ -253,7 +253,7 @@ export class StoreContext {
 
   /** Longest string that a command may make. A lowered limit does not undo what a log holds. */
   get bulkMax(): number {
-    return this.isApplying ? Math.max(this.clientBulkMax, BULK_MAX) : this.clientBulkMax;
+    return this.isApplying ? CHUNK_BYTES_MAX : this.clientBulkMax;
   }
 
   /** Like `now`, but also while a log is applied: for times that are stored, not compared. */
