@@ -1,6 +1,7 @@
 /** Stories of one server whose files move, fail in odd places, or come from Redis. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { loadLibrary } from "../../src/journal/rdb-file.ts";
 import { requestBytes } from "../../src/protocol/request.ts";
 import { Registration } from "../../src/script/registration.ts";
 import { type Directives, SimServer } from "../nodes/server.ts";
@@ -134,4 +135,26 @@ test("a field loads that Valkey has logged with a later expiry than Redis takes"
   log.append(requestBytes("HPEXPIREAT h 9007199254740991 FIELDS 1 f".split(" ")));
   restart();
   assert.equal(server.ask("HGET", "h", "f"), "v");
+});
+
+test("a rewrite that cannot write the manifest fails, and the log goes on", () => {
+  const { restart, server, stage } = single();
+  server.disk.refuses = (call, path) => call === "open" && path.endsWith(".manifest.new");
+  server.ask("BGREWRITEAOF");
+  stage.time.run(500);
+  assert.equal(server.ask("INCR", "old"), "2");
+  assert.equal(figure(server, "aof_last_bgrewrite_status"), "err");
+  restart();
+  assert.equal(server.ask("INCR", "old"), "3");
+});
+
+test("a stored library that wants a later Redis names the directive that makes it load", () => {
+  const { server } = single();
+  const library = `#!lua name=late
+    if redis.REDIS_VERSION_NUM < 0x80000 then unsupported() end
+    redis.register_function('f', function() return 1 end)`;
+  const problem = loadLibrary(server.node!.servers[0]!.context, Buffer.from(library));
+  assert.match(problem!, /reported-redis-version/);
+  const later = single({ "reported-redis-version": "8.0.0" }).server;
+  assert.equal(loadLibrary(later.node!.servers[0]!.context, Buffer.from(library)), null);
 });

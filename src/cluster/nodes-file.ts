@@ -89,7 +89,7 @@ export class NodesFile {
 
   private replace(path: string, text: string, done: Done): void {
     const { disk } = this;
-    const hasLog = disk.sizeOf(logOf(path)) > 0;
+    const hasLog = disk.sizeOf(logOf(path)) !== 0;
     this.closeLog();
     saveFile(disk, path, text, (problem) => {
       const error = problem ?? (hasLog ? disk.remove(logOf(path)) : null);

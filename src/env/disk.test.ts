@@ -65,3 +65,13 @@ for (const [code, expected] of [
     assert.equal(systemConfigHost().replaceFile(path, "new"), expected);
   });
 }
+
+test("the size of a file is unknown, not 0, if the system refuses to tell it", (t) => {
+  const stat = t.mock.method(fs, "statSync");
+  const path = fileUnderMocks(t);
+  assert.equal(waitingDisk.sizeOf(join(path, "below")), 0);
+  stat.mock.mockImplementationOnce(() => {
+    throw refusal("EACCES");
+  });
+  assert.equal(waitingDisk.sizeOf(path), null);
+});

@@ -74,8 +74,8 @@ export type Disk = {
   openOutput(path: string, kept: number): Opened<DiskFile>;
   /** Takes the place of `to` at once or not at all, whatever happens to the machine. */
   rename(from: string, to: string, done: Done): void;
-  /** Bytes in a file, 0 if there is none. */
-  sizeOf(path: string): number;
+  /** Bytes in a file, 0 if there is none; null if the system cannot tell. */
+  sizeOf(path: string): number | null;
   /** As `rename`, at once, and only as durable as the system makes it. */
   move(from: string, to: string): string | null;
   /** Gives a file a second name, which must be free. */
@@ -257,7 +257,13 @@ function systemDisk(calls: Calls): Disk {
         done(failure === null ? null : errorText(failure));
       });
     },
-    sizeOf: (path) => statSync(toPath(path), { throwIfNoEntry: false })?.size ?? 0,
+    sizeOf(path) {
+      try {
+        return statSync(toPath(path), { throwIfNoEntry: false })?.size ?? 0;
+      } catch (error) {
+        return (error as { code?: string }).code === "ENOTDIR" ? 0 : null;
+      }
+    },
     move: (from, to) => errorOf(() => renameSync(toPath(from), toPath(to))),
     link: (from, to) => errorOf(() => linkSync(toPath(from), toPath(to))),
     remove(path) {

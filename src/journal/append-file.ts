@@ -38,8 +38,10 @@ export type Turnover = {
   readonly path: string;
   /** Called once this file has all that is in front of it, and before the next one is made. */
   prepare(done: Done): void;
-  /** From now on the next file is written. */
-  done(): void;
+  /** After `prepare` has failed: whether this file may stay the last one. If not, it is retried. */
+  mayGiveUp(): boolean;
+  /** From now on the next file is written; after an error, still this one. */
+  readonly done: Done;
 };
 
 /** Called once the log up to an offset, and so many notes, are on the disk. */
@@ -289,7 +291,7 @@ export class AppendFile implements LogReader {
     run((error) => {
       if (this.file !== file) file.close();
       if (this.state === "closed") {
-        this.turnover?.done();
+        this.turnover?.done(null);
         return;
       }
       this.state = "idle";
@@ -308,15 +310,23 @@ export class AppendFile implements LogReader {
     this.advance();
   }
 
-  private turnOver(file: DiskFile, { done, path, prepare }: Turnover): void {
-    this.begin("turningOver", prepare, () => {
-      file.close();
-      this.file = null;
+  private turnOver(file: DiskFile, { done, mayGiveUp, path, prepare }: Turnover): void {
+    let problem: string | null = null;
+    const run = (ended: Done): void =>
+      prepare((error) => {
+        problem = error;
+        ended(error !== null && mayGiveUp() ? null : error);
+      });
+    this.begin("turningOver", run, () => {
       this.turnover = null;
-      this.path = path;
-      this.size = 0;
-      this.open();
-      done();
+      if (problem === null) {
+        file.close();
+        this.file = null;
+        this.path = path;
+        this.size = 0;
+        this.open();
+      }
+      done(problem);
     });
   }
 
@@ -346,6 +356,6 @@ export class AppendFile implements LogReader {
     this.state = "closed";
     this.error = null;
     this.report();
-    if (isIdle) this.turnover?.done();
+    if (isIdle) this.turnover?.done(null);
   }
 }

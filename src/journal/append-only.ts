@@ -157,7 +157,7 @@ export class AppendOnly {
     this.parts.context.files.set("log_on", 1);
     const last = this.files.manifest.increments.at(-1);
     if (!this.isComplete) {
-      // The files of an earlier run stay whole until ours replace them. A bad manifest names none.
+      // The files of an earlier run stay whole until ours replace them.
       this.files.read();
       this.rewrite(journal, done);
       return;
@@ -270,7 +270,7 @@ export class AppendOnly {
       hasBegun = true;
       journal.mark(() => {
         if (stopped()) half(null);
-        else this.turnOver(journal, part, () => half(null));
+        else this.turnOver(journal, part, half);
       });
     };
     const findLastFacts: SavePlan["findLastFacts"] = (found) =>
@@ -286,11 +286,11 @@ export class AppendOnly {
   }
 
   /** Everything behind this place of the log goes to a new part. */
-  private turnOver(journal: Journal, part: LogPart, done: () => void): void {
+  private turnOver(journal: Journal, part: LogPart, done: Done): void {
     const path = this.files.pathOf(part.name);
     if (journal.file === null) {
       journal.openFile(this.parts.disk, path, 0);
-      done();
+      done(null);
       return;
     }
     const { size } = journal.file;
@@ -298,9 +298,11 @@ export class AppendOnly {
       offset: journal.log.end,
       path,
       prepare: (ready) => this.files.addPart(part, ready),
-      done: () => {
-        this.earlierBytes += size;
-        done();
+      // Only the last part that a manifest names may have a torn end.
+      mayGiveUp: () => !this.files.mayName(part.name),
+      done: (error) => {
+        if (error === null) this.earlierBytes += size;
+        done(error);
       },
     });
     journal.beginPart();
@@ -320,7 +322,7 @@ export class AppendOnly {
       files.set("log_whole", 1);
       if (this.owesBase && !journal.file?.isFailing) this.failed(null);
       this.advance("baseWritten");
-      this.earlierBytes = disk.sizeOf(path);
+      this.earlierBytes = disk.sizeOf(path) ?? 0;
       this.countBytes(journal);
       files.set("log_base_bytes", files.get("log_bytes"));
       log("notice", "Background AOF rewrite finished successfully");

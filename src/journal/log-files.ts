@@ -27,6 +27,8 @@ export class LogFiles {
   manifest: Manifest = NO_PARTS;
   /** Named by manifests that came into place and could not be synced. */
   private readonly perhapsNamed: Map<string, LogPart> = new Map();
+  /** The files that were beside a manifest which could not be read. */
+  private unknown: readonly string[] = [];
   private readonly disk: Disk;
   private readonly config: Config;
 
@@ -57,8 +59,9 @@ export class LogFiles {
   read(): string | null {
     const name = manifestName(this.fileName);
     const read = this.disk.readText(this.pathOf(name));
-    if (!read.ok) return read.isMissing ? null : `${name}: ${read.error}`;
-    const manifest = readManifest(read.file);
+    if (!read.ok && read.isMissing) return null;
+    const manifest = read.ok ? readManifest(read.file) : read.error;
+    this.unknown = typeof manifest === "string" ? this.disk.list(this.folder) : [];
     if (typeof manifest === "string") return `${name}: ${manifest}`;
     this.manifest = manifest;
     return null;
@@ -70,9 +73,9 @@ export class LogFiles {
   adoptOld(done: Done): void {
     const { disk, fileName, oldPath } = this;
     const path = this.pathOf(fileName);
-    const isHalfDone = this.manifest.base?.name === fileName && disk.sizeOf(path) <= 0;
+    const isHalfDone = this.manifest.base?.name === fileName && disk.sizeOf(path) === 0;
     const move: Done = (error) => (error === null ? disk.rename(oldPath, path, done) : done(error));
-    if (disk.sizeOf(oldPath) <= 0 || !(this.isEmpty || isHalfDone)) {
+    if (disk.sizeOf(oldPath) === 0 || !(this.isEmpty || isHalfDone)) {
       done(null);
       return;
     }
@@ -93,14 +96,19 @@ export class LogFiles {
   /** A part for what the log gets from now on, which no manifest names yet. */
   nextPart(): LogPart {
     let sequence = nextIncrement(this.manifest);
-    while (this.perhapsNamed.has(incrementName(this.fileName, sequence))) sequence++;
+    while (this.mayName(incrementName(this.fileName, sequence))) sequence++;
     return { name: incrementName(this.fileName, sequence), sequence };
   }
 
   nextBase(): LogPart {
     let sequence = (this.manifest.base?.sequence ?? 0) + 1;
-    while (this.perhapsNamed.has(baseName(this.fileName, sequence))) sequence++;
+    while (this.mayName(baseName(this.fileName, sequence))) sequence++;
     return { name: baseName(this.fileName, sequence), sequence };
+  }
+
+  /** Whether the manifest on the disk may name a file that `manifest` does not. */
+  mayName(name: string): boolean {
+    return this.perhapsNamed.has(name) || this.unknown.includes(name);
   }
 
   has({ name }: LogPart): boolean {
@@ -185,7 +193,7 @@ export class LogFiles {
     const path = this.pathOf(manifestName(this.fileName));
     const rename: Disk["rename"] = (from, to, renamed) =>
       this.disk.rename(from, to, (error) => {
-        const isInPlace = error !== null && this.disk.sizeOf(from) === 0;
+        const isInPlace = error !== null && (this.disk.sizeOf(from) ?? 0) === 0;
         if (isInPlace) for (const part of partsOf(manifest)) this.perhapsNamed.set(part.name, part);
         renamed(error);
       });

@@ -107,8 +107,11 @@ export class NewRdbFile {
 
 /** Loads a library of a snapshot. Returns what is wrong with it, or null. */
 export function loadLibrary(context: ThreadContext, code: Uint8Array): string | null {
-  const loaded = context.services.functions.load(latin1(code, 0, code.length), true);
-  return "error" in loaded ? `a library of functions: ${loaded.error}` : null;
+  const text = latin1(code, 0, code.length);
+  const loaded = context.services.functions.load(text, true);
+  if (!("error" in loaded)) return null;
+  const hint = text.includes("REDIS_VERSION") ? " (it reads reported-redis-version)" : "";
+  return `a library of functions: ${loaded.error}${hint}`;
 }
 
 function isLoadable(bytes: Uint8Array, view: DataView, length: number): boolean {

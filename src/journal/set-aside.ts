@@ -26,7 +26,7 @@ export function setFilesAside(parts: JournalDeps): void {
   const snapshot = config.text("dbfilename");
   const logFolder = config.text("appenddirname");
   const filesIn = (path: (name: string) => string): string[] => [
-    ...(disk.sizeOf(path(snapshot)) > 0 ? [snapshot] : []),
+    ...(disk.sizeOf(path(snapshot)) !== 0 ? [snapshot] : []),
     ...disk
       .list(path(logFolder))
       .filter((name) => name.startsWith(config.text("appendfilename")))

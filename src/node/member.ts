@@ -72,7 +72,7 @@ function hasData(config: Config, { disk }: World): boolean {
   const pathOf = (name: DirectiveName): string =>
     config.host.resolvePath(config.dir, config.text(name));
   const hasFile = (["dbfilename", "appendfilename"] as const).some(
-    (name) => disk.sizeOf(pathOf(name)) > 0,
+    (name) => disk.sizeOf(pathOf(name)) !== 0,
   );
   return hasFile || disk.list(pathOf("appenddirname")).length > 0;
 }

@@ -19,7 +19,7 @@ export function keepsSyncFiles({ context, disk, isBlocking, pathOf }: JournalDep
   if (config.flag("rdb-del-sync-files")) return false;
   // The embedded store makes no file unasked. Members of a cluster or quorum that restart without
   // data wait for the others, whereas with an old snapshot they would elect each other.
-  return (!isBlocking && (cluster ?? seats) === null) || disk.sizeOf(pathOf(name)) > 0;
+  return (!isBlocking && (cluster ?? seats) === null) || disk.sizeOf(pathOf(name)) !== 0;
 }
 
 export class ReceivedFile {
@@ -82,7 +82,9 @@ export class ReceivedFile {
     if (this.problem !== null) return this.problem;
     const { disk } = this.parts;
     const end = this.last.subarray(0, FILE_END_BYTES);
-    const opened = disk.openOutput(this.path, disk.sizeOf(this.path) - this.last.length);
+    const size = disk.sizeOf(this.path) ?? 0;
+    if (size < this.last.length) return "the received file is gone or cannot be examined";
+    const opened = disk.openOutput(this.path, size - this.last.length);
     if (!opened.ok) return opened.error;
     const { file } = opened;
     const error =
