@@ -19,7 +19,7 @@ import type { StoreContext } from "./context.ts";
 /** Scripts of SCRIPT LOAD. */
 export const SIDE_SCRIPTS = 3;
 export const SIDE_LIBRARIES = 4;
-/** One row while a function is past its time: its name and its call. */
+/** One row for each thread whose function is past its time: its name and its call. */
 export const SIDE_RUNNING = 5;
 /** Scripts that only EVAL has brought, which may be evicted. */
 export const SIDE_EVAL_SCRIPTS = 6;

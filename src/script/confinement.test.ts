@@ -79,3 +79,34 @@ test("no script that may reach another key is confined", () => {
     [],
   );
 });
+
+const GET = "return redis.call('GET', keys[1])";
+const register = (body: string) => `redis.register_function('f', function(keys, args) ${body} end)`;
+const NAMED = `local function get(keys) ${GET} end redis.register_function('get', get)`;
+
+test("libraries whose functions take their keys from their first parameter are confined", () => {
+  for (const text of [
+    register(GET),
+    NAMED,
+    `${NAMED} redis.register_function{function_name = 'too', callback = get}`,
+    `local function twice(n) return 2 * n end ${register("redis.call('SET', keys[1], twice(#keys))")}`,
+    register("for _, key in ipairs(keys) do redis.call('DEL', key) end"),
+  ])
+    assert.ok(isConfined(text, commands, "library"), text);
+});
+
+test("no library that may reach another key is confined", () => {
+  const scripts = NOT_CONFINED.trim().replaceAll("KEYS", "keys").split("\n");
+  for (const text of [
+    ...scripts.map(register),
+    register("return redis.call('GET', args[1])"),
+    register("return redis.call('GET', KEYS[1])"),
+    register(`keys = args ${GET}`),
+    `${NAMED} ${register("return get(args)")}`,
+    `${NAMED} local all = {get} ${register("return all[1](args)")}`,
+    `local kept ${register(`kept = kept or function() ${GET} end return kept()`)}`,
+    `local kept ${register("local k = keys[1] local function f() redis.call('GET', k) end kept = f")}`,
+    `local kept ${register("kept = kept or keys[1] return redis.call('GET', kept)")}`,
+  ])
+    assert.ok(!isConfined(text, commands, "library"), text);
+});

@@ -3,18 +3,14 @@
  * waits for a lock once it has started, so any number of them can run at the same time.
  *
  * The proof holds if `redis.call` is only ever called directly, with a constant command whose keys
- * are elements of an unchanged KEYS. Whatever is not understood counts against the script.
+ * are elements of an unchanged KEYS. In a library, the first parameter of each registered function
+ * stands for KEYS. Whatever is not understood counts against the script.
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import type { CommandTable } from "../commands/table.ts";
 import { parse } from "../lua/parser.ts";
-import {
-  type Expression,
-  FunctionScope,
-  type GenericFor,
-  type Statement,
-  Variable,
-} from "../lua/syntax.ts";
+import type { Expression, FunctionBody, GenericFor, Statement, Variable } from "../lua/syntax.ts";
+import { type Node, walk } from "../lua/walk.ts";
 import { ROUTE_CHANNEL } from "../topology/route-bits.ts";
 
 /** Globals through which a script could change KEYS, or make a call that its text does not show. */
@@ -22,8 +18,6 @@ const WATCHED: ReadonlySet<string> = new Set(
   "KEYS redis server _G load loadstring getfenv setfenv".split(" "),
 );
 const KEYLESS: ReadonlySet<string> = new Set(["time", "ping", "echo"]);
-
-type Node = Expression | Statement;
 
 function isGlobal(node: Expression | undefined, name: string): boolean {
   return node?.kind === "global" && node.name === name;
@@ -42,67 +36,81 @@ function isRedisCall(node: Expression): boolean {
   return field === "call" || field === "pcall";
 }
 
-function isElementOfKeys(node: Expression | undefined): boolean {
-  return node?.kind === "index" && isGlobal(node.object, "KEYS");
+/** The function that a node passes to `redis.register_function`. */
+function registeredBy(node: Node): Expression | undefined {
+  if (node.kind !== "call" || redisField(node.callee) !== "register_function") return undefined;
+  const [first, second] = node.parameters;
+  if (first?.kind !== "table") return second;
+  return first.fields.find(({ key }) => key?.kind === "constant" && key.value === "callback")
+    ?.value;
 }
 
-/** Whether this is `NAME(KEYS)`. */
-function isCallWithKeys(node: Expression | undefined, name: string): boolean {
-  if (node?.kind !== "call" || node.parameters.length !== 1) return false;
-  return isGlobal(node.callee, name) && isGlobal(node.parameters[0], "KEYS");
-}
-
-function isLoopOverKeys({ values }: GenericFor): boolean {
-  const isOfKeys = isCallWithKeys(values[0], "ipairs") || isCallWithKeys(values[0], "pairs");
-  return isOfKeys && values.length === 1;
+/** The first parameters of the functions that only FCALL can call. */
+function keyParameters(block: readonly Statement[]): Set<Variable | undefined> {
+  const bodies = new Map<Variable, FunctionBody>();
+  const callbacks = new Set<Expression | undefined>();
+  const usedOtherwise = new Set<Variable>();
+  walk(block, (node) => {
+    callbacks.add(registeredBy(node));
+    if (node.kind === "localFunction") bodies.set(node.variable, node.body);
+    if (node.kind === "variable" && !callbacks.has(node)) usedOtherwise.add(node.variable);
+    return null;
+  });
+  const bodyOf = (node: Expression | undefined): FunctionBody | undefined => {
+    if (node?.kind === "function") return node.body;
+    const isOwn = node?.kind === "variable" && !usedOtherwise.has(node.variable);
+    return isOwn ? bodies.get(node.variable) : undefined;
+  };
+  return new Set([...callbacks].map((node) => bodyOf(node)?.parameters[0]));
 }
 
 /** What a script does with KEYS and `redis.call`. */
 class Uses {
   /** The arguments of each `redis.call`. */
   readonly calls: (readonly Expression[])[] = [];
-  /** A watched global is used in a way that is not understood. */
+  /** One of them, or a watched global, is used in a way that is not understood. */
   escapes = false;
   /** Variables whose first value is an element of KEYS. */
   private readonly keys: Set<Variable> = new Set();
+  /** Null unless this is a library. */
+  private readonly keyParameters: ReadonlySet<Variable | undefined> | null;
 
-  constructor(block: readonly Statement[]) {
-    // No recursion: a chain of operators is as deep as it is long.
-    const open: unknown[] = [block];
-    while (open.length > 0 && !this.escapes) {
-      const part = open.pop();
-      const isLeaf = part instanceof Variable || part instanceof FunctionScope;
-      if (isLeaf || typeof part !== "object" || part === null) continue;
-      const inner = "kind" in part ? this.visit(part as Node) : null;
-      for (const child of inner ?? Object.values(part)) open.push(child);
-    }
+  constructor(block: readonly Statement[], isLibrary: boolean) {
+    this.keyParameters = isLibrary ? keyParameters(block) : null;
+    walk(block, (node) => (this.escapes ? [] : this.visit(node)));
   }
 
-  /** Returns the parts of a node that remain to be looked at; null for all of them. */
   private visit(node: Node): readonly unknown[] | null {
     switch (node.kind) {
       case "global":
         this.escapes = WATCHED.has(node.name);
         return [];
+      case "variable":
+        this.escapes = this.isKeys(node);
+        return [];
+      case "function":
+      case "localFunction":
+        this.escapes = this.keepsKeys(node.body);
+        return null;
       case "index":
-        if (isElementOfKeys(node)) return [node.key];
+        if (this.isElementOfKeys(node)) return [node.key];
         return redisField(node) === null || isRedisCall(node) ? null : [];
       case "unary":
-        return isGlobal(node.operand, "KEYS") ? [] : null;
+        return this.isKeys(node.operand) ? [] : null;
       case "call":
-        if (!isRedisCall(node.callee)) return isCallWithKeys(node, "unpack") ? [] : null;
+        if (!isRedisCall(node.callee)) return this.isCallWithKeys(node, "unpack") ? [] : null;
         this.calls.push(node.parameters);
         return node.parameters;
       case "assign":
-        this.escapes = node.targets.some(isElementOfKeys);
+        this.escapes = node.targets.some((target) => this.isElementOfKeys(target));
         return null;
       case "local":
         for (const [i, variable] of node.variables.entries()) {
-          if (isElementOfKeys(node.values[i])) this.keys.add(variable);
+          if (this.isElementOfKeys(node.values[i])) this.keys.add(variable);
         }
         return null;
       case "genericFor":
-        if (!isLoopOverKeys(node)) return null;
+        if (!this.isLoopOverKeys(node)) return null;
         if (node.variables[1] !== undefined) this.keys.add(node.variables[1]);
         return node.block;
       default:
@@ -110,10 +118,37 @@ class Uses {
     }
   }
 
+  /** A library can keep a closure for a later call, which has other keys. */
+  private keepsKeys({ scope }: FunctionBody): boolean {
+    const { keyParameters, keys } = this;
+    if (keyParameters === null) return false;
+    return [...scope.upvalues].some((one) => keyParameters.has(one) || keys.has(one));
+  }
+
+  private isKeys(node: Expression | undefined): boolean {
+    if (this.keyParameters === null) return isGlobal(node, "KEYS");
+    return node?.kind === "variable" && this.keyParameters.has(node.variable);
+  }
+
+  private isElementOfKeys(node: Expression | undefined): boolean {
+    return node?.kind === "index" && this.isKeys(node.object);
+  }
+
+  /** Whether this is `NAME(KEYS)`. */
+  private isCallWithKeys(node: Expression | undefined, name: string): boolean {
+    if (node?.kind !== "call" || node.parameters.length !== 1) return false;
+    return isGlobal(node.callee, name) && this.isKeys(node.parameters[0]);
+  }
+
+  private isLoopOverKeys({ values }: GenericFor): boolean {
+    const isOfKeys = ["ipairs", "pairs"].some((name) => this.isCallWithKeys(values[0], name));
+    return isOfKeys && values.length === 1;
+  }
+
   /** Whether all values of an expression are declared keys, or nil. */
   isKey(node: Expression): boolean {
     if (node.kind === "variable") return this.keys.has(node.variable) && !node.variable.isAssigned;
-    return isElementOfKeys(node) || isCallWithKeys(node, "unpack");
+    return this.isElementOfKeys(node) || this.isCallWithKeys(node, "unpack");
   }
 }
 
@@ -136,8 +171,12 @@ function isConfinedCall(words: readonly Expression[], uses: Uses, commands: Comm
   return true;
 }
 
-/** `text` must be known to compile. */
-export function isConfined(text: string, commands: CommandTable): boolean {
-  const uses = new Uses(parse(text, "").block);
+/** `text` must be known to compile. A library is confined as a whole or not at all. */
+export function isConfined(
+  text: string,
+  commands: CommandTable,
+  kind: "script" | "library" = "script",
+): boolean {
+  const uses = new Uses(parse(text, "").block, kind === "library");
   return !uses.escapes && uses.calls.every((words) => isConfinedCall(words, uses, commands));
 }

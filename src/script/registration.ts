@@ -11,6 +11,7 @@ import { toText } from "../lua/operate.ts";
 import { type LuaFunction, LuaTable, type LuaValue } from "../lua/table.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { Script } from "../server/scripts.ts";
+import { isConfined } from "./confinement.ts";
 import { parseLibraryHead, problemOfName } from "./library-head.ts";
 import {
   CONSTANTS,
@@ -99,7 +100,13 @@ export class Registration {
   /** As `read`, for a text that is known to be right. */
   compile(name: string, code: string, text: string): Library {
     const functions = this.run(() => this.full.call(this.full.compile(code, SOURCE), []));
-    return { name, text, functions: [...functions.values()] };
+    const { commands, threads } = this.context;
+    const locking = { isConfined: threads > 1 && isConfined(code, commands, "library") };
+    return {
+      name,
+      text,
+      functions: [...functions.values()].map((one) => ({ ...one, ...locking })),
+    };
   }
 
   private run(load: () => void): Map<string, LibraryFunction> {

@@ -75,8 +75,12 @@ describe("scripts on several threads", needsOurs(), () => {
   });
 
   /** Whether any two runs of SLOW overlap, with one client for each key. */
-  async function overlap(clients: readonly RespClient[], keyOf: (n: number) => string) {
-    const answers = await Promise.all(clients.map((one, n) => one.call("EVAL", SLOW, 1, keyOf(n))));
+  async function overlap(
+    clients: readonly RespClient[],
+    keyOf: (n: number) => string,
+    call = ["EVAL", SLOW],
+  ) {
+    const answers = await Promise.all(clients.map((one, n) => one.call(...call, 1, keyOf(n))));
     const spans = answers.map(({ raw }) =>
       raw
         .toString()
@@ -91,6 +95,39 @@ describe("scripts on several threads", needsOurs(), () => {
     const clients = await Promise.all(Array.from({ length: 2 * THREADS }, () => server.connect()));
     await until("two scripts overlap", () => overlap(clients, (n) => `own:${n}`));
     assert.equal(await overlap(clients, () => "shared"), false);
+  });
+
+  test("functions run at the same time only if their keys differ", async () => {
+    const clients = await Promise.all(Array.from({ length: 2 * THREADS }, () => server.connect()));
+    const library = `#!lua name=slow\nredis.register_function('slow', function(KEYS) ${SLOW} end)`;
+    await clients[0]!.call("FUNCTION", "LOAD", library);
+    const call = ["FCALL", "slow"];
+    await until("two functions overlap", () => overlap(clients, (n) => `own:${n}`, call));
+    assert.equal(await overlap(clients, () => "shared", call), false);
+  });
+
+  test("two endless functions show in FUNCTION STATS and can be killed", async (t) => {
+    const own = await startZeroHop({ threads: 2, "busy-reply-threshold": 500 });
+    t.after(() => own.stop());
+    const first = await own.connect();
+    const body = "redis.register_function('endless', function() while true do end end)";
+    await first.call("FUNCTION", "LOAD", `#!lua name=endless\n${body}`);
+    const second = await own.connect();
+    await second.call("PING");
+    const admin = await own.connect();
+    await admin.call("PING");
+    const ends: string[] = [];
+    const calls = [first, second].map(async (one) =>
+      ends.push(await say(one, "FCALL", "endless", 0)),
+    );
+    await until("one is late", async () => /endless/.test(await say(admin, "FUNCTION", "STATS")));
+    await until("both have ended", async () => {
+      await admin.call("FUNCTION", "KILL");
+      return ends.length === 2;
+    });
+    await Promise.all(calls);
+    for (const end of ends) assert.match(end, /^-ERR Script killed|^-BUSY/);
+    assert.doesNotMatch(await say(admin, "FUNCTION", "STATS"), /endless/);
   });
 
   test("commands that need every shard get their turn between parallel scripts", async () => {

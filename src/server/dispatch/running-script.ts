@@ -58,8 +58,10 @@ function busy(word: string): string {
 const BUSY_SCRIPT: string = busy("SCRIPT");
 const BUSY_FUNCTION: string = busy("FUNCTION");
 
-/** The only row of its table. */
-const ROW = rangeOf(latin1Bytes("running"));
+function rowOf(thread: number): ReturnType<typeof rangeOf> {
+  return rangeOf(latin1Bytes(String(thread)));
+}
+
 /** Bytes of an argument that FUNCTION STATS shows. */
 const SHOWN_BYTES = 128;
 
@@ -115,23 +117,25 @@ export class RunningScript implements RunningHost {
     if ((state & IS_LATE) === 0) return;
     Atomics.sub(this.control, H_LATE_SCRIPTS, 1);
     if ((state & IS_FUNCTION) !== 0) {
-      const { tables } = this.parts;
+      const { context, tables } = this.parts;
       tables.lock();
-      tables.clear(SIDE_RUNNING);
+      const p = tables.find(SIDE_RUNNING, rowOf(context.thread));
+      if (p !== 0) tables.remove(SIDE_RUNNING, p);
       tables.unlock();
     }
     this.parts.ringAll();
   }
 
-  /** Writes down which function runs, for other threads. Functions run one at a time. */
+  /** Writes down which function runs, for other threads. */
   private tell(): void {
     const { beganMs, name } = this;
     const args = this.args!;
     const words = Array.from({ length: args.count }, (_, i) => args.head(i, SHOWN_BYTES));
-    const { tables } = this.parts;
+    const { context, tables } = this.parts;
+    const text = latin1Bytes(JSON.stringify({ beganMs, name, words }));
     tables.lock();
     // Without memory for it nobody sees it.
-    tables.addText(SIDE_RUNNING, ROW, 0, latin1Bytes(JSON.stringify({ beganMs, name, words })));
+    tables.addText(SIDE_RUNNING, rowOf(context.thread), 0, text);
     tables.unlock();
   }
 
@@ -140,7 +144,9 @@ export class RunningScript implements RunningHost {
     if (refusal !== BUSY_FUNCTION) return refusal;
     const { context, tables } = this.parts;
     tables.lock();
-    const p = tables.find(SIDE_RUNNING, ROW);
+    let p = 0;
+    for (let thread = 0; thread < context.threads; thread++)
+      p ||= tables.find(SIDE_RUNNING, rowOf(thread));
     const bytes = p === 0 ? null : tables.textOf(p);
     tables.unlock();
     if (bytes === null) return null;
