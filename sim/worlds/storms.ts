@@ -21,7 +21,20 @@ const FILES: readonly Directives[] = [
   { appendonly: "no", save: "3600 1" },
   { appendonly: "no", save: "" },
 ];
-const FAULTS: Faults = { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS };
+const FAULTS: Faults = {
+  ...OF_MACHINES,
+  ...OF_NETWORKS,
+  ...OF_MEMBERS,
+  "slow start"(server, stage) {
+    const { directives } = server;
+    server.kill();
+    server.directives = { ...directives, "key-load-delay": 1e9 };
+    server.start();
+    server.directives = directives;
+    stage.time.run(stage.random.below(3000));
+    return () => void server.ask("CONFIG", "SET", "key-load-delay", 0);
+  },
+};
 
 type Storm = {
   readonly servers: readonly SimServer[];

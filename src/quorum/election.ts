@@ -58,6 +58,8 @@ export type ElectionHost = {
   readonly isIntact?: boolean;
   /** It must not stand yet, whatever its position. */
   readonly isGathering?: boolean;
+  /** A member is up whose data cannot be ranked yet. */
+  readonly awaitsLoad?: boolean;
   /** An operator has given up the data of the members that are missing. */
   readonly acceptsLoss?: boolean;
   /** The member that wins ties, a scope's writer; empty for none. */
@@ -308,6 +310,7 @@ export class Election {
   }
 
   private isBestKnown(candidate: string, position: Position, now: number): boolean {
+    if (this.host.awaitsLoad) return false;
     const live = this.livePeers(now);
     if (live.length < this.settings.others.length && !this.host.suffices(position)) return false;
     return live.every(

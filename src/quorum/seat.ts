@@ -16,6 +16,7 @@ import type { Tenure } from "../topology/tenure.ts";
 import type { Assignment } from "./assignment.ts";
 import { Election, type ElectionHost, type ElectionSettings, type Vote } from "./election.ts";
 import type { LeaseEnd } from "./lease.ts";
+import { LoadingMembers } from "./loading-members.ts";
 import type { Position, SeatMessage } from "./message.ts";
 import type { SeatFile } from "./seat-file.ts";
 import { formatParts, parseParts, Succession } from "./succession.ts";
@@ -68,8 +69,9 @@ export class Seat implements ElectionHost {
   private promotions = 0;
   private saved: SavedSeat;
   private known: Position = NOTHING;
-  /** Until its data is loaded, a member neither stands nor votes. */
-  private isLoading = true;
+  /** A member stands and votes only when ready: not within a full sync or a held-up stream. */
+  private data: "starting" | "busy" | "ready" = "starting";
+  private readonly loading: LoadingMembers;
   /** It was elected only to hand its data over. */
   private wasElectedToStandIn = false;
   /** An operator has accepted the loss of what the missing members have. */
@@ -82,7 +84,8 @@ export class Seat implements ElectionHost {
   private followed = 0;
   /** Null unless the data is ranked by the scopes that there were before. */
   private succession: Succession | null = null;
-  private awaited = "";
+  /** What the log has said last of a wait for other members. */
+  private waitText = "";
   /** A generation from before the prefix was removed for a time; 0 for none. */
   private outdated = 0;
   /** The last write of an owner that resigned in favour of this member. */
@@ -98,6 +101,7 @@ export class Seat implements ElectionHost {
     this.clock = parts.clock;
     this.random = parts.random;
     this.saved = parts.votes.get(parts.listed.prefix) ?? NEW_SEAT;
+    this.loading = new LoadingMembers(parts.clock, parts.settings.downAfterMs);
     this.election = new Election(parts.settings, this, this.saved);
   }
 
@@ -135,10 +139,13 @@ export class Seat implements ElectionHost {
 
   tick(): void {
     this.spreadMove();
-    if (!this.isLoading || this.election.phase !== "follower") this.election.tick();
+    if (this.data === "ready" || this.election.phase !== "follower") this.election.tick();
+    else if (this.data === "starting") this.broadcast(this.loading.heartbeat(this.election.epoch));
     this.spreadOrigin();
     const succession = this.election.hasPrimary ? null : this.succession;
-    if (succession !== null) this.askForParts(succession);
+    if (succession !== null)
+      this.broadcast({ verb: "EARLIER", parts: formatParts(succession.own), asks: true });
+    this.logWait(succession?.missing ?? []);
     if (this.isLooking) return;
     this.isLooking = true;
     const fetch = this.isPrimarySeat ? succession?.nextFetch(this.parts.votes.prefixes) : null;
@@ -155,23 +162,34 @@ export class Seat implements ElectionHost {
     return this.succession?.isComplete === false;
   }
 
-  private askForParts({ missing, own }: Succession): void {
-    const { log, send, settings } = this.parts;
-    for (const id of settings.others)
-      send(id, { verb: "EARLIER", parts: formatParts(own), asks: true });
-    const awaited = missing.join(", ");
-    if (awaited !== "" && awaited !== this.awaited)
-      log(`the prefixes have changed; waiting to hear what ${awaited} had before`);
-    this.awaited = awaited;
+  /** With `min-sync-replicas`, the voters vouch for the data themselves. */
+  get awaitsLoad(): boolean {
+    return (
+      !this.parts.settings.syncReplicas && !this.acceptsLoss && this.loading.awaited.length > 0
+    );
+  }
+
+  private logWait(missing: readonly string[]): void {
+    let text = "";
+    if (missing.length > 0)
+      text = `the prefixes have changed; waiting to hear what ${missing.join(", ")} had before`;
+    else if (this.awaitsLoad && this.data === "ready" && !this.election.hasPrimary)
+      text = `waiting for ${this.loading.awaited.join(", ")} to finish loading`;
+    if (text !== "" && text !== this.waitText) this.parts.log(text);
+    this.waitText = text;
+  }
+
+  private broadcast(message: SeatMessage): void {
+    for (const id of this.parts.settings.others) this.send(id, message);
   }
 
   spreadMove(): void {
-    const { assignment, send, settings } = this.parts;
-    if (assignment.move.epoch === 0) return;
-    for (const id of settings.others) send(id, { ...assignment.move, verb: "WRITER" });
+    const { move } = this.parts.assignment;
+    if (move.epoch !== 0) this.broadcast({ ...move, verb: "WRITER" });
   }
 
   heard(from: string, message: SeatMessage): void {
+    if (this.loading.heard(from, message)) return;
     switch (message.verb) {
       case "WRITER":
         this.parts.assignment.heard(message);
@@ -204,7 +222,7 @@ export class Seat implements ElectionHost {
 
   private heardParts(from: string, parts: Parts, asks: boolean): void {
     this.succession?.hear(from, parts);
-    if (!asks || this.succession !== null || this.isLoading) return;
+    if (!asks || this.succession !== null || this.data !== "ready") return;
     this.send(from, { verb: "EARLIER", parts: "", asks: false });
     // The prefix was removed and has come back, and this member's files have missed both.
     const own = this.parts.primaryGeneration();
@@ -219,7 +237,7 @@ export class Seat implements ElectionHost {
     this.order({ kind: "look" }, () => {
       // The primary stops counting this member two heartbeats before it may vote.
       const isOld = Boolean(syncReplicas) && this.clock.monotonicMs() - askedMs > heartbeatMs;
-      if (!this.isLoading && !isOld) vote();
+      if (this.data === "ready" && !isOld) vote();
     });
   }
 
@@ -230,7 +248,8 @@ export class Seat implements ElectionHost {
       const isGone = isTorn || order.kind === "drop";
       this.isTorn = isTorn;
       this.isIntact = holding.isIntact === true;
-      this.isLoading = isLoading;
+      if (!isLoading) this.data = "ready";
+      else if (this.data === "ready") this.data = "busy";
       this.noteEarlier(holding);
       this.known = this.rank(holding);
       const isNew =
@@ -294,7 +313,7 @@ export class Seat implements ElectionHost {
   /** Lets an empty member be elected. False if this one is not waiting for a copy. */
   acceptLoss(): boolean {
     const isSync = Boolean(this.parts.settings.syncReplicas);
-    const isWaiting = !this.suffices(this.known) || isSync || this.isGathering;
+    const isWaiting = !this.suffices(this.known) || isSync || this.isGathering || this.awaitsLoad;
     if (!isWaiting || this.election.hasPrimary) return false;
     if (isSync) this.parts.log(VOIDED);
     this.acceptsLoss = true;
@@ -380,9 +399,8 @@ export class Seat implements ElectionHost {
   }
 
   private spreadOrigin(): void {
-    const { send, settings } = this.parts;
-    if (this.reign?.owner !== settings.id) return;
-    for (const id of settings.others) send(id, { ...this.reign.origin, verb: "ORIGIN" });
+    if (this.reign?.owner !== this.parts.settings.id) return;
+    this.broadcast({ ...this.reign.origin, verb: "ORIGIN" });
   }
 
   /** Makes the data follow the owner, or drops a copy that this member does not need. */

@@ -1,0 +1,49 @@
+/**
+ * The members that have started and are still loading their files. Any of them may have the best
+ * copy, so an election waits for them: but not for one that crashes in one load after another.
+ */
+import type { Clock } from "../env/env.ts";
+import { LOADING, type SeatMessage } from "./message.ts";
+
+const ATTEMPTS_MAX = 3;
+
+type Load = { readonly heardMs: number; readonly beat: number; readonly attempts: number };
+
+export class LoadingMembers {
+  private readonly clock: Clock;
+  private readonly downAfterMs: number;
+  private readonly loads: Map<string, Load> = new Map();
+  private beats = 0;
+
+  constructor(clock: Clock, downAfterMs: number) {
+    this.clock = clock;
+    this.downAfterMs = downAfterMs;
+  }
+
+  /** What this member sends while it loads. */
+  heartbeat(epoch: number): SeatMessage {
+    const position = { generation: 0, offset: this.beats++ };
+    return { verb: "HB", epoch, answers: LOADING, position, isEligible: false };
+  }
+
+  /** True if the message says nothing but that its sender is loading. */
+  heard(from: string, message: SeatMessage): boolean {
+    if (message.verb !== "HB") return false;
+    if (message.answers !== LOADING) {
+      this.loads.delete(from);
+      return false;
+    }
+    const last = this.loads.get(from);
+    const beat = message.position.offset;
+    const attempts = last === undefined ? 1 : last.attempts + Number(beat <= last.beat);
+    this.loads.set(from, { heardMs: this.clock.monotonicMs(), beat, attempts });
+    return true;
+  }
+
+  get awaited(): string[] {
+    const sinceMs = this.clock.monotonicMs() - this.downAfterMs;
+    return [...this.loads]
+      .filter(([, { attempts, heardMs }]) => heardMs > sinceMs && attempts <= ATTEMPTS_MAX)
+      .map(([id]) => id);
+  }
+}
