@@ -34,6 +34,8 @@ const TURN_ROUNDS = 8;
 /** How long a call waits for the first handle's thread. */
 const PATIENCE_MS = 10_000;
 const POLL_MS = 0.2;
+/** An append-only file that has failed is tried again within this time. */
+const REOPEN_MS = 1050;
 
 const OWN_PORT =
   "The port of an embedded store belongs to its application: use listen() and close().";
@@ -149,7 +151,7 @@ export class StoreNode {
       coordinator.open(plan, place);
     });
     if (config.text("replicaof") !== "") releases.push(holdProcess());
-    if (file !== "") releases.push(atExit(() => this.finishLog()));
+    releases.push(atExit(() => this.finishLog()));
   }
 
   /** The process exits without `close`. */
@@ -204,7 +206,14 @@ export class StoreNode {
 
   /** Of the first handle: waits until all changes are on the disk. Returns the error, or null. */
   private sync(): string | null {
-    const { persistence } = this.handle.server;
+    const { context, persistence } = this.handle.server;
+    const untilMs = systemWaiting.now() + REOPEN_MS;
+    this.hurry(() => {
+      if (context.files.get("log_failed") === 0) return true;
+      const isLate = systemWaiting.now() > untilMs;
+      this.handle.work(() => persistence.tick());
+      return isLate;
+    });
     return this.finish((done) => persistence.syncLog(done)) === null ? this.commit() : NOT_LOGGED;
   }
 
@@ -273,12 +282,17 @@ export class StoreNode {
   private writeBase(): void {
     const { context, persistence } = this.handle.server;
     const { files } = context;
+    if (!this.lacksBase) return;
+    // Earlier failures must neither delay this try nor pass for its result.
+    const failures = files.get("rewrite_failures");
+    files.set("rewrite_failures", 0);
     this.hurry(() => {
       if (!this.lacksBase) return true;
       this.handle.work(() => persistence.tick());
       const isIdle = files.get("log_on") !== 0 && files.get("rewriting_since") === 0;
       return isIdle && files.get("rewrite_failures") > 0;
     });
+    if (this.lacksBase) files.set("rewrite_failures", failures + files.get("rewrite_failures"));
   }
 
   /** Writes what the handle owes to the files. Throws if that fails, and the handle stays open. */

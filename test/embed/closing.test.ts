@@ -1,0 +1,114 @@
+/** What the files of an embedded store hold, in whatever order and way its handles end. */
+import assert from "node:assert/strict";
+import fs, { rmSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import path from "node:path";
+import { type TestContext, test } from "node:test";
+import { Worker } from "node:worker_threads";
+import { open } from "../../src/entries/index.ts";
+import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { runProgram } from "../support/servers.ts";
+import { newWords, resultOf } from "./support.ts";
+
+const INDEX: string = JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href);
+
+function folder(t: TestContext): string {
+  const dir = temporaryFolder();
+  t.after(() => removeFolder(dir));
+  return dir;
+}
+
+/** A worker whose program has `store`, `words` and `post`. */
+function inWorker(t: TestContext, options: object, program: string, words = newWords(1)): Worker {
+  const source = `import(${INDEX}).then(async ({ open }) => {
+    const { parentPort, workerData: { options, words } } = require("node:worker_threads");
+    const post = (value) => parentPort.postMessage(value);
+    const store = open(options);
+    ${program} })`;
+  const worker = new Worker(source, { eval: true, workerData: { options, words } });
+  t.after(() => worker.terminate());
+  return worker;
+}
+
+async function kept(options: object, ...keys: string[]): Promise<unknown> {
+  const store = open({ ...options, save: "" });
+  const values = store.call("MGET", ...keys);
+  await store.close();
+  return values;
+}
+
+test("handles that close at the same time save the writes of all", async (t) => {
+  const dir = folder(t);
+  const store = open({ dir });
+  const words = newWords(2);
+  // Each stops where it has decided whether to save and still has its row, until both are there.
+  const program = `post(); Atomics.wait(words, 0, 0);
+    store.incr("n");
+    const { node } = store.thread;
+    const close = node.close.bind(node);
+    node.close = () => {
+      Atomics.add(words, 1, 1); Atomics.notify(words, 1); Atomics.wait(words, 1, 1); close();
+    };
+    await store.close(); post();`;
+  const workers = [1, 2].map(() => inWorker(t, { handle: store.handle }, program, words));
+  await Promise.all(workers.map(resultOf));
+  await store.close();
+  Atomics.store(words, 0, 1);
+  Atomics.notify(words, 0);
+  await Promise.all(workers.map(resultOf));
+  assert.deepEqual(await kept({ dir }, "n"), ["2"]);
+});
+
+async function exitAfterSwitch(dir: string, options: object, end: string): Promise<void> {
+  const source = `import { open } from ${INDEX};
+    process.chdir(${JSON.stringify(dir)});
+    const store = open(${JSON.stringify(options)});
+    store.set("before", "1");
+    open({ handle: store.handle }).call("CONFIG", "SET", "appendonly", "yes");
+    store.set("after", "2"); ${end}`;
+  const { stderr } = await runProgram(process.execPath, ["--input-type=module", "-e", source]);
+  assert.equal(stderr, "");
+  assert.deepEqual(await kept({ dir, appendonly: true }, "before", "after"), ["1", "2"]);
+}
+
+test("an exit right after appendonly is switched on leaves a whole log", async (t) => {
+  for (const end of ["", "process.exit();"])
+    await exitAfterSwitch(folder(t), { dir: ".", save: "" }, end);
+});
+
+test("so it does in a store that was opened without dir", async (t) => {
+  await exitAfterSwitch(folder(t), {}, "");
+});
+
+test("each close() tries again to write the first base", async (t) => {
+  const dir = folder(t);
+  const store = open({ dir, save: "" });
+  writeFileSync(path.join(dir, "appendonlydir"), "no folder");
+  store.call("CONFIG", "SET", "appendonly", "yes");
+  store.set("k", "v");
+  await assert.rejects(store.close(), /has no base/);
+  await assert.rejects(store.close(), /has no base/);
+  assert.match(String(store.call("INFO", "persistence")), /aof_rewrites_consecutive_failures:2/);
+  assert.equal(store.call("CONFIG", "SET", "appendonly", "yes"), "OK");
+  rmSync(path.join(dir, "appendonlydir"));
+  await store.close();
+  assert.deepEqual(await kept({ dir, appendonly: true }, "k"), ["v"]);
+});
+
+test("each close() tries again to append to the log", async (t) => {
+  const options = { dir: folder(t), appendonly: true, save: "" };
+  const store = open(options);
+  const full = t.mock.method(fs, "writeSync", () => {
+    throw Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
+  });
+  syncBuiltinESMExports();
+  try {
+    assert.throws(() => store.set("k", "v"), { code: "MISCONF" });
+    await assert.rejects(store.close(), { code: "DATA" });
+  } finally {
+    full.mock.restore();
+    syncBuiltinESMExports();
+  }
+  await store.close();
+  assert.deepEqual(await kept(options, "k"), ["v"]);
+});
