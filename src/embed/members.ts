@@ -27,8 +27,14 @@ const RESERVED = 6;
 const UNFLUSHED = 7;
 const PINNED = 8;
 
+/** Behind the rows: the state of the handle that made the store, whose row 0 may go to another. */
+const CREATOR: number = HANDLES_MAX * ROW_WORDS;
+const CREATOR_STATES: readonly CreatorState[] = ["open", "closing", "gone"];
+
+export type CreatorState = "open" | "closing" | "gone";
+
 export function membersBytes(): number {
-  return HANDLES_MAX * ROW_WORDS * 4;
+  return (CREATOR + 1) * 4;
 }
 
 /** Index of the word that is 1 while a call of this handle runs. */
@@ -54,7 +60,16 @@ export class Members {
     return -1;
   }
 
+  get creator(): CreatorState {
+    return CREATOR_STATES[Atomics.load(this.words, CREATOR)]!;
+  }
+
+  set creator(state: CreatorState) {
+    Atomics.store(this.words, CREATOR, CREATOR_STATES.indexOf(state));
+  }
+
   free(row: number): void {
+    if (row === 0) this.creator = "gone";
     const at = row * ROW_WORDS;
     for (let word = NODE_THREAD; word < ROW_WORDS; word++) this.words[at + word] = 0;
     Atomics.store(this.words, at + THREAD, 0);

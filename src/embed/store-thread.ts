@@ -374,6 +374,11 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   reap(): void {
     reapEnded(this.reaper);
     throwIfBroken(this.control);
+    this.node.refuseUnloggedWrites();
+  }
+
+  canLog(): boolean {
+    return this.node.canLog();
   }
 
   private giveBack(row: number): boolean {
@@ -407,7 +412,8 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   close(saves = true): boolean {
     if (!this.isOpen) return false;
     this.breakIfCutOff();
-    // Of handles that close at the same time, the last to begin saves.
+    if (saves) this.guarded(() => this.reap());
+    // Of handles that close at the same time, the last to begin counts as the last.
     const closing = Atomics.add(this.control, H_CLOSING, 1) + 1;
     try {
       if (saves && this.control[H_BROKEN] === 0) this.node.save(closing >= this.members.count());

@@ -28,8 +28,8 @@ export type StoreOptions = {
   /** Longest string, and longest argument of a connection of `listen`. */
   protoMaxBulkLen?: OptionValue | undefined;
   /**
-   * Folder of a snapshot of the data: read when the store is opened, written when its last handle
-   * is closed, and in between as `save` says. Without it nothing is written.
+   * Folder of a snapshot of the data: read when the store is opened, written when its first or last
+   * handle is closed, and in between as `save` says. Without it nothing is written.
    */
   dir?: string | undefined;
   /** "300 100 60 10000": after so many seconds if there were so many changes; "" is never. */

@@ -1,11 +1,13 @@
 /** What the files of an embedded store hold, in whatever order and way its handles end. */
 import assert from "node:assert/strict";
-import fs, { rmSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import fs, { existsSync, rmSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { Worker } from "node:worker_threads";
-import { open } from "../../src/entries/index.ts";
+import type { StoreThread } from "../../src/embed/store-thread.ts";
+import { open, type Store, type StoreHandle } from "../../src/entries/index.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram } from "../support/servers.ts";
 import { newWords, resultOf } from "./support.ts";
@@ -111,4 +113,100 @@ test("each close() tries again to append to the log", async (t) => {
   }
   await store.close();
   assert.deepEqual(await kept(options, "k"), ["v"]);
+});
+
+const REFUSED: RegExp = /'appendonly'.* the handle that made this store/;
+/** Waits outside of any call, where a worker can be terminated without harm. */
+const IDLE = "post(store.handle); Atomics.wait(words, 0, 0);";
+
+/** A handle of a store whose creator has set `k` and was terminated. */
+async function orphan(t: TestContext, options: object, program = ""): Promise<Store> {
+  const worker = inWorker(t, options, `store.set("k", "v"); ${program} ${IDLE}`);
+  const store = open({ handle: (await resultOf(worker)) as StoreHandle });
+  await worker.terminate();
+  return store;
+}
+
+test("once the creator is closed, appendonly is refused, and save and dir work", async (t) => {
+  const dir = folder(t);
+  const store = open({ dir: folder(t), save: "", enableProtectedConfigs: "yes" });
+  const program = `post(); await new Promise((go) => parentPort.once("message", go));
+    let answer;
+    try { answer = store.call("CONFIG", "SET", "appendonly", "yes"); }
+    catch (error) { answer = error.message; }
+    store.call("CONFIG", "SET", "save", "900 1", "dir", ${JSON.stringify(dir)});
+    store.set("k", "v");
+    await store.close(); post(answer);`;
+  const worker = inWorker(t, { handle: store.handle }, program);
+  await once(worker, "message");
+  await store.close();
+  worker.postMessage(null);
+  assert.match(String(await resultOf(worker)), REFUSED);
+  assert.deepEqual(await kept({ dir }, "k"), ["v"]);
+});
+
+test("a handle that is opened after the creator's close is refused appendonly too", async (t) => {
+  const store = open({ dir: folder(t), appendonly: true });
+  const other = open({ handle: store.handle });
+  await store.close();
+  const late = open({ handle: other.handle });
+  assert.throws(() => late.call("CONFIG", "SET", "appendonly", "yes"), REFUSED);
+  await Promise.all([late.close(), other.close()]);
+});
+
+test("appendonly is refused once the creator is terminated", async (t) => {
+  const store = await orphan(t, { dir: folder(t) });
+  assert.throws(() => store.call("CONFIG", "SET", "appendonly", "yes"), REFUSED);
+  await store.close();
+});
+
+test("writes are refused if the creator is terminated before it begins the log", async (t) => {
+  const program = `store.call("CONFIG", "SET", "appendonly", "yes");`;
+  const store = await orphan(t, { dir: folder(t) }, program);
+  assert.throws(() => store.set("k", "lost"), { code: "MISCONF" });
+  await store.close();
+});
+
+test("a later handle leaves the log of a terminated creator as it is", async (t) => {
+  const options = { dir: folder(t), appendonly: true, save: "" };
+  const store = await orphan(t, options);
+  const late = open({ handle: store.handle });
+  // Tasks run in the order of their times, so this one follows the handle's first housekeeping.
+  let hasKeptHouse = false;
+  const { thread } = late as unknown as { thread: StoreThread };
+  thread.after(100, () => (hasKeptHouse = true));
+  thread.hurry(() => hasKeptHouse);
+  await Promise.all([late.close(), store.close()]);
+  assert.deepEqual(await kept(options, "k"), ["v"]);
+});
+
+for (const writer of ["the creator", "a handle that outlives the creator"]) {
+  test(`${writer} saves at close(), though the last handle is terminated`, async (t) => {
+    const dir = folder(t);
+    const store = open({ dir });
+    const worker = inWorker(t, { handle: store.handle }, IDLE);
+    await resultOf(worker);
+    const handle = writer === "the creator" ? store : open({ handle: store.handle });
+    if (handle !== store) await store.close();
+    handle.set("k", "v");
+    await handle.close();
+    await worker.terminate();
+    assert.deepEqual(await kept({ dir }, "k"), ["v"]);
+  });
+}
+
+test("other handles save neither while the creator is open nor without a change", async (t) => {
+  const dir = folder(t);
+  const file = path.join(dir, "dump.rdb");
+  const store = open({ dir });
+  const [early, late, last] = [1, 2, 3].map(() => open({ handle: store.handle }));
+  early!.set("k", "v");
+  await early!.close();
+  assert.ok(!existsSync(file));
+  await store.close();
+  rmSync(file);
+  await late!.close();
+  assert.ok(!existsSync(file));
+  await last!.close();
+  assert.deepEqual(await kept({ dir }, "k"), ["v"]);
 });

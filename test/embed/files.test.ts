@@ -10,14 +10,14 @@ import { runProgram } from "../support/servers.ts";
 const INDEX = new URL("../../src/entries/index.js", import.meta.url).href;
 
 describe("a store with a folder", () => {
-  test("saves what it has when its last handle is closed, and loads it", async () => {
+  test("saves what it has when its first and last handles close, and loads it", async () => {
     const dir = temporaryFolder();
     const store = open({ dir });
     const other = open({ handle: store.handle });
     store.set("k", "v");
     store.db(2).call("RPUSH", "list", 1, 2, 3);
     await store.close();
-    assert.ok(!existsSync(path.join(dir, "dump.rdb")));
+    assert.ok(existsSync(path.join(dir, "dump.rdb")));
     other.set("k2", "v2");
     await other.close();
 

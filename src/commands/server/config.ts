@@ -65,6 +65,9 @@ function refusalOf(server: Server, changes: readonly Change[]): string | null {
   }
   const sync = syncRefusal(server, textOf(changes, "min-sync-replicas"));
   if (sync !== null) return setError("min-sync-replicas", sync);
+  if (textOf(changes, "appendonly") === "yes" && !server.services.settings.canLog()) {
+    return setError("appendonly", "only the handle that made this store can log, and it is closed");
+  }
   const tls = changes.find(({ name }) => name.startsWith("tls-"));
   const problem = tls === undefined ? null : tlsProblem(server.config, changes);
   if (problem !== null) {

@@ -9,6 +9,8 @@ import type { CommandFacts } from "../catalog.ts";
 export type SettingsHost = {
   /** This is an embedded store, whose calls return without waiting for the network. */
   readonly isEmbedded: boolean;
+  /** False in an embedded store that has lost the handle that writes the append-only file. */
+  canLog(): boolean;
   publishConfig(changes: Change[]): void;
   /** Makes the kernel's score what the configuration says with these changes; null, or why not. */
   setOomScore(changes: readonly Change[]): string | null;

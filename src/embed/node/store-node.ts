@@ -23,6 +23,7 @@ import type { SharedState } from "../../server/threads/shared-state.ts";
 import type { Subsystems } from "../../server/threads/thread-parts.ts";
 import { SharedTenure } from "../../topology/tenure.ts";
 import type { CallHost } from "../call-host.ts";
+import type { Members } from "../members.ts";
 import { HandleTasks } from "./handle-tasks.ts";
 
 /** From another handle to the first one. */
@@ -47,6 +48,9 @@ const NOT_TAKEN =
 const LAPSED = "NOREPLICAS The lease ended during this write, which may be lost";
 
 export type NodeHandle = CallHost & {
+  readonly members: Members;
+  /** Gives back what ended threads had. */
+  reap(): void;
   /** The nodes of all handles that this thread has of the store. */
   neighbours(): StoreNode[];
 };
@@ -295,31 +299,70 @@ export class StoreNode {
     if (this.lacksBase) files.set("rewrite_failures", failures + files.get("rewrite_failures"));
   }
 
+  private get isCreator(): boolean {
+    return this.handle.row === 0 && this.handle.members.creator !== "gone";
+  }
+
+  /** Only the handle that made the store knows the state of the append-only file. */
+  canLog(): boolean {
+    if (this.isCreator) return true;
+    this.handle.reap();
+    return this.handle.members.creator === "open";
+  }
+
+  /** A creator whose thread has ended could not tell the others that nobody logs any more. */
+  refuseUnloggedWrites(): void {
+    if (this.handle.members.creator !== "gone") return;
+    const { context, settings } = this.handle.server;
+    if (context.controlLog.isBehind()) context.controlLog.take();
+    if (context.config.flag("appendonly") && (context.gate.reasons & LOG_FAILS) === 0)
+      settings.setReason(LOG_FAILS, true, FIRST_CLOSED);
+  }
+
+  /** The creator saves for those that close before it. Those that stay may never be closed. */
+  private owesSnapshot(isLast: boolean): boolean {
+    const { config, files, stats } = this.handle.server.context;
+    if (config.text("dbfilename") === "" || config.text("save") === "") return false;
+    if (files.get("emptied") !== 0) return false;
+    if (this.isCreator) return true;
+    const { members } = this.handle;
+    // The end of the creator's journal removes temporary files, and would remove this one's.
+    this.hurry(() => members.creator !== "closing");
+    if (isLast) return true;
+    return members.creator !== "open" && stats.sum("dirty") !== files.get("saved_changes");
+  }
+
   /** Writes what the handle owes to the files. Throws if that fails, and the handle stays open. */
   save(isLast: boolean): void {
+    const { members } = this.handle;
+    if (this.isCreator) members.creator = "closing";
+    try {
+      this.writeFiles(isLast);
+    } catch (error) {
+      if (this.isCreator) members.creator = "open";
+      throw error;
+    }
+  }
+
+  private writeFiles(isLast: boolean): void {
     const { row, server } = this.handle;
     const { context, persistence, settings } = server;
     const { config } = context;
     // Another handle may have changed what is to be written.
     this.handle.guarded(() => context.controlLog.take());
     const isLogged = config.flag("appendonly");
-    if (row === 0 && isLogged) this.writeBase();
+    const keepsJournal = isLogged ? this.isCreator : row === 0;
+    if (keepsJournal && isLogged) this.writeBase();
     this.hurry(
       () =>
         !persistence.isFlushing &&
-        (row > 0 ||
+        (!keepsJournal ||
           context.files.get("rewriting_since") === 0 ||
           (context.gate.reasons & LOG_FAILS) !== 0),
     );
-    const endsJournal = row === 0 && persistence.attached().ring !== null;
-    let problem = row === 0 && isLogged ? (this.lacksBase ? NO_BASE : this.sync()) : null;
-    if (
-      problem === null &&
-      isLast &&
-      context.files.get("emptied") === 0 &&
-      config.text("dbfilename") !== "" &&
-      config.text("save") !== ""
-    ) {
+    const endsJournal = keepsJournal && persistence.attached().ring !== null;
+    let problem = keepsJournal && isLogged ? (this.lacksBase ? NO_BASE : this.sync()) : null;
+    if (problem === null && this.owesSnapshot(isLast)) {
       problem = this.finish((done) => persistence.save(done));
     }
     if (problem !== null) throw new StoreError(`DATA The store could not be saved: ${problem}`);

@@ -447,7 +447,8 @@ export class ServerThread {
    */
   private get keepsFiles(): boolean {
     const { config, thread } = this.context;
-    const hasJournal = config.flag("appendonly") || this.persistence.attached().ring !== null;
+    if (config.flag("appendonly")) return thread === JOURNAL_THREAD && this.settings.canLog();
+    const hasJournal = this.persistence.attached().ring !== null;
     return hasJournal ? thread === JOURNAL_THREAD : this.house.isFirst;
   }
 

@@ -44,6 +44,7 @@ export type SettingsParts = {
   readonly users: Users;
   readonly host: {
     readonly isBlocking?: true;
+    canLog?(): boolean;
     readonly oomScore: OomScoreFile;
     soon(run: () => void): void;
   };
@@ -74,6 +75,10 @@ export class ThreadSettings implements SettingsHost {
 
   get isEmbedded(): boolean {
     return this.parts.host.isBlocking === true;
+  }
+
+  canLog(): boolean {
+    return this.parts.host.canLog?.() ?? true;
   }
 
   apply(entry: ControlEntry): void {

@@ -23,6 +23,8 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     after(ms: number, run: () => void): () => void;
     /** Calls run to their end before the event loop comes again: they wait by trying again. */
     readonly isBlocking?: true;
+    /** See `SettingsHost`. */
+    canLog?(): boolean;
     /** Nothing holds the heap's first chunk for good, so replacing it returns its memory. */
     readonly mayRenewHeap?: true;
     /** See `MemoryHost`. */
