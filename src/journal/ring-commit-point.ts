@@ -18,11 +18,14 @@ export class RingCommitPoint implements CommitPoint {
   /** The ring's count of abandons at the last tick, and at the one before. */
   private lastAbandons: number;
   private settledAbandons: number;
+  /** The place for which the reader was last woken. */
+  private asked: number;
 
   constructor(ring: RingWriter, waiting: Waiting, host: CommitHost) {
     this.ring = ring;
     this.waiting = waiting;
     this.host = host;
+    this.asked = ring.tail;
     this.lastAbandons = ring.abandons;
     this.settledAbandons = ring.abandons;
   }
@@ -67,7 +70,11 @@ export class RingCommitPoint implements CommitPoint {
     else journal?.turn();
     if (ring.isCommitted(place)) return true;
     ring.wantCommit();
-    if (journal === null && !ring.isRead(place)) host.ringReader();
+    // Group commit: what comes while one is under way is asked for when that one rings back.
+    if (journal === null && !ring.isRead(place) && ring.isCommitted(this.asked)) {
+      this.asked = place;
+      host.ringReader();
+    }
     return ring.isCommitted(place);
   }
 
