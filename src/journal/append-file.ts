@@ -16,7 +16,7 @@ import { latin1Bytes } from "../base/bytes.ts";
 import type { Disk, DiskFile, Done } from "../env/disk.ts";
 import type { LogReader, StreamLog } from "./stream-log.ts";
 
-const RETRY_MS = 1000;
+export const RETRY_MS = 1000;
 const SYNC_EVERY_MS = 1000;
 
 export type SyncPolicy = "always" | "everysec" | "no";

@@ -10,6 +10,7 @@ import { type Done, deferredDisk, waitingDisk } from "../../env/disk.ts";
 import { MemoryDisk } from "../../env/memory-disk.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
+import { RETRY_MS } from "../../journal/append-file.ts";
 import { LockedError, lockFilesSync } from "../../node/bootstrap.ts";
 import { planMember } from "../../node/member.ts";
 import { OwnedWorld } from "../../node/owned-world.ts";
@@ -36,7 +37,7 @@ const TURN_ROUNDS = 8;
 const PATIENCE_MS = 10_000;
 const POLL_MS = 0.2;
 /** An append-only file that has failed is tried again within this time. */
-const REOPEN_MS = 1050;
+const REOPEN_MS: number = RETRY_MS + 50;
 
 const OWN_PORT =
   "The port of an embedded store belongs to its application: use listen() and close().";
