@@ -67,6 +67,7 @@ const CASES: readonly Case[] = [
     const measure = setsPerSecond(pipeline);
     const name = (setup: string): string => `SET/s, ${setup}, pipeline ${pipeline}`;
     return [
+      { name: name("neither"), directives: NO_FILE, hasReplica: false, measure },
       { name: name("one replica"), directives: NO_FILE, hasReplica: true, measure },
       { name: name("everysec"), directives: EVERYSEC, hasReplica: false, measure },
       { name: name("always"), directives: ALWAYS, hasReplica: false, measure },
@@ -135,7 +136,7 @@ export const commit: Row = {
   async run(options) {
     const rows: string[][] = [];
     const { smoke } = options;
-    const cases = CASES.filter(({ name }) => !smoke || !/pipeline 16$|behind it$/.test(name));
+    const cases = CASES.filter(({ name }) => !smoke || !/neither|pipeline 16$|behind it$/.test(name));
     for (const threads of smoke ? options.threads.slice(-1) : options.threads) {
       const isOurs = options.subject !== "redis-server";
       for (const one of cases)
