@@ -236,3 +236,12 @@ test("a primary that meets another of its own epoch stops writing until the next
   );
   assert.ok(world.writer()!.election!.epoch > epoch);
 });
+
+test("members whose disks take longer than the election timeout still elect a primary", () => {
+  forSeeds(60, (seed) => {
+    const world = elected(seed, 3 + 2 * (seed % 2), SLOW);
+    for (const member of world.members) member.diskMs = world.random.pick([0, 2000, 2000, 5000]);
+    world.writer()!.crash();
+    assert.ok(world.runUntil(world.nowMs + 60_000, () => world.writer() !== undefined));
+  });
+});

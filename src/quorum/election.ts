@@ -83,6 +83,9 @@ type Peer = {
   readonly mayStand: boolean;
 };
 
+/** A candidate waits at most so many election timeouts for votes. */
+const PATIENCE_MAX = 8;
+
 export class Election {
   epoch: number;
   votedFor: string;
@@ -107,6 +110,8 @@ export class Election {
   private phaseSinceMs = 0;
   private nextTryMs = 0;
   private isSaving = false;
+  /** In election timeouts. It grows while votes do not come, as the voters' disks may be slow. */
+  private patience = 1;
   /** The epoch in which this member stands as a transfer target. */
   private targetEpoch = 0;
   /** The highest epoch that any member is in: a candidate must be beyond it. */
@@ -133,6 +138,7 @@ export class Election {
       return;
     }
     this.broadcast(this.heartbeat(this.host.mayStandIn() ? WOULD_STAND_IN : NO_ANSWER));
+    if (this.isSaving) return;
     if (this.phase === "follower") {
       if (this.shouldStand(now)) this.ask("no primary");
     } else if (now - this.phaseSinceMs > this.timeoutMs) this.giveUp(now);
@@ -150,6 +156,8 @@ export class Election {
         this.heardPrimary(from, message);
         return;
       case "PREVOTE":
+        // A rival would overtake the election whose vote is being saved.
+        if (this.isSaving) return;
         if (message.epoch > this.epoch && this.mayVoteFor(from, message.position)) {
           this.host.send(from, this.vote(message.epoch, true));
         }
@@ -185,7 +193,11 @@ export class Election {
   /** A transfer target has one try; no ordinary election can be won before `downAfterMs`. */
   private get timeoutMs(): number {
     const { downAfterMs, electionTimeoutMs } = this.settings;
-    return Math.max(electionTimeoutMs, this.isSucceeding ? downAfterMs : 0);
+    const mayWin = this.phase === "candidate" && this.highestEpoch === this.epoch;
+    return Math.max(
+      electionTimeoutMs * (mayWin ? this.patience : 1),
+      this.isSucceeding ? downAfterMs : 0,
+    );
   }
 
   /** Gives up for good what this member leads in this epoch. False if it leads nothing. */
@@ -249,6 +261,7 @@ export class Election {
       this.votedFor = "";
     }
     this.primaryHeardMs = now;
+    this.patience = 1;
     if (this.primary !== from || this.phase !== "follower") this.yieldTo(from);
     this.host.send(from, this.heartbeat(message.sentMs));
   }
@@ -405,6 +418,7 @@ export class Election {
     const now = this.host.clock.monotonicMs();
     this.lastElectionMs = now - this.phaseSinceMs;
     this.phase = "leader";
+    this.patience = 1;
     this.primary = this.settings.id;
     this.host.lead(this.epoch);
     this.announce();
@@ -420,6 +434,7 @@ export class Election {
 
   private giveUp(now: number): void {
     const { electionTimeoutMs } = this.settings;
+    if (this.phase === "candidate") this.patience = Math.min(2 * this.patience, PATIENCE_MAX);
     this.yieldTo(null);
     this.nextTryMs = now + this.host.random.below(Math.max(1, electionTimeoutMs >> 1));
   }

@@ -1,5 +1,5 @@
 /**
- * The members that have started and are still loading their files. Any of them may have the best
+ * The members that are loading their files or a full sync. Any of them may have the best
  * copy, so an election waits for them: but not for one that crashes in one load after another.
  */
 import type { Clock } from "../env/env.ts";

@@ -69,8 +69,8 @@ export class Seat implements ElectionHost {
   private promotions = 0;
   private saved: SavedSeat;
   private known: Position = NOTHING;
-  /** A member stands and votes only when ready: not within a full sync or a held-up stream. */
-  private data: "starting" | "busy" | "ready" = "starting";
+  /** A member stands and votes only when its data is ready. */
+  private data: Report["state"] = "loading";
   private readonly loading: LoadingMembers;
   /** It was elected only to hand its data over. */
   private wasElectedToStandIn = false;
@@ -140,7 +140,7 @@ export class Seat implements ElectionHost {
   tick(): void {
     this.spreadMove();
     if (this.data === "ready" || this.election.phase !== "follower") this.election.tick();
-    else if (this.data === "starting") this.broadcast(this.loading.heartbeat(this.election.epoch));
+    else if (this.data === "loading") this.broadcast(this.loading.heartbeat(this.election.epoch));
     this.spreadOrigin();
     const succession = this.election.hasPrimary ? null : this.succession;
     if (succession !== null)
@@ -244,12 +244,11 @@ export class Seat implements ElectionHost {
   /** Gives the data an order and notes how far it is then. */
   order(order: DataOrder, done: (holding: Holding) => void = () => {}): void {
     this.parts.order(order, (holding) => {
-      const { generation, hasOldFiles, isLoading, isTorn } = holding;
+      const { generation, hasOldFiles, isTorn } = holding;
       const isGone = isTorn || order.kind === "drop";
       this.isTorn = isTorn;
       this.isIntact = holding.isIntact === true;
-      if (!isLoading) this.data = "ready";
-      else if (this.data === "ready") this.data = "busy";
+      this.data = holding.state;
       this.noteEarlier(holding);
       this.known = this.rank(holding);
       const isNew =

@@ -23,6 +23,8 @@ export class Member {
   follows: string | null = null;
   isEligible = true;
   isDiskBroken = false;
+  /** Added to the time that a vote takes to save. */
+  diskMs = 0;
   leaseEnd: LeaseEnd = NO_LEASE;
   /** Milliseconds of this clock for one of the world's. */
   rate = 1;
@@ -111,7 +113,7 @@ export class Member {
       save: (vote: Vote, done: (error: string | null) => void) => {
         const { isDiskBroken } = this;
         // A crash before the end loses it or not.
-        const atMs = random.below(30);
+        const atMs = random.below(30) + this.diskMs;
         if (!isDiskBroken) {
           this.world.after(random.below(atMs + 1), () => {
             if (life === this.life) this.onDisk = vote;

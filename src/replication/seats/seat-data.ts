@@ -62,7 +62,7 @@ export type Holding = Position & {
 
 /** While a dataset is being loaded, or a stream is held up, the position does not rank the data. */
 export type Report = Holding & {
-  readonly isLoading: boolean;
+  readonly state: "loading" | "held up" | "ready";
   /** After a change of the prefixes, these rank the data. */
   readonly earlier: Parts | undefined;
 };
@@ -121,8 +121,9 @@ export function serveSeats(
   rpcServer.on(SEAT_DATA, ({ seat, order }, answer) => {
     const stream = streams[seat]!;
     const done = (holding: Holding): void => {
-      const isLoading = parts.context.gate.isLoading || stream.isHeldUp;
-      answer({ ...holding, isLoading, earlier: earlier.partsFor(stream.key) });
+      const { isLoading } = parts.context.gate;
+      const state = isLoading ? "loading" : stream.isHeldUp ? "held up" : "ready";
+      answer({ ...holding, state, earlier: earlier.partsFor(stream.key) });
     };
     if (order.kind === "fetch") earlier.fetch(order);
     if (order.kind === "look" || order.kind === "fetch")
