@@ -52,16 +52,20 @@ export class Libraries implements FunctionsHost {
   private refresh(): void {
     const { known, tables } = this;
     const texts = new Map<string, string>();
+    const reloaded = new Set<string>();
+    const before = this.seen;
     tables.lock();
     this.seen = this.control[H_LIBRARIES]!;
     tables.each(SIDE_LIBRARIES, (p, { source, start, end }) => {
       const bytes = tables.textOf(p);
-      texts.set(latin1(source, start, end), latin1(bytes, 0, bytes.length));
+      const name = latin1(source, start, end);
+      texts.set(name, latin1(bytes, 0, bytes.length));
+      if (((tables.numberOf(p) - before) | 0) >= 0) reloaded.add(name);
     });
     tables.unlock();
     for (const name of known.keys()) if (!texts.has(name)) this.forget(name);
     for (const [name, text] of texts) {
-      if (known.get(name)?.text === text) continue;
+      if (known.get(name)?.text === text && !reloaded.has(name)) continue;
       this.remember(this.registration().compile(name, text.slice(text.indexOf("\n")), text));
     }
   }
@@ -152,6 +156,8 @@ export class Libraries implements FunctionsHost {
       const p = tables.find(SIDE_LIBRARIES, key);
       isDone &&=
         p === 0 ? tables.addText(SIDE_LIBRARIES, key, 0, bytes) : tables.changeText(p, bytes);
+      // Even with the same text, other threads must start its variables anew.
+      if (isDone) tables.setNumber(tables.find(SIDE_LIBRARIES, key), this.control[H_LIBRARIES]!);
     }
     this.changed(isDone);
     tables.unlock();

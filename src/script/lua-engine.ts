@@ -9,6 +9,7 @@ import type { Command } from "../commands/command.ts";
 import type { FunctionsHost, ScriptCounts } from "../commands/scripting/host.ts";
 import { stackMb } from "../env/system.ts";
 import { LuaError, Stop } from "../lua/errors.ts";
+import { seedForThread } from "../lua/library/random.ts";
 import { LuaState } from "../lua/lua-state.ts";
 import { type LuaFunction, LuaTable, type LuaValue } from "../lua/table.ts";
 import type { Reply } from "../protocol/reply.ts";
@@ -64,7 +65,8 @@ class LuaEngine implements ScriptEngine {
   }
 
   private makeState(redis: LuaTable, variables: readonly string[]): LuaState {
-    const { services } = this.context;
+    const { services, thread } = this.context;
+    seedForThread(thread);
     return new LuaState({
       libraries: globalsOf(redis),
       variables,

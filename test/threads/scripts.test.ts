@@ -130,6 +130,42 @@ describe("scripts on several threads", needsOurs(), () => {
     assert.doesNotMatch(await say(admin, "FUNCTION", "STATS"), /endless/);
   });
 
+  test("threads do not repeat each other's random numbers", async () => {
+    const clients = await Promise.all(Array.from({ length: 2 * THREADS }, () => server.connect()));
+    const draws = clients.map((one) => say(one, "EVAL", "return math.random(1e9)", 0));
+    assert.equal(new Set(await Promise.all(draws)).size, clients.length);
+  });
+
+  test("a transaction replaces a library and its data at once", async () => {
+    const deployer = await server.connect();
+    const deploy = (n: number) => {
+      const check = `function(keys) return redis.call('GET', keys[1] or 'version') - ${n} end`;
+      const library = `#!lua name=versioned\nredis.register_function('lag', ${check})`;
+      const load = ["FUNCTION", "LOAD", "REPLACE", library];
+      return deployer.pipeline([["MULTI"], load, ["SET", "version", String(n)], ["EXEC"]]);
+    };
+    await deploy(0);
+    let version = 0;
+    const lags = new Set<string>();
+    const callers = Array.from({ length: 2 * THREADS }, async (_, n) => {
+      const client = await server.connect();
+      const keys = n % 2 === 0 ? [0] : [1, "version"];
+      while (version < 200) lags.add(await say(client, "FCALL", "lag", ...keys));
+    });
+    while (++version < 200) await deploy(version);
+    await Promise.all(callers);
+    assert.deepEqual([...lags], [":0"]);
+  });
+
+  test("a library that is loaded again starts anew on every thread", async () => {
+    const clients = await Promise.all(Array.from({ length: 2 * THREADS }, () => server.connect()));
+    const body = "local n = 0 redis.register_function('count', function() n = n + 1 return n end)";
+    for (const client of [...clients, ...clients]) {
+      await clients[0]!.call("FUNCTION", "LOAD", "REPLACE", `#!lua name=counter\n${body}`);
+      assert.equal(await say(client, "FCALL", "count", 0), ":1");
+    }
+  });
+
   test("commands that need every shard get their turn between parallel scripts", async () => {
     let isOver = false;
     const loops = Array.from({ length: 2 * THREADS }, async (_, n) => {

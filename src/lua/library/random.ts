@@ -9,7 +9,13 @@ const INCREMENT = 0xb;
 const LOWEST = 0x330e;
 
 /** From the lowest digit on. */
-let digits: readonly [number, number, number] = [LOWEST, 0xabcd, 0x1234];
+const FIRST: readonly [number, number, number] = [LOWEST, 0xabcd, 0x1234];
+let digits = FIRST;
+
+/** Keeps threads from repeating each other's numbers. Thread 0 has those of Redis. */
+export function seedForThread(thread: number): void {
+  if (thread > 0 && digits === FIRST) seed(Math.imul(thread, 0x9e3779b1));
+}
 
 export function seed(value: number): void {
   digits = [LOWEST, value & 0xffff, value >>> 16];

@@ -34,7 +34,13 @@ import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { ScriptEngine } from "../scripts.ts";
 import type { MemoryGate } from "./memory-gate.ts";
-import { isForKeys, lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
+import {
+  changesLibraries,
+  isForKeys,
+  lockSetOf,
+  mayVisitShards,
+  type NestedCalls,
+} from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
 import { beginsWrites, Route, routingOf } from "./routing.ts";
 import type { Serving } from "./serving.ts";
@@ -165,7 +171,7 @@ export class Exec {
       const command = this.commandOf(transaction, index);
       const args = transaction.request(index);
       const set = lockSetOf(command, args);
-      if (set === LOCKS_SCRIPT) locks.wantScripts();
+      if (set === LOCKS_SCRIPT || changesLibraries(command, set)) locks.wantScripts();
       if (command.each?.awaitsQuiet) awaitsQuiet = true;
       if (set === LOCKS_KEYS || set === LOCKS_SCRIPT) {
         nested.findKeys(command, args);

@@ -40,7 +40,7 @@ import { ABORTED } from "./admission.ts";
 import type { PauseGate } from "./care.ts";
 import { EachShard, setScope } from "./each.ts";
 import type { MemoryGate } from "./memory-gate.ts";
-import { isForKeys, NestedCalls } from "./nested-calls.ts";
+import { changesLibraries, isForKeys, NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
 import { NOT_QUIET } from "./quiet.ts";
 import { lockedRedirectOfKey, routingOf } from "./routing.ts";
@@ -262,6 +262,7 @@ export class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
       locks.want(context.store.shardOf(Math.min(slot, db.scopeLast)));
     } else if (lockSet === LOCKS_ALL) {
       locks.wantAll();
+      if (changesLibraries(command, lockSet)) locks.wantScripts();
     }
     if ((command.flagBits & FLAG_DENYOOM) !== 0) {
       const verdict = this.memory.admit(args.plainBytes());

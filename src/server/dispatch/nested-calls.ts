@@ -29,6 +29,11 @@ export function isForKeys(command: Command, lockSet: number): boolean {
   return lockSet === LOCKS_KEYS || (lockSet === LOCKS_ALL && command.hasKeys);
 }
 
+/** Such a call waits for the script that runs, which may hold no shard yet. */
+export function changesLibraries(command: Command, lockSet: number): boolean {
+  return lockSet === LOCKS_ALL && command.name.startsWith("function|");
+}
+
 /** The lock set of this call. */
 export function lockSetOf(command: Command, args: Args): number {
   return command.locks === LOCKS_DYNAMIC ? command.locksFor(args) : command.locks;

@@ -23,7 +23,7 @@ import {
   FLAG_WRITE,
 } from "../../commands/flags.ts";
 import type { Session } from "../../commands/session.ts";
-import { H_HELD } from "../../memory/layout.ts";
+import { H_HELD, H_LIBRARIES } from "../../memory/layout.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -95,6 +95,7 @@ export class ScriptCalls implements ScriptCaller {
       host.refuseNested(command, reply, redirect);
       return DONE;
     }
+    const libraries = context.store.control[H_LIBRARIES];
     const script = engine.find(command, args, reply);
     if (script === null) {
       host.show(session, command, args);
@@ -111,7 +112,7 @@ export class ScriptCalls implements ScriptCaller {
     locks.wantKeys(nested.keys, args);
     const failed = locks.acquire();
     if (failed >= 0) return host.wait(session, command, reply, failed);
-    if (context.controlLog.isBehind()) {
+    if (context.controlLog.isBehind() || context.store.control[H_LIBRARIES] !== libraries) {
       locks.release();
       return AGAIN;
     }
