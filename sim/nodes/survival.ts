@@ -48,6 +48,8 @@ type Takeover = {
   readonly writer: SimServer;
   readonly previous: SimServer | null;
   readonly own: Copy;
+  /** When the votes were counted; see `electedMs`. */
+  readonly electedMs: number;
   /** What each server held when it was last read before. */
   readonly copies: ReadonlyMap<SimServer, Copy>;
 };
@@ -139,10 +141,27 @@ export class Survival {
     if (own === null) return;
     const previous = takeovers.at(-1)?.writer ?? null;
     watched.term = term;
-    takeovers.push({ writer, previous, own, copies: new Map(copies) });
+    const electedMs = this.electedMs(writer, takeovers.at(-1)?.own.atMs ?? 0);
+    takeovers.push({ writer, previous, own, electedMs, copies: new Map(copies) });
     if (previous === writer) return;
     if (previous !== null) this.stage.count("new writers");
     this.stage.note(`--- ${writer.name} writes ${prefix}`);
+  }
+
+  /**
+   * A slow read can keep the winner of a quorum from writing for seconds, and who returns meanwhile
+   * is too late for the election. Otherwise the first write, which is now, dates it well enough.
+   */
+  private electedMs({ name }: SimServer, sinceMs: number): number {
+    const { stage } = this;
+    const { nowMs } = stage.time;
+    const timeOf = (text: string): number => {
+      const event = stage.events.findLast((one) => one.includes(` ${name}: ${text}`));
+      return nowMs - Number(stage.elapsed(nowMs)) + Number.parseFloat(event ?? "");
+    };
+    const wonMs = timeOf("Quorum: elected");
+    const wasHeldUp = timeOf("a read stalls") <= wonMs && wonMs < timeOf("the read has ended");
+    return wasHeldUp && wonMs > sinceMs ? wonMs : nowMs;
   }
 
   private readAll({ client, copies }: Watched): void {
@@ -177,7 +196,7 @@ export class Survival {
   /** True if this server had the write and the election could have known. */
   private isIgnored(
     holder: SimServer,
-    { copies, own, previous, writer }: Takeover,
+    { copies, electedMs, own, previous, writer }: Takeover,
     number: number,
     write: Acknowledged,
   ): boolean {
@@ -186,8 +205,9 @@ export class Survival {
     const hasIt = copy?.numbers.has(number) || (!isRead && holder === write.server);
     if (holder === writer || !hasIt) return false;
     const { skipsDead, timeoutMs } = this.rules;
+    const endMs = write.atMs < electedMs ? electedMs : own.atMs;
     const moments = this.moments.filter(
-      ({ atMs }) => atMs <= own.atMs && atMs > own.atMs - timeoutMs - ELECTION_MS,
+      ({ atMs }) => atMs <= endMs && atMs > endMs - timeoutMs - ELECTION_MS,
     );
     const underWay = write.server === previous ? this.whileUnderWay(write, holder) : [];
     const isKeptOut = ({ absent, atMs, cut, dead }: Moment): boolean =>
