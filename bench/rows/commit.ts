@@ -136,7 +136,9 @@ export const commit: Row = {
   async run(options) {
     const rows: string[][] = [];
     const { smoke } = options;
-    const cases = CASES.filter(({ name }) => !smoke || !/neither|pipeline 16$|behind it$/.test(name));
+    const cases = CASES.filter(
+      ({ name }) => !smoke || !/neither|pipeline 16$|behind it$/.test(name),
+    );
     for (const threads of smoke ? options.threads.slice(-1) : options.threads) {
       const isOurs = options.subject !== "redis-server";
       for (const one of cases)
