@@ -374,7 +374,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   reap(): void {
     reapEnded(this.reaper);
     throwIfBroken(this.control);
-    this.node.refuseUnloggedWrites();
+    this.node.endOrphanedJournal();
   }
 
   canLog(): boolean {

@@ -230,6 +230,10 @@ export class FilePersistence implements Persistence {
     return this.producer.isFlushing;
   }
 
+  dropUnflushed(): void {
+    this.producer.dropUnflushed();
+  }
+
   rung(): void {
     this.journals.current?.wake();
     this.shutdown.flushIfAsked();

@@ -112,6 +112,11 @@ export class Producer {
     settings.careChanged();
   }
 
+  dropUnflushed(): void {
+    this.unflushed.clear();
+    this.flush();
+  }
+
   /** Puts waiting entries into the ring, and lets writes go on once all are there. */
   flush(): void {
     const { unflushed } = this;

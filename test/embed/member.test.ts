@@ -5,25 +5,13 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { camelCase } from "../../src/embed/options.ts";
 import { open, StoreError, type StoreOptions } from "../../src/entries/index.ts";
-import { type Member, planTrio, TIMINGS } from "../quorum/members.ts";
+import { type Member, planTrio } from "../quorum/members.ts";
 import { until } from "../replication/support.ts";
+import { memberOptions } from "./member-options.ts";
 
-function optionsOf({ address, dir, id, options, quorumPort }: Member): StoreOptions {
-  const shared = Object.entries({ ...TIMINGS, ...options }).map(([name, value]) => [
-    camelCase(name),
-    value,
-  ]);
-  return {
-    ...Object.fromEntries(shared),
-    dir,
-    listen: address,
-    quorumNodeId: id,
-    quorumPort,
-    appendonly: true,
-    replicaPriority: 0,
-  };
+function optionsOf(member: Member): StoreOptions {
+  return { ...memberOptions(member), appendonly: true, replicaPriority: 0 };
 }
 
 function untilGives(call: () => unknown, wanted: unknown): Promise<void> {

@@ -68,6 +68,8 @@ export class StoreNode {
   /** Holds the reply of a call while other work uses the thread's. */
   private spare: Reply | null = null;
   private turnMs = 0;
+  /** Of a handle in the first row: the ring of an earlier one there, which it cannot read. */
+  private inheritedRing: SharedArrayBuffer | null = null;
 
   constructor(handle: NodeHandle, shared: SharedState) {
     const guarded = (run: () => void): void => void handle.guarded(run);
@@ -108,6 +110,7 @@ export class StoreNode {
 
   /** For the handle in the first row, which gets the mail of the others. */
   answerOthers(): void {
+    this.inheritedRing = this.handle.server.persistence.attached().ring;
     this.handle.server.rpcServer.on(TO_MAIN, (question, done, thread) =>
       this.coordinator.asked(thread, question, done),
     );
@@ -312,12 +315,27 @@ export class StoreNode {
   }
 
   /** A creator whose thread has ended could not tell the others that nobody logs any more. */
-  refuseUnloggedWrites(): void {
-    if (this.handle.members.creator !== "gone") return;
-    const { context, settings } = this.handle.server;
+  endOrphanedJournal(): void {
+    const { members, server } = this.handle;
+    if (members.creator !== "gone") return;
+    const { context, persistence, settings } = server;
     if (context.controlLog.isBehind()) context.controlLog.take();
-    if (context.config.flag("appendonly") && (context.gate.reasons & LOG_FAILS) === 0)
+    const { ring } = persistence.attached();
+    // A later handle in the first row may keep a journal for replicas of its own.
+    const isVacant = members.threadOf(0) === 0;
+    const isOrphaned = ring !== null && (isVacant || ring === this.inheritedRing);
+    const isLogged = context.config.flag("appendonly");
+    const isMember = context.seats !== null;
+    if ((isLogged || (isOrphaned && isMember)) && (context.gate.reasons & LOG_FAILS) === 0)
       settings.setReason(LOG_FAILS, true, FIRST_CLOSED);
+    if (isLogged) return;
+    if (isOrphaned) {
+      settings.setJournal(null, 0);
+      settings.changeReplicationId();
+    }
+    // A member's write that still waits for room must not be acknowledged.
+    if ((isVacant || isOrphaned) && !isMember && persistence.isFlushing)
+      persistence.dropUnflushed();
   }
 
   /** The creator saves for those that close before it. Those that stay may never be closed. */
