@@ -45,6 +45,7 @@ const ENTRIES: readonly Entry[] = [
   { name: "console-page", source: "src/console/page/app.tsx", bundles: true, browser: true },
   { name: "engine", source: "src/entries/engine.ts", commonJs: "whole" },
   { name: "thread", source: "src/entries/thread.ts", commonJs: "whole" },
+  { name: "loading-beacon", source: "src/entries/loading-beacon.ts" },
   { name: "admin", source: "src/entries/admin.ts", bundles: true },
   { name: "index", source: "src/entries/index.ts", commonJs: "door", subpath: "." },
   { name: "client", source: "src/entries/client.ts", commonJs: "whole", subpath: "./client" },

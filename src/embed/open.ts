@@ -25,7 +25,12 @@ import type { OpenOptions, StoreOptions } from "./types.ts";
 
 const WRITE_HANDLE = "OPTION handle: write open({ handle: store.handle })";
 
-export function openStore(options: OpenOptions, commands: CommandTable): Store {
+/** `beaconFile` is the entry of the thread that speaks for a member while it loads. */
+export function openStore(
+  options: OpenOptions,
+  commands: CommandTable,
+  beaconFile: string | null = null,
+): Store {
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
     const example = 'open({ maxmemory: "64mb" }) or open({ handle })';
     throw new TypeError(`options are ${kindOf(options)}: write them as in ${example}`);
@@ -37,11 +42,15 @@ export function openStore(options: OpenOptions, commands: CommandTable): Store {
     thread.node.lockDir(true);
     return new Store(thread);
   }
-  return new Store(startThread(options, commands));
+  return new Store(startThread(options, commands, beaconFile));
 }
 
 /** The first handle of a new store, with its data loaded. Throws with nothing left open. */
-export function startThread(options: StoreOptions, commands: CommandTable): StoreThread {
+export function startThread(
+  options: StoreOptions,
+  commands: CommandTable,
+  beaconFile: string | null = null,
+): StoreThread {
   const thread = new StoreThread(newStore(options, commands), commands);
   try {
     thread.node.lockDir(false);
@@ -49,7 +58,7 @@ export function startThread(options: StoreOptions, commands: CommandTable): Stor
       const { bind, port, tcpBacklog: backlog } = thread.server.context.config;
       new Listener(thread, { host: bind[0]!, port, backlog, path: "", permissions: 0 }).openNow();
     }
-    thread.node.begin();
+    thread.node.begin(beaconFile);
   } catch (error) {
     thread.close(false);
     throw error;

@@ -3,14 +3,12 @@
  * files, the other members and the threads.
  */
 
-import { latin1Bytes } from "../base/bytes.ts";
 import type { QuorumAnswer, QuorumOrder, Shown } from "../commands/quorum/host.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster, rosterOf } from "../config/roster.ts";
 import type { Disk } from "../env/disk.ts";
 import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
-import { sha256Hex } from "../env/sha256.ts";
 import { SEAT_DATA } from "../replication/seats/seat-data.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
 import { type ElectionFacts, LEASE_DOUBLES, PRIMARY_SEAT } from "../topology/seat-map.ts";
@@ -22,6 +20,7 @@ import { Mesh } from "./mesh.ts";
 import { type SavedSeat, Seat } from "./seat.ts";
 import { SeatFile } from "./seat-file.ts";
 import { Sentinel } from "./sentinel.ts";
+import { electionSettingsOf, termsOf } from "./terms.ts";
 import { Transfers } from "./transfers.ts";
 
 export type QuorumFiles = {
@@ -56,14 +55,6 @@ export function readQuorumFiles(config: Config, disk: Disk): QuorumFiles | strin
   let problem = votes.load() ?? moves.load();
   for (const seat of rosterOf(config)!.seats) problem ??= contradiction(seat, moves);
   return problem ?? { votes, moves };
-}
-
-function termsOf({ members, seats }: Roster, settings: ElectionSettings): string {
-  const { downAfterMs, electionTimeoutMs, heartbeatMs, syncReplicas } = settings;
-  const sync = syncReplicas ? `, min-sync-replicas ${syncReplicas}` : "";
-  const ids = members.map(({ id }) => id).sort();
-  const prefixes = sha256Hex(latin1Bytes(seats.map(({ prefix }) => prefix).join())).slice(0, 16);
-  return `timings ${heartbeatMs}/${downAfterMs}/${electionTimeoutMs}, members ${ids.join("/")}, prefixes ${prefixes}${sync}`;
 }
 
 function warningsOf({ members, seats }: Roster, secret: string, syncReplicas: number): string[] {
@@ -103,14 +94,7 @@ export class QuorumMember {
     const secret = config.text("quorum-secret");
     this.parts = parts;
     this.roster = roster;
-    this.settings = {
-      id: roster.self.id,
-      others: roster.members.filter((member) => member !== roster.self).map(({ id }) => id),
-      heartbeatMs: config.number("quorum-heartbeat-ms"),
-      downAfterMs: config.number("quorum-down-after-ms"),
-      electionTimeoutMs: config.number("quorum-election-timeout-ms"),
-      syncReplicas: config.number("min-sync-replicas"),
-    };
+    this.settings = electionSettingsOf(config, roster);
     const doubles = roster.seats.length * (LEASE_DOUBLES + roster.members.length);
     this.leases = new Float64Array(new SharedArrayBuffer(doubles * 8));
     this.tenure = new Tenure(threads.tenure, parts.clock);

@@ -5,6 +5,7 @@
  */
 
 import { StoreError } from "../../api/errors.ts";
+import { startCompanion } from "../../env/companion-thread.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/disk.ts";
 import { MemoryDisk } from "../../env/memory-disk.ts";
@@ -26,6 +27,7 @@ import { SharedTenure } from "../../topology/tenure.ts";
 import type { CallHost } from "../call-host.ts";
 import type { Members } from "../members.ts";
 import { HandleTasks } from "./handle-tasks.ts";
+import type { BeaconPlan } from "./loading-beacon.ts";
 
 /** From another handle to the first one. */
 const TO_MAIN: Topic<Question, Answer> = { name: "main" };
@@ -133,25 +135,21 @@ export class StoreNode {
   }
 
   /** For the handle that has made the store: loads the data and begins to talk to others. */
-  begin(): void {
+  begin(beaconFile: string | null): void {
     const { coordinator, handle, releases } = this;
-    const { context, persistence, replication } = handle.server;
+    const { context, replication } = handle.server;
     const { config } = context;
     const plan = planMember(config, this.world, () => {});
     if (typeof plan === "string") throw new StoreError(`DATA ${plan}`);
-    const file = config.flag("appendonly")
-      ? config.text("appenddirname")
-      : config.text("dbfilename");
-    const problem = file === "" ? null : this.finish((done) => persistence.load(done));
-    if (problem !== null) throw new StoreError(`DATA ${problem}`);
     const place = { port: context.tcpPort, busPort: plan === null ? 0 : busPortOf(plan, config) };
-    for (const host of plan?.bind ?? []) {
+    const places = (plan?.bind ?? []).map((host) => ({ host, port: place.busPort }));
+    const problem = this.load(beaconFile, places);
+    if (problem !== null) throw new StoreError(`DATA ${problem}`);
+    for (const { host, port } of places) {
       try {
-        plan!.network.listen({ host, port: place.busPort }, (link) => coordinator.accept(link));
+        plan!.network.listen({ host, port }, (link) => coordinator.accept(link));
       } catch (error) {
-        throw new StoreError(`LISTEN ${host}:${place.busPort}: ${errorText(error)}`, {
-          cause: error,
-        });
+        throw new StoreError(`LISTEN ${host}:${port}: ${errorText(error)}`, { cause: error });
       }
     }
     handle.work(() => {
@@ -160,6 +158,22 @@ export class StoreNode {
     });
     if (config.text("replicaof") !== "") releases.push(holdProcess());
     releases.push(atExit(() => this.finishLog()));
+  }
+
+  /** Returns the error, or null. Meanwhile a beacon listens at a member's `places`. */
+  private load(beaconFile: string | null, places: BeaconPlan["places"]): string | null {
+    const { context, persistence } = this.handle.server;
+    const { config } = context;
+    if (config.text(config.flag("appendonly") ? "appenddirname" : "dbfilename") === "") return null;
+    const stopBeacon =
+      beaconFile === null || places.length === 0
+        ? null
+        : startCompanion(beaconFile, { changes: config.changes(), places } satisfies BeaconPlan);
+    try {
+      return this.finish((done) => persistence.load(done));
+    } finally {
+      stopBeacon?.();
+    }
   }
 
   /** The process exits without `close`. */

@@ -1,0 +1,26 @@
+/** The settings of elections, and those on which all members must agree. */
+import { latin1Bytes } from "../base/bytes.ts";
+import type { Config } from "../config/config.ts";
+import type { Roster } from "../config/roster.ts";
+import { sha256Hex } from "../env/sha256.ts";
+import type { ElectionSettings } from "./election.ts";
+
+export function electionSettingsOf(config: Config, roster: Roster): ElectionSettings {
+  return {
+    id: roster.self.id,
+    others: roster.members.filter((member) => member !== roster.self).map(({ id }) => id),
+    heartbeatMs: config.number("quorum-heartbeat-ms"),
+    downAfterMs: config.number("quorum-down-after-ms"),
+    electionTimeoutMs: config.number("quorum-election-timeout-ms"),
+    syncReplicas: config.number("min-sync-replicas"),
+  };
+}
+
+export function termsOf({ members, seats }: Roster, settings: ElectionSettings): string {
+  const { downAfterMs, electionTimeoutMs, heartbeatMs, syncReplicas } = settings;
+  const sync = syncReplicas ? `, min-sync-replicas ${syncReplicas}` : "";
+  const ids = members.map(({ id }) => id).sort();
+  const prefixes = sha256Hex(latin1Bytes(seats.map(({ prefix }) => prefix).join())).slice(0, 16);
+  const timings = `${heartbeatMs}/${downAfterMs}/${electionTimeoutMs}`;
+  return `timings ${timings}, members ${ids.join("/")}, prefixes ${prefixes}${sync}`;
+}

@@ -1,0 +1,77 @@
+/** The others wait for a member that is loading within `open`. */
+import assert from "node:assert/strict";
+import { copyFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { Worker } from "node:worker_threads";
+import { open } from "../../src/entries/index.ts";
+import { type Member, planTrio } from "../quorum/members.ts";
+import { until } from "../replication/support.ts";
+import { memberOptions } from "./member-options.ts";
+import { newWords, resultOf } from "./support.ts";
+
+const DIST: string = fileURLToPath(new URL("../../../dist", import.meta.url));
+
+const HOLD_LOAD = `
+  const fs = require("node:fs");
+  const { readSync } = fs;
+  fs.readSync = (file, into, ...rest) => {
+    const length = readSync(file, into, ...rest);
+    if (String.fromCharCode(...into.subarray(0, 5)) === "REDIS") Atomics.wait(words, 0, 0);
+    return length;
+  };`;
+const DENY_THREADS = `threads.Worker = function () { throw new Error("denied"); };`;
+
+/** Gives the member a snapshot, and opens it in a worker that posts what it has loaded. */
+async function start(
+  member: Member,
+  folder: string,
+  prelude: string,
+  words: Int32Array = newWords(1),
+): Promise<Worker> {
+  const seed = open({ dir: member.dir });
+  seed.set("k", "v");
+  await seed.close();
+  const source = `const threads = require("node:worker_threads");
+    const { index, options, words } = threads.workerData;
+    ${prelude}
+    threads.parentPort.postMessage(require(index).open(options).call("DBSIZE"));`;
+  const options = { ...memberOptions(member), save: "" };
+  const index = path.join(folder, "index.cjs");
+  return new Worker(source, { eval: true, workerData: { index, options, words } });
+}
+
+test("the elections of all seats wait for a store that is loading", async (t) => {
+  let worker: Worker | undefined;
+  t.after(() => worker?.terminate());
+  // b is dialled by a, and dials c.
+  const [a, b, c] = await planTrio(t, { scopes: "billing:=b|a" });
+  const words = newWords(1);
+  worker = await start(b, DIST, HOLD_LOAD, words);
+  for (const other of [a, c]) {
+    await other.start();
+    for (const seat of ["Quorum", "Scope 'billing:'"]) {
+      const text = `${seat}: waiting for b to finish loading`;
+      await until(`${other.id} logs ${text}`, async () => other.server.output().includes(text));
+    }
+  }
+  Atomics.store(words, 0, 1);
+  Atomics.notify(words, 0);
+  assert.equal(await resultOf(worker), 1);
+  for (const other of [a, c]) await other.untilSays("GET k", "v");
+});
+
+for (const lack of ["the right to start a thread", "the thread's file"]) {
+  test(`a member opens without ${lack}`, async (t) => {
+    let worker: Worker | undefined;
+    t.after(() => worker?.terminate());
+    const [a, { dir }] = await planTrio(t);
+    for (const name of ["index.cjs", "engine.cjs"])
+      copyFileSync(path.join(DIST, name), path.join(dir, name));
+    worker = await (lack === "the thread's file"
+      ? start(a, dir, "")
+      : start(a, DIST, DENY_THREADS));
+    assert.equal(await resultOf(worker), 1);
+  });
+}
