@@ -23,14 +23,17 @@ const HEARTBEAT_MS = 1000;
 /** With this many bytes of frames waiting, the source has to keep the rest. */
 const WAITING_BYTES_MAX: number = 4 << 20;
 
+/** The commands that build all keys as of a position. */
+export type WholeCopy = { readonly position: Position; readonly pieces: readonly Uint8Array[] };
+
 export type FollowPlan = Subscription & {
   readonly place: Place;
   /** `state` or `problem` has changed. */
   changed?(): void;
   /** True if a new copy would replace keys that are worth keeping. */
   hasOldCopy?(): boolean;
-  /** The keys are about to make room for a copy. */
-  beforeDrop?(goOn: () => void): void;
+  /** The keys are about to make room for a copy, which is null unless it was held until whole. */
+  beforeDrop?(goOn: () => void, copy: WholeCopy | null): void;
   /** `position` has changed, and with `hasChanged` the keys too. It is not acknowledged yet. */
   advanced?(hasChanged: boolean): void;
   /** After `advanced`: a FLUSHALL has run, or a copy is whole. Acknowledged only after `saved`. */
@@ -60,6 +63,8 @@ export class FilteredReplica {
   private readonly frames: Frame[] = [];
   /** The frames of a copy that is not whole yet; null unless one is being held back. */
   private staged: Frame[] | null = null;
+  /** The copies that were held back, by their first frame. */
+  private readonly wholeCopies: WeakMap<Frame, WholeCopy> = new WeakMap();
   private waitingBytes = 0;
   /** Bytes of the first frame that have run. */
   private ranBytes = 0;
@@ -224,8 +229,15 @@ export class FilteredReplica {
     else plan.whenKept(send);
   }
 
+  /** A copy that is still being applied counts too: it will be whole before the next one begins. */
+  private get hasOldCopy(): boolean {
+    const { frames, plan } = this;
+    if (plan.hasOldCopy === undefined) return false;
+    return plan.hasOldCopy() || frames.some(({ kind }) => kind === "at");
+  }
+
   private received(frame: Frame): void {
-    if (frame.kind === "copy" && this.plan.hasOldCopy?.()) {
+    if (frame.kind === "copy" && this.hasOldCopy) {
       [this.staged, this.keys, this.bytes] = [[], 0, 0];
     }
     const { staged } = this;
@@ -237,6 +249,8 @@ export class FilteredReplica {
     if (frame.kind === "part") this.count(frame);
     if (frame.kind !== "at") return;
     this.staged = null;
+    const pieces = staged.map(({ commands }) => commands);
+    this.wholeCopies.set(staged[0]!, { position: frame.position, pieces });
     for (const one of staged) this.enqueue(one);
   }
 
@@ -257,7 +271,7 @@ export class FilteredReplica {
     const { frames, plan, position, waitingBytes } = this;
     if (frames[0]!.kind === "copy") {
       if (plan.beforeDrop === undefined) this.drop();
-      else plan.beforeDrop(() => this.drop());
+      else plan.beforeDrop(() => this.drop(), this.wholeCopies.get(frames[0]!) ?? null);
       return;
     }
     const isStuck = !this.runFrames();

@@ -19,6 +19,8 @@ export class ScopeSnapshots {
   /** Calls of `outdated` so far, and the callbacks of the last ones, which no snapshot has yet. */
   private changes = 0;
   private readonly waiting: (() => void)[] = [];
+  /** So many of the changes are known to be in the snapshot on the disk. */
+  private savedChanges = 0;
 
   constructor(files: JournalDeps, journal: () => Journal) {
     this.files = files;
@@ -27,12 +29,14 @@ export class ScopeSnapshots {
 
   /**
    * The keys of a scope were flushed, or replaced by a copy. Its position is noted already. Calls
-   * back, in order, once a snapshot has that, or if none can be written now.
+   * back, in order, once a snapshot has that, or if none can be written now. The function that is
+   * returned tells whether one has been written.
    */
-  outdated(done: () => void): void {
-    this.changes++;
+  outdated(done: () => void): () => boolean {
+    const changes = ++this.changes;
     this.waiting.push(done);
     this.ask();
+    return () => this.savedChanges >= changes;
   }
 
   private ask(): void {
@@ -61,7 +65,7 @@ export class ScopeSnapshots {
     this.isDue = false;
     let isLarge = false;
     const save = (): void => {
-      isLarge = this.mayWrite() && !this.saveIfSmall();
+      isLarge = this.mayWrite() && !this.saveIfSmall(changes);
     };
     const unlocked = (): void => {
       this.isPreparing = false;
@@ -85,11 +89,13 @@ export class ScopeSnapshots {
     return !isFrozen && !isTorn;
   }
 
-  private saveIfSmall(): boolean {
-    const { services, store } = this.files.context;
+  private saveIfSmall(changes: number): boolean {
+    const { files, services, store } = this.files.context;
     const bytes = store.databases.reduce((sum, db) => sum + db.slotRangeBytes(0, SLOTS - 1), 0);
     if (bytes > LOCKED_BYTES_MAX) return false;
+    const saves = files.get("saves");
     services.persistence.flushed();
+    if (files.get("saves") > saves) this.savedChanges = changes;
     return true;
   }
 
@@ -98,7 +104,10 @@ export class ScopeSnapshots {
     // The append-only file has the change, and is the one that a start loads.
     if (config.flag("appendonly") || !this.mayWrite()) this.release(changes);
     else if (files.get("saving_since") === 0)
-      services.persistence.save(() => this.release(changes));
+      services.persistence.save((error) => {
+        if (error === null) this.savedChanges = Math.max(this.savedChanges, changes);
+        this.release(changes);
+      });
     else this.files.after(RETRY_MS, () => this.ask());
   }
 }

@@ -13,8 +13,9 @@ import { hasKeys, setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";
 import type { Feed } from "../filtered/feed.ts";
 import { choiceOf, type Filter, type Position as LogPosition } from "../filtered/filter.ts";
-import type { FilteredReplica } from "../filtered/filtered-replica.ts";
+import type { FilteredReplica, WholeCopy } from "../filtered/filtered-replica.ts";
 import { ScopeTerm } from "../sync/scope-term.ts";
+import { CopyFile } from "./copy-file.ts";
 import type { ScopeSnapshots } from "./scope-snapshots.ts";
 import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-data.ts";
 
@@ -63,15 +64,21 @@ export class ScopeStream implements SeatStream {
   private before: Kept = { generation: 0, at: NOWHERE };
   private unranked: Holding["unranked"] = "none";
   private notedGeneration = 0;
+  private readonly copyFile: CopyFile;
+  /** Null unless the copy that the last process began is being finished; then what waits for it. */
+  private afterRecovery: (() => void)[] | null = null;
 
   constructor(parts: ScopeParts) {
     this.parts = parts;
     this.key = parts.key;
+    this.copyFile = new CopyFile(parts.files, parts.journal, parts.key);
   }
 
   restore(notes: ReadonlyMap<string, SeatNote>): void {
     const { changed, files, logEnd } = this.parts;
     const note = notes.get(this.key);
+    this.copyFile.removeUnfinished();
+    if (note?.extent !== "torn") this.copyFile.release(() => true);
     if (note === undefined) {
       if (hasKeys(files)) this.unranked = "unnoted";
       return;
@@ -81,6 +88,30 @@ export class ScopeStream implements SeatStream {
     this.before = { generation, at: offset === "torn" ? null : { ...NOWHERE, offset } };
     this.note();
     changed();
+    if (this.isTorn && this.copyFile.exists) this.recover();
+  }
+
+  private recover(): void {
+    const { copies, filter } = this.parts;
+    const waiting: (() => void)[] = [];
+    this.afterRecovery = waiting;
+    const drop = (dropped: () => void): void => copies.drop(filter, dropped);
+    this.copyFile.apply(drop, (position) => {
+      this.afterRecovery = null;
+      if (position !== null) {
+        const { generation, offset } = position;
+        this.before = { generation, at: { ...NOWHERE, offset } };
+        this.replaced(() => {});
+      }
+      for (const done of waiting) done();
+    });
+  }
+
+  private replaced(saved: () => void): void {
+    // The note must be that of the new position, and no thread may take the scope for torn.
+    this.note();
+    this.parts.changed();
+    this.copyFile.release(this.parts.snapshots.outdated(saved));
   }
 
   /** Records the position behind the changes so far. */
@@ -131,6 +162,7 @@ export class ScopeStream implements SeatStream {
   }
 
   get isHeldUp(): boolean {
+    if (this.afterRecovery !== null) return true;
     return this.role.kind === "following" && this.role.replica.isHeldUp;
   }
 
@@ -154,7 +186,8 @@ export class ScopeStream implements SeatStream {
   }
 
   settle(done: () => void): void {
-    if (this.isLeading) this.parts.copies.here(() => done());
+    if (this.afterRecovery !== null) this.afterRecovery.push(done);
+    else if (this.isLeading) this.parts.copies.here(() => done());
     else done();
   }
 
@@ -276,24 +309,19 @@ export class ScopeStream implements SeatStream {
   }
 
   private follow(place: Place, origin: Origin, done: () => void): void {
-    const { changed, copies, files, filter, self, snapshots } = this.parts;
+    const { changed, copies, files, filter, self } = this.parts;
     const name = this.nameOf(self, origin);
     const from = this.resumption(origin);
     const isSync = files.context.syncGuard.hasScopes;
     const replica = copies.follow({
       ...{ place, filter, name, from, changed },
       hasOldCopy: () => this.position.generation > 0 || this.unranked !== "none",
-      beforeDrop: (goOn) => this.setAside(origin, goOn),
+      beforeDrop: (goOn, copy) => this.setAside(origin, () => this.keepCopy(origin, copy, goOn)),
       advanced: (hasChanged) => {
         if (hasChanged || this.position.generation !== this.notedGeneration) this.note();
         if (this.isTorn) this.isIntact = false;
       },
-      replaced: (saved) => {
-        // The note must be that of the new position, and no thread may take the scope for torn.
-        this.note();
-        changed();
-        snapshots.outdated(saved);
-      },
+      replaced: (saved) => this.replaced(saved),
       whenKept: (kept) => (isSync ? this.whenKept(kept) : kept(null)),
       ...(isSync && { caughtUp: () => this.caughtUp() }),
     });
@@ -324,6 +352,11 @@ export class ScopeStream implements SeatStream {
           (generation === base.generation && offset <= base.offset);
     if (isContained) done();
     else setKeysAside(files, prefix, choiceOf(filter), done);
+  }
+
+  private keepCopy({ start }: Origin, copy: WholeCopy | null, done: () => void): void {
+    if (copy === null) done();
+    else this.copyFile.write({ ...start, offset: copy.position.offset }, copy.pieces, done);
   }
 
   /** Where the data is in the new owner's log. */

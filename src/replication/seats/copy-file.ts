@@ -1,0 +1,162 @@
+/**
+ * A new copy of a scope replaces the old one key by key, in the member's files too. So it is first
+ * written to a file of its own, which stays until those have all of it. A start that finds half a
+ * copy in them applies this file again. It has one annotation, and then the commands:
+ *
+ *   #ZH-COPY <generation> <offset> <bytes of the commands>
+ */
+import { latin1, latin1Bytes } from "../../base/bytes.ts";
+import type { Done, InputFile, OutputFile } from "../../env/disk.ts";
+import { LogApplier } from "../../journal/apply.ts";
+import { ApplySession } from "../../journal/apply-session.ts";
+import type { Journal } from "../../journal/journal.ts";
+import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { Position } from "./position.ts";
+
+const HEADER = /^#ZH-COPY (\d+) (\d+) (\d+)\r\n/;
+const HEADER_BYTES_MAX = 80;
+const READ_BYTES: number = 1 << 16;
+const LOCK_RETRY_MS = 1;
+const REMOVE_RETRY_MS = 100;
+const DAMAGED = "it is damaged";
+
+export class CopyFile {
+  private readonly files: JournalDeps;
+  private readonly journal: () => Journal;
+  private readonly name: string;
+  /** Calls of `write` and `release`; each cancels the removal that is pending. */
+  private uses = 0;
+
+  /** `key` is that of the seat's note. */
+  constructor(files: JournalDeps, journal: () => Journal, key: string) {
+    this.files = files;
+    this.journal = journal;
+    this.name = `scope-${key}.copy`;
+  }
+
+  private get path(): string {
+    return this.files.pathOf(this.name);
+  }
+
+  private get temporary(): string {
+    return this.files.pathOf(`temp-${this.name}`);
+  }
+
+  get exists(): boolean {
+    return this.files.disk.sizeOf(this.path) !== 0;
+  }
+
+  removeUnfinished(): void {
+    this.files.disk.remove(this.temporary);
+  }
+
+  /** Calls back once the copy is on the disk. A failure is logged and stops nothing. */
+  write({ generation, offset }: Position, pieces: readonly Uint8Array[], done: () => void): void {
+    const { path, temporary } = this;
+    const { context, disk } = this.files;
+    if (!context.config.flag("appendonly") && context.config.text("save") === "") {
+      done();
+      return;
+    }
+    this.uses++;
+    const end: Done = (error) => {
+      if (error !== null) {
+        disk.remove(temporary);
+        const risk = "a crash may leave this member with half a copy of a scope";
+        context.log("warning", `${path} cannot be written (${error}): ${risk}`);
+      }
+      done();
+    };
+    const opened = disk.openOutput(temporary, 0);
+    if (!opened.ok) {
+      end(opened.error);
+      return;
+    }
+    const bytes = pieces.reduce((sum, { length }) => sum + length, 0);
+    const header = latin1Bytes(`#ZH-COPY ${generation} ${offset} ${bytes}\r\n`);
+    this.fill(opened.file, [header, ...pieces.filter(({ length }) => length > 0)], (error) => {
+      opened.file.close();
+      if (error === null) disk.rename(temporary, path, end);
+      else end(error);
+    });
+  }
+
+  private fill(file: OutputFile, pieces: readonly Uint8Array[], done: Done): void {
+    let written = 0;
+    const next: Done = (error) => {
+      if (error !== null) done(error);
+      else if (written === pieces.length) file.sync(done);
+      else this.files.soon(() => file.append(pieces[written++]!, next));
+    };
+    next(null);
+  }
+
+  /**
+   * The scope is whole, and noted so. Removes the file once that is durable: in the append-only
+   * file, or without one, when `isInSnapshot` says so.
+   */
+  release(isInSnapshot: () => boolean): void {
+    const { after, context, disk } = this.files;
+    const use = ++this.uses;
+    const found = (isDurable: boolean): void => {
+      if (use !== this.uses) return;
+      if (isDurable) disk.remove(this.path);
+      else after(REMOVE_RETRY_MS, look);
+    };
+    const look = (): void => {
+      if (context.isFrozen) found(false);
+      else if (!context.config.flag("appendonly")) found(isInSnapshot());
+      else if (!context.files.isLogWhole) found(false);
+      else this.journal().flush((error) => found(error === null && context.files.isLogWhole));
+    };
+    if (this.exists) after(REMOVE_RETRY_MS, look);
+  }
+
+  /** Runs the commands, once `drop` has made room. `done` gets null if the keys are not whole. */
+  apply(drop: (dropped: () => void) => void, done: (position: Position | null) => void): void {
+    const { context, disk } = this.files;
+    const opened = disk.openInput(this.path);
+    let position: Position | null = null;
+    const end: Done = (error) => {
+      if (opened.ok) opened.file.close();
+      if (error === null) context.log("notice", `Finished the copy of a scope from ${this.path}`);
+      else context.log("warning", `${this.path} cannot be applied: ${error}`);
+      done(error === null ? position : null);
+    };
+    if (!opened.ok) {
+      end(opened.error);
+      return;
+    }
+    const { file } = opened;
+    const head = new Uint8Array(HEADER_BYTES_MAX);
+    file.read(head, (length, error) => {
+      const [line = "", generation, offset, bytes] = HEADER.exec(latin1(head, 0, length)) ?? [];
+      position = { generation: Number(generation), offset: Number(offset) };
+      if (error !== null || line.length + Number(bytes) !== file.size) end(error ?? DAMAGED);
+      else drop(() => this.run(file, head.slice(line.length, length), end));
+    });
+  }
+
+  /** Runs `first` and the rest of the file, one piece a turn. */
+  private run(file: InputFile, first: Uint8Array, done: Done): void {
+    const { after, context, dispatcher, soon } = this.files;
+    const session = new ApplySession(context, dispatcher);
+    const applier = new LogApplier({ dispatcher, session, mayDiffer: () => false, failed() {} });
+    const buffer = new Uint8Array(READ_BYTES);
+    const end: Done = (error) => {
+      applier.release();
+      done(error);
+    };
+    const take = (piece: Uint8Array, start: number, length: number): void => {
+      const at = applier.takeLive(piece, applier.viewOf(piece), start, length);
+      if (applier.problem !== "") end(applier.problem);
+      else if (at < length || applier.isStuck) after(LOCK_RETRY_MS, () => take(piece, at, length));
+      else file.read(buffer, read);
+    };
+    const read = (length: number, error: string | null): void => {
+      if (error === null && length > 0) soon(() => take(buffer, 0, length));
+      else end(error ?? (applier.isWhole ? null : DAMAGED));
+    };
+    soon(() => take(first, 0, first.length));
+  }
+}
