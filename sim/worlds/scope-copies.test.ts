@@ -1,6 +1,7 @@
 /** Stories of followers of a scope that end while a new copy replaces their old one. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { CopyFile } from "../../src/replication/seats/copy-file.ts";
 import { type Directives, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
 import { DIRECTIVES as QUORUM } from "./quorum.ts";
@@ -125,4 +126,19 @@ test("a follower that cannot write the file of a copy warns and follows", () => 
   for (const { disk } of story.followers) disk.refuses = (_, path) => path.includes(".copy");
   assertWhole(story);
   assert(story.stage.events.some((event) => event.includes("cannot be written")));
+});
+
+test("an older copy is not elected while a follower finishes a newer one", (t) => {
+  const story = begin(LOGGED);
+  interrupt({ ...story, followers: story.followers.slice(1) }, kill);
+  loseOwner(story);
+  const { apply } = CopyFile.prototype;
+  t.mock.method(
+    CopyFile.prototype,
+    "apply",
+    function (this: CopyFile, ...all: Parameters<typeof apply>) {
+      story.stage.time.timers.after(4000, () => apply.apply(this, all));
+    },
+  );
+  assertWhole(story);
 });

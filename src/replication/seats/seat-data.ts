@@ -121,7 +121,8 @@ export function serveSeats(
   rpcServer.on(SEAT_DATA, ({ seat, order }, answer) => {
     const stream = streams[seat]!;
     const done = (holding: Holding): void => {
-      const { isLoading } = parts.context.gate;
+      // Half a copy whose rest is already on this machine may turn out to be the best one.
+      const isLoading = parts.context.gate.isLoading || (holding.isTorn && stream.isHeldUp);
       const state = isLoading ? "loading" : stream.isHeldUp ? "held up" : "ready";
       answer({ ...holding, state, earlier: earlier.partsFor(stream.key) });
     };
