@@ -89,13 +89,10 @@ class LuaEngine implements ScriptEngine {
     return this.registration;
   }
 
-  find({ name }: Command, args: Args, reply: Reply): Script | null {
-    const found = name.startsWith("fcall")
+  find({ name }: Command, args: Args): Script | string {
+    return name.startsWith("fcall")
       ? this.findFunction(args)
       : this.findScript(args, name.startsWith("evalsha"));
-    if (typeof found !== "string") return found;
-    reply.error(found);
-    return null;
   }
 
   flagsOf({ name }: Command, args: Args): Script["flags"] | undefined {

@@ -31,8 +31,8 @@ export type ScriptCaller = {
 
 export type ScriptEngine = ScriptsHost & {
   readonly functions: FunctionsHost;
-  /** What a call of EVAL, FCALL and their like is to run; null with the error written. */
-  find(command: Command, args: Args, reply: Reply): Script | null;
+  /** What a call of EVAL, FCALL and their like is to run, or the error. */
+  find(command: Command, args: Args): Script | string;
   /** The flags of what `find` would find; undefined if it would find nothing. */
   flagsOf(command: Command, args: Args): Script["flags"] | undefined;
   /** Runs what `find` has found, and writes its answer. */

@@ -142,7 +142,8 @@ describe("scripts on several threads", needsOurs(), () => {
       const check = `function(keys) return redis.call('GET', keys[1] or 'version') - ${n} end`;
       const library = `#!lua name=versioned\nredis.register_function('lag', ${check})`;
       const load = ["FUNCTION", "LOAD", "REPLACE", library];
-      return deployer.pipeline([["MULTI"], load, ["SET", "version", String(n)], ["EXEC"]]);
+      const steps = n % 2 === 0 ? [load] : [["FUNCTION", "DELETE", "versioned"], load];
+      return deployer.pipeline([["MULTI"], ...steps, ["SET", "version", String(n)], ["EXEC"]]);
     };
     await deploy(0);
     let version = 0;

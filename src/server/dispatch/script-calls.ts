@@ -96,8 +96,15 @@ export class ScriptCalls implements ScriptCaller {
       return DONE;
     }
     const libraries = context.store.control[H_LIBRARIES];
-    const script = engine.find(command, args, reply);
-    if (script === null) {
+    const script = engine.find(command, args);
+    if (typeof script === "string") {
+      // A transaction may have deleted the library, and be about to load it again.
+      if (command.name.startsWith("fcall")) {
+        const failed = this.passLibraryChanges();
+        if (failed >= 0) return host.wait(session, command, reply, failed);
+        if (context.store.control[H_LIBRARIES] !== libraries) return AGAIN;
+      }
+      reply.error(script);
       host.show(session, command, args);
       return DONE;
     }
@@ -141,15 +148,28 @@ export class ScriptCalls implements ScriptCaller {
     return DONE;
   }
 
+  /** Whoever changes libraries holds every shard, so any will do. Returns as `acquire` does. */
+  private passLibraryChanges(): number {
+    const { locks } = this.parts;
+    locks.wantNone();
+    locks.want(0);
+    const failed = locks.acquire();
+    if (failed < 0) locks.release();
+    return failed;
+  }
+
   /** As `run`, for a script in EXEC, which has the locks. */
   runInExec(session: Session, command: Command, args: Args, reply: Reply): void {
     const { host, nested, engine } = this.parts;
     nested.findKeys(command, args);
     const redirect = nested.redirect(session, command, args);
-    const script = redirect === null ? engine.find(command, args, reply) : null;
-    if (redirect !== null) reply.error(redirect);
-    else if (script === null) host.show(session, command, args);
-    else this.runLocked(session, command, script, args, reply, false);
+    const script = redirect ?? engine.find(command, args);
+    if (typeof script !== "string") {
+      this.runLocked(session, command, script, args, reply, false);
+      return;
+    }
+    reply.error(script);
+    if (redirect === null) host.show(session, command, args);
   }
 
   private runLocked(
