@@ -14,17 +14,14 @@ import { GENERATOR_REQUESTS_MAX, generate } from "./generator.ts";
 import {
   type BenchCommand,
   type Generator,
-  type Options,
   type PinPlan,
-  pinPlan,
   requestCount,
   UsageError,
 } from "./options.ts";
-import { allowedCores, cpuBetweenNs, readCpu } from "./process-stats.ts";
+import { cpuBetweenNs, readCpu } from "./process-stats.ts";
 import { runRedisBenchmark } from "./redis-benchmark.ts";
-import { planServer, type RunningServer, type ServerPlan, withServers } from "./server.ts";
+import { type RunningServer, type ServerPlan, withServers } from "./server.ts";
 import { alternate, figure, MissingFigure, pairedRatio, type Summary, summarize } from "./stats.ts";
-import { formatRatio, formatSummary } from "./table.ts";
 import type { Turn } from "./turns.ts";
 import { keyPrefix, paddedFill, valueText } from "./workload.ts";
 
@@ -247,43 +244,9 @@ export async function loadKeys(target: Target, cell: Cell): Promise<void> {
   await fillAndCheck(target.control, target.server.port, kind, cell.keys);
 }
 
-/** Runs `use` with the subject, a redis-server, and the cores for the load. */
-export function besideRedis<T>(
-  options: Options,
-  threads: number,
-  use: (targets: readonly Target[], cores: string | undefined) => Promise<T>,
-): Promise<T> {
-  const pin = pinPlan(allowedCores(), threads, options.pin);
-  const plans = [
-    planServer(options, options.subject, threads, pin.server),
-    // redis-server runs commands on one core, so it gets the first of the server's.
-    planServer(options, "redis-server", 1, pin.server?.split(",")[0]),
-  ];
-  return withTargets(plans, (targets) => use(targets, pin.generator));
-}
-
 /** Microseconds of CPU that the server takes meanwhile. */
 export async function cpuUsOf({ server }: Target, run: () => Promise<unknown>): Promise<number> {
   const before = readCpu(server.pid);
   await run();
   return cpuBetweenNs(before, readCpu(server.pid)) / 1000;
-}
-
-/** A figure of both servers and its ratio, from alternating pairs after one that warms up. */
-export async function pairCells(
-  options: Options,
-  targets: readonly Target[],
-  measure: (target: Target) => Promise<number>,
-): Promise<string[]> {
-  if (!options.smoke) for (const target of targets) await measure(target);
-  const { first: ours, second: theirs } = await alternate(
-    options.pairs,
-    () => measure(targets[0]!),
-    () => measure(targets[1]!),
-  );
-  return [
-    formatSummary(summarize(ours)),
-    formatSummary(summarize(theirs)),
-    formatRatio(pairedRatio(ours, theirs)),
-  ];
 }

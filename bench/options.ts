@@ -17,15 +17,19 @@ export class UsageError extends Error {
 const COMMANDS = ["GET", "SET", "INCR", "MSET", "MIX"] as const;
 export type BenchCommand = (typeof COMMANDS)[number];
 
+const PEERS = ["redis-server", "valkey-server"] as const;
+/** What is measured beside the peers: ours, or redis-server itself to check the bench. */
 const SUBJECTS = ["zerohop", "redis-server"] as const;
-/** What is measured beside redis-server: ours, or redis-server itself to check the bench. */
-export type Subject = (typeof SUBJECTS)[number];
+export type Subject = (typeof SUBJECTS | typeof PEERS)[number];
 
 const GENERATORS = ["redis-benchmark", "own"] as const;
 export type Generator = (typeof GENERATORS)[number];
 
 export interface Options {
   readonly subject: Subject;
+  readonly peers: readonly Subject[];
+  /** The commit that `start` compares with. */
+  readonly base: string | undefined;
   /** Node executable that runs our server; the bench itself stays on its own. */
   readonly node: string;
   /** Entry of our server; undefined is `dist/main.js` of this checkout. */
@@ -50,6 +54,8 @@ export interface Options {
 
 export const DEFAULTS: Options = {
   subject: "zerohop",
+  peers: ["redis-server"],
+  base: undefined,
   node: process.execPath,
   entry: undefined,
   commands: ["GET", "SET", "INCR", "MSET"],
@@ -124,6 +130,10 @@ type Change = Partial<{ -readonly [K in keyof Options]: Options[K] }>;
 
 const READERS: Readonly<Record<string, (name: string, text: string) => Change>> = {
   "--subject": (name, text) => ({ subject: parseChoice(name, text, SUBJECTS) }),
+  "--peers": (name, text) => ({
+    peers: list(name, text, (label, item) => parseChoice(label, item, PEERS)),
+  }),
+  "--base": (_name, text) => ({ base: text }),
   "--node": (_name, text) => ({ node: text }),
   "--entry": (_name, text) => ({ entry: text }),
   "--chart": (_name, text) => ({ chart: text }),
@@ -153,6 +163,8 @@ export const OPTION_HELP: readonly string[] = [
   "--calls bitcount,zadd   the commands of sweep; all by default",
   "--pipelines 1,16,64  --values 3  --keys 100k  --threads 1  --connections 50",
   "--pairs 5  --seconds 2  --pin | --no-pin  --generator redis-benchmark | own",
+  "--peers redis-server,valkey-server   for commands, scripts, sessions, bullmq and bulk",
+  "--base COMMIT   for start",
   "--node PATH  --entry dist/main.js  --subject zerohop | redis-server  --chart FILE.svg",
 ];
 

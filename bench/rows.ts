@@ -12,17 +12,21 @@ import { floor } from "./rows/floor.ts";
 import { memory } from "./rows/memory.ts";
 import { owners } from "./rows/owners.ts";
 import { rest } from "./rows/rest.ts";
+import { scripts } from "./rows/scripts.ts";
 import { sessions } from "./rows/sessions.ts";
+import { start } from "./rows/start.ts";
 import { sweep } from "./rows/sweep.ts";
 
 export const ROWS: readonly Row[] = [
   cpu,
   commands,
   sweep,
+  scripts,
   sessions,
   bullmq,
   memory,
   floor,
+  start,
   rest,
   owners,
   eviction,

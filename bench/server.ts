@@ -1,7 +1,7 @@
 /**
- * Starts and stops the servers under test: ours (`node dist/main.js`) and redis-server.
+ * Starts and stops the servers under test: ours (`node dist/main.js`) and its peers.
  *
- * Both get the same redis.conf options, a folder of their own and a free port; both are ready when
+ * All get the same redis.conf options, a folder of their own and a free port; they are ready when
  * they print `Ready to accept connections`. Whatever was started is killed when the bench ends,
  * by its process id, also when the bench itself is interrupted; its folder goes with it.
  */
@@ -77,8 +77,8 @@ function serverCommand(plan: ServerPlan, port: number, folder: string): string[]
   const common = ["--port", String(port), "--bind", "127.0.0.1", "--dir", folder];
   common.push("--save", "", "--appendonly", "no", ...plan.extra(port));
   const command =
-    plan.kind === "redis-server"
-      ? ["redis-server", ...common]
+    plan.kind !== "zerohop"
+      ? [plan.kind, ...common]
       : [plan.node, plan.entry, ...common, "--threads", String(plan.threads)];
   return plan.cores === undefined ? command : ["taskset", "-c", plan.cores, ...command];
 }

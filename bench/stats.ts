@@ -70,15 +70,26 @@ export async function alternate<T>(
   first: (round: number) => Promise<T>,
   second: (round: number) => Promise<T>,
 ): Promise<{ first: T[]; second: T[] }> {
-  const result: { first: T[]; second: T[] } = { first: [], second: [] };
-  for (let round = 0; round < pairs; round++) {
-    if (round % 2 === 0) {
-      result.first.push(await first(round));
-      result.second.push(await second(round));
-    } else {
-      result.second.push(await second(round));
-      result.first.push(await first(round));
+  const [a, b] = await inTurns([first, second], pairs, (run, round) => run(round));
+  return { first: a!, second: b! };
+}
+
+/** One figure of each side for every round. Each round begins with the next side. */
+export async function inTurns<Side, T>(
+  sides: readonly Side[],
+  rounds: number,
+  measure: (side: Side, round: number) => Promise<T>,
+): Promise<T[][]> {
+  const figures = sides.map((): T[] => []);
+  for (let round = 0; round < rounds; round++) {
+    for (let n = 0; n < sides.length; n++) {
+      const i = (round + n) % sides.length;
+      figures[i]!.push(await measure(sides[i]!, round));
     }
   }
-  return result;
+  return figures;
+}
+
+export function geometricMean(values: readonly number[]): number {
+  return Math.exp(values.reduce((sum, value) => sum + Math.log(value), 0) / values.length);
 }

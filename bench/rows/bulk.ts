@@ -5,10 +5,11 @@ import { Cluster } from "ioredis";
 import { type Control, info } from "../control.ts";
 import { assertFits, type Target, withTargets } from "../measure.ts";
 import type { Options, Subject } from "../options.ts";
+import { kindsOf, peerCells, peerColumns } from "../peers.ts";
 import { progress, type Row } from "../row.ts";
 import { planServer, type ServerPlan } from "../server.ts";
-import { alternate, MissingFigure, pairedRatio, summarize } from "../stats.ts";
-import { formatCount, formatRatio, formatSummary } from "../table.ts";
+import { inTurns, MissingFigure } from "../stats.ts";
+import { formatCount } from "../table.ts";
 import { standBy, until } from "./bystander.ts";
 
 /** Milliseconds by name. */
@@ -118,7 +119,7 @@ function measureReshard(options: Options, kind: Subject, slots: number): Promise
 
 export const bulk: Row = {
   name: "bulk",
-  summary: "restart, BGSAVE, full sync and reshard, with a client's p99, beside redis-server",
+  summary: "restart, BGSAVE, full sync and reshard, with a client's p99",
   defaults: { keys: [3_000_000], values: [64], threads: [2], pairs: 3 },
   async run(options) {
     const [keys, bytes, slots] = [options.keys[0]!, options.values[0]!, options.smoke ? 2 : 1000];
@@ -128,19 +129,14 @@ export const bulk: Row = {
       const ofDataset = await measureDataset(options, kind);
       return { ...ofDataset, ...(await measureReshard(options, kind, slots)) };
     };
-    const { first, second } = await alternate(
-      options.pairs,
-      () => measure(options.subject),
-      () => measure("redis-server"),
-    );
-    const rows = Object.keys(first[0]!).map((name) => {
-      const [ours, theirs] = [first.map((run) => run[name]!), second.map((run) => run[name]!)];
-      const cells = [ours, theirs].map((times) => formatSummary(summarize(times)));
-      return [name, ...cells, formatRatio(pairedRatio(ours, theirs))];
-    });
+    const runs = await inTurns(kindsOf(options), options.pairs, measure);
+    const rows = Object.keys(runs[0]![0]!).map((name) => [
+      name,
+      ...peerCells(runs.map((some) => some.map((run) => run[name]!))),
+    ]);
     return {
       title: `bulk: ${formatCount(keys)} keys of ${bytes} bytes, threads ${threadsOf(options)}`,
-      columns: ["figure", "ms", "redis ms", "ratio"],
+      columns: ["ms", ...peerColumns(options)],
       rows,
       notes: [
         "p99 is of one client's wait for a SET and a GET.",

@@ -5,7 +5,6 @@
  */
 import {
   assertFits,
-  besideRedis,
   type Cell,
   type CellOptions,
   type CellResult,
@@ -15,6 +14,7 @@ import {
   type Target,
 } from "../measure.ts";
 import { type BenchCommand, type Options, type PinPlan, pinPlan } from "../options.ts";
+import { besideRedis } from "../peers.ts";
 import { allowedCores } from "../process-stats.ts";
 import { progress, type Row } from "../row.ts";
 import { formatCount, formatRatio, formatSummary, type Table } from "../table.ts";

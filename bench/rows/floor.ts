@@ -8,8 +8,9 @@ import { allowedCores, residentBytes } from "../process-stats.ts";
 import { runWords } from "../redis-benchmark.ts";
 import { progress, type Row } from "../row.ts";
 import { planServer, type ServerPlan, withServers } from "../server.ts";
-import { median, pairedRatio, quantile } from "../stats.ts";
+import { inTurns, median, pairedRatio, quantile } from "../stats.ts";
 import { formatNumber, formatRatio } from "../table.ts";
+import { pingAfter } from "./sessions.ts";
 
 const FLOOR_SERVER = fileURLToPath(new URL("../floor-server.js", import.meta.url));
 /** V8 compiles during these. */
@@ -42,18 +43,6 @@ function plansOf(options: Options, threads: number, cores: string | undefined): 
     planServer(options, options.subject, threads, cores),
     planServer(options, "redis-server", 1, cores),
   ];
-}
-
-/** One figure of each server for every round. */
-async function inTurns<T, F>(
-  servers: readonly T[],
-  rounds: number,
-  measure: (server: T) => Promise<F>,
-): Promise<F[][]> {
-  const figures = servers.map((): F[] => []);
-  for (let round = 0; round < rounds; round++)
-    for (const [i, server] of servers.entries()) figures[i]!.push(await measure(server));
-  return figures;
 }
 
 function cellsOf(name: string, figures: readonly number[][]): string[] {
@@ -135,6 +124,16 @@ function measureRelayed(options: Options): Promise<string[]> {
   });
 }
 
+function measureConnects(options: Options): Promise<string[]> {
+  const name = "PING after 400 connects, ms";
+  progress(name);
+  const ping = pingAfter(400, "");
+  const measure = (target: Target): Promise<number> => ping(target, options.smoke ? 0.02 : 1);
+  return withTargets(plansOf(options, START_THREADS, undefined), async (targets) =>
+    cellsOf(name, await inTurns(targets, options.pairs, measure)),
+  );
+}
+
 async function measureStart(options: Options): Promise<string[][]> {
   progress("start");
   const plans = plansOf(options, START_THREADS, undefined);
@@ -164,7 +163,7 @@ export const floor: Row = {
     for (const one of options.smoke ? CASES.slice(0, 1) : CASES)
       rows.push(await measureCpu(options, one));
     rows.push(await measureCrowded(options), await measureRelayed(options));
-    rows.push(...(await measureStart(options)));
+    rows.push(await measureConnects(options), ...(await measureStart(options)));
     return {
       title: "floor: a server that answers a constant",
       columns: ["figure", "floor", options.subject, "redis", "floor / redis", "ratio"],

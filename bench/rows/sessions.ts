@@ -1,10 +1,11 @@
-/** Row `sessions`: blocked clients, messages and storms of connections beside redis-server. */
+/** Row `sessions`: blocked clients, messages and storms of connections. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { Control, commandCalls, encode } from "../control.ts";
 import { GENERATOR_REQUESTS_MAX, generate } from "../generator.ts";
-import { besideRedis, cpuUsOf, pairCells, type Target } from "../measure.ts";
+import { cpuUsOf, type Target } from "../measure.ts";
+import { besidePeers, peerCells, peerColumns, warmRounds } from "../peers.ts";
 import { runWords } from "../redis-benchmark.ts";
 import { progress, type Row } from "../row.ts";
 import { median } from "../stats.ts";
@@ -69,7 +70,7 @@ const publish: Measure = (target, scale) =>
     return (await cpuUsOf(target, () => runWords(plan, "PUBLISH news xxx"))) / plan.requests;
   });
 
-function pingAfter(count: number, sent: string): Measure {
+export function pingAfter(count: number, sent: string): Measure {
   return ({ server }, scale) =>
     withSockets(
       server.port,
@@ -118,23 +119,23 @@ const MEASURES: Readonly<Record<string, Measure>> = {
 
 export const sessions: Row = {
   name: "sessions",
-  summary: "blocked clients, subscribers and storms of connections beside redis-server",
+  summary: "blocked clients, subscribers and storms of connections",
   defaults: { pairs: 3, threads: [1, 2] },
   async run(options) {
     const rows: string[][] = [];
     for (const threads of options.threads) {
-      await besideRedis(options, threads, async (targets) => {
+      await besidePeers(options, threads, async (targets) => {
         for (const [name, measure] of Object.entries(MEASURES)) {
           progress(`${name}, ${threads} threads`);
           const run = (target: Target): Promise<number> =>
             measure(target, options.smoke ? 0.02 : 1);
-          rows.push([name, String(threads), ...(await pairCells(options, targets, run))]);
+          rows.push([name, String(threads), ...peerCells(await warmRounds(options, targets, run))]);
         }
       });
     }
     return {
       title: "sessions: blocked clients, messages and storms of connections",
-      columns: ["figure", "threads", "ours", "redis", "ratio"],
+      columns: ["figure", "threads", ...peerColumns(options)],
       rows,
       notes: [],
     };

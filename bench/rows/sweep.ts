@@ -2,9 +2,11 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { encode } from "../control.ts";
-import { besideRedis, cpuUsOf, type Target } from "../measure.ts";
+import { cpuUsOf, type Target } from "../measure.ts";
 import { type Options, UsageError } from "../options.ts";
+import { besideRedis } from "../peers.ts";
 import { progress, type Row } from "../row.ts";
+import { geometricMean } from "../stats.ts";
 import { CASES, fixture, placeholders, SCRIPT, SIZES, type Size } from "../sweep-cases.ts";
 import { formatNumber } from "../table.ts";
 
@@ -132,7 +134,7 @@ export const sweep: Row = {
         for (const side of sides) side.close();
       }
       const ratios = results.map(({ ratio }) => ratio).filter((ratio) => ratio > 0);
-      const mean = Math.exp(ratios.reduce((sum, x) => sum + Math.log(x), 0) / ratios.length);
+      const mean = geometricMean(ratios);
       return {
         title: "sweep: one thread, one connection, long pipelines",
         columns: ["calls", "size", "us", "redis us", "ratio"],

@@ -1,0 +1,58 @@
+/** Row `scripts`: what a script that mostly computes gains from more threads. */
+import { type Target, withTargets } from "../measure.ts";
+import { kindsOf, peerCells, peerColumns, warmRounds } from "../peers.ts";
+import { runWords } from "../redis-benchmark.ts";
+import { progress, type Row } from "../row.ts";
+import { planServer } from "../server.ts";
+import { pairedRatio } from "../stats.ts";
+import { formatRatio } from "../table.ts";
+
+const SCRIPT =
+  "local s = 0 for i = 1, 50000 do s = s + i % 7 end return redis.call('SET', KEYS[1], s)";
+const LIBRARY = `#!lua name=bench\nredis.register_function('sum', function(KEYS) ${SCRIPT} end)`;
+/** About what one of our threads does; a peer takes this many times as long. */
+const CALLS_PER_SECOND = 3000;
+const PEER_SLOWDOWN = 3;
+
+export const scripts: Row = {
+  name: "scripts",
+  summary: "throughput of a script and a function that compute, with one thread and with more",
+  defaults: { threads: [2], seconds: 1 },
+  run(options) {
+    const threads = options.threads[0]!;
+    const plans = [
+      planServer(options, options.subject, 1, undefined),
+      ...kindsOf(options).map((kind) => planServer(options, kind, threads, undefined)),
+    ];
+    const callsPerSecond = async ({ server }: Target, call: string): Promise<number> => {
+      const rate = CALLS_PER_SECOND / (server.kind === "zerohop" ? 1 : PEER_SLOWDOWN);
+      const requests = Math.ceil(rate * options.seconds);
+      const plan = { port: server.port, requests, keys: options.keys[0]!, cores: undefined };
+      const beganMs = performance.now();
+      await runWords({ ...plan, pipeline: 1 }, `${call} 1 key:#`);
+      return (1000 * requests) / (performance.now() - beganMs);
+    };
+    return withTargets(plans, async (targets) => {
+      let sha = "";
+      for (const { control } of targets) {
+        sha = String(await control.call("SCRIPT", "LOAD", SCRIPT));
+        await control.call("FUNCTION", "LOAD", LIBRARY);
+      }
+      const rows: string[][] = [];
+      for (const [command, name] of Object.entries({ EVALSHA: sha, FCALL: "sum" })) {
+        progress(command);
+        const [single, ...rounds] = await warmRounds(options, targets, (target) =>
+          callsPerSecond(target, `${command} ${name}`),
+        );
+        const gain = formatRatio(pairedRatio(rounds[0]!, single!));
+        rows.push([command, ...peerCells(rounds, "higher"), gain]);
+      }
+      return {
+        title: `scripts: calls a second, threads ${threads}`,
+        columns: ["command", ...peerColumns(options), "to one thread"],
+        rows,
+        notes: [],
+      };
+    });
+  },
+};
