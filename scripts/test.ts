@@ -3,7 +3,8 @@
  *
  *   npm test                            the quick set: see `isQuick`
  *   npm run test:all                    everything
- *   npm run test:all -- --rest          everything but the quick set
+ *   npm run test:all -- --simulations   the simulations, which no real clock can upset
+ *   npm run test:all -- --rest          everything but those and the quick set
  *   npm test -- src/memory test/clients only files whose path starts so
  *   npm test -- --verbose src/memory    every test by name
  *
@@ -27,6 +28,7 @@ import { FILE_TIMEOUT_MS } from "./test-limits.ts";
 const SILENCE_MAX_MS = FILE_TIMEOUT_MS + 60_000;
 /** Long forms take gigabytes and measure: one after another. */
 const CONCURRENCY_MAX = isLong ? 1 : 4;
+const OPTIONS: readonly string[] = ["--all", "--simulations", "--rest", "--verbose"];
 const FOLDERS: readonly string[] = ["test", "src", "sim", "bench", "scripts"];
 
 const root = join(import.meta.dirname, "../..");
@@ -45,6 +47,10 @@ function isQuick(path: string): boolean {
   );
 }
 
+function isSimulation(path: string): boolean {
+  return path.startsWith("sim/") && !isQuick(path);
+}
+
 function findTests(prefixes: readonly string[], options: readonly string[]): string[] {
   const tests: string[] = [];
   for (const folder of FOLDERS) {
@@ -57,11 +63,13 @@ function findTests(prefixes: readonly string[], options: readonly string[]): str
       fail(`no test file starts with ${prefix}`);
     }
   }
-  if (prefixes.length === 0) {
-    if (options.includes("--rest")) return tests.filter((path) => !isQuick(path));
-    return options.includes("--all") ? tests : tests.filter(isQuick);
-  }
-  return tests.filter((path) => prefixes.some((prefix) => path.startsWith(prefix)));
+  const named = tests.filter(
+    (path) => prefixes.length === 0 || prefixes.some((prefix) => path.startsWith(prefix)),
+  );
+  if (options.includes("--rest"))
+    return named.filter((path) => !isQuick(path) && !isSimulation(path));
+  if (options.includes("--simulations")) return named.filter(isSimulation);
+  return options.includes("--all") || prefixes.length > 0 ? named : named.filter(isQuick);
 }
 
 function compiled(path: string): string {
@@ -71,9 +79,9 @@ function compiled(path: string): string {
 
 const options = process.argv.slice(2).filter((argument) => argument.startsWith("--"));
 const prefixes = process.argv.slice(2).filter((argument) => !argument.startsWith("--"));
-const unknown = options.find((option) => !["--all", "--rest", "--verbose"].includes(option));
+const unknown = options.find((option) => !OPTIONS.includes(option));
 if (unknown !== undefined) {
-  fail(`unknown option ${unknown}; there are --all, --rest and --verbose`);
+  fail(`unknown option ${unknown}; there are ${OPTIONS.join(", ")}`);
 }
 const files = findTests(
   prefixes.map((prefix) => prefix.replace(/^\.\//, "")),

@@ -44,5 +44,5 @@ test("planted: an expiry that is logged in front of its transaction", (t) => {
     Object.assign(Reflect.get(this, "host"), { holds: () => false });
     open.call(this);
   });
-  assert.match(firstFailure("replication"), /differ|lack data|propagation-error/);
+  assert.match(firstFailure("replication", { from: 111 }), /differ|lack data|propagation-error/);
 });

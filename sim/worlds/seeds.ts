@@ -29,10 +29,17 @@ export function testSeeds(name: string, seeds: number, least: Record<string, num
   });
 }
 
-/** For a test that has planted a fault. One with several symptoms names the one that it wants. */
-export function firstFailure(name: string, symptom: RegExp = /./): string {
-  for (let seed = 1; seed <= 200; seed++) {
-    const { failure } = runWorld(name, seed);
+const SEARCHED_SEEDS = 200;
+
+type Search = { readonly symptom?: RegExp; readonly from?: number };
+
+/**
+ * For a test that has planted a fault. One with several symptoms names the one that it wants.
+ * `from` only saves time: the search begins at that seed, and wraps around.
+ */
+export function firstFailure(name: string, { symptom = /./, from = 1 }: Search = {}): string {
+  for (let n = 0; n < SEARCHED_SEEDS; n++) {
+    const { failure } = runWorld(name, 1 + ((from - 1 + n) % SEARCHED_SEEDS));
     if (failure !== null && symptom.test(failure.message)) return failure.message;
   }
   return "no seed has found it";

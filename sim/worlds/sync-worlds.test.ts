@@ -12,6 +12,6 @@ testSeeds("sync-scopes", 1, { writes: 10, reads: 10 });
 for (const mode of ["replication", "cluster", "quorum", "scopes"]) {
   const world = `unsynced-${mode}`;
   test(`${world}: the rule of min-sync-replicas fails without the directive`, needsLong(), () => {
-    assert.match(firstFailure(world, /is lost/), /is lost/);
+    assert.match(firstFailure(world, { symptom: /is lost/ }), /is lost/);
   });
 }

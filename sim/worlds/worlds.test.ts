@@ -26,12 +26,15 @@ testSeeds("quorum-storm", 8, { writes: 10, "new writers": 0.3 });
 
 test("planted: a replica that resumes in database 0", (t) => {
   t.mock.getter(StreamApplier.prototype, "database", () => 0);
-  assert.match(firstFailure("replication", /differ|lack data/), /differ|lack data/);
+  assert.match(
+    firstFailure("replication", { symptom: /differ|lack data/, from: 9 }),
+    /differ|lack data/,
+  );
 });
 
 test("planted: a barrier that does not wait for scripts", (t) => {
   t.mock.method(DispatchLocks.prototype, "wantAllScripts", () => {});
-  assert.match(firstFailure("replication"), /differ|is lost/);
+  assert.match(firstFailure("replication", { from: 8 }), /differ|is lost/);
 });
 
 test("planted: a primary that writes without a lease", (t) => {
@@ -40,7 +43,7 @@ test("planted: a primary that writes without a lease", (t) => {
   // A mock would keep a record of every command.
   Object.defineProperty(prototype, "isUp", { get: () => true });
   t.after(() => Object.defineProperty(prototype, "isUp", isUp));
-  assert.match(firstFailure("cluster", /two writers/), /two writers/);
+  assert.match(firstFailure("cluster", { symptom: /two writers/, from: 9 }), /two writers/);
 });
 
 test(

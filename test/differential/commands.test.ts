@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { unhandledCommands } from "../support/described-commands.ts";
 import { needs, subjectRedis } from "../support/environment.ts";
+import { textOf } from "../support/resp-parser.ts";
 import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 import { unusedRows } from "./allowlist.ts";
 import { rules } from "./compare.ts";
@@ -132,6 +133,12 @@ for (const { form, threads, corpora, isLarge } of FORMS) {
     after(async () => {
       await oracle?.stop();
       await subject?.stop();
+    });
+
+    // Each call takes seconds, too long for a case that runs in every mode and protocol.
+    test("PFSELFTEST passes", async () => {
+      const client = await subject.connect();
+      assert.equal(textOf((await client.call("PFSELFTEST")).reply), "OK");
     });
 
     for (const protocol of [2, 3] as const) {

@@ -62,7 +62,6 @@ PFCOUNT g
 PFDEBUG FOO h
 PFDEBUG ENCODING nokey
 PFDEBUG ENCODING
-PFSELFTEST
 PFSELFTEST x
 
 # The cached number is made stale and fresh
