@@ -175,7 +175,6 @@ async function bundle(entry: Entry): Promise<void> {
     legalComments: "none",
     logLevel: "warning",
     metafile: true,
-    minify: entry.minified === true,
     outfile: join(dist, `${entry.name}.${isCommonJs ? "cjs" : "js"}`),
     packages: entry.bundles === true ? "bundle" : "external",
     platform: "node",

@@ -26,8 +26,6 @@ export type Entry = {
   readonly bundles?: boolean;
   /** Runs in a browser; the styles that it imports become `dist/<name>.css`. */
   readonly browser?: boolean;
-  /** It repeats code of the engine, so it is kept small. */
-  readonly minified?: true;
   /** Subpath users import, when this can be imported. */
   readonly subpath?: string;
   /**
@@ -47,7 +45,6 @@ const ENTRIES: readonly Entry[] = [
   { name: "console-page", source: "src/console/page/app.tsx", bundles: true, browser: true },
   { name: "engine", source: "src/entries/engine.ts", commonJs: "whole" },
   { name: "thread", source: "src/entries/thread.ts", commonJs: "whole" },
-  { name: "loading-beacon", source: "src/entries/loading-beacon.ts", minified: true },
   { name: "admin", source: "src/entries/admin.ts", bundles: true },
   { name: "index", source: "src/entries/index.ts", commonJs: "door", subpath: "." },
   { name: "client", source: "src/entries/client.ts", commonJs: "whole", subpath: "./client" },

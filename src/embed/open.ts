@@ -25,12 +25,7 @@ import type { OpenOptions, StoreOptions } from "./types.ts";
 
 const WRITE_HANDLE = "OPTION handle: write open({ handle: store.handle })";
 
-/** `beaconFile` is the entry of the thread that speaks for a member while it loads. */
-export function openStore(
-  options: OpenOptions,
-  commands: CommandTable,
-  beaconFile: string | null = null,
-): Store {
+export function openStore(options: OpenOptions, commands: CommandTable): Store {
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
     const example = 'open({ maxmemory: "64mb" }) or open({ handle })';
     throw new TypeError(`options are ${kindOf(options)}: write them as in ${example}`);
@@ -42,15 +37,11 @@ export function openStore(
     thread.node.lockDir(true);
     return new Store(thread);
   }
-  return new Store(startThread(options, commands, beaconFile));
+  return new Store(startThread(options, commands));
 }
 
 /** The first handle of a new store, with its data loaded. Throws with nothing left open. */
-export function startThread(
-  options: StoreOptions,
-  commands: CommandTable,
-  beaconFile: string | null = null,
-): StoreThread {
+export function startThread(options: StoreOptions, commands: CommandTable): StoreThread {
   const thread = new StoreThread(newStore(options, commands), commands);
   try {
     thread.node.lockDir(false);
@@ -58,7 +49,7 @@ export function startThread(
       const { bind, port, tcpBacklog: backlog } = thread.server.context.config;
       new Listener(thread, { host: bind[0]!, port, backlog, path: "", permissions: 0 }).openNow();
     }
-    thread.node.begin(beaconFile);
+    thread.node.begin();
   } catch (error) {
     thread.close(false);
     throw error;

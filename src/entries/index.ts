@@ -80,10 +80,6 @@ import type {
   StoreOptions,
 } from "../embed/types.ts";
 
-/** A bundler may have left no such file, and no folder either. */
-const BEACON_FILE: string | null =
-  typeof import.meta.dirname === "string" ? `${import.meta.dirname}/loading-beacon.js` : null;
-
 let commands: CommandTable | null = null;
 
 /**
@@ -93,7 +89,7 @@ let commands: CommandTable | null = null;
  */
 export function open(options: OpenOptions = {}): Store {
   commands ??= serverCommands();
-  return openStore(options, commands, BEACON_FILE);
+  return openStore(options, commands);
 }
 
 /**

@@ -5,7 +5,7 @@
 import type { Clock } from "../env/env.ts";
 import { LOADING, type SeatMessage } from "./message.ts";
 
-const ATTEMPTS_MAX = 3;
+export const ATTEMPTS_MAX = 3;
 
 type Load = { readonly heardMs: number; readonly beat: number; readonly attempts: number };
 

@@ -16,6 +16,7 @@ import { Tenure } from "../topology/tenure.ts";
 import { Assignment, contradiction, type SavedMove } from "./assignment.ts";
 import type { ElectionSettings } from "./election.ts";
 import { handOver } from "./hand-over.ts";
+import { LoadProbe } from "./load-probe.ts";
 import { Mesh } from "./mesh.ts";
 import { type SavedSeat, Seat } from "./seat.ts";
 import { SeatFile } from "./seat-file.ts";
@@ -79,6 +80,7 @@ export class QuorumMember {
   private readonly roster: Roster;
   private readonly settings: ElectionSettings;
   private readonly mesh: Mesh;
+  private readonly probes: Map<string, LoadProbe> = new Map();
   private readonly transfers: Transfers;
   private readonly sentinel: Sentinel;
   private readonly leases: Float64Array;
@@ -105,11 +107,13 @@ export class QuorumMember {
       terms: termsOf(roster, this.settings),
       silenceMs: this.settings.downAfterMs,
       heard: (from, seat, message) => {
+        this.probes.get(from)?.reset();
         this.sentinel.heard(message);
         this.seats[seat]!.heard(from, message);
         this.show(seat);
       },
     });
+    this.openProbes();
     this.seats = roster.seats.map((_, seat) => this.openSeat(seat));
     const absence = (id: string): string | null => this.absence(id);
     this.sentinel = new Sentinel({ ...parts, roster, seat: this.seats[PRIMARY_SEAT]!, absence });
@@ -170,9 +174,20 @@ export class QuorumMember {
     this.isStopped = true;
     this.stopTicks();
     this.mesh.stop();
+    for (const probe of this.probes.values()) probe.reset();
     this.leases.fill(0);
     for (const { transfer } of this.seats)
       if (transfer?.isRunning) transfer.abort("this member is stopping");
+  }
+
+  private openProbes(): void {
+    const { clock, config, network } = this.parts;
+    const { downAfterMs, syncReplicas } = this.settings;
+    const { members, self } = this.roster;
+    // No embedded store can be a member with either of these.
+    if (syncReplicas || config.flag("tls-quorum")) return;
+    for (const member of members.filter((one) => one !== self))
+      this.probes.set(member.id, new LoadProbe(member, { clock, downAfterMs, network }));
   }
 
   private openSeat(seat: number): Seat {
@@ -197,6 +212,7 @@ export class QuorumMember {
       clock,
       random,
       mayBePrimary: () => config.number("replica-priority") > 0,
+      silentlyLoading: () => [...this.probes].filter(([, one]) => one.isLoading).map(([id]) => id),
       send: (to, message) => this.mesh.send(to, seat, message),
       order: (order, done) => {
         if (this.isStopped) return;
@@ -215,6 +231,7 @@ export class QuorumMember {
     this.parts.files.votes.tick();
     this.parts.files.moves.tick();
     this.mesh.tick();
+    for (const [id, probe] of this.probes) if (!this.mesh.isLinked(id)) probe.tick();
     for (const [index, seat] of this.seats.entries()) {
       seat.tick();
       this.show(index);

@@ -49,6 +49,8 @@ export type SeatParts = {
   mayBePrimary(): boolean;
   /** Of this member's keys outside all scopes. */
   primaryGeneration(): number;
+  /** The members that are loading and cannot say so. */
+  silentlyLoading(): string[];
   send(to: string, message: SeatMessage): void;
   order(order: DataOrder, done: (report: Report) => void): void;
   /** Tells every thread of the seat's row at once, if it has changed. */
@@ -164,9 +166,11 @@ export class Seat implements ElectionHost {
 
   /** With `min-sync-replicas`, the voters vouch for the data themselves. */
   get awaitsLoad(): boolean {
-    return (
-      !this.parts.settings.syncReplicas && !this.acceptsLoss && this.loading.awaited.length > 0
-    );
+    return !this.parts.settings.syncReplicas && !this.acceptsLoss && this.awaited.length > 0;
+  }
+
+  private get awaited(): string[] {
+    return [...new Set([...this.loading.awaited, ...this.parts.silentlyLoading()])];
   }
 
   private logWait(missing: readonly string[]): void {
@@ -174,7 +178,7 @@ export class Seat implements ElectionHost {
     if (missing.length > 0)
       text = `the prefixes have changed; waiting to hear what ${missing.join(", ")} had before`;
     else if (this.awaitsLoad && this.data === "ready" && !this.election.hasPrimary)
-      text = `waiting for ${this.loading.awaited.join(", ")} to finish loading`;
+      text = `waiting for ${this.awaited.join(", ")} to finish loading`;
     if (text !== "" && text !== this.waitText) this.parts.log(text);
     this.waitText = text;
   }

@@ -1,6 +1,5 @@
 /** The others wait for a member that is loading within `open`. */
 import assert from "node:assert/strict";
-import { copyFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -24,31 +23,27 @@ const HOLD_LOAD = `
 const DENY_THREADS = `threads.Worker = function () { throw new Error("denied"); };`;
 
 /** Gives the member a snapshot, and opens it in a worker that posts what it has loaded. */
-async function start(
-  member: Member,
-  folder: string,
-  prelude: string,
-  words: Int32Array = newWords(1),
-): Promise<Worker> {
+async function start(member: Member, words: Int32Array): Promise<Worker> {
   const seed = open({ dir: member.dir });
   seed.set("k", "v");
   await seed.close();
   const source = `const threads = require("node:worker_threads");
     const { index, options, words } = threads.workerData;
-    ${prelude}
+    ${DENY_THREADS}
+    ${HOLD_LOAD}
     threads.parentPort.postMessage(require(index).open(options).call("DBSIZE"));`;
   const options = { ...memberOptions(member), save: "" };
-  const index = path.join(folder, "index.cjs");
+  const index = path.join(DIST, "index.cjs");
   return new Worker(source, { eval: true, workerData: { index, options, words } });
 }
 
-test("the elections of all seats wait for a store that is loading", async (t) => {
+test("the elections of all seats wait for a loading store that can start no thread", async (t) => {
   let worker: Worker | undefined;
   t.after(() => worker?.terminate());
   // b is dialled by a, and dials c.
   const [a, b, c] = await planTrio(t, { scopes: "billing:=b|a" });
   const words = newWords(1);
-  worker = await start(b, DIST, HOLD_LOAD, words);
+  worker = await start(b, words);
   for (const other of [a, c]) {
     await other.start();
     for (const seat of ["Quorum", "Scope 'billing:'"]) {
@@ -62,16 +57,7 @@ test("the elections of all seats wait for a store that is loading", async (t) =>
   for (const other of [a, c]) await other.untilSays("GET k", "v");
 });
 
-for (const lack of ["the right to start a thread", "the thread's file"]) {
-  test(`a member opens without ${lack}`, async (t) => {
-    let worker: Worker | undefined;
-    t.after(() => worker?.terminate());
-    const [a, { dir }] = await planTrio(t);
-    for (const name of ["index.cjs", "engine.cjs"])
-      copyFileSync(path.join(DIST, name), path.join(dir, name));
-    worker = await (lack === "the thread's file"
-      ? start(a, dir, "")
-      : start(a, DIST, DENY_THREADS));
-    assert.equal(await resultOf(worker), 1);
-  });
-}
+test("a store cannot join members that use TLS, so those need not look for one", async (t) => {
+  const [a] = await planTrio(t, { "tls-quorum": "yes" });
+  assert.throws(() => open(memberOptions(a)), /OPTION tlsQuorum/);
+});

@@ -5,7 +5,6 @@
  */
 
 import { StoreError } from "../../api/errors.ts";
-import { startCompanion } from "../../env/companion-thread.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/disk.ts";
 import { MemoryDisk } from "../../env/memory-disk.ts";
@@ -27,7 +26,6 @@ import { SharedTenure } from "../../topology/tenure.ts";
 import type { CallHost } from "../call-host.ts";
 import type { Members } from "../members.ts";
 import { HandleTasks } from "./handle-tasks.ts";
-import type { BeaconPlan } from "./loading-beacon.ts";
 
 /** From another handle to the first one. */
 const TO_MAIN: Topic<Question, Answer> = { name: "main" };
@@ -135,7 +133,7 @@ export class StoreNode {
   }
 
   /** For the handle that has made the store: loads the data and begins to talk to others. */
-  begin(beaconFile: string | null): void {
+  begin(): void {
     const { coordinator, handle, releases } = this;
     const { context, replication } = handle.server;
     const { config } = context;
@@ -143,7 +141,8 @@ export class StoreNode {
     if (typeof plan === "string") throw new StoreError(`DATA ${plan}`);
     const place = { port: context.tcpPort, busPort: plan === null ? 0 : busPortOf(plan, config) };
     const places = (plan?.bind ?? []).map((host) => ({ host, port: place.busPort }));
-    const problem = this.load(beaconFile, places);
+    // The client port is bound and the quorum port is not: so the other members know of the load.
+    const problem = this.load();
     if (problem !== null) throw new StoreError(`DATA ${problem}`);
     for (const { host, port } of places) {
       try {
@@ -160,20 +159,12 @@ export class StoreNode {
     releases.push(atExit(() => this.finishLog()));
   }
 
-  /** Returns the error, or null. Meanwhile a beacon listens at a member's `places`. */
-  private load(beaconFile: string | null, places: BeaconPlan["places"]): string | null {
+  /** Returns the error, or null. */
+  private load(): string | null {
     const { context, persistence } = this.handle.server;
     const { config } = context;
     if (config.text(config.flag("appendonly") ? "appenddirname" : "dbfilename") === "") return null;
-    const stopBeacon =
-      beaconFile === null || places.length === 0
-        ? null
-        : startCompanion(beaconFile, { changes: config.changes(), places } satisfies BeaconPlan);
-    try {
-      return this.finish((done) => persistence.load(done));
-    } finally {
-      stopBeacon?.();
-    }
+    return this.finish((done) => persistence.load(done));
   }
 
   /** The process exits without `close`. */
