@@ -35,6 +35,8 @@ const TURN_MS = 5;
 const TURN_ROUNDS = 8;
 /** How long a call waits for the first handle's thread. */
 const PATIENCE_MS = 10_000;
+/** A longer round of waiting was spent on this thread's own work, such as an fsync. */
+const ROUND_MS_MAX = 1000;
 const POLL_MS = 0.2;
 /** An append-only file that has failed is tried again within this time. */
 const REOPEN_MS: number = RETRY_MS + 50;
@@ -179,11 +181,14 @@ export class StoreNode {
   hurry(isDone: () => boolean, pause = (): void => block(POLL_MS)): void {
     const { handle } = this;
     this.aside(() => {
-      for (let busyMs = systemWaiting.now(); !isDone(); ) {
+      let idleMs = 0;
+      for (let lastMs = systemWaiting.now(); !isDone() && idleMs <= PATIENCE_MS; ) {
         handle.attend();
-        if (this.turn()) busyMs = systemWaiting.now();
-        else if (systemWaiting.now() - busyMs > PATIENCE_MS) return;
-        else if (!isDone()) pause();
+        const isBusy = this.turn();
+        if (!isBusy && !isDone()) pause();
+        const nowMs = systemWaiting.now();
+        idleMs = isBusy ? 0 : idleMs + Math.min(nowMs - lastMs, ROUND_MS_MAX);
+        lastMs = nowMs;
       }
     });
   }
