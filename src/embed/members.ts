@@ -3,7 +3,7 @@
  * is the thread number of its handle: owner of locks, row of the statistics. Words of a row:
  *
  *   0  thread that has it (env/thread-life), 0 free     1  Node's number of that thread, plus 1
- *   2  1 while a call runs                              3  as 1, of a thread known to have ended
+ *   2  not 0 while a call runs                          3  as 1, of a thread known to have ended
  *   4  state of its starving count                      5  number of its lock (locks.ts)
  *   6  units of memory that its request has reserved
  *   7  1 while it has places in the journal's ring that it has not filled
@@ -27,6 +27,10 @@ const RESERVED = 6;
 const UNFLUSHED = 7;
 const PINNED = 8;
 
+/** Values of BUSY. */
+const IN_CALL = 1;
+const SWITCHING_LOG = 2;
+
 /** Behind the rows: the state of the handle that made the store, whose row 0 may go to another. */
 const CREATOR: number = HANDLES_MAX * ROW_WORDS;
 const CREATOR_STATES: readonly CreatorState[] = ["open", "closing", "gone"];
@@ -37,7 +41,7 @@ export function membersBytes(): number {
   return (CREATOR + 1) * 4;
 }
 
-/** Index of the word that is 1 while a call of this handle runs. */
+/** Index of the word that is not 0 while a call of this handle runs. */
 export function busyWord(row: number): number {
   return row * ROW_WORDS + BUSY;
 }
@@ -66,6 +70,17 @@ export class Members {
 
   set creator(state: CreatorState) {
     Atomics.store(this.words, CREATOR, CREATOR_STATES.indexOf(state));
+  }
+
+  /** The running call may switch `appendonly` on. The mark ends with the call. */
+  markSwitchingLog(row: number): void {
+    Atomics.compareExchange(this.words, busyWord(row), IN_CALL, SWITCHING_LOG);
+  }
+
+  get isAnySwitchingLog(): boolean {
+    for (let row = 0; row < HANDLES_MAX; row++)
+      if (Atomics.load(this.words, busyWord(row)) === SWITCHING_LOG) return true;
+    return false;
   }
 
   free(row: number): void {

@@ -10,7 +10,7 @@ import type { StoreThread } from "../../src/embed/store-thread.ts";
 import { open, type Store, type StoreHandle } from "../../src/entries/index.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram } from "../support/servers.ts";
-import { newWords, resultOf } from "./support.ts";
+import { newWords, resultOf, wordReaches } from "./support.ts";
 
 const INDEX: string = JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href);
 
@@ -152,6 +152,33 @@ test("a handle that is opened after the creator's close is refused appendonly to
   const late = open({ handle: other.handle });
   assert.throws(() => late.call("CONFIG", "SET", "appendonly", "yes"), REFUSED);
   await Promise.all([late.close(), other.close()]);
+});
+
+test("the creator's close() writes a log that another thread is just switching on", async (t) => {
+  const dir = folder(t);
+  const store = open({ dir, save: "" });
+  store.set("k", "v");
+  const words = newWords(1);
+  // It stops between the check and the change, until the creator waits or has closed.
+  const program = `const { settings } = store.thread.server;
+    const publish = settings.publishConfig.bind(settings);
+    settings.publishConfig = (changes) => {
+      Atomics.store(words, 0, 1); Atomics.notify(words, 0); Atomics.wait(words, 0, 1);
+      publish(changes);
+    };
+    const answer = store.call("CONFIG", "SET", "appendonly", "yes");
+    await store.close(); post(answer);`;
+  const answer = resultOf(inWorker(t, { handle: store.handle }, program, words));
+  await wordReaches(words, 0, 1);
+  const resume = (): void => {
+    Atomics.store(words, 0, 2);
+    Atomics.notify(words, 0);
+  };
+  (store as unknown as { thread: StoreThread }).thread.soon(resume);
+  await store.close();
+  resume();
+  assert.equal(await answer, "OK");
+  assert.deepEqual(await kept({ dir, appendonly: true }, "k"), ["v"]);
 });
 
 test("appendonly is refused once the creator is terminated", async (t) => {

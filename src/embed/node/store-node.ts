@@ -48,6 +48,7 @@ const NO_BASE = "the append-only file has no base";
 const NOT_LOGGED = "MISCONF The write is made, but the append-only file cannot be written";
 const NOT_TAKEN =
   "TIMEOUT The write is made, but not logged: the thread that made the store does not run";
+const STILL_SWITCHING = "DATA The store could not be saved: a thread is switching appendonly on";
 const LAPSED = "NOREPLICAS The lease ended during this write, which may be lost";
 
 export type NodeHandle = CallHost & {
@@ -321,6 +322,8 @@ export class StoreNode {
   canLog(): boolean {
     if (this.isCreator) return true;
     this.handle.reap();
+    // Marked first: either this call sees the creator closing, or the creator waits for it.
+    this.handle.members.markSwitchingLog(this.handle.row);
     return this.handle.members.creator === "open";
   }
 
@@ -366,11 +369,18 @@ export class StoreNode {
     const { members } = this.handle;
     if (this.isCreator) members.creator = "closing";
     try {
+      if (this.isCreator) this.awaitLogSwitch();
       this.writeFiles(isLast);
     } catch (error) {
       if (this.isCreator) members.creator = "open";
       throw error;
     }
+  }
+
+  private awaitLogSwitch(): void {
+    let isOver = false;
+    this.hurry(() => (isOver ||= !this.handle.members.isAnySwitchingLog));
+    if (!isOver) throw new StoreError(STILL_SWITCHING);
   }
 
   private writeFiles(isLast: boolean): void {
