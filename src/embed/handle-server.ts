@@ -63,7 +63,10 @@ export function makeServer(handle: WholeHandle, parts: ServerParts): ServerThrea
     counters,
     ...host.node.subsystems,
   });
-  for (const entry of state.settings) server.settings.apply(entry);
+  for (const entry of state.settings) {
+    host.node.lastRing.note(entry);
+    server.settings.apply(entry);
+  }
   server.context.controlLog.take();
   server.keepAll(false);
   return server;

@@ -33,12 +33,14 @@ const SWITCHING_LOG = 2;
 
 /** Behind the rows: the state of the handle that made the store, whose row 0 may go to another. */
 const CREATOR: number = HANDLES_MAX * ROW_WORDS;
+/** 1 once the handle that has row 0 now has begun a journal. */
+const RING_READER: number = CREATOR + 1;
 const CREATOR_STATES: readonly CreatorState[] = ["open", "closing", "gone"];
 
 export type CreatorState = "open" | "closing" | "gone";
 
 export function membersBytes(): number {
-  return (CREATOR + 1) * 4;
+  return (RING_READER + 1) * 4;
 }
 
 /** Index of the word that is not 0 while a call of this handle runs. */
@@ -72,6 +74,14 @@ export class Members {
     Atomics.store(this.words, CREATOR, CREATOR_STATES.indexOf(state));
   }
 
+  get hasRingReader(): boolean {
+    return Atomics.load(this.words, RING_READER) !== 0;
+  }
+
+  set hasRingReader(isSo: boolean) {
+    Atomics.store(this.words, RING_READER, Number(isSo));
+  }
+
   /** The running call may switch `appendonly` on. The mark ends with the call. */
   markSwitchingLog(row: number): void {
     Atomics.compareExchange(this.words, busyWord(row), IN_CALL, SWITCHING_LOG);
@@ -84,7 +94,10 @@ export class Members {
   }
 
   free(row: number): void {
-    if (row === 0) this.creator = "gone";
+    if (row === 0) {
+      this.hasRingReader = false;
+      this.creator = "gone";
+    }
     const at = row * ROW_WORDS;
     for (let word = NODE_THREAD; word < ROW_WORDS; word++) this.words[at + word] = 0;
     Atomics.store(this.words, at + THREAD, 0);

@@ -304,7 +304,9 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     const controlSerial = Atomics.load(control, H_CONTROL_SERIAL);
     if (server.context.controlLog.isBehind()) server.context.controlLog.take();
     const chunks = server.context.store.heap.pool.snapshot();
-    return { chunks, settings: server.settings.state(), controlSerial };
+    const own = server.settings.state();
+    const isReplica = server.context.replication.primary !== null;
+    return { chunks, settings: isReplica ? this.node.lastRing.addTo(own) : own, controlSerial };
   }
 
   /** Makes an error of what was thrown inside a call. */
@@ -493,11 +495,14 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   }
 
   postControl(entry: ControlEntry): void {
+    if (this.node.lastRing.note(entry)) this.members.hasRingReader = true;
     this.bus.common.postControl(entry);
   }
 
   takeControl(): ControlEntry[] {
-    return this.bus.common.takeControl();
+    const entries = this.bus.common.takeControl();
+    for (const entry of entries) this.node.lastRing.note(entry);
+    return entries;
   }
 
   askMain(question: Question): void {

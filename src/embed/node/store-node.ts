@@ -26,6 +26,7 @@ import { SharedTenure } from "../../topology/tenure.ts";
 import type { CallHost } from "../call-host.ts";
 import type { Members } from "../members.ts";
 import { HandleTasks } from "./handle-tasks.ts";
+import { LastRing } from "./last-ring.ts";
 
 /** From another handle to the first one. */
 const TO_MAIN: Topic<Question, Answer> = { name: "main" };
@@ -61,6 +62,7 @@ export type NodeHandle = CallHost & {
 
 export class StoreNode {
   readonly tasks: HandleTasks = new HandleTasks();
+  readonly lastRing: LastRing = new LastRing();
   readonly world: World;
   readonly subsystems: Subsystems;
   private readonly handle: NodeHandle;
@@ -71,8 +73,6 @@ export class StoreNode {
   /** Holds the reply of a call while other work uses the thread's. */
   private spare: Reply | null = null;
   private turnMs = 0;
-  /** Of a handle in the first row: the ring of an earlier one there, which it cannot read. */
-  private inheritedRing: SharedArrayBuffer | null = null;
 
   constructor(handle: NodeHandle, shared: SharedState) {
     const guarded = (run: () => void): void => void handle.guarded(run);
@@ -113,7 +113,6 @@ export class StoreNode {
 
   /** For the handle in the first row, which gets the mail of the others. */
   answerOthers(): void {
-    this.inheritedRing = this.handle.server.persistence.attached().ring;
     this.handle.server.rpcServer.on(TO_MAIN, (question, done, thread) =>
       this.coordinator.asked(thread, question, done),
     );
@@ -335,8 +334,8 @@ export class StoreNode {
     if (context.controlLog.isBehind()) context.controlLog.take();
     const { ring } = persistence.attached();
     // A later handle in the first row may keep a journal for replicas of its own.
-    const isVacant = members.threadOf(0) === 0;
-    const isOrphaned = ring !== null && (isVacant || ring === this.inheritedRing);
+    const { hasRingReader } = members;
+    const isOrphaned = ring !== null && !hasRingReader;
     const isLogged = context.config.flag("appendonly");
     const isMember = context.seats !== null;
     if ((isLogged || (isOrphaned && isMember)) && (context.gate.reasons & LOG_FAILS) === 0)
@@ -347,8 +346,11 @@ export class StoreNode {
       settings.changeReplicationId();
     }
     // A member's write that still waits for room must not be acknowledged.
-    if ((isVacant || isOrphaned) && !isMember && persistence.isFlushing)
-      persistence.dropUnflushed();
+    if (hasRingReader || isMember) return;
+    // A writable replica feeds a ring that is not attached.
+    context.store.effects = null;
+    if (persistence.isFlushing) persistence.dropUnflushed();
+    if ((context.gate.reasons & LOG_FAILS) === 0) this.lastRing.finish();
   }
 
   /** The creator saves for those that close before it. Those that stay may never be closed. */
