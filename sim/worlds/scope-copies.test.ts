@@ -1,6 +1,9 @@
 /** Stories of followers of a scope that end while a new copy replaces their old one. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { requestBytes } from "../../src/protocol/request.ts";
+import { Copies } from "../../src/replication/filtered/copies.ts";
+import type { FollowPlan } from "../../src/replication/filtered/filtered-replica.ts";
 import { CopyFile } from "../../src/replication/seats/copy-file.ts";
 import { type Directives, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
@@ -59,7 +62,7 @@ function loseOwner({ owner }: Story): void {
   owner.disk.erase(() => true);
 }
 
-function assertWhole({ followers, owner, stage }: Story): void {
+function assertCopies({ followers, owner, stage }: Story): void {
   const all = [owner, ...followers];
   for (const one of all) if (one.phase === "down") one.start();
   stage.time.run(10_000);
@@ -69,7 +72,11 @@ function assertWhole({ followers, owner, stage }: Story): void {
     assert.equal(one.ask("GET", "x:other"), "1");
     assert.deepEqual(copiesOf(one), []);
   }
-  assert.equal(owner.ask("SET", "x:later", 1), "OK");
+}
+
+function assertWhole(story: Story): void {
+  assertCopies(story);
+  assert.equal(story.owner.ask("SET", "x:later", 1), "OK");
 }
 
 function saveAndKill(one: SimServer): void {
@@ -121,11 +128,39 @@ test("a copy whose file was cut short is not taken for a whole one", () => {
   assertWhole(story);
 });
 
-test("a follower that cannot write the file of a copy warns and follows", () => {
+test("a follower that cannot write the file of a copy keeps its old one, and tries again", () => {
   const story = begin(LOGGED);
-  for (const { disk } of story.followers) disk.refuses = (_, path) => path.includes(".copy");
+  const { followers, stage } = story;
+  for (const { disk } of followers) disk.refuses = (_, path) => path.includes(".copy");
+  for (const one of followers) one.start();
+  stage.time.run(3000);
+  assert(stage.events.some((event) => event.includes("cannot be written")));
+  for (const one of followers) assert.equal(one.ask("DBSIZE"), String(KEYS));
+  for (const { disk } of followers) disk.refuses = () => false;
   assertWhole(story);
-  assert(story.stage.events.some((event) => event.includes("cannot be written")));
+});
+
+test("a copy that begins while the first is being applied is held until it is whole", (t) => {
+  const stage = new Stage("second copy");
+  const all = { ...QUORUM, scopes: "x:=n1|n2", ...LOGGED };
+  const set = (key: string): string => Buffer.from(requestBytes(["SET", key, "1"])).toString();
+  const part = (key: string): string => `+COPY\r\n+PART ${set(key).length} 1\r\n${set(key)}`;
+  const frames = Buffer.from(`${part("x:first")}+AT 0 id 1000000 0\r\n${part("x:second")}`);
+  const { follow } = Copies.prototype;
+  t.mock.method(Copies.prototype, "follow", function (this: Copies, plan: FollowPlan) {
+    const place = plan.name.startsWith("n3/1/") ? { host: "10.0.0.1", port: 1 } : plan.place;
+    return follow.call(this, { ...plan, place });
+  });
+  const [owner, , follower] = [1, 2, 3].map(
+    (n) => new SimServer(stage, n, { ...all, "quorum-node-id": `n${n}` }, 1),
+  );
+  stage.network.readBytes = (waiting) => waiting;
+  stage.network.of(owner!).listen({ host: owner!.host, port: 1 }, (link) => {
+    link.write(frames, 0, frames.length);
+    return { onData() {}, onDrain() {}, onEnd() {}, onClose() {} };
+  });
+  stage.time.run(2500);
+  assert.deepEqual(follower!.ask("MGET", "x:first", "x:second"), ["1", null]);
 });
 
 test("an older copy is not elected while a follower finishes a newer one", (t) => {
@@ -142,3 +177,43 @@ test("an older copy is not elected while a follower finishes a newer one", (t) =
   );
   assertWhole(story);
 });
+
+/** The scope is removed. Its owner has the latest copy, and the others the latest keys outside. */
+function remove(files: Directives): Story {
+  const story = begin(files);
+  const { followers, owner, stage } = story;
+  owner.ask("SAVE");
+  owner.kill();
+  for (const one of followers) one.directives = { ...one.directives, scopes: "x:=n1" };
+  for (const one of followers) one.start();
+  stage.until(() => (followers.some((one) => one.ask("DEL", "k") === "0") ? null : "no primary"));
+  stage.time.run(1500);
+  for (const one of followers) one.ask("SAVE");
+  for (const one of [owner, ...followers]) {
+    one.kill();
+    one.directives = { ...one.directives, scopes: "" };
+  }
+  owner.start();
+  return story;
+}
+
+for (const [name, files, end] of [
+  ["a log", LOGGED, kill],
+  ["snapshots", SAVED, saveAndKill],
+] as const) {
+  test(`a member with ${name} finishes the copy of a removed scope after two crashes`, () => {
+    const story = remove(files);
+    const { followers, stage } = story;
+    const isHalf = (one: SimServer): boolean => Number(one.askWithin(0, ["DBSIZE"])) < KEYS / 2;
+    for (let crashes = 0; crashes < 2; crashes++) {
+      for (const one of followers) one.start();
+      for (let steps = 0; !followers.some(isHalf); steps++) {
+        assert(steps < 100_000, "no copy has begun");
+        stage.time.run(0.02);
+      }
+      for (const one of followers) (isHalf(one) ? end : kill)(one);
+      loseOwner(story);
+    }
+    assertCopies(story);
+  });
+}

@@ -31,6 +31,7 @@ import { Inflow } from "./inflow.ts";
 import { LAG_NOTICE } from "./lag-notice.ts";
 import { Primary } from "./primary.ts";
 import { EarlierScopes } from "./seats/earlier-scopes.ts";
+import { ScopeSnapshots } from "./seats/scope-snapshots.ts";
 import { openScopeStreams } from "./seats/scope-streams.ts";
 import { type SeatStream, serveSeats } from "./seats/seat-data.ts";
 import { WholeStream } from "./seats/whole-stream.ts";
@@ -83,6 +84,7 @@ const DRAIN_LOOK_MS = 50;
 export class ReplicationManager {
   readonly primary: Primary;
   readonly copies: Copies;
+  readonly snapshots: ScopeSnapshots;
   readonly earlier: EarlierScopes;
   private readonly parts: ReplicationParts;
   private readonly files: JournalDeps;
@@ -126,8 +128,11 @@ export class ReplicationManager {
       lead: () => this.lead(),
     });
     this.copies = new Copies(files, () => this.primary.keepBacklog());
+    this.snapshots = new ScopeSnapshots(files, () => this.journal!);
     this.earlier = new EarlierScopes(files, {
       copies: this.copies,
+      snapshots: this.snapshots,
+      journal: () => this.journal!,
       logEnd: () => this.logEnd(),
       noteSeat: (key, note) => this.primary.keepBacklog().notes!.noteSeat(key, note),
     });

@@ -32,8 +32,10 @@ export type FollowPlan = Subscription & {
   changed?(): void;
   /** True if a new copy would replace keys that are worth keeping. */
   hasOldCopy?(): boolean;
-  /** The keys are about to make room for a copy, which is null unless it was held until whole. */
-  beforeDrop?(goOn: () => void, copy: WholeCopy | null): void;
+  /** Stores a copy that was held until whole. After an error the old keys stay, and it asks anew. */
+  keepCopy?(copy: WholeCopy, done: Done): void;
+  /** The keys are about to make room for a copy. */
+  beforeDrop?(goOn: () => void): void;
   /** `position` has changed, and with `hasChanged` the keys too. It is not acknowledged yet. */
   advanced?(hasChanged: boolean): void;
   /** After `advanced`: a FLUSHALL has run, or a copy is whole. Acknowledged only after `saved`. */
@@ -270,8 +272,7 @@ export class FilteredReplica {
   private turn(): void {
     const { frames, plan, position, waitingBytes } = this;
     if (frames[0]!.kind === "copy") {
-      if (plan.beforeDrop === undefined) this.drop();
-      else plan.beforeDrop(() => this.drop(), this.wholeCopies.get(frames[0]!) ?? null);
+      this.beginCopy(this.wholeCopies.get(frames[0]!));
       return;
     }
     const isStuck = !this.runFrames();
@@ -301,6 +302,26 @@ export class FilteredReplica {
       this.unsaved.shift();
       this.acknowledgeSoon();
     });
+  }
+
+  private beginCopy(copy: WholeCopy | undefined): void {
+    const { plan } = this;
+    const kept: Done = (error) => {
+      if (error !== null) this.giveUpCopy(error);
+      else if (plan.beforeDrop === undefined) this.drop();
+      else plan.beforeDrop(() => this.drop());
+    };
+    if (copy === undefined || plan.keepCopy === undefined) kept(null);
+    else plan.keepCopy(copy, kept);
+  }
+
+  private giveUpCopy(error: string): void {
+    this.frames.length = 0;
+    this.waitingBytes = 0;
+    // Each attempt costs the source a whole copy.
+    this.waitMs = this.parts.context.config.number("repl-reconnect-max-ms");
+    this.lost(`the copy cannot be stored: ${error}`);
+    this.endTurn();
   }
 
   private drop(): void {

@@ -3,7 +3,7 @@
  * written to a file of its own, which stays until those have all of it. A start that finds half a
  * copy in them applies this file again. It has one annotation, and then the commands:
  *
- *   #ZH-COPY <generation> <offset> <bytes of the commands>
+ *   #ZH-COPY <generation> <offset> <bytes of the commands> [<prefix of a removed scope, in hex>]
  */
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import type { Done, InputFile, OutputFile } from "../../env/disk.ts";
@@ -13,18 +13,20 @@ import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { Position } from "./position.ts";
 
-const HEADER = /^#ZH-COPY (\d+) (\d+) (\d+)\r\n/;
-const HEADER_BYTES_MAX = 80;
+const HEADER = /^#ZH-COPY (\d+) (\d+) (\d+)(?: ([0-9a-f]+))?\r\n/;
 const READ_BYTES: number = 1 << 16;
 const LOCK_RETRY_MS = 1;
 const REMOVE_RETRY_MS = 100;
 const DAMAGED = "it is damaged";
 
+/** `prefix` is given for a scope that is not in the configuration. */
+export type CopyHeader = Position & { readonly prefix?: string };
+
 export class CopyFile {
   private readonly files: JournalDeps;
   private readonly journal: () => Journal;
   private readonly name: string;
-  /** Calls of `write` and `release`; each cancels the removal that is pending. */
+  /** New files and calls of `release`; each cancels the removal that is pending. */
   private uses = 0;
 
   /** `key` is that of the seat's note. */
@@ -50,22 +52,24 @@ export class CopyFile {
     this.files.disk.remove(this.temporary);
   }
 
-  /** Calls back once the copy is on the disk. A failure is logged and stops nothing. */
-  write({ generation, offset }: Position, pieces: readonly Uint8Array[], done: () => void): void {
+  /** Calls back once the copy is on the disk, or cannot be. */
+  write(
+    { generation, offset, prefix }: CopyHeader,
+    pieces: readonly Uint8Array[],
+    done: Done,
+  ): void {
     const { path, temporary } = this;
     const { context, disk } = this.files;
     if (!context.config.flag("appendonly") && context.config.text("save") === "") {
-      done();
+      done(null);
       return;
     }
-    this.uses++;
     const end: Done = (error) => {
       if (error !== null) {
         disk.remove(temporary);
-        const risk = "a crash may leave this member with half a copy of a scope";
-        context.log("warning", `${path} cannot be written (${error}): ${risk}`);
+        context.log("warning", `${path} cannot be written (${error}): the old copy stays`);
       }
-      done();
+      done(error);
     };
     const opened = disk.openOutput(temporary, 0);
     if (!opened.ok) {
@@ -73,11 +77,14 @@ export class CopyFile {
       return;
     }
     const bytes = pieces.reduce((sum, { length }) => sum + length, 0);
-    const header = latin1Bytes(`#ZH-COPY ${generation} ${offset} ${bytes}\r\n`);
+    const scope = prefix === undefined ? "" : ` ${Buffer.from(prefix, "latin1").toString("hex")}`;
+    const header = latin1Bytes(`#ZH-COPY ${generation} ${offset} ${bytes}${scope}\r\n`);
     this.fill(opened.file, [header, ...pieces.filter(({ length }) => length > 0)], (error) => {
       opened.file.close();
-      if (error === null) disk.rename(temporary, path, end);
-      else end(error);
+      if (error === null) {
+        this.uses++;
+        disk.rename(temporary, path, end);
+      } else end(error);
     });
   }
 
@@ -113,7 +120,10 @@ export class CopyFile {
   }
 
   /** Runs the commands, once `drop` has made room. `done` gets null if the keys are not whole. */
-  apply(drop: (dropped: () => void) => void, done: (position: Position | null) => void): void {
+  apply(
+    drop: (dropped: Done, prefix: string | undefined) => void,
+    done: (position: Position | null) => void,
+  ): void {
     const { context, disk } = this.files;
     const opened = disk.openInput(this.path);
     let position: Position | null = null;
@@ -128,12 +138,15 @@ export class CopyFile {
       return;
     }
     const { file } = opened;
-    const head = new Uint8Array(HEADER_BYTES_MAX);
+    const head = new Uint8Array(READ_BYTES);
     file.read(head, (length, error) => {
-      const [line = "", generation, offset, bytes] = HEADER.exec(latin1(head, 0, length)) ?? [];
+      const [line = "", generation, offset, bytes, hex] =
+        HEADER.exec(latin1(head, 0, length)) ?? [];
       position = { generation: Number(generation), offset: Number(offset) };
+      const dropped: Done = (problem) =>
+        problem === null ? this.run(file, head.slice(line.length, length), end) : end(problem);
       if (error !== null || line.length + Number(bytes) !== file.size) end(error ?? DAMAGED);
-      else drop(() => this.run(file, head.slice(line.length, length), end));
+      else drop(dropped, hex && Buffer.from(hex, "hex").toString("latin1"));
     });
   }
 

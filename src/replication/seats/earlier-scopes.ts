@@ -3,14 +3,18 @@
  * The keys of a new seat, and those outside all scopes, have no history yet, so elections rank them
  * by these parts until the seat has a note of its own (see quorum/succession.ts).
  */
+import type { Done } from "../../env/disk.ts";
 import type { Place } from "../../env/network.ts";
+import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
 import { setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";
-import { choiceOf } from "../filtered/filter.ts";
+import { choiceOf, type Filter } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
+import { CopyFile } from "./copy-file.ts";
 import { comparePositions, NOTHING, type Position } from "./position.ts";
+import type { ScopeSnapshots } from "./scope-snapshots.ts";
 
 /** `isRetired`: a new seat may have changed its keys, so it is neither served nor replaced. */
 export type Part = Position & { readonly isRetired: boolean };
@@ -27,6 +31,8 @@ export type Fetch = {
 
 export type EarlierHost = {
   readonly copies: Copies;
+  readonly snapshots: ScopeSnapshots;
+  journal(): Journal;
   logEnd(): number;
   noteSeat(key: string, note: SeatNote | null): void;
 };
@@ -43,6 +49,7 @@ const KNOWN = "has";
 const PENDING = "new";
 const MARKS = new RegExp(`^(${RETIRED}|${KNOWN}|${PENDING})+`);
 const EMPTY_NOTE: SeatNote = { generation: 0, extent: 0 };
+const TORN_NOTE: SeatNote = { generation: 0, extent: "torn" };
 const FETCHER = "earlier/";
 
 export function scopeKey(prefix: string): string {
@@ -52,6 +59,10 @@ export function scopeKey(prefix: string): string {
 /** With other prefixes, other keys are outside them, and so have another note. */
 export function outsideKey(prefixes: readonly string[]): string {
   return scopeKey("") + keyOf(prefixes.join());
+}
+
+function filterOf(prefix: string): Filter {
+  return { kind: "prefixes", prefixes: [prefix], isInverse: false };
 }
 
 function isRetired(noteKey: string): boolean {
@@ -70,6 +81,8 @@ export class EarlierScopes {
   private readonly earlier: Map<string, Position> = new Map();
   /** The keys of the new seats that have no note yet. */
   private readonly unnoted: Set<string> = new Set();
+  private readonly copyFiles: Map<string, CopyFile> = new Map();
+  private recoveries = 0;
   private running: { readonly order: Fetch; readonly replica: FilteredReplica } | null = null;
 
   constructor(files: JournalDeps, host: EarlierHost) {
@@ -85,7 +98,7 @@ export class EarlierScopes {
       const hasNext = next !== undefined && end >= next.offset;
       const latest = hasNext ? next.generation : generation;
       // As a number, since other seats move the end of the log.
-      this.keep(key, offset === "torn" ? NOTHING : { generation: latest, offset });
+      this.restorePart(key, offset === "torn" ? null : { generation: latest, offset });
     }
     // Keys that were copied or written under later prefixes have replaced what is retired.
     const isLater = (key: string): boolean => /^[0-9a-f]+$/.test(key) && partOf(key) === OUTSIDE;
@@ -94,15 +107,57 @@ export class EarlierScopes {
     const isChanged = [...this.earlier.values()].some(({ generation }) => generation > 0);
     for (const key of keys) {
       if (notes.has(key) || notes.has(KNOWN + key)) continue;
-      if (isChanged) this.unnoted.add(key);
+      if (isChanged || this.isRecovering) this.unnoted.add(key);
       else this.host.noteSeat(KNOWN + key, EMPTY_NOTE);
     }
     this.noted("");
   }
 
+  /** Null stands for half a copy. */
+  private restorePart(key: string, position: Position | null): void {
+    const file = this.copyFileOf(key);
+    file.removeUnfinished();
+    if (position === null && file.exists) this.recover(key, file);
+    else {
+      this.keep(key, position ?? NOTHING);
+      file.release(() => true);
+    }
+  }
+
+  /** A copy that the last process began is being finished, which is a part of loading. */
+  get isRecovering(): boolean {
+    return this.recoveries > 0;
+  }
+
+  private recover(key: string, file: CopyFile): void {
+    const drop = (dropped: Done, prefix: string | undefined): void => {
+      if (prefix === undefined) dropped("the prefixes have changed");
+      else if (!this.earlier.has(key)) dropped("other seats have taken its keys over");
+      else this.host.copies.drop(filterOf(prefix), () => dropped(null));
+    };
+    this.keep(key, null);
+    this.recoveries++;
+    file.apply(drop, (position) => {
+      this.recoveries--;
+      if (position === null) return;
+      this.keep(key, position);
+      this.replaced(key, () => {});
+    });
+  }
+
+  private copyFileOf(key: string): CopyFile {
+    const file = this.copyFiles.get(key) ?? new CopyFile(this.files, this.host.journal, key);
+    this.copyFiles.set(key, file);
+    return file;
+  }
+
+  private replaced(key: string, saved: () => void): void {
+    this.copyFileOf(key).release(this.host.snapshots.outdated(saved));
+  }
+
   /** Undefined unless they rank the seat whose note has this key. */
   partsFor(key: string): Parts | undefined {
-    if (this.earlier.size === 0 || !this.unnoted.has(key)) return undefined;
+    if (this.earlier.size === 0 || !this.unnoted.has(key) || this.isRecovering) return undefined;
     const parts: Record<string, Part> = {};
     for (const [noteKey, position] of this.earlier) {
       const part = partOf(noteKey);
@@ -114,7 +169,7 @@ export class EarlierScopes {
 
   /** True for the name of a member that fetches, while the earlier scopes are unchanged here. */
   admits(name: string): boolean {
-    return name.startsWith(FETCHER) && this.isUnchanged;
+    return name.startsWith(FETCHER) && this.isUnchanged && !this.isRecovering;
   }
 
   private get isUnchanged(): boolean {
@@ -131,14 +186,17 @@ export class EarlierScopes {
     const own = this.earlier.get(key) ?? NOTHING;
     if (running !== null || !this.isUnchanged || comparePositions(own, position) >= 0) return;
     files.context.log("notice", `Copying the removed scope '${prefix}' from ${place.host}`);
-    const filter = { kind: "prefixes", prefixes: [prefix], isInverse: false } as const;
+    const filter = filterOf(prefix);
     const isContained = own.generation === 0 || own.generation === position.generation;
     const replica = host.copies.follow({
       ...{ place, filter, from: null, name: FETCHER + files.context.seats!.roster.self.id },
       hasOldCopy: () => own.generation > 0,
+      keepCopy: ({ pieces }, kept) =>
+        this.copyFileOf(key).write({ ...position, prefix }, pieces, kept),
       beforeDrop: (goOn) =>
         isContained ? goOn() : setKeysAside(files, prefix, choiceOf(filter), goOn),
-      advanced: () => this.keep(key, replica.position === null ? NOTHING : position),
+      advanced: () => this.keep(key, replica.position === null ? null : position),
+      replaced: (saved) => this.replaced(key, saved),
     });
     this.running = { order, replica };
     replica.whenAt(0, () => this.endFetch(() => {}));
@@ -178,9 +236,10 @@ export class EarlierScopes {
     if (this.unnoted.size === 0) for (const key of [...this.earlier.keys()]) this.forget(key);
   }
 
-  private keep(key: string, position: Position): void {
-    this.earlier.set(key, position);
-    this.host.noteSeat(key, { generation: position.generation, extent: position.offset });
+  private keep(key: string, position: Position | null): void {
+    const note = position && { generation: position.generation, extent: position.offset };
+    this.earlier.set(key, position ?? NOTHING);
+    this.host.noteSeat(key, note ?? TORN_NOTE);
   }
 
   private forget(key: string): void {

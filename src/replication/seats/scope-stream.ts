@@ -13,7 +13,7 @@ import { hasKeys, setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";
 import type { Feed } from "../filtered/feed.ts";
 import { choiceOf, type Filter, type Position as LogPosition } from "../filtered/filter.ts";
-import type { FilteredReplica, WholeCopy } from "../filtered/filtered-replica.ts";
+import type { FilteredReplica } from "../filtered/filtered-replica.ts";
 import { ScopeTerm } from "../sync/scope-term.ts";
 import { CopyFile } from "./copy-file.ts";
 import type { ScopeSnapshots } from "./scope-snapshots.ts";
@@ -95,7 +95,7 @@ export class ScopeStream implements SeatStream {
     const { copies, filter } = this.parts;
     const waiting: (() => void)[] = [];
     this.afterRecovery = waiting;
-    const drop = (dropped: () => void): void => copies.drop(filter, dropped);
+    const drop = (dropped: Done): void => copies.drop(filter, () => dropped(null));
     this.copyFile.apply(drop, (position) => {
       this.afterRecovery = null;
       if (position !== null) {
@@ -316,7 +316,9 @@ export class ScopeStream implements SeatStream {
     const replica = copies.follow({
       ...{ place, filter, name, from, changed },
       hasOldCopy: () => this.position.generation > 0 || this.unranked !== "none",
-      beforeDrop: (goOn, copy) => this.setAside(origin, () => this.keepCopy(origin, copy, goOn)),
+      keepCopy: ({ pieces, position }, kept) =>
+        this.copyFile.write({ ...origin.start, offset: position.offset }, pieces, kept),
+      beforeDrop: (goOn) => this.setAside(origin, goOn),
       advanced: (hasChanged) => {
         if (hasChanged || this.position.generation !== this.notedGeneration) this.note();
         if (this.isTorn) this.isIntact = false;
@@ -352,11 +354,6 @@ export class ScopeStream implements SeatStream {
           (generation === base.generation && offset <= base.offset);
     if (isContained) done();
     else setKeysAside(files, prefix, choiceOf(filter), done);
-  }
-
-  private keepCopy({ start }: Origin, copy: WholeCopy | null, done: () => void): void {
-    if (copy === null) done();
-    else this.copyFile.write({ ...start, offset: copy.position.offset }, copy.pieces, done);
   }
 
   /** Where the data is in the new owner's log. */

@@ -7,11 +7,12 @@ import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
 import type { Copies } from "../filtered/copies.ts";
 import { ScopeSync } from "../sync/scope-sync.ts";
 import { type EarlierScopes, outsideKey, scopeKey } from "./earlier-scopes.ts";
-import { ScopeSnapshots } from "./scope-snapshots.ts";
+import type { ScopeSnapshots } from "./scope-snapshots.ts";
 import { ScopeStream } from "./scope-stream.ts";
 
 export type ScopesHost = {
   readonly copies: Copies;
+  readonly snapshots: ScopeSnapshots;
   readonly earlier: EarlierScopes;
   readonly primary: { scopeSync: ScopeSync | null };
   readonly journal: Journal | null;
@@ -27,9 +28,8 @@ export function openScopeStreams(
   host: ScopesHost,
 ): ScopeStream[] {
   const { context, settings } = files;
-  const { copies } = host;
+  const { copies, snapshots } = host;
   const { roster } = seats;
-  const snapshots = new ScopeSnapshots(files, () => host.journal!);
   const heard = (): void => {
     showAcknowledged(files, seats, streams);
     host.primary.scopeSync?.update();

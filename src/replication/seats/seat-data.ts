@@ -95,7 +95,7 @@ const RETRY_MS = 5;
 function work(parts: JournalDeps, earlier: EarlierScopes, stream: SeatStream, queue: Task[]): void {
   const { controlLog, gate } = parts.context;
   const unlessLoading = (run: () => void): void => {
-    if ((gate.reasons & LOADING) === 0) run();
+    if ((gate.reasons & LOADING) === 0 && !earlier.isRecovering) run();
     else parts.after(RETRY_MS, () => work(parts, earlier, stream, queue));
   };
   const { order, done } = queue[0]!;
@@ -122,7 +122,8 @@ export function serveSeats(
     const stream = streams[seat]!;
     const done = (holding: Holding): void => {
       // Half a copy whose rest is already on this machine may turn out to be the best one.
-      const isLoading = parts.context.gate.isLoading || (holding.isTorn && stream.isHeldUp);
+      const isFinishing = earlier.isRecovering || (holding.isTorn && stream.isHeldUp);
+      const isLoading = parts.context.gate.isLoading || isFinishing;
       const state = isLoading ? "loading" : stream.isHeldUp ? "held up" : "ready";
       answer({ ...holding, state, earlier: earlier.partsFor(stream.key) });
     };
