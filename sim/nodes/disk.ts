@@ -13,10 +13,12 @@ const REFUSED = "Too many open files";
 
 export class FaultyDisk extends MemoryDisk {
   state: "sound" | "slow" | "full" = "sound";
+  /** As set by `ulimit -f`. */
+  fileBytesMax: number = Number.POSITIVE_INFINITY;
   /** Files in which a power cut has left a sector of zeros. */
   readonly holed: Set<MemoryFile> = new Set();
   /** Single calls that fail, as when the process is out of descriptors. */
-  refuses: (call: "open" | "sync name", path: string) => boolean = () => false;
+  refuses: (call: "open" | "link" | "sync name", path: string) => boolean = () => false;
   private readonly random: Random;
   private durable: Map<string, MemoryFile> = new Map();
 
@@ -30,6 +32,7 @@ export class FaultyDisk extends MemoryDisk {
     const refused = { ok: false, isMissing: false, error: REFUSED } as const;
     return {
       ...disk,
+      link: (from, to) => (this.refuses("link", from) ? REFUSED : disk.link(from, to)),
       openOutput: (path, kept) =>
         this.refuses("open", path) ? refused : disk.openOutput(path, kept),
     };
@@ -40,6 +43,10 @@ export class FaultyDisk extends MemoryDisk {
   }
 
   protected override append(file: MemoryFile, bytes: Uint8Array): string | null {
+    if (file.size + bytes.length > this.fileBytesMax) {
+      file.append(bytes.subarray(0, Math.max(0, this.fileBytesMax - file.size)));
+      return "File too large";
+    }
     if (this.state !== "full") return super.append(file, bytes);
     file.append(bytes.subarray(0, this.random.below(bytes.length + 1)));
     return "No space left on device";

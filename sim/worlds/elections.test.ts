@@ -1,6 +1,7 @@
 /** Stories of cluster elections in which one copy is better than the others. */
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
+import { MemoryFile } from "../../src/env/memory-disk.ts";
 import { unequalReplica, writersOf } from "../nodes/checks.ts";
 import { firewall } from "../nodes/faults.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
@@ -298,6 +299,25 @@ test("a primary that was replaced sets its files aside, and says where", () => {
   primary.directives = { appendonly: "yes", dir: "/data/discarded" };
   primary.start();
   stage.until(() => (primary.ask("GET", "{b}") === "new" ? null : "the write is gone"));
+});
+
+test("files that were set aside stay if later ones cannot be linked", () => {
+  const { primary, replica, rest, stage, writeWithout, writer } = cluster(6);
+  const { disk } = primary;
+  const earlier = new MemoryFile();
+  earlier.append(Buffer.from("earlier"));
+  disk.files.set("/data/discarded/dump.rdb", earlier);
+  let links = 0;
+  disk.refuses = (call) => call === "link" && ++links === 2;
+  writeWithout(replica);
+  primary.kill();
+  writer();
+  primary.start();
+  rest();
+  assert.match(stage.events.join("\n"), /n1: .* not set aside/);
+  const kept = [...disk.files.keys()].filter((path) => path.includes("discarded"));
+  assert.deepEqual(kept, ["/data/discarded/dump.rdb"]);
+  assert.equal(disk.files.get(kept[0]!), earlier);
 });
 
 test("CLIENT UNPAUSE does not end the pause of a manual failover", () => {

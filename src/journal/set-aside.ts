@@ -37,8 +37,12 @@ export function setFilesAside(parts: JournalDeps): void {
   const names = filesIn(pathOf);
   if (names.length === 0) return;
   let error = disk.makeFolder(asideOf(logFolder));
+  // The earlier files stay until all new ones are linked.
+  const staged = names.map((name, n) => ({ name, path: asideOf(`temp-link-${n}`) }));
+  for (const { name, path } of staged) error ??= disk.remove(path) ?? disk.link(pathOf(name), path);
+  if (error !== null) for (const { path } of staged) disk.remove(path);
   for (const name of filesIn(asideOf)) error ??= disk.remove(asideOf(name));
-  for (const name of names) error ??= disk.link(pathOf(name), asideOf(name));
+  for (const { name, path } of staged) error ??= disk.move(path, asideOf(name));
   report(parts, "The old files", aside, error);
 }
 
