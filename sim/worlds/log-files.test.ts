@@ -73,6 +73,35 @@ test("a new base stays if its manifest is in place and only the folder's sync ha
   assert.equal(server.ask("GET", "old"), "2");
 });
 
+for (const [name, call, ending, nth] of [
+  ["nothing else", "open", "", 0],
+  ["its base", "sync name", ".rdb", 1],
+  ["its manifest", "open", ".manifest.new", 1],
+  ["the sync of its manifest", "sync name", ".manifest", 1],
+  ["its second manifest", "open", ".manifest.new", 2],
+] as const) {
+  test(`a rewrite replaces a part at the file size limit, if ${name} fails at first`, () => {
+    const { restart, server, stage } = single();
+    let calls = 0;
+    server.disk.fileBytesMax = 5000;
+    server.disk.refuses = (one, path) => one === call && path.endsWith(ending) && ++calls === nth;
+    server.open(0).send([["APPEND", "k", "x".repeat(6000)]]);
+    stage.time.run(100);
+    assert.match(String(server.ask("INCR", "old")), /^-MISCONF/);
+    for (let tries = 0; figure(server, "aof_last_write_status") !== "ok"; tries++) {
+      assert(tries < 2, "writes are still refused");
+      server.ask("BGREWRITEAOF");
+      stage.time.run(6000);
+    }
+    assert(calls >= nth);
+    assert.equal(server.ask("INCR", "old"), "2");
+    assert.deepEqual(server.askWithin(2000, ["WAITAOF", 1, 0, 0]), ["1", "0"]);
+    server.cutPower();
+    restart();
+    assert.deepEqual([server.ask("GET", "old"), server.ask("STRLEN", "k")], ["2", "6000"]);
+  });
+}
+
 test("writes that a save of one thread has stopped resume after a save of another", () => {
   const { server, stage } = single({ save: "3600 1" });
   server.disk.state = "full";

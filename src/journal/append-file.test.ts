@@ -28,6 +28,8 @@ for (const end of ["tick", "close"] as const) {
       offset: 0,
       path: "/2",
       prepare: (done) => done(nowMs === 0 ? "full" : null),
+      mayReplace: () => false,
+      replace() {},
       mayGiveUp: () => false,
       done: () => {},
     });

@@ -5,7 +5,8 @@
  * Writes block until the kernel has the bytes, as in Redis. A sync runs in the background, one at a
  * time, and writes go on beside it. With `always` it blocks instead while the disk is fast, which
  * saves two thread switches per commit. Where writing fails, the log keeps what is missing, and a
- * second later the file is cut back to what is known to be good and written on.
+ * second later the file is cut back to what is known to be good and written on. If a rewrite has
+ * its base by then, that takes the place of the file, which may never have room again.
  *
  * `take` and `syncNow` do I/O and nothing else, so they may run within a script. Everything that
  * calls back happens in `advance`.
@@ -38,7 +39,11 @@ export type Turnover = {
   readonly path: string;
   /** Called once this file has all that is in front of it, and before the next one is made. */
   prepare(done: Done): void;
-  /** After `prepare` has failed: whether this file may stay the last one. If not, it is retried. */
+  /** Whether `replace` may be called. */
+  mayReplace(): boolean;
+  /** Instead of `prepare`, if this file fails: makes the log whole up to `offset` without it. */
+  replace(done: Done): void;
+  /** After either has failed: whether this file may stay the last one. If not, it is retried. */
   mayGiveUp(): boolean;
   /** From now on the next file is written; after an error, still this one. */
   readonly done: Done;
@@ -128,7 +133,7 @@ export class AppendFile implements LogReader {
     const { file } = this;
     if (this.state === "idle" && file !== null) {
       if (this.isSyncDue()) this.sync(file);
-      else if (this.isAtTurnover) this.turnOver(file, this.turnover!);
+      else if (this.isAtTurnover) this.turnOver(this.turnover!.prepare, () => file.close());
       // Writes are refused meanwhile, so after a failed sync or turnover no append would end that.
       else this.error = null;
     }
@@ -286,10 +291,10 @@ export class AppendFile implements LogReader {
     after: () => void,
   ): void {
     assert(this.state === "idle", "two calls on the append-only file overlap");
-    const file = this.file!;
+    const { file } = this;
     this.state = state;
     run((error) => {
-      if (this.file !== file) file.close();
+      if (this.file !== file) file?.close();
       if (this.state === "closed") {
         this.turnover?.done(null);
         return;
@@ -310,17 +315,19 @@ export class AppendFile implements LogReader {
     this.advance();
   }
 
-  private turnOver(file: DiskFile, { done, mayGiveUp, path, prepare }: Turnover): void {
+  /** `leave` runs if `step` has made the next file the last one of the log. */
+  private turnOver(step: (done: Done) => void, leave: () => void): void {
+    const { done, mayGiveUp, path } = this.turnover!;
     let problem: string | null = null;
     const run = (ended: Done): void =>
-      prepare((error) => {
+      step((error) => {
         problem = error;
         ended(error !== null && mayGiveUp() ? null : error);
       });
     this.begin("turningOver", run, () => {
       this.turnover = null;
       if (problem === null) {
-        file.close();
+        leave();
         this.file = null;
         this.path = path;
         this.size = 0;
@@ -330,11 +337,21 @@ export class AppendFile implements LogReader {
     });
   }
 
+  private skipTo({ offset, replace }: Turnover): void {
+    this.turnOver(replace, () => {
+      this.notes.splice(0, this.turnoverNotes - this.writtenNotes);
+      this.writtenNotes = this.turnoverNotes;
+      this.offset = offset;
+      this.synced(offset, this.writes, this.writtenNotes);
+    });
+  }
+
   /** Many times a second: what is due by the clock. */
   tick(): void {
     if (this.file === null && this.state === "idle") {
       if (this.host.nowMs() - this.triedMs < RETRY_MS) return;
-      this.open();
+      if (this.turnover?.mayReplace()) this.skipTo(this.turnover);
+      else this.open();
     }
     this.advance();
   }

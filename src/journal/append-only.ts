@@ -10,6 +10,7 @@ import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
 import { writeFact } from "../rdb/file.ts";
 import { LOG_FAILS } from "../server/dispatch/gate.ts";
+import type { Turnover } from "./append-file.ts";
 import { LogApplier } from "./apply.ts";
 import { ApplySession } from "./apply-session.ts";
 import { FileFeed } from "./file-feed.ts";
@@ -30,6 +31,8 @@ const STOPPED = "the log was stopped";
 const MISCONF = "MISCONF Errors writing to the AOF file: ";
 /** Pause after a rewrite that has failed. */
 const RETRY_SECONDS = 5;
+
+type Fallback = Pick<Turnover, "mayReplace" | "replace">;
 
 export class AppendOnly {
   readonly files: LogFiles;
@@ -261,16 +264,23 @@ export class AppendOnly {
     const half: Done = (error) => {
       problem ??= error ?? stopped();
       if (!isHalf) isHalf = true;
-      else if (problem !== null) end(problem);
+      else if (problem !== null || this.files.manifest.base === base) end(problem);
       else if (this.files.has(part)) this.files.rebase(base, part, end);
       else end(`${part.name} could not be made`);
+    };
+    const fallback: Fallback = {
+      // Without a base the rewrite ends there, so that another one can begin.
+      mayReplace: () =>
+        isHalf && !stopped() && (problem === null || !this.files.mayName(part.name)),
+      replace: (ready) =>
+        problem === null ? this.files.replaceAll(base, part, ready) : ready(problem),
     };
     let hasBegun = false;
     const begun = (): void => {
       hasBegun = true;
       journal.mark(() => {
         if (stopped()) half(null);
-        else this.turnOver(journal, part, half);
+        else this.turnOver(journal, part, fallback, half);
       });
     };
     const findLastFacts: SavePlan["findLastFacts"] = (found) =>
@@ -286,7 +296,7 @@ export class AppendOnly {
   }
 
   /** Everything behind this place of the log goes to a new part. */
-  private turnOver(journal: Journal, part: LogPart, done: Done): void {
+  private turnOver(journal: Journal, part: LogPart, fallback: Fallback, done: Done): void {
     const path = this.files.pathOf(part.name);
     if (journal.file === null) {
       journal.openFile(this.parts.disk, path, 0);
@@ -295,6 +305,7 @@ export class AppendOnly {
     }
     const { size } = journal.file;
     journal.file.turnOverAt({
+      ...fallback,
       offset: journal.log.end,
       path,
       prepare: (ready) => this.files.addPart(part, ready),

@@ -177,6 +177,14 @@ export class LogFiles {
     });
   }
 
+  /** Like `addPart` and `rebase` in one step, for a last part that may have a torn end. */
+  replaceAll(base: LogPart, part: LogPart, done: Done): void {
+    const rebased: Done = (error) => done(this.manifest.base === base ? null : error);
+    this.secure(part, 0, (error) =>
+      error === null ? this.rebase(base, part, rebased) : done(error),
+    );
+  }
+
   /** Removes the files of a rewrite that the manifest has not come to name. */
   removeUnnamed(made: readonly LogPart[]): void {
     for (const { name } of made) {
