@@ -219,3 +219,32 @@ for (const [flush, files] of Object.entries({
     assert.notEqual(figure(replica, "master_repl_offset"), "0");
   });
 }
+
+test("a flushed cluster replica replaces only a primary that stays away", () => {
+  const { primary, replica, stage, writer } = cluster(6, SHARD, 1);
+  assert.equal(replica.ask("FLUSHALL"), "OK");
+  primary.kill();
+  stage.time.run(500);
+  primary.start();
+  assert.equal(writer().ask("GET", "{b}"), "old");
+  primary.kill();
+  assert.equal(writer().name, replica.name);
+});
+
+for (const needed of [0, 1]) {
+  test(`min-sync-replicas ${needed}: a flushed cluster replica does not outrank a sibling`, () => {
+    const shard = cluster(7, { ...SHARD, "min-sync-replicas": needed }, 1);
+    const { primary, replica, sibling, stage, writeWithout, writer } = shard;
+    stage.until(() => (primary.ask("SET", "{b}kept", 1) === "OK" ? null : "it takes no write"));
+    stage.time.run(500);
+    writeWithout(sibling);
+    stage.time.run(10);
+    assert.equal(replica.ask("FLUSHDB"), "OK");
+    primary.kill();
+    stage.time.run(4000);
+    sibling.ask("CONFIG", "SET", "masterauth", "");
+    primary.start();
+    stage.time.run(1000);
+    assert.equal(writer().ask("GET", "{b}kept"), "1");
+  });
+}

@@ -35,13 +35,18 @@ export class DataRank {
     // A replica's data may be of the shard that it was in before.
     const isFromPrimary = this.roleChanges === 0 && facts.get("has_primary_data") !== 0;
     const isOfShard = isFromPrimary || shard === numberOf(myself.shardId);
-    if (myself.isReplica && (shard === 0 || !isOfShard)) return NOTHING;
+    if (myself.isReplica && (shard === 0 || !isOfShard || this.isFlushed)) return NOTHING;
     const foreignId = this.restored?.foreignId ?? null;
     if (shard === 0 && foreignId !== null)
       return { generation: [myself.configEpoch, LATEST_MS, numberOf(foreignId)], offset };
     const epoch = facts.get("generation_epoch");
     const ms = facts.get("generation_ms");
     return { generation: [epoch, ms, facts.get("generation_history")], offset };
+  }
+
+  /** Of a replica: one of its own clients has flushed it since its last full sync. */
+  get isFlushed(): boolean {
+    return this.facts.get("was_flushed") !== 0;
   }
 
   /** Of a primary that has restarted: its files are all but certain to lack its last writes. */

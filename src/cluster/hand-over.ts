@@ -67,7 +67,7 @@ export function handOver(
 /** On a replica whose primary has asked. */
 export function takeOver(state: ClusterState, primary: ClusterNode): void {
   const { host, myself, settings } = state.view;
-  const isFit = host.isReplicating() && host.dataState() !== "loading";
+  const isFit = host.isReplicating() && host.dataState() !== "loading" && !host.data?.isFlushed;
   if (!isFit || settings.replicaNoFailover || myself.primary !== primary) return;
   host.log("notice", "The primary is shutting down, and asks this node to take over");
   state.order(

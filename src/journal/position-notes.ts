@@ -77,9 +77,13 @@ function seatLine(key: string, note: SeatNote | null): string {
   return `#ZH-SEAT ${key} ${generation} ${extent}${more}\r\n`;
 }
 
-/** Empty unless this server is a replica that one of its own clients has flushed. */
-export function flushedNote({ replication, replicationFacts: facts }: ThreadContext): string {
-  return replication.primary !== null && facts.get("was_flushed") !== 0 ? FLUSHED_LINE : "";
+/** This server is a replica that one of its own clients has flushed. */
+export function isFlushedReplica({ replication, replicationFacts }: ThreadContext): boolean {
+  return replication.primary !== null && replicationFacts.get("was_flushed") !== 0;
+}
+
+export function flushedNote(context: ThreadContext): string {
+  return isFlushedReplica(context) ? FLUSHED_LINE : "";
 }
 
 /** The same notes, as of another offset of the log. */

@@ -46,7 +46,11 @@ export type ClusterHost = {
   /** A host without it takes no part in `min-sync-replicas`. */
   readonly sync?: SyncHost;
   /** See `DataRank`. Without it, all data is of one generation. */
-  readonly data?: { readonly rank: Rank; readonly finalOffset: number | undefined };
+  readonly data?: {
+    readonly rank: Rank;
+    readonly isFlushed: boolean;
+    readonly finalOffset: number | undefined;
+  };
   /** 40 random hexadecimal digits that no other node ever gets. */
   newId(): string;
   log(level: "debug" | "verbose" | "notice" | "warning", text: string): void;

@@ -3,7 +3,7 @@
  * promised, whether its data is intact, and the sets of replicas that it proposes as a primary.
  */
 import type { JournalDeps } from "../../journal/journal-deps.ts";
-import type { SeatNote } from "../../journal/position-notes.ts";
+import { isFlushedReplica, type SeatNote } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { RpcServer } from "../../server/threads/rpc.ts";
 import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
@@ -163,7 +163,8 @@ export class Terms implements FollowerTerms {
   private report(about: string): DataReport | null {
     const isLoading = (this.parts.context.gate.reasons & LOADING) !== 0;
     if (!this.isRestored || isLoading || this.host.follower.isReplacing) return null;
-    if (!this.data.isOf(about)) return { term: 0, offset: 0, isIntact: false };
+    if (!this.data.isOf(about) || isFlushedReplica(this.parts.context))
+      return { term: 0, offset: 0, isIntact: false };
     return { ...this.data.position, isIntact: this.isIntact && about === this.shard };
   }
 
