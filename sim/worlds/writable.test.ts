@@ -1,6 +1,7 @@
 /** Stories of a replica with an append-only file whose own clients write to it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Follower } from "../../src/replication/follower.ts";
 import type { Request } from "../../src/testing/exchange.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
@@ -143,6 +144,31 @@ test("an own write that is larger than the ring stays in front of the stream", (
   assert.equal(replica.ask("STRLEN", "k"), "4");
   restart();
   assert.equal(replica.ask("STRLEN", "k"), "4");
+});
+
+test("a large own write keeps its place if the link is given up while it is logged", (t) => {
+  const { primary, replica, restart, stage } = writable(2, { appendfsync: "always" });
+  const other = replica.open(1);
+  const { dispatcher } = replica.node!.servers[0]!;
+  const execute = dispatcher.execute.bind(dispatcher);
+  const stream = t.mock.method(Follower.prototype, "stream");
+  dispatcher.execute = (session, args, reply) => {
+    if (session.isApplying && args.is(0, "SET")) {
+      stage.time.after(0, () => (stream.mock.calls[0]!.this as Follower).reconnect());
+      other.send([["SET", "k", "x".repeat(9 << 20)]]);
+    }
+    return execute(session, args, reply);
+  };
+  primary.open(0).send([
+    ["SET", "k", "last"],
+    ["APPEND", "k", "1"],
+  ]);
+  stage.time.run(500);
+  assert.deepEqual(other.values, ["OK"]);
+  assert.equal(replica.ask("APPEND", "k", "2"), "6");
+  assert.equal(figure(primary, "sync_partial_ok"), "1");
+  restart(true);
+  assert.equal(replica.ask("GETRANGE", "k", 0, 9), "last12");
 });
 
 test("with min-sync-replicas, a replica's own write waits for its file alone", () => {

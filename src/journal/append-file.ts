@@ -52,6 +52,9 @@ export type Turnover = {
 /** Called once the log up to an offset, and so many notes, are on the disk. */
 type SyncWaiter = { readonly offset: number; readonly notes: number; readonly done: Done };
 
+/** `bytes` is null while they have yet to come. */
+type Note = { readonly offset: number; bytes: Uint8Array | null };
+
 export class AppendFile implements LogReader {
   /** Up to here the log is in the file. */
   offset: number;
@@ -72,7 +75,7 @@ export class AppendFile implements LogReader {
   private reported: string | null = null;
   private triedMs = 0;
   private syncedMs: number;
-  private readonly notes: { readonly offset: number; readonly bytes: Uint8Array }[] = [];
+  private readonly notes: Note[] = [];
   /** Writes so far, and how many of them are synced. */
   private writes = 0;
   private syncedWrites = 0;
@@ -181,7 +184,7 @@ export class AppendFile implements LogReader {
     while (this.file !== null && !this.isAtTurnover) {
       const note = notes[0];
       if (note?.offset === this.offset) {
-        if (!this.write(this.file, note.bytes)) return;
+        if (note.bytes === null || !this.write(this.file, note.bytes)) return;
         notes.shift();
         this.writtenNotes++;
         continue;
@@ -219,6 +222,16 @@ export class AppendFile implements LogReader {
   /** Like `note`, but the bytes wait for the next `take` or `advance`. */
   insert(bytes: Uint8Array): void {
     this.notes.push({ offset: this.log.end, bytes });
+  }
+
+  /** Like `insert`; the function takes the bytes later. Until then nothing behind is written. */
+  reserve(): (bytes: Uint8Array) => void {
+    const note: Note = { offset: this.log.end, bytes: null };
+    this.notes.push(note);
+    return (bytes) => {
+      note.bytes = bytes;
+      this.take();
+    };
   }
 
   /** All notes so far. */

@@ -46,6 +46,9 @@ export type JournalHost = {
   awaitsBase(needsSync: boolean): boolean;
 };
 
+/** A place in the file for the own writes up to `end` of the ring, and those read so far. */
+type Gap = { readonly end: number; readonly pieces: Uint8Array[]; fill(bytes: Uint8Array): void };
+
 export class Journal implements Interleaving {
   readonly ring: SharedArrayBuffer;
   readonly log: StreamLog;
@@ -78,6 +81,7 @@ export class Journal implements Interleaving {
   private appliedAt: number | null = null;
   /** Until that command is in the log, the ring is read no further than this, and marks wait. */
   private fence: number | null = null;
+  private gap: Gap | null = null;
   /** For replicas, after what the next turn reads. */
   private trailer: Uint8Array | null = null;
 
@@ -158,10 +162,13 @@ export class Journal implements Interleaving {
   }
 
   private take(runsMarks: boolean): number {
-    const { file, log, merge, reader } = this;
-    const isFileBehind = file !== null && file.lag > FILE_LAG_MAX;
+    const { file, gap, log, merge, reader } = this;
+    const isFileBehind = file !== null && gap === null && file.lag > FILE_LAG_MAX;
     if (!reader.isEmpty && runsMarks) this.stamp();
-    const taken = isFileBehind ? 0 : merge.take(ENTRIES_PER_TURN, runsMarks, this.fence);
+    const taken = isFileBehind
+      ? 0
+      : merge.take(ENTRIES_PER_TURN, runsMarks, gap?.end ?? this.fence);
+    if (this.gap?.end === reader.next) this.closeGap(this.gap);
     if (taken > 0) {
       const at = Math.min(this.places.length, PENDING_TURNS_MAX);
       this.places[at] = reader.next;
@@ -182,11 +189,22 @@ export class Journal implements Interleaving {
   }
 
   private fileOwn(commands: Uint8Array): void {
+    if (this.gap === null) this.frameOwn((file) => file.insert(commands));
+    else this.gap.pieces.push(commands);
+  }
+
+  private closeGap({ fill, pieces }: Gap): void {
+    this.gap = null;
+    fill(Buffer.concat(pieces));
+  }
+
+  /** Surrounds own writes with what keeps them apart from the stream. */
+  private frameOwn(insert: (file: AppendFile) => void): void {
     const { file, notes } = this;
     if (file === null) return;
     // Wherever a member's file is cut off, these commands must not raise its rank.
     if (notes !== null) file.insert(latin1Bytes(OWN_LINE + this.flushedNote));
-    file.insert(commands);
+    insert(file);
     this.selectStream();
     if (notes !== null) file.insert(latin1Bytes(notes.text));
     this.ownNotes = file.noteCount;
@@ -201,7 +219,7 @@ export class Journal implements Interleaving {
   catchUp(): boolean {
     if (!this.reader.isEmpty || this.merge.hasMarks) this.turn();
     // A mark stands for the data of its moment, so the stream must not pass it.
-    return !this.merge.hasMarks;
+    return !this.merge.hasMarks && this.gap === null;
   }
 
   get isOvertaken(): boolean {
@@ -214,6 +232,12 @@ export class Journal implements Interleaving {
     this.fence = this.appliedAt;
     this.take(false);
     return reader.next === this.fence || merge.isAtMark;
+  }
+
+  reserveEarlier(): void {
+    this.frameOwn((file) => {
+      this.gap = { end: this.appliedAt!, pieces: [], fill: file.reserve() };
+    });
   }
 
   takeLater(): void {
@@ -342,6 +366,7 @@ export class Journal implements Interleaving {
     const { file } = this;
     this.log.remove(file);
     this.file = null;
+    this.gap = null;
     if (this.ownNotes > file.keptNotes(this.needsSync)) this.closeWaiting();
     this.ownNotes = 0;
     this.noteCounts.fill(0);

@@ -37,6 +37,8 @@ export type Interleaving = {
   readonly isOvertaken: boolean;
   /** Takes those, once the log has all earlier commands. False if some are not in the ring yet. */
   takeEarlier(): boolean;
+  /** The command cannot wait for the rest: the file keeps a place for it, in front. */
+  reserveEarlier(): void;
   /** The command goes into the log now, so later own writes may be taken again. */
   takeLater(): void;
 };

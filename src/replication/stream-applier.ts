@@ -226,13 +226,17 @@ export class StreamApplier {
     }
   }
 
-  /** Runs what has arrived, as far as locks allow, and no more. What has run is in the log. */
+  /** Runs what has arrived, as far as locks and own writes allow. What has run is in the log. */
   stop(): void {
-    if (this.state === "scheduled") this.log.interleaving?.catchUp();
-    if (this.state === "over") return;
+    const { interleaving } = this.log;
     do {
-      if (this.awaitsOwnWrites) this.passOwnWrites();
-      if (this.state === "scheduled") this.runPieces(Number.POSITIVE_INFINITY);
+      if (this.awaitsOwnWrites) {
+        if (!interleaving!.takeEarlier()) interleaving!.reserveEarlier();
+        this.passOwnWrites();
+      }
+      const mayRun = this.state === "scheduled" && interleaving?.catchUp() !== false;
+      if (this.state === "over") return;
+      if (mayRun) this.runPieces(Number.POSITIVE_INFINITY);
     } while (this.awaitsOwnWrites);
     this.logRun();
     this.log.feedAll();
