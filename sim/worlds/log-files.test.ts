@@ -187,3 +187,14 @@ test("a stored library that wants a later Redis names the directive that makes i
   const later = single({ "reported-redis-version": "8.0.0" }).server;
   assert.equal(loadLibrary(later.node!.servers[0]!.context, Buffer.from(library)), null);
 });
+
+test("a stored library may read Valkey's constants", () => {
+  const { restart, server } = single({ appendonly: "no" });
+  const library = `#!lua name=valkey
+    local facts = { server.SERVER_NAME, server.VALKEY_VERSION, redis.VALKEY_VERSION_NUM }
+    server.register_function('f', function() return facts end)`;
+  assert.equal(loadLibrary(server.node!.servers[0]!.context, Buffer.from(library)), null);
+  server.ask("SAVE");
+  restart();
+  assert.deepEqual(server.ask("FCALL", "f", 0), ["valkey", "9.1.0", "590080"]);
+});

@@ -132,7 +132,7 @@ export class RedisCalls {
 
 const KEPT_BYTES = 1 << 20;
 const NOTHING: readonly LuaValue[] = Object.freeze([]);
-export const CONSTANTS = {
+const CONSTANTS = {
   LOG_DEBUG: 0,
   LOG_VERBOSE: 1,
   LOG_NOTICE: 2,
@@ -144,7 +144,7 @@ export const CONSTANTS = {
   REPL_ALL: 3,
 } as const;
 
-export function versionOf(version: string): Record<string, LuaValue> {
+function versionOf(version: string): Record<string, LuaValue> {
   const number = version.split(".").reduce((sum, part) => (sum << 8) | Number(part), 0);
   return { REDIS_VERSION: version, REDIS_VERSION_NUM: number };
 }

@@ -13,15 +13,7 @@ import type { ThreadContext } from "../server/context.ts";
 import type { Script } from "../server/scripts.ts";
 import { isConfined } from "./confinement.ts";
 import { parseLibraryHead, problemOfName } from "./library-head.ts";
-import {
-  CONSTANTS,
-  errorText,
-  globalsOf,
-  logFunction,
-  type RedisCalls,
-  raise,
-  versionOf,
-} from "./redis-library.ts";
+import { errorText, globalsOf, logFunction, type RedisCalls, raise } from "./redis-library.ts";
 import { FLAGS } from "./shebang.ts";
 
 const DEPTH_MAX = 2000;
@@ -30,6 +22,12 @@ const LOADING_MAX_MS = 500;
 /** A library from a file or a primary has met that limit once, perhaps on a faster machine. */
 const RELOADING_MAX_MS = 60_000;
 const SOURCE = "@user_function";
+/** An unknown field is an error while a library loads, which would stop the load of its file. */
+const VALKEY_CONSTANTS: Readonly<Record<string, LuaValue>> = {
+  SERVER_NAME: "valkey",
+  VALKEY_VERSION: "9.1.0",
+  VALKEY_VERSION_NUM: 0x09_01_00,
+};
 
 export type LibraryFunction = Script & {
   readonly description: string | null;
@@ -56,14 +54,14 @@ export class Registration {
       this.register(values);
       return [];
     };
-    const constants = { ...CONSTANTS, ...versionOf(context.config.text("reported-redis-version")) };
+    const { any: others, ...rest } = calls.library();
+    const constants = { ...rest.constants, ...VALKEY_CONSTANTS };
     const any = { log: logFunction(context), register_function: register };
     const redis = libraryTable({ any, constants });
     refuseUnknown(redis);
     this.bare = new LuaState({ libraries: globalsOf(redis), isBare: true });
-    const { any: others, ...rest } = calls.library();
     const all = { ...others, register_function: register };
-    this.full = make(libraryTable({ ...rest, any: all }));
+    this.full = make(libraryTable({ ...rest, any: all, constants }));
   }
 
   /** What a text registers; the error is without a code. */
