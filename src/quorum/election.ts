@@ -65,7 +65,7 @@ export type ElectionHost = {
   /** The member that wins ties, a scope's writer; empty for none. */
   favourite(): string;
   /** Won: take writes while the lease holds, under a history of this generation. */
-  lead(epoch: number): void;
+  lead(epoch: number, isHandOver: boolean): void;
   /** Take no writes, and follow this member; null: wait until one is known. */
   follow(primary: string | null): void;
   /** Take no writes after this moment. */
@@ -420,7 +420,7 @@ export class Election {
     this.phase = "leader";
     this.patience = 1;
     this.primary = this.settings.id;
-    this.host.lead(this.epoch);
+    this.host.lead(this.epoch, this.epoch === this.targetEpoch);
     this.announce();
   }
 

@@ -58,6 +58,8 @@ export type SeatParts = {
   log(text: string): void;
 };
 
+/** After a hand-over, writes wait this long for a first follower: they would have one copy only. */
+const LINK_MS = 1000;
 const NEW_SEAT: SavedSeat = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
 
 export class Seat implements ElectionHost {
@@ -351,7 +353,7 @@ export class Seat implements ElectionHost {
     return this.isNamed(settings.id) || isUnfinished;
   }
 
-  lead(epoch: number): void {
+  lead(epoch: number, isHandOver: boolean): void {
     // An owner that is confirmed in a new epoch continues its history. With `min-sync-replicas` it
     // must outrank whoever was elected in between.
     if (this.stage !== "closed" && !this.parts.settings.syncReplicas) return;
@@ -364,12 +366,19 @@ export class Seat implements ElectionHost {
     this.followed = 0;
     this.parts.log(`elected in epoch ${epoch} (${this.election.lastReason})`);
     this.parts.show();
-    this.order({ kind: "lead", epoch, final: this.final }, ({ origin }) => {
-      if (this.stage !== "promoting" || promotion !== this.promotions) return;
+    const isCurrent = (): boolean => this.stage === "promoting" && promotion === this.promotions;
+    const promoted = (): void => {
+      if (!isCurrent()) return;
       this.stage = "promoted";
-      this.reign = { owner: this.parts.settings.id, origin: origin! };
-      this.spreadOrigin();
       this.leaseUntil(this.election.lease.end);
+    };
+    this.order({ kind: "lead", epoch, final: this.final }, ({ origin }) => {
+      if (!isCurrent()) return;
+      const { downAfterMs, id, syncReplicas } = this.parts.settings;
+      this.reign = { owner: id, origin: origin! };
+      this.spreadOrigin();
+      if (!isHandOver || syncReplicas) promoted();
+      else this.order({ kind: "link", limitMs: Math.min(LINK_MS, downAfterMs) }, promoted);
     });
   }
 

@@ -47,6 +47,8 @@ export type PrimaryHost = {
   /** A replica has said how far it is. */
   heard(): void;
   lead(): void;
+  /** See `Feed.heldFrom`. */
+  heldFrom(): number;
   /** Names a history that begins. */
   newId(): string;
 };
@@ -222,7 +224,9 @@ export class Primary {
   }
 
   private safeOffset(logEnd: number): number {
-    const sent = this.isInCluster ? this.lagNotice.safeOffset(logEnd) : logEnd;
+    const sent = this.isInCluster
+      ? this.lagNotice.safeOffset(logEnd)
+      : Math.min(logEnd, this.host.heldFrom());
     if (this.parts.context.syncGuard.needed === 0) return sent;
     return this.isUnelected
       ? -1
@@ -370,6 +374,10 @@ export class Primary {
   /** The wait of a shutdown for replicas is over. */
   giveUpSyncs(): void {
     this.fullSync.isGivenUp = true;
+  }
+
+  get hasGivenUpSyncs(): boolean {
+    return this.fullSync.isGivenUp;
   }
 
   /** A replica passes its primary's stream on as it is, even while it does not follow. */

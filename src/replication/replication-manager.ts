@@ -20,6 +20,7 @@ import { LOADING } from "../server/dispatch/gate.ts";
 import type { ReplicationParts } from "../server/replication.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
 import type { Topic } from "../server/threads/rpc.ts";
+import { drain } from "./drain.ts";
 import { Durability } from "./durability.ts";
 import { Copies } from "./filtered/copies.ts";
 import { SlotImport } from "./filtered/slot-import.ts";
@@ -78,8 +79,6 @@ export const RESTORED: Topic<null, Restored> = {
 };
 /** See `ReplicationHost.settle`; null undoes it. */
 export const SETTLE: Topic<number | null, Position | null> = { name: "settle" };
-/** How often a shutdown checks that the replicas it waits for are still there. */
-const DRAIN_LOOK_MS = 50;
 
 export class ReplicationManager {
   readonly primary: Primary;
@@ -126,8 +125,9 @@ export class ReplicationManager {
       isHandingOver: () => parts.clients.pause.heldUntilMs > 0,
       heard: () => this.heard(),
       lead: () => this.lead(),
+      heldFrom: () => this.copies.heldFrom,
     });
-    this.copies = new Copies(files, () => this.primary.keepBacklog());
+    this.copies = new Copies(files, this.primary);
     this.snapshots = new ScopeSnapshots(files, () => this.journal!);
     this.earlier = new EarlierScopes(files, {
       copies: this.copies,
@@ -360,7 +360,9 @@ export class ReplicationManager {
     const stop = (): void => {
       // The shutdown may have been aborted meanwhile.
       if (changes === this.changes) follower.stop();
-      this.files.afterInFlightWrites(() => this.drain(waitMs, secured));
+      this.files.afterInFlightWrites(() =>
+        this.persistence.syncLog(() => drain(this.files, this, waitMs, secured)),
+      );
     };
     this.copies.whenApplied(() => follower.whenApplied(stop));
   }
@@ -458,33 +460,6 @@ export class ReplicationManager {
   /** Calls back with the offset behind all that was changed until now. */
   findOffset(found: (offset: number) => void): void {
     this.persistence.journals.findOffset(found);
-  }
-
-  /** For a shutdown: syncs the file, and gives the replicas this long to catch up. */
-  private drain(waitMs: number, done: () => void): void {
-    const { after, context } = this.parts;
-    const connected = (): number => context.replication.replicas.length;
-    const replicas = connected();
-    this.persistence.syncLog(() => {
-      if (replicas === 0 || waitMs === 0) {
-        done();
-        return;
-      }
-      let leftMs = waitMs;
-      const end = this.waiters.waitHere(replicas, () => {
-        const restMs = leftMs;
-        leftMs = 0;
-        // A replica that has gone will not answer.
-        if (restMs > 0 && connected() < replicas) this.drain(restMs, done);
-        else done();
-      });
-      const look = (): void => {
-        leftMs -= DRAIN_LOOK_MS;
-        if (leftMs <= 0 || connected() < replicas) end();
-        else after(DRAIN_LOOK_MS, look);
-      };
-      after(DRAIN_LOOK_MS, look);
-    });
   }
 
   private changeHistory(changes: Partial<ReplicationView>): void {

@@ -15,6 +15,8 @@ export type Demand = {
   readonly files: number;
   /** Replicas count once it is on their disk. */
   readonly ofFiles: boolean;
+  /** Followers of scopes do not count. */
+  readonly isWholeOnly?: true;
 };
 
 /** The offset behind all that was changed until now. */
@@ -30,14 +32,20 @@ type Waiter = {
 };
 
 /** Replicas that have the log up to an offset. */
-export function countReplicas(context: ThreadContext, offset: number, ofFiles: boolean): number {
+export function countReplicas(
+  context: ThreadContext,
+  offset: number,
+  ofFiles: boolean,
+  isWholeOnly = false,
+): number {
   const { replication, replicationFacts: facts } = context;
   let count = 0;
   for (const { row, state } of replication.replicas) {
     const has = ofFiles ? facts.syncedBy(row) : facts.appliedBy(row);
     if (state === "online" && has >= offset) count++;
   }
-  const members = context.seats?.isDivided && !ofFiles ? context.seats.roster.members.length : 0;
+  if (ofFiles || isWholeOnly || !context.seats?.isDivided) return count;
+  const members = context.seats.roster.members.length;
   for (let i = 0; i < members; i++) if (facts.appliedBy(REPLICAS_MAX + i) >= offset) count++;
   return count;
 }
@@ -53,7 +61,7 @@ function isAnyBehind({ replication, replicationFacts }: ThreadContext, offset: n
 
 function isReached(context: ThreadContext, { demand, offset }: Waiter): boolean {
   if (offset < 0 || demand.files > countFiles(context, offset)) return false;
-  return countReplicas(context, offset, demand.ofFiles) >= demand.replicas;
+  return countReplicas(context, offset, demand.ofFiles, demand.isWholeOnly) >= demand.replicas;
 }
 
 /** The waits of one thread's clients. */
@@ -178,7 +186,7 @@ export class Waiters {
       remove();
       if (this.own.delete(end)) done();
     };
-    const demand = { replicas, files: 0, ofFiles: false };
+    const demand: Demand = { replicas, files: 0, ofFiles: false, isWholeOnly: true };
     const remove = this.add({ demand, offset: -1, request: 0, reached: end }, "log");
     this.own.add(end);
     return end;

@@ -1,10 +1,9 @@
 /** Both ends of all filtered replicas of this server, on the thread that keeps the journal. */
 
-import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { dropKeys } from "../../server/drop-keys.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
-import { Feed } from "./feed.ts";
+import { Feed, type FeedSource } from "./feed.ts";
 import { choiceOf, type Filter, type Position, parseSubscription } from "./filter.ts";
 import { FilteredReplica, type FollowPlan } from "./filtered-replica.ts";
 
@@ -14,19 +13,26 @@ export class Copies {
   /** Called when a replica has said how far it is. */
   heard: () => void = () => {};
   private readonly parts: JournalDeps;
-  private readonly useJournal: () => Journal;
+  private readonly source: FeedSource;
   private readonly feedsByClient: Map<number, Feed> = new Map();
   private replicas: FilteredReplica[] = [];
 
-  /** `useJournal` starts the journal if need be, and renews the life of its backlog. */
-  constructor(parts: JournalDeps, useJournal: () => Journal) {
+  constructor(parts: JournalDeps, source: FeedSource) {
     this.parts = parts;
-    this.useJournal = useJournal;
+    this.source = source;
   }
 
   /** The filtered replicas that follow this server. */
   get feeds(): readonly Feed[] {
     return [...this.feedsByClient.values()];
+  }
+
+  /** The least `heldFrom` of the feeds. */
+  get heldFrom(): number {
+    let from = Number.POSITIVE_INFINITY;
+    if (this.feedsByClient.size === 0) return from;
+    for (const feed of this.feedsByClient.values()) from = Math.min(from, feed.heldFrom);
+    return from;
   }
 
   follow(plan: FollowPlan): FilteredReplica {
@@ -44,7 +50,7 @@ export class Copies {
   /** Finds the position in this server's log behind every write that has begun. */
   here(done: (position: Position) => void): void {
     const { afterInFlightWrites, context, soon } = this.parts;
-    const journal = this.useJournal();
+    const journal = this.source.keepBacklog();
     const found = (): void => {
       journal.merge.forgetDatabase();
       const position = { id: context.replication.id, offset: journal.log.end, database: 0 };
@@ -67,7 +73,7 @@ export class Copies {
     if (parts.context.replication.primary !== null) return "ERR A replica serves no filter";
     const refusal = this.refusal(wanted.filter, wanted.name);
     if (refusal !== null) return refusal;
-    const feed = new Feed(parts, this.useJournal(), client, wanted);
+    const feed = new Feed(parts, this.source, client, wanted);
     feedsByClient.set(client.id, feed);
     client.beginStream({
       drained: () => feed.drained(),
@@ -89,7 +95,7 @@ export class Copies {
   }
 
   tick(): void {
-    if (this.feedsByClient.size > 0) this.useJournal();
+    if (this.feedsByClient.size > 0) this.source.keepBacklog();
     for (const feed of this.feedsByClient.values()) feed.tick();
     this.replicas = this.replicas.filter(({ state }) => state !== "stopped");
     for (const replica of this.replicas) replica.tick();

@@ -22,6 +22,13 @@ const FRAME_BYTES = 1 << 15;
 const TURN_BYTES = 1 << 20;
 const HEARTBEAT_MS = 1000;
 
+export type FeedSource = {
+  /** Starts the journal if need be, and renews the life of its backlog. */
+  keepBacklog(): Journal;
+  /** A shutdown has ended its wait for replicas. */
+  readonly hasGivenUpSyncs: boolean;
+};
+
 export class Feed implements LogReader {
   offset = 0;
   readonly mustHaveAll = true;
@@ -30,6 +37,7 @@ export class Feed implements LogReader {
   /** The replica has applied the log up to here; -1 while it has no whole copy. */
   acknowledged = -1;
   private readonly parts: JournalDeps;
+  private readonly source: FeedSource;
   private readonly journal: Journal;
   private readonly client: StreamClient;
   private readonly watch: OutputWatch = new OutputWatch();
@@ -42,16 +50,37 @@ export class Feed implements LogReader {
   private sentOffset = 0;
   /** +CURRENT is due at this offset. */
   private currentAt: number = Number.POSITIVE_INFINITY;
+  /** The commands that have cost a follower a new copy which it has yet to acknowledge. */
+  private readonly holds: { readonly offset: number; readonly endMs: number }[] = [];
   heardMs: number;
   private saidMs = 0;
 
-  constructor(parts: JournalDeps, journal: Journal, client: StreamClient, wanted: Subscription) {
+  constructor(parts: JournalDeps, source: FeedSource, client: StreamClient, wanted: Subscription) {
     this.parts = parts;
-    this.journal = journal;
+    this.source = source;
+    this.journal = source.keepBacklog();
     this.client = client;
     this.name = wanted.name;
     this.filter = wanted.filter;
     this.heardMs = parts.context.store.clock.monotonicMs();
+  }
+
+  get isStreaming(): boolean {
+    return this.state === "streaming";
+  }
+
+  get isOfScope(): boolean {
+    return this.filter.kind === "prefixes";
+  }
+
+  /** Writes behind this offset are not acknowledged yet, since no stream carries them. */
+  get heldFrom(): number {
+    return this.holds[0]?.offset ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** A shutdown waits for the copy of a scope, and abandons the move of a slot. */
+  private get isCopyGivenUp(): boolean {
+    return this.isOfScope ? this.source.hasGivenUpSyncs : this.parts.context.isFrozen;
   }
 
   begin(from: Position | null): void {
@@ -103,7 +132,7 @@ export class Feed implements LogReader {
     };
     const done: Done = (error) => (error === null ? flush(end) : end(error));
     const choice = choiceOf(filter);
-    const isWanted = (): boolean => this.state !== "closed" && !parts.context.isFrozen;
+    const isWanted = (): boolean => this.state !== "closed" && !this.isCopyGivenUp;
     new SnapshotJob(parts, {
       choice,
       isWanted,
@@ -178,9 +207,23 @@ export class Feed implements LogReader {
     if (sieve.obstacle !== "" && this.state === "streaming") {
       context.log("notice", `Filtered replica ${this.name} needs a new copy: ${sieve.obstacle}`);
       this.state = "copying";
+      this.holdReplies(sieve.offset);
       soon(() => this.begin(null));
     }
     return bytes;
+  }
+
+  private holdReplies(offset: number): void {
+    const { config, store } = this.parts.context;
+    // A call of the embedded store would block the thread that must hear the follower.
+    if (!this.isOfScope || this.parts.isBlocking) return;
+    const endMs = store.clock.monotonicMs() + config.number("quorum-down-after-ms");
+    this.holds.push({ offset, endMs });
+  }
+
+  private releaseReplies(): void {
+    this.holds.shift();
+    this.journal.wake();
   }
 
   private nextTurn(): void {
@@ -208,6 +251,7 @@ export class Feed implements LogReader {
 
   heard(offset: number): void {
     this.acknowledged = offset;
+    while (offset > this.heldFrom) this.releaseReplies();
     this.heardMs = this.parts.context.store.clock.monotonicMs();
   }
 
@@ -220,12 +264,13 @@ export class Feed implements LogReader {
   tick(): void {
     const { config, store } = this.parts.context;
     const nowMs = store.clock.monotonicMs();
+    if (this.holds.length > 0 && nowMs >= this.holds[0]!.endMs) this.releaseReplies();
     const lacking = this.sieve === null ? 0 : this.journal.log.end - this.offset;
     if (nowMs - this.heardMs > config.number("repl-timeout") * 1000) {
       this.fail("it is silent");
     } else if (this.watch.isOver(config.replicaLimit, lacking, store.clock.unixMs)) {
       this.fail("it lags by more than client-output-buffer-limit allows a replica");
-    } else if (this.whenDrained !== null && this.parts.context.isFrozen) {
+    } else if (this.whenDrained !== null && this.isCopyGivenUp) {
       this.fail("its copy holds up the shutdown");
     } else if (nowMs - this.saidMs >= HEARTBEAT_MS) {
       this.saidMs = nowMs;

@@ -149,6 +149,10 @@ export class ScopeStream implements SeatStream {
     return this.parts.copies.feeds.filter(({ name }) => this.serves(name));
   }
 
+  get isFollowed(): boolean {
+    return this.feeds.some(({ isStreaming }) => isStreaming);
+  }
+
   /** The newest link of a member. */
   feedOf(id: string): Feed | undefined {
     return this.feeds.findLast(({ name }) => name.startsWith(`${id}/`));

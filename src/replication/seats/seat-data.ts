@@ -35,6 +35,8 @@ export type DataOrder =
   | { readonly kind: "look" | "settle" }
   /** Like "look", but answers once the data is durable here, or with `isUnsafe`. */
   | { readonly kind: "secure" }
+  /** Like "look", but answers once another member follows this one, or after `limitMs`. */
+  | { readonly kind: "link"; readonly limitMs: number }
   | Fetch;
 
 export type Holding = Position & {
@@ -80,6 +82,8 @@ export type SeatStream = {
   holding(): Holding;
   /** It has received more than `holding` says, and cannot apply that at once. */
   readonly isHeldUp: boolean;
+  /** It leads, and its next write would go to another member at once. */
+  readonly isFollowed: boolean;
   /** Calls back once the socket from the owner has been read, so that `isHeldUp` is current. */
   whenRead(done: () => void): void;
   /** Calls back when every write that has begun is in the log. */
@@ -91,6 +95,7 @@ export type SeatStream = {
 type Task = { readonly order: DataOrder; readonly done: (holding: Holding) => void };
 
 const RETRY_MS = 5;
+const LINK_POLL_MS = 1;
 
 function work(parts: JournalDeps, earlier: EarlierScopes, stream: SeatStream, queue: Task[]): void {
   const { controlLog, gate } = parts.context;
@@ -108,6 +113,21 @@ function work(parts: JournalDeps, earlier: EarlierScopes, stream: SeatStream, qu
   const changesKeys = order.kind === "lead" || order.kind === "follow" || order.kind === "drop";
   controlLog.take();
   unlessLoading(() => (changesKeys ? earlier.retire(stream.key, run) : run()));
+}
+
+function whenFollowed(
+  parts: JournalDeps,
+  stream: SeatStream,
+  limitMs: number,
+  done: () => void,
+): void {
+  const { clock } = parts.context.store;
+  const endMs = clock.monotonicMs() + limitMs;
+  const look = (): void => {
+    if (stream.isFollowed || clock.monotonicMs() >= endMs) done();
+    else parts.after(LINK_POLL_MS, look);
+  };
+  look();
 }
 
 export function serveSeats(
@@ -132,6 +152,8 @@ export function serveSeats(
       stream.whenRead(() => done(stream.holding()));
     else if (order.kind === "secure")
       durability.secure((problem) => done({ ...stream.holding(), isUnsafe: problem !== null }));
+    else if (order.kind === "link")
+      whenFollowed(parts, stream, order.limitMs, () => done(stream.holding()));
     else if (queues[seat]!.push({ order, done }) === 1) work(parts, earlier, stream, queues[seat]!);
   });
 }

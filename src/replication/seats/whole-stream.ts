@@ -54,6 +54,14 @@ export class WholeStream implements SeatStream {
     return this.host.isHeldUp;
   }
 
+  get isFollowed(): boolean {
+    const { replication, seats } = this.parts.context;
+    return replication.replicas.some(
+      ({ port, state }) =>
+        state === "online" && seats!.roster.members.some((one) => one.port === port),
+    );
+  }
+
   whenRead(done: () => void): void {
     this.host.whenRead(done);
   }
