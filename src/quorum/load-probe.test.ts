@@ -10,6 +10,7 @@ type Run = (quorum: Port, client: Port, beats?: number) => boolean;
 
 /** The shortest timeout that the directives allow. */
 const DOWN_BEATS = 5;
+const LIMIT_BEATS = 500;
 
 function probed(): Run {
   type Connection = { port: number; opened: Parameters<Network["connect"]>[1] };
@@ -34,7 +35,12 @@ function probed(): Run {
   };
   const probe = new LoadProbe(
     { id: "b", host: "127.0.0.1", port: 1, quorumPort: 2 },
-    { network: { connect }, clock: { monotonicMs: () => nowMs }, downAfterMs: DOWN_BEATS },
+    {
+      network: { connect },
+      clock: { monotonicMs: () => nowMs },
+      downAfterMs: DOWN_BEATS,
+      limitMs: () => LIMIT_BEATS,
+    },
   );
   return (quorum, client, beats = 100) => {
     for (let beat = 0; beat < beats; beat++, nowMs++) {
@@ -76,4 +82,11 @@ test("nobody waits for a member that has crashed in three loads in a row", () =>
     assert.equal(run("refuses", "is silent"), isAwaited);
     run("refuses", "refuses");
   }
+});
+
+test("nobody waits for ever, since a store that is stopped within its load looks the same", () => {
+  const run = probed();
+  assert.ok(run("refuses", "is silent", LIMIT_BEATS));
+  assert.ok(!run("refuses", "is silent", 2 * DOWN_BEATS));
+  assert.ok(!run("refuses", "is silent", LIMIT_BEATS));
 });

@@ -22,23 +22,25 @@ export type ProbeParts = {
   readonly network: Pick<Network, "connect">;
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly downAfterMs: number;
+  /** The longest wait for one load: a store that is stopped within it looks no different. */
+  limitMs(): number;
 };
 
 /** One connection to a port, and what has come of it. */
 class Dial {
   state: "connecting" | "silent" | "answered" | "refused" | "unreachable" = "connecting";
   pings = 0;
-  readonly endMs: number;
+  readonly beganMs: number;
   private link: Link | null = null;
   private readonly giveUp: () => void;
 
-  constructor({ clock, downAfterMs, network }: ProbeParts, place: Place) {
+  constructor({ clock, network }: ProbeParts, place: Place) {
     const end = (state: Dial["state"]): void => {
       if (this.state !== "silent") return;
       this.state = state;
       this.close();
     };
-    this.endMs = clock.monotonicMs() + downAfterMs;
+    this.beganMs = clock.monotonicMs();
     this.giveUp = network.connect(place, (link, isRefused) => {
       if (link === null) {
         this.state = isRefused ? "refused" : "unreachable";
@@ -114,13 +116,17 @@ export class LoadProbe {
       return;
     }
     if (client.pings === 1) this.attempts++;
-    if (client.pings > 0) this.awaitedUntilMs = parts.clock.monotonicMs() + parts.downAfterMs;
+    const endMs = Math.min(
+      parts.clock.monotonicMs() + parts.downAfterMs,
+      client.beganMs + parts.limitMs(),
+    );
+    if (client.pings > 0) this.awaitedUntilMs = endMs;
     client.ping();
   }
 
   private renewed(dial: Dial | null, port: number): Dial {
-    if (dial !== null && !dial.hasFailed && this.parts.clock.monotonicMs() < dial.endMs)
-      return dial;
+    const sinceMs = this.parts.clock.monotonicMs() - this.parts.downAfterMs;
+    if (dial !== null && !dial.hasFailed && dial.beganMs > sinceMs) return dial;
     dial?.close();
     return new Dial(this.parts, { host: this.member.host, port });
   }

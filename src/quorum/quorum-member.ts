@@ -186,8 +186,9 @@ export class QuorumMember {
     const { members, self } = this.roster;
     // No embedded store can be a member with either of these.
     if (syncReplicas || config.flag("tls-quorum")) return;
+    const limitMs = (): number => config.number("repl-timeout") * 1000;
     for (const member of members.filter((one) => one !== self))
-      this.probes.set(member.id, new LoadProbe(member, { clock, downAfterMs, network }));
+      this.probes.set(member.id, new LoadProbe(member, { clock, downAfterMs, limitMs, network }));
   }
 
   private openSeat(seat: number): Seat {
