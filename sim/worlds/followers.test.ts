@@ -75,12 +75,21 @@ for (const request of [["FLUSHDB"], ["FLUSHALL"], ["SWAPDB", 0, 1]]) {
   });
 }
 
-test("a follower that stands still holds up such a flush for quorum-down-after-ms only", () => {
+test("a follower that stands still does not hold up such a flush for long", () => {
   const { followers, owner } = begin(SCOPES);
   fill(owner, 10_001);
   assert.equal(owner.ask("WAIT", 2, 0), "2");
   followers[1]!.pause();
-  assert.equal(owner.askWithin(1300, ["FLUSHALL"]), "OK");
+  assert.equal(owner.askWithin(2300, ["FLUSHALL"]), "OK");
+});
+
+test("a copy that takes longer than quorum-down-after-ms is waited for", () => {
+  const { owner, writer } = begin({ ...SCOPES, "rdb-key-save-delay": 300 });
+  fill(owner, 10_001);
+  assert.equal(owner.ask("WAIT", 2, 0), "2");
+  assert.equal(owner.askWithin(10_000, ["SWAPDB", 0, 1]), "OK");
+  owner.kill();
+  assert.equal(writer().ask("EXISTS", "x:0"), "0");
 });
 
 test("SHUTDOWN of a scope's owner waits for followers that lag", () => {

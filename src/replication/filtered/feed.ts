@@ -53,6 +53,7 @@ export class Feed implements LogReader {
   /** The commands that have cost a follower a new copy which it has yet to acknowledge. */
   private readonly holds: { readonly offset: number; readonly endMs: number }[] = [];
   heardMs: number;
+  private drainedMs = 0;
   private saidMs = 0;
 
   constructor(parts: JournalDeps, source: FeedSource, client: StreamClient, wanted: Subscription) {
@@ -217,7 +218,7 @@ export class Feed implements LogReader {
     const { config, store } = this.parts.context;
     // A call of the embedded store would block the thread that must hear the follower.
     if (!this.isOfScope || this.parts.isBlocking) return;
-    const endMs = store.clock.monotonicMs() + config.number("quorum-down-after-ms");
+    const endMs = store.clock.monotonicMs() + config.number("repl-timeout") * 1000;
     this.holds.push({ offset, endMs });
   }
 
@@ -256,6 +257,7 @@ export class Feed implements LogReader {
   }
 
   drained(): void {
+    if (this.holds.length > 0) this.drainedMs = this.parts.context.store.clock.monotonicMs();
     if (this.whenDrained !== null) this.parts.soon(this.whenDrained);
     this.whenDrained = null;
     this.sendMore();
@@ -268,6 +270,8 @@ export class Feed implements LogReader {
     const lacking = this.sieve === null ? 0 : this.journal.log.end - this.offset;
     if (nowMs - this.heardMs > config.number("repl-timeout") * 1000) {
       this.fail("it is silent");
+    } else if (this.holds.length > 0 && this.isStalled(nowMs)) {
+      this.fail("it is silent, and writes wait for its copy");
     } else if (this.watch.isOver(config.replicaLimit, lacking, store.clock.unixMs)) {
       this.fail("it lags by more than client-output-buffer-limit allows a replica");
     } else if (this.whenDrained !== null && this.isCopyGivenUp) {
@@ -276,6 +280,12 @@ export class Feed implements LogReader {
       this.saidMs = nowMs;
       this.send("");
     }
+  }
+
+  /** A follower that is busy reading puts its acknowledgements off. */
+  private isStalled(nowMs: number): boolean {
+    const limitMs = HEARTBEAT_MS + this.parts.context.config.number("quorum-down-after-ms");
+    return nowMs - Math.max(this.heardMs, this.drainedMs) > limitMs;
   }
 
   private fail(reason: string): void {
@@ -287,6 +297,7 @@ export class Feed implements LogReader {
   close(): void {
     if (this.state === "closed") return;
     this.state = "closed";
+    while (this.holds.length > 0) this.releaseReplies();
     this.journal.log.remove(this);
     this.client.destroy();
     // A snapshot that waits for the link must learn that it is over.
