@@ -328,6 +328,7 @@ const TYPED: Record<keyof StoreOptions, true> = {
   minReplicasToWrite: true,
   minReplicasMaxLag: true,
   replTimeout: true,
+  shutdownTimeout: true,
   replPingReplicaPeriod: true,
   replBacklogSize: true,
   replReconnectMinMs: true,

@@ -228,16 +228,25 @@ export class Listener implements Ending {
     const drained = new Promise<void>((resolve) => {
       this.allGone = resolve;
     });
+    const isReplica = ({ session }: GuardedLink): boolean => session?.isStream === true;
+    if ([...this.links].some(isReplica)) {
+      this.endSessions((link) => !isReplica(link));
+      await Promise.race([drained, thread.node.awaitReplicas()]);
+    }
     thread.node.feedReplicas();
-    thread.guarded(() => {
-      for (const { session } of this.links) session?.end();
-    });
+    this.endSessions(() => true);
     if (this.links.size > 0) {
       const cancel = systemTimers.after(DRAIN_MS, () => this.halt());
       await drained;
       cancel();
     }
     thread.endings.delete(this);
+  }
+
+  private endSessions(isChosen: (link: GuardedLink) => boolean): void {
+    this.thread.guarded(() => {
+      for (const link of this.links) if (isChosen(link)) link.session?.end();
+    });
   }
 
   private stopListening(): void {

@@ -58,6 +58,7 @@ const OF_A_NODE: readonly string[] = [
   "min-replicas-to-write",
   "min-replicas-max-lag",
   "repl-timeout",
+  "shutdown-timeout",
   "repl-ping-replica-period",
   "repl-backlog-size",
   "repl-reconnect-min-ms",

@@ -194,7 +194,7 @@ export class Store extends Database {
   /**
    * Closes this handle and what it listens on. The last handle of a store that is closed frees its
    * memory. Calls on a closed handle throw. It is closed when this returns, or where it listens,
-   * when the promise is fulfilled: clients are answered first.
+   * when the promise is fulfilled: clients are answered first, and replicas catch up.
    */
   close(): Promise<void> {
     this.closing ??= this.closeAll().catch((error: unknown) => {

@@ -76,6 +76,7 @@ export type OtherOption =
   | "minReplicasToWrite"
   | "minReplicasMaxLag"
   | "replTimeout"
+  | "shutdownTimeout"
   | "replPingReplicaPeriod"
   | "replBacklogSize"
   | "replReconnectMinMs"

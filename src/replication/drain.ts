@@ -1,7 +1,11 @@
 /** The wait of a shutdown for the replicas, and for the followers of this member's scopes. */
 import type { JournalDeps } from "../journal/journal-deps.ts";
+import type { Topic } from "../server/threads/rpc.ts";
 import type { Copies } from "./filtered/copies.ts";
 import type { Waiters } from "./waits.ts";
+
+/** Runs `drain` for so many milliseconds. */
+export const DRAIN: Topic<number, null> = { name: "drain" };
 
 /** How often it checks that those it waits for are still there. */
 const LOOK_MS = 10;
@@ -17,13 +21,15 @@ export function drain(parts: JournalDeps, host: DrainHost, waitMs: number, done:
   const { after, context } = parts;
   const { clock } = context.store;
   const endMs = clock.monotonicMs() + waitMs;
+  const wasFrozen = context.isFrozen;
+  const isAborted = (): boolean => wasFrozen && !context.isFrozen;
   const isLate = (): boolean => clock.monotonicMs() >= endMs;
 
   const awaitFollowers = (offset: number): void => {
     const isAnyBehind = host.copies.feeds.some(
       (feed) => feed.isOfScope && feed.acknowledged < offset,
     );
-    if (isAnyBehind && context.isFrozen && !isLate()) after(LOOK_MS, () => awaitFollowers(offset));
+    if (isAnyBehind && !isAborted() && !isLate()) after(LOOK_MS, () => awaitFollowers(offset));
     else done();
   };
 

@@ -20,7 +20,7 @@ import { LOADING } from "../server/dispatch/gate.ts";
 import type { ReplicationParts } from "../server/replication.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
 import type { Topic } from "../server/threads/rpc.ts";
-import { drain } from "./drain.ts";
+import { DRAIN, drain } from "./drain.ts";
 import { Durability } from "./durability.ts";
 import { Copies } from "./filtered/copies.ts";
 import { SlotImport } from "./filtered/slot-import.ts";
@@ -230,6 +230,7 @@ export class ReplicationManager {
     });
     persistence.locate = (found) => this.findOffset(() => found(this.filePosition()));
     rpcServer.on(SETTLE, (waitMs, answer) => this.settle(waitMs, answer));
+    rpcServer.on(DRAIN, (waitMs, answer) => drain(this.files, this, waitMs, () => answer(null)));
     rpcServer.on(LAG_NOTICE, (_, answer) => {
       this.primary.lagNotice.request = () => answer(null);
       this.journal?.commit();

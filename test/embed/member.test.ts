@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { open, StoreError, type StoreOptions } from "../../src/entries/index.ts";
+import { open, type Store, StoreError, type StoreOptions } from "../../src/entries/index.ts";
 import { type Member, planTrio } from "../quorum/members.ts";
 import { until } from "../replication/support.ts";
 import { memberOptions } from "./member-options.ts";
@@ -65,4 +65,22 @@ test("the writer dies, the fallback takes over, the writer returns", async (t) =
 
   assert.equal(await writer.callAsync("MOVE-SCOPE", "billing:", "FROM", "a", "TO", "c"), "OK");
   await untilGives(() => reader.incr("billing:n"), 4);
+});
+
+test("close() lets a follower finish the copy that a large flush has cost it", async (t) => {
+  let owner: Store | undefined;
+  t.after(() => owner?.close());
+  const [a, b] = await planTrio(t, { scopes: "=a|b, billing:=a|b" });
+  const store = open({ ...memberOptions(a), enableDebugCommand: "yes" });
+  owner = store;
+  await b.start();
+  await untilGives(() => store.mset({ k: "1", "billing:n": "1" }), "OK");
+  store.call("DEBUG", "POPULATE", 10_001);
+  store.db(1).call("DEBUG", "POPULATE", 10_000, "billing");
+  assert.equal(await store.callAsync("WAIT", 1, 0), 1);
+  store.call("FLUSHDB");
+  store.set("billing:n", "2");
+  await store.close();
+  assert.equal(await b.say("GET billing:n"), "2");
+  assert.equal(await b.say("DBSIZE"), ":1");
 });

@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { open, openReplica } from "../../src/entries/index.ts";
 import { startServer } from "../../src/testing/server.ts";
+import { line } from "../quorum/members.ts";
 import { linked, say, until } from "../replication/support.ts";
 import { needs } from "../support/environment.ts";
-import { startRedis } from "../support/servers.ts";
+import { startRedis, startZeroHop } from "../support/servers.ts";
 
 test("a replica follows through a restart of its primary, and refuses writes", async (t) => {
   const server = await startServer({ requirepass: "p@ss", data: { old: "1" } });
@@ -51,6 +52,23 @@ test("a store feeds redis-server, which feeds a store", needs("redis-server"), a
   await until("the last write arrives", async () => replica.get("last") === "1");
   assert.equal(replica.llen("list"), 1000);
   assert.equal(replica.get("before"), "1");
+});
+
+test("close() waits for a replica that lags, up to shutdownTimeout", async (t) => {
+  const writer = open({ shutdownTimeout: 5 });
+  t.after(() => writer.close());
+  const { host, port } = await writer.listen();
+  const start = () => startZeroHop({ threads: 1, replicaof: `${host} ${port}` });
+  const [slow, stopped] = await Promise.all([start(), start()]);
+  t.after(() => Promise.all([slow.end("SIGKILL"), stopped.end("SIGKILL")]));
+  writer.set("key", "");
+  assert.equal(await writer.callAsync("WAIT", 2, 0), 2);
+  await Promise.all([slow.freeze(), stopped.freeze()]);
+  for (let n = 0; n < 16; n++) writer.rpush("list", "x".repeat(1 << 20));
+  const closed = writer.close();
+  process.kill(slow.pid, "SIGCONT");
+  await closed;
+  assert.equal(await line(await slow.connect(), "LLEN", "list"), ":16");
 });
 
 test("a store refuses min-sync-replicas, since its calls cannot wait for replicas", async (t) => {

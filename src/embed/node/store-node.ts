@@ -16,6 +16,7 @@ import { planMember } from "../../node/member.ts";
 import { OwnedWorld } from "../../node/owned-world.ts";
 import { SUBSYSTEMS } from "../../node/subsystems.ts";
 import { Reply } from "../../protocol/reply.ts";
+import { DRAIN } from "../../replication/drain.ts";
 import { OFFSET } from "../../replication/waits.ts";
 import { LOG_FAILS } from "../../server/dispatch/gate.ts";
 import { busPortOf, Coordinator } from "../../server/threads/coordinator.ts";
@@ -282,6 +283,16 @@ export class StoreNode {
     if (handle.row !== 0 || point === null || point.isCommitted(point.tail)) return null;
     if (config.flag("appendonly")) this.aside(() => void this.turn());
     return null;
+  }
+
+  /** Gives replicas `shutdown-timeout` to get all that was written, as a server's shutdown does. */
+  awaitReplicas(): Promise<unknown> {
+    const { context, journal } = this.handle.server;
+    const waitMs = context.config.number("shutdown-timeout") * 1000;
+    return new Promise((resolve) => {
+      const ask = (): void => journal.ask(DRAIN, waitMs, resolve);
+      if (this.handle.row > 0 || !this.handle.guarded(ask)) resolve(null);
+    });
   }
 
   /** Gives the links of replicas all that was written, before they are closed. */
