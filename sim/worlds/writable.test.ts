@@ -257,6 +257,15 @@ test("a flushed cluster replica replaces only a primary that stays away", () => 
   assert.equal(writer().name, replica.name);
 });
 
+test("nobody resumes the stream of a flushed replica that was promoted", () => {
+  const { primary, replica, stage, writer } = cluster(6, SHARD, 1);
+  assert.equal(replica.ask("FLUSHALL"), "OK");
+  assert.equal(replica.ask("CLUSTER", "FAILOVER", "TAKEOVER"), "OK");
+  stage.time.run(10_000);
+  assert.equal(writer().name, replica.name);
+  assert.equal(primary.ask("DBSIZE"), replica.ask("DBSIZE"));
+});
+
 for (const needed of [0, 1]) {
   test(`min-sync-replicas ${needed}: a flushed cluster replica does not outrank a sibling`, () => {
     const shard = cluster(7, { ...SHARD, "min-sync-replicas": needed }, 1);

@@ -13,7 +13,7 @@ import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import type { Journal } from "../journal/journal.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { FilePersistence } from "../journal/persistence.ts";
-import type { SeatNote } from "../journal/position-notes.ts";
+import { isFlushedReplica, type SeatNote } from "../journal/position-notes.ts";
 import { type FiledPosition, noteOf } from "../journal/saved-position.ts";
 import { hasKeys } from "../journal/set-aside.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
@@ -520,6 +520,9 @@ export class ReplicationManager {
     journal.merge.forgetDatabase();
     this.generations.isLeading = true;
     this.renameHistory(this.generations.newId());
+    // The flush is in no stream, so a node that resumed would keep the keys.
+    if (context.cluster !== null && isFlushedReplica(context))
+      this.changeHistory({ previousId: NO_ID, previousEnd: -1 });
     this.follower.setSource(null);
     settings.setJournal(journal.ring, context.thread);
     settings.publishConfig([{ name: "replicaof", text: "" }]);
