@@ -153,8 +153,13 @@ describe("scripts on several threads", needsOurs(), () => {
       const keys = n % 2 === 0 ? [0] : [1, "version"];
       while (version < 200) lags.add(await say(client, "FCALL", "lag", ...keys));
     });
+    const readers = ["LIST", "DUMP", "LIST", "DUMP"].map(async (verb) => {
+      const client = await server.connect();
+      while (version < 200)
+        if (!(await client.call("FUNCTION", verb)).raw.includes("versioned")) lags.add(verb);
+    });
     while (++version < 200) await deploy(version);
-    await Promise.all(callers);
+    await Promise.all([...callers, ...readers]);
     assert.deepEqual([...lags], [":0"]);
   });
 

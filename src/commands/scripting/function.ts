@@ -1,4 +1,4 @@
-/** FUNCTION: libraries of functions, which FCALL runs. Whatever changes them has all locks. */
+/** FUNCTION: libraries of functions for FCALL. Whatever changes or lists them has all locks. */
 
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import { globMatch } from "../../base/glob.ts";
@@ -171,8 +171,8 @@ const FUNCTION_DUMP: CommandSpec = {
   complexity: "O(N) for N functions.",
   summary: "Serializes all libraries in the format that FUNCTION RESTORE reads.",
   flags: ["noscript"],
-  locks: "none",
-  run({ server }, _args, reply) {
+  locks: "all",
+  run(_db, _args, reply, { server }) {
     const { services, store } = server;
     const writer = new RdbWriter();
     writer.isCompressing = store.rdbCompression;
@@ -194,8 +194,8 @@ const FUNCTION_LIST: CommandSpec = {
   flags: ["noscript"],
   tips: ["nondeterministic_output_order"],
   args: [opt(token("LIBRARYNAME", str("library-name-pattern"))), opt(token("WITHCODE"))],
-  locks: "none",
-  run({ server }, args, reply) {
+  locks: "all",
+  run(_db, args, reply, { server }) {
     let hasCode = false;
     let pattern: Uint8Array | null = null;
     for (let i = 2; i < args.count; i++) {
