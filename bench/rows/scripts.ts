@@ -1,10 +1,12 @@
 /** Row `scripts`: what a script that mostly computes gains from more threads. */
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
 import { type Target, withTargets } from "../measure.ts";
 import { kindsOf, peerCells, peerColumns, warmRounds } from "../peers.ts";
 import { runWords } from "../redis-benchmark.ts";
 import { progress, type Row } from "../row.ts";
 import { planServer } from "../server.ts";
-import { pairedRatio } from "../stats.ts";
+import { inTurns, pairedRatio } from "../stats.ts";
 import { formatRatio } from "../table.ts";
 
 const SCRIPT =
@@ -13,6 +15,20 @@ const LIBRARY = `#!lua name=bench\nredis.register_function('sum', function(KEYS)
 /** About what one of our threads does; a peer takes this many times as long. */
 const CALLS_PER_SECOND = 3000;
 const PEER_SLOWDOWN = 3;
+
+const BARE_LOOP = `const { parentPort, workerData: ms } = require("node:worker_threads");
+  const sum = () => { let s = 0; for (let i = 1; i <= 50000; i++) s += i % 7; return s; };
+  let total = 0;
+  for (const end = Date.now() + ms; Date.now() < end; ) total += sum();
+  parentPort.postMessage(total);`;
+
+/** The work that so many threads get done, with no server and no load generator. */
+async function bareWork(threads: number, seconds: number): Promise<number> {
+  const run = () =>
+    once(new Worker(BARE_LOOP, { eval: true, workerData: 1000 * seconds }), "message");
+  const totals = await Promise.all(Array.from({ length: threads }, run));
+  return totals.reduce((sum, [total]) => sum + total, 0);
+}
 
 export const scripts: Row = {
   name: "scripts",
@@ -47,11 +63,16 @@ export const scripts: Row = {
         const gain = formatRatio(pairedRatio(rounds[0]!, single!));
         rows.push([command, ...peerCells(rounds, "higher"), gain]);
       }
+      const [many, one] = await inTurns([threads, 1], options.pairs, (count) =>
+        bareWork(count, options.seconds),
+      );
       return {
         title: `scripts: calls a second, threads ${threads}`,
         columns: ["command", ...peerColumns(options), "to one thread"],
         rows,
-        notes: [],
+        notes: [
+          `The same loop in bare threads of Node gains ${formatRatio(pairedRatio(many!, one!))}.`,
+        ],
       };
     });
   },
