@@ -7,7 +7,6 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { unhandledCommands } from "../support/described-commands.ts";
 import { needs, subjectRedis } from "../support/environment.ts";
-import { textOf } from "../support/resp-parser.ts";
 import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 import { unusedRows } from "./allowlist.ts";
 import { rules } from "./compare.ts";
@@ -137,8 +136,11 @@ for (const { form, threads, corpora, isLarge } of FORMS) {
 
     // Each call takes seconds, too long for a case that runs in every mode and protocol.
     test("PFSELFTEST passes", async () => {
-      const client = await subject.connect();
-      assert.equal(textOf((await client.call("PFSELFTEST")).reply), "OK");
+      for (const server of [oracle, subject]) {
+        const client = await server.connect();
+        assert.equal((await client.call("PFSELFTEST")).raw.toString(), "+OK\r\n");
+        client.close();
+      }
     });
 
     for (const protocol of [2, 3] as const) {
