@@ -1,7 +1,7 @@
 /**
  * Takes a snapshot while others write to the store: in short turns, and only as fast as
- * its receiver takes the bytes. One runs at a time in a process; the next waits. A thread of its
- * own takes over the walk of a large one.
+ * its receiver takes the bytes. One runs at a time in a process; the next waits. Threads of its
+ * own take over the walk of a large one.
  */
 
 import type { Done } from "../env/disk.ts";
@@ -13,7 +13,8 @@ import type { RdbWriter } from "../rdb/writer.ts";
 import type { JournalDeps } from "./journal-deps.ts";
 import { KeyDelay } from "./key-delay.ts";
 import { KEEPS_TOO_MUCH, Snapshot } from "./snapshot.ts";
-import { SnapshotThread } from "./snapshot-thread.ts";
+import { SnapshotThreads, type ThreadsHost } from "./snapshot-threads.ts";
+import { SpareCores } from "./spare-cores.ts";
 
 /**
  * A turn is as long as the clients had the thread since the last one, within these bounds: a lone
@@ -27,6 +28,12 @@ const BUSY_MS = 10;
 const LOCKED_MS = 1;
 /** Writers wait about this long for a receiver that takes nothing. */
 const STALLED_MS = 500;
+/** Less data is written before a thread has started. */
+const DATA_BYTES_PER_THREAD: number = 16 << 20;
+/** The job begins by itself if its thread takes longer to start. */
+const START_MS = 500;
+/** Each piece wakes the job's thread twice. */
+const THREAD_PIECE_BYTES: number = 1 << 20;
 
 export const CANCELLED = "it is not needed any more";
 
@@ -58,7 +65,7 @@ export class SnapshotJob {
   private readonly plan: SnapshotPlan;
   private readonly snapshot: Snapshot;
   private readonly delay: KeyDelay;
-  private thread: SnapshotThread | null = null;
+  private threads: SnapshotThreads | null = null;
   /** Bytes that may be kept beside the data while clients go on writing. */
   private keptMax = 0;
   /** When the flush that is under way began, or null. */
@@ -101,8 +108,36 @@ export class SnapshotJob {
   }
 
   private firstTurn(): void {
-    if (this.plan.choice === ALL_KEYS) this.thread = SnapshotThread.start(this.parts);
-    this.turn();
+    const { store, threads } = this.parts.context;
+    const { choice, writer } = this.plan;
+    const most = Math.min(
+      Math.floor((store.heap.usedUnits() * 8) / DATA_BYTES_PER_THREAD),
+      threads,
+    );
+    if (choice === ALL_KEYS && most > 0)
+      this.threads = new SnapshotThreads(this.threadsHost(most), this.snapshot, writer);
+    this.awaitThread(START_MS);
+  }
+
+  /** A walk that began here would have V8 compile it for one more thread. */
+  private awaitThread(leftMs: number): void {
+    const { after, context } = this.parts;
+    const isUrgent = context.store.control[H_KEPT_WAITING] !== 0 || !this.plan.isWanted();
+    if (isUrgent || leftMs <= 0 || !this.threads?.isStarting) this.turn();
+    else after(BUSY_MS, () => this.awaitThread(leftMs - BUSY_MS));
+  }
+
+  private threadsHost(most: number): ThreadsHost {
+    const { context, locks, startReader } = this.parts;
+    const spareCores = new SpareCores(context);
+    return {
+      store: context.store,
+      pieceBytes: THREAD_PIECE_BYTES,
+      wanted: () => Math.max(1, Math.min(spareCores.count(), most)),
+      start: startReader,
+      joined: (count) => context.log("verbose", `The snapshot is joined by its thread ${count}`),
+      share: (isOn) => locks.share(isOn),
+    };
   }
 
   private turn(pausedMs = 0): void {
@@ -119,9 +154,9 @@ export class SnapshotJob {
       return;
     }
     const again = (): void => this.turn();
-    if (this.thread?.isReady) {
-      if (this.delay.pauses(snapshot.keys, again)) return;
-      this.thread.fetch(snapshot, plan.writer, () => {
+    if (this.threads?.isInCharge) {
+      if (this.delay.pauses(snapshot.keys + this.threads.keys, again)) return;
+      this.threads.fetch(() => {
         this.passOn();
         this.resumeWriters();
       });
@@ -148,13 +183,13 @@ export class SnapshotJob {
   private passOn(): void {
     const { snapshot } = this;
     if (snapshot.problem !== "") this.giveUp(snapshot.problem);
-    else if (snapshot.isDone && !this.thread?.hasMore) this.end(null);
+    else if (snapshot.isDone) this.endThreads(() => this.plan.done(null));
     else this.flush();
   }
 
-  private end(problem: string | null): void {
-    this.thread?.end();
-    this.plan.done(problem);
+  private endThreads(done: () => void): void {
+    if (this.threads === null) done();
+    else this.threads.end(done);
   }
 
   private flush(): void {
@@ -164,8 +199,7 @@ export class SnapshotJob {
       // It was given up meanwhile.
       if (this.flushingSinceMs === null) return;
       this.flushingSinceMs = null;
-      // Once the walk is over, the next snapshot may have begun.
-      if (!this.snapshot.isDone) holdForSnapshot(store, Number.isFinite(this.keptMax));
+      holdForSnapshot(store, Number.isFinite(this.keptMax));
       if (error === null) this.turn();
       else this.giveUp(error);
     });
@@ -192,9 +226,13 @@ export class SnapshotJob {
 
   private giveUp(problem: string): void {
     this.flushingSinceMs = null;
+    this.endThreads(() => this.freeKept(problem));
+  }
+
+  private freeKept(problem: string): void {
     const isOver = this.snapshot.giveUp();
     this.resumeWriters();
-    if (isOver) this.end(problem);
-    else this.parts.soon(() => this.giveUp(problem));
+    if (isOver) this.plan.done(problem);
+    else this.parts.soon(() => this.freeKept(problem));
   }
 }

@@ -1,4 +1,4 @@
-/** Goes on with a snapshot on a thread of its own, a piece at a time: see snapshot-thread.ts. */
+/** Goes on with a snapshot on a thread of its own, a piece at a time: see snapshot-threads.ts. */
 import { copyLong } from "../base/bytes.ts";
 import { H_KEPT_WAITING } from "../memory/layout.ts";
 import { type Crc64, crc64 } from "../rdb/crc64.ts";
@@ -11,13 +11,14 @@ const TURN_MS = 20;
 const AWAITED_TURN_MS = 1;
 /** Pause when every shard that is left is locked. */
 const LOCKED_MS = 1;
+/** Threads can load a file side by side only where it has keys of several shards. */
+const BYTES_PER_SHARD = 16384;
 
 export type PieceRequest = {
   /** Shared memory for the piece. */
   readonly piece: Uint8Array;
-  readonly progress: Progress;
-  /** Of all bytes in front of the piece. */
-  readonly sum: Crc64;
+  /** In the first request only. */
+  readonly progress: Progress | null;
   readonly isCompressing: boolean;
   readonly rdbWriteVersion: number;
   readonly padsListpacks: boolean;
@@ -25,10 +26,12 @@ export type PieceRequest = {
 
 export type PieceReply = {
   readonly length: number;
-  readonly progress: Progress;
   readonly sum: Crc64;
-  /** More is written than the piece holds. */
-  readonly hasMore: boolean;
+  readonly keys: number;
+  /** It may end within a value, so the next piece of this thread must follow it. */
+  readonly isCut: boolean;
+  readonly hasParts: boolean;
+  readonly isDone: boolean;
   /** There was no memory for a value. */
   readonly isFull: boolean;
 };
@@ -47,16 +50,27 @@ class SnapshotWalker {
 
   fill(request: PieceRequest): PieceReply {
     const { snapshot, writer } = this;
-    const { piece, sum } = request;
-    snapshot.resume(request.progress);
+    const { piece, progress } = request;
+    const { keys } = snapshot;
+    if (progress !== null) snapshot.help(progress);
     if (this.taken === writer.length) this.walk(request);
     const start = this.taken;
     const length = Math.min(writer.length - start, piece.length);
     this.taken += length;
     copyLong(piece, 0, writer.bytes, start, length);
+    const sum = { hi: 0, lo: 0 };
     crc64(writer.bytes, start, this.taken, sum);
-    const hasMore = this.taken < writer.length;
-    return { length, progress: snapshot.progress, sum, hasMore, isFull: writer.isFull };
+    const isCut = this.taken < writer.length || snapshot.isPartBegun;
+    const { hasParts, isDone } = snapshot;
+    return {
+      length,
+      sum,
+      keys: snapshot.keys - keys,
+      isCut,
+      hasParts,
+      isDone,
+      isFull: writer.isFull,
+    };
   }
 
   private walk(request: PieceRequest): void {
@@ -67,13 +81,22 @@ class SnapshotWalker {
     writer.isCompressing = request.isCompressing;
     writer.skip();
     this.taken = 0;
+    snapshot.forgetDatabase();
+    // The pieces of other threads wait for the end of a value that was cut.
+    const enough = snapshot.isPartBegun ? 0 : request.piece.length / 2;
     // The last step mostly fits into the rest.
-    const enough = request.piece.length * 0.75;
+    const most = request.piece.length * 0.9;
     const began = store.clock.monotonicMs();
     let misses = 0;
-    while (!snapshot.isDone && snapshot.problem === "" && writer.length < enough) {
+    let nextShardAt = BYTES_PER_SHARD;
+    while (!snapshot.isDone && snapshot.problem === "") {
       misses = snapshot.step(writer) ? 0 : misses + 1;
       if (misses > snapshot.shardsLeft) sleep(LOCKED_MS);
+      if (writer.length >= nextShardAt && !snapshot.hasParts) {
+        snapshot.turnToNextShard();
+        nextShardAt = writer.length + BYTES_PER_SHARD;
+      }
+      if (writer.length >= (snapshot.isPartBegun ? most : enough)) return;
       const turnMs = store.control[H_KEPT_WAITING] === 0 ? TURN_MS : AWAITED_TURN_MS;
       if (store.clock.monotonicMs() - began >= turnMs) return;
     }

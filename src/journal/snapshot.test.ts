@@ -22,9 +22,11 @@ import { writeFileEnd, writeFileHead } from "../rdb/file.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import { RdbLoader } from "./rdb-loader.ts";
 import { Snapshot } from "./snapshot.ts";
+import { SnapshotThreads, type ThreadsHost } from "./snapshot-threads.ts";
+import { snapshotWalker } from "./snapshot-walker.ts";
 import { WriteCalls } from "./test-write-calls.ts";
 
-const SNAPSHOTS = 12;
+const SNAPSHOTS = 18;
 const LARGE = ["large:h", "large:s", "large:z", "large:l", "large:text"];
 
 const ALWAYS: ShardLocks = {
@@ -89,6 +91,39 @@ function askFor(t: TestStore, key: string, database: number): void {
   t.store.kept.mustWait(database, args, 1);
 }
 
+/** Threads whose starts, walks and replies are events, which the test runs in any order. */
+function threadsHost(
+  t: TestStore,
+  locks: ShardLocks,
+  random: Random,
+  events: (() => void)[],
+): ThreadsHost {
+  return {
+    store: t.store,
+    pieceBytes: random.pick([500, 5000, 50_000]),
+    wanted: () => random.between(1, 4),
+    joined() {},
+    share() {},
+    start() {
+      const fill = snapshotWalker({ store: t.store, locks, sleep: () => t.advance(10) });
+      const thread: ReturnType<ThreadsHost["start"]> & { isReady: boolean } = {
+        isReady: false,
+        ask(request, answered) {
+          const copy = structuredClone(request);
+          events.push(() => {
+            assert.ok(thread.isReady, "it was ended with a request under way");
+            const reply = fill(copy);
+            events.push(() => answered(reply));
+          });
+        },
+        end: () => (thread.isReady = false),
+      };
+      events.push(() => (thread.isReady = true));
+      return thread;
+    },
+  };
+}
+
 const seed = testSeed(3);
 
 test(`snapshots among random writes are of one moment (${seedText(seed)})`, () => {
@@ -113,6 +148,7 @@ test(`snapshots among random writes are of one moment (${seedText(seed)})`, () =
     if (random.chance(0.002)) grow(t, random);
     else t.call(...calls.next(t.clock.unixMs));
   };
+  let keysOfThreads = 0;
   for (let n = 0; n < SNAPSHOTS; n++) {
     for (let k = 0; k < 200; k++) write();
     if (n % 2 === 0) grow(t, random);
@@ -123,14 +159,26 @@ test(`snapshots among random writes are of one moment (${seedText(seed)})`, () =
     const snapshot = new Snapshot(t.store, locks);
     snapshot.begin(random.pick([1000, 1e9]));
     const writes = random.pick([0, 1, 5, 50]);
+    const events: (() => void)[] = [];
+    const threads = new SnapshotThreads(threadsHost(t, locks, random, events), snapshot, writer);
+    let stepsAlone = n % 3 === 0 ? Number.POSITIVE_INFINITY : random.below(20);
+    let isFetching = false;
     while (!snapshot.isDone && snapshot.problem === "") {
       for (let k = random.below(writes + 1); k > 0; k--) write();
-      snapshot.step(writer);
+      if (isFetching || (stepsAlone-- < 0 && events.length > 0 && random.chance(0.5))) {
+        assert.notEqual(events.length, 0, "it waits for nothing");
+        events.splice(random.below(events.length), 1)[0]!();
+      } else if (threads.isInCharge) {
+        isFetching = true;
+        threads.fetch(() => (isFetching = false));
+      } else snapshot.step(writer);
     }
+    keysOfThreads += threads.keys;
     assert.equal(snapshot.problem, "");
     writeFileEnd(writer);
     assert.equal(digestOf(writer, unixMs), before, `snapshot ${n}`);
     while (freeGarbageSlice(t.store, ALWAYS, 512) > 0);
     t.check();
   }
+  assert.ok(keysOfThreads > 0);
 });

@@ -6,6 +6,8 @@
  * walks over one shard after another and holds that shard's lock alone, for a few keys at a time; a
  * shard that is contended is left for later. Large values are written step by step. What writers
  * wait for, and what they have kept, goes first.
+ *
+ * How far the walk has come is in the shards, so other threads can take steps too: see `handOver`.
  */
 
 import type { ViewedRange } from "../base/byte-range.ts";
@@ -22,7 +24,7 @@ import {
   SNAPSHOT_RUNS,
 } from "../keyspace/kept-values.ts";
 import { ALL_KEYS, type KeyChoice } from "../keyspace/key-choice.ts";
-import { saveKey, saveKeyHead } from "../keyspace/save-key.ts";
+import { beginValue, saveKey, saveKeyHead } from "../keyspace/save-key.ts";
 import type { Store } from "../keyspace/store.ts";
 import {
   CHUNK_SHIFT,
@@ -33,6 +35,7 @@ import {
   S_KEPT,
   S_KEPT_UNWRITTEN,
   S_KEPT_WANTED,
+  S_SAVED_CLAIM,
   S_SAVED_DATABASE,
   S_SAVED_HASH,
   S_SAVED_SLOT,
@@ -72,11 +75,9 @@ type Big = {
 
 /** How far a snapshot is between two steps; enough for another thread to go on with it. */
 export type Progress = {
-  readonly keys: number;
   readonly left: number[];
   readonly parts: Part[];
   readonly isPartBegun: boolean;
-  readonly database: number;
   readonly sized: Set<number>;
 };
 
@@ -92,7 +93,9 @@ export class Snapshot {
   private parts: Part[] = [];
   private readonly bigs: Big[] = [];
   /** Something of the first of them is written. */
-  private isPartBegun = false;
+  isPartBegun = false;
+  /** Another thread has begun the snapshot, and will end it. */
+  private isHelping = false;
   private database = -1;
   /** Databases that the file has the sizes of. */
   private sized: Set<number> = new Set();
@@ -116,6 +119,7 @@ export class Snapshot {
       control[row + S_SAVED_SLOT] = first;
       control[row + S_SAVED_DATABASE] = 0;
       control[row + S_SAVED_HASH] = 0;
+      control[row + S_SAVED_CLAIM] = 0;
       control[row + S_INTEREST] = control[row + S_INTEREST]! | KEEPING;
       this.left.push(shard);
     }
@@ -125,14 +129,35 @@ export class Snapshot {
     Atomics.store(control, H_SNAPSHOT, SNAPSHOT_RUNS);
   }
 
-  get progress(): Progress {
-    const { database, isPartBegun, keys, left, parts, sized } = this;
-    return { database, isPartBegun, keys, left, parts, sized };
+  /**
+   * For one more thread, which takes over the large values under way. Once all are done, further
+   * steps here find nothing to write, and end the snapshot.
+   */
+  handOver(): Progress {
+    const { isPartBegun, left, parts, sized } = this;
+    this.parts = [];
+    this.isPartBegun = false;
+    return { isPartBegun, left, parts, sized };
   }
 
-  resume(progress: Progress): void {
+  help(progress: Progress): void {
     Object.assign(this, progress);
     this.isBegun = true;
+    this.isHelping = true;
+  }
+
+  /** Keys of another thread may come in front of the next one. */
+  forgetDatabase(): void {
+    this.database = -1;
+  }
+
+  get hasParts(): boolean {
+    return this.parts.length > 0;
+  }
+
+  /** Leaves the shard under way for later, if it can. */
+  turnToNextShard(): void {
+    if (!this.hasParts && this.left.length > 1) this.left.push(this.left.shift()!);
   }
 
   /** The first chosen slot in `first..end`, else `end`. */
@@ -157,21 +182,27 @@ export class Snapshot {
     return state === SNAPSHOT_REPLACED ? REPLACED : KEEPS_TOO_MUCH;
   }
 
-  /** Writes some keys of one shard. False if that is locked: another one comes next. */
+  /** Writes some keys of one shard. False if that is taken: another one comes next. */
   step(to: RdbWriter): boolean {
-    if (this.parts.length === 0) this.putUrgentFirst();
+    if (!this.hasParts) this.putUrgentFirst();
+    const { control } = this.store;
     const shard = this.left[0]!;
+    const row = shardRow(shard);
     let isContended = true;
-    const got = this.locks.tryShard(shard, () => {
+    let hasStepped = false;
+    this.locks.tryShard(shard, () => {
+      if (control[row + S_SAVED_CLAIM] !== 0 && !this.hasParts) return;
+      hasStepped = true;
       // Writers make it fail under a lock, and keep nothing for it from then on.
       const isFinished = this.problem === "" && this.stepLocked(shard, to);
+      control[row + S_SAVED_CLAIM] = this.hasParts ? 1 : 0;
       if (isFinished) this.leaveShard();
       // The next step would have the lock again before a waiting thread is awake.
-      isContended = !isFinished && isAwaited(this.store.control, shardRow(shard));
+      isContended = !isFinished && isAwaited(control, row);
     });
-    this.writeBigs(to);
-    if (isContended && this.parts.length === 0) this.left.push(this.left.shift()!);
-    return got;
+    if (this.bigs.length > 0) this.writeBigs(to);
+    if (isContended) this.turnToNextShard();
+    return hasStepped;
   }
 
   /** Turns to a shard with a value that a writer waits for or, if much is kept, with kept keys. */
@@ -190,7 +221,7 @@ export class Snapshot {
   /** The first shard is finished, and still locked. */
   private leaveShard(): void {
     this.left.shift();
-    if (!this.isDone) return;
+    if (!this.isDone || this.isHelping) return;
     this.store.kept.tables.end((block, keys) => addGarbage(this.store, block, keys));
     holdForSnapshot(this.store, false);
     Atomics.store(this.store.control, H_SNAPSHOT, SNAPSHOT_NONE);
@@ -332,7 +363,9 @@ export class Snapshot {
     if (db.kindOf(p) === STRING_BIG) {
       this.pinBig(db, database, p, key.source);
     } else {
-      if (!this.isPartBegun) saveKeyHead(db, p, to);
+      // Another thread, with another writer, may have begun it.
+      if (this.isPartBegun) beginValue(db, p, to);
+      else saveKeyHead(db, p, to);
       next = db.typeOf(p).save!(db, p, to, this.isPartBegun ? cursor : 0);
     }
     this.isPartBegun = next !== SAVED;

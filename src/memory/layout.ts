@@ -188,6 +188,8 @@ export const S_REMOVED = 18;
 export const S_INTEREST_ROOT = 19;
 /** Threads (modulo 32) with clients that track keys, a bit each; set and cleared by Atomics. */
 export const S_TRACKED = 20;
+/** 1 while one thread of the snapshot has large values of the shard to write: others keep out. */
+export const S_SAVED_CLAIM = 21;
 /** Slot, database and hash up to which the snapshot under way has been in the shard. */
 export const S_SAVED_SLOT = 40;
 export const S_SAVED_DATABASE = 41;

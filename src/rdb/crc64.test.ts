@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { latin1Bytes, toHex } from "../base/bytes.ts";
 import { Random } from "../base/random.ts";
-import { type Crc64, crc64, undoCrc64, writeCrc64 } from "./crc64.ts";
+import { appendCrc64, type Crc64, crc64, undoCrc64, writeCrc64 } from "./crc64.ts";
 
 const valueOf = (state: Crc64): bigint => (BigInt(state.hi >>> 0) << 32n) | BigInt(state.lo >>> 0);
 
@@ -66,5 +66,19 @@ test("the last byte can be taken out of a sum", () => {
     const undone = { ...state };
     undoCrc64(undone, byte[0]!);
     assert.equal(valueOf(undone), before);
+  }
+});
+
+test("the sums of two parts combine to that of the whole", () => {
+  const random = new Random(5);
+  const bytes = Uint8Array.from({ length: 5000 }, () => random.below(256));
+  const whole = naiveCrc64(bytes);
+  for (const cut of [0, 1, 904, 905, 4999, 5000]) {
+    const first = { hi: 0, lo: 0 };
+    const second = { hi: 0, lo: 0 };
+    crc64(bytes, 0, cut, first);
+    crc64(bytes, cut, bytes.length, second);
+    appendCrc64(first, second, bytes.length - cut);
+    assert.equal(valueOf(first), whole);
   }
 });

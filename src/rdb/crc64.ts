@@ -107,6 +107,35 @@ function addWords(view: DataView, start: number, end: number, state: Crc64): voi
   state.hi = hi;
 }
 
+/** Takes so many bytes, whose own sum is `next`, into the running sum. */
+export function appendCrc64(state: Crc64, next: Crc64, bytes: number): void {
+  // A zero byte multiplies the sum by x^8. The highest bit stands for x^0.
+  const power = { hi: 1 << 23, lo: 0 };
+  for (let rest = bytes; rest > 0; rest >>>= 1) {
+    if ((rest & 1) !== 0) multiply(state, power);
+    multiply(power, power);
+  }
+  state.hi ^= next.hi;
+  state.lo ^= next.lo;
+}
+
+/** Multiplies polynomials modulo the CRC's. */
+function multiply(product: Crc64, factor: Crc64): void {
+  let { hi, lo } = product;
+  let sumHi = 0;
+  let sumLo = 0;
+  for (let bit = 0; bit < 64; bit++) {
+    const mask = ((bit < 32 ? factor.hi : factor.lo) << (bit & 31)) >> 31;
+    sumHi ^= hi & mask;
+    sumLo ^= lo & mask;
+    const carry = (lo << 31) >> 31;
+    lo = ((lo >>> 1) | (hi << 31)) ^ (POLYNOMIAL_LO & carry);
+    hi = (hi >>> 1) ^ (POLYNOMIAL_HI & carry);
+  }
+  product.hi = sumHi;
+  product.lo = sumLo;
+}
+
 /** Undoes the step that has taken this byte. No two entries of a table have the same top byte. */
 export function undoCrc64(state: Crc64, byte: number): void {
   let index = 0;

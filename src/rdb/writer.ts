@@ -6,12 +6,11 @@
  * Without memory for more, `isFull` is true, and nothing is written until `clear`.
  */
 
-import { assert } from "../base/assert.ts";
 import { copyLong, copyWords } from "../base/bytes.ts";
 import { formatInt64, INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../base/int64.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
 import { withBackLengths } from "./back-lengths.ts";
-import { type Crc64, crc64, writeCrc64 } from "./crc64.ts";
+import { appendCrc64, type Crc64, crc64, writeCrc64 } from "./crc64.ts";
 import { lzfCompress } from "./lzf.ts";
 import {
   INTSET_HEADER_BYTES,
@@ -77,18 +76,12 @@ export class RdbWriter {
     this.summed = 0;
   }
 
-  /** The check sum of all that is written. */
-  sumSoFar(): Crc64 {
-    this.addToSum();
-    return { ...this.sum };
-  }
-
-  /** The first bytes of `source`, and `sumSoFar` with them. */
+  /** The first bytes of `source`, whose own check sum is known. */
   rawSummed(source: Uint8Array, length: number, sum: Crc64): void {
-    assert(this.summed === this.length, "nothing was written since `sumSoFar`");
+    this.addToSum();
     this.raw(source, 0, length);
     this.summed = this.length;
-    Object.assign(this.sum, sum);
+    appendCrc64(this.sum, sum, length);
   }
 
   private addToSum(): void {

@@ -175,7 +175,7 @@ describe("large snapshots, which a thread of their own walks", needsOurs(), () =
     const hasMoved = (times: number) =>
       until(
         "the thread has taken over",
-        async () => server.output().split("thread of its own").length > times,
+        async () => server.output().split("its thread 1").length > times,
       );
     const isOver = async () => (await figure(admin, "rdb_bgsave_in_progress")) === "0";
     const setDelay = (us: number) => admin.call("CONFIG", "SET", "rdb-key-save-delay", us);
