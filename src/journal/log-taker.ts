@@ -6,7 +6,7 @@ import { latin1 } from "../base/bytes.ts";
 import type { LogApplier } from "./apply.ts";
 import type { FileTaker } from "./file-feed.ts";
 import type { NoteReader } from "./position-notes.ts";
-import type { RdbTaker } from "./rdb-file.ts";
+import type { RdbTaker } from "./rdb-taker.ts";
 
 const SNAPSHOT = /^(?:REDIS|VALK)/;
 const MAGIC_BYTES = 5;

@@ -9,10 +9,12 @@ import type { Done } from "../env/disk.ts";
 import { ringEach } from "../memory/doorbell.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
+import type { SharedLoad } from "../server/threads/control-entry.ts";
 import { AppendOnly } from "./append-only.ts";
 import { Journal } from "./journal.ts";
 import { atOnce, type JournalDeps, journalDeps } from "./journal-deps.ts";
 import { JournalOwner } from "./journal-owner.ts";
+import { LoadHelper } from "./load-helper.ts";
 import { ALONE_LINE, NoteReader, PositionNotes } from "./position-notes.ts";
 import { Producer } from "./producer.ts";
 import { emptyStore } from "./rdb-file.ts";
@@ -37,11 +39,13 @@ export class FilePersistence implements Persistence {
   private readonly appendOnly: AppendOnly;
   private readonly producer: Producer;
   private readonly shutdown: Shutdown;
+  private readonly loadHelper: LoadHelper;
   /** The last log was given up for writes that it lacked, not for a full sync. */
   private isOutdated = false;
 
   constructor(parts: PersistenceParts) {
     this.parts = journalDeps(parts);
+    this.loadHelper = new LoadHelper(this.parts);
     this.snapshot = new SnapshotFile(this.parts);
     this.appendOnly = new AppendOnly(this.parts, this.snapshot);
     this.journals = new JournalOwner(this.parts, (offset) => this.makeJournal(offset));
@@ -234,7 +238,12 @@ export class FilePersistence implements Persistence {
     this.producer.dropUnflushed();
   }
 
+  joinLoad(load: SharedLoad): void {
+    this.loadHelper.join(load);
+  }
+
   rung(): void {
+    this.loadHelper.wake();
     this.journals.current?.wake();
     this.shutdown.flushIfAsked();
     if (this.producer.isFlushing) this.producer.flush();

@@ -7,20 +7,9 @@ import { emptyDatabase } from "../keyspace/flush.ts";
 import { SNAPSHOT_REPLACED } from "../keyspace/kept-values.ts";
 import type { Store } from "../keyspace/store.ts";
 import { SLOTS } from "../limits.ts";
-import {
-  RdbFileReader,
-  writeFact,
-  writeFileEnd,
-  writeFileHead,
-  writeLibrary,
-} from "../rdb/file.ts";
+import { writeFact, writeFileEnd, writeFileHead, writeLibrary } from "../rdb/file.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import type { ThreadContext } from "../server/context.ts";
-import type { Locked } from "../server/dispatch/barrier.ts";
-import type { FileTaker } from "./file-feed.ts";
-import { atOnce, type JournalDeps } from "./journal-deps.ts";
-import { KeyDelay } from "./key-delay.ts";
-import type { RdbLoader } from "./rdb-loader.ts";
 
 export const NO_MEMORY = "Cannot allocate memory";
 
@@ -112,67 +101,6 @@ export function loadLibrary(context: ThreadContext, code: Uint8Array): string | 
   if (!("error" in loaded)) return null;
   const hint = text.includes("REDIS_VERSION") ? " (it reads reported-redis-version)" : "";
   return `a library of functions: ${loaded.error}${hint}`;
-}
-
-function isLoadable(bytes: Uint8Array, view: DataView, length: number): boolean {
-  const head = new RdbFileReader();
-  head.open(bytes, view, 0, length);
-  return head.next() !== "bad" && head.taken > 0;
-}
-
-/** Takes a snapshot from its file, with all locks given back between the pieces. */
-export class RdbTaker implements FileTaker {
-  readonly loader: RdbLoader;
-  /** Bytes that are loaded. */
-  taken = 0;
-  /** Called once the head of the file has shown a version that can be loaded. */
-  beforeKeys: ((goOn: () => void) => void) | null = null;
-  private readonly locked: Locked;
-  private readonly parts: JournalDeps;
-  private readonly delay: KeyDelay;
-
-  constructor(parts: JournalDeps, loader: RdbLoader, locked: Locked) {
-    this.loader = loader;
-    this.locked = locked;
-    this.parts = parts;
-    this.delay = new KeyDelay(parts, "key-load-delay");
-  }
-
-  get isDone(): boolean {
-    return this.loader.isDone;
-  }
-
-  get problem(): string {
-    return this.loader.problem;
-  }
-
-  take(bytes: Uint8Array, view: DataView, length: number, next: (taken: number) => void): void {
-    const { beforeKeys } = this;
-    if (beforeKeys !== null && this.problem === "" && isLoadable(bytes, view, length)) {
-      this.beforeKeys = null;
-      beforeKeys(() => this.take(bytes, view, length, next));
-      return;
-    }
-    let taken = 0;
-    const load = (): void => {
-      taken = this.loader.take(bytes, view, 0, length);
-      this.taken += taken;
-    };
-    const loaded = (): void => {
-      this.parts.context.files.set("loaded_bytes", this.taken);
-      const mayPause = this.locked !== atOnce && this.problem === "";
-      if (!(mayPause && this.delay.pauses(this.loader.keys, loaded))) next(taken);
-    };
-    this.locked(load, loaded);
-  }
-
-  ended(): string {
-    this.locked(
-      () => this.loader.release(),
-      () => {},
-    );
-    return "it ends too early";
-  }
 }
 
 /**

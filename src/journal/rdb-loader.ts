@@ -1,19 +1,16 @@
 /**
  * Loads an RDB file into a store, in pieces as they come. Whoever calls it has all shards for
- * itself: nobody else runs commands on them.
+ * itself, until `share`: from then on it holds no lock, and the keys go to a queue.
  */
 
-import { Args } from "../base/args.ts";
 import { keySlot } from "../base/crc16.ts";
 import type { Database } from "../keyspace/database.ts";
-import { dropLoaded, linkLoaded } from "../keyspace/link-loaded.ts";
-import { LOAD_MORE, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../keyspace/loaded-value.ts";
+import type { ShardLocks } from "../keyspace/flush.ts";
 import type { Store } from "../keyspace/store.ts";
-import { SLOTS } from "../limits.ts";
 import { RdbFileReader } from "../rdb/file.ts";
-
-const KEY = 1;
-const SHOWN_BYTES = 100;
+import { BatchWriter } from "./batch-writer.ts";
+import { KeyLoader } from "./key-loader.ts";
+import type { LoadQueue } from "./load-queue.ts";
 
 export type LoadedFile = {
   /** A fact about the file: "repl-id", "aof-base" and their like. */
@@ -24,31 +21,46 @@ export type LoadedFile = {
   readonly databases: readonly Database[];
 };
 
-/** Keys that five slots of six do not exceed: one standard deviation above the mean. */
-function keysPerSlot(keys: number): number {
-  const mean = keys / SLOTS;
-  return Math.floor(mean + Math.sqrt(mean));
-}
+/** What comes next: any item; the value of a key; the rest of it; the queue's last keys. */
+type State = "item" | "value" | "rest" | "queue" | "done";
 
 export class RdbLoader {
   /** Why the file cannot be loaded; "" while it can. */
   problem = "";
-  isDone = false;
-  keys = 0;
-  /** Keys that had expired when they were read. */
-  expired = 0;
+  /** The last `take` has stopped for something else than bytes. */
+  isWaiting = false;
+  /** Waits in front of the next value, where the facts about the keys are known. */
+  stopsAtKey = false;
+  readonly about: LoadedFile;
   private readonly store: Store;
-  private readonly about: LoadedFile;
   private readonly file: RdbFileReader = new RdbFileReader();
-  private readonly value: LoadedValue = new LoadedValue();
-  private readonly args: Args = new Args();
-  /** A key was read whose value is not whole yet. */
-  private hasKey = false;
+  private readonly own: KeyLoader;
+  private state: State = "item";
+  private slot = 0;
+  private shared: { readonly batches: BatchWriter; readonly locks: ShardLocks } | null = null;
 
   constructor(store: Store, about: LoadedFile) {
     this.store = store;
     this.about = about;
-    this.args.count = KEY + 1;
+    this.own = new KeyLoader(store, about.databases, this.file.head);
+  }
+
+  get isDone(): boolean {
+    return this.state === "done";
+  }
+
+  get keys(): number {
+    return this.own.keys + (this.shared?.batches.keys ?? 0);
+  }
+
+  /** Keys that had expired when they were read. */
+  get expired(): number {
+    return this.own.expired + (this.shared?.batches.expired ?? 0);
+  }
+
+  share(queue: LoadQueue, locks: ShardLocks): void {
+    this.file.reader.checksSkipped = false;
+    this.shared = { batches: new BatchWriter(queue, this.store.shards), locks };
   }
 
   /**
@@ -56,100 +68,91 @@ export class RdbLoader {
    * the first byte that must come again, with those behind it.
    */
   take(input: Uint8Array, view: DataView, start: number, end: number): number {
-    const { file } = this;
-    file.open(input, view, start, end);
-    while (this.problem === "" && !this.isDone) {
-      if (this.hasKey) {
-        if (!this.loadValue()) break;
-        continue;
-      }
-      const item = file.next();
-      if (item === "more") break;
-      if (item === "bad") this.problem = file.problem;
-      else if (item === "end") this.isDone = true;
-      else if (item === "fact") this.about.fact(file.name, file.value);
-      else if (item === "library") this.problem = this.about.library(file.library) ?? "";
-      else if (item === "key") this.beginValue();
-    }
-    return file.close();
+    const batches = this.shared?.batches;
+    batches?.collect();
+    this.problem ||= batches?.problem ?? "";
+    this.isWaiting = false;
+    this.file.open(input, view, start, end);
+    while (this.problem === "" && this.step());
+    if (this.problem !== "" || this.isDone) batches?.queue.close();
+    return this.file.close();
   }
 
-  /** Frees a value whose end will never come. */
+  /** Stops the other threads, and frees a value whose end will never come. All shards are locked. */
   release(): void {
-    if (this.hasKey) dropLoaded(this.db!, this.store.shardOf(this.args.slot[KEY]!), this.value);
-    this.hasKey = false;
+    this.shared?.batches.queue.close();
+    if (this.state === "rest") this.own.release();
   }
 
-  private get db(): Database | undefined {
-    return this.about.databases[this.file.database];
-  }
-
-  private beginValue(): void {
-    const { args, file, store, value } = this;
-    if (this.db === undefined) {
-      this.problem = `it has keys of database ${file.database}, and there are ${store.databases.length}`;
-      return;
+  /** False if it cannot go on now. */
+  private step(): boolean {
+    switch (this.state) {
+      case "item":
+        return this.readItem();
+      case "value":
+        this.isWaiting = this.stopsAtKey;
+        return !this.isWaiting && this.beginValue();
+      case "rest":
+        return this.shared === null ? this.loadValue() : this.lockAndLoad(this.shared.locks);
+      case "queue":
+        this.isWaiting = this.shared?.batches.drain() === false;
+        if (!this.isWaiting) this.state = "done";
+        return false;
+      case "done":
+        return false;
     }
-    const { keyBuffer, keyView, keyLength } = file;
-    args.buffer = keyBuffer;
-    args.view = keyView;
-    args.end[KEY] = keyLength;
-    args.slot[KEY] = keySlot(keyBuffer, 0, keyLength);
-    args.hash[KEY] = store.table.hash(keyView, 0, keyLength);
-    value.begin();
-    this.hasKey = true;
   }
 
-  /** False if there are not enough bytes. */
+  private readItem(): boolean {
+    const { about, file } = this;
+    const item = file.next();
+    if (item === "key") this.state = "value";
+    else if (item === "end") this.state = "queue";
+    else if (item === "bad") this.problem = file.problem;
+    else if (item === "fact") about.fact(file.name, file.value);
+    else if (item === "library") this.problem = about.library(file.library) ?? "";
+    return item !== "more";
+  }
+
+  private beginValue(): boolean {
+    const { file, store } = this;
+    const { head, keyBuffer, keyLength, keyView } = file;
+    if (head.database >= store.databases.length) {
+      this.problem = `it has keys of database ${head.database}, and there are ${store.databases.length}`;
+      return false;
+    }
+    this.slot = keySlot(keyBuffer, 0, keyLength);
+    const outcome = this.shared?.batches.add(file, this.slot, store.shardOf(this.slot)) ?? "unfit";
+    if (outcome === "added") return this.endValue();
+    this.isWaiting = outcome === "full";
+    if (outcome !== "unfit") return false;
+    this.own.begin(keyBuffer, keyView, 0, keyLength, this.slot);
+    this.state = "rest";
+    return true;
+  }
+
+  private lockAndLoad(locks: ShardLocks): boolean {
+    const { store } = this;
+    this.isWaiting = !locks.tryShard(store.shardOf(this.slot), () => {
+      this.loadValue();
+      store.heap.work.settle(false);
+    });
+    return this.state === "item";
+  }
+
   private loadValue(): boolean {
-    const { args, file, store, value } = this;
-    const db = this.db!;
-    const shard = store.shardOf(args.slot[KEY]!);
-    const type = db.typeOfRdb(file.rdbType);
-    if (type === null) {
-      this.problem = `it has a value of type ${file.rdbType}, which is not known here`;
-      return false;
-    }
-    store.enterShard(shard);
-    // A piece may hold no whole element, and the place in the last piece means nothing in this one.
-    value.next = file.taken;
-    const outcome = type.load!(db, shard, file.rdbType, file.reader, value);
-    if (outcome === LOAD_MORE) {
-      file.took(value.next);
-      return false;
-    }
-    if (outcome !== LOADED) {
-      dropLoaded(db, shard, value);
-      this.problem =
-        outcome === LOAD_NO_MEMORY
-          ? "there is no memory for it"
-          : `it has a value that makes no sense: ${JSON.stringify(args.head(KEY, SHOWN_BYTES))}`;
-      return false;
-    }
-    file.took(file.reader.at);
-    this.link(db, shard);
-    file.forgetKey();
-    this.hasKey = false;
-    return this.problem === "";
+    const { file, own } = this;
+    if (own.load(file.reader)) return this.endValue();
+    this.problem = own.problem;
+    if (own.problem === "") file.took(file.reader.at);
+    return false;
   }
 
-  private link(db: Database, shard: number): void {
-    const { args, file, store, value } = this;
-    const { expiryMs, frequency, idleSeconds } = file;
-    if (expiryMs > 0 && expiryMs <= store.now) {
-      dropLoaded(db, shard, value);
-      this.expired++;
-      return;
-    }
-    const slot = args.slot[KEY]!;
-    const isFirst = db.rootOf(slot) === 0;
-    const p = linkLoaded(db, args, KEY, db.find(args, KEY), value, expiryMs);
-    if (p === 0) {
-      this.problem = "there is no memory for it";
-      return;
-    }
-    db.restoreAccess(p, idleSeconds, frequency);
-    this.keys++;
-    if (isFirst) db.reserveKeys(slot, keysPerSlot(file.expectedKeys));
+  private endValue(): true {
+    const { file } = this;
+    file.took(file.reader.at);
+    file.forgetKey();
+    this.state = "item";
+    return true;
   }
 }

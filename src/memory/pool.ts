@@ -258,6 +258,11 @@ export class ChunkPool {
     return limit === 0 || this.control[H_SPANS_USED]! + spans <= limit;
   }
 
+  /** Shared memory beside the heap; null when the system refuses. */
+  makeBuffer(bytes: number): SharedArrayBuffer | null {
+    return this.host.makeBuffer(bytes);
+  }
+
   /** Lets go of all chunks: this thread is done with the store. */
   forget(): void {
     for (let i = 0; i < CHUNKS_MAX; i++) this.install(i, NO_BUFFER, NO_BUFFER);

@@ -126,6 +126,17 @@ export const SKIPPED_MODULE = "skipped-module";
 /** What was found last; "more": the bytes end before the next thing does. */
 export type RdbItem = "fact" | "library" | "database" | "key" | "end" | "more" | "bad";
 
+/** What a file says about a key, beside its name and value. */
+export class KeyHead {
+  database = 0;
+  /** About how many keys that database has, if the file says so; else 0. */
+  expectedKeys = 0;
+  rdbType = 0;
+  expiryMs = 0;
+  idleSeconds = -1;
+  frequency = -1;
+}
+
 /**
  * Reads a file that comes in pieces. After "key" the caller reads the value with `reader`, and then
  * calls `took`. After "more", or a value that is cut short, it calls `close` and opens the bytes
@@ -137,7 +148,6 @@ export class RdbFileReader {
   taken = 0;
   /** Why the file cannot be read. */
   problem = "";
-  database = 0;
   /** Name and value of a fact. */
   name = "";
   value = "";
@@ -146,12 +156,9 @@ export class RdbFileReader {
   keyBuffer: Uint8Array = new Uint8Array(KEY_BYTES);
   keyView: DataView = new DataView(this.keyBuffer.buffer);
   keyLength = 0;
-  /** About how many keys the current database has, if the file says so; else 0. */
-  expectedKeys = 0;
-  rdbType = 0;
-  expiryMs = 0;
-  idleSeconds = -1;
-  frequency = -1;
+  readonly head: KeyHead = new KeyHead();
+  /** By database; a file may return to one without saying its size again. */
+  private readonly sizes: Map<number, number> = new Map();
   /** -1 until the head is read. */
   private version = -1;
   private input: Uint8Array = new Uint8Array(0);
@@ -211,7 +218,7 @@ export class RdbFileReader {
 
   /** The next thing of the file; null if it only says something about the next key. */
   private one(): RdbItem | null {
-    const { reader } = this;
+    const { head, reader } = this;
     const code = reader.byte();
     switch (code) {
       case FACT:
@@ -222,27 +229,28 @@ export class RdbFileReader {
         this.library = reader.string() ? this.copy() : this.library;
         return this.found("library");
       case DATABASE:
-        this.database = reader.count();
-        this.expectedKeys = 0;
+        head.database = reader.count();
+        head.expectedKeys = this.sizes.get(head.database) ?? 0;
         return this.found("database");
       case RESIZE:
-        this.expectedKeys = Math.max(reader.count(), 0);
+        head.expectedKeys = Math.max(reader.count(), 0);
+        this.sizes.set(head.database, head.expectedKeys);
         reader.count();
         return this.found(null);
       case SLOT_INFO:
         for (let n = 0; n < 3; n++) reader.count();
         return this.found(null);
       case EXPIRY_MS:
-        if (reader.int64()) this.expiryMs = int64ToNumber(int64.hi, int64.lo);
+        if (reader.int64()) head.expiryMs = int64ToNumber(int64.hi, int64.lo);
         return this.found(null);
       case EXPIRY_SECONDS:
-        this.expiryMs = this.seconds() * 1000;
+        head.expiryMs = this.seconds() * 1000;
         return this.found(null);
       case IDLE:
-        this.idleSeconds = reader.count();
+        head.idleSeconds = reader.count();
         return this.found(null);
       case FREQUENCY:
-        this.frequency = reader.byte();
+        head.frequency = reader.byte();
         return this.found(null);
       case MODULE_RECORD:
         return this.skipModuleRecord();
@@ -250,8 +258,8 @@ export class RdbFileReader {
         return this.end();
       default:
         if (code > 200) return this.fail(`it has a part of a kind that is not known (${code})`);
-        this.rdbType = typeInVersion(code, this.version);
-        if (this.rdbType === ARRAY)
+        head.rdbType = typeInVersion(code, this.version);
+        if (head.rdbType === ARRAY)
           return this.fail("it has an array, and arrays are not supported");
         if (reader.string()) this.keepKey();
         if (code !== MODULE_VALUE && code !== MODULE_VALUE_2) return this.found("key");
@@ -297,9 +305,10 @@ export class RdbFileReader {
 
   /** The value of the key was read: what was said about it does not hold for the next one. */
   forgetKey(): void {
-    this.expiryMs = 0;
-    this.idleSeconds = -1;
-    this.frequency = -1;
+    const { head } = this;
+    head.expiryMs = 0;
+    head.idleSeconds = -1;
+    head.frequency = -1;
   }
 
   private keepKey(): void {

@@ -23,6 +23,7 @@ import {
   LISTPACK_UNCOUNTED,
 } from "./packs.ts";
 import {
+  LZF,
   newRdbString,
   RDB_LENGTH_BYTES_MAX,
   RDB_SHORT,
@@ -53,6 +54,8 @@ export class RdbReader implements ViewedRange {
   /** Offset in the input of what is read next. */
   at = 0;
   problem: "none" | "short" | "bad" | "full" = "none";
+  /** False if whatever is skipped will be read later. */
+  checksSkipped = true;
   private input: Uint8Array = NO_BYTES;
   private inputView: DataView = NO_VIEW;
   private limit = 0;
@@ -67,6 +70,16 @@ export class RdbReader implements ViewedRange {
     this.at = start;
     this.limit = end;
     this.problem = "none";
+  }
+
+  /** Goes back to an earlier place, and forgets a problem behind it. */
+  rewind(to: number): void {
+    this.at = to;
+    this.problem = "none";
+  }
+
+  get bytesLeft(): number {
+    return this.limit - this.at;
   }
 
   private fail(problem: "short" | "bad" | "full"): false {
@@ -180,6 +193,18 @@ export class RdbReader implements ViewedRange {
         ? writeDecimal(this.text, 0, found.value)
         : lzfDecompress(this.inputView, found.start, found.end, this.textView, 0);
     return this.went(to);
+  }
+
+  /** Moves past a string without decompressing it. */
+  skipString(): boolean {
+    if (!this.has(1)) return false;
+    const { at, found, input, limit } = this;
+    if (this.checksSkipped || input[at] !== LZF)
+      return this.went(readRdbString(input, at, limit, found));
+    this.at++;
+    const bytes = this.count();
+    this.count();
+    return this.raw(bytes);
   }
 
   private makeText(bytes: number): boolean {

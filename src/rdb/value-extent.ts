@@ -3,7 +3,7 @@ import { type RdbReader, VALKEY_TYPES } from "./reader.ts";
 
 type Skip = (from: RdbReader) => unknown;
 
-const text: Skip = (from) => from.string();
+const text: Skip = (from) => from.skipString();
 const number: Skip = (from) => from.uint64();
 const textScore: Skip = (from) => from.textDouble();
 const eightBytes: Skip = (from) => from.raw(8);
@@ -55,7 +55,7 @@ const LAYOUTS: ReadonlyMap<number, Skip> = new Map<number, Skip>([
 
 /** Moves `from` past a value, or sets its `problem`. Returns false for an unknown type. */
 export function skipValue(from: RdbReader, rdbType: number): boolean {
-  const skip = LAYOUTS.get(rdbType);
+  const skip = rdbType === 0 ? text : LAYOUTS.get(rdbType);
   skip?.(from);
   return skip !== undefined;
 }

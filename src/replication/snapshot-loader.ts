@@ -11,12 +11,12 @@
 import type { InputFile, OutputFile } from "../env/disk.ts";
 import { FileFeed } from "../journal/file-feed.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
-import { emptyStore, loadLibrary, RdbTaker } from "../journal/rdb-file.ts";
+import { emptyStore, loadLibrary } from "../journal/rdb-file.ts";
 import { RdbLoader } from "../journal/rdb-loader.ts";
+import { RdbTaker } from "../journal/rdb-taker.ts";
 import { DIRTY } from "../keyspace/changes.ts";
 import type { Database } from "../keyspace/database.ts";
 import { emptyDatabase } from "../keyspace/flush.ts";
-import type { Locked } from "../server/dispatch/barrier.ts";
 import { ASYNC_LOADING, LOADING } from "../server/dispatch/gate.ts";
 import { MemoryPipe } from "./memory-pipe.ts";
 import { ReceivedFile } from "./received-file.ts";
@@ -119,19 +119,14 @@ export class SnapshotLoader {
   private load(file: InputFile): void {
     const { parts } = this;
     const { context } = parts;
-    const { files, log, store } = context;
+    const { files, log } = context;
     log("notice", "MASTER <-> REPLICA sync: Loading DB in memory");
     files.set("loading_bytes", file.size);
     files.set("loaded_bytes", 0);
     this.showLoading(true);
+    const taker = new RdbTaker(parts, this.loader, parts.locked);
     // The primary says when a key goes.
-    const locked: Locked = (run, after) =>
-      parts.locked(() => {
-        store.setApplying(true);
-        run();
-        store.setApplying(false);
-      }, after);
-    const taker = new RdbTaker(parts, this.loader, locked);
+    taker.keepsExpired = true;
     if (this.staged.length === 0) taker.beforeKeys = (goOn) => this.empty(goOn);
     new FileFeed(file, taker, (error) => {
       if (error === null && !this.isReceived) this.awaitsMark = true;

@@ -10,6 +10,7 @@ import type { Waiting } from "../memory/lock.ts";
 import type { ThreadContext } from "./context.ts";
 import type { Dispatcher } from "./dispatch/dispatcher.ts";
 import type { DispatchLocks } from "./dispatch/shard-locks.ts";
+import type { SharedLoad } from "./threads/control-entry.ts";
 
 export type Persistence = PersistenceHost & {
   /**
@@ -31,6 +32,7 @@ export type Persistence = PersistenceHost & {
   dropUnflushed(): void;
   /** On the journal's thread: calls back once the append-only file, if any, is on the disk. */
   syncLog(done: (error: string | null) => void): void;
+  joinLoad(load: SharedLoad): void;
   /** The doorbell of this thread rang. */
   rung(): void;
 };
@@ -40,6 +42,7 @@ export type SharedReasons = {
   /** Begins or ends to refuse commands for a reason; see gate.ts. */
   setReason(reason: number, on: boolean, text?: string): void;
   setJournal(ring: SharedArrayBuffer | null, thread: number): void;
+  shareLoad(load: SharedLoad, thread: number): void;
   /** This thread has changed a reason of its own gate. */
   careChanged(): void;
   freeze(on: boolean): void;

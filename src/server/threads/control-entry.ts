@@ -7,6 +7,14 @@ import type { HotKeyTracking } from "../../observe/hot-keys.ts";
 import type { ClusterRow } from "../../topology/cluster-map.ts";
 import type { SeatsView } from "../../topology/seat-map.ts";
 
+/** A load in which all threads take part: see journal/load-queue.ts. */
+export type SharedLoad = {
+  readonly buffer: SharedArrayBuffer;
+  /** The keys go to the staged databases. */
+  readonly isStaged: boolean;
+  readonly keepsExpired: boolean;
+};
+
 export type ControlEntry =
   | { kind: "config"; changes: Change[] }
   | { kind: "active-expire"; on: boolean }
@@ -23,6 +31,8 @@ export type ControlEntry =
   | { kind: "reason"; reason: number; on: boolean; text: string }
   /** Changes go to this ring, which a thread reads; null: to none. */
   | { kind: "journal"; ring: SharedArrayBuffer | null; thread: number }
+  /** The other threads are to help this one with a load. */
+  | { kind: "load"; load: SharedLoad; thread: number }
   /** Commands that write wait, since the process is about to end, or do not any more. */
   | { kind: "freeze"; on: boolean }
   /** See `oom-score.ts`. */

@@ -31,7 +31,7 @@ import {
   SYNC_REPLICAS,
 } from "../dispatch/gate.ts";
 import type { SessionRegistry } from "../session/registry.ts";
-import type { ControlEntry } from "./control-entry.ts";
+import type { ControlEntry, SharedLoad } from "./control-entry.ts";
 import type { Housekeeping } from "./housekeeping.ts";
 import { updateOwnerRoles } from "./owner-roles.ts";
 
@@ -53,6 +53,7 @@ export type SettingsParts = {
 /** Where this thread tells its changes to: see `Persistence`. */
 type JournalEnd = {
   careChanged(): void;
+  joinLoad(load: SharedLoad): void;
   attach(ring: SharedArrayBuffer | null, thread: number): void;
   attached(): { ring: SharedArrayBuffer | null; thread: number };
 };
@@ -85,9 +86,7 @@ export class ThreadSettings implements SettingsHost {
     const { context, dispatcher, registry } = this.parts;
     switch (entry.kind) {
       case "config":
-        context.config.apply(entry.changes);
-        if (entry.changes.some(({ name }) => name === "requirepass")) this.passwordChanged();
-        this.configChanged();
+        this.applyConfig(entry.changes);
         return;
       case "user":
       case "user-gone":
@@ -112,10 +111,11 @@ export class ThreadSettings implements SettingsHost {
       case "journal":
         this.persistence.attach(entry.ring, entry.thread);
         return;
+      case "load":
+        if (entry.thread !== context.thread) this.persistence.joinLoad(entry.load);
+        return;
       case "freeze":
-        context.isFrozen = entry.on;
-        registry.pause.freeze(entry.on);
-        this.careChanged();
+        this.freezeChanged(entry.on);
         return;
       case "oom-score":
         this.oomScoreBefore = entry.before;
@@ -148,6 +148,18 @@ export class ThreadSettings implements SettingsHost {
         this.careChanged();
         return;
     }
+  }
+
+  private applyConfig(changes: Change[]): void {
+    this.parts.context.config.apply(changes);
+    if (changes.some(({ name }) => name === "requirepass")) this.passwordChanged();
+    this.configChanged();
+  }
+
+  private freezeChanged(isOn: boolean): void {
+    this.parts.context.isFrozen = isOn;
+    this.parts.registry.pause.freeze(isOn);
+    this.careChanged();
   }
 
   private debugChanged({ kind, on }: { kind: ControlEntry["kind"]; on: boolean }): void {
@@ -372,6 +384,10 @@ export class ThreadSettings implements SettingsHost {
   /** Every thread tells its changes to this ring from now on, which `thread` reads. */
   setJournal(ring: SharedArrayBuffer | null, thread: number): void {
     this.publish({ kind: "journal", ring, thread });
+  }
+
+  shareLoad(load: SharedLoad, thread: number): void {
+    this.publish({ kind: "load", load, thread });
   }
 
   /** Lets commands that write wait, on every thread, or go on. */

@@ -75,7 +75,8 @@ class SnapshotParser {
   #readValue(batch: Batch): boolean {
     if (this.isComplete) return false;
     const file = this.#file;
-    const { reader, expiryMs, rdbType, database, taken } = file;
+    const { reader, taken } = file;
+    const { expiryMs, rdbType, database } = file.head;
     if (database !== 0) throw new BadSnapshot(`it has keys in database ${database}`);
     if (!skipValue(reader, rdbType))
       throw new BadSnapshot(`it has a value of the unknown type ${rdbType}`);
