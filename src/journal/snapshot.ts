@@ -45,7 +45,7 @@ import {
 import { isAwaited } from "../memory/lock.ts";
 import { writeDatabase, writeKey, writeSelect } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
-import { isLarge, STRING_BIG } from "../structures/record.ts";
+import { isLarge, STRING_BIG, STRING_BYTES } from "../structures/record.ts";
 import { dismantle, HASH_END, scanUnordered } from "../structures/table-walks.ts";
 
 export const REPLACED = "the dataset was replaced by a load";
@@ -302,8 +302,10 @@ export class Snapshot {
     const end = start + db.keyLength(p);
     if (!this.choice.hasName(source, start, end)) return;
     const kind = db.kindOf(p);
-    if (isLarge(kind) || control[shardRow(shard) + S_KEPT] !== 0) {
-      if (kept.find(shard, database, { source, view: db.viewOf(p), start, end }) !== 0) return;
+    const view = db.viewOf(p);
+    const hasRows = control[shardRow(shard) + S_KEPT] !== 0;
+    if (isLarge(kind) || (hasRows && kept.filter.mayHave(shard, view, start, end))) {
+      if (kept.find(shard, database, { source, view, start, end }) !== 0) return;
     }
     if (isLarge(kind)) {
       kept.add(shard, NOT_BEGUN);
@@ -316,7 +318,13 @@ export class Snapshot {
       return;
     }
     this.select(database, to);
-    saveKey(db, p, to);
+    if (kind !== STRING_BYTES) {
+      saveKey(db, p, to);
+      return;
+    }
+    // V8 compiles each layer of `saveKey` with all below it, and anew for each snapshot's thread.
+    writeKey(to, db.expiryOf(p), RDB_STRING, source, start, end);
+    to.string(source, end, end + db.valueLength(p));
   }
 
   private pinBig(db: Database, database: number, p: number, key: Uint8Array): void {

@@ -46,6 +46,7 @@ import { Elements } from "../structures/element.ts";
 import { KEPT } from "../structures/record.ts";
 import type { Keeping, StoreContext } from "./context.ts";
 import { type Database, SAVED } from "./database.ts";
+import { KeptFilter } from "./kept-filter.ts";
 import type { KeyChoice } from "./key-choice.ts";
 import { saveKey, saveRest } from "./save-key.ts";
 import { SnapshotTables } from "./snapshot-tables.ts";
@@ -71,6 +72,8 @@ const DATABASE_BYTES = 2;
 
 export class KeptValues implements Keeping {
   readonly rows: Elements;
+  /** Meaningful for a shard that has rows. */
+  readonly filter: KeptFilter;
   readonly tables: SnapshotTables;
   /** False on a thread whose writes must not wait for a snapshot. */
   canWait = true;
@@ -88,6 +91,7 @@ export class KeptValues implements Keeping {
     this.databases = databases;
     this.control = store.control;
     this.rows = new Elements(store.heap, store.table.segments);
+    this.filter = new KeptFilter(store.control, store.shards);
     this.tables = new SnapshotTables(store, databases);
     this.key = { source: this.name, view: this.nameView, start: 0, end: 0 };
   }
@@ -273,7 +277,9 @@ export class KeptValues implements Keeping {
 
   /** Adds the row that `find` did not find; 0 when memory is out, and the snapshot has failed. */
   add(shard: number, cursor: number): number {
-    const { control, rows } = this;
+    const { control, filter, rows } = this;
+    if (control[shardRow(shard) + S_KEPT] === 0) filter.clear(shard);
+    filter.add(shard, this.nameView, DATABASE_BYTES, this.nameEnd);
     rows.seek(this.name, this.nameView, 0, this.nameEnd);
     const row = rows.add(shard, control, shardRow(shard) + S_KEPT, KEPT, ROW_BYTES);
     if (row === 0) this.abandon(SNAPSHOT_NO_MEMORY);

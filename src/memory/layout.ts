@@ -8,6 +8,7 @@
  *   databases   DATABASES_MAX x DATABASE_ROW_WORDS
  *   script rows (THREADS_MAX + 1) x LOCK_LINE_WORDS   lock line, state of the thread's script
  *   shard rows  (shards + 1) x SHARD_ROW_WORDS lock line, allocator state, counters
+ *   filters     shards x KEPT_FILTER_WORDS     see keyspace/kept-filter.ts
  *
  * A pointer is an int32 that counts units of 8 bytes: chunk = p >>> 27, unit in the chunk =
  * p & UNIT_MASK. It is kept signed so that it is always a small integer to V8; 0 is nil, and unit 0
@@ -267,9 +268,15 @@ export function pageRow(page: number): number {
   return (page & PAGE_IN_CHUNK) * PAGE_ROW_WORDS;
 }
 
+export const KEPT_FILTER_WORDS = 512;
+
 /** Behind the last shard comes the row of the side shard: see keyspace/side-table. */
+export function keptFilterAt(shards: number): number {
+  return shardRow(shards + 1);
+}
+
 export function controlWords(shards: number): number {
-  return SHARDS_AT + (shards + 1) * SHARD_ROW_WORDS;
+  return keptFilterAt(shards) + shards * KEPT_FILTER_WORDS;
 }
 
 /** A thread holds the lock of this row while it runs a script without the script lock. */
