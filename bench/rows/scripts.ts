@@ -15,6 +15,8 @@ const LIBRARY = `#!lua name=bench\nredis.register_function('sum', function(KEYS)
 /** About what one of our threads does; a peer takes this many times as long. */
 const CALLS_PER_SECOND = 3000;
 const PEER_SLOWDOWN = 3;
+/** Until V8 has compiled the path of a call, its compiler takes the core of the second thread. */
+const WARM_UP_ROUNDS = 10;
 
 const BARE_LOOP = `const { parentPort, workerData: ms } = require("node:worker_threads");
   const sum = () => { let s = 0; for (let i = 1; i <= 50000; i++) s += i % 7; return s; };
@@ -57,9 +59,9 @@ export const scripts: Row = {
       const rows: string[][] = [];
       for (const [command, name] of Object.entries({ EVALSHA: sha, FCALL: "sum" })) {
         progress(command);
-        const [single, ...rounds] = await warmRounds(options, targets, (target) =>
-          callsPerSecond(target, `${command} ${name}`),
-        );
+        const measure = (target: Target) => callsPerSecond(target, `${command} ${name}`);
+        await inTurns(targets.slice(0, 2), options.smoke ? 0 : WARM_UP_ROUNDS, measure);
+        const [single, ...rounds] = await warmRounds(options, targets, measure);
         const gain = formatRatio(pairedRatio(rounds[0]!, single!));
         rows.push([command, ...peerCells(rounds, "higher"), gain]);
       }
