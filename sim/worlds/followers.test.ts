@@ -60,11 +60,10 @@ for (const [name, [directives, request]] of Object.entries(HAND_OVERS)) {
 }
 
 for (const request of [["FLUSHDB"], ["FLUSHALL"], ["SWAPDB", 0, 1]]) {
-  test(`a ${request[0]} that costs the followers a new copy outlives the owner`, () => {
+  test(`a large ${request[0]} during a snapshot outlives the owner`, () => {
     const { owner, stage, writer } = begin({ ...SCOPES, "rdb-key-save-delay": 10 });
     fill(owner, 10_001);
     assert.equal(owner.ask("WAIT", 2, 0), "2");
-    // The copies must wait for this snapshot.
     owner.ask("BGSAVE");
     stage.time.run(20);
     assert.equal(owner.ask(...request), "OK");
@@ -75,19 +74,19 @@ for (const request of [["FLUSHDB"], ["FLUSHALL"], ["SWAPDB", 0, 1]]) {
   });
 }
 
-test("a follower that stands still does not hold up such a flush for long", () => {
+test("a follower that stands still does not hold up a large flush", () => {
   const { followers, owner } = begin(SCOPES);
   fill(owner, 10_001);
   assert.equal(owner.ask("WAIT", 2, 0), "2");
   followers[1]!.pause();
-  assert.equal(owner.askWithin(2300, ["FLUSHALL"]), "OK");
+  assert.equal(owner.askWithin(5, ["FLUSHALL"]), "OK");
 });
 
-test("a copy that takes longer than quorum-down-after-ms is waited for", () => {
+test("a large SWAPDB is answered at once, and outlives the owner", () => {
   const { owner, writer } = begin({ ...SCOPES, "rdb-key-save-delay": 300 });
   fill(owner, 10_001);
   assert.equal(owner.ask("WAIT", 2, 0), "2");
-  assert.equal(owner.askWithin(10_000, ["SWAPDB", 0, 1]), "OK");
+  assert.equal(owner.askWithin(5, ["SWAPDB", 0, 1]), "OK");
   owner.kill();
   assert.equal(writer().ask("EXISTS", "x:0"), "0");
 });

@@ -5,6 +5,7 @@
 
 import type { Config } from "../config/config.ts";
 import type { RandomSource } from "../env/env.ts";
+import type { KeyChoice } from "../keyspace/key-choice.ts";
 import type { Store } from "../keyspace/store.ts";
 import type { ClientTable } from "../observe/client-table.ts";
 import type { CommandStats } from "../observe/command-stats.ts";
@@ -66,6 +67,8 @@ export type Session = {
   readonly isStream?: boolean;
   /** Its commands come from a log and are run whatever else holds. */
   readonly isApplying: boolean;
+  /** Of a filtered replica: the keys that a command on whole databases applies to. */
+  readonly followed?: { readonly choice: KeyChoice };
   /** Its commands wait while clients are paused. */
   readonly isPausable: boolean;
   /**

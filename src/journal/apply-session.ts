@@ -35,6 +35,7 @@ export class ApplySession implements Session {
   noEvict = true;
   readonly isMonitoring: boolean = false;
   readonly isApplying: boolean = true;
+  followed?: NonNullable<Session["followed"]>;
   readonly isPausable: boolean = false;
   replica: ReplicaOptions | null = null;
   readonly user: SessionUser = { name: "default", isFree: true };

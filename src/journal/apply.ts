@@ -37,7 +37,7 @@ export type ApplyParts = {
   /** True while the next request must wait, as for a lock. */
   mustWait?(): boolean;
   /** A request has run, and `applied` does not count it yet. */
-  ran?(): void;
+  ran?(hasFailed: boolean): void;
   /** An annotation has ended at this offset. */
   noted?(line: string, end: number): void;
 };
@@ -202,7 +202,7 @@ export class LogApplier {
     while (outcome === AGAIN) outcome = dispatcher.execute(session, request, reply);
     reply.errorLog = null;
     if (outcome !== DONE) return false;
-    this.parts.ran?.();
+    this.parts.ran?.(this.errors.length > 0);
     if (this.errors.length > 0)
       for (const error of this.errors.splice(0)) this.fail(request, error);
     this.lastNote = "";

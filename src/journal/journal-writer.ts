@@ -96,10 +96,6 @@ export class JournalWriter implements Effects {
     this.clear();
   }
 
-  get namesEveryKey(): boolean {
-    return this.across !== null;
-  }
-
   /** The change is the stream's, and not that of a blocked client which the stream has woken. */
   private get isOfPrimary(): boolean {
     return this.isOwnOnly && this.store.isApplying && !this.store.isServing;

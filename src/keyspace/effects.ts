@@ -18,8 +18,6 @@ export type CommandWriter = {
 export type Effects = {
   /** What is committed now is told to nobody: a script wants it so. */
   isMuted: boolean;
-  /** Followers take some keys only, so what changes whole databases should name its keys. */
-  readonly namesEveryKey?: boolean;
   /** Begins a command of so many words, its name included; the others follow by the writer. */
   command(name: string, words: number): CommandWriter;
   /**

@@ -10,6 +10,7 @@ export type KeyChoice = {
 };
 
 export const ALL_KEYS: KeyChoice = { hasSlot: () => true, hasName: () => true };
+export const NO_KEYS: KeyChoice = { hasSlot: () => false, hasName: () => false };
 
 export function keysOfSlots(slots: readonly number[]): KeyChoice {
   const marks = new Uint8Array(SLOTS);

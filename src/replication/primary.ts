@@ -47,8 +47,6 @@ export type PrimaryHost = {
   /** A replica has said how far it is. */
   heard(): void;
   lead(): void;
-  /** See `Feed.heldFrom`. */
-  heldFrom(): number;
   /** Names a history that begins. */
   newId(): string;
 };
@@ -224,9 +222,7 @@ export class Primary {
   }
 
   private safeOffset(logEnd: number): number {
-    const sent = this.isInCluster
-      ? this.lagNotice.safeOffset(logEnd)
-      : Math.min(logEnd, this.host.heldFrom());
+    const sent = this.isInCluster ? this.lagNotice.safeOffset(logEnd) : logEnd;
     if (this.parts.context.syncGuard.needed === 0) return sent;
     return this.isUnelected
       ? -1

@@ -125,7 +125,6 @@ export class ReplicationManager {
       isHandingOver: () => parts.clients.pause.heldUntilMs > 0,
       heard: () => this.heard(),
       lead: () => this.lead(),
-      heldFrom: () => this.copies.heldFrom,
     });
     this.copies = new Copies(files, this.primary);
     this.snapshots = new ScopeSnapshots(files, () => this.journal!);

@@ -67,7 +67,7 @@ test("the writer dies, the fallback takes over, the writer returns", async (t) =
   await untilGives(() => reader.incr("billing:n"), 4);
 });
 
-test("close() lets a follower finish the copy that a large flush has cost it", async (t) => {
+test("close() lets a follower catch up with a large flush", async (t) => {
   let owner: Store | undefined;
   t.after(() => owner?.close());
   const [a, b] = await planTrio(t, { scopes: "=a|b, billing:=a|b" });
@@ -84,3 +84,34 @@ test("close() lets a follower finish the copy that a large flush has cost it", a
   assert.equal(await b.say("GET billing:n"), "2");
   assert.equal(await b.say("DBSIZE"), ":1");
 });
+
+const FLUSHER = `
+  import { open } from ${JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href)};
+  const store = open(JSON.parse(process.argv[1]));
+  const timer = setInterval(async () => {
+    try { store.mset({ k: "1", "billing:n": "1" }); } catch { return; }
+    clearInterval(timer);
+    store.call("DEBUG", "POPULATE", 10001, "billing");
+    await store.callAsync("WAIT", 1, 0);
+    store.call(...process.argv[2].split(" "));
+    store.set("billing:n", "2");
+    process.kill(process.pid, "SIGKILL");
+  }, 20);`;
+
+for (const request of ["FLUSHALL", "SWAPDB 0 1"]) {
+  test(`a write after a large ${request} outlives a killed owner with appendonly`, async (t) => {
+    const [a, b] = await planTrio(t, { scopes: "=a|b, billing:=a|b" });
+    await b.start();
+    const options = JSON.stringify({
+      ...memberOptions(a),
+      appendonly: true,
+      enableDebugCommand: "yes",
+    });
+    const words = ["--input-type=module", "-e", FLUSHER, options, request];
+    const application = spawn(process.execPath, words, { stdio: "inherit" });
+    t.after(() => application.kill("SIGKILL"));
+    assert.deepEqual(await once(application, "exit"), [null, "SIGKILL"]);
+    await b.untilSays("GET billing:n", "2");
+    await b.untilSays("DBSIZE", ":1");
+  });
+}

@@ -112,3 +112,23 @@ test("with scopes each member's owners are a cluster that writes that member's s
   await untilEqual([b, c]);
   assert.equal(await b.say("DBSIZE"), ":40");
 });
+
+for (const scopes of ["", "=a, bill:=a"]) {
+  test(`a flush on an owner's port spares the other slots on all members (scopes "${scopes}")`, async (t) => {
+    const members = await startTrio(t, { ...OWNERS, scopes });
+    const [writer] = await writerFirst(members);
+    await writerFirst([writer], "bill:probe");
+    const owner = await writer.server.connectTo(writer.server.ownerPorts[0]!);
+    for (const flush of ["FLUSHDB", "FLUSHALL"]) {
+      assert.equal(await writer.say("DEBUG POPULATE 22000 bill"), "+OK");
+      await writer.say("MSET foo 1 bar 1");
+      await writer.untilSays("WAIT 2 100", ":2");
+      // The second one finds no keys.
+      for (let n = 0; n < 2; n++) assert.equal(await line(owner, flush), "+OK");
+      await writer.untilSays("WAIT 2 100", ":2");
+      for (const member of members) assert.equal(await member.say("MGET foo bar"), "*2 1 $-1");
+      await untilEqual(members);
+    }
+    assert.doesNotMatch(writer.server.output(), /needs a new copy/);
+  });
+}

@@ -72,7 +72,7 @@ async function untilWhole(members: readonly Member[]): Promise<void> {
   for (const member of members) await member.untilSays("GET bill:string", "v");
 }
 
-test("flushing or swapping small databases costs the followers no new copy", async (t) => {
+test("flushing or swapping databases costs the followers no new copy", async (t) => {
   const members = await startTrio(t, { scopes: "bill:=a, =a" });
   const [a] = members;
   await writerFirst([a], "bill:probe");
@@ -81,6 +81,7 @@ test("flushing or swapping small databases costs the followers no new copy", asy
   const steps = [
     ["SELECT 1", ...EVERY_TYPE, "SET other 1", "SELECT 2", "SET bill:string 2", "SWAPDB 1 2"],
     ["MULTI", "SET bill:a 1", "SWAPDB 2 2", "SWAPDB 2 0", "SET bill:b 1", "EXEC"],
+    [...EVERY_TYPE, "MULTI", "SWAPDB 0 2", "SET bill:b 2", "EXEC"],
     ["MULTI", "FLUSHDB", "SET bill:c 1", "EXEC", "SELECT 5", "FLUSHDB"],
     ["FLUSHALL", "SET bill:d 1"],
   ];

@@ -70,11 +70,26 @@ async function upgradeQuorum(t: TestContext, entry: string, scopes: string): Pro
   await ledger.check(members[0].server);
 }
 
+/** One member is of the release: the owner of all keys, or a follower. */
+async function flushScopes(t: TestContext, entry: string, old: string): Promise<void> {
+  const members = await planTrio(t, { scopes: "=a, x:=a" });
+  await Promise.all(members.map((member) => member.start(member.id === old ? { entry } : {})));
+  const [owner] = members;
+  for (const request of ["SWAPDB 0 1", "FLUSHDB", "FLUSHALL"]) {
+    await owner.untilSays("MSET k 1 x:k 1", "+OK");
+    await untilEqual(members);
+    for (const step of [request, "MSET n 1 x:n 1"]) assert.equal(await owner.say(step), "+OK");
+    await untilEqual(members);
+  }
+}
+
 test(`a rolling upgrade from ${RELEASE} loses no write`, needsLong(), (t) =>
   withBase(repositoryRoot, RELEASE, async (base) => {
     if (base.kind === "none") assert.fail(base.reason);
     await t.test("of a cluster", (t) => upgradeCluster(t, base.entry));
     await t.test("of a quorum", (t) => upgradeQuorum(t, base.entry, ""));
     await t.test("of scopes", (t) => upgradeQuorum(t, base.entry, "x:=a|b"));
+    await t.test("with flushes by an old owner", (t) => flushScopes(t, base.entry, "a"));
+    await t.test("with flushes for an old follower", (t) => flushScopes(t, base.entry, "b"));
   }),
 );

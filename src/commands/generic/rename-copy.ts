@@ -49,7 +49,7 @@ function copyValue(from: Database, p: number, to: Database, q: number): void {
  * Moves the record `p` of the key in argument `i` to the key in argument `j` of another or the same
  * database, where `old` was found last. False when memory is out, with nothing changed.
  */
-function moveRecord(
+export function moveRecord(
   args: Args,
   from: Database,
   i: number,

@@ -1,14 +1,16 @@
 /** Commands on whole databases: DBSIZE, FLUSHDB, FLUSHALL, SWAPDB. */
 import type { Args } from "../../base/args.ts";
 import { emptyDatabase, FREED_AT_ONCE_MAX, keysInScope } from "../../keyspace/flush.ts";
+import { ALL_KEYS } from "../../keyspace/key-choice.ts";
 import { keysOfShard } from "../../keyspace/walk.ts";
-import { DB_OUT_OF_RANGE, SYNTAX_ERROR } from "../../protocol/errors.ts";
+import { DB_OUT_OF_RANGE, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int32OrReply } from "../generic/integer-arguments.ts";
 import type { Argument } from "../grammar.ts";
 import { int, oneOf, opt, since, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellFlush, tellFlushAll, tellSwap } from "./tell-databases.ts";
+import { flushChosen, swapChosen } from "./chosen-keys.ts";
+import { tellFlush, tellFlushAll } from "./tell-databases.ts";
 
 const FLUSH_TYPE: Argument = opt(
   oneOf("flush-type", since("4.0.0", token("ASYNC")), since("6.2.0", token("SYNC"))),
@@ -62,8 +64,13 @@ export const FLUSHDB: CommandSpec = {
   ],
   differs: FLUSH_DIFFERS,
   locks: "all",
-  run(db, args, reply) {
+  run(db, args, reply, { followed }) {
     if (!isFlushOrReply(args, reply)) return;
+    if (followed !== undefined && followed.choice !== ALL_KEYS) {
+      flushChosen(db, [db], followed.choice);
+      reply.ok();
+      return;
+    }
     tellFlush(db, [db]);
     db.changesAll(keysInScope(db));
     emptyDatabase(db);
@@ -86,8 +93,13 @@ export const FLUSHALL: CommandSpec = {
   ],
   differs: FLUSH_DIFFERS,
   locks: "all",
-  run(db, args, reply, session) {
+  run(db, args, reply, { followed, server }) {
     if (!isFlushOrReply(args, reply)) return;
+    if (followed !== undefined && followed.choice !== ALL_KEYS) {
+      flushChosen(db, db.databases, followed.choice);
+      reply.ok();
+      return;
+    }
     let atOnceMax = FREED_AT_ONCE_MAX;
     for (const each of db.databases) {
       each.scopeFirst = db.scopeFirst;
@@ -98,7 +110,8 @@ export const FLUSHALL: CommandSpec = {
       each.changesAll(keysInScope(each));
       atOnceMax -= Math.min(emptyDatabase(each, atOnceMax), atOnceMax);
     }
-    session.server.services.persistence.flushed();
+    // A follower of scopes writes its snapshot once it has noted their new positions.
+    if (followed === undefined) server.services.persistence.flushed();
     reply.ok();
   },
 };
@@ -112,7 +125,7 @@ export const SWAPDB: CommandSpec = {
   categories: ["keyspace", "dangerous"],
   args: [int("index1"), int("index2")],
   locks: "all",
-  run(db, args, reply) {
+  run(db, args, reply, { followed }) {
     if (db.store.isInCluster) {
       reply.error(SWAPDB_IN_CLUSTER);
       return;
@@ -127,7 +140,11 @@ export const SWAPDB: CommandSpec = {
       reply.error(DB_OUT_OF_RANGE);
       return;
     }
-    tellSwap(db, first, second);
+    if (followed !== undefined && followed.choice !== ALL_KEYS) {
+      if (swapChosen(db, first, second, followed.choice)) reply.ok();
+      else reply.error(OOM);
+      return;
+    }
     first.changesAll(1, second);
     second.changesAll(0, first);
     db.store.kept.tables.swap(a, b);

@@ -1,95 +1,52 @@
 /**
- * With scopes, followers cannot run FLUSHDB, FLUSHALL or SWAPDB, since each stream carries only
- * some of the keys; they would need a new copy. So these commands are logged key by key, as long as
- * the databases are small enough for that to be quick. All shards are locked.
+ * A flush of only some keys cannot be logged as it was sent, since a replay would take all of them.
+ * The journal gets their names instead. All shards are locked.
  */
 import type { Database } from "../../keyspace/database.ts";
-import type { CommandWriter, Effects } from "../../keyspace/effects.ts";
-import { keysInScope } from "../../keyspace/flush.ts";
 import { SLOTS } from "../../limits.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
-import { payloadOf } from "../generic/dump.ts";
 
-/** A PING with this word ends the deletions of a FLUSHALL. One right after it finds no keys. */
+/** A PING with this word ends the deletions of a FLUSHALL, for the followers of scopes. */
 export const KEYS_FLUSHED = "FLUSHED";
 
-const KEYS_MAX = 10_000;
-const SWAPPED_BYTES_MAX: number = 8 << 20;
+const KEYS_PER_DEL = 1024;
 
-/** The records within each database's scope; null if there are too many, or no followers. */
-function recordsOf(databases: readonly Database[]): number[][] | null {
-  const { store } = databases[0]!;
-  if (store.effects?.namesEveryKey !== true) return null;
-  if (databases.reduce((sum, db) => sum + keysInScope(db), 0) > KEYS_MAX) return null;
-  return databases.map((db) => {
-    const records: number[] = [];
-    for (let slot = db.scopeFirst; slot <= db.scopeLast && db.isMade(); slot++) {
-      eachRecord(store.table, db.rootOf(slot), (p) => records.push(p));
-    }
-    return records;
-  });
+export function recordsOf(db: Database, slot: number): number[] {
+  const records: number[] = [];
+  eachRecord(db.store.table, db.rootOf(slot), (p) => records.push(p));
+  return records;
 }
 
-function putKey(words: CommandWriter, db: Database, p: number): void {
-  words.word(db.bytesOf(p), db.keyAt(p), db.keyAt(p) + db.keyLength(p));
+/** A command that has told another database than its client's must end with that one. */
+export function tellSelect({ index, store }: Database): void {
+  store.effects?.command("SELECT", 2).integer(index);
 }
 
-function select(effects: Effects, { index }: Database): void {
-  effects.command("SELECT", 2).integer(index);
+export function tellDeletions(db: Database, records: readonly number[]): void {
+  const { effects } = db.store;
+  for (let at = 0; effects !== null && at < records.length; at += KEYS_PER_DEL) {
+    const some = records.slice(at, at + KEYS_PER_DEL);
+    const words = effects.command("DEL", 1 + some.length);
+    for (const p of some) words.word(db.bytesOf(p), db.keyAt(p), db.keyAt(p) + db.keyLength(p));
+  }
 }
 
-function tellDeletions(effects: Effects, db: Database, records: readonly number[]): void {
-  if (records.length === 0) return;
-  select(effects, db);
-  const words = effects.command("DEL", 1 + records.length);
-  for (const p of records) putKey(words, db, p);
-}
-
-/** A client of database `selected` is about to empty these databases. True if keys were named. */
+/**
+ * A client of database `selected` is about to empty these databases. True if keys were named, since
+ * it sees only the slots of one shard owner.
+ */
 export function tellFlush(selected: Database, databases: readonly Database[]): boolean {
-  const records = recordsOf(databases);
-  if (records === null) return false;
-  const effects = selected.store.effects!;
-  for (const [i, db] of databases.entries()) tellDeletions(effects, db, records[i]!);
-  select(effects, selected);
+  const { scopeFirst, scopeLast, store } = selected;
+  if (store.effects === null || (scopeFirst === 0 && scopeLast === SLOTS - 1)) return false;
+  for (const db of databases.filter((one) => one.isMade())) {
+    tellSelect(db);
+    for (let slot = scopeFirst; slot <= scopeLast; slot++) tellDeletions(db, recordsOf(db, slot));
+  }
+  tellSelect(selected);
   return true;
 }
 
-/** Like `tellFlush`, for FLUSHALL, which makes those who get it write a snapshot. */
 export function tellFlushAll(selected: Database): void {
-  if (!tellFlush(selected, selected.databases)) return;
-  const effects = selected.store.effects!;
-  effects.command("PING", 2).text(KEYS_FLUSHED);
-  // For whole replicas.
-  if (isWhole(selected)) effects.command("FLUSHALL", 1);
-}
-
-function isWhole(db: Database): boolean {
-  return db.scopeFirst === 0 && db.scopeLast === SLOTS - 1;
-}
-
-/** A client of database `selected` is about to exchange two databases. */
-export function tellSwap(selected: Database, first: Database, second: Database): void {
-  const pair = [first, second];
-  const records = pair.every(isWhole) ? recordsOf(pair) : null;
-  if (records === null) return;
-  const bytes = first.slotRangeBytes(0, SLOTS - 1) + second.slotRangeBytes(0, SLOTS - 1);
-  if (bytes > SWAPPED_BYTES_MAX) return;
-  const payloads = pair.map((db, i) => records[i]!.map((p) => payloadOf(db, p)));
-  if (payloads.some((own) => own.includes(null))) return;
-  const effects = selected.store.effects!;
-  for (const [i, db] of pair.entries()) tellDeletions(effects, db, records[i]!);
-  for (const [i, db] of pair.entries()) {
-    select(effects, pair[1 - i]!);
-    for (const [n, p] of records[i]!.entries()) {
-      const payload = payloads[i]![n]!;
-      const words = effects.command("RESTORE", 6);
-      putKey(words, db, p);
-      words.integer(db.expiryOf(p));
-      words.word(payload, 0, payload.length);
-      words.text("REPLACE");
-      words.text("ABSTTL");
-    }
-  }
-  select(effects, selected);
+  if (tellFlush(selected, selected.databases))
+    selected.store.effects!.command("PING", 2).text(KEYS_FLUSHED);
 }

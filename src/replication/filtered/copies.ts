@@ -27,16 +27,8 @@ export class Copies {
     return [...this.feedsByClient.values()];
   }
 
-  /** The least `heldFrom` of the feeds. */
-  get heldFrom(): number {
-    let from = Number.POSITIVE_INFINITY;
-    if (this.feedsByClient.size === 0) return from;
-    for (const feed of this.feedsByClient.values()) from = Math.min(from, feed.heldFrom);
-    return from;
-  }
-
   follow(plan: FollowPlan): FilteredReplica {
-    const replica = new FilteredReplica(this.parts, plan);
+    const replica = new FilteredReplica(this.parts, plan, () => this.replicas);
     this.replicas.push(replica);
     return replica;
   }

@@ -40,6 +40,7 @@ export class Feed implements LogReader {
   private readonly source: FeedSource;
   private readonly journal: Journal;
   private readonly client: StreamClient;
+  private readonly runsFlushes: boolean;
   private readonly watch: OutputWatch = new OutputWatch();
   private state: "copying" | "streaming" | "closed" = "copying";
   /** Null until the position of the copy in the log is known. */
@@ -50,10 +51,7 @@ export class Feed implements LogReader {
   private sentOffset = 0;
   /** +CURRENT is due at this offset. */
   private currentAt: number = Number.POSITIVE_INFINITY;
-  /** The commands that have cost a follower a new copy which it has yet to acknowledge. */
-  private readonly holds: { readonly offset: number; readonly endMs: number }[] = [];
   heardMs: number;
-  private drainedMs = 0;
   private saidMs = 0;
 
   constructor(parts: JournalDeps, source: FeedSource, client: StreamClient, wanted: Subscription) {
@@ -63,6 +61,7 @@ export class Feed implements LogReader {
     this.client = client;
     this.name = wanted.name;
     this.filter = wanted.filter;
+    this.runsFlushes = wanted.runsFlushes === true;
     this.heardMs = parts.context.store.clock.monotonicMs();
   }
 
@@ -72,11 +71,6 @@ export class Feed implements LogReader {
 
   get isOfScope(): boolean {
     return this.filter.kind === "prefixes";
-  }
-
-  /** Writes behind this offset are not acknowledged yet, since no stream carries them. */
-  get heldFrom(): number {
-    return this.holds[0]?.offset ?? Number.POSITIVE_INFINITY;
   }
 
   /** A shutdown waits for the copy of a scope, and abandons the move of a slot. */
@@ -99,7 +93,8 @@ export class Feed implements LogReader {
 
   private readFrom(offset: number, database: number): void {
     if (this.state === "closed") return;
-    this.sieve = new Sieve(this.parts.context.commands, this.filter, offset, database);
+    const { commands } = this.parts.context;
+    this.sieve = new Sieve(commands, this.filter, offset, database, this.runsFlushes);
     this.offset = offset;
     this.journal.log.add(this);
   }
@@ -208,23 +203,9 @@ export class Feed implements LogReader {
     if (sieve.obstacle !== "" && this.state === "streaming") {
       context.log("notice", `Filtered replica ${this.name} needs a new copy: ${sieve.obstacle}`);
       this.state = "copying";
-      this.holdReplies(sieve.offset);
       soon(() => this.begin(null));
     }
     return bytes;
-  }
-
-  private holdReplies(offset: number): void {
-    const { config, store } = this.parts.context;
-    // A call of the embedded store would block the thread that must hear the follower.
-    if (!this.isOfScope || this.parts.isBlocking) return;
-    const endMs = store.clock.monotonicMs() + config.number("repl-timeout") * 1000;
-    this.holds.push({ offset, endMs });
-  }
-
-  private releaseReplies(): void {
-    this.holds.shift();
-    this.journal.wake();
   }
 
   private nextTurn(): void {
@@ -252,12 +233,10 @@ export class Feed implements LogReader {
 
   heard(offset: number): void {
     this.acknowledged = offset;
-    while (offset > this.heldFrom) this.releaseReplies();
     this.heardMs = this.parts.context.store.clock.monotonicMs();
   }
 
   drained(): void {
-    if (this.holds.length > 0) this.drainedMs = this.parts.context.store.clock.monotonicMs();
     if (this.whenDrained !== null) this.parts.soon(this.whenDrained);
     this.whenDrained = null;
     this.sendMore();
@@ -266,12 +245,9 @@ export class Feed implements LogReader {
   tick(): void {
     const { config, store } = this.parts.context;
     const nowMs = store.clock.monotonicMs();
-    if (this.holds.length > 0 && nowMs >= this.holds[0]!.endMs) this.releaseReplies();
     const lacking = this.sieve === null ? 0 : this.journal.log.end - this.offset;
     if (nowMs - this.heardMs > config.number("repl-timeout") * 1000) {
       this.fail("it is silent");
-    } else if (this.holds.length > 0 && this.isStalled(nowMs)) {
-      this.fail("it is silent, and writes wait for its copy");
     } else if (this.watch.isOver(config.replicaLimit, lacking, store.clock.unixMs)) {
       this.fail("it lags by more than client-output-buffer-limit allows a replica");
     } else if (this.whenDrained !== null && this.isCopyGivenUp) {
@@ -280,12 +256,6 @@ export class Feed implements LogReader {
       this.saidMs = nowMs;
       this.send("");
     }
-  }
-
-  /** A follower that is busy reading puts its acknowledgements off. */
-  private isStalled(nowMs: number): boolean {
-    const limitMs = HEARTBEAT_MS + this.parts.context.config.number("quorum-down-after-ms");
-    return nowMs - Math.max(this.heardMs, this.drainedMs) > limitMs;
   }
 
   private fail(reason: string): void {
@@ -297,7 +267,6 @@ export class Feed implements LogReader {
   close(): void {
     if (this.state === "closed") return;
     this.state = "closed";
-    while (this.holds.length > 0) this.releaseReplies();
     this.journal.log.remove(this);
     this.client.destroy();
     // A snapshot that waits for the link must learn that it is over.

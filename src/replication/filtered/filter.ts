@@ -9,8 +9,11 @@
  *                                           have all that was written before this link or copy
  *
  * The commands follow the line, and no transaction spans frames. An empty line is a heartbeat. The
- * replica answers `REPLCONF ACK <offset>`. Among the commands, `FLUSHED_NOTE` says that the
- * deletions before it were a FLUSHALL.
+ * replica answers `REPLCONF ACK <offset>`. There are two annotations among the commands:
+ *
+ *   #FLUSHED              what came before was a FLUSHALL
+ *   #EVERYWHERE <offset>  the next command is on whole databases and outside a transaction, so
+ *                         every stream has it at this offset (rendezvous.ts)
  */
 
 import { equalBytes, latin1Bytes } from "../../base/bytes.ts";
@@ -19,6 +22,7 @@ import type { Position } from "../../commands/server/replication-host.ts";
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 
 export const FLUSHED_NOTE = "#FLUSHED\r\n";
+export const EVERYWHERE_NOTE = "#EVERYWHERE ";
 
 export type Filter =
   | { readonly kind: "slots"; readonly ranges: readonly SlotRange[] }
@@ -37,6 +41,8 @@ export type Subscription = {
   readonly name: string;
   /** The replica has the keys as of here; null if it needs a copy. */
   readonly from: Position | null;
+  /** It applies FLUSHDB, FLUSHALL and SWAPDB to its keys alone. Else they cost it a new copy. */
+  readonly runsFlushes?: boolean;
 };
 
 export function choiceOf(filter: Filter): KeyChoice {
@@ -58,10 +64,19 @@ export function takesKeyless(filter: Filter): boolean {
   return filter.kind === "prefixes" && filter.isInverse;
 }
 
+/** True if they are those of all scopes, and of the keys outside them. */
+export function coverAllKeys(filters: readonly Filter[]): boolean {
+  const scopes = filters.filter((filter) => filter.kind === "prefixes");
+  const taken = scopes.flatMap(({ isInverse, prefixes }) => (isInverse ? [] : prefixes));
+  return scopes.some(
+    ({ isInverse, prefixes }) => isInverse && prefixes.every((one) => taken.includes(one)),
+  );
+}
+
 /** Null if the text is no subscription. */
 export function parseSubscription(text: string): Subscription | null {
   try {
-    const { filter, from, name } = JSON.parse(text) as Subscription;
+    const { filter, from, name, runsFlushes } = JSON.parse(text) as Subscription;
     const isFilter =
       filter.kind === "slots"
         ? filter.ranges.every(isSlotRange)
@@ -69,7 +84,8 @@ export function parseSubscription(text: string): Subscription | null {
     const isPosition =
       from === null ||
       (typeof from.id === "string" && [from.offset, from.database].every(Number.isSafeInteger));
-    return isFilter && isPosition && typeof name === "string" ? { filter, from, name } : null;
+    if (!isFilter || !isPosition || typeof name !== "string") return null;
+    return { filter, from, name, runsFlushes: runsFlushes === true };
   } catch {
     // No JSON, or a member is missing.
     return null;

@@ -14,7 +14,14 @@ import { LOADING } from "../../server/dispatch/gate.ts";
 import { dropKeys } from "../../server/drop-keys.ts";
 import { loginWords } from "../handshake.ts";
 import { Inflow } from "../inflow.ts";
-import { choiceOf, FLUSHED_NOTE, type Position, type Subscription } from "./filter.ts";
+import {
+  choiceOf,
+  EVERYWHERE_NOTE,
+  FLUSHED_NOTE,
+  type Position,
+  type Subscription,
+} from "./filter.ts";
+import { Rendezvous } from "./rendezvous.ts";
 import { type Frame, SourceLink } from "./source-link.ts";
 
 const TURN_MS = 1;
@@ -59,6 +66,7 @@ export class FilteredReplica {
   private readonly plan: FollowPlan;
   private readonly inflow: Inflow;
   private readonly acknowledgeSoon: () => void;
+  private readonly rendezvous: Rendezvous;
   private applier: LogApplier;
   private link: SourceLink | null = null;
   private stopConnecting: (() => void) | null = null;
@@ -74,8 +82,10 @@ export class FilteredReplica {
   private flush: "none" | "in this frame" | "behind position" = "none";
   /** The offset in front of each change that `replaced` has yet to save; -1 for a copy. */
   private readonly unsaved: number[] = [];
-  /** The last turn has ended at a lock. */
+  /** The last turn has ended at a lock, or at a rendezvous. */
   private isStuck = false;
+  /** Takes the turn after that one, however often it is called. */
+  private retry: (() => void) | null = null;
   private waiters: { readonly offset: number; readonly done: () => void }[] = [];
   /** Frames that have ever been queued. */
   private queued = 0;
@@ -85,12 +95,19 @@ export class FilteredReplica {
   private saidMs = 0;
   private waitMs = 0;
 
-  constructor(parts: JournalDeps, plan: FollowPlan) {
+  constructor(parts: JournalDeps, plan: FollowPlan, replicas: () => readonly FilteredReplica[]) {
     this.parts = parts;
     this.plan = plan;
     this.inflow = new Inflow(parts);
     this.acknowledgeSoon = this.inflow.deferring(() => this.acknowledge());
     this.position = plan.from;
+    this.rendezvous = new Rendezvous({
+      filter: plan.filter,
+      all: () => replicas().map(({ rendezvous }) => rendezvous),
+      position: () => (this.link === null && this.frames.length === 0 ? null : this.position),
+      nowMs: () => this.nowMs,
+      wake: () => parts.soon(() => this.retry?.()),
+    });
     this.applier = this.newApplier();
     this.tick();
   }
@@ -107,11 +124,19 @@ export class FilteredReplica {
   private newApplier(): LogApplier {
     const { context, dispatcher } = this.parts;
     const session = new ApplySession(context, dispatcher);
+    const { rendezvous } = this;
+    session.followed = rendezvous;
     const noted = (line: string): void => {
       if (line === FLUSHED_NOTE) this.flush = "in this frame";
+      if (line.startsWith(EVERYWHERE_NOTE))
+        rendezvous.arrive(Number(line.slice(EVERYWHERE_NOTE.length)));
     };
     // The applier's `problem` ends the link, and is logged then.
-    return new LogApplier({ dispatcher, session, mayDiffer: () => false, failed: () => {}, noted });
+    return new LogApplier({
+      ...{ dispatcher, session, mayDiffer: () => false, failed: () => {}, noted },
+      mustWait: () => rendezvous.mustWait(),
+      ran: (hasFailed) => (hasFailed ? rendezvous.reset() : rendezvous.ran()),
+    });
   }
 
   /** Calls `done` once the keys are as of this offset of the source's log, or newer. */
@@ -166,7 +191,8 @@ export class FilteredReplica {
   private connect(): void {
     const { context, network } = this.parts;
     const { filter, name, place } = this.plan;
-    const subscription: Subscription = { filter, name, from: this.position };
+    const runsFlushes = filter.kind === "prefixes";
+    const subscription: Subscription = { filter, name, from: this.position, runsFlushes };
     const login = loginWords(context.config);
     const requests = [
       ...(login.length === 0 ? [] : [["AUTH", ...login]]),
@@ -327,6 +353,7 @@ export class FilteredReplica {
   private drop(): void {
     const { frames, parts, plan } = this;
     [this.position, this.keys, this.bytes] = [null, 0, 0];
+    this.rendezvous.reset();
     plan.advanced?.(true);
     if (this.link === null) plan.changed?.();
     this.showState();
@@ -357,11 +384,21 @@ export class FilteredReplica {
     return true;
   }
 
+  private turnLater(): void {
+    const retry = (): void => {
+      if (this.retry !== retry) return;
+      this.retry = null;
+      this.turn();
+    };
+    this.retry = retry;
+    this.parts.after(RETRY_MS, retry);
+  }
+
   private endTurn(isStuck = false): void {
-    const { after, soon } = this.parts;
+    const { soon } = this.parts;
     const { frames, runWaits } = this;
     this.isStuck = isStuck;
-    if (frames.length > 0 && isStuck) after(RETRY_MS, () => this.turn());
+    if (frames.length > 0 && isStuck) this.turnLater();
     else if (frames.length > 0) soon(() => this.turn());
     this.link?.pause(this.waitingBytes > WAITING_BYTES_MAX);
     const ran = this.queued - frames.length;

@@ -57,12 +57,17 @@ test("stops in front of what a filtered replica cannot run", () => {
   }
 });
 
-test("a FLUSHALL whose keys were named becomes a note, and only that one", () => {
-  const sieve = new Sieve(TABLE, A, 0, 0);
-  const picked = sieve.sift(bytesOf("MULTI; DEL a:1 b; PING FLUSHED; FLUSHALL; EXEC; FLUSHALL"));
+test("a FLUSHALL whose keys were named becomes a note", () => {
+  const picked = new Sieve(TABLE, A, 0, 0).sift(bytesOf("MULTI; DEL a:1 b; PING FLUSHED; EXEC"));
   const wanted = `${bytesOf("MULTI; SELECT 0; DEL a:1")}${FLUSHED_NOTE}${bytesOf("EXEC")}`;
   assert.equal(Buffer.from(picked).toString(), wanted);
-  assert.equal(sieve.obstacle, "flushall");
+});
+
+test("passes commands on whole databases on request, with their offset unless in a transaction", () => {
+  const sieve = new Sieve(TABLE, A, 100, 3, true);
+  const picked = sieve.sift(bytesOf("FLUSHALL; MULTI; INCR b; SWAPDB 0 1; EXEC"));
+  const flush = `${bytesOf("SELECT 3")}#EVERYWHERE 100\r\n${bytesOf("FLUSHALL")}${FLUSHED_NOTE}`;
+  assert.equal(Buffer.from(picked).toString(), flush + bytesOf("MULTI; SWAPDB 0 1; EXEC"));
 });
 
 test("a malformed subscription is none", () => {

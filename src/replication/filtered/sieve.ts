@@ -9,7 +9,7 @@ import type { CommandTable } from "../../commands/table.ts";
 import type { KeyChoice } from "../../keyspace/key-choice.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { RequestText } from "../../protocol/request-text.ts";
-import { choiceOf, type Filter, FLUSHED_NOTE, takesKeyless } from "./filter.ts";
+import { choiceOf, EVERYWHERE_NOTE, type Filter, FLUSHED_NOTE, takesKeyless } from "./filter.ts";
 
 const CR = 13;
 const ZERO = 48;
@@ -28,6 +28,7 @@ export class Sieve {
   private readonly commands: CommandTable;
   private readonly choice: KeyChoice;
   private readonly takesKeyless: boolean;
+  private readonly passesFlushes: boolean;
   private readonly input: RequestText = new RequestText();
   private readonly output: RequestText = new RequestText();
   private readonly args: Args = new Args();
@@ -40,13 +41,18 @@ export class Sieve {
   private inputDatabase: number;
   private outputDatabase = -1;
   private transaction: "none" | "unsent" | "sent" = "none";
-  /** The last command has said that all keys are deleted. */
-  private isFlushed = false;
 
-  constructor(commands: CommandTable, filter: Filter, offset: number, database: number) {
+  constructor(
+    commands: CommandTable,
+    filter: Filter,
+    offset: number,
+    database: number,
+    passesFlushes = false,
+  ) {
     this.commands = commands;
     this.choice = choiceOf(filter);
     this.takesKeyless = takesKeyless(filter);
+    this.passesFlushes = passesFlushes;
     this.offset = offset;
     this.inputOffset = offset;
     this.database = database;
@@ -114,18 +120,28 @@ export class Sieve {
     const command = this.commands.logged(args);
     if (command === null || !command.takes(args.count)) return;
     const { name } = command;
-    const isSpelledOut = this.isFlushed && name === "flushall";
-    this.isFlushed = name === "ping" && args.count === 2 && args.is(1, KEYS_FLUSHED);
-    if (isSpelledOut) return;
+    const isFlushed = name === "ping" && args.count === 2 && args.is(1, KEYS_FLUSHED);
     if (command.hasKeys) this.decideByKeys(command, start);
-    else if (this.isFlushed) this.output.raw(latin1Bytes(FLUSHED_NOTE));
+    else if (isFlushed) this.output.raw(latin1Bytes(FLUSHED_NOTE));
     else if (name === "select") this.inputDatabase = args.integer(1) ?? 0;
     else if (name === "multi") this.transaction = "unsent";
     else if (name === "exec") {
       if (this.transaction === "sent") this.pass(start);
       this.transaction = "none";
-    } else if (CHANGES_ALL.has(name)) this.obstacle = name;
+    } else if (CHANGES_ALL.has(name)) this.decideOnDatabases(name, start);
     else if (this.takesKeyless && name !== "ping" && name !== "replconf") this.pass(start);
+  }
+
+  private decideOnDatabases(name: string, start: number): void {
+    if (!this.passesFlushes) {
+      this.obstacle = name;
+      return;
+    }
+    this.prepare();
+    if (this.transaction === "none")
+      this.output.raw(latin1Bytes(`${EVERYWHERE_NOTE}${this.offset}\r\n`));
+    this.pass(start);
+    if (name === "flushall") this.output.raw(latin1Bytes(FLUSHED_NOTE));
   }
 
   private decideByKeys(command: Command, start: number): void {
