@@ -143,3 +143,12 @@ test("at a shutdown, the followers of a scope do not stand in for a whole replic
   stage.time.run(1000);
   assert.equal(replica.ask("STRLEN", "x:n"), "2000000");
 });
+
+test("DEBUG POPULATE writes nothing unless the member owns all of its keys", () => {
+  const { followers, owner } = begin({ scopes: "=n1, x:=n1, key:7=n2" });
+  assert.match(String(followers[0]!.ask("DEBUG", "POPULATE", 3, "x")), /^-MISDIRECTED/);
+  assert.equal(followers[0]!.ask("EXISTS", "x:0"), "0");
+  assert.match(String(owner.ask("DEBUG", "POPULATE", 8)), /^-MISDIRECTED/);
+  assert.equal(owner.ask("EXISTS", "key:0"), "0");
+  assert.equal(owner.ask("DEBUG", "POPULATE", 7), "OK");
+});

@@ -59,7 +59,7 @@ export class SeatMap {
   readonly roster: Roster;
   view: SeatsView;
   private readonly clock: Clock;
-  private readonly prefixes: readonly Uint8Array[];
+  readonly prefixes: readonly Uint8Array[];
   /** For writes whose replies have not left yet: the lease that ends first, and its seat or -1. */
   private admittedSeat = -1;
   private admittedUntilMs = 0;

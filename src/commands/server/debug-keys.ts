@@ -1,7 +1,7 @@
 /** DEBUG's subcommands about keys and the heap they are in. */
 
 import { Args } from "../../base/args.ts";
-import { latin1Bytes, writeLatin1 } from "../../base/bytes.ts";
+import { latin1, latin1Bytes, writeLatin1 } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { int64, int64ToNumber, isInt32 } from "../../base/int64.ts";
 import { checkHeap } from "../../keyspace/check/heap-check.ts";
@@ -14,6 +14,7 @@ import { NO_SUCH_KEY, OOM, unknownSubcommandOrArity } from "../../protocol/error
 import type { Reply } from "../../protocol/reply.ts";
 import { eachRecord, eachSegment, segmentFacts } from "../../structures/table-walks.ts";
 import { countOrReply, int64OrReply } from "../generic/integer-arguments.ts";
+import type { Session } from "../session.ts";
 import { isNumber, isString, readInteger, setString, stringLength } from "../string/value.ts";
 import type { DebugSubcommand } from "./debug-subcommand.ts";
 
@@ -196,12 +197,36 @@ function addSample(db: Database, request: Args, prefix: string, n: number, size:
   return true;
 }
 
-function populate(db: Database, args: Args, reply: Reply): void {
+/** In a quorum: why this member may not write one of the samples, or null. */
+function samplesRefusal(session: Session, prefix: string, count: number): string | null {
+  const { mustFinish, seats } = session.server;
+  if (seats === null || session.isApplying) return null;
+  // A scope's prefix may reach into the numbers, and is then the name of its first sample.
+  const firsts = seats.prefixes.map((one) =>
+    Number(latin1(one, 0, one.length).slice(prefix.length + 1)),
+  );
+  // If 0 to 9 are each in a scope, so are all longer numbers.
+  for (const n of [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, ...firsts]) {
+    if (!Number.isInteger(n) || n < 0 || n >= count) continue;
+    const key = latin1Bytes(`${prefix}:${n}`);
+    const seat = seats.seatOf(key, 0, key.length);
+    const refusal = seats.admit(seat, mustFinish);
+    if (refusal !== null) return refusal;
+  }
+  return null;
+}
+
+function populate(db: Database, args: Args, reply: Reply, session: Session): void {
   const count = countOrReply(args, 2, reply);
   if (Number.isNaN(count)) return;
   const size = args.count < 5 ? 0 : countOrReply(args, 4, reply);
   if (Number.isNaN(size)) return;
   const prefix = args.count < 4 ? PREFIX : args.text(3);
+  const refusal = samplesRefusal(session, prefix, count);
+  if (refusal !== null) {
+    reply.error(refusal);
+    return;
+  }
   const bytes = zeros(`${prefix}:${count}value:${count}`.length + size);
   const request = new Args();
   request.count = 3;

@@ -14,7 +14,7 @@ export type DebugSubcommand = {
 } & (
   | { locks: "none"; run(session: Session, args: Args, reply: Reply): void }
   /** "keys": all words behind the name are keys, and their shards are locked. */
-  | { locks: "keys" | "all"; run(db: Database, args: Args, reply: Reply): void }
+  | { locks: "keys" | "all"; run(db: Database, args: Args, reply: Reply, session: Session): void }
 );
 
 /** A number as C's atoi reads it, of argument `i`: what is no number is 0. */

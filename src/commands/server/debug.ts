@@ -72,9 +72,9 @@ export const DEBUG: CommandSpec = {
     if (subcommand?.locks === "none") subcommand.run(session, args, reply);
     else reply.error(unknownSubcommandOrArity(args));
   },
-  run(db: Database, args: Args, reply: Reply): void {
+  run(db: Database, args: Args, reply: Reply, session: Session): void {
     const subcommand = subcommandOf(args);
     if (subcommand === undefined || subcommand.locks === "none") return;
-    subcommand.run(db, args, reply);
+    subcommand.run(db, args, reply, session);
   },
 };
