@@ -33,6 +33,8 @@ export type Filter =
       readonly isInverse: boolean;
     };
 
+export type PrefixFilter = Extract<Filter, { kind: "prefixes" }>;
+
 export type { Position };
 
 export type Subscription = {

@@ -3,7 +3,10 @@
  * written to a file of its own, which stays until those have all of it. A start that finds half a
  * copy in them applies this file again. It has one annotation, and then the commands:
  *
- *   #ZH-COPY <generation> <offset> <bytes of the commands> [<prefix of a removed scope, in hex>]
+ *   #ZH-COPY <generation> <offset> <bytes of the commands> [!]<prefixes>
+ *
+ * The prefixes, in hex and with commas, say which keys it replaces, since `scopes` may have changed
+ * by then. With "!" those are the keys outside them.
  */
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import type { Done, InputFile, OutputFile } from "../../env/disk.ts";
@@ -11,16 +14,27 @@ import { LogApplier } from "../../journal/apply.ts";
 import { ApplySession } from "../../journal/apply-session.ts";
 import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { PrefixFilter } from "../filtered/filter.ts";
 import type { Position } from "./position.ts";
 
-const HEADER = /^#ZH-COPY (\d+) (\d+) (\d+)(?: ([0-9a-f]+))?\r\n/;
+const HEADER = /^#ZH-COPY (\d+) (\d+) (\d+)(?: (!?[0-9a-f,]*))?\r\n/;
 const READ_BYTES: number = 1 << 16;
 const LOCK_RETRY_MS = 1;
 const REMOVE_RETRY_MS = 100;
 const DAMAGED = "it is damaged";
 
-/** `prefix` is given for a scope that is not in the configuration. */
-export type CopyHeader = Position & { readonly prefix?: string };
+export type CopyHeader = Position & { readonly filter: PrefixFilter };
+
+function filterText({ isInverse, prefixes }: PrefixFilter): string {
+  const hex = prefixes.map((prefix) => Buffer.from(prefix, "latin1").toString("hex"));
+  return (isInverse ? "!" : "") + hex.join();
+}
+
+function parseFilter(text: string): PrefixFilter {
+  const hex = text.match(/\w+/g) ?? [];
+  const prefixes = hex.map((prefix) => Buffer.from(prefix, "hex").toString("latin1"));
+  return { kind: "prefixes", prefixes, isInverse: text.startsWith("!") };
+}
 
 export class CopyFile {
   private readonly files: JournalDeps;
@@ -54,7 +68,7 @@ export class CopyFile {
 
   /** Calls back once the copy is on the disk, or cannot be. */
   write(
-    { generation, offset, prefix }: CopyHeader,
+    { filter, generation, offset }: CopyHeader,
     pieces: readonly Uint8Array[],
     done: Done,
   ): void {
@@ -77,8 +91,9 @@ export class CopyFile {
       return;
     }
     const bytes = pieces.reduce((sum, { length }) => sum + length, 0);
-    const scope = prefix === undefined ? "" : ` ${Buffer.from(prefix, "latin1").toString("hex")}`;
-    const header = latin1Bytes(`#ZH-COPY ${generation} ${offset} ${bytes}${scope}\r\n`);
+    const header = latin1Bytes(
+      `#ZH-COPY ${generation} ${offset} ${bytes} ${filterText(filter)}\r\n`,
+    );
     this.fill(opened.file, [header, ...pieces.filter(({ length }) => length > 0)], (error) => {
       opened.file.close();
       if (error === null) {
@@ -121,7 +136,7 @@ export class CopyFile {
 
   /** Runs the commands, once `drop` has made room. `done` gets null if the keys are not whole. */
   apply(
-    drop: (dropped: Done, prefix: string | undefined) => void,
+    drop: (dropped: Done, filter: PrefixFilter | null) => void,
     done: (position: Position | null) => void,
   ): void {
     const { context, disk } = this.files;
@@ -140,13 +155,13 @@ export class CopyFile {
     const { file } = opened;
     const head = new Uint8Array(READ_BYTES);
     file.read(head, (length, error) => {
-      const [line = "", generation, offset, bytes, hex] =
+      const [line = "", generation, offset, bytes, filter] =
         HEADER.exec(latin1(head, 0, length)) ?? [];
       position = { generation: Number(generation), offset: Number(offset) };
       const dropped: Done = (problem) =>
         problem === null ? this.run(file, head.slice(line.length, length), end) : end(problem);
       if (error !== null || line.length + Number(bytes) !== file.size) end(error ?? DAMAGED);
-      else drop(dropped, hex && Buffer.from(hex, "hex").toString("latin1"));
+      else drop(dropped, filter === undefined ? null : parseFilter(filter));
     });
   }
 

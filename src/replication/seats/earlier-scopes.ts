@@ -10,7 +10,7 @@ import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
 import { setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";
-import { choiceOf, type Filter } from "../filtered/filter.ts";
+import { choiceOf, type PrefixFilter } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
 import { CopyFile } from "./copy-file.ts";
 import { comparePositions, NOTHING, type Position } from "./position.ts";
@@ -61,7 +61,7 @@ export function outsideKey(prefixes: readonly string[]): string {
   return scopeKey("") + keyOf(prefixes.join());
 }
 
-function filterOf(prefix: string): Filter {
+function filterOf(prefix: string): PrefixFilter {
   return { kind: "prefixes", prefixes: [prefix], isInverse: false };
 }
 
@@ -130,10 +130,10 @@ export class EarlierScopes {
   }
 
   private recover(key: string, file: CopyFile): void {
-    const drop = (dropped: Done, prefix: string | undefined): void => {
-      if (prefix === undefined) dropped("the prefixes have changed");
+    const drop = (dropped: Done, filter: PrefixFilter | null): void => {
+      if (filter === null) dropped("the prefixes have changed");
       else if (!this.earlier.has(key)) dropped("other seats have taken its keys over");
-      else this.host.copies.drop(filterOf(prefix), () => dropped(null));
+      else this.host.copies.drop(filter, () => dropped(null));
     };
     this.keep(key, null);
     this.recoveries++;
@@ -192,7 +192,7 @@ export class EarlierScopes {
       ...{ place, filter, from: null, name: FETCHER + files.context.seats!.roster.self.id },
       hasOldCopy: () => own.generation > 0,
       keepCopy: ({ pieces }, kept) =>
-        this.copyFileOf(key).write({ ...position, prefix }, pieces, kept),
+        this.copyFileOf(key).write({ ...position, filter }, pieces, kept),
       beforeDrop: (goOn) =>
         isContained ? goOn() : setKeysAside(files, prefix, choiceOf(filter), goOn),
       advanced: () => this.keep(key, replica.position === null ? null : position),

@@ -12,7 +12,7 @@ import type { SeatNote } from "../../journal/position-notes.ts";
 import { hasKeys, setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";
 import type { Feed } from "../filtered/feed.ts";
-import { choiceOf, type Filter, type Position as LogPosition } from "../filtered/filter.ts";
+import { choiceOf, type Position as LogPosition, type PrefixFilter } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
 import { ScopeTerm } from "../sync/scope-term.ts";
 import { CopyFile } from "./copy-file.ts";
@@ -32,7 +32,7 @@ export type ScopeParts = {
   readonly seat: number;
   readonly prefix: string;
   readonly key: string;
-  readonly filter: Filter;
+  readonly filter: PrefixFilter;
   noteSeat(key: string, note: SeatNote): void;
   logEnd(): number;
   journal(): Journal;
@@ -321,7 +321,7 @@ export class ScopeStream implements SeatStream {
       ...{ place, filter, name, from, changed },
       hasOldCopy: () => this.position.generation > 0 || this.unranked !== "none",
       keepCopy: ({ pieces, position }, kept) =>
-        this.copyFile.write({ ...origin.start, offset: position.offset }, pieces, kept),
+        this.copyFile.write({ ...origin.start, offset: position.offset, filter }, pieces, kept),
       beforeDrop: (goOn) => this.setAside(origin, goOn),
       advanced: (hasChanged) => {
         if (hasChanged || this.position.generation !== this.notedGeneration) this.note();
