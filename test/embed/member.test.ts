@@ -99,12 +99,11 @@ const FLUSHER = `
   }, 20);`;
 
 for (const request of ["FLUSHALL", "SWAPDB 0 1"]) {
-  test(`a write after a large ${request} outlives a killed owner with appendonly`, async (t) => {
+  test(`a write after a large ${request} outlives a killed owner`, async (t) => {
     const [a, b] = await planTrio(t, { scopes: "=a|b, billing:=a|b" });
     await b.start();
     const options = JSON.stringify({
       ...memberOptions(a),
-      appendonly: true,
       enableDebugCommand: "yes",
     });
     const words = ["--input-type=module", "-e", FLUSHER, options, request];
@@ -115,3 +114,32 @@ for (const request of ["FLUSHALL", "SWAPDB 0 1"]) {
     await b.untilSays("DBSIZE", ":1");
   });
 }
+
+const COUNTER = `
+  const { workerData: { handle, index } } = process.getBuiltinModule("node:worker_threads");
+  import(index).then(({ open }) => {
+    const store = open({ handle });
+    for (let n = 0; n < 100; n++) store.incr("n");
+    process.kill(process.pid, "SIGKILL");
+  });`;
+
+test("the writes of another thread outlive a killed owner", async (t) => {
+  const [a, b] = await planTrio(t, { scopes: "=a|b" });
+  await b.start();
+  const program = `
+    import { Worker } from "node:worker_threads";
+    const index = ${JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href)};
+    const store = (await import(index)).open(${JSON.stringify(memberOptions(a))});
+    const timer = setInterval(async () => {
+      try { store.set("n", "0"); } catch { return; }
+      clearInterval(timer);
+      await store.callAsync("WAIT", 1, 0);
+      new Worker(${JSON.stringify(COUNTER)}, { eval: true, workerData: { handle: store.handle, index } });
+    }, 20);`;
+  const application = spawn(process.execPath, ["--input-type=module", "-e", program], {
+    stdio: "inherit",
+  });
+  t.after(() => application.kill("SIGKILL"));
+  assert.deepEqual(await once(application, "exit"), [null, "SIGKILL"]);
+  await b.untilSays("GET n", "100");
+});

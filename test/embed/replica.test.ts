@@ -6,7 +6,8 @@ import { startServer } from "../../src/testing/server.ts";
 import { line } from "../quorum/members.ts";
 import { linked, say, until } from "../replication/support.ts";
 import { needs } from "../support/environment.ts";
-import { startRedis, startZeroHop } from "../support/servers.ts";
+import { freePort } from "../support/ports.ts";
+import { runProgram, startRedis, startZeroHop } from "../support/servers.ts";
 
 test("a replica follows through a restart of its primary, and refuses writes", async (t) => {
   const server = await startServer({ requirepass: "p@ss", data: { old: "1" } });
@@ -77,4 +78,23 @@ test("a store refuses min-sync-replicas, since its calls cannot wait for replica
   const store = open();
   t.after(() => store.close());
   assert.throws(() => store.call("CONFIG", "SET", "min-sync-replicas", 1), /cannot wait/);
+});
+
+test("a call returns once the replica's socket has its write", async (t) => {
+  const port = await freePort();
+  const replica = await openReplica(`redis://127.0.0.1:${port}`, { waitForSync: false });
+  t.after(() => replica.close());
+  const index = new URL("../../src/entries/index.js", import.meta.url).href;
+  const program = `
+    const { open } = await import(${JSON.stringify(index)});
+    const store = open({ listen: "127.0.0.1:${port}" });
+    store.set("n", "0");
+    await store.callAsync("WAIT", 1, 0);
+    for (let n = 0; n < 100; n++) store.incr("n");
+    process.kill(process.pid, "SIGKILL");`;
+  const { signal } = await runProgram(process.execPath, ["--input-type=module", "-e", program]);
+  assert.equal(signal, "SIGKILL");
+  const info = (): string => String(replica.call("INFO", "replication"));
+  await until("the link is down", async () => info().includes("master_link_status:down"));
+  assert.equal(replica.get("n"), "100");
 });

@@ -266,7 +266,7 @@ export class StoreNode {
       this.hurry(() => !persistence.isFlushing);
       if (persistence.isFlushing) return NOT_TAKEN;
     }
-    const error = context.config.flag("appendonly") ? this.commit() : null;
+    const error = this.awaitsCommit ? this.commit() : null;
     if (context.seats !== null && this.tenure.losses !== losses) return LAPSED;
     if (error !== null || this.world.clock.monotonicMs() - this.turnMs < TURN_MS) return error;
     this.aside(() => {
@@ -276,12 +276,24 @@ export class StoreNode {
     return null;
   }
 
+  /**
+   * Plain replicas alone do not make other threads wait for the first handle's, which may be
+   * waiting for them. That of a member must run anyway, to keep its lease.
+   */
+  private get awaitsCommit(): boolean {
+    const { handle } = this;
+    const { config, replication, seats } = handle.server.context;
+    if (seats !== null || config.flag("appendonly")) return true;
+    if (replication.replicas.length === 0) return false;
+    return handle.row === 0 || handle.neighbours().some((node) => node.handle.row === 0);
+  }
+
   /** The writes of other threads wait for the first handle's, which may do nothing but read. */
   private afterRead(): null {
     const { handle } = this;
-    const { commitPoint: point, config } = handle.server.context;
+    const { commitPoint: point } = handle.server.context;
     if (handle.row !== 0 || point === null || point.isCommitted(point.tail)) return null;
-    if (config.flag("appendonly")) this.aside(() => void this.turn());
+    if (this.awaitsCommit) this.aside(() => void this.turn());
     return null;
   }
 
