@@ -59,9 +59,10 @@ export function lzfCompress(
   nextPlace += length;
   const limit = at + most;
   const last = end - WORD;
-  let out = at;
-  let literals = start;
-  let i = start;
+  // Without `| 0`, V8 keeps parameters tagged in the loop, and takes minimums in doubles.
+  let out = at | 0;
+  let literals = start | 0;
+  let i = literals;
   while (i <= last) {
     const triple = from.getInt32(i, true) & 0xffffff;
     const hash = Math.imul(triple, 0x9e3779b1) >>> shift;
@@ -76,7 +77,7 @@ export function lzfCompress(
       i += 1 + Math.min((i - literals) >> SKIP_SHIFT, SKIP_MAX);
       continue;
     }
-    const next = endOfMatch(from, i + COPY_MIN, Math.min(end, i + COPY_MAX), distance);
+    const next = endOfMatch(from, i + COPY_MIN, Math.min(end | 0, (i + COPY_MAX) | 0), distance);
     out = putLiterals(from, literals, i, to, out, limit);
     if (out === 0) return 0;
     out = putCopy(distance - 1, next - i - 2, to, out, limit);
@@ -112,7 +113,7 @@ function putLiterals(
   if (at + pieces + end - start > limit) return 0;
   let out = at;
   for (let i = start; i < end; i += LITERALS_MAX) {
-    const length = Math.min(end - i, LITERALS_MAX);
+    const length = Math.min((end - i) | 0, LITERALS_MAX);
     to.setUint8(out, length - 1);
     copyWords(to, out + 1, from, i, length);
     out += 1 + length;
@@ -138,7 +139,7 @@ function putCopy(
 /** Length of the text that a stream stands for, -1 if it is none. It reads nothing else. */
 export function lzfLength(from: Uint8Array, start: number, end: number): number {
   let length = 0;
-  for (let at = start; at < end; ) {
+  for (let at = start | 0; at < end; ) {
     const control = from[at++]!;
     if (control < LITERALS_MAX) {
       at += control + 1;
@@ -166,8 +167,8 @@ export function lzfDecompress(
   to: DataView,
   at: number,
 ): number {
-  let out = at;
-  for (let i = start; i < end; ) {
+  let out = at | 0;
+  for (let i = start | 0; i < end; ) {
     const control = from.getUint8(i++);
     if (control < LITERALS_MAX) {
       copyWords(to, out, from, i, control + 1);
