@@ -1,5 +1,6 @@
 /** Row `bulk`: how long work on the whole dataset takes, and what a client feels meanwhile. */
 import { execFile } from "node:child_process";
+import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Cluster } from "ioredis";
 import { type Control, info } from "../control.ts";
@@ -19,6 +20,8 @@ const HOST = "127.0.0.1";
 const SLOT_RANGES = ["0 5460", "5461 10922", "10923 16383"];
 const CLUSTER_KEYS_MAX = 100_000;
 const SETS_AT_ONCE = 1000;
+/** Else the first snapshot would be charged with compiling the client's commands. */
+const WARM_UP_MS = 5000;
 
 /** A smoke run starts six servers, and a thread is half the cost of a start. */
 function threadsOf({ smoke, threads }: Options): number {
@@ -47,6 +50,7 @@ async function measureDataset(options: Options, kind: Subject): Promise<Figures>
   return withTargets([planOf(options, kind, ...words)], async ([primary]) => {
     const { control, server } = primary!;
     await control.call("DEBUG", "POPULATE", String(keys), "key", String(options.values[0]));
+    await standBy(control, keys, () => delay(options.smoke ? 0 : WARM_UP_MS));
     const save = await standBy(control, keys, async () => {
       await control.call("BGSAVE");
       await untilInfo(control, "persistence", "rdb_bgsave_in_progress", "0");
