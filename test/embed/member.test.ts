@@ -134,7 +134,8 @@ test("the writes of another thread outlive a killed owner", async (t) => {
       try { store.set("n", "0"); } catch { return; }
       clearInterval(timer);
       await store.callAsync("WAIT", 1, 0);
-      new Worker(${JSON.stringify(COUNTER)}, { eval: true, workerData: { handle: store.handle, index } });
+      const workerData = { handle: store.handle, index };
+      new Worker(${JSON.stringify(COUNTER)}, { eval: true, workerData });
     }, 20);`;
   const application = spawn(process.execPath, ["--input-type=module", "-e", program], {
     stdio: "inherit",
