@@ -5,7 +5,7 @@ import type { Reply } from "../protocol/reply.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 
 /** A listener or a connection, which ends with its handle. */
-export type Ending = { halt(): void; close(): Promise<void> };
+export type Ending = { readonly isListener?: true; halt(): void; close(): Promise<void> };
 
 export type CallHost = {
   readonly server: ServerThread;

@@ -8,7 +8,7 @@ export class GuestHost {
   readonly isBlocking: true = true;
   /** The last warning that a server would have logged. */
   lastWarning = "";
-  /** Listeners, which end with the handle. */
+  /** Listeners, blocked calls and subscriptions, which end with the handle. */
   readonly endings: Set<Ending> = new Set();
   /** The score is the application's. */
   readonly oomScore: OomScoreFile = {
@@ -40,7 +40,7 @@ export class GuestHost {
   /** A client may not end the application; it ends what it can reach. */
   shutdown(): void {
     soon(() => {
-      for (const ending of this.endings) void ending.close();
+      for (const ending of this.endings) if (ending.isListener) void ending.close();
     });
   }
 

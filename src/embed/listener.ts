@@ -128,6 +128,7 @@ export type Place = {
 };
 
 export class Listener implements Ending {
+  readonly isListener: true = true;
   listening: Listening | null = null;
   private readonly thread: StoreThread;
   private readonly place: Place;

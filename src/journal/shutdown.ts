@@ -46,6 +46,14 @@ export class Shutdown {
   prepare(options: EndOptions, done: Done): void {
     const { after, context, isBlocking } = this.parts;
     const { config, store } = context;
+    const isWanted =
+      options.saves === "save" || (options.saves === "as-configured" && config.text("save") !== "");
+    if (options.keepsRunning) {
+      if (isWanted && this.hasData)
+        this.snapshot.save((error) => done(options.forces ? null : error));
+      else done(null);
+      return;
+    }
     let isOver = false;
     const end: Done = (error) => {
       if (isOver) return;
@@ -61,10 +69,14 @@ export class Shutdown {
       if (isScriptLate(store.control) && !this.killLateRead() && mayLeave) this.journals.sync(end);
       else after(POLL_MS, watchScript);
     };
-    const isWanted =
-      options.saves === "save" || (options.saves === "as-configured" && config.text("save") !== "");
     this.save(options, isWanted, end);
     if (!isBlocking) watchScript();
+  }
+
+  /** Half a dataset must not replace the files. */
+  private get hasData(): boolean {
+    const { files, gate } = this.parts.context;
+    return (gate.reasons & LOADING) === 0 && files.get("emptied") === 0;
   }
 
   /** Those of snapshots and syncs under way, which will never be whole. */
@@ -84,10 +96,8 @@ export class Shutdown {
 
   private save({ forces, isNow }: EndOptions, isWanted: boolean, done: Done): void {
     const { after, context, isBlocking, settings } = this.parts;
-    const { config, files, gate } = context;
+    const { config, files } = context;
     const failures = files.get("rewrite_failures");
-    // Half a dataset must not replace the files.
-    const hasData = (): boolean => (gate.reasons & LOADING) === 0 && files.get("emptied") === 0;
     const refuse = (error: string, warning: string): void => {
       context.log("warning", warning);
       settings.freeze(false);
@@ -100,7 +110,7 @@ export class Shutdown {
         done("the shutdown was aborted");
         return;
       }
-      const lacksBase = config.flag("appendonly") && !this.appendOnly.isComplete && hasData();
+      const lacksBase = config.flag("appendonly") && !this.appendOnly.isComplete && this.hasData;
       if (error === null && !forces && !isBlocking && lacksBase) {
         after(POLL_MS, () => end(files.get("rewrite_failures") > failures ? NO_BASE : null));
         return;
@@ -115,7 +125,7 @@ export class Shutdown {
       });
     };
     const save = (position: Position | null): void => {
-      if (!isWanted || !context.isFrozen || !hasData()) {
+      if (!isWanted || !context.isFrozen || !this.hasData) {
         end(null);
         return;
       }

@@ -31,6 +31,8 @@ export type EndOptions = {
   readonly isNow?: boolean;
   /** Refuses while this node has slots of a cluster. */
   readonly isSafe?: boolean;
+  /** An embedded store outlives SHUTDOWN: only the snapshot is saved, and writes go on. */
+  readonly keepsRunning?: boolean;
   readonly saves: "save" | "nosave" | "as-configured";
   /** Ends though the dataset could not be saved. */
   readonly forces: boolean;

@@ -9,6 +9,8 @@ import type { CommandSpec } from "../spec.ts";
 import type { EndOptions } from "./host.ts";
 
 const FAILED = "ERR Errors trying to SHUTDOWN. Check logs.";
+const EMBEDDED_MEMBER =
+  "ERR This embedded store is a member of a quorum: only its application can close it.";
 const SHUTDOWN_WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT", "FAILOVER", "SAFE"] as const;
 
 type Shutdown = EndOptions & {
@@ -80,7 +82,12 @@ export const SHUTDOWN: CommandSpec = {
       return;
     }
     const { cluster, seats, services } = session.server;
-    const { persistence, process, running } = services;
+    const { persistence, process, running, settings } = services;
+    // Without its listeners it would keep its lease, but have no followers.
+    if (settings.isEmbedded && seats !== null) {
+      reply.error(EMBEDDED_MEMBER);
+      return;
+    }
     if (shutdown.handsOver && cluster === null && seats === null) {
       reply.error("ERR SHUTDOWN FAILOVER is only supported in cluster mode.");
       return;
@@ -98,7 +105,7 @@ export const SHUTDOWN: CommandSpec = {
     }
     const answer = session.hold();
     const end = (): void =>
-      persistence.prepareEnd(shutdown, (error) =>
+      persistence.prepareEnd({ ...shutdown, keepsRunning: settings.isEmbedded }, (error) =>
         answer((late) => {
           if (error === null) {
             session.closeAfterReply();
