@@ -194,7 +194,8 @@ export class Store extends Database {
   /**
    * Closes this handle and what it listens on. The last handle of a store that is closed frees its
    * memory. Calls on a closed handle throw. It is closed when this returns, or where it listens,
-   * when the promise is fulfilled: clients are answered first, and replicas catch up.
+   * when the promise is fulfilled: clients are answered first, and replicas catch up. With
+   * replicas or in a quorum, writes throw meanwhile.
    */
   close(): Promise<void> {
     this.closing ??= this.closeAll().catch((error: unknown) => {
@@ -211,7 +212,11 @@ export class Store extends Database {
     const { endings } = thread;
     this.subscriber.close();
     // Without them, the handle is closed when this returns.
-    if (endings.size > 0) await Promise.all([...endings].map((ending) => ending.close()));
+    if (endings.size > 0) {
+      thread.breakIfCutOff();
+      thread.guarded(() => thread.node.stopReplicatedWrites());
+      await Promise.all([...endings].map((ending) => ending.close()));
+    }
     thread.close();
   }
 

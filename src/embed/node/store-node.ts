@@ -18,7 +18,8 @@ import { SUBSYSTEMS } from "../../node/subsystems.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { DRAIN } from "../../replication/drain.ts";
 import { OFFSET } from "../../replication/waits.ts";
-import { LOG_FAILS } from "../../server/dispatch/gate.ts";
+import { barrier } from "../../server/dispatch/barrier.ts";
+import { CLOSING, LOG_FAILS } from "../../server/dispatch/gate.ts";
 import { busPortOf, Coordinator } from "../../server/threads/coordinator.ts";
 import { type Answer, LISTEN, type Question, type Topic } from "../../server/threads/rpc.ts";
 import type { SharedState } from "../../server/threads/shared-state.ts";
@@ -46,6 +47,9 @@ const REOPEN_MS: number = RETRY_MS + 50;
 const OWN_PORT =
   "The port of an embedded store belongs to its application: use listen() and close().";
 const FIRST_CLOSED = "MISCONF The handle that made this store is closed, and its journal with it";
+const IS_CLOSING = "CLOSED The store is closing, and its replicas would not get this write";
+const JOURNAL_ENDED =
+  "MISCONF The write is made, but may be lost: the handle that made this store is closed";
 const NO_BASE = "the append-only file has no base";
 const NOT_LOGGED = "MISCONF The write is made, but the append-only file cannot be written";
 const NOT_TAKEN =
@@ -239,7 +243,7 @@ export class StoreNode {
   /** Waits until all changes so far may be acknowledged. Returns the error for a call, or null. */
   private commit(): string | null {
     const { handle } = this;
-    const { commitPoint, gate } = handle.server.context;
+    const { commitPoint, files, gate } = handle.server.context;
     if (commitPoint === null) return null;
     const place = commitPoint.tail;
     let isCommitted = false;
@@ -249,7 +253,9 @@ export class StoreNode {
     };
     this.hurry(isOver, () => commitPoint.block(place, POLL_MS));
     if (isCommitted) return null;
-    return (gate.reasons & LOG_FAILS) !== 0 ? NOT_LOGGED : NOT_TAKEN;
+    if ((gate.reasons & LOG_FAILS) === 0) return NOT_TAKEN;
+    const hasEnded = handle.members.creator !== "open" && files.get("log_failed") === 0;
+    return hasEnded ? JOURNAL_ENDED : NOT_LOGGED;
   }
 
   /**
@@ -295,6 +301,27 @@ export class StoreNode {
     if (handle.row !== 0 || point === null || point.isCommitted(point.tail)) return null;
     if (this.awaitsCommit) this.aside(() => void this.turn());
     return null;
+  }
+
+  /** Before the links of replicas end: refuses new writes, and waits for those under way. */
+  stopReplicatedWrites(): void {
+    const { context, dispatcher, settings } = this.handle.server;
+    if (this.handle.row > 0) return;
+    context.controlLog.take();
+    const { replication, seats, store } = context;
+    const isFollowed = replication.primary === null && replication.replicas.length > 0;
+    if (seats === null && !isFollowed) return;
+    settings.setReason(CLOSING, true, IS_CLOSING);
+    const soon = (run: () => void): void => this.world.soon(run);
+    barrier({ store, locks: dispatcher.locks, isBlocking: true, soon }).afterInFlightWrites(
+      () => {},
+    );
+  }
+
+  /** The journal has ended. If the handles that stay must not write, LOG_FAILS says so by now. */
+  private endClosing(): void {
+    const { context, settings } = this.handle.server;
+    if ((context.gate.reasons & CLOSING) !== 0) settings.setReason(CLOSING, false);
   }
 
   /** Gives replicas `shutdown-timeout` to get all that was written, as a server's shutdown does. */
@@ -367,6 +394,7 @@ export class StoreNode {
     if (isOrphaned) {
       settings.setJournal(null, 0);
       settings.changeReplicationId();
+      this.endClosing();
     }
     // A member's write that still waits for room must not be acknowledged.
     if (hasRingReader || isMember) return;
@@ -400,6 +428,7 @@ export class StoreNode {
       if (this.isCreator) members.creator = "open";
       throw error;
     }
+    if (this.handle.row === 0) this.handle.guarded(() => this.endClosing());
   }
 
   private awaitLogSwitch(): void {
@@ -431,11 +460,13 @@ export class StoreNode {
     }
     if (problem !== null) throw new StoreError(`DATA The store could not be saved: ${problem}`);
     if (!endsJournal) return;
-    if (isLogged || context.seats !== null)
-      this.handle.work(() => settings.setReason(LOG_FAILS, true, FIRST_CLOSED));
+    const endsWrites = isLogged || context.seats !== null;
+    // LOG_FAILS would also fail the calls that wait for the commit which follows.
+    if (endsWrites) this.handle.work(() => settings.setReason(CLOSING, true, FIRST_CLOSED));
     // This lets the calls of other threads end, and gives the file and the replicas the rest.
     this.finish((done) => persistence.prepareEnd({ saves: "nosave", forces: true }, done));
     this.handle.work(() => {
+      if (endsWrites) settings.setReason(LOG_FAILS, true, FIRST_CLOSED);
       settings.setJournal(null, 0);
       settings.freeze(false);
       settings.changeReplicationId();

@@ -26,6 +26,8 @@ export const AGING = 4096;
 export const JOURNAL_FULL = 2048;
 /** This primary has `min-sync-replicas`. */
 export const SYNC_REPLICAS = 8192;
+/** The handle that keeps the journal of an embedded store is closing. */
+export const CLOSING = 16384;
 const DISK: number = SNAPSHOT_FAILS | LOG_FAILS;
 
 export const NO_REPLICAS_ERROR = "NOREPLICAS Not enough good replicas to write.";
@@ -38,7 +40,7 @@ const LOADING_ERROR = "LOADING Redis is loading the dataset in memory";
 export class Gate {
   /** Sum of the reasons that hold. */
   reasons = 0;
-  /** What is answered for a reason that says why the disk fails. */
+  /** What is answered for a reason that comes with its own text. */
   private readonly errors: Map<number, string> = new Map();
   /** NO_REPLICAS says that a number is wanted, and this whether there are fewer now. */
   lacksReplicas: () => boolean = () => false;
@@ -73,6 +75,7 @@ export class Gate {
     if ((reasons & DISK) !== 0 && isRefusedByDisk) {
       return this.errors.get(reasons & SNAPSHOT_FAILS ? SNAPSHOT_FAILS : LOG_FAILS)!;
     }
+    if (isWrite && (reasons & CLOSING) !== 0) return this.errors.get(CLOSING)!;
     if (isWrite && (reasons & NO_REPLICAS) !== 0 && this.lacksReplicas()) return NO_REPLICAS_ERROR;
     if (isWrite && (reasons & READONLY) !== 0) return READONLY_ERROR;
     if ((reasons & STALE) !== 0 && (flagBits & FLAG_STALE) === 0) return STALE_ERROR;
