@@ -6,117 +6,24 @@
 
 import { StoreError } from "../api/errors.ts";
 import { errorText } from "../env/config-host.ts";
-import type { Link, LinkHandler } from "../env/env.ts";
 import {
   type Listener as Listening,
   listenAt,
   listenTcp,
   listenUnix,
 } from "../env/sockets/listen.ts";
-import { linkOf, type StartableLink } from "../env/sockets/net-link.ts";
+import { linkOf } from "../env/sockets/net-link.ts";
 import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import { systemTimers } from "../env/system.ts";
 import { UNIX_PATH_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import type { Ending } from "./call-host.ts";
+import { GuardedLink } from "./guarded-link.ts";
 import { hearBell } from "./sessions/bell.ts";
 import type { StoreThread } from "./store-thread.ts";
 
 /** How long closing waits for replies that are on their way. */
 const DRAIN_MS = 1000;
-
-/** What a session writes to: a socket whose callbacks go through `guarded`. */
-class GuardedLink implements Link {
-  readonly socket: StartableLink;
-  readonly remote: string;
-  readonly local: string;
-  readonly descriptor: number;
-  session: ClientSession | null = null;
-  private readonly thread: StoreThread;
-  private readonly gone: (link: GuardedLink) => void;
-  /** What is to be called for each write of bytes that stay where they are and are not sent yet. */
-  private readonly lent: Map<number, () => void> = new Map();
-  private lentLast = 0;
-
-  constructor(thread: StoreThread, socket: StartableLink, gone: (link: GuardedLink) => void) {
-    this.thread = thread;
-    this.socket = socket;
-    this.remote = socket.remote;
-    this.local = socket.local;
-    this.descriptor = socket.descriptor;
-    this.gone = gone;
-  }
-
-  /** Starts reading for a session. */
-  start(session: ClientSession): void {
-    const { thread } = this;
-    this.session = session;
-    const handler: LinkHandler = {
-      onData: (chunk, length) => thread.guarded(() => session.onData(chunk, length)),
-      onDrain: () => thread.guarded(() => session.onDrain()),
-      onEnd: () => thread.guarded(() => session.onEnd()),
-      onClose: () => {
-        thread.guarded(() => session.onClose());
-        this.gone(this);
-      },
-    };
-    this.socket.handler = handler;
-    this.socket.start();
-  }
-
-  write(source: Uint8Array, start: number, end: number): boolean {
-    return this.socket.write(source, start, end);
-  }
-
-  writeShared(chunk: Uint8Array, done: () => void): void {
-    const number = ++this.lentLast;
-    this.lent.set(number, done);
-    this.socket.writeShared(chunk, () => {
-      if (this.lent.delete(number)) this.thread.guarded(done);
-    });
-  }
-
-  /**
-   * Closes at once, and gives back what writes of long replies hold: the system tells later that
-   * they failed, when the handle may be closed already.
-   */
-  cut(): void {
-    this.socket.destroy();
-    const lent = [...this.lent.values()];
-    this.lent.clear();
-    this.thread.guarded(() => {
-      for (const done of lent) done();
-    });
-  }
-
-  pending(): number {
-    return this.socket.pending();
-  }
-
-  unsent(): number {
-    return this.socket.unsent();
-  }
-
-  inTransit(): number {
-    return this.socket.inTransit?.() ?? 0;
-  }
-
-  pause(): void {
-    this.socket.pause();
-  }
-
-  resume(): void {
-    this.socket.resume();
-  }
-
-  end(): void {
-    this.socket.end();
-  }
-
-  destroy(): void {
-    this.socket.destroy();
-  }
-}
 
 export type Place = {
   /** A unix socket; empty for TCP. */

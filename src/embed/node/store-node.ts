@@ -8,6 +8,7 @@ import { StoreError } from "../../api/errors.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/disk.ts";
 import { MemoryDisk } from "../../env/memory-disk.ts";
+import type { PolledOutput } from "../../env/sockets/polled-output.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
 import { RETRY_MS } from "../../journal/append-file.ts";
@@ -68,6 +69,8 @@ export type NodeHandle = CallHost & {
 export class StoreNode {
   readonly tasks: HandleTasks = new HandleTasks();
   readonly lastRing: LastRing = new LastRing();
+  /** To replicas and the followers of scopes. */
+  readonly streams: PolledOutput[] = [];
   readonly world: World;
   readonly subsystems: Subsystems;
   private readonly handle: NodeHandle;
@@ -212,7 +215,8 @@ export class StoreNode {
   /** One turn in place of the event loop. True if more is due at once. */
   private turn(): boolean {
     let isBusy = false;
-    for (const { handle, tasks } of this.handle.neighbours()) {
+    for (const { handle, streams, tasks } of this.handle.neighbours()) {
+      for (const stream of streams) stream.poll();
       handle.guarded(() => handle.server.rung());
       if (tasks.runDue()) isBusy = true;
     }
@@ -248,6 +252,7 @@ export class StoreNode {
     const place = commitPoint.tail;
     let isCommitted = false;
     const isOver = (): boolean => {
+      for (const stream of this.streams) stream.poll();
       handle.work(() => (isCommitted = commitPoint.request(place, false)));
       return isCommitted || (gate.reasons & LOG_FAILS) !== 0;
     };

@@ -8,7 +8,7 @@
  *
  * There is no net.Socket around the handle: making one costs more than the rest of a connect.
  */
-import { readSync } from "node:fs";
+import { readSync, writeSync } from "node:fs";
 import { getSystemErrorName } from "node:util";
 import type { Link, LinkHandler } from "../env.ts";
 import {
@@ -211,6 +211,17 @@ export class SocketLink implements Link {
     } catch (error) {
       // Nothing has come, or the connection has failed, which the event loop will find too.
       return (error as { code?: string }).code === "ECONNRESET" ? -1 : 0;
+    }
+  }
+
+  writeNow(source: Uint8Array, start: number, end: number): number {
+    if (this.state !== "open") return end - start;
+    if (this.isWriting) return 0;
+    try {
+      return writeSync(this.descriptor, source, start, end - start);
+    } catch (error) {
+      if ((error as { code?: string }).code !== "EAGAIN") this.destroy();
+      return 0;
     }
   }
 
