@@ -2,6 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
+import { flatSnapshot } from "../floor-snapshot.ts";
 import { cpuUsOf, type Target, withTargets } from "../measure.ts";
 import { type Options, pinPlan } from "../options.ts";
 import { allowedCores, residentBytes } from "../process-stats.ts";
@@ -9,13 +10,15 @@ import { runWords } from "../redis-benchmark.ts";
 import { progress, type Row } from "../row.ts";
 import { planServer, type ServerPlan, withServers } from "../server.ts";
 import { inTurns, median, pairedRatio, quantile } from "../stats.ts";
-import { formatNumber, formatRatio } from "../table.ts";
+import { formatCount, formatNumber, formatRatio } from "../table.ts";
 import { pingAfter } from "./sessions.ts";
 
 const FLOOR_SERVER = fileURLToPath(new URL("../floor-server.js", import.meta.url));
 /** V8 compiles during these. */
 const WARM_UP_ROUNDS = 5;
 const START_THREADS = 2;
+const SAVED_KEYS = 3_000_000;
+const SAVED_BYTES = 64;
 const SETTLE_MS = 500;
 const WAITS_PER_SECOND = 15_000;
 
@@ -134,6 +137,28 @@ function measureConnects(options: Options): Promise<string[]> {
   );
 }
 
+function measureSave(options: Options): Promise<string[]> {
+  const keys = options.smoke ? 1000 : SAVED_KEYS;
+  const name = `SAVE of ${formatCount(keys)} keys without clients, ms`;
+  progress(name);
+  const plans = plansOf(options, START_THREADS, undefined)
+    .slice(1)
+    .map((plan) => ({ ...plan, extra: () => ["--enable-debug-command", "yes"] }));
+  return withTargets(plans, async (targets) => {
+    const saves: (() => unknown)[] = [flatSnapshot(keys, SAVED_BYTES)];
+    for (const { control } of targets) {
+      await control.call("DEBUG", "POPULATE", String(keys), "key", String(SAVED_BYTES));
+      saves.push(() => control.call("SAVE"));
+    }
+    const times = await inTurns(saves, Math.ceil(options.pairs / 3), async (save) => {
+      const beganMs = performance.now();
+      await save();
+      return performance.now() - beganMs;
+    });
+    return cellsOf(name, times);
+  });
+}
+
 async function measureStart(options: Options): Promise<string[][]> {
   progress("start");
   const plans = plansOf(options, START_THREADS, undefined);
@@ -164,11 +189,12 @@ export const floor: Row = {
       rows.push(await measureCpu(options, one));
     rows.push(await measureCrowded(options), await measureRelayed(options));
     rows.push(await measureConnects(options), ...(await measureStart(options)));
+    rows.push(await measureSave(options));
     return {
       title: "floor: a server that answers a constant",
       columns: ["figure", "floor", options.subject, "redis", "floor / redis", "ratio"],
       rows,
-      notes: ["For BITCOUNT the floor only reads the bytes."],
+      notes: ["For BITCOUNT the floor only reads the bytes; for SAVE it encodes a flat array."],
     };
   },
 };
