@@ -56,14 +56,17 @@ export class GuardedLink implements Link {
       writeNow: (source, start, end) => this.socket.writeNow!(source, start, end),
       drained: () => this.drained(),
     });
-    this.thread.node.streams.push(this.output);
+    this.thread.node.links.streams.push({ link: this.socket, output: this.output });
   }
 
   private stopPolling(): void {
     if (this.output === null) return;
-    const { streams } = this.thread.node;
+    const { streams } = this.thread.node.links;
     this.output.takeAll();
-    streams.splice(streams.indexOf(this.output), 1);
+    streams.splice(
+      streams.findIndex(({ link }) => link === this.socket),
+      1,
+    );
   }
 
   /** What goes straight to the socket must not overtake the stream. */

@@ -139,7 +139,7 @@ export class Listener implements Ending {
     const isReplica = ({ session }: GuardedLink): boolean => session?.isStream === true;
     if ([...this.links].some(isReplica)) {
       this.endSessions((link) => !isReplica(link));
-      await Promise.race([drained, thread.node.awaitReplicas()]);
+      await Promise.race([drained, thread.node.links.awaitReplicas()]);
     }
     thread.node.feedReplicas();
     this.endSessions(() => true);

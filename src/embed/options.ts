@@ -114,6 +114,8 @@ const DEFAULTS: readonly Change[] = [
 const WITH_DIR: readonly Change[] = [
   { name: "dbfilename", text: "dump.rdb" },
   { name: "save", text: "3600 1 300 100 60 10000" },
+  // The file of a full sync becomes the snapshot.
+  { name: "repl-diskless-load", text: "disabled" },
 ];
 
 /** Names of all options, for the reference. */

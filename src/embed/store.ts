@@ -214,7 +214,8 @@ export class Store extends Database {
     // Without them, the handle is closed when this returns.
     if (endings.size > 0) {
       thread.breakIfCutOff();
-      thread.guarded(() => thread.node.stopReplicatedWrites());
+      thread.node.links.catchUp();
+      thread.guarded(() => thread.node.links.stopReplicatedWrites());
       await Promise.all([...endings].map((ending) => ending.close()));
     }
     thread.close();

@@ -70,6 +70,8 @@ export type Link = {
   peerName?(): string | undefined;
   /** Reads what has arrived without the event loop. Returns the number of bytes, -1 at the end. */
   readNow?(into: Uint8Array): number;
+  /** Gives the handler one chunk of what has arrived, as the event loop would. */
+  deliverNow?(): void;
   /** Sends what the system takes at once, and returns how many bytes. Needs a `descriptor`. */
   writeNow?(source: Uint8Array, start: number, end: number): number;
   readonly remote: string;

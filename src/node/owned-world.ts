@@ -9,6 +9,8 @@ import type { Network } from "../env/network.ts";
 import type { World } from "../env/world.ts";
 
 export class OwnedWorld {
+  /** Its open connections. */
+  readonly links: Set<Link> = new Set();
   readonly world: World;
   private readonly outer: World;
   private readonly enter: (run: () => void) => void;
@@ -112,7 +114,11 @@ export class OwnedWorld {
   /** A paused node gets its new connections when it resumes, as from the system's backlog. */
   private adopt(link: Link, handlerOf: (link: Link) => LinkHandler | null): LinkHandler {
     let handler: LinkHandler | null = null;
-    const close = this.own(() => link.destroy());
+    this.links.add(link);
+    const close = this.own(() => {
+      this.links.delete(link);
+      link.destroy();
+    });
     this.call(() => {
       handler = handlerOf(link);
       if (handler === null) link.end();

@@ -55,6 +55,8 @@ export const REPLICA_OF: Topic<Place, boolean> = { name: "replica-of" };
 
 /** Answered once the stream that has reached this machine has run. */
 export const APPLIED: Topic<null, null> = { name: "applied" };
+/** The same for the streams of scopes too. */
+export const ALL_APPLIED: Topic<null, null> = { name: "all applied" };
 
 /** A cluster node may serve syncs. */
 export const RECOVERED: Topic<Recovered, null> = { name: "recovered" };
@@ -240,6 +242,9 @@ export class ReplicationManager {
     });
     rpcServer.on(FOLLOW, (place, answer) => this.changeRole(place, () => answer(null)));
     rpcServer.on(APPLIED, (_, answer) => this.whenApplied(() => answer(null)));
+    rpcServer.on(ALL_APPLIED, (_, answer) =>
+      this.copies.whenApplied(() => this.whenApplied(() => answer(null))),
+    );
     rpcServer.on(SHARD, (facts, answer) => {
       this.generations.told(facts);
       answer(null);

@@ -8,7 +8,6 @@ import { StoreError } from "../../api/errors.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/disk.ts";
 import { MemoryDisk } from "../../env/memory-disk.ts";
-import type { PolledOutput } from "../../env/sockets/polled-output.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
 import { RETRY_MS } from "../../journal/append-file.ts";
@@ -17,9 +16,7 @@ import { planMember } from "../../node/member.ts";
 import { OwnedWorld } from "../../node/owned-world.ts";
 import { SUBSYSTEMS } from "../../node/subsystems.ts";
 import { Reply } from "../../protocol/reply.ts";
-import { DRAIN } from "../../replication/drain.ts";
 import { OFFSET } from "../../replication/waits.ts";
-import { barrier } from "../../server/dispatch/barrier.ts";
 import { CLOSING, LOG_FAILS } from "../../server/dispatch/gate.ts";
 import { busPortOf, Coordinator } from "../../server/threads/coordinator.ts";
 import { type Answer, LISTEN, type Question, type Topic } from "../../server/threads/rpc.ts";
@@ -30,6 +27,7 @@ import type { CallHost } from "../call-host.ts";
 import type { Members } from "../members.ts";
 import { HandleTasks } from "./handle-tasks.ts";
 import { LastRing } from "./last-ring.ts";
+import { ReplicationLinks } from "./replication-links.ts";
 
 /** From another handle to the first one. */
 const TO_MAIN: Topic<Question, Answer> = { name: "main" };
@@ -48,7 +46,6 @@ const REOPEN_MS: number = RETRY_MS + 50;
 const OWN_PORT =
   "The port of an embedded store belongs to its application: use listen() and close().";
 const FIRST_CLOSED = "MISCONF The handle that made this store is closed, and its journal with it";
-const IS_CLOSING = "CLOSED The store is closing, and its replicas would not get this write";
 const JOURNAL_ENDED =
   "MISCONF The write is made, but may be lost: the handle that made this store is closed";
 const NO_BASE = "the append-only file has no base";
@@ -69,8 +66,7 @@ export type NodeHandle = CallHost & {
 export class StoreNode {
   readonly tasks: HandleTasks = new HandleTasks();
   readonly lastRing: LastRing = new LastRing();
-  /** To replicas and the followers of scopes. */
-  readonly streams: PolledOutput[] = [];
+  readonly links: ReplicationLinks;
   readonly world: World;
   readonly subsystems: Subsystems;
   private readonly handle: NodeHandle;
@@ -90,6 +86,7 @@ export class StoreNode {
     const disk = deferredDisk(waitingDisk, soon);
     this.life = new OwnedWorld({ ...systemWorld(KEEP_ALIVE_SECONDS), disk, soon }, guarded);
     this.world = this.life.world;
+    this.links = new ReplicationLinks(handle, this.life);
     this.subsystems = {
       ...SUBSYSTEMS,
       // Without a folder, a full sync must leave no file in the application's.
@@ -215,8 +212,8 @@ export class StoreNode {
   /** One turn in place of the event loop. True if more is due at once. */
   private turn(): boolean {
     let isBusy = false;
-    for (const { handle, streams, tasks } of this.handle.neighbours()) {
-      for (const stream of streams) stream.poll();
+    for (const { handle, links, tasks } of this.handle.neighbours()) {
+      links.sendBacklogs();
       handle.guarded(() => handle.server.rung());
       if (tasks.runDue()) isBusy = true;
     }
@@ -241,7 +238,9 @@ export class StoreNode {
       this.handle.work(() => persistence.tick());
       return isLate;
     });
-    return this.finish((done) => persistence.syncLog(done)) === null ? this.commit() : NOT_LOGGED;
+    if (this.finish((done) => persistence.syncLog(done)) !== null) return NOT_LOGGED;
+    const error = this.commit();
+    return error === LAPSED ? null : error;
   }
 
   /** Waits until all changes so far may be acknowledged. Returns the error for a call, or null. */
@@ -252,13 +251,13 @@ export class StoreNode {
     const place = commitPoint.tail;
     let isCommitted = false;
     const isOver = (): boolean => {
-      for (const stream of this.streams) stream.poll();
+      this.links.sendBacklogs();
       handle.work(() => (isCommitted = commitPoint.request(place, false)));
-      return isCommitted || (gate.reasons & LOG_FAILS) !== 0;
+      return isCommitted || (gate.reasons & LOG_FAILS) !== 0 || this.cannotRenewLease;
     };
     this.hurry(isOver, () => commitPoint.block(place, POLL_MS));
     if (isCommitted) return null;
-    if ((gate.reasons & LOG_FAILS) === 0) return NOT_TAKEN;
+    if ((gate.reasons & LOG_FAILS) === 0) return this.cannotRenewLease ? LAPSED : NOT_TAKEN;
     const hasEnded = handle.members.creator !== "open" && files.get("log_failed") === 0;
     return hasEnded ? JOURNAL_ENDED : NOT_LOGGED;
   }
@@ -281,6 +280,7 @@ export class StoreNode {
     if (context.seats !== null && this.tenure.losses !== losses) return LAPSED;
     if (error !== null || this.world.clock.monotonicMs() - this.turnMs < TURN_MS) return error;
     this.aside(() => {
+      for (const { links } of this.handle.neighbours()) links.hearReplicas();
       for (let round = 0; round < TURN_ROUNDS && this.turn(); round++);
     });
     this.turnMs = this.world.clock.monotonicMs();
@@ -296,7 +296,17 @@ export class StoreNode {
     const { config, replication, seats } = handle.server.context;
     if (seats !== null || config.flag("appendonly")) return true;
     if (replication.replicas.length === 0) return false;
+    return this.isOnFirstThread;
+  }
+
+  private get isOnFirstThread(): boolean {
+    const { handle } = this;
     return handle.row === 0 || handle.neighbours().some((node) => node.handle.row === 0);
+  }
+
+  /** That takes the event loop of the very thread that would wait for it. */
+  private get cannotRenewLease(): boolean {
+    return this.tenure.hasLapsed(this.world.clock) && this.isOnFirstThread;
   }
 
   /** The writes of other threads wait for the first handle's, which may do nothing but read. */
@@ -306,37 +316,6 @@ export class StoreNode {
     if (handle.row !== 0 || point === null || point.isCommitted(point.tail)) return null;
     if (this.awaitsCommit) this.aside(() => void this.turn());
     return null;
-  }
-
-  /** Before the links of replicas end: refuses new writes, and waits for those under way. */
-  stopReplicatedWrites(): void {
-    const { context, dispatcher, settings } = this.handle.server;
-    if (this.handle.row > 0) return;
-    context.controlLog.take();
-    const { replication, seats, store } = context;
-    const isFollowed = replication.primary === null && replication.replicas.length > 0;
-    if (seats === null && !isFollowed) return;
-    settings.setReason(CLOSING, true, IS_CLOSING);
-    const soon = (run: () => void): void => this.world.soon(run);
-    barrier({ store, locks: dispatcher.locks, isBlocking: true, soon }).afterInFlightWrites(
-      () => {},
-    );
-  }
-
-  /** The journal has ended. If the handles that stay must not write, LOG_FAILS says so by now. */
-  private endClosing(): void {
-    const { context, settings } = this.handle.server;
-    if ((context.gate.reasons & CLOSING) !== 0) settings.setReason(CLOSING, false);
-  }
-
-  /** Gives replicas `shutdown-timeout` to get all that was written, as a server's shutdown does. */
-  awaitReplicas(): Promise<unknown> {
-    const { context, journal } = this.handle.server;
-    const waitMs = context.config.number("shutdown-timeout") * 1000;
-    return new Promise((resolve) => {
-      const ask = (): void => journal.ask(DRAIN, waitMs, resolve);
-      if (this.handle.row > 0 || !this.handle.guarded(ask)) resolve(null);
-    });
   }
 
   /** Gives the links of replicas all that was written, before they are closed. */
@@ -399,7 +378,7 @@ export class StoreNode {
     if (isOrphaned) {
       settings.setJournal(null, 0);
       settings.changeReplicationId();
-      this.endClosing();
+      this.links.endClosing();
     }
     // A member's write that still waits for room must not be acknowledged.
     if (hasRingReader || isMember) return;
@@ -425,6 +404,7 @@ export class StoreNode {
   /** Writes what the handle owes to the files. Throws if that fails, and the handle stays open. */
   save(isLast: boolean): void {
     const { members } = this.handle;
+    this.links.catchUp();
     if (this.isCreator) members.creator = "closing";
     try {
       if (this.isCreator) this.awaitLogSwitch();
@@ -433,7 +413,7 @@ export class StoreNode {
       if (this.isCreator) members.creator = "open";
       throw error;
     }
-    if (this.handle.row === 0) this.handle.guarded(() => this.endClosing());
+    if (this.handle.row === 0) this.handle.guarded(() => this.links.endClosing());
   }
 
   private awaitLogSwitch(): void {

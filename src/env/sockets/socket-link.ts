@@ -25,6 +25,9 @@ import { viewToWrite } from "./write-views.ts";
 const READ_BYTES = 65536;
 const readBuffer = new Uint8Array(new ArrayBuffer(READ_BYTES));
 
+/** For `deliverNow`, which may be called while another link's chunk is in use. */
+let secondBuffer: Uint8Array | null = null;
+
 /** A request that completes at once is not kept by the handle and serves for the next one. */
 let spare: WriteRequest = newWriteRequest();
 
@@ -105,10 +108,10 @@ export class SocketLink implements Link {
     this.readsToEnd = true;
   }
 
-  private read(result: number): void {
+  private read(result: number, buffer: Uint8Array = readBuffer): void {
     if (result > 0) {
       this.isDelivering = true;
-      this.handler?.onData(readBuffer, result);
+      this.handler?.onData(buffer, result);
       this.isDelivering = false;
     } else if (result === END_OF_STREAM) {
       this.input = "ended";
@@ -212,6 +215,13 @@ export class SocketLink implements Link {
       // Nothing has come, or the connection has failed, which the event loop will find too.
       return (error as { code?: string }).code === "ECONNRESET" ? -1 : 0;
     }
+  }
+
+  deliverNow(): void {
+    if (this.input !== "reading") return;
+    secondBuffer ??= new Uint8Array(READ_BYTES);
+    const length = this.readNow(secondBuffer);
+    if (length > 0) this.read(length, secondBuffer);
   }
 
   writeNow(source: Uint8Array, start: number, end: number): number {
