@@ -36,14 +36,20 @@ export interface Code {
 export interface Writer {
   readonly chunk: ChunkCode;
   readonly scope: FunctionScope;
+  /** What is being written is part of a loop. */
+  readonly isInLoop: boolean;
   one(expression: Expression): Code;
   /** The name for a value that is kept until the expression around it ends. */
   keep(): string;
+  /** Frees the last such name early. */
+  release(): void;
 }
 
 export class ChunkCode {
   readonly sites: Site[] = [];
   readonly constants: LuaValue[] = [];
+  /** Counters of loops that nothing assigns, and that are so always numbers. */
+  readonly counters: Set<Variable> = new Set();
   readonly features: Features;
   readonly #surroundings: Surroundings;
   readonly #names = new Map<Variable, string>();

@@ -38,6 +38,7 @@ const NESTED_MAX = 30;
 export abstract class ExpressionCode implements Writer {
   readonly chunk: ChunkCode;
   readonly scope: FunctionScope;
+  isInLoop = false;
   /** The function calls others, and may so call itself. */
   protected hasCalls = false;
   /** Most arguments of a call. */
@@ -96,12 +97,18 @@ export abstract class ExpressionCode implements Writer {
     return `t${this.#kept}`;
   }
 
+  release(): void {
+    this.#kept--;
+  }
+
   #simple(expression: Expression): Code {
     switch (expression.kind) {
       case "constant":
         return constantCode(expression.value);
-      case "variable":
-        return plainCode(this.chunk.variable(expression.variable));
+      case "variable": {
+        const code = plainCode(this.chunk.variable(expression.variable));
+        return this.chunk.counters.has(expression.variable) ? { ...code, type: "number" } : code;
+      }
       case "global":
         return this.#global(expression.name, expression.line);
       case "varargs":

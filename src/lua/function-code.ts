@@ -19,10 +19,21 @@ import type {
 function stepCode(line: number): string {
   return `if(--budget.steps<0)pause(${line});`;
 }
+/**
+ * A numeric `for` pays for so many turns in advance. A possible call of `pause` in each turn would
+ * keep V8 from holding the loop's values in registers.
+ */
+const BATCH_TURNS = 32;
 /** A call takes more of the stack for every so many variables and arguments, as a power of two. */
 const SLOTS_SHIFT = 4;
 /** How much more of it a function takes that can yield. */
 const GENERATOR_WEIGHT = 2;
+const LOOPS: ReadonlySet<Statement["kind"]> = new Set([
+  "while",
+  "repeat",
+  "numericFor",
+  "genericFor",
+]);
 
 /** Code whose value is the main function. */
 export function mainCode(chunk: ChunkCode, body: FunctionBody): string {
@@ -80,7 +91,14 @@ class FunctionCode extends ExpressionCode {
   }
 
   #block(block: readonly Statement[]): string {
-    return block.map((statement) => this.#statement(statement)).join("");
+    const { isInLoop } = this;
+    let code = "";
+    for (const statement of block) {
+      this.isInLoop = isInLoop || LOOPS.has(statement.kind);
+      code += this.#statement(statement);
+    }
+    this.isInLoop = isInLoop;
+    return code;
   }
 
   #condition(expression: Expression): string {
@@ -215,24 +233,25 @@ class FunctionCode extends ExpressionCode {
     const limit = this.one(loop.limit);
     const step = loop.step === undefined ? constantCode(1) : this.one(loop.step);
     const [from, end, stride] = ["from", "end", "step"].map((name) => this.chunk.unique(name));
-    // The loop's own counter is the variable, unless the script changes that.
-    const own = this.#declare(variable);
-    const counter = variable.isAssigned ? this.chunk.unique("counter") : own;
-    const copy = variable.isAssigned ? `let ${own}=${counter};` : "";
-    const body = `{${stepCode(line)}${copy}${this.#block(block)}}`;
+    const [counter, turns] = ["counter", "turns"].map((name) => this.chunk.unique(name));
+    if (!variable.isAssigned) this.chunk.counters.add(variable);
+    const body = `{let ${this.#declare(variable)}=${counter};${this.#block(block)}}`;
     const site = this.chunk.operation(line);
-    const first = `${from}=${start.text}`;
+    // Turns are left over when the range ends or the body breaks. Each `+` tells V8 that a helper
+    // returns a number, which it otherwise knows only if it happens to inline that helper.
+    const loopCode = (range: string, test: string, by: string): string =>
+      `for(let ${from}=${start.text},${range},${counter}=+startOf(${from},${by}),${turns}=0;` +
+      `${turns}===0;){if((budget.steps-=${BATCH_TURNS})<0)pause(${line});` +
+      `for(${turns}=${BATCH_TURNS};${turns}>0&&${test};${turns}--,${counter}+=${by})${body}}`;
     if (typeof step.value === "number") {
-      const range = `${end}=limitOf(${from},${limit.text},${site}),${counter}=startOf(${from},${step.text})`;
       const test = `${counter}${step.value > 0 ? "<=" : ">="}${end}`;
-      return `for(let ${first},${range};${test};${counter}+=${step.text})${body}`;
+      return loopCode(`${end}=+limitOf(${from},${limit.text},${site})`, test, step.text);
     }
     const to = this.chunk.unique("to");
     const range =
-      `${to}=${limit.text},${stride}=stepOf(${from},${to},${step.text},${site}),` +
-      `${end}=limitOf(${from},${to},${site}),${counter}=startOf(${from},${stride})`;
-    const test = `${stride}>0?${counter}<=${end}:${counter}>=${end}`;
-    return `for(let ${first},${range};${test};${counter}+=${stride})${body}`;
+      `${to}=${limit.text},${stride}=+stepOf(${from},${to},${step.text},${site}),` +
+      `${end}=+limitOf(${from},${to},${site})`;
+    return loopCode(range, `(${stride}>0?${counter}<=${end}:${counter}>=${end})`, stride!);
   }
 
   #genericFor(loop: GenericFor): string {

@@ -16,6 +16,7 @@ import {
   isEqual,
   isLess,
   lengthOf,
+  modulo,
   multiply,
   negate,
   raise,
@@ -67,6 +68,6 @@ export const HELPERS: Readonly<Record<string, unknown>> = {
   },
   ...{ first, frames, index, isAtLeast, isAtMost, isEqual, isLess, isMore, iterator, lastCall },
   ...{ leaving, lengthOf, limitOf, listTable, LuaTable, mixedTable, multiply, negate, NONE, pause },
-  ...{ placeBehind, raise, remainder, resumable, setIndex, settle, settleSteps, startOf },
+  ...{ modulo, placeBehind, raise, remainder, resumable, setIndex, settle, settleSteps, startOf },
   ...{ stepOf, stepsOf, subtract, tableToLoop, TAIL, withEnvironment },
 };

@@ -1,4 +1,8 @@
-/** Operators in JavaScript: in line where both sides are short and of the expected type. */
+/**
+ * Operators in JavaScript: in line where both sides are short and of the expected type. In a loop,
+ * long sides of an operation on numbers get names first. The helpers are slow there: V8 does not
+ * always inline them, and compiles them for all the values that any script has given them.
+ */
 
 import {
   type Code,
@@ -19,7 +23,7 @@ const OPERATORS: Readonly<Record<string, readonly [string, Type, string] | undef
   "-": ["-", "number", "subtract"],
   "*": ["*", "number", "multiply"],
   "/": ["/", "number", "divide"],
-  "%": ["", "any", "remainder"],
+  "%": ["%", "number", "remainder"],
   "^": ["", "any", "raise"],
   "..": ["+", "string", "concatenate"],
   "<": ["<", "number", "isLess"],
@@ -33,6 +37,9 @@ const IDENTICAL: ReadonlySet<Type> = new Set<Type>(["nil", "boolean", "number", 
 
 /** `a` is the left side, which stands in the code already. */
 export function binaryCode(writer: Writer, binary: Binary, a: Code): Code {
+  if (writer.isInLoop && OPERATORS[binary.operator]?.[1] === "number") {
+    return namedSidesCode(writer, binary, a);
+  }
   const b = writer.one(binary.right);
   const hasCall = a.hasCall || b.hasCall;
   if (binary.operator !== ".." && isReadLate(binary.left, writer.scope, b)) {
@@ -41,6 +48,35 @@ export function binaryCode(writer: Writer, binary: Binary, a: Code): Code {
     return { ...code, text: `(${late}=${b.text},${code.text})`, hasCall };
   }
   return { ...operationCode(writer, binary, a, b), hasCall };
+}
+
+function namedSidesCode(writer: Writer, binary: Binary, a: Code): Code {
+  const kept = writer.keep();
+  const b = writer.one(binary.right);
+  writer.release();
+  const steps: string[] = [];
+  const named = (code: Code, name: string): Code => {
+    steps.push(`${name}=${code.text}`);
+    return { ...code, text: name };
+  };
+  const staysPut = a.value !== undefined || isReadLate(binary.left, writer.scope, b);
+  const left = staysPut || (isShort(a) && isShort(b)) ? a : named(a, kept);
+  const { text, type } = operationCode(writer, binary, left, isShort(b) ? b : named(b, "t"));
+  return { text: `(${[...steps, text].join()})`, type, hasCall: a.hasCall || b.hasCall };
+}
+
+/** It can be written twice. */
+function isShort(code: Code): boolean {
+  return isPlain(code) || code.value !== undefined;
+}
+
+/** Of two numbers. JavaScript's operator agrees with Lua's on small natural numbers. */
+function moduloCode(a: Code, b: Code): string {
+  const general = `modulo(${a.text},${b.text})`;
+  const { value } = b;
+  if (!isShort(a) || typeof value !== "number" || value <= 0 || (value | 0) !== value)
+    return general;
+  return `((${a.text}&0x7fffffff)===${a.text}?(${a.text}|0)%${value}:${general})`;
 }
 
 function operationCode(
@@ -65,12 +101,12 @@ function operationCode(
   const [sign, expected, name] = OPERATORS[operator]!;
   const isOrder = name.startsWith("is");
   const type = isOrder ? "boolean" : "any";
-  const isShort = [a, b].every((code) => isPlain(code) || code.value !== undefined);
   const unknown = [a, b].filter((code) => code.type !== expected);
-  const simple = `${a.text}${sign}${b.text}`;
+  const simple = sign === "%" ? moduloCode(a, b) : `${a.text}${sign}${b.text}`;
   if (sign === "") return { text: slow(name), type };
   if (unknown.length === 0) return { text: `(${simple})`, type: isOrder ? type : expected };
-  if (!isShort || unknown.some((code) => code.type !== "any")) return { text: slow(name), type };
+  const canTest = isShort(a) && isShort(b) && unknown.every((code) => code.type === "any");
+  if (!canTest) return { text: slow(name), type };
   const test = unknown.map(({ text }) => `typeof ${text}==="${expected}"`).join("&&");
   return { text: `(${test}?${simple}:${slow(name)})`, type };
 }

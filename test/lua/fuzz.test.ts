@@ -33,6 +33,61 @@ test("random programs do what they do in Redis 8.8", needs("redis-8"), async () 
   await server.stop();
 });
 
+/** Operands with a side effect change `v`, a local, or `u`, an upvalue. */
+const OPERANDS = [
+  ..."0 -(v-v) 1 7 -7 2.5 2147483647 2147483648 -2147483648 4294967303 1e300 (1/0)".split(" "),
+  ..."i i i v u list[i] '12' 'x' nil meta bump()".split(" "),
+];
+
+function arithmetic(random: Random, depth: number): string {
+  if (depth === 0) return random.pick(OPERANDS);
+  const side = (): string => arithmetic(random, random.below(depth));
+  const text = `${side()} ${random.pick(["+", "-", "*", "/", "%", "%"])} ${side()}`;
+  return random.below(2) === 0 ? text : `(${text})`;
+}
+
+test("arithmetic in loops gives what it gives in Redis 8.8", needs("redis-8"), async () => {
+  const seed = testSeed(31);
+  const random = new Random(seed);
+  const shower = new Shower();
+  const server = await startReference();
+  const client = await server.connect();
+  for (let i = 0; i < PROGRAMS; i++) {
+    const order = random.below(4) === 0 ? ` < ${arithmetic(random, 1)}` : "";
+    const program = `local u, list = 3, {[-1] = 9, [0] = -4, 0.5}
+      local function left(a) return type(a) == 'table' and 11 or 13 end
+      local meta = setmetatable({}, {__add = left, __sub = left, __mul = left, __mod = left})
+      return (function()
+        local v, all = 5, ''
+        local function bump() u, v = u + 1, v * 2 return 2 end
+        for i = -1, 1 do
+          local r = ${arithmetic(random, 3)}${order}
+          all = all .. ' ' .. (r ~= r and 'nan' or tostring(r))
+        end
+        return all
+      end)()`;
+    const message = `${seedText(seed)}, program ${i}:\n${program}`;
+    assert.equal(shower.show(program), await showByRedis(client, program), message);
+  }
+  await server.stop();
+});
+
+test("a numeric for ends and breaks at any turn as in Redis 8.8", needs("redis-8"), async () => {
+  const program = `local all = {}
+    for last = 0, 70 do
+      local up, down, cut, kept = 0, 0, 0, {}
+      for i = 1, last do up = up + i kept[i] = function() return i end end
+      for i = last, 1, -1 / (1 + last % 2) do down = down + i i = 'changed' end
+      for i = 1, 1 / 0 do if i > last then break end cut = i end
+      for _, f in ipairs(kept) do up = up + f() end
+      all[#all + 1] = up .. ' ' .. down .. ' ' .. cut
+    end
+    return table.concat(all, ',')`;
+  const server = await startReference();
+  assert.equal(new Shower().show(program), await showByRedis(await server.connect(), program));
+  await server.stop();
+});
+
 /** Damages a script as a person or a broken disk might. */
 function damaged(script: string, others: readonly string[], random: Random): string {
   const start = random.below(script.length + 1);
