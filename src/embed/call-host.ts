@@ -1,8 +1,8 @@
 /** What the methods of a database run on: a handle of an embedded store, or a node of the kit. */
 import type { Args } from "../base/args.ts";
-import type { Session } from "../commands/session.ts";
 import type { Reply } from "../protocol/reply.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
+import type { StoreSession } from "./session.ts";
 
 /** A listener or a connection, which ends with its handle. */
 export type Ending = { readonly isListener?: true; halt(): void; close(): Promise<void> };
@@ -15,8 +15,8 @@ export type CallHost = {
   readonly clientRow: number;
   readonly endings: Set<Ending>;
   /** Runs the request in `args`; its reply is in `reply` then. */
-  run(session: Session, args: Args): void;
-  runTimeless(session: Session, args: Args): void;
+  run(session: StoreSession, args: Args): void;
+  runTimeless(session: StoreSession, args: Args): void;
   /** Runs something on the heap that belongs to a call. */
   work<T>(run: () => T): T;
   /** Like `work`, for the event loop: returns false instead of throwing. */

@@ -75,12 +75,22 @@ export class StoreSession implements Session {
     };
   }
 
+  /** Other work is about to use the thread's reply, so an answer must wait for `awaitHeld`. */
+  deferHeld(): void {
+    if (this.held?.write === null) this.held.isLate = true;
+  }
+
+  /** The call throws, and the next one must not get its answer. */
+  dropHeld(): void {
+    this.held = null;
+  }
+
   /** Writes the reply of a command that has put it off, if `hurry` can bring it about. */
   awaitHeld(hurry: (isDone: () => boolean) => void): void {
+    this.deferHeld();
     const { held } = this;
     this.held = null;
-    if (held === null || held.write) return;
-    held.isLate = true;
+    if (held === null || !held.isLate) return;
     hurry(() => held.write !== null);
     const { reply } = this.server;
     reply.proto = 3;

@@ -7,7 +7,6 @@
 import { CLOSED, StoreBroken, StoreError } from "../api/errors.ts";
 import type { Args } from "../base/args.ts";
 import { forgetScratchRanges } from "../base/byte-range.ts";
-import type { Session } from "../commands/session.ts";
 import type { CommandTable } from "../commands/table.ts";
 import { openChannel } from "../env/channel.ts";
 import { block, collectGarbage, soon, systemWaiting } from "../env/system.ts";
@@ -46,6 +45,7 @@ import { busyWord, Members } from "./members.ts";
 import { enter, leave } from "./membership.ts";
 import { StoreNode } from "./node/store-node.ts";
 import { BROKEN_BY_FAULT, breakStore, type Reaper, reapEnded } from "./reaper.ts";
+import type { StoreSession } from "./session.ts";
 import { hearBell } from "./sessions/bell.ts";
 import { StoreBus, type StoreMessage } from "./store-bus.ts";
 import { StoreWaiting, throwIfBroken } from "./waiting.ts";
@@ -163,7 +163,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   }
 
   /** Runs the request in `args`; its reply is in `reply` then. */
-  run(session: Session, args: Args): void {
+  run(session: StoreSession, args: Args): void {
     if (this.control[H_ATTENTION] !== this.attention) this.attend();
     this.server.dispatcher.readClock();
     this.runNow(session, args);
@@ -173,7 +173,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
    * As `run`, for GET and SET without a time: the clock, which costs a tenth of either, is only
    * read if the key has an expiry.
    */
-  runTimeless(session: Session, args: Args): void {
+  runTimeless(session: StoreSession, args: Args): void {
     if (this.control[H_ATTENTION] !== this.attention) this.attend();
     const { store } = this.server.context;
     store.isTimeless = true;
@@ -181,7 +181,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     store.isTimeless = false;
   }
 
-  private runNow(session: Session, args: Args): void {
+  private runNow(session: StoreSession, args: Args): void {
     const { server, reply } = this;
     if ((++this.calls & (COUNT_EVERY - 1)) === 0) server.dispatcher.count();
     server.context.store.touches = !session.noTouch;
@@ -196,19 +196,21 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     server.dispatcher.memory.release();
     if (server.registry.hasTurnHooks) this.work(() => server.registry.afterTurn());
     if (reply.isOverflown) this.overflown();
-    if (server.context.store.effects !== null) this.journalled();
+    if (server.context.store.effects !== null) this.journalled(session);
   }
 
-  private journalled(): void {
+  private journalled(session: StoreSession): void {
     const { store } = this.server.context;
     store.isTimeless = false;
+    session.deferHeld();
     const error = this.node.afterCall();
     if (error === null) return;
+    session.dropHeld();
     this.reply.discard();
     throw new StoreError(error);
   }
 
-  private execute(session: Session, args: Args): void {
+  private execute(session: StoreSession, args: Args): void {
     const { dispatcher } = this.server;
     const { words } = this.members;
     if (words[this.busyAt] !== 0) this.failIfCutOff();
@@ -247,7 +249,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   }
 
   /** Memory was out while that of flushed databases was not freed yet: frees it and tries again. */
-  private relieve(session: Session, args: Args): void {
+  private relieve(session: StoreSession, args: Args): void {
     const { reply, control, server } = this;
     if (reply.lastErrorCode !== "OOM" || !hasGarbage(server.context.store)) return;
     this.guarded(() => {

@@ -61,7 +61,9 @@ test("the writer dies, the fallback takes over, the writer returns", async (t) =
   await untilGives(() => writer.incr("billing:n"), 3);
   await fallback.untilSays("DEL billing:x", `-MISDIRECTED writer is ${billing.address}`);
   await untilGives(() => reader.get("billing:n"), "3");
-  assert.equal((writer.call("QUORUM", "MEMBERS") as unknown[]).length, 3);
+  // Some of these are answered within the turn that a call gives to the journal.
+  for (let n = 0; n < 200; n++)
+    assert.equal((writer.call("QUORUM", "MEMBERS") as unknown[]).length, 3);
 
   assert.equal(await writer.callAsync("MOVE-SCOPE", "billing:", "FROM", "a", "TO", "c"), "OK");
   await untilGives(() => reader.incr("billing:n"), 4);
