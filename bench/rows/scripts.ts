@@ -9,9 +9,12 @@ import { planServer } from "../server.ts";
 import { inTurns, pairedRatio } from "../stats.ts";
 import { formatRatio } from "../table.ts";
 
-const SCRIPT =
-  "local s = 0 for i = 1, 50000 do s = s + i % 7 end return redis.call('SET', KEYS[1], s)";
-const LIBRARY = `#!lua name=bench\nredis.register_function('sum', function(KEYS) ${SCRIPT} end)`;
+const TURNS = 50_000;
+/** The load generator shares the cores, and takes less of them when calls are this much longer. */
+const LONGER = 10;
+const script = (turns: number): string =>
+  `local s = 0 for i = 1, ${turns} do s = s + i % 7 end return redis.call('SET', KEYS[1], s)`;
+const LIBRARY = `#!lua name=bench\nredis.register_function('sum', function(KEYS) ${script(TURNS)} end)`;
 /** About what one of our threads does; a peer takes this many times as long. */
 const CALLS_PER_SECOND = 3000;
 const PEER_SLOWDOWN = 3;
@@ -19,7 +22,7 @@ const PEER_SLOWDOWN = 3;
 const WARM_UP_ROUNDS = 10;
 
 const BARE_LOOP = `const { parentPort, workerData: ms } = require("node:worker_threads");
-  const sum = () => { let s = 0; for (let i = 1; i <= 50000; i++) s += i % 7; return s; };
+  const sum = () => { let s = 0; for (let i = 1; i <= ${TURNS}; i++) s += i % 7; return s; };
   let total = 0;
   for (const end = Date.now() + ms; Date.now() < end; ) total += sum();
   parentPort.postMessage(total);`;
@@ -42,24 +45,34 @@ export const scripts: Row = {
       planServer(options, options.subject, 1, undefined),
       ...kindsOf(options).map((kind) => planServer(options, kind, threads, undefined)),
     ];
-    const callsPerSecond = async ({ server }: Target, call: string): Promise<number> => {
+    const callsPerSecond = async (
+      { server }: Target,
+      call: string,
+      cost: number,
+    ): Promise<number> => {
       const rate = CALLS_PER_SECOND / (server.kind === "zerohop" ? 1 : PEER_SLOWDOWN);
-      const requests = Math.ceil(rate * options.seconds);
+      const requests = Math.ceil((rate * options.seconds) / cost);
       const plan = { port: server.port, requests, keys: options.keys[0]!, cores: undefined };
       const beganMs = performance.now();
       await runWords({ ...plan, pipeline: 1 }, `${call} 1 key:#`);
       return (1000 * requests) / (performance.now() - beganMs);
     };
     return withTargets(plans, async (targets) => {
-      let sha = "";
+      let [sha, longSha] = ["", ""];
       for (const { control } of targets) {
-        sha = String(await control.call("SCRIPT", "LOAD", SCRIPT));
+        sha = String(await control.call("SCRIPT", "LOAD", script(TURNS)));
+        longSha = String(await control.call("SCRIPT", "LOAD", script(LONGER * TURNS)));
         await control.call("FUNCTION", "LOAD", LIBRARY);
       }
       const rows: string[][] = [];
-      for (const [command, name] of Object.entries({ EVALSHA: sha, FCALL: "sum" })) {
+      const calls = [
+        ["EVALSHA", `EVALSHA ${sha}`, 1],
+        ["FCALL", "FCALL sum", 1],
+        [`EVALSHA, ${LONGER} times as long`, `EVALSHA ${longSha}`, LONGER],
+      ] as const;
+      for (const [command, call, cost] of calls) {
         progress(command);
-        const measure = (target: Target) => callsPerSecond(target, `${command} ${name}`);
+        const measure = (target: Target) => callsPerSecond(target, call, cost);
         await inTurns(targets.slice(0, 2), options.smoke ? 0 : WARM_UP_ROUNDS, measure);
         const [single, ...rounds] = await warmRounds(options, targets, measure);
         const gain = formatRatio(pairedRatio(rounds[0]!, single!));
