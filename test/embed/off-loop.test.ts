@@ -31,8 +31,13 @@ test("writes reach a replica whose socket was full", needs("redis-cli"), async (
   process.kill(replica.pid, "SIGCONT");
   const ask = (...words: string[]): number => Number(askNow(replica.port, ...words));
   const endMs = Date.now() + LIMIT_MS;
+  while (store.llen("list") !== ask("LLEN", "list"))
+    assert.ok(Date.now() < endMs, "reads send none");
+  await replica.freeze();
+  for (let n = 0; n < 16; n++) store.rpush("list", String(n).repeat(1 << 20));
+  process.kill(replica.pid, "SIGCONT");
   while (store.incr("n") !== ask("GET", "n")) assert.ok(Date.now() < endMs, "it stays behind");
-  assert.equal(ask("LLEN", "list"), 16);
+  assert.equal(ask("LLEN", "list"), 32);
   const figure = (pattern: RegExp): number =>
     Number(pattern.exec(String(store.call("INFO", "replication")))![1]);
   const written = figure(/master_repl_offset:(\d+)/);

@@ -80,21 +80,54 @@ test("a store refuses min-sync-replicas, since its calls cannot wait for replica
   assert.throws(() => store.call("CONFIG", "SET", "min-sync-replicas", 1), /cannot wait/);
 });
 
-test("a call returns once the replica's socket has its write", async (t) => {
-  const port = await freePort();
-  const replica = await openReplica(`redis://127.0.0.1:${port}`, { waitForSync: false });
-  t.after(() => replica.close());
-  const index = new URL("../../src/entries/index.js", import.meta.url).href;
-  const program = `
-    const { open } = await import(${JSON.stringify(index)});
-    const store = open({ listen: "127.0.0.1:${port}" });
-    store.set("n", "0");
-    await store.callAsync("WAIT", 1, 0);
-    for (let n = 0; n < 100; n++) store.incr("n");
-    process.kill(process.pid, "SIGKILL");`;
-  const { signal } = await runProgram(process.execPath, ["--input-type=module", "-e", program]);
-  assert.equal(signal, "SIGKILL");
-  const info = (): string => String(replica.call("INFO", "replication"));
-  await until("the link is down", async () => info().includes("master_link_status:down"));
-  assert.equal(replica.get("n"), "100");
-});
+const INDEX = JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href);
+const COUNT = `for (let n = 0; n < 100; n++) store.incr("n");`;
+const CRASH = `process.kill(process.pid, "SIGKILL");`;
+
+function inWorker(code: string): string {
+  const text = `import(${INDEX}).then(({ open }) => {
+    const { handle, flag } = process.getBuiltinModule("node:worker_threads").workerData;
+    const store = open({ handle });
+    ${code}
+  })`;
+  const options = "{ eval: true, workerData: { handle: store.handle, flag } }";
+  return `new Worker(${JSON.stringify(text)}, ${options});`;
+}
+
+const WRITERS = {
+  "the creating thread": COUNT + CRASH,
+  "a worker": `${inWorker(COUNT + CRASH)} setInterval(() => Atomics.wait(flag, 0, 0, 10), 1);`,
+  "a worker, while the creator only reads": `${inWorker(COUNT + CRASH)} for (;;) store.get("k");`,
+  "a worker for which the creator has blocked before": `${inWorker(`
+      for (let n = 0; n < 1000; n++) store.incr("early");
+      Atomics.store(flag, 0, 1);
+      Atomics.notify(flag, 0);
+      Atomics.wait(flag, 0, 1);
+      ${COUNT + CRASH}`)}
+    Atomics.wait(flag, 0, 0);
+    store.incr("early");
+    Atomics.store(flag, 0, 2);
+    Atomics.notify(flag, 0);
+    setInterval(() => Atomics.wait(flag, 0, 2, 10), 1);`,
+};
+
+for (const [writer, code] of Object.entries(WRITERS)) {
+  test(`a call returns once the replica's socket has its write: ${writer}`, async (t) => {
+    const port = await freePort();
+    const replica = await openReplica(`redis://127.0.0.1:${port}`, { waitForSync: false });
+    t.after(() => replica.close());
+    const program = `
+      import { Worker } from "node:worker_threads";
+      const { open } = await import(${INDEX});
+      const flag = new Int32Array(new SharedArrayBuffer(4));
+      const store = open({ listen: "127.0.0.1:${port}" });
+      store.set("n", "0");
+      await store.callAsync("WAIT", 1, 0);
+      ${code}`;
+    const { signal } = await runProgram(process.execPath, ["--input-type=module", "-e", program]);
+    assert.equal(signal, "SIGKILL");
+    const info = (): string => String(replica.call("INFO", "replication"));
+    await until("the link is down", async () => info().includes("master_link_status:down"));
+    assert.equal(replica.get("n"), "100");
+  });
+}

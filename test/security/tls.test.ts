@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import tls from "node:tls";
 import { Cluster, Redis } from "ioredis";
-import { openReplica } from "../../src/entries/index.ts";
+import { open, openReplica } from "../../src/entries/index.ts";
 import { ask, clusterTool, startNode, untilAll } from "../cluster/nodes.ts";
 import { planTrio } from "../quorum/members.ts";
 import { needs, requireTool } from "../support/environment.ts";
@@ -211,11 +211,12 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
     for (const server of [ours, primary]) await server.stop();
   });
 
-  test("an embedded replica follows over TLS", async (t) => {
+  test("an embedded replica follows over TLS, and saves all that has come", async (t) => {
     const options = await directives();
     const primary = await startRedis({ ...options, "repl-diskless-sync-delay": 0 });
     await ask(primary, "SET key value");
     const replica = await openReplica(`redis://127.0.0.1:${options["tls-port"]}`, {
+      dir: folder,
       tlsReplication: true,
       tlsCertFile: path("first.crt"),
       tlsKeyFile: path("first.key"),
@@ -223,6 +224,15 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
     });
     t.after(() => replica.close());
     await untilAll([primary], async () => replica.get("key") === "value");
+    await ask(primary, "SET key streamed");
+    await untilAll([primary], async () => replica.get("key") === "streamed");
+    // The event loop gets no turn from here on, so close() itself must read the socket.
+    const words = ["-p", String(primary.port), "-r", "100", "APPEND", "long", "x".repeat(1000)];
+    execFileSync(requireTool("redis-cli"), words);
+    void replica.close();
+    const saved = open({ dir: folder });
+    t.after(() => saved.close());
+    assert.equal(saved.strlen("long"), 100_000);
     await primary.stop();
   });
 

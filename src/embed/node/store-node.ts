@@ -32,7 +32,7 @@ import { ReplicationLinks } from "./replication-links.ts";
 /** From another handle to the first one. */
 const TO_MAIN: Topic<Question, Answer> = { name: "main" };
 const KEEP_ALIVE_SECONDS = 300;
-/** Calls that write give the journal a turn this often, in case the event loop does not. */
+/** Calls give the journal a turn this often, in case the event loop does not. */
 const TURN_MS = 5;
 const TURN_ROUNDS = 8;
 /** How long a call waits for the first handle's thread. */
@@ -276,27 +276,28 @@ export class StoreNode {
       this.hurry(() => !persistence.isFlushing);
       if (persistence.isFlushing) return NOT_TAKEN;
     }
-    const error = this.awaitsCommit ? this.commit() : null;
+    let error: string | null = null;
+    if (this.awaitsCommit) error = this.commit();
+    else if (context.replication.replicas.length > 0) this.links.awaitFirstThread();
     if (context.seats !== null && this.tenure.losses !== losses) return LAPSED;
-    if (error !== null || this.world.clock.monotonicMs() - this.turnMs < TURN_MS) return error;
+    if (error === null) this.turnIfDue();
+    return error;
+  }
+
+  private turnIfDue(): void {
+    if (this.world.clock.monotonicMs() - this.turnMs < TURN_MS) return;
     this.aside(() => {
       for (const { links } of this.handle.neighbours()) links.hearReplicas();
       for (let round = 0; round < TURN_ROUNDS && this.turn(); round++);
     });
     this.turnMs = this.world.clock.monotonicMs();
-    return null;
   }
 
-  /**
-   * Plain replicas alone do not make other threads wait for the first handle's, which may be
-   * waiting for them. That of a member must run anyway, to keep its lease.
-   */
+  /** Whether a write fails unless it is committed. */
   private get awaitsCommit(): boolean {
-    const { handle } = this;
-    const { config, replication, seats } = handle.server.context;
+    const { config, replication, seats } = this.handle.server.context;
     if (seats !== null || config.flag("appendonly")) return true;
-    if (replication.replicas.length === 0) return false;
-    return this.isOnFirstThread;
+    return replication.replicas.length > 0 && this.isOnFirstThread;
   }
 
   private get isOnFirstThread(): boolean {
@@ -309,10 +310,11 @@ export class StoreNode {
     return this.tenure.hasLapsed(this.world.clock) && this.isOnFirstThread;
   }
 
-  /** The writes of other threads wait for the first handle's, which may do nothing but read. */
+  /** Replicas and other threads wait for the first handle, which may do nothing but read. */
   private afterRead(): null {
     const { handle } = this;
     const { commitPoint: point } = handle.server.context;
+    if (this.links.streams.length > 0) this.turnIfDue();
     if (handle.row !== 0 || point === null || point.isCommitted(point.tail)) return null;
     if (this.awaitsCommit) this.aside(() => void this.turn());
     return null;
