@@ -41,8 +41,6 @@ export interface Writer {
   one(expression: Expression): Code;
   /** The name for a value that is kept until the expression around it ends. */
   keep(): string;
-  /** Frees the last such name early. */
-  release(): void;
 }
 
 export class ChunkCode {

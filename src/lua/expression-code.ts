@@ -3,6 +3,7 @@
  *
  *   at             the site of the call under way, for errors
  *   t              a value for a moment; nothing is evaluated between its writing and its reading
+ *   u              the left side of an operator in a loop, while the right one is evaluated
  *   t1, t2, ...    values that are kept while others are evaluated
  *   k0, k1, ...    constants
  *
@@ -95,10 +96,6 @@ export abstract class ExpressionCode implements Writer {
     this.#kept++;
     this.keptMax = Math.max(this.keptMax, this.#kept);
     return `t${this.#kept}`;
-  }
-
-  release(): void {
-    this.#kept--;
   }
 
   #simple(expression: Expression): Code {

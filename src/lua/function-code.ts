@@ -42,6 +42,7 @@ export function mainCode(chunk: ChunkCode, body: FunctionBody): string {
 
 class FunctionCode extends ExpressionCode {
   #variables = 0;
+  #functions = 0;
 
   write({ parameters, arg, block, scope }: FunctionBody): string {
     const { chunk } = this;
@@ -68,7 +69,7 @@ class FunctionCode extends ExpressionCode {
     }
     // JavaScript compiles a function in brackets at once, and others when they are first called.
     const head = `(${names.join()})`;
-    const body = `{let at=0,t${kept};${code}}`;
+    const body = `{let at=0,t,u${kept};${code}}`;
     const isMain = scope.outer === undefined;
     if (canYield) code = `resumable(function*${head}${body})`;
     else code = isMain ? `(function${head}${body})` : `(${head}=>${body})`;
@@ -82,6 +83,7 @@ class FunctionCode extends ExpressionCode {
   }
 
   protected override functionCode(body: FunctionBody): string {
+    this.#functions++;
     return new FunctionCode(this.chunk, body.scope).write(body);
   }
 
@@ -232,25 +234,30 @@ class FunctionCode extends ExpressionCode {
     const start = this.one(loop.start);
     const limit = this.one(loop.limit);
     const step = loop.step === undefined ? constantCode(1) : this.one(loop.step);
-    const [from, end, stride] = ["from", "end", "step"].map((name) => this.chunk.unique(name));
-    const [counter, turns] = ["counter", "turns"].map((name) => this.chunk.unique(name));
+    const [end, stride, turns] = ["end", "step", "turns"].map((name) => this.chunk.unique(name));
     if (!variable.isAssigned) this.chunk.counters.add(variable);
-    const body = `{let ${this.#declare(variable)}=${counter};${this.#block(block)}}`;
+    const own = this.#declare(variable);
+    const functions = this.#functions;
+    const statements = this.#block(block);
+    // The variable is the counter itself, unless the script changes it or a closure may keep it.
+    const isCopy = variable.isAssigned || this.#functions > functions;
+    const counter = isCopy ? this.chunk.unique("counter") : own;
+    const body = `{${isCopy ? `let ${own}=${counter};` : ""}${statements}}`;
     const site = this.chunk.operation(line);
     // Turns are left over when the range ends or the body breaks. Each `+` tells V8 that a helper
     // returns a number, which it otherwise knows only if it happens to inline that helper.
     const loopCode = (range: string, test: string, by: string): string =>
-      `for(let ${from}=${start.text},${range},${counter}=+startOf(${from},${by}),${turns}=0;` +
+      `for(let ${counter}=${start.text},${range},${turns}=(${counter}=+startOf(${counter},${by}),0);` +
       `${turns}===0;){if((budget.steps-=${BATCH_TURNS})<0)pause(${line});` +
       `for(${turns}=${BATCH_TURNS};${turns}>0&&${test};${turns}--,${counter}+=${by})${body}}`;
     if (typeof step.value === "number") {
       const test = `${counter}${step.value > 0 ? "<=" : ">="}${end}`;
-      return loopCode(`${end}=+limitOf(${from},${limit.text},${site})`, test, step.text);
+      return loopCode(`${end}=+limitOf(${counter},${limit.text},${site})`, test, step.text);
     }
     const to = this.chunk.unique("to");
     const range =
-      `${to}=${limit.text},${stride}=+stepOf(${from},${to},${step.text},${site}),` +
-      `${end}=+limitOf(${from},${to},${site})`;
+      `${to}=${limit.text},${stride}=+stepOf(${counter},${to},${step.text},${site}),` +
+      `${end}=+limitOf(${counter},${to},${site})`;
     return loopCode(range, `(${stride}>0?${counter}<=${end}:${counter}>=${end})`, stride!);
   }
 

@@ -32,15 +32,17 @@ const OPERATORS: Readonly<Record<string, readonly [string, Type, string] | undef
   ">=": [">=", "number", "isAtLeast"],
 };
 
+/** Characters of both sides. Huge expressions would take seconds to compile in line. */
+const IN_LINE_MAX = 1000;
+
 /** With one side of these types, `==` needs no metatable. */
 const IDENTICAL: ReadonlySet<Type> = new Set<Type>(["nil", "boolean", "number", "string"]);
 
 /** `a` is the left side, which stands in the code already. */
 export function binaryCode(writer: Writer, binary: Binary, a: Code): Code {
-  if (writer.isInLoop && OPERATORS[binary.operator]?.[1] === "number") {
-    return namedSidesCode(writer, binary, a);
-  }
   const b = writer.one(binary.right);
+  const inLine = writer.isInLoop ? namedSidesCode(writer, binary, a, b) : null;
+  if (inLine !== null) return inLine;
   const hasCall = a.hasCall || b.hasCall;
   if (binary.operator !== ".." && isReadLate(binary.left, writer.scope, b)) {
     const late = writer.keep();
@@ -50,17 +52,21 @@ export function binaryCode(writer: Writer, binary: Binary, a: Code): Code {
   return { ...operationCode(writer, binary, a, b), hasCall };
 }
 
-function namedSidesCode(writer: Writer, binary: Binary, a: Code): Code {
-  const kept = writer.keep();
-  const b = writer.one(binary.right);
-  writer.release();
+/** Null if the operation is left to a helper. */
+function namedSidesCode(writer: Writer, binary: Binary, a: Code, b: Code): Code | null {
+  if (OPERATORS[binary.operator]?.[1] !== "number") return null;
+  if (a.text.length + b.text.length > IN_LINE_MAX) return null;
+  // Lua too reads a local variable after the right side.
+  const isLocal = binary.left.kind === "variable" && binary.left.variable.owner === writer.scope;
+  const isLate = isLocal || isReadLate(binary.left, writer.scope, b);
+  const staysPut = isLate || a.value !== undefined || (isShort(a) && isShort(b));
+  if (!staysPut && b.text.includes("(u=")) return null;
   const steps: string[] = [];
   const named = (code: Code, name: string): Code => {
     steps.push(`${name}=${code.text}`);
     return { ...code, text: name };
   };
-  const staysPut = a.value !== undefined || isReadLate(binary.left, writer.scope, b);
-  const left = staysPut || (isShort(a) && isShort(b)) ? a : named(a, kept);
+  const left = staysPut ? a : named(a, isShort(b) ? "t" : "u");
   const { text, type } = operationCode(writer, binary, left, isShort(b) ? b : named(b, "t"));
   return { text: `(${[...steps, text].join()})`, type, hasCall: a.hasCall || b.hasCall };
 }

@@ -511,3 +511,16 @@ return 0x7fffffff, 0xffffffff, 0xffffffffff, 123456789012345678901234567890
 
 return 0.1 + 0.2, 1/3, 100 * 1.1, 1e15, 1e16, 123456.789e3
 --> 0.30000000000000004, 0.33333333333333331, 110.00000000000001, 1000000000000000, 10000000000000000, 123456789
+
+local function r(n)
+  if n == 0 then return 0 end
+  local a, b, c, d, e, f, g, h, j, k
+  for i = 1, 1 do return 1 + r(n - 1) end
+end
+return r(1500)
+--> 1500
+
+local a = 1
+local m = setmetatable({}, {__index = function() a = 10 return 1 end})
+for i = 1, 1 do return a + m.x end
+--> 11
