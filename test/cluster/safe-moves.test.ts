@@ -52,6 +52,29 @@ describe("a slot move", needsOurs(), () => {
     assert.equal(await ask(replica, "DBSIZE"), String(KEYS + 1));
   });
 
+  test("brings the function libraries that the destination lacks", async (t) => {
+    const nodes = await cluster(t, {}, {}, { threads: 1 });
+    const [source, dest, replica] = nodes as [Server, Server, Server];
+    await replicate(replica, dest, nodes);
+    for (const [node, library, name, result] of [
+      [source, "only", "f", 1],
+      [source, "both", "g", 1],
+      [source, "clashing", "H", 1],
+      [dest, "both", "g", 2],
+      [dest, "own", "h", 2],
+    ] as const) {
+      const code = `redis.register_function('${name}', function() return ${result} end)`;
+      const client = await node.connect();
+      await client.call("FUNCTION", "LOAD", `#!lua name=${library}\n${code}`);
+      client.close();
+    }
+    await ask(dest, IMPORT);
+    await untilStatus(dest, /completed/);
+    const results = await Promise.all([..."fgh"].map((name) => ask(dest, `FCALL ${name} 1 {b}`)));
+    assert.deepEqual(results, ["1", "2", "2"]);
+    assert.match(await say(await replica.connect(), "FUNCTION", "LIST"), /only/);
+  });
+
   test("fails while the destination cannot write its log", needs("prlimit"), async (t) => {
     const [source, dest] = (await cluster(t, {}, LOGGED)) as [Server, Server];
     limitFiles(dest, 100_000);

@@ -13,7 +13,14 @@ import { OutputWatch } from "../../server/session/output-limit.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
 import { UNSENT_MOST } from "../file-transfer.ts";
 import { isCommon } from "../history.ts";
-import { choiceOf, type Filter, type Position, type Subscription, takesKeyless } from "./filter.ts";
+import {
+  choiceOf,
+  type Filter,
+  namesOf,
+  type Position,
+  type Subscription,
+  takesKeyless,
+} from "./filter.ts";
 import { Sieve } from "./sieve.ts";
 
 /** Bytes of the snapshot, or of the log, that make one frame: well under a millisecond of work. */
@@ -41,6 +48,7 @@ export class Feed implements LogReader {
   private readonly journal: Journal;
   private readonly client: StreamClient;
   private readonly runsFlushes: boolean;
+  private readonly takenNames: ReadonlySet<string> | null;
   private readonly watch: OutputWatch = new OutputWatch();
   private state: "copying" | "streaming" | "closed" = "copying";
   /** Null until the position of the copy in the log is known. */
@@ -62,6 +70,7 @@ export class Feed implements LogReader {
     this.name = wanted.name;
     this.filter = wanted.filter;
     this.runsFlushes = wanted.runsFlushes === true;
+    this.takenNames = wanted.takenNames === undefined ? null : new Set(wanted.takenNames);
     this.heardMs = parts.context.store.clock.monotonicMs();
   }
 
@@ -120,7 +129,7 @@ export class Feed implements LogReader {
     this.sieve = null;
     const begun = (): void => {
       this.send("+COPY");
-      if (takesKeyless(filter)) this.addFunctions(rebuilder);
+      this.addFunctions(rebuilder);
       journal.mark(() => {
         journal.merge.forgetDatabase();
         this.readFrom(journal.log.end, 0);
@@ -141,9 +150,13 @@ export class Feed implements LogReader {
   }
 
   private addFunctions({ commands }: Rebuilder): void {
-    commands.raw(requestBytes(["FUNCTION", "FLUSH"]));
-    for (const { text } of this.parts.context.services.functions.libraries()) {
-      commands.raw(requestBytes(["FUNCTION", "LOAD", text]));
+    const { takenNames } = this;
+    if (takesKeyless(this.filter)) commands.raw(requestBytes(["FUNCTION", "FLUSH"]));
+    else if (takenNames === null) return;
+    for (const library of this.parts.context.services.functions.libraries()) {
+      if (namesOf(library).some((name) => takenNames?.has(name))) continue;
+      // An earlier copy over this link may have brought it.
+      commands.raw(requestBytes(["FUNCTION", "LOAD", "REPLACE", library.text]));
     }
   }
 

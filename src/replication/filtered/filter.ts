@@ -18,6 +18,7 @@
 
 import { equalBytes, latin1Bytes } from "../../base/bytes.ts";
 import { isSlotRange, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
+import type { LibraryFacts } from "../../commands/scripting/host.ts";
 import type { Position } from "../../commands/server/replication-host.ts";
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 
@@ -45,7 +46,14 @@ export type Subscription = {
   readonly from: Position | null;
   /** It applies FLUSHDB, FLUSHALL and SWAPDB to its keys alone. Else they cost it a new copy. */
   readonly runsFlushes?: boolean;
+  /** With slots: `namesOf` its own libraries. A copy brings those that use none of them. */
+  readonly takenNames?: readonly string[];
 };
+
+/** The names that no other library of a server may have. */
+export function namesOf({ functions, name }: LibraryFacts): string[] {
+  return [name, ...functions.map((one) => `${one.name.toLowerCase()}()`)];
+}
 
 export function choiceOf(filter: Filter): KeyChoice {
   if (filter.kind === "slots") return keysOfSlots(slotsIn(filter.ranges));
@@ -78,7 +86,7 @@ export function coverAllKeys(filters: readonly Filter[]): boolean {
 /** Null if the text is no subscription. */
 export function parseSubscription(text: string): Subscription | null {
   try {
-    const { filter, from, name, runsFlushes } = JSON.parse(text) as Subscription;
+    const { filter, from, name, runsFlushes, takenNames } = JSON.parse(text) as Subscription;
     const isFilter =
       filter.kind === "slots"
         ? filter.ranges.every(isSlotRange)
@@ -87,7 +95,8 @@ export function parseSubscription(text: string): Subscription | null {
       from === null ||
       (typeof from.id === "string" && [from.offset, from.database].every(Number.isSafeInteger));
     if (!isFilter || !isPosition || typeof name !== "string") return null;
-    return { filter, from, name, runsFlushes: runsFlushes === true };
+    const subscription = { filter, from, name, runsFlushes: runsFlushes === true };
+    return Array.isArray(takenNames) ? { ...subscription, takenNames } : subscription;
   } catch {
     // No JSON, or a member is missing.
     return null;

@@ -18,6 +18,7 @@ import {
   choiceOf,
   EVERYWHERE_NOTE,
   FLUSHED_NOTE,
+  namesOf,
   type Position,
   type Subscription,
 } from "./filter.ts";
@@ -191,8 +192,11 @@ export class FilteredReplica {
   private connect(): void {
     const { context, network } = this.parts;
     const { filter, name, place } = this.plan;
-    const runsFlushes = filter.kind === "prefixes";
-    const subscription: Subscription = { filter, name, from: this.position, runsFlushes };
+    const wishes =
+      filter.kind === "prefixes"
+        ? { runsFlushes: true }
+        : { takenNames: context.services.functions.libraries().flatMap(namesOf) };
+    const subscription: Subscription = { filter, name, from: this.position, ...wishes };
     const login = loginWords(context.config);
     const requests = [
       ...(login.length === 0 ? [] : [["AUTH", ...login]]),
