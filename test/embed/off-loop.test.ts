@@ -76,6 +76,26 @@ test(
   },
 );
 
+test("a transaction stays one while acknowledgements are read within it", async (t) => {
+  const store = open({ shutdownTimeout: 0 });
+  t.after(() => store.close());
+  const { host, port } = await store.listen();
+  const replica = await startZeroHop({ threads: 1, replicaof: `${host} ${port}` });
+  t.after(() => replica.end("SIGKILL"));
+  store.set("n", "0");
+  assert.equal(await store.callAsync("WAIT", 1, 0), 1);
+  const acknowledged = new Set<string>();
+  for (const endMs = Date.now() + LIMIT_MS; acknowledged.size < 4; ) {
+    assert.ok(Date.now() < endMs, "no acknowledgement is read");
+    const multi = store.watch("watched").multi();
+    store.incr("watched");
+    for (let n = 0; n < 20_000; n++) multi.incr("n");
+    assert.equal(multi.exec(), null);
+    assert.equal(store.get("n"), "0");
+    acknowledged.add(/,offset=\d+/.exec(String(store.call("INFO", "replication")))![0]);
+  }
+});
+
 test("a member's write fails for its lease, which only the event loop can renew", async (t) => {
   let store: ReturnType<typeof open> | undefined;
   t.after(() => store?.close());

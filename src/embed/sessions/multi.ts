@@ -101,13 +101,19 @@ class Queue {
 
 function runAll(caller: Caller, steps: readonly PreparedCall[]): unknown[] | null {
   const { session, thread } = caller;
-  thread.server.dispatcher.careFor(true);
+  const { dispatcher } = thread.server;
+  // Before each command: a call may give other sessions a turn, and they reset this.
+  dispatcher.careFor(true);
   try {
     caller.reply(MULTI, false, []);
-    for (const { words } of steps) caller.call(words[0] as string, words.slice(1), false);
+    for (const { words } of steps) {
+      dispatcher.careFor(true);
+      caller.call(words[0] as string, words.slice(1), false);
+    }
+    dispatcher.careFor(true);
     return caller.reply(EXEC, true, []) as unknown[] | null;
   } finally {
-    thread.server.dispatcher.careFor(false);
+    dispatcher.careFor(false);
     thread.guarded(() => endTransaction(session));
   }
 }
