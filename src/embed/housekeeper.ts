@@ -28,7 +28,7 @@ export type HouseholdHandle = {
   readonly endings: ReadonlySet<unknown>;
   /** Gives back what ended threads had. */
   reap(): void;
-  readonly node: { readonly tasks: HandleTasks };
+  readonly node: { readonly tasks: HandleTasks; readonly firstThread: { tick(): void } };
   breakIfCutOff(): void;
   /** Runs what the event loop asks for. False if it could not be run. */
   guarded(run: () => void): boolean;
@@ -66,6 +66,7 @@ export class Housekeeper {
       thread.reap();
       this.takeLease();
       if (server.tick() && !this.isBehind) this.catchUpSoon();
+      thread.node.firstThread.tick();
       const now = server.context.store.clock.monotonicMs();
       if (now >= this.slowAt) {
         this.slowAt = now + SLOW_BEAT_MS;

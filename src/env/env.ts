@@ -70,6 +70,8 @@ export type Link = {
   peerName?(): string | undefined;
   /** Reads what has arrived without the event loop. Returns the number of bytes, -1 at the end. */
   readNow?(into: Uint8Array): number;
+  /** It is about to be closed because nobody can tell whether its last write will last. */
+  unconfirmed?(): void;
   /** Gives the handler one chunk of what has arrived, as the event loop would. */
   deliverNow?(): void;
   /** Sends what the system takes at once, and returns how many bytes. Needs a `descriptor`. */

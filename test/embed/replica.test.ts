@@ -6,7 +6,7 @@ import { startServer } from "../../src/testing/server.ts";
 import { line } from "../quorum/members.ts";
 import { linked, say, until } from "../replication/support.ts";
 import { needs } from "../support/environment.ts";
-import { freePort } from "../support/ports.ts";
+import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram, startRedis, startZeroHop } from "../support/servers.ts";
 
 test("a replica follows through a restart of its primary, and refuses writes", async (t) => {
@@ -85,7 +85,7 @@ const COUNT = `for (let n = 0; n < 100; n++) store.incr("n");`;
 const CRASH = `process.kill(process.pid, "SIGKILL");`;
 
 function inWorker(code: string): string {
-  const text = `import(${INDEX}).then(({ open }) => {
+  const text = `import(${INDEX}).then(async ({ open }) => {
     const { handle, flag } = process.getBuiltinModule("node:worker_threads").workerData;
     const store = open({ handle });
     ${code}
@@ -98,6 +98,15 @@ const WRITERS = {
   "the creating thread": COUNT + CRASH,
   "a worker": `${inWorker(COUNT + CRASH)} setInterval(() => Atomics.wait(flag, 0, 0, 10), 1);`,
   "a worker, while the creator only reads": `${inWorker(COUNT + CRASH)} for (;;) store.get("k");`,
+  "a worker, while another handle of the creator reads": `${inWorker(COUNT + CRASH)}
+    for (const other = open({ handle: store.handle }); ; ) other.get("k");`,
+  "a worker that awaits its calls, for which the creator blocks until it exits": `${inWorker(`
+      for (let n = 0; n < 100; n++) await store.callAsync("INCR", "n");
+      Atomics.store(flag, 0, 1);
+      Atomics.notify(flag, 0);`)}
+    Atomics.wait(flag, 0, 0);
+    process.on("exit", () => { ${CRASH} });
+    process.exit();`,
   "a worker for which the creator has blocked before": `${inWorker(`
       for (let n = 0; n < 1000; n++) store.incr("early");
       Atomics.store(flag, 0, 1);
@@ -131,3 +140,20 @@ for (const [writer, code] of Object.entries(WRITERS)) {
     assert.equal(replica.get("n"), "100");
   });
 }
+
+test("with a file, an awaited write fails while the creator blocks for it", async (t) => {
+  const dir = temporaryFolder();
+  t.after(() => removeFolder(dir));
+  const program = `
+    import { Worker } from "node:worker_threads";
+    const { open } = await import(${INDEX});
+    const flag = new Int32Array(new SharedArrayBuffer(4));
+    const store = open({ dir: ${JSON.stringify(dir)}, appendonly: true });
+    ${inWorker(`
+      console.log(await store.callAsync("INCR", "n").catch(({ code }) => code));
+      Atomics.store(flag, 0, 1);
+      Atomics.notify(flag, 0);`)}
+    Atomics.wait(flag, 0, 0);`;
+  const { stdout } = await runProgram(process.execPath, ["--input-type=module", "-e", program]);
+  assert.equal(stdout, "TIMEOUT\n");
+});

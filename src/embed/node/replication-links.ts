@@ -7,18 +7,12 @@ import type { PolledOutput } from "../../env/sockets/polled-output.ts";
 import type { OwnedWorld } from "../../node/owned-world.ts";
 import { DRAIN } from "../../replication/drain.ts";
 import { ALL_APPLIED } from "../../replication/replication-manager.ts";
-import type { CommitPoint } from "../../server/commit-point.ts";
 import { barrier } from "../../server/dispatch/barrier.ts";
 import { CLOSING } from "../../server/dispatch/gate.ts";
 import type { CallHost } from "../call-host.ts";
 
 /** For a stream that cannot be applied, as in a pause. */
 const CATCH_UP_MS = 10_000;
-/** How long a write waits for the first handle's thread when only replicas need it. */
-const FIRST_THREAD_MS = 1000;
-const POLL_MS = 1;
-/** A longer round means that the whole process stood still. */
-const ROUND_MS_MAX = 100;
 const IS_CLOSING = "CLOSED The store is closing, and its replicas would not get this write";
 
 export class ReplicationLinks {
@@ -26,8 +20,6 @@ export class ReplicationLinks {
   readonly streams: { readonly link: Link; readonly output: PolledOutput }[] = [];
   private readonly handle: CallHost;
   private readonly life: OwnedWorld;
-  /** The write for which this handle has last waited in vain. */
-  private overdue: { readonly point: CommitPoint; readonly place: number } | null = null;
 
   constructor(handle: CallHost, life: OwnedWorld) {
     this.handle = handle;
@@ -41,30 +33,6 @@ export class ReplicationLinks {
   /** One that is not heard times out, or never gets the stream behind its snapshot. */
   hearReplicas(): void {
     for (const { link } of this.streams) link.deliverNow?.();
-  }
-
-  /**
-   * Waits until the first handle's thread has sent all writes so far to the replicas. That thread
-   * may in turn be waiting for this one, so the wait is bounded, and does not recur until it runs.
-   */
-  awaitFirstThread(): void {
-    const { handle, overdue } = this;
-    const { commitPoint: point, store } = handle.server.context;
-    if (point === null || (overdue?.point === point && !point.isCommitted(overdue.place))) return;
-    this.overdue = null;
-    const place = point.tail;
-    const request = (): boolean => point.request(place, false);
-    let lastMs = store.clock.monotonicMs();
-    for (let waitedMs = 0; !handle.work(request); ) {
-      if (waitedMs >= FIRST_THREAD_MS) {
-        this.overdue = { point, place };
-        return;
-      }
-      point.block(place, POLL_MS);
-      const nowMs = store.clock.monotonicMs();
-      waitedMs += Math.min(nowMs - lastMs, ROUND_MS_MAX);
-      lastMs = nowMs;
-    }
   }
 
   /** Applies what has reached the sockets of a follower: its source may be gone by now. */

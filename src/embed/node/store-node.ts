@@ -25,6 +25,8 @@ import type { Subsystems } from "../../server/threads/thread-parts.ts";
 import { SharedTenure } from "../../topology/tenure.ts";
 import type { CallHost } from "../call-host.ts";
 import type { Members } from "../members.ts";
+import { JOURNAL_ENDED, LAPSED, NOT_LOGGED, NOT_TAKEN } from "../unconfirmed.ts";
+import { FirstThread, PATIENCE_MS } from "./first-thread.ts";
 import { HandleTasks } from "./handle-tasks.ts";
 import { LastRing } from "./last-ring.ts";
 import { ReplicationLinks } from "./replication-links.ts";
@@ -35,8 +37,6 @@ const KEEP_ALIVE_SECONDS = 300;
 /** Calls give the journal a turn this often, in case the event loop does not. */
 const TURN_MS = 5;
 const TURN_ROUNDS = 8;
-/** How long a call waits for the first handle's thread. */
-const PATIENCE_MS = 10_000;
 /** A longer round of waiting was spent on this thread's own work, such as an fsync. */
 const ROUND_MS_MAX = 1000;
 const POLL_MS = 0.2;
@@ -46,14 +46,8 @@ const REOPEN_MS: number = RETRY_MS + 50;
 const OWN_PORT =
   "The port of an embedded store belongs to its application: use listen() and close().";
 const FIRST_CLOSED = "MISCONF The handle that made this store is closed, and its journal with it";
-const JOURNAL_ENDED =
-  "MISCONF The write is made, but may be lost: the handle that made this store is closed";
 const NO_BASE = "the append-only file has no base";
-const NOT_LOGGED = "MISCONF The write is made, but the append-only file cannot be written";
-const NOT_TAKEN =
-  "TIMEOUT The write is made, but not logged: the thread that made the store does not run";
 const STILL_SWITCHING = "DATA The store could not be saved: a thread is switching appendonly on";
-const LAPSED = "NOREPLICAS The lease ended during this write, which may be lost";
 
 export type NodeHandle = CallHost & {
   readonly members: Members;
@@ -67,6 +61,7 @@ export class StoreNode {
   readonly tasks: HandleTasks = new HandleTasks();
   readonly lastRing: LastRing = new LastRing();
   readonly links: ReplicationLinks;
+  readonly firstThread: FirstThread;
   readonly world: World;
   readonly subsystems: Subsystems;
   private readonly handle: NodeHandle;
@@ -87,6 +82,7 @@ export class StoreNode {
     this.life = new OwnedWorld({ ...systemWorld(KEEP_ALIVE_SECONDS), disk, soon }, guarded);
     this.world = this.life.world;
     this.links = new ReplicationLinks(handle, this.life);
+    this.firstThread = new FirstThread(handle);
     this.subsystems = {
       ...SUBSYSTEMS,
       // Without a folder, a full sync must leave no file in the application's.
@@ -176,8 +172,10 @@ export class StoreNode {
 
   /** The process exits without `close`. */
   private finishLog(): void {
-    const { config, controlLog } = this.handle.server.context;
-    if (!this.handle.guarded(() => controlLog.take()) || !config.flag("appendonly")) return;
+    const { config, controlLog, replication } = this.handle.server.context;
+    if (!this.handle.guarded(() => controlLog.take())) return;
+    if (replication.replicas.length > 0) this.commit();
+    if (!config.flag("appendonly")) return;
     this.writeBase();
     this.sync();
   }
@@ -278,7 +276,7 @@ export class StoreNode {
     }
     let error: string | null = null;
     if (this.awaitsCommit) error = this.commit();
-    else if (context.replication.replicas.length > 0) this.links.awaitFirstThread();
+    else if (context.replication.replicas.length > 0) this.firstThread.awaitReplicas();
     if (context.seats !== null && this.tenure.losses !== losses) return LAPSED;
     if (error === null) this.turnIfDue();
     return error;
@@ -295,9 +293,8 @@ export class StoreNode {
 
   /** Whether a write fails unless it is committed. */
   private get awaitsCommit(): boolean {
-    const { config, replication, seats } = this.handle.server.context;
-    if (seats !== null || config.flag("appendonly")) return true;
-    return replication.replicas.length > 0 && this.isOnFirstThread;
+    if (this.firstThread.isRequired) return true;
+    return this.handle.server.context.replication.replicas.length > 0 && this.isOnFirstThread;
   }
 
   private get isOnFirstThread(): boolean {
@@ -310,13 +307,14 @@ export class StoreNode {
     return this.tenure.hasLapsed(this.world.clock) && this.isOnFirstThread;
   }
 
-  /** Replicas and other threads wait for the first handle, which may do nothing but read. */
+  /** Replicas and other threads wait for the first thread, which may do nothing but read. */
   private afterRead(): null {
     const { handle } = this;
-    const { commitPoint: point } = handle.server.context;
-    if (this.links.streams.length > 0) this.turnIfDue();
-    if (handle.row !== 0 || point === null || point.isCommitted(point.tail)) return null;
-    if (this.awaitsCommit) this.aside(() => void this.turn());
+    const { commitPoint: point, replication } = handle.server.context;
+    const isBehind = point !== null && !point.isCommitted(point.tail);
+    if (isBehind && handle.row === 0 && this.awaitsCommit) this.aside(() => void this.turn());
+    const isFollowed = replication.replicas.length > 0 || this.links.streams.length > 0;
+    if (isBehind || (isFollowed && replication.primary === null)) this.turnIfDue();
     return null;
   }
 
@@ -376,6 +374,8 @@ export class StoreNode {
     const isMember = context.seats !== null;
     if ((isLogged || (isOrphaned && isMember)) && (context.gate.reasons & LOG_FAILS) === 0)
       settings.setReason(LOG_FAILS, true, FIRST_CLOSED);
+    if (!hasRingReader && context.replication.replicas.length > 0)
+      settings.changeReplication({ replicas: [] });
     if (isLogged) return;
     if (isOrphaned) {
       settings.setJournal(null, 0);

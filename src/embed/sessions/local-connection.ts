@@ -11,9 +11,11 @@ import { holdProcess } from "../../env/system.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { requestBytes } from "../../protocol/request.ts";
+import { LOG_FAILS } from "../../server/dispatch/gate.ts";
 import type { ClientSession } from "../../server/session/client-session.ts";
 import type { CallHost, Ending } from "../call-host.ts";
 import { ReplyReader } from "../reader.ts";
+import { LAPSED, NOT_LOGGED, NOT_TAKEN } from "../unconfirmed.ts";
 
 /** Called outside of the store's own work, so that they may use the store. */
 export type LocalEvents = {
@@ -38,6 +40,8 @@ export class LocalConnection implements Link, Ending {
   readonly local: string = "";
   readonly descriptor: number = -1;
   wasInterrupted = false;
+  /** What a call rejects with if the store closes the connection. */
+  closeError = "KILLED The wait was ended by CLIENT KILL";
   private readonly thread: CallHost;
   private readonly events: LocalEvents;
   private readonly session: ClientSession;
@@ -109,6 +113,12 @@ export class LocalConnection implements Link, Ending {
   private deliver(): void {
     for (const bytes of this.received.splice(0)) scratch.raw(bytes);
     for (const value of reader.all()) this.events.reply(value);
+  }
+
+  unconfirmed(): void {
+    const { commitPoint, gate } = this.thread.server.context;
+    if ((gate.reasons & LOG_FAILS) !== 0) this.closeError = NOT_LOGGED;
+    else this.closeError = commitPoint?.hasAbandoned ? LAPSED : NOT_TAKEN;
   }
 
   destroy(): void {

@@ -30,7 +30,7 @@ export function waitFor(
         signal?.removeEventListener("abort", abort);
         try {
           thread.attend();
-          reject(new StoreError("KILLED The wait was ended by CLIENT KILL"));
+          reject(new StoreError(connection.closeError));
         } catch (closedOrBroken) {
           reject(closedOrBroken);
         }

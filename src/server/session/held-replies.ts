@@ -81,6 +81,8 @@ export class HeldReplies {
   private passedBarrier = 0;
   /** When the first entry of this turn was held. */
   private turnMs = 0;
+  /** See `waive`. */
+  private waiver: { readonly point: CommitPoint; readonly place: number } | null = null;
 
   constructor(context: ThreadContext, host: HeldHost) {
     this.context = context;
@@ -91,6 +93,29 @@ export class HeldReplies {
   get isBehind(): boolean {
     const point = this.context.commitPoint;
     return point !== null && (!point.isCommitted(point.tail) || point.hasAbandoned);
+  }
+
+  /** The place of the oldest reply, if the journal has yet to read that far. */
+  get unreadPlace(): number | null {
+    if (this.count === 0) return null;
+    const { place, point } = this.entries[0]!;
+    return point === null || point.isRead(place) ? null : place;
+  }
+
+  get isWaived(): boolean {
+    const { waiver } = this;
+    if (waiver === null) return false;
+    if (waiver.point !== this.context.commitPoint || waiver.point.isCommitted(waiver.place))
+      this.waiver = null;
+    return this.waiver !== null;
+  }
+
+  /** No reply waits for the journal until it has caught up. Only an embedded store does this. */
+  waive(): void {
+    const point = this.context.commitPoint;
+    this.waiver = point === null ? null : { point, place: point.tail };
+    for (let i = 0; i < this.count; i++) this.entries[i]!.point = null;
+    this.commitSoon();
   }
 
   /** What a message that answers no request must wait for. */
@@ -129,7 +154,7 @@ export class HeldReplies {
     if (this.count === entries.length) entries.push(new Entry());
     const entry = entries[this.count++]!;
     entry.target = target;
-    entry.point = awaited === "nothing" ? null : context.commitPoint;
+    entry.point = awaited === "nothing" || this.isWaived ? null : context.commitPoint;
     entry.place = entry.point === null ? 0 : entry.point.tail;
     entry.barrier = 0;
     entry.sinceMs = -1;
@@ -283,7 +308,7 @@ export class HeldReplies {
    * An error would say that the write did not happen, and waiting on would keep the client from its
    * reads. On a new connection it can read, and its writes get -MISCONF or -NOREPLICAS.
    */
-  private abandonAll(why: string): void {
+  abandonAll(why: string): void {
     this.context.log("warning", `Closing the clients whose writes ${why}.`);
     for (const entry of this.entries.slice(0, this.count)) this.closeUnconfirmed(entry);
     this.release();

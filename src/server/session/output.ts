@@ -189,6 +189,7 @@ export class SessionOutput implements HeldTarget {
 
   abandon(): boolean {
     const wasOpen = !this.isClosed;
+    if (wasOpen) this.link.unconfirmed?.();
     this.owner.destroy();
     return wasOpen;
   }
