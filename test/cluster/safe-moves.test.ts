@@ -75,6 +75,24 @@ describe("a slot move", needsOurs(), () => {
     assert.match(await say(await replica.connect(), "FUNCTION", "LIST"), /only/);
   });
 
+  test("keeps a library that the destination loads meanwhile", async (t) => {
+    const [source, dest] = (await cluster(t, {}, {})) as [Server, Server];
+    const [from, to] = await Promise.all([source.connect(), dest.connect()]);
+    const library = (result: string): string =>
+      `#!lua name=lib\nredis.register_function('f', function() return '${result}' end)`;
+    await from.call("FUNCTION", "LOAD", library("source"));
+    // The copy waits for this snapshot.
+    await ask(source, "CONFIG SET rdb-key-save-delay 100000");
+    await ask(source, "BGSAVE");
+    await ask(dest, IMPORT);
+    await until("subscribed", async () => /cmd=psync/.test(await say(from, "CLIENT", "LIST")));
+    assert.equal(await say(to, "FUNCTION", "LOAD", library("destination")), '$"lib"');
+    await ask(source, "CONFIG SET rdb-key-save-delay 0");
+    await untilStatus(dest, /completed/);
+    assert.equal(await ask(dest, "FCALL f 1 {b}"), "destination");
+    assert.equal(await ask(dest, "DBSIZE"), String(KEYS));
+  });
+
   test("fails while the destination cannot write its log", needs("prlimit"), async (t) => {
     const [source, dest] = (await cluster(t, {}, LOGGED)) as [Server, Server];
     limitFiles(dest, 100_000);

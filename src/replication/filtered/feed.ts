@@ -48,7 +48,7 @@ export class Feed implements LogReader {
   private readonly journal: Journal;
   private readonly client: StreamClient;
   private readonly runsFlushes: boolean;
-  private readonly takenNames: ReadonlySet<string> | null;
+  private readonly takenNames: Set<string> | null;
   private readonly watch: OutputWatch = new OutputWatch();
   private state: "copying" | "streaming" | "closed" = "copying";
   /** Null until the position of the copy in the log is known. */
@@ -155,8 +155,10 @@ export class Feed implements LogReader {
     else if (takenNames === null) return;
     for (const library of this.parts.context.services.functions.libraries()) {
       if (namesOf(library).some((name) => takenNames?.has(name))) continue;
-      // An earlier copy over this link may have brought it.
-      commands.raw(requestBytes(["FUNCTION", "LOAD", "REPLACE", library.text]));
+      // A later copy over this link must not bring it again.
+      for (const name of namesOf(library)) takenNames?.add(name);
+      // No REPLACE: a client of the replica may have taken the name since.
+      commands.raw(requestBytes(["FUNCTION", "LOAD", library.text]));
     }
   }
 
