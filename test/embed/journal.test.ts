@@ -92,14 +92,25 @@ test("a thread that ends while its change waits for room in the journal breaks t
   const options = logged(t);
   const store = open(options);
   store.set("before", "kept");
-  const second = open({ handle: store.handle });
-  const worker = startWorker({ name: "set-long", handle: store.handle, count: 6 << 20 });
-  // Reads of another handle give the journal no turn, so the ring stays full.
-  const deadline = Date.now() + 60_000;
-  while (second.exists("long") === 0) assert.ok(Date.now() < deadline, "the worker does not write");
+  const { handle } = store;
+  const seen = new Int32Array(new SharedArrayBuffer(4));
+  // A call on this thread would give the journal a turn, and the ring would not stay full.
+  const source = `import(${INDEX}).then(async ({ open }) => {
+    const { parentPort, workerData: { handle, seen } } = require("node:worker_threads");
+    const store = open({ handle });
+    parentPort.postMessage("open");
+    while (store.exists("long") === 0);
+    await store.close();
+    Atomics.store(seen, 0, 1);
+    Atomics.notify(seen, 0); })`;
+  const observer = new Worker(source, { eval: true, workerData: { handle, seen } });
+  t.after(() => observer.terminate());
+  await once(observer, "message");
+  const worker = startWorker({ name: "set-long", handle, count: 6 << 20 });
+  assert.notEqual(Atomics.wait(seen, 0, 0, 60_000), "timed-out", "the worker does not write");
   await worker.terminate();
   assert.throws(() => store.set("after", "v"), { name: "StoreBroken", code: "BROKEN" });
-  await Promise.all([second.close(), store.close()]);
+  await store.close();
   const again = open(options);
   assert.deepEqual(again.keys("*"), ["before"]);
   await again.close();
