@@ -184,6 +184,29 @@ describe("few open files", needed, () => {
     await server.stop();
   });
 
+  test("a burst that waits for busy threads costs only the clients beyond maxclients", async () => {
+    const server = await startZeroHop({ threads: 2, "enable-debug-command": "yes" }, limited(120));
+    const [first, second] = [await server.connect(), await server.connect()];
+    const most = await maxclients(first);
+    const stalls = [first, second].map((client) => client.call("DEBUG", "SLEEP", 1));
+    const length = 300;
+    const refusals: string[] = [];
+    const clients = await Promise.all(Array.from({ length }, () => server.connect()));
+    for (const client of clients)
+      client.next("a refusal").then(
+        ({ reply }) => refusals.push(show(reply)),
+        () => {},
+      );
+    await Promise.all(stalls);
+    const refused = length + stalls.length - most;
+    await until("the others are told why", async () => refusals.length >= refused);
+    assert.deepEqual(refusals, Array(refused).fill("-ERR max number of clients reached"));
+    const info = textOf((await first.call("INFO", "clients", "stats")).reply);
+    assert.match(info, new RegExp(`^connected_clients:${most}\r$`, "m"));
+    assert.match(info, new RegExp(`^rejected_connections:${refused}\r$`, "m"));
+    await server.stop();
+  });
+
   test("a burst of more connections than there are descriptors leaves it serving", async () => {
     const server = await startZeroHop({ threads: 2 }, limited(120));
     const watcher = await server.connect();

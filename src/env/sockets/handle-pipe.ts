@@ -98,6 +98,11 @@ export class HandleSender {
     return this.queue.length === 0 && this.unconfirmed.every((returned) => returned === null);
   }
 
+  /** Handles that wait for room in the window. */
+  get queued(): number {
+    return this.queue.length;
+  }
+
   send(kind: number, owner: number, handle: AcceptedHandle, returned: Returned): void {
     this.queue.push({ kind, owner, handle, returned });
     this.fillWindow();

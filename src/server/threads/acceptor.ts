@@ -6,6 +6,8 @@
  * shared port) is given to that thread as well, as a descriptor of its own. Main goes on accepting
  * there, so that a client can still connect while the thread is stuck in a script.
  */
+
+import { latin1Bytes } from "../../base/bytes.ts";
 import type { ListenError, ListenPlace } from "../../commands/server/host.ts";
 import type { Config } from "../../config/config.ts";
 import { writeLog } from "../../env/log.ts";
@@ -16,10 +18,11 @@ import {
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
 } from "../../env/sockets/handle-pipe.ts";
-import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
+import { type AcceptedHandle, SocketLink } from "../../env/sockets/socket-link.ts";
 import { systemTimers } from "../../env/system.ts";
-import { Stats } from "../../observe/counters.ts";
+import { Stats, statIndex } from "../../observe/counters.ts";
 import { allRows } from "../../observe/rows.ts";
+import { MAX_CLIENTS } from "../../protocol/errors.ts";
 import { scriptRunOn } from "../dispatch/running-script.ts";
 import {
   BindError,
@@ -37,6 +40,8 @@ const SCRIPT_WAITS_MAX = 50;
 /** Connections in the pipe to a thread. The least fit into `DESCRIPTORS_PER_THREAD`. */
 const WINDOW_MIN = 4;
 const WINDOW_MAX = 256;
+const REJECTED = statIndex("connections_rejected");
+const REFUSAL: Uint8Array = latin1Bytes(`-${MAX_CLIENTS}\r\n`);
 const CANNOT_LISTEN = "Unable to listen on this port. Check server logs.";
 const BIND_ERROR: ListenError = {
   directive: "bind",
@@ -66,7 +71,7 @@ export type AcceptorParts = {
 export class Acceptor {
   /** Where it listens for the plain port now; main's directives learn of a change later. */
   plain: { port: number; bind: readonly string[] } = { port: 0, bind: [] };
-  readonly connected: Connected = (purpose, handle) => this.pass(purpose, handle);
+  readonly connected: Connected = (purpose, handle) => this.admit(purpose, handle);
   private readonly parts: AcceptorParts;
   private readonly stats: Stats;
   private readonly control: Int32Array;
@@ -79,12 +84,18 @@ export class Acceptor {
   private readonly watched: Set<number> = new Set();
   /** Connections that came before the threads could take them. */
   private readonly early: [Purpose, AcceptedHandle][] = [];
+  /** How many wait for the end of a script. */
+  private delayed = 0;
+  /** Connections that there are descriptors for, besides those in the pipes. */
+  private connectionsMax: number;
   private moves: Promise<void> = Promise.resolve();
 
   constructor(parts: AcceptorParts) {
     const { control, owners, stats, threads } = parts.shared;
     this.parts = parts;
-    this.stats = new Stats(stats, allRows(threads, owners), 0);
+    // The journal's row, in which nobody else counts connections.
+    this.stats = new Stats(stats, allRows(threads, owners), threads);
+    this.connectionsMax = parts.config.maxclients + parts.spareDescriptors;
     this.control = new Int32Array(control);
     this.passed = new Array(threads).fill(0);
   }
@@ -105,7 +116,10 @@ export class Acceptor {
   /** The pipes to all threads are there. */
   open(senders: readonly HandleSender[]): void {
     const spare = Math.floor(this.parts.spareDescriptors / senders.length);
-    for (const sender of senders) sender.window = Math.min(WINDOW_MIN + spare, WINDOW_MAX);
+    // A connection in a pipe takes two descriptors.
+    const more = Math.min(Math.floor(spare / 2), WINDOW_MAX - WINDOW_MIN);
+    for (const sender of senders) sender.window = WINDOW_MIN + more;
+    this.connectionsMax -= 2 * more * senders.length;
     this.senders = senders;
     this.isOpen = true;
     for (const [purpose, handle] of this.early.splice(0)) this.pass(purpose, handle);
@@ -129,6 +143,31 @@ export class Acceptor {
     }
   }
 
+  /**
+   * The threads enforce `maxclients`. While they are busy, a burst would take all descriptors here,
+   * and leave none for its own hand-over or for the server's files.
+   */
+  private admit(purpose: Purpose, handle: AcceptedHandle): void {
+    const { parts, senders, stats } = this;
+    const waiting = senders.reduce(
+      (sum, { queued }) => sum + queued,
+      this.early.length + this.delayed,
+    );
+    const most = Math.max(this.connectionsMax, parts.config.maxclients);
+    if (
+      parts.relay !== null ||
+      waiting === 0 ||
+      waiting + stats.sum("connections_current") < most
+    ) {
+      this.pass(purpose, handle);
+      return;
+    }
+    stats.add(REJECTED, 1);
+    const link = new SocketLink(handle, purpose.isUnix ? "" : null, 0);
+    if (!purpose.isTls) link.write(REFUSAL, 0, REFUSAL.length);
+    link.destroy();
+  }
+
   private pass(purpose: Purpose, handle: AcceptedHandle, lastRun = 0, waits = 0): void {
     const { control, senders } = this;
     if (!this.isOpen) {
@@ -145,7 +184,11 @@ export class Acceptor {
     const run = scriptRunOn(control, thread);
     const isInScript = run !== 0 && (waits === 0 || run === lastRun);
     if (isInScript && !isStuck) {
-      systemTimers.after(1, () => this.pass(purpose, handle, run, waits + 1));
+      this.delayed++;
+      systemTimers.after(1, () => {
+        this.delayed--;
+        this.pass(purpose, handle, run, waits + 1);
+      });
       return;
     }
     // Those of owners arrive in rows of their own, and nobody chooses where they go.
