@@ -11,6 +11,7 @@ import { hasKeys, setFilesAside } from "../journal/set-aside.ts";
 import type { StreamLog } from "../journal/stream-log.ts";
 import { statIndex } from "../observe/counters.ts";
 import type { StreamClients } from "../server/replication.ts";
+import { BatchedReads } from "./batched-reads.ts";
 import { type Agreement, type Introduction, loginWords, type SyncOffer } from "./handshake.ts";
 import { Inflow } from "./inflow.ts";
 import { showPrimary } from "./primary-row.ts";
@@ -78,6 +79,8 @@ export class Follower implements UpstreamHost {
   private place: Place | null = null;
   private state: UpstreamState = "connect";
   private upstream: Upstream | null = null;
+  /** Null until the stream runs, and on links that cannot be read by a timer. */
+  private batches: BatchedReads | null = null;
   private giveUp: () => void = () => {};
   private hideRow: () => void = () => {};
   /** Where the data was at the start of the process. */
@@ -110,7 +113,7 @@ export class Follower implements UpstreamHost {
   constructor(parts: JournalDeps, host: FollowerHost) {
     this.parts = parts;
     this.host = host;
-    this.inflow = new Inflow(parts);
+    this.inflow = new Inflow(parts, () => this.batches?.interrupt());
     this.acknowledgeSoon = this.inflow.deferring(() => this.acknowledge());
   }
 
@@ -229,6 +232,7 @@ export class Follower implements UpstreamHost {
     this.giveUp();
     this.giveUp = () => {};
     this.upstream = null;
+    this.batches = null;
     upstream?.stop();
     this.loader?.stop();
     this.loader = null;
@@ -415,6 +419,9 @@ export class Follower implements UpstreamHost {
       this.reconnect();
       return;
     }
+    // Nothing counts the calls of an embedded store's own program as requests.
+    if (upstream.link.readNow !== undefined && !this.parts.isBlocking)
+      this.batches = new BatchedReads(upstream, this.parts.after);
     this.applier!.begin(database);
     this.acknowledgeSoon();
   }
@@ -489,12 +496,15 @@ export class Follower implements UpstreamHost {
     this.inflow.received(end - start);
     this.host.stamp();
     applier.receive(bytes, start, end);
+    if (applier.waitingBytes > 0) this.batches?.interrupt();
+    this.batches?.received(end - start);
     if (applier.waitingBytes > WAITING_MOST) upstream?.pause(true);
   }
 
   /** Says how far this server is, at once. */
   acknowledge(): void {
     this.saidMs = this.nowMs;
+    this.batches?.interrupt();
     this.applier?.logRun();
     if (this.state !== "connected" || this.promiseKey !== this.host.terms.promiseKey) return;
     const { config, replicationFacts: facts } = this.parts.context;
@@ -518,6 +528,7 @@ export class Follower implements UpstreamHost {
       else if (this.state === "sync") upstream?.showLife();
       this.saidMs = nowMs;
     }
+    this.batches?.tick(nowMs, this.parts.context.stats.sum("reads_processed"));
     this.readOn();
     if (this.isSilent) this.whenRead(() => this.timedOut());
   }

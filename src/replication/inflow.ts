@@ -13,10 +13,13 @@ const LIMIT_MS = 1000;
 
 export class Inflow {
   private readonly parts: JournalDeps;
+  private readonly beforePoll: () => void;
   private bytes = 0;
 
-  constructor(parts: JournalDeps) {
+  /** `beforePoll` must see to it that the next poll reads the socket. */
+  constructor(parts: JournalDeps, beforePoll: () => void = () => {}) {
     this.parts = parts;
+    this.beforePoll = beforePoll;
   }
 
   received(bytes: number): void {
@@ -29,6 +32,7 @@ export class Inflow {
     const endMs = context.store.clock.monotonicMs() + LIMIT_MS;
     const poll = (): void => {
       const { bytes } = this;
+      this.beforePoll();
       soon(() => {
         const hasMore = this.bytes - bytes >= BACKLOG_BYTES;
         if (hasMore && context.store.clock.monotonicMs() < endMs) poll();

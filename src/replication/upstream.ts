@@ -12,6 +12,7 @@ import { SnapshotReceiver } from "./snapshot-receiver.ts";
 
 const LF = 10;
 const LINE_MOST = 1024;
+const BATCH_BYTES = 65536;
 const NEWLINE: Uint8Array = latin1Bytes("\n");
 
 export type UpstreamHost = {
@@ -33,6 +34,7 @@ export class Upstream implements LinkHandler {
   private readonly host: UpstreamHost;
   private readonly handshake: Handshake;
   private line = "";
+  private batch: Uint8Array | null = null;
   private receiver: SnapshotReceiver | null = null;
   private stage: "handshake" | "announced" | "snapshot" | "stream" | "over" = "handshake";
 
@@ -148,6 +150,14 @@ export class Upstream implements LinkHandler {
     if (this.isOver) return;
     if (isOn) this.link.pause();
     else this.link.resume();
+  }
+
+  /** Delivers what the socket holds, even while paused. False if there is nothing. */
+  readNow(): boolean {
+    this.batch ??= new Uint8Array(BATCH_BYTES);
+    const length = this.isOver ? 0 : (this.link.readNow?.(this.batch) ?? 0);
+    if (length > 0) this.onData(this.batch, length);
+    return length > 0;
   }
 
   fail(reason: string): void {

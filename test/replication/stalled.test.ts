@@ -58,6 +58,16 @@ test("REPLICAOF NO ONE does not overtake the socket", needsOurs(), async (t) => 
   assert.equal(await line(threads[1], "INCR", "key"), `:${WRITES + 1}`);
 });
 
+test("a replica that reads in batches is promoted with every write", needsOurs(), async (t) => {
+  const { primary, threads, writer } = await pair(t);
+  const [writes, value] = [4000, "v".repeat(1000)];
+  for (let n = 0; n < writes; n++) await say(writer, "RPUSH", "list", value);
+  const ended = primary.end("SIGKILL");
+  assert.equal(await line(threads[0], "REPLICAOF", "NO", "ONE"), "+OK");
+  assert.equal(await line(threads[0], "LLEN", "list"), `:${writes}`);
+  await ended;
+});
+
 test("SHUTDOWN does not overtake the socket", needsOurs(), async (t) => {
   const { replica, startReplica, threads, writeAndCrash } = await pair(t);
   await readSlowly(replica, threads[0], 600);

@@ -1,0 +1,68 @@
+/**
+ * Reads a dense stream of small writes by a timer. A primary sends a few commands at a time, and
+ * waking up for them costs a replica more than running them.
+ *
+ * The bytes wait in this machine's kernel, and only while nobody waits for them: batching ends with
+ * an acknowledgement, at the tick after a client's request, and while the socket is being emptied.
+ */
+
+const BATCH_MS = 2;
+/** About 5,000 short writes a second. */
+const DENSE_BYTES_PER_MS = 300;
+/** A read of this size is a batch already, and may have more behind it. */
+const LARGE_READ_BYTES = 16384;
+
+export type BatchedLink = {
+  pause(isOn: boolean): void;
+  /** Delivers what the socket holds, even while paused. False if there is nothing. */
+  readNow(): boolean;
+};
+
+type After = (ms: number, run: () => void) => void;
+
+export class BatchedReads {
+  private readonly link: BatchedLink;
+  private readonly after: After;
+  /** `interrupted` is off for the next tick too. */
+  private state: "off" | "on" | "interrupted" = "interrupted";
+  private hasTimer = false;
+  /** Since the last tick, and what that was told. */
+  private bytes = 0;
+  private tickMs = 0;
+  private clientReads = 0;
+
+  constructor(link: BatchedLink, after: After) {
+    this.link = link;
+    this.after = after;
+  }
+
+  received(bytes: number): void {
+    this.bytes += bytes;
+    if (bytes >= LARGE_READ_BYTES) this.interrupt();
+    if (this.state !== "on") return;
+    this.link.pause(true);
+    if (!this.hasTimer) this.after(BATCH_MS, this.read);
+    this.hasTimer = true;
+  }
+
+  private readonly read = (): void => {
+    this.hasTimer = false;
+    // The event loop finds the next write, or the end of the link.
+    if (this.state === "on" && !this.link.readNow()) this.link.pause(false);
+  };
+
+  interrupt(): void {
+    if (this.state === "on") this.link.pause(false);
+    this.state = "interrupted";
+  }
+
+  /** `clientReads` changes whenever a client sends a request. */
+  tick(nowMs: number, clientReads: number): void {
+    const isDense = this.bytes > DENSE_BYTES_PER_MS * (nowMs - this.tickMs);
+    if (!isDense || clientReads !== this.clientReads) this.interrupt();
+    this.state = this.state === "interrupted" ? "off" : "on";
+    this.bytes = 0;
+    this.tickMs = nowMs;
+    this.clientReads = clientReads;
+  }
+}
