@@ -5,8 +5,8 @@
  * It works in turns, and each ends with a commit: the place in the ring up to which writes may be
  * acknowledged, because the file and the replicas' sockets have them (with `appendfsync always`,
  * the disk), and a member still has its lease. A thread that holds replies asks for a turn. For
- * changes that nobody waits for, the journal polls once a millisecond while there was something to
- * read a moment ago; after that it sleeps until a writer wakes it.
+ * changes that nobody waits for, the journal polls while there was something to read a moment ago;
+ * after that it sleeps until a writer wakes it.
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import type { Disk, Done } from "../env/disk.ts";
@@ -23,6 +23,8 @@ import { type Interleaving, StreamLog } from "./stream-log.ts";
 const ENTRIES_PER_TURN = 20_000;
 /** How long it looks by itself after the last entry. */
 const AWAKE_MS = 100;
+/** Polls are a millisecond apart, and up to this far while other turns do their work. */
+const POLL_MS_MAX = 16;
 /** With this many bytes waiting for the disk, the ring is left to fill, and writers wait. */
 const FILE_LAG_MAX: number = 64 << 20;
 /** Beyond so many turns that wait for a commit, further ones join the last. */
@@ -70,6 +72,9 @@ export class Journal implements Interleaving {
   /** `due`: a turn follows this turn of the event loop. */
   private state: "idle" | "due" | "running" | "stopped" = "idle";
   private isPolling = false;
+  private pollMs = 1;
+  /** Turns that have read something since the last poll. */
+  private busyTurns = 0;
   private lastMs = 0;
   /** Places of the ring that were read and are not committed, and the log's end at each. */
   private readonly places: number[] = [];
@@ -118,7 +123,9 @@ export class Journal implements Interleaving {
 
   private readonly poll = (): void => {
     this.isPolling = false;
+    this.pollMs = Math.max(1, Math.min(2 * this.busyTurns, 2 * this.pollMs, POLL_MS_MAX));
     this.turn();
+    this.busyTurns = 0;
   };
 
   /** Reads what is there, writes it and commits it. Not within a command. */
@@ -130,11 +137,14 @@ export class Journal implements Interleaving {
     if (this.state !== "running") return;
     this.state = "idle";
     const now = this.nowMs;
-    if (taken > 0) this.lastMs = now;
+    if (taken > 0) {
+      this.lastMs = now;
+      this.busyTurns++;
+    }
     if (taken === ENTRIES_PER_TURN || this.trailer !== null) this.wake();
     else if (!this.isPolling && (now - this.lastMs < AWAKE_MS || !this.reader.sleep())) {
       this.isPolling = true;
-      this.host.after(1, this.poll);
+      this.host.after(this.pollMs, this.poll);
     }
   }
 
