@@ -22,6 +22,8 @@ const FIRST_BYTES: number = 4 * SHORT_BYTES;
 const LOOPED_BYTES = 128;
 /** More entries than this are not kept for later turns. */
 const KEPT_ENTRIES = 4096;
+/** Fewer replies than this are committed in their own turn, whatever that costs. */
+const GROUP_MIN = 4;
 /** How long replies wait for a file that fails or replicas that are missing: for one more try. */
 const FAILING_MS = 2000;
 
@@ -72,7 +74,8 @@ export class HeldReplies {
   private length = 0;
   /** A reply is written from here, where a link can keep it. */
   private outgoing: Uint8Array | null = null;
-  private isCommitDue = false;
+  /** `deferred`: it was due a turn ago, and is due after this one. */
+  private nextCommit: "none" | "due" | "deferred" = "none";
   /** Since when replies wait for a failing file or missing replicas; -1 while none do. */
   private failingSinceMs = -1;
   /** Barriers are numbered: the last one that an entry needs, that was begun, that was passed. */
@@ -92,7 +95,9 @@ export class HeldReplies {
   /** Whether a reply that shows all changes so far must be held. */
   get isBehind(): boolean {
     const point = this.context.commitPoint;
-    return point !== null && (!point.isCommitted(point.tail) || point.hasAbandoned);
+    if (point === null) return false;
+    // One more reply for the commit of this turn costs less than the atomic reads.
+    return this.isCommitDue || !point.isCommitted(point.tail) || point.hasAbandoned;
   }
 
   /** The place of the oldest reply, if the journal has yet to read that far. */
@@ -192,12 +197,26 @@ export class HeldReplies {
 
   private commitSoon(): void {
     if (this.isCommitDue) return;
-    this.isCommitDue = true;
+    this.nextCommit = "due";
     this.host.soon(this.endOfTurn);
   }
 
+  private get isCommitDue(): boolean {
+    return this.nextCommit !== "none";
+  }
+
+  /** Where many clients write, more requests have come during this turn, and can share its fsync. */
+  private get mayGroupMore(): boolean {
+    return this.count >= GROUP_MIN && this.context.config.text("appendfsync") === "always";
+  }
+
   private readonly endOfTurn = (): void => {
-    this.isCommitDue = false;
+    if (this.nextCommit === "due" && this.mayGroupMore) {
+      this.nextCommit = "deferred";
+      this.host.soon(this.endOfTurn);
+      return;
+    }
+    this.nextCommit = "none";
     this.turnMs = 0;
     if (this.wantedBarrier > this.begunBarrier && this.passedBarrier === this.begunBarrier) {
       this.passBarrier();
@@ -226,13 +245,15 @@ export class HeldReplies {
   /** Sends the replies whose writes are committed. It runs no command, so a script may call it. */
   release(): void {
     const { entries } = this;
+    const { commitPoint } = this.context;
     let sent = 0;
     let at = 0;
     let nowMs = -1;
+    const settled = this.settledCount();
     for (; sent < this.count; sent++) {
       const entry = entries[sent]!;
       const { point } = entry;
-      if (point !== null) {
+      if (point !== null && (sent >= settled || point !== commitPoint)) {
         if (entry.barrier !== 0 || !point.isCommitted(entry.place)) break;
         if (point.hasAbandoned) this.closeUnconfirmed(entry);
       }
@@ -245,6 +266,13 @@ export class HeldReplies {
       at = this.send(entry, at);
     }
     if (sent > 0) this.dropFirst(sent, at);
+  }
+
+  /** All entries if one look at the current journal clears them, as it mostly does; else 0. */
+  private settledCount(): number {
+    const { commitPoint: point } = this.context;
+    if (point === null || this.passedBarrier !== this.wantedBarrier) return 0;
+    return point.isCommitted(point.tail) && !point.hasAbandoned ? this.count : 0;
   }
 
   private closeUnconfirmed(entry: Entry): void {
