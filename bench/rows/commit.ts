@@ -1,14 +1,16 @@
 /** Row `commit`: what it costs that a reply waits for the file and the replicas. */
+import { fileURLToPath } from "node:url";
 import { Control, info } from "../control.ts";
 import type { Options, Subject } from "../options.ts";
 import { runRedisBenchmark } from "../redis-benchmark.ts";
 import { progress, type Row } from "../row.ts";
-import { planServer, type RunningServer, withServers } from "../server.ts";
-import { alternate, pairedRatio, summarize } from "../stats.ts";
+import { planServer, type RunningServer, type ServerPlan, withServers } from "../server.ts";
+import { inTurns, pairedRatio, summarize } from "../stats.ts";
 import { formatRatio, formatSummary } from "../table.ts";
 import { until } from "./bystander.ts";
 import { confirmedSetsPerSecond, failoverTimes } from "./commit-sync.ts";
 
+const FLOOR_SERVER = fileURLToPath(new URL("../floor-commit-server.js", import.meta.url));
 const CLIENTS = 50;
 /** About what a server does in a second, without a pipeline. */
 const SETS_PER_SECOND = 60_000;
@@ -22,6 +24,8 @@ type Case = {
   readonly directives: string;
   readonly hasReplica: boolean;
   readonly measure: Measure;
+  /** A Node server that only logs and answers runs beside the two. */
+  readonly hasFloor?: boolean;
   /** Our server has `min-sync-replicas 1`, and is compared with this. */
   readonly reference?: { readonly isOurs: boolean; readonly measure: Measure };
 };
@@ -71,7 +75,7 @@ const CASES: readonly Case[] = [
       { name: name("one replica"), directives: NO_FILE, hasReplica: true, measure },
       { name: name("everysec"), directives: EVERYSEC, hasReplica: false, measure },
       { name: name("always"), directives: ALWAYS, hasReplica: false, measure },
-    ];
+    ].map((one) => ({ ...one, hasFloor: pipeline === 1 }));
   }),
   { name: "INCR + WAIT 1, us", directives: NO_FILE, hasReplica: true, measure: medianWaitUsec },
   ...[1, 16].map((pipeline) => ({
@@ -106,6 +110,13 @@ async function link(replica: RunningServer, primary: RunningServer): Promise<voi
   other.close();
 }
 
+function planFloor(one: Case, options: Options, threads: number): ServerPlan {
+  return {
+    ...planServer({ ...options, entry: FLOOR_SERVER }, "zerohop", threads, undefined),
+    extra: () => (one.hasReplica ? "--replica 1" : one.directives).split(" "),
+  };
+}
+
 async function compare(one: Case, options: Options, threads: number): Promise<string[]> {
   const directives = `${one.directives} ${COMMON}`;
   const primaries: Subject[] = [
@@ -117,16 +128,19 @@ async function compare(one: Case, options: Options, threads: number): Promise<st
     extra: () => `${directives}${one.reference && i % 2 === 0 ? SYNC : ""}`.split(" "),
   }));
   progress(`${one.name}, threads ${threads}`);
-  const figures = await withServers(plans, async (servers) => {
-    for (const [i, replica] of servers.slice(2).entries()) await link(replica, servers[i]!);
-    const ours = (): Promise<number> => one.measure(servers[0]!, options);
-    const theirs = (): Promise<number> => (one.reference ?? one).measure(servers[1]!, options);
-    await alternate(options.smoke ? 1 : WARM_UP_PAIRS, ours, theirs);
-    const { first, second } = await alternate(options.pairs, ours, theirs);
-    return [first, second] as const;
+  const floors = one.hasFloor ? [planFloor(one, options, threads)] : [];
+  const [ours, theirs, floor] = await withServers([...plans, ...floors], async (servers) => {
+    for (const [i, replica] of servers.slice(2, plans.length).entries())
+      await link(replica, servers[i]!);
+    const measured = [...servers.slice(0, 2), ...servers.slice(plans.length)];
+    const measure = (server: RunningServer): Promise<number> =>
+      (server === servers[1] ? (one.reference ?? one) : one).measure(server, options);
+    await inTurns(measured, options.smoke ? 1 : WARM_UP_PAIRS, measure);
+    return inTurns(measured, options.pairs, measure);
   });
-  const summaries = figures.map((all) => formatSummary(summarize(all)));
-  return [one.name, String(threads), ...summaries, formatRatio(pairedRatio(...figures))];
+  const summaries = [ours!, theirs!].map((all) => formatSummary(summarize(all)));
+  const ratios = [ours, floor].map((all) => (all ? formatRatio(pairedRatio(all, theirs!)) : ""));
+  return [one.name, String(threads), ...summaries, ...ratios];
 }
 
 export const commit: Row = {
@@ -151,15 +165,17 @@ export const commit: Row = {
         times,
         "",
         "",
+        "",
       ]);
     }
     return {
       title: `commit: ${CLIENTS} clients, one for WAIT`,
-      columns: ["figure", "threads", options.subject, "reference", "ratio"],
+      columns: ["figure", "threads", options.subject, "reference", "ratio", "floor / reference"],
       rows,
       notes: [
         "The reference is redis-server, except against min-sync-replicas 0.",
         "A replica is of its primary's kind, and shares the cores with it.",
+        "The floor is a Node server that logs the requests' bytes and answers +OK, and no more.",
       ],
     };
   },
