@@ -23,8 +23,7 @@ function setUp() {
     if (!socket.isPaused) readNow();
   };
   const fire = () => {
-    assert.ok(timers.length <= 1, "timers pile up");
-    timers.pop()?.();
+    for (const run of timers.splice(0)) run();
   };
   let nowMs = 0;
   /** A tick, and then 500 writes in 100 ms. Returns how many reads they took. */
@@ -40,7 +39,7 @@ function setUp() {
     return socket.reads;
   };
   assert.deepEqual([stream(), stream(), stream()], [500, 51, 50]);
-  return { batches, fire, send, socket, stream };
+  return { batches, fire, send, socket, stream, timers };
 }
 
 test("a sparse stream is read as it comes", () => {
@@ -68,6 +67,23 @@ test("the event loop takes over after a large read, and after an empty one", () 
     fire();
     assert.equal(socket.isPaused, false);
   }
+});
+
+test("a timer does not overtake what the event loop has read since it was set", () => {
+  const { batches, send, socket, timers } = setUp();
+  const old = timers.pop()!;
+  batches.interrupt();
+  for (const nowMs of [300, 301]) {
+    send(1000);
+    batches.tick(nowMs, 0);
+  }
+  send(100);
+  send(200);
+  old();
+  assert.equal(socket.unread, 200);
+  assert.equal(timers.length, 1);
+  timers[0]!();
+  assert.equal(socket.unread, 0);
 });
 
 test("it does not resume a link that was paused for another reason", () => {

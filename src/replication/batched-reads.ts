@@ -25,7 +25,8 @@ export class BatchedReads {
   private readonly after: After;
   /** `interrupted` is off for the next tick too. */
   private state: "off" | "on" | "interrupted" = "interrupted";
-  private hasTimer = false;
+  /** Set while this object keeps the link paused. */
+  private nextRead: (() => void) | null = null;
   /** Since the last tick, and what that was told. */
   private bytes = 0;
   private tickMs = 0;
@@ -39,20 +40,29 @@ export class BatchedReads {
   received(bytes: number): void {
     this.bytes += bytes;
     if (bytes >= LARGE_READ_BYTES) this.interrupt();
-    if (this.state !== "on") return;
+    if (this.state !== "on" || this.nextRead !== null) return;
+    const read = (): void => {
+      if (this.nextRead !== read) return;
+      if (this.link.readNow()) this.after(BATCH_MS, read);
+      // The event loop finds the next write, or the end of the link.
+      else this.resume();
+    };
+    this.nextRead = read;
     this.link.pause(true);
-    if (!this.hasTimer) this.after(BATCH_MS, this.read);
-    this.hasTimer = true;
+    this.after(BATCH_MS, read);
   }
 
-  private readonly read = (): void => {
-    this.hasTimer = false;
-    // The event loop finds the next write, or the end of the link.
-    if (this.state === "on" && !this.link.readNow()) this.link.pause(false);
-  };
+  /**
+   * Leaves the next read to the event loop. Call it before resuming the link for any other reason:
+   * a paused in-process node queues what the loop reads, and the timer would overtake that.
+   */
+  resume(): void {
+    if (this.nextRead !== null) this.link.pause(false);
+    this.nextRead = null;
+  }
 
   interrupt(): void {
-    if (this.state === "on") this.link.pause(false);
+    this.resume();
     this.state = "interrupted";
   }
 

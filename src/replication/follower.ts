@@ -333,6 +333,7 @@ export class Follower implements UpstreamHost {
   private readOn(): void {
     const { applier, state, upstream } = this;
     if (state !== "connected" || applier === null) return;
+    this.batches?.resume();
     if (applier.waitingBytes < WAITING_MOST / 2) upstream?.pause(false);
   }
 
