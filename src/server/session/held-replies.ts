@@ -207,7 +207,9 @@ export class HeldReplies {
 
   /** Where many clients write, more requests have come during this turn, and can share its fsync. */
   private get mayGroupMore(): boolean {
-    return this.count >= GROUP_MIN && this.context.config.text("appendfsync") === "always";
+    const { config } = this.context;
+    if (this.count < GROUP_MIN) return false;
+    return config.text("appendfsync") === "always" && config.flag("appendonly");
   }
 
   private readonly endOfTurn = (): void => {
