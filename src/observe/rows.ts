@@ -2,7 +2,7 @@
  * Which thread writes which row of the tables in shared memory that have a row for each writer:
  *
  *   0 .. workers - 1    a worker, or a handle of an embedded store
- *   workers             the journal thread, whether it runs or not
+ *   workers             the journal thread, whether it runs or not; main counts its refusals here
  *   workers + 1 ..      a shard owner's port; owner n belongs to worker n % workers
  *
  * Tables of threads alone (bells, mailboxes, memory of clients) end before the owners.

@@ -27,8 +27,9 @@ export class BatchedReads {
   private state: "off" | "on" | "interrupted" = "interrupted";
   /** Set while this object keeps the link paused. */
   private nextRead: (() => void) | null = null;
-  /** Since the last tick, and what that was told. */
+  /** Received since the last tick. */
   private bytes = 0;
+  /** The arguments of the last tick. */
   private tickMs = 0;
   private clientReads = 0;
 

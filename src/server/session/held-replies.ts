@@ -22,7 +22,7 @@ const FIRST_BYTES: number = 4 * SHORT_BYTES;
 const LOOPED_BYTES = 128;
 /** More entries than this are not kept for later turns. */
 const KEPT_ENTRIES = 4096;
-/** Fewer replies than this are committed in their own turn, whatever that costs. */
+/** With at least this many replies, a commit that needs an fsync waits one more turn. */
 const GROUP_MIN = 4;
 /** How long replies wait for a file that fails or replicas that are missing: for one more try. */
 const FAILING_MS = 2000;
@@ -205,7 +205,7 @@ export class HeldReplies {
     return this.nextCommit !== "none";
   }
 
-  /** Where many clients write, more requests have come during this turn, and can share its fsync. */
+  /** Requests that have arrived during this turn could share its fsync. */
   private get mayGroupMore(): boolean {
     const { config } = this.context;
     if (this.count < GROUP_MIN) return false;
@@ -270,7 +270,7 @@ export class HeldReplies {
     if (sent > 0) this.dropFirst(sent, at);
   }
 
-  /** All entries if one look at the current journal clears them, as it mostly does; else 0. */
+  /** The number of entries if the journal has committed everything, and otherwise 0. */
   private settledCount(): number {
     const { commitPoint: point } = this.context;
     if (point === null || this.passedBarrier !== this.wantedBarrier) return 0;
