@@ -185,6 +185,7 @@ export class SimServer {
       commands: COMMANDS,
       world: this.world(),
       process: PROCESS,
+      hasMainThread: true,
       checked: this.machine?.checked ?? true,
       log: (_level, text) => (text === STALL ? this.onStall() : stage.note(`${name}: ${text}`)),
       sleep: (ms) => this.duringSleep(ms),
@@ -293,6 +294,13 @@ export class SimServer {
     if (failure !== null) throw failure;
     if (this.node === node) life.resume();
     if (!hasRun) meanwhile();
+  }
+
+  /** The first thread runs a long command, until the returned function is called. */
+  occupyFirstThread(): () => void {
+    const life = this.node!.lives[0]!;
+    life.pause();
+    return () => life.resume();
   }
 
   /** The next request uses a new connection. */

@@ -33,7 +33,7 @@ export const DIRECTIVES: Directives = {
   appendfsync: "always",
 };
 
-function peersOf(numbers: readonly number[]): string {
+export function peersOf(numbers: readonly number[]): string {
   return numbers.map((number) => `n${number}@10.0.0.${number}:${PORT}`).join(",");
 }
 

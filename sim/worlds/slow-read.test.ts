@@ -3,10 +3,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
 import { unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
+import { firewall } from "../nodes/faults.ts";
 import { type Directives, PORT, SimServer, SLOW_READ } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
 import { discord, found } from "./cluster.ts";
-import { DIRECTIVES as QUORUM } from "./quorum.ts";
+import { peersOf, DIRECTIVES as QUORUM } from "./quorum.ts";
 
 const KEY = "{b}";
 const SLOT = slotOf(KEY);
@@ -34,9 +35,10 @@ function pair() {
   return { primary, replica, stage };
 }
 
-function quorum(directives: Directives) {
+function quorum(more: Directives, numbers = [1, 2, 3]) {
+  const directives = { ...more, "quorum-peers": peersOf(numbers) };
   const stage = new Stage("slow read");
-  const servers = [1, 2, 3].map(
+  const servers = numbers.map(
     (n) => new SimServer(stage, n, { ...QUORUM, ...directives, "quorum-node-id": `n${n}` }, 2),
   );
   const writer = (): SimServer => {
@@ -141,6 +143,49 @@ for (const [name, scopes] of Object.entries({ quorum: {}, scope: { scopes: `${KE
     });
     assert.equal(writer().ask("GET", KEY), "2");
   });
+}
+
+const DELAYS: Record<string, (server: SimServer, meanwhile: () => void) => void> = {
+  "a slow read": (server, meanwhile) => server.stall(server.open(1), [READ], meanwhile),
+  "a busy first thread"(server, meanwhile) {
+    const end = server.occupyFirstThread();
+    meanwhile();
+    end();
+  },
+};
+
+for (const [name, scopes] of Object.entries({ quorum: {}, scope: { scopes: `${KEY}=n1|n3` } })) {
+  for (const [cause, delay] of Object.entries(DELAYS)) {
+    /** Only a delayed member has the last write, and the others are a majority without it. */
+    const crash = (meanwhile: (world: ReturnType<typeof quorum>) => void): SimServer => {
+      const world = quorum({ ...scopes, "repl-timeout": 15 }, [1, 2, 3, 4, 5]);
+      const { servers, stage, writer } = world;
+      const primary = writer();
+      stage.time.run(3000);
+      const [slow, ...others] = servers.filter((server) => server !== primary);
+      delay(slow!, () => {
+        primary.ask("INCR", KEY);
+        stage.time.run(200);
+        for (const other of others) firewall(stage, primary, other);
+        assert.equal(primary.ask("INCR", KEY), "2");
+        primary.kill();
+        stage.time.run(5000);
+        meanwhile(world);
+      });
+      return writer();
+    };
+
+    test(`a ${name} of five waits for the best copy behind ${cause}`, () => {
+      assert.equal(crash(() => {}).ask("GET", KEY), "2");
+    });
+
+    test(`a ${name} of five gives up on ${cause} after repl-timeout`, () => {
+      crash(({ servers, stage }) => {
+        stage.time.run(15_000);
+        assert.equal(writersOf(servers, KEY).length, 1);
+      });
+    });
+  }
 }
 
 function cluster(more: Directives = {}, length = 6) {

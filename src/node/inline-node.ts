@@ -50,6 +50,8 @@ export type NodeOptions = {
   ready(problem: string | null): void;
   /** SHUTDOWN has ended the node. */
   ended(): void;
+  /** As in a real server, elections go on while the first thread is paused. */
+  readonly hasMainThread?: boolean;
 };
 
 export class InlineNode {
@@ -58,7 +60,7 @@ export class InlineNode {
   readonly shared: SharedState;
   /** Pauses, resumes and kills the node. */
   readonly life: OwnedWorld;
-  /** By thread. The first is `life`; the others can also be paused alone. */
+  /** By thread, to pause one alone. Without `hasMainThread`, the first is `life`. */
   readonly lives: readonly OwnedWorld[];
   private readonly options: NodeOptions;
   private readonly coordinator: ThreadGroup["coordinator"];
@@ -70,7 +72,7 @@ export class InlineNode {
     this.life = new OwnedWorld(options.world);
     const { world } = this.life;
     this.lives = Array.from({ length: config.threads }, (_, thread) =>
-      thread === 0 ? this.life : new OwnedWorld(world),
+      thread === 0 && !options.hasMainThread ? this.life : new OwnedWorld(world),
     );
     world.clock.refresh();
     const random = new Random(newHistoryId(world.random));
@@ -114,7 +116,7 @@ export class InlineNode {
     // Only the first thread can serve a replica: nobody passes a connection on here.
     const toClients: typeof toBus = (link) => this.servers[0]!.connect(link, -1, false);
     return {
-      port: listen(this.life.world.network, Math.max(config.port, 0), toClients),
+      port: listen(this.lives[0]!.world.network, Math.max(config.port, 0), toClients),
       busPort: plan === null ? 0 : listen(plan.network, busPortOf(plan, config), toBus),
     };
   }
@@ -157,6 +159,7 @@ export class InlineNode {
           soon: own.soon,
           after: own.timers.after,
         })),
+        soonOnMain: world.soon,
         shutdown: () => world.soon(() => this.coordinator.whenSaved(() => this.end())),
       },
     );

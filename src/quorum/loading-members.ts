@@ -1,6 +1,7 @@
 /**
- * The members that are loading their files or a full sync. Any of them may have the best
- * copy, so an election waits for them: but not for one that crashes in one load after another.
+ * The members that are loading their files or a full sync, or whose stream waits for a slow
+ * command. Any of them may have the best copy, so an election waits for them: but not for one that
+ * crashes in one load after another.
  */
 import type { Clock } from "../env/env.ts";
 import { LOADING, type SeatMessage } from "./message.ts";

@@ -214,6 +214,7 @@ export class QuorumMember {
       random,
       mayBePrimary: () => config.number("replica-priority") > 0,
       silentlyLoading: () => [...this.probes].filter(([, one]) => one.isLoading).map(([id]) => id),
+      delayLimitMs: () => config.number("repl-timeout") * 1000,
       send: (to, message) => this.mesh.send(to, seat, message),
       order: (order, done) => {
         if (this.isStopped) return;

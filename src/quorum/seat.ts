@@ -51,6 +51,8 @@ export type SeatParts = {
   primaryGeneration(): number;
   /** The members that are loading and cannot say so. */
   silentlyLoading(): string[];
+  /** How long the others should wait for a slow command on this member. */
+  delayLimitMs(): number;
   send(to: string, message: SeatMessage): void;
   order(order: DataOrder, done: (report: Report) => void): void;
   /** Tells every thread of the seat's row at once, if it has changed. */
@@ -75,6 +77,8 @@ export class Seat implements ElectionHost {
   private known: Position = NOTHING;
   /** A member stands and votes only when its data is ready. */
   private data: Report["state"] = "loading";
+  /** Since the last report of data that was not held up, in whole heartbeats. */
+  private delayMs = 0;
   private readonly loading: LoadingMembers;
   /** It was elected only to hand its data over. */
   private wasElectedToStandIn = false;
@@ -143,8 +147,10 @@ export class Seat implements ElectionHost {
 
   tick(): void {
     this.spreadMove();
-    if (this.data === "ready" || this.election.phase !== "follower") this.election.tick();
-    else if (this.data === "loading") this.broadcast(this.loading.heartbeat(this.election.epoch));
+    if (this.isRanked || this.election.phase !== "follower") this.election.tick();
+    else if (this.data === "loading" || this.delayMs < this.parts.delayLimitMs())
+      this.broadcast(this.loading.heartbeat(this.election.epoch));
+    this.delayMs += this.parts.settings.heartbeatMs;
     this.spreadOrigin();
     const succession = this.election.hasPrimary ? null : this.succession;
     if (succession !== null)
@@ -156,6 +162,13 @@ export class Seat implements ElectionHost {
     this.order(fetch ?? { kind: "look" }, () => {
       this.isLooking = false;
     });
+  }
+
+  /** False if more may have arrived than `position` says, as while the first thread is busy. */
+  private get isRanked(): boolean {
+    const hasCopy = this.known.generation > 0 || this.followed > 0;
+    const isCurrent = this.delayMs < this.parts.settings.downAfterMs / 2;
+    return this.data === "ready" && (isCurrent || !hasCopy);
   }
 
   private get isPrimarySeat(): boolean {
@@ -180,7 +193,7 @@ export class Seat implements ElectionHost {
     if (missing.length > 0)
       text = `the prefixes have changed; waiting to hear what ${missing.join(", ")} had before`;
     else if (this.awaitsLoad && this.data === "ready" && !this.election.hasPrimary)
-      text = `waiting for ${this.awaited.join(", ")} to finish loading`;
+      text = `waiting for ${this.awaited.join(", ")} to finish loading or a slow command`;
     if (text !== "" && text !== this.waitText) this.parts.log(text);
     this.waitText = text;
   }
@@ -255,6 +268,7 @@ export class Seat implements ElectionHost {
       this.isTorn = isTorn;
       this.isIntact = holding.isIntact === true;
       this.data = holding.state;
+      if (holding.state !== "held up") this.delayMs = 0;
       this.noteEarlier(holding);
       this.known = this.rank(holding);
       const isNew =

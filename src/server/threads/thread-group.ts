@@ -35,8 +35,9 @@ export type ThreadWorld = Pick<ThreadHost, "after" | "devices" | "soon">;
 export type GroupHost = Pick<ThreadHost, "log" | "shutdown" | "sleep"> & {
   readonly subsystems: Subsystems;
   readonly waiting: Waiting;
-  /** By thread. Main shares the first. */
+  /** By thread. */
   readonly worlds: readonly ThreadWorld[];
+  soonOnMain(run: () => void): void;
 };
 
 const NO_USAGE: Usage = {
@@ -70,7 +71,7 @@ export class ThreadGroup {
       askFirst: (question) =>
         soon(() =>
           this.servers[0]!.rpcServer.asked(-1, question, (answer) =>
-            soon(() => this.coordinator.first.answered(answer)),
+            host.soonOnMain(() => this.coordinator.first.answered(answer)),
           ),
         ),
     });
@@ -137,7 +138,7 @@ export class ThreadGroup {
       ring: (other) => worlds[other]?.soon(() => servers[other]?.rung()),
       isThread: () => true,
       askMain: (question) =>
-        worlds[0]!.soon(() =>
+        host.soonOnMain(() =>
           coordinator.asked(thread, question, (answer) =>
             worlds[thread]!.soon(() => servers[thread]!.main.answered(answer)),
           ),
