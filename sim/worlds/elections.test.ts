@@ -426,3 +426,15 @@ test("keys that expire as a primary restarts do not make up for the writes that 
   stage.time.run(1000);
   assert.equal(writer().ask("GET", "{b}"), "new");
 });
+
+test("a restarted primary that is cut off does not give up on a replica that has more", () => {
+  const directives = { appendonly: "no", save: "", "failover-on-crash": "no" };
+  const { primary, replica, stage, writer } = cluster(6, directives);
+  primary.kill();
+  primary.start();
+  while (!stage.events.some((event) => event.includes("it takes over"))) stage.time.run(1);
+  const heal = stage.cut((...ends) => ends.includes(primary) || ends.includes(replica));
+  stage.time.run(3 * TIMEOUT_MS);
+  heal();
+  assert.equal(writer().ask("GET", "{b}"), "old");
+});

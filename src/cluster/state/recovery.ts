@@ -55,6 +55,7 @@ export class Recovery {
 
   #isAwaited(replica: ClusterNode): boolean {
     const { host, nowMs, settings } = this.#view;
+    if (this.#mayBeOutOfReach(replica)) return true;
     if (replica.says(MESSAGE_LOADING)) return replica.isWorking;
     const isLate = nowMs - this.#startedMs > settings.nodeTimeoutMs;
     // A slow read may hold up what the last process sent, and the replica's offset with it.
@@ -70,6 +71,17 @@ export class Recovery {
     const mayAnswer = replica.isWorking || nowMs - this.#startedMs < CLUSTER_START_MS / 2;
     // A primary that is known to have less gives even a dead replica the time to come back.
     return hasLostWrites || (mayAnswer && replica.crashedMs === 0);
+  }
+
+  /** A replica with more data has fallen silent, but it may be this node that is cut off. */
+  #mayBeOutOfReach(replica: ClusterNode): boolean {
+    const { myself, nodes, nowMs, quorum, rank, settings } = this.#view;
+    if (!replica.isReplica || !replica.isZeroHop || compareRanks(replica, rank) <= 0) return false;
+    const sinceMs = replica.heardMs + settings.nodeTimeoutMs;
+    const answering = nodes.all.filter(
+      (node) => node.isVoter && (node === myself || node.confirmedMs > sinceMs),
+    );
+    return answering.length < quorum || nowMs - this.#cutOffMs < CLUSTER_REJOIN_MS_MIN;
   }
 
   #yieldTo(replica: ClusterNode): void {
