@@ -43,6 +43,7 @@ import { newView, restoreView } from "./state/restore.ts";
 import type { View } from "./state/view.ts";
 import type { SyncHost } from "./sync/host.ts";
 import { threadHost } from "./sync/thread-host.ts";
+import { WritePause } from "./write-pause.ts";
 
 export type MemberParts = MigrationParts & {
   readonly place: ClusterPlace;
@@ -95,7 +96,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private isEmptying = false;
   /** The claim has changed to agree with the record, and the threads may not know yet. */
   private isRestoringClaim = false;
-  private pauses = 0;
+  private readonly pause: WritePause;
   private streamWaits = 0;
   /** What the journal's thread was last told of the shard. */
   private toldShard = "";
@@ -116,6 +117,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.view = parts.saved === null ? newView(this) : restoreView(this, parts.saved);
     this.data = new DataRank(this.view, parts.facts, parts.saved?.finalOffset);
     this.rows = new SlotRows(this.view, parts.threads);
+    this.pause = new WritePause(parts.threads, parts.timers, this.rows);
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
     const isNew = this.view.nodes.all.length === 1 && this.view.myself.slotCount === 0;
@@ -396,24 +398,18 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   pauseWrites(forMs: number, paused: () => void): void {
     const { threads } = this.parts;
-    const nowMs = this.clock.monotonicMs();
-    this.pauses++;
-    threads.publish({ kind: "failover-pause", endMs: nowMs + forMs });
+    this.pause.beginFailover(this.clock.monotonicMs() + forMs);
     // What was changed before is in the log then.
     threads.run({ kind: "visit" }, () => threads.ask(OFFSET, null, paused));
   }
 
-  /**
-   * The step that calls this may have lost the slots, and tells the threads at its end. A write
-   * that resumed before they know would be acknowledged here, and never reach the new primary.
-   */
   resumeWrites(): void {
-    const { threads, timers } = this.parts;
-    const { pauses } = this;
-    const resume = (): void => {
-      if (this.pauses === pauses) threads.publish({ kind: "failover-pause", endMs: 0 });
-    };
-    timers.after(0, () => this.rows.whenInForce(resume));
+    this.pause.endFailover();
+  }
+
+  losesSlots(isDeposed: boolean): void {
+    this.pause.untilRerouted();
+    if (isDeposed) this.tenure.end(this, false);
   }
 
   deliver(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void {

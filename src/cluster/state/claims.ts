@@ -136,6 +136,7 @@ export class Claims {
     const count = wanted.length + slots.noteClaims(node, claimed);
     let isOutbid = false;
     let hasKeys = false;
+    let isMove = true;
     for (const slot of wanted) {
       const owner = slots.ownerOf(slot);
       if (!slots.isFree(slot) && owner!.configEpoch >= configEpoch) continue;
@@ -148,6 +149,7 @@ export class Claims {
         continue;
       }
       if (owner === mine) lost.push(slot);
+      if (owner === myself && !slots.migrating.has(slot)) isMove = false;
       slots.assign(slot, node);
       this.#view.changed();
     }
@@ -156,6 +158,7 @@ export class Claims {
       this.#role.claim(true);
     }
     if (lost.length === 0) return;
+    if (myself.isPrimary) this.#stopWrites(node, isMove);
     if (this.#hasOnlyGainedBeside(node)) slots.moveAll(myself, null);
     // Who has lost everything follows the slots, as do its replicas.
     const mayMove = this.#view.settings.allowReplicaMigration || count === lost.length;
@@ -196,6 +199,13 @@ export class Claims {
     const record = this.#view.syncRecordOf(myself);
     if (record === null || !myself.isPrimary || node.shardId !== myself.shardId) return false;
     return slots.slotsOf(myself).every((slot) => hasSlot(record.gained, slot));
+  }
+
+  /** A move has stopped the writes to its slots already. */
+  #stopWrites(claimant: ClusterNode, isMove: boolean): void {
+    const { host, isPaused, myself } = this.#view;
+    if (claimant.shardId === myself.shardId) host.losesSlots?.(!isPaused);
+    else if (!isMove && !host.isHandingSlotsOver?.()) host.losesSlots?.(false);
   }
 
   /** The primary that has taken over in this shard. The last slot may have gone to another. */

@@ -96,6 +96,11 @@ export type ClusterHost = {
    */
   pauseWrites(forMs: number, paused: () => void): void;
   resumeWrites(): void;
+  /**
+   * Another node has claimed slots that this one takes writes for. `isDeposed`: a replica has taken
+   * over without waiting for the last of them.
+   */
+  losesSlots?(isDeposed: boolean): void;
   /** This node's primary is about to shut down. */
   askedToTakeOver?(primary: ClusterNode): void;
   /** A message that was published on another node. The views are valid during the call. */

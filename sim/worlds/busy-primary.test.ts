@@ -1,0 +1,64 @@
+/** Stories of a cluster's primary that loses slots while its first thread runs a long command. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { slotOf } from "../../src/testing/dataset.ts";
+import { cluster, TIMEOUT_MS } from "./shard.ts";
+
+type Shard = ReturnType<typeof cluster>;
+
+function write({ primary }: Shard) {
+  const line = primary.open(1);
+  line.send([["SET", "{b}", "new"]]);
+  return line;
+}
+
+const REPLACEMENTS: Record<string, (shard: Shard) => void> = {
+  FORCE: ({ replica }) => replica.ask("CLUSTER", "FAILOVER", "FORCE"),
+  TAKEOVER: ({ replica }) => replica.ask("CLUSTER", "FAILOVER", "TAKEOVER"),
+  "a partition"({ primary, stage }) {
+    const heal = stage.cut((from, to) => from === primary || to === primary);
+    stage.time.run(3 * TIMEOUT_MS);
+    heal();
+  },
+};
+
+for (const [cause, replace] of Object.entries(REPLACEMENTS)) {
+  test(`after ${cause}, the other threads redirect writes`, () => {
+    const shard = cluster(6, {}, 2);
+    const end = shard.primary.occupyFirstThread();
+    replace(shard);
+    shard.stage.time.run(3 * TIMEOUT_MS);
+    const line = write(shard);
+    end();
+    shard.stage.time.run(1000);
+    assert.match(String(line.values), /^-MOVED/);
+  });
+
+  test(`after ${cause}, a write that never reached the replica is not acknowledged`, () => {
+    const shard = cluster(6, {}, 2);
+    const end = shard.primary.occupyFirstThread();
+    const line = write(shard);
+    replace(shard);
+    shard.stage.time.run(1000);
+    end();
+    shard.rest();
+    assert.equal(shard.replica.ask("GET", "{b}"), "old");
+    assert.deepEqual(line.values, []);
+    assert(line.isDestroyed);
+  });
+}
+
+test("the other threads redirect writes to a slot that another primary has claimed", () => {
+  const shard = cluster(6, {}, 2);
+  const other = shard.servers[1]!;
+  const end = shard.primary.occupyFirstThread();
+  const [from, to] = [shard.primary, other].map((one) => String(one.ask("CLUSTER", "MYID")));
+  other.ask("CLUSTER", "SETSLOT", slotOf("{b}"), "IMPORTING", from!);
+  other.ask("CLUSTER", "SETSLOT", slotOf("{b}"), "NODE", to!);
+  shard.stage.time.run(1000);
+  const line = write(shard);
+  end();
+  shard.stage.time.run(1000);
+  assert.match(String(line.values), /^-MOVED/);
+  assert.equal(shard.primary.ask("SET", "{f}", 1), "OK");
+});

@@ -1,0 +1,58 @@
+/**
+ * Makes clients' writes wait while slots change hands. The threads route by rows that the first
+ * thread changes, and a long command can keep it from that. A write that ran by the old rows would
+ * be acknowledged here, and never reach the new owner.
+ */
+import type { Timers } from "../env/env.ts";
+import type { ClusterThreads } from "../server/threads/cluster-port.ts";
+import type { SlotRows } from "./slot-rows.ts";
+
+export class WritePause {
+  private readonly threads: ClusterThreads;
+  private readonly timers: Timers;
+  private readonly rows: SlotRows;
+  /** Null unless there is a manual failover. */
+  private failover: { readonly endMs: number } | null = null;
+  /** Calls of `untilRerouted` whose rows are not in force yet. */
+  private reroutes = 0;
+
+  constructor(threads: ClusterThreads, timers: Timers, rows: SlotRows) {
+    this.threads = threads;
+    this.timers = timers;
+    this.rows = rows;
+  }
+
+  beginFailover(endMs: number): void {
+    this.failover = { endMs };
+    this.publish();
+  }
+
+  endFailover(): void {
+    const { failover } = this;
+    this.whenRerouted(() => {
+      if (this.failover === failover) this.failover = null;
+    });
+  }
+
+  /** Pauses until the threads route by what the current step of the cluster's state decides. */
+  untilRerouted(): void {
+    this.reroutes++;
+    this.publish();
+    this.whenRerouted(() => this.reroutes--);
+  }
+
+  private whenRerouted(change: () => void): void {
+    // A step updates the rows at its end.
+    this.timers.after(0, () =>
+      this.rows.whenInForce(() => {
+        change();
+        this.publish();
+      }),
+    );
+  }
+
+  private publish(): void {
+    const endMs = this.reroutes > 0 ? Number.MAX_SAFE_INTEGER : (this.failover?.endMs ?? 0);
+    this.threads.publish({ kind: "failover-pause", endMs });
+  }
+}
