@@ -119,6 +119,7 @@ export const OF_MEMBERS: Faults = {
     server.start();
     return nothing;
   },
+  "busy first thread": (server) => server.occupyFirstThread(),
   firewall(server, stage, servers) {
     const other = stage.random.pick(servers.filter((one) => one !== server));
     stage.note(`    with ${other.host}`);

@@ -75,7 +75,7 @@ function handOver(prefixes: readonly string[]): Fault {
 
 function run(stage: Stage, scopes: string, prefixes: readonly string[], sync?: SyncMode): void {
   const { random } = stage;
-  const numbers = sync && random.chance(0.4) ? [1, 2, 3, 4, 5] : NUMBERS;
+  const numbers = random.chance(0.4) ? [1, 2, 3, 4, 5] : NUMBERS;
   const needed = numbers === NUMBERS ? 1 : random.pick([1, 2]);
   const alone = { appendonly: "yes", appendfsync: "always" };
   const servers = numbers.map((number) => new SimServer(stage, number, alone, threadsFor(stage)));

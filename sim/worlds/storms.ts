@@ -9,7 +9,7 @@ import { type Directives, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { Survival } from "../nodes/survival.ts";
 import { discord, found } from "./cluster.ts";
-import { DIRECTIVES as QUORUM } from "./quorum.ts";
+import { peersOf, DIRECTIVES as QUORUM } from "./quorum.ts";
 
 const PREFIX = "{b}";
 const ROUNDS = 14;
@@ -78,8 +78,9 @@ export function clusterStormWorld(stage: Stage): void {
 }
 
 export function quorumStormWorld(stage: Stage): void {
-  const directives = { ...QUORUM, ...stage.random.pick(FILES) };
-  const servers = [1, 2, 3].map(
+  const numbers = stage.random.chance(0.4) ? [1, 2, 3, 4, 5] : [1, 2, 3];
+  const directives = { ...QUORUM, ...stage.random.pick(FILES), "quorum-peers": peersOf(numbers) };
+  const servers = numbers.map(
     (n) => new SimServer(stage, n, { ...directives, "quorum-node-id": `n${n}` }),
   );
   const [first, ...others] = servers;
