@@ -26,6 +26,8 @@ const PORT_MAX = 20_000;
 export interface ServerPlan {
   readonly kind: Subject;
   readonly threads: number;
+  /** Our server chooses the threads itself, as by default. */
+  readonly isAuto?: boolean;
   /** Cores as `taskset -c` takes them; undefined is unpinned. */
   readonly cores: string | undefined;
   readonly node: string;
@@ -79,7 +81,13 @@ function serverCommand(plan: ServerPlan, port: number, folder: string): string[]
   const command =
     plan.kind !== "zerohop"
       ? [plan.kind, ...common]
-      : [plan.node, plan.entry, ...common, "--threads", String(plan.threads)];
+      : [
+          plan.node,
+          plan.entry,
+          ...common,
+          "--threads",
+          plan.isAuto ? "auto" : String(plan.threads),
+        ];
   return plan.cores === undefined ? command : ["taskset", "-c", plan.cores, ...command];
 }
 

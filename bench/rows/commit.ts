@@ -1,4 +1,5 @@
 /** Row `commit`: what it costs that a reply waits for the file and the replicas. */
+import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { Control, info } from "../control.ts";
 import type { Options, Subject } from "../options.ts";
@@ -18,6 +19,7 @@ const WAITS_PER_SECOND = 4000;
 /** V8 compiles the paths of commands and of new connections during the first seconds of load. */
 const WARM_UP_PAIRS = 3;
 
+type Threads = number | "auto";
 type Measure = (server: RunningServer, options: Options) => Promise<number>;
 type Case = {
   readonly name: string;
@@ -117,7 +119,8 @@ function planFloor(one: Case, options: Options, threads: number): ServerPlan {
   };
 }
 
-async function compare(one: Case, options: Options, threads: number): Promise<string[]> {
+async function compare(one: Case, options: Options, setting: Threads): Promise<string[]> {
+  const threads = setting === "auto" ? availableParallelism() : setting;
   const directives = `${one.directives} ${COMMON}`;
   const primaries: Subject[] = [
     options.subject,
@@ -125,10 +128,11 @@ async function compare(one: Case, options: Options, threads: number): Promise<st
   ];
   const plans = [...primaries, ...(one.hasReplica ? primaries : [])].map((kind, i) => ({
     ...planServer(options, kind, threads, undefined),
+    isAuto: setting === "auto",
     extra: () => `${directives}${one.reference && i % 2 === 0 ? SYNC : ""}`.split(" "),
   }));
-  progress(`${one.name}, threads ${threads}`);
-  const floors = one.hasFloor ? [planFloor(one, options, threads)] : [];
+  progress(`${one.name}, threads ${setting}`);
+  const floors = one.hasFloor && setting !== "auto" ? [planFloor(one, options, threads)] : [];
   const [ours, theirs, floor] = await withServers([...plans, ...floors], async (servers) => {
     for (const [i, replica] of servers.slice(2, plans.length).entries())
       await link(replica, servers[i]!);
@@ -140,7 +144,7 @@ async function compare(one: Case, options: Options, threads: number): Promise<st
   });
   const summaries = [ours!, theirs!].map((all) => formatSummary(summarize(all)));
   const ratios = [ours, floor].map((all) => (all ? formatRatio(pairedRatio(all, theirs!)) : ""));
-  return [one.name, String(threads), ...summaries, ...ratios];
+  return [one.name, String(setting), ...summaries, ...ratios];
 }
 
 export const commit: Row = {
@@ -153,6 +157,8 @@ export const commit: Row = {
     const cases = CASES.filter(
       ({ name }) => !smoke || !/neither|pipeline 16$|behind it$/.test(name),
     );
+    for (const one of smoke ? [] : cases)
+      if (one.reference === undefined) rows.push(await compare(one, options, "auto"));
     for (const threads of smoke ? options.threads.slice(-1) : options.threads) {
       const isOurs = options.subject !== "redis-server";
       for (const one of cases)

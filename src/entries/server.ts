@@ -13,7 +13,7 @@ import type { ConfigSource } from "../config/host.ts";
 import { load } from "../config/load.ts";
 import { applyOomScore } from "../config/oom-score.ts";
 import { memoryLimit } from "../env/cgroup.ts";
-import { errorText, systemConfigHost, toPath } from "../env/config-host.ts";
+import { errorText, machineProcessors, systemConfigHost, toPath } from "../env/config-host.ts";
 import { entropy } from "../env/entropy.ts";
 import { writeLog, writeLogPicture } from "../env/log.ts";
 import { systemOomScore } from "../env/oom-score.ts";
@@ -48,6 +48,7 @@ import { type Bootstrapped, bootstrap, lockFiles, StartError } from "../node/boo
 import { planMember } from "../node/member.ts";
 import { BindError } from "../server/threads/listeners.ts";
 import { logo } from "../server/threads/logo.ts";
+import { isShortOfProcessors } from "../server/threads/placement.ts";
 import { type Chunks, firstChunk, type SharedState } from "../server/threads/shared-state.ts";
 import { type AdminPort, type AdminView, Supervisor } from "../server/threads/supervisor.ts";
 import { fillSlots, ownerNodes } from "../topology/shard-owners.ts";
@@ -240,6 +241,12 @@ function sharedPort(): boolean {
   return process.platform === "linux" && nodeVersion() >= 2212;
 }
 
+function spreading(config: Config): { reusePort: boolean; isShortOfProcessors: boolean } {
+  const isShort = isShortOfProcessors(config, machineProcessors);
+  // On a shared port the system would choose the thread.
+  return { reusePort: sharedPort() && !isShort, isShortOfProcessors: isShort };
+}
+
 /** What is odd about maxmemory, or nothing: Redis's words, and what the heap cannot have. */
 function maxmemoryWarning(config: Config): string {
   const { maxmemory, memoryChunk } = config;
@@ -398,7 +405,7 @@ export async function main(bundles: Bundles): Promise<void> {
     chunks,
     threadUrl: bundles.url("thread.cjs"),
     renames: names.renames(),
-    reusePort: sharedPort(),
+    ...spreading(config),
     spareDescriptors: places.most - config.maxclients,
     isPortable: !hasFastPath(),
     facts: (tcpPort, ownerPorts, acceptMode) =>

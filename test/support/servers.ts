@@ -7,6 +7,7 @@
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import path from "node:path";
 import { after } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -181,7 +182,8 @@ export async function startZeroHop(options: Options = {}, launch: Launch = {}): 
   const started = await startProcess(
     program ?? process.execPath,
     [...command, main, ...(launch.configFile === undefined ? [] : [launch.configFile])],
-    withPort,
+    // With `auto`, a small machine may serve all of a test's clients on one thread.
+    launch.configFile === undefined ? { threads: availableParallelism(), ...withPort } : withPort,
     launch.environment,
   );
   return new Server(started, addressOf(started, options));

@@ -85,11 +85,9 @@ export class SocketLink implements Link {
     stream.useUserBuffer(readBuffer);
     stream.onread = () => this.read(lastRead());
     if (path === null) {
-      const remote: SocketName = {};
       const local: SocketName = {};
-      stream.getpeername(remote);
       stream.getsockname(local);
-      this.remote = addressText(remote.address, remote.port);
+      this.remote = remoteOf(handle);
       this.local = addressText(local.address, local.port);
       stream.setNoDelay(true);
       if (keepAliveSeconds > 0) stream.setKeepAlive(true, keepAliveSeconds);
@@ -287,6 +285,13 @@ export class SocketLink implements Link {
 /** Whether a write that fails with this code has found the peer gone. */
 export function isReset(code: string | undefined): boolean {
   return code === "EPIPE" || code === "ECONNRESET";
+}
+
+/** The peer's address of a TCP connection. */
+export function remoteOf(handle: AcceptedHandle): string {
+  const remote: SocketName = {};
+  (handle as StreamHandle).getpeername(remote);
+  return addressText(remote.address, remote.port);
 }
 
 export function addressText(host: string | undefined, port: number | undefined): string {

@@ -23,6 +23,10 @@ export const PROTECTED_MODE_ERROR: Uint8Array = latin1Bytes(
 
 const LOCAL = /^(127\.|\[::1\]|\[::ffff:127\.|handle:)/;
 
+export function isLocalAddress(address: string): boolean {
+  return LOCAL.test(address);
+}
+
 export function acceptsPeer(
   { config, services }: Server,
   { remote }: Link,

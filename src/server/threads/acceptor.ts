@@ -1,6 +1,7 @@
 /**
  * The main thread's part in taking connections: owns the listeners for clients, and passes what
- * they accept to the thread of the owner, or to the one with the fewest connections.
+ * they accept to the thread of the owner, or to the one with the fewest connections (but see
+ * `placement.ts`).
  *
  * A listener that belongs to one thread (an owner's port, the only thread's, one of several on a
  * shared port) is given to that thread as well, as a descriptor of its own. Main goes on accepting
@@ -18,7 +19,7 @@ import {
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
 } from "../../env/sockets/handle-pipe.ts";
-import { type AcceptedHandle, SocketLink } from "../../env/sockets/socket-link.ts";
+import { type AcceptedHandle, remoteOf, SocketLink } from "../../env/sockets/socket-link.ts";
 import { systemTimers } from "../../env/system.ts";
 import { Stats, statIndex } from "../../observe/counters.ts";
 import { allRows } from "../../observe/rows.ts";
@@ -33,6 +34,7 @@ import {
   closeAll,
   type Purpose,
 } from "./listeners.ts";
+import { belongsOnFirstThread } from "./placement.ts";
 import type { SharedState } from "./shared-state.ts";
 
 /** How often a connection waits a millisecond for a script before its thread counts as stuck. */
@@ -59,6 +61,8 @@ export type AcceptorParts = {
   readonly config: Config;
   readonly shared: SharedState;
   readonly reusePort: boolean;
+  readonly isShortOfProcessors: boolean;
+  hasJournal(): boolean;
   /** Those beyond `maxclients`. */
   readonly spareDescriptors: number;
   adopt(thread: number, adoption: Adoption): void;
@@ -180,7 +184,7 @@ export class Acceptor {
     }
     const { isTls, isUnix, owner } = purpose;
     const isStuck = waits === SCRIPT_WAITS_MAX;
-    const thread = owner >= 0 ? owner % senders.length : this.leastLoaded(isStuck);
+    const thread = owner >= 0 ? owner % senders.length : this.choose(handle, isUnix, isStuck);
     const run = scriptRunOn(control, thread);
     const isInScript = run !== 0 && (waits === 0 || run === lastRun);
     if (isInScript && !isStuck) {
@@ -222,7 +226,11 @@ export class Acceptor {
     });
   }
 
-  private leastLoaded(avoidsScript: boolean): number {
+  private choose(handle: AcceptedHandle, isUnix: boolean, avoidsScript: boolean): number {
+    const { hasJournal, isShortOfProcessors } = this.parts;
+    if (isShortOfProcessors && !avoidsScript) {
+      if (belongsOnFirstThread(hasJournal(), isUnix ? null : remoteOf(handle))) return 0;
+    }
     const loads = this.senders.map((_, thread) =>
       avoidsScript && scriptRunOn(this.control, thread) !== 0
         ? Number.POSITIVE_INFINITY

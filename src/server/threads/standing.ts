@@ -13,10 +13,13 @@ export class Standing {
   nodes: readonly ClusterRow[] | null = null;
   /** Null outside a quorum. */
   seats: SeatsView | null = null;
+  /** The replies to writes wait for a file or for replicas. */
+  hasJournal = false;
 
   note(entry: ControlEntry): void {
     if (entry.kind === "replication") this.replication = { ...this.replication, ...entry.changes };
     else if (entry.kind === "cluster") this.nodes = entry.nodes;
     else if (entry.kind === "seats") this.seats = entry.view;
+    else if (entry.kind === "journal") this.hasJournal = entry.ring !== null;
   }
 }

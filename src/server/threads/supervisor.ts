@@ -70,6 +70,7 @@ export type Plan = {
   renames: Renames;
   /** Node's own sharing of a port among threads. */
   reusePort: boolean;
+  isShortOfProcessors: boolean;
   /** Those beyond `maxclients`. */
   spareDescriptors: number;
   /** The portable I/O path, which has one thread. */
@@ -141,6 +142,7 @@ export class Supervisor {
     this.acceptor = new Acceptor({
       ...plan,
       relay,
+      hasJournal: () => this.standing.hasJournal,
       adopt: (thread, adoption) =>
         this.order(this.threads[thread]!, { kind: "adopt", ...adoption }),
       closePlainOfThreads: () => this.closePlainOfThreads(),
