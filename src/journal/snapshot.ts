@@ -260,8 +260,9 @@ export class Snapshot {
 
   /** Goes on in the order of slots, databases and hashes. True at the end of the shard. */
   private walk(shard: number, row: number, to: RdbWriter): boolean {
-    const { control, kept, table } = this.store;
+    const { control, databases, kept, table } = this.store;
     const end = this.store.firstSlot(shard + 1);
+    const last = databases.findLastIndex((db) => kept.tables.hasTables(db.index));
     let slot = control[row + S_SAVED_SLOT]!;
     let index = control[row + S_SAVED_DATABASE]!;
     let hash = control[row + S_SAVED_HASH]! >>> 0;
@@ -275,7 +276,7 @@ export class Snapshot {
       hash = scanUnordered(table, kept.tables.rootOf(index, slot), hash, BYTES_PER_SCAN, visit);
       if (hash < HASH_END) continue;
       hash = 0;
-      index = this.nextDatabase(index);
+      index = index < last ? this.nextDatabase(index) : 0;
       if (index === 0) slot = this.chosenFrom(slot + 1, end);
     }
     control[row + S_SAVED_SLOT] = slot;

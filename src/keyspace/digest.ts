@@ -9,7 +9,8 @@ export class Digest {
   bytes: Uint8Array = new Uint8Array(20);
 
   add(bytes: Uint8Array): void {
-    for (const [i, byte] of sha1(bytes).entries()) this.bytes[i] = this.bytes[i]! ^ byte;
+    const sum = sha1(bytes);
+    for (let i = 0; i < sum.length; i++) this.bytes[i] = this.bytes[i]! ^ sum[i]!;
   }
 
   mix(bytes: Uint8Array): void {

@@ -96,7 +96,8 @@ function addDatabase(db: Database, all: Digest): void {
   const index = new Uint8Array(4);
   new DataView(index.buffer).setUint32(0, db.index);
   all.mix(index);
-  for (let slot = 0; slot < SLOTS; slot++) {
+  const last = SLOTS - 1;
+  for (let slot = db.nextSlot(0, last); slot <= last; slot = db.nextSlot(slot + 1, last)) {
     eachRecord(db.store.table, db.rootOf(slot), (p) => {
       const digest = new Digest();
       const at = db.keyAt(p);

@@ -82,6 +82,7 @@ export function checkDatabase(check: HeapCheck, db: Database): void {
   const keys = new Int32Array(store.shards);
   const expires = new Int32Array(store.shards);
   for (let slot = 0; slot < SLOTS; slot++) {
+    if (db.rootOf(slot) === 0 && db.slotBytes(slot) === 0) continue;
     const what = `db ${db.index} slot ${slot}`;
     attempt(check, what, () => {
       const found = checkSlot(check, db, slot, what);
