@@ -102,3 +102,23 @@ test("a pause lasts its whole time after the MIGRATE that it has waited for", ()
   stage.time.run(400);
   assert.deepEqual(writer.values, ["OK"]);
 });
+
+for (const isInTransaction of [false, true]) {
+  test(`REPLICAOF${isInTransaction ? " in a transaction" : ""} is answered after a script`, () => {
+    const { primary, replica, stage } = deploy();
+    const follow = ["REPLICAOF", replica.host, 6379];
+    const requests = isInTransaction ? [["MULTI"], follow, ["EXEC"]] : [follow];
+    const operators = [primary.open(0), primary.open(0)];
+    const script = ["EVAL", `redis.call('DEL', KEYS[1]) ${SLOW_READ}`, 1, "first"];
+    primary.stall(primary.open(1), [script], () => {
+      for (const operator of operators) {
+        operator.send(requests);
+        stage.time.run(20);
+        assert.ok(operator.values.length < requests.length);
+      }
+    });
+    stage.time.run(100);
+    for (const { values } of operators) assert.match(String(values[requests.length - 1]), /^OK/);
+    assert.equal(replica.ask("GET", "first"), null);
+  });
+}

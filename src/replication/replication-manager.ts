@@ -267,8 +267,8 @@ export class ReplicationManager {
       const { primary } = context.replication;
       const isSame =
         primary?.port === place.port && lowerText(primary.host) === lowerText(place.host);
-      if (isSame && this.orders.length === 0) answer(false);
-      else this.changeRole(place, () => answer(true));
+      if (isSame && this.orders.length === 0) this.whenDemoted(() => answer(false));
+      else this.changeRole(place, () => this.whenDemoted(() => answer(true)));
     });
     persistence.onSynced = () => {
       this.waiters.look();
@@ -299,6 +299,12 @@ export class ReplicationManager {
       this.earlyOrders--;
       this.obey();
     });
+  }
+
+  /** The operator may promote a replica next, so that must have been sent the last write here. */
+  private whenDemoted(done: () => void): void {
+    if (this.follower.isStopped) this.files.afterInFlightWrites(() => this.findOffset(done));
+    else done();
   }
 
   private obey(): void {
