@@ -70,6 +70,7 @@ function duringMove(fault: Fault): Fault {
 const OF_MOVES: Faults = {
   "kill in a move": duringMove(OF_MACHINES["kill"]!),
   "pause in a move": duringMove(OF_MACHINES["pause"]!),
+  "busy in a move": duringMove(OF_MEMBERS["busy first thread"]!),
   "cut in a move": duringMove(OF_NETWORKS["cut"]!),
 };
 
@@ -98,12 +99,9 @@ export function clusterWorld(stage: Stage, sync?: SyncMode): void {
   // Faults that meet in one shard are the ones that leave stale copies at an election.
   const shard = servers.filter((_, index) => index % 3 === 0);
   const all = { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, ...OF_OPERATORS };
+  const chosen = random.pick([all, { ...all, ...OF_MOVES }, OF_MOVES]);
   inflict(stage, servers, {
-    faults: sync
-      ? sparing(random.pick([all, { ...all, ...OF_MOVES }, OF_MOVES]), 1)
-      : isLossless
-        ? OF_PROCESSES
-        : all,
+    faults: sync ? sparing(chosen, 1) : isLossless ? OF_PROCESSES : chosen,
     clients,
     victims: random.pick([servers, shard]),
     rounds: isCalm ? 4 : 7,
