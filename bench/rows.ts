@@ -4,7 +4,7 @@ import type { Row } from "./row.ts";
 import { bulk } from "./rows/bulk.ts";
 import { bullmq } from "./rows/bullmq.ts";
 import { commands } from "./rows/commands.ts";
-import { commit } from "./rows/commit.ts";
+import { commit, durable } from "./rows/commit.ts";
 import { cpu } from "./rows/cpu.ts";
 import { embedded } from "./rows/embedded.ts";
 import { eviction } from "./rows/eviction.ts";
@@ -32,5 +32,6 @@ export const ROWS: readonly Row[] = [
   eviction,
   embedded,
   commit,
+  durable,
   bulk,
 ];

@@ -1,4 +1,4 @@
-/** Row `commit`: what it costs that a reply waits for the file and the replicas. */
+/** Rows `commit` and `durable`: what it costs that a reply waits for the file and the replicas. */
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { Control, info } from "../control.ts";
@@ -157,8 +157,6 @@ export const commit: Row = {
     const cases = CASES.filter(
       ({ name }) => !smoke || !/neither|pipeline 16$|behind it$/.test(name),
     );
-    for (const one of smoke ? [] : cases)
-      if (one.reference === undefined) rows.push(await compare(one, options, "auto"));
     for (const threads of smoke ? options.threads.slice(-1) : options.threads) {
       const isOurs = options.subject !== "redis-server";
       for (const one of cases)
@@ -183,6 +181,24 @@ export const commit: Row = {
         "A replica is of its primary's kind, and shares the cores with it.",
         "The floor is a Node server that logs the requests' bytes and answers +OK, and no more.",
       ],
+    };
+  },
+};
+
+export const durable: Row = {
+  name: "durable",
+  summary: "the main cases of commit with the default threads, in more rounds",
+  defaults: { seconds: 1, pairs: 31 },
+  async run(options) {
+    const cases = CASES.filter(({ name, reference }) => !reference && !name.includes("neither"));
+    const rows: string[][] = [];
+    for (const one of options.smoke ? cases.slice(0, 1) : cases)
+      rows.push((await compare(one, options, "auto")).slice(0, -1));
+    return {
+      title: `durable: ${CLIENTS} clients, one for WAIT`,
+      columns: ["figure", "threads", options.subject, "redis-server", "ratio"],
+      rows,
+      notes: [],
     };
   },
 };
