@@ -59,6 +59,7 @@ export class AppendFile implements LogReader {
   /** Up to here the log is in the file. */
   offset: number;
   readonly mustHaveAll = true;
+  readonly hasCopied = true;
   /** Bytes in the current file. */
   size: number;
   /** Up to here it is on the disk for good. */

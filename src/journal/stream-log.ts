@@ -4,8 +4,8 @@
  *
  * Readers take what they have not had yet: the append-only file, replicas. Bytes stay as long as
  * a reader must have them, and beyond that as long as the backlog says, for replicas that come
- * again. A piece is never written again once it is full, so a reader may hold on to bytes that it
- * was given.
+ * again. A dropped piece is used again, unless a reader has held on to bytes of it: a new one for
+ * each megabyte would make V8 collect the whole heap every few seconds.
  */
 import { assert } from "../base/assert.ts";
 import { copyBytes } from "../base/bytes.ts";
@@ -20,6 +20,8 @@ export type LogReader = {
   readonly mustHaveAll: boolean;
   /** Takes bytes `start..end`, or the first of them. Returns how many; 0 while it is busy. */
   take(source: Uint8Array, start: number, end: number): number;
+  /** It has kept no reference to the bytes of its last `take`. */
+  readonly hasCopied?: boolean;
   /**
    * The first offset that it will give to the kernel without waiting for its peer, but has not yet.
    * Replies to the writes from there on are held.
@@ -48,11 +50,12 @@ type Piece = {
   readonly bytes: Uint8Array;
   readonly view: DataView;
   length: number;
+  /** A reader may still refer to its bytes. */
+  isLent: boolean;
 };
 
-function newPiece(offset: number): Piece {
-  const bytes = new Uint8Array(PIECE_BYTES);
-  return { offset, bytes, view: new DataView(bytes.buffer), length: 0 };
+function newPiece(offset: number, bytes: Uint8Array = new Uint8Array(PIECE_BYTES)): Piece {
+  return { offset, bytes, view: new DataView(bytes.buffer), length: 0, isLent: false };
 }
 
 export class StreamLog {
@@ -67,6 +70,7 @@ export class StreamLog {
   /** Parts that are for replicas alone, in ascending order; see `asideAt`. */
   private readonly asides: { readonly start: number; readonly end: number }[] = [];
   private last: Piece;
+  private spare: Uint8Array | undefined;
   /** The last run of what `appendAside` has added. */
   private saidStart = -1;
   private saidEnd = -1;
@@ -105,7 +109,7 @@ export class StreamLog {
     return from;
   }
 
-  /** The bytes from an offset up to `end` or the end of their piece, whichever comes first. */
+  /** The bytes from an offset up to `end` or the end of their piece; valid until `append`. */
   slice(offset: number, end: number): Uint8Array {
     const piece = this.pieceAt(offset);
     return piece.bytes.subarray(offset - piece.offset, Math.min(piece.length, end - piece.offset));
@@ -169,7 +173,8 @@ export class StreamLog {
   }
 
   private addPiece(): void {
-    this.last = newPiece(this.end);
+    this.last = newPiece(this.end, this.spare);
+    this.spare = undefined;
     this.pieces.push(this.last);
   }
 
@@ -190,6 +195,7 @@ export class StreamLog {
       const from = reader.offset - piece.offset;
       if (from === piece.length) return;
       const taken = reader.take(piece.bytes, from, piece.length);
+      if (reader.hasCopied !== true) piece.isLent = true;
       if (taken === 0) return;
       reader.offset += taken;
     }
@@ -214,7 +220,7 @@ export class StreamLog {
     let dropped = 0;
     while (dropped < pieces.length - 1 && pieces[dropped + 1]!.offset <= needed) dropped++;
     if (dropped === 0) return;
-    pieces.splice(0, dropped);
+    for (const { bytes, isLent } of pieces.splice(0, dropped)) if (!isLent) this.spare = bytes;
     this.asides.splice(0, this.asidesUpTo(this.start));
     for (const reader of this.readers) {
       if (reader.offset >= this.start) continue;

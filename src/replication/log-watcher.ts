@@ -5,6 +5,7 @@ import type { ReplicationFacts } from "../observe/replication-facts.ts";
 export class LogWatcher implements LogReader {
   offset = 0;
   readonly mustHaveAll = false;
+  readonly hasCopied = true;
   private readonly facts: ReplicationFacts;
   private log: StreamLog | null = null;
 

@@ -29,6 +29,7 @@ export class Replica implements LogReader {
   /** -1 until its snapshot has begun. */
   offset = -1;
   readonly mustHaveAll = true;
+  hasCopied = true;
   state: ReplicaState = "wait_bgsave";
   /** It gets changes. After a snapshot of unknown length it must say first that it has that. */
   isStreaming = false;
@@ -86,7 +87,7 @@ export class Replica implements LogReader {
   take(source: Uint8Array, start: number, end: number): number {
     if (!this.isStreaming || this.client.outputBytes >= UNSENT_MOST) return 0;
     const last = Math.min(end, start + PIECE_BYTES);
-    this.client.stream(source, start, last);
+    this.hasCopied = this.client.stream(source, start, last);
     return last - start;
   }
 

@@ -256,11 +256,11 @@ export abstract class SessionStatus extends SessionState {
     return this.streamEvents !== null;
   }
 
-  stream(bytes: Uint8Array, start: number, end: number): void {
+  stream(bytes: Uint8Array, start: number, end: number): boolean {
     // CLIENT KILL on another thread holds from its reply on, though its bell may ring later.
-    if (this.phase !== "open" || this.server.clients.isKilled(this.row, this.id)) return;
+    if (this.phase !== "open" || this.server.clients.isKilled(this.row, this.id)) return true;
     this.server.countFor(this.ownerPort);
     this.server.stats.add(REPLICA_OUTPUT, end - start);
-    this.link.write(bytes, start, end);
+    return this.link.write(bytes, start, end);
   }
 }

@@ -11,8 +11,8 @@ export type StreamClient = {
   readonly outputBytes: number;
   /** See `Link.inTransit`. */
   readonly transitBytes: number;
-  /** `bytes` stay as they are for ever. */
-  stream(bytes: Uint8Array, start: number, end: number): void;
+  /** True if `bytes` may be changed afterwards. */
+  stream(bytes: Uint8Array, start: number, end: number): boolean;
   /** `kind` is its class in CLIENT LIST: a replica, unless said. */
   beginStream(events: StreamEvents, kind?: number): void;
   /**
