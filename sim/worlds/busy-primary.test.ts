@@ -39,7 +39,7 @@ for (const [cause, replace] of Object.entries(REPLACEMENTS)) {
     const end = shard.primary.occupyFirstThread();
     const line = write(shard);
     replace(shard);
-    shard.stage.time.run(1000);
+    shard.stage.time.run(1500);
     end();
     shard.rest();
     assert.equal(shard.replica.ask("GET", "{b}"), "old");

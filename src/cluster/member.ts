@@ -66,6 +66,8 @@ const CLAIMING: readonly ClusterOrder["kind"][] = [
   "bump-epoch",
 ];
 const PAUSED_RETRY_MS = 10;
+/** As in Redis, a forced failover closes no client, unless a long command outlasts it by this. */
+const DEPOSED_MS = 1000;
 
 function allSlots(): number[] {
   return Array.from({ length: SLOTS }, (_, slot) => slot);
@@ -408,8 +410,9 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   losesSlots(isDeposed: boolean): void {
-    this.pause.untilRerouted();
-    if (isDeposed) this.tenure.end(this, false);
+    const { parts, pause, tenure } = this;
+    const cancel = isDeposed ? parts.timers.after(DEPOSED_MS, () => tenure.abandonWrites()) : null;
+    pause.untilRerouted(() => cancel?.());
   }
 
   deliver(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void {

@@ -35,10 +35,13 @@ export class WritePause {
   }
 
   /** Pauses until the threads route by what the current step of the cluster's state decides. */
-  untilRerouted(): void {
+  untilRerouted(then: () => void): void {
     this.reroutes++;
     this.publish();
-    this.whenRerouted(() => this.reroutes--);
+    this.whenRerouted(() => {
+      this.reroutes--;
+      then();
+    });
   }
 
   private whenRerouted(change: () => void): void {

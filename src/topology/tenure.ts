@@ -83,12 +83,15 @@ export class Tenure {
   /** The holder takes no more writes. Only a hand-over within the lease carries all of them on. */
   end(holder: object, isHandOver: boolean): void {
     if (!this.leases.has(holder)) return;
-    if (!isHandOver || !this.holds(holder)) {
-      this.shared.countLoss();
-      this.lostMs = this.clock.monotonicMs();
-    }
+    if (!isHandOver || !this.holds(holder)) this.abandonWrites();
     this.leases.delete(holder);
     this.show();
+  }
+
+  /** No write that has begun and is not committed will be acknowledged. */
+  abandonWrites(): void {
+    this.shared.countLoss();
+    this.lostMs = this.clock.monotonicMs();
   }
 
   /** Many times a second. */
