@@ -167,6 +167,14 @@ const SETTINGS: readonly (readonly [name: string, ...values: string[]])[] = [
 const OPERATIONS: readonly Action[] = [
   SLOW_READ,
   {
+    name: "busy thread",
+    async run(round, node) {
+      const ms = someMs(round);
+      const [reply] = await node.send([["DEBUG", "SLEEP", ms / 1000]], ms + TIMEOUT_MS);
+      round.note(`a thread of ${node.name} has slept for ${ms} ms: ${show(reply!)}`);
+    },
+  },
+  {
     name: "snapshots",
     async run({ random }, node) {
       for (let n = 0; n < 5; n++) {
