@@ -10,8 +10,8 @@ export const WOULD_STAND_IN = -2;
 /** No answer, and a Sentinel client was sent to the receiver. Older members take it for none. */
 export const SENTINEL_CLIENT = -3;
 /**
- * No answer, and the sender is loading its data. Its offset counts these heartbeats since its
- * start. Older members take it for a member that cannot be elected.
+ * No answer, and the sender is loading its data, or a slow command holds up its stream. Its offset
+ * counts these heartbeats since its start. Older members take it for one that cannot be elected.
  */
 export const LOADING = -4;
 
