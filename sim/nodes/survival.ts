@@ -85,7 +85,10 @@ export class Survival {
 
   /** Call before each fault: a server that it stops cannot be read afterwards. */
   readCopies(): void {
-    for (const watched of this.watched) this.readAll(watched);
+    for (const watched of this.watched) {
+      this.lookAtWriter(watched);
+      this.readAll(watched);
+    }
   }
 
   /** Every write that the final writers lack must have had an excuse at the takeover that lost it. */
