@@ -57,6 +57,8 @@ export function clusterStormWorld(stage: Stage): void {
     // Otherwise a shard whose copies are all old waits for an operator.
     "cluster-replica-validity-factor": 0,
     "cluster-allow-replica-migration": "no",
+    // The default. It bounds the wait for a better replica, and no fault here lasts as long.
+    "repl-timeout": 60,
     "failover-on-crash": random.pick(["yes", "yes", "no"]),
     ...random.pick(FILES),
   };

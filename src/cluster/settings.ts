@@ -17,6 +17,9 @@ export function settingsOf(config: Config, place: ClusterPlace): ClusterSettings
     get replicaPingPeriodMs() {
       return config.number("repl-ping-replica-period") * 1000;
     },
+    get replicaTimeoutMs() {
+      return config.number("repl-timeout") * 1000;
+    },
     get replicaNoFailover() {
       return config.flag("cluster-replica-no-failover");
     },

@@ -35,6 +35,7 @@ export class TestNode implements ClusterHost {
       pingIntervalMs: 0,
       replicaValidityFactor: 10,
       replicaPingPeriodMs: 10_000,
+      replicaTimeoutMs: 60_000,
       replicaNoFailover: false,
       failsOverOnCrash: false,
       migrationBarrier: 1,

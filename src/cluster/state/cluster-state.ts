@@ -8,6 +8,7 @@ import {
   type Body,
   type Header,
   MESSAGE_EXTENSIONS,
+  MESSAGE_LOADING,
   NODE_HANDSHAKE,
   NODE_MEET,
   NODE_NOADDR,
@@ -314,6 +315,7 @@ export class ClusterState {
     this.failures.heard(sender);
     sender.offset = header.offset;
     sender.generation = header.generation;
+    if (!sender.says(MESSAGE_LOADING)) sender.loadingMs = view.nowMs;
     sender.messageFlags = header.messageFlags;
     view.currentEpoch = Math.max(view.currentEpoch, header.currentEpoch);
     if (header.replicaOf === "" && header.configEpoch > sender.configEpoch) {

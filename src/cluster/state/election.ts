@@ -250,13 +250,26 @@ export class Election {
   /** After the timeout: a sibling that can be reached has more data, or has not said how much. */
   #awaitsSibling(primary: ClusterNode): boolean {
     const { nowMs, rank, settings } = this.#view;
-    if (nowMs - primary.failedMs > settings.nodeTimeoutMs * VOTE_TIMEOUTS) return false;
+    const waitedMs = nowMs - primary.failedMs;
     const contenders = this.#siblings(primary).filter(({ isContender }) => isContender);
-    const unknown = contenders.filter(
-      (one) => one.heardMs < primary.failedMs || one.says(MESSAGE_LOADING),
+    const isLate = waitedMs > settings.nodeTimeoutMs * VOTE_TIMEOUTS;
+    if (isLate && waitedMs > settings.replicaTimeoutMs) return false;
+    const unknown = contenders.filter((one) =>
+      isLate
+        ? this.#mayLoadMore(one, primary)
+        : one.heardMs < primary.failedMs || one.says(MESSAGE_LOADING),
     );
     this.#askSiblings(unknown);
+    if (unknown.length > 0) primary.deferredMs = waitedMs;
     return unknown.length > 0 || contenders.some((one) => one.outranks(rank));
+  }
+
+  /** It is loading, and this node has not seen itself level with the primary since that began. */
+  #mayLoadMore(sibling: ClusterNode, primary: ClusterNode): boolean {
+    const { host, nowMs, rank } = this.#view;
+    if (!sibling.says(MESSAGE_LOADING)) return false;
+    const linkedMs = Math.min(primary.confirmedMs, nowMs - host.primarySilenceMs());
+    return linkedMs <= sibling.loadingMs || compareRanks(rank, primary) < 0;
   }
 
   #schedule(primary: ClusterNode): void {

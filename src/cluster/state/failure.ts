@@ -110,6 +110,7 @@ export class FailureDetector {
   #recovered(node: ClusterNode): void {
     const { isReplaceable } = node;
     node.flags &= ~(NODE_PFAIL | NODE_FAIL);
+    node.deferredMs = 0;
     if (isReplaceable) this.#tellOfLease(node);
     this.#view.host.log("notice", `Node ${node.id} can be reached again`);
     this.#view.changed();

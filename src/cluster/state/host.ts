@@ -20,6 +20,7 @@ export type ClusterSettings = {
   /** 0: a replica stands for election however old its data is. */
   readonly replicaValidityFactor: number;
   readonly replicaPingPeriodMs: number;
+  readonly replicaTimeoutMs: number;
   readonly replicaNoFailover: boolean;
   readonly failsOverOnCrash: boolean;
   readonly migrationBarrier: number;

@@ -82,6 +82,10 @@ export class ClusterNode {
   lostMs = 0;
   /** MESSAGE_* of its last message. */
   messageFlags = 0;
+  /** While it says MESSAGE_LOADING: since when. */
+  loadingMs = 0;
+  /** Of a failed primary: how long this node has put off its election for a sibling. */
+  deferredMs = 0;
   /** This node's last vote for one of its replicas. */
   vote: Vote | null = null;
   /** By candidate: those votes whose outcome this node has not heard. See `open-votes.ts`. */

@@ -407,6 +407,7 @@ function defaults(index: number): ClusterSettings {
     pingIntervalMs: 0,
     replicaValidityFactor: 10,
     replicaPingPeriodMs: 10_000,
+    replicaTimeoutMs: 60_000,
     replicaNoFailover: false,
     failsOverOnCrash: true,
     migrationBarrier: 1,

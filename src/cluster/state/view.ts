@@ -92,8 +92,9 @@ export class View {
   /** Of a replica: its link was up as recently as `cluster-replica-validity-factor` demands. */
   get hasRecentData(): boolean {
     const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = this.settings;
-    // For as long as it took to find the failure every replica has heard nothing.
-    const silenceMs = this.host.primarySilenceMs() - nodeTimeoutMs;
+    // No replica has heard anything while the failure was found, or the election put off.
+    const deferredMs = this.myself.primary?.deferredMs ?? 0;
+    const silenceMs = this.host.primarySilenceMs() - nodeTimeoutMs - deferredMs;
     const mostMs = replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
     return replicaValidityFactor === 0 || silenceMs <= mostMs;
   }
