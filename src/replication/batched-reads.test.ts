@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BatchedReads } from "./batched-reads.ts";
 
+/** Reads for 500 writes of 200 bytes: 164 single ones, and then 34 batches. */
+const STARTING = 198;
+
 /** A link whose event loop delivers at once, and a timer that the test fires. */
 function setUp() {
   const socket = { isPaused: false, unread: 0, reads: 0 };
@@ -38,7 +41,7 @@ function setUp() {
     assert.equal(socket.unread, 0);
     return socket.reads;
   };
-  assert.deepEqual([stream(), stream(), stream()], [500, 51, 50]);
+  assert.deepEqual([stream(), stream()], [STARTING, 50]);
   return { batches, fire, send, socket, stream, timers };
 }
 
@@ -49,7 +52,7 @@ test("a sparse stream is read as it comes", () => {
 
 test("a replica that clients use reads at once", () => {
   const { stream } = setUp();
-  assert.deepEqual([stream(200, 1), stream(200, 2), stream(200, 2)], [500, 500, 51]);
+  assert.deepEqual([stream(200, 1), stream(200, 2), stream(200, 2)], [500, 500, STARTING]);
 });
 
 test("an interruption resumes the link, and outlasts the next tick", () => {
@@ -57,7 +60,17 @@ test("an interruption resumes the link, and outlasts the next tick", () => {
   assert.equal(socket.isPaused, true);
   batches.interrupt();
   assert.equal(socket.isPaused, false);
-  assert.deepEqual([stream(), stream()], [500, 51]);
+  assert.deepEqual([stream(), stream()], [500, STARTING]);
+});
+
+test("after a restart the event loop reads 32 KiB, and batching needs no tick", () => {
+  const { batches, send, socket } = setUp();
+  batches.restart();
+  for (let n = 0; n < 32; n++) {
+    assert.equal(socket.isPaused, false);
+    send(1024);
+  }
+  assert.equal(socket.isPaused, true);
 });
 
 test("the event loop takes over after a large read, and after an empty one", () => {
@@ -72,12 +85,8 @@ test("the event loop takes over after a large read, and after an empty one", () 
 test("a timer does not overtake what the event loop has read since it was set", () => {
   const { batches, send, socket, timers } = setUp();
   const old = timers.pop()!;
-  batches.interrupt();
-  for (const nowMs of [300, 301]) {
-    send(1000);
-    batches.tick(nowMs, 0);
-  }
-  send(100);
+  batches.restart();
+  for (let n = 0; n < 32; n++) send(1024);
   send(200);
   old();
   assert.equal(socket.unread, 200);

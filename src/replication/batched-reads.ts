@@ -3,14 +3,17 @@
  * waking up for them costs a replica more than running them.
  *
  * The bytes wait in this machine's kernel, and only while nobody waits for them: batching ends with
- * an acknowledgement, at the tick after a client's request, and while the socket is being emptied.
+ * an acknowledgement that the primary needs, at the tick after a client's request, and while the
+ * socket is being emptied.
  */
 
-const BATCH_MS = 2;
+const BATCH_MS = 4;
 /** About 5,000 short writes a second. */
 const DENSE_BYTES_PER_MS = 300;
 /** A read of this size is a batch already, and may have more behind it. */
 const LARGE_READ_BYTES = 16384;
+/** Batching begins after this much in small reads: more than `Inflow` takes for a backlog. */
+const LEAD_BYTES = 32768;
 
 export type BatchedLink = {
   pause(isOn: boolean): void;
@@ -23,8 +26,10 @@ type After = (ms: number, run: () => void) => void;
 export class BatchedReads {
   private readonly link: BatchedLink;
   private readonly after: After;
-  /** `interrupted` is off for the next tick too. */
-  private state: "off" | "on" | "interrupted" = "interrupted";
+  /** Ticks that must pass before batching may begin. */
+  private heldTicks = 0;
+  /** Bytes that must arrive after that. */
+  private leadBytes: number = LEAD_BYTES;
   /** Set while this object keeps the link paused. */
   private nextRead: (() => void) | null = null;
   /** Received since the last tick. */
@@ -40,8 +45,9 @@ export class BatchedReads {
 
   received(bytes: number): void {
     this.bytes += bytes;
-    if (bytes >= LARGE_READ_BYTES) this.interrupt();
-    if (this.state !== "on" || this.nextRead !== null) return;
+    if (this.heldTicks === 0) this.leadBytes = Math.max(0, this.leadBytes - bytes);
+    if (bytes >= LARGE_READ_BYTES) this.restart();
+    if (this.leadBytes > 0 || this.nextRead !== null) return;
     const read = (): void => {
       if (this.nextRead !== read) return;
       if (this.link.readNow()) this.after(BATCH_MS, read);
@@ -62,16 +68,24 @@ export class BatchedReads {
     this.nextRead = null;
   }
 
-  interrupt(): void {
+  /** Lets the event loop empty the socket. */
+  restart(): void {
     this.resume();
-    this.state = "interrupted";
+    this.leadBytes = LEAD_BYTES;
+  }
+
+  /** Somebody waits for the stream, and probably will again: no batches for a whole tick. */
+  interrupt(): void {
+    this.restart();
+    this.heldTicks = 2;
   }
 
   /** `clientReads` changes whenever a client sends a request. */
   tick(nowMs: number, clientReads: number): void {
     const isDense = this.bytes > DENSE_BYTES_PER_MS * (nowMs - this.tickMs);
-    if (!isDense || clientReads !== this.clientReads) this.interrupt();
-    this.state = this.state === "interrupted" ? "off" : "on";
+    if (!isDense) this.restart();
+    if (clientReads !== this.clientReads) this.interrupt();
+    if (this.heldTicks > 0) this.heldTicks--;
     this.bytes = 0;
     this.tickMs = nowMs;
     this.clientReads = clientReads;

@@ -113,8 +113,8 @@ export class Follower implements UpstreamHost {
   constructor(parts: JournalDeps, host: FollowerHost) {
     this.parts = parts;
     this.host = host;
-    this.inflow = new Inflow(parts, () => this.batches?.interrupt());
-    this.acknowledgeSoon = this.inflow.deferring(() => this.acknowledge());
+    this.inflow = new Inflow(parts, () => this.batches?.restart());
+    this.acknowledgeSoon = this.inflow.deferring(() => this.sendOffset());
   }
 
   /** The database of the stream while it comes, else -1. */
@@ -502,10 +502,14 @@ export class Follower implements UpstreamHost {
     if (applier.waitingBytes > WAITING_MOST) upstream?.pause(true);
   }
 
-  /** Says how far this server is, at once. */
+  /** Says how far this server is, to a primary that waits for it. */
   acknowledge(): void {
-    this.saidMs = this.nowMs;
     this.batches?.interrupt();
+    this.sendOffset();
+  }
+
+  private sendOffset(): void {
+    this.saidMs = this.nowMs;
     this.applier?.logRun();
     if (this.state !== "connected" || this.promiseKey !== this.host.terms.promiseKey) return;
     const { config, replicationFacts: facts } = this.parts.context;
