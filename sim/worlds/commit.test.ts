@@ -331,3 +331,13 @@ test("a file with a database that the server lacks does not load into another on
   stage.time.run(10);
   assert.throws(() => restart(stage, server, { databases: 1 }), /DB index is out of range/);
 });
+
+test("a request is logged whole, in any spelling and with any number of words", () => {
+  const { primary, replica, checkCopies } = linked();
+  const pushes = [7, 8, 98].map((elements) => `RPUSH list${" e".repeat(elements)}`).join(";");
+  for (const words of requests(`SET a 1; set b 2; GETSET c 3; Incr c; ${pushes}`))
+    primary.ask(...words);
+  checkCopies();
+  assert.equal(String(replica.ask("MGET", "a", "b", "c")), "1,2,4");
+  assert.equal(replica.ask("LLEN", "list"), "113");
+});

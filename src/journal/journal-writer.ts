@@ -25,6 +25,8 @@ const EXEC: Uint8Array = latin1Bytes("*1\r\n$4\r\nEXEC\r\n");
 /** Room for MULTI in front of the commands, which begin at a multiple of 8. */
 const COMMANDS_AT = 16;
 const NOT_KNOWN = -2;
+/** The first line of a request with up to nine words. */
+const COUNT_BYTES = 4;
 
 /** Text of an entry that is whole with its first command. */
 class AsideText extends RequestText {
@@ -162,6 +164,24 @@ export class JournalWriter implements Effects {
     if (this.isOfPrimary) return;
     const kind = this.isOwnOnly ? OWN : flags;
     if (this.ring.append(bytes, view, start, length, db, slot, kind)) this.host.wake();
+    this.sent(slot, flags);
+  }
+
+  /** Saves a copy if the request, as it lies in its buffer, is the whole entry. False if not. */
+  private sendVerbatim(command: number, db: number, slot: number, args: Args): boolean {
+    if (this.isOpen || this.commands !== 0 || this.isOwnOnly || this.across !== null) return false;
+    const { buffer, count, view } = args;
+    if (!args.isScanned || count > 9) return false;
+    const name = this.names[command]!;
+    const nameAt = args.end[0]! + 2 - name.length;
+    for (let i = name.length - 3; i >= 0; i--) if (buffer[nameAt + i] !== name[i]) return false;
+    const end = args.end[count - 1]! + 2;
+    if (this.ring.append(buffer, view, nameAt - COUNT_BYTES, end, db, slot)) this.host.wake();
+    this.sent(slot, 0);
+    return true;
+  }
+
+  private sent(slot: number, flags: number): void {
     if (this.host.guard.isOn && (flags & ASIDE) === 0) this.ring.noteChange(slot);
     if (this.ring.isWaiting) this.host.isFull();
   }
@@ -189,6 +209,7 @@ export class JournalWriter implements Effects {
       return;
     }
     if (this.isOwnOnly && this.commandList[command]?.name === "flushdb") this.host.flushed();
+    if (this.sendVerbatim(command, selected, slot, args)) return;
     const database = this.across?.concerns(command, args)
       ? this.tellValues(this.across, command, selected, args)
       : selected;

@@ -80,3 +80,15 @@ test(`a place is committed exactly when the reader has said so (${seedText(SEED)
   reader.finish();
   assert.ok(writers[0]!.isCommitted(writers[0]!.tail));
 });
+
+test("entries that wait for room do not change with the Buffer that they came from", () => {
+  const ring = makeRing(UNITS);
+  const [writer, reader] = [new RingWriter(ring, 0), new RingReader(ring)];
+  const buffer = Buffer.alloc(70_000);
+  for (const [number, length] of [60_000, 60_000, 60_000, 70_000].entries())
+    writer.append(buffer.fill(number), new DataView(buffer.buffer), 0, length, 0, number);
+  buffer.fill(255);
+  assert.deepEqual(drain(reader), [0, 1]);
+  assert.equal(writer.flush(), true);
+  assert.deepEqual(drain(reader), [2, 3, 3]);
+});

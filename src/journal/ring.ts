@@ -113,6 +113,11 @@ class RingEnd {
 /** Something that has its place and waits for room. */
 type Waiting = { place: number; about: number; slot: number; bytes: Uint8Array };
 
+/** The `slice` of a Buffer is no copy. */
+function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  return new Uint8Array(bytes.subarray(start, end));
+}
+
 export class RingWriter extends RingEnd {
   private readonly thread: number;
   private readonly waiting: Waiting[] = [];
@@ -145,9 +150,9 @@ export class RingWriter extends RingEnd {
       const units = (length + 15) >>> 3;
       const place = Atomics.add(this.words, TAIL, units);
       if (this.hasRoom(place, units)) this.put(place, about, slot, bytes, view, start, length);
-      else this.waiting.push({ place, about, slot, bytes: bytes.slice(start, end) });
+      else this.waiting.push({ place, about, slot, bytes: copyOf(bytes, start, end) });
     } else {
-      this.appendLong(bytes.slice(start, end), about, slot);
+      this.appendLong(copyOf(bytes, start, end), about, slot);
     }
     return Atomics.load(this.words, ASLEEP) !== 0 && Atomics.exchange(this.words, ASLEEP, 0) !== 0;
   }
