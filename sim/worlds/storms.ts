@@ -21,6 +21,8 @@ const FILES: readonly Directives[] = [
   { appendonly: "no", save: "3600 1" },
   { appendonly: "no", save: "" },
 ];
+/** The default. It bounds the wait for a busy or loading copy, which `Survival` does not excuse. */
+const PATIENT: Directives = { "repl-timeout": 60 };
 const FAULTS: Faults = {
   ...OF_MACHINES,
   ...OF_NETWORKS,
@@ -57,8 +59,7 @@ export function clusterStormWorld(stage: Stage): void {
     // Otherwise a shard whose copies are all old waits for an operator.
     "cluster-replica-validity-factor": 0,
     "cluster-allow-replica-migration": "no",
-    // The default. It bounds the wait for a better replica, and no fault here lasts as long.
-    "repl-timeout": 60,
+    ...PATIENT,
     "failover-on-crash": random.pick(["yes", "yes", "no"]),
     ...random.pick(FILES),
   };
@@ -81,7 +82,12 @@ export function clusterStormWorld(stage: Stage): void {
 
 export function quorumStormWorld(stage: Stage): void {
   const numbers = stage.random.chance(0.4) ? [1, 2, 3, 4, 5] : [1, 2, 3];
-  const directives = { ...QUORUM, ...stage.random.pick(FILES), "quorum-peers": peersOf(numbers) };
+  const directives = {
+    ...QUORUM,
+    ...PATIENT,
+    ...stage.random.pick(FILES),
+    "quorum-peers": peersOf(numbers),
+  };
   const servers = numbers.map(
     (n) => new SimServer(stage, n, { ...directives, "quorum-node-id": `n${n}` }),
   );
