@@ -438,3 +438,19 @@ test("a restarted primary that is cut off does not give up on a replica that has
   heal();
   assert.equal(writer().ask("GET", "{b}"), "old");
 });
+
+for (const [timeouts, value] of [
+  [3, "old"],
+  [14, null],
+] as const) {
+  test(`an emptied primary that alone cannot reach its replica for ${timeouts} timeouts has ${value}`, () => {
+    const directives = { appendonly: "no", save: "", "failover-on-crash": "no" };
+    const { primary, replica, stage, writer } = cluster(6, directives);
+    const heal = stage.cut((...ends) => ends.includes(primary) && ends.includes(replica));
+    primary.kill();
+    primary.start();
+    stage.time.run(timeouts * TIMEOUT_MS);
+    heal();
+    assert.equal(writer().ask("GET", "{b}"), value);
+  });
+}

@@ -4,7 +4,7 @@
  * declares itself failed, which makes replicas of any kind hold an election.
  */
 import { CLUSTER_REJOIN_MS_MIN, CLUSTER_START_MS } from "../../limits.ts";
-import { MESSAGE_FINAL, MESSAGE_LOADING, NODE_NOFAILOVER } from "../bus/packet.ts";
+import { MESSAGE_FINAL, MESSAGE_LOADING, NODE_FAIL, NODE_NOFAILOVER } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
 import { compareRanks } from "./rank.ts";
@@ -55,7 +55,7 @@ export class Recovery {
 
   #isAwaited(replica: ClusterNode): boolean {
     const { host, nowMs, settings } = this.#view;
-    if (this.#mayBeOutOfReach(replica)) return true;
+    if (this.#mayBeOutOfReach(replica) || this.#isReachedByOthers(replica)) return true;
     if (replica.says(MESSAGE_LOADING)) return replica.isWorking;
     const isLate = nowMs - this.#startedMs > settings.nodeTimeoutMs;
     // A slow read may hold up what the last process sent, and the replica's offset with it.
@@ -64,13 +64,26 @@ export class Recovery {
     // Nobody is served meanwhile, and the replica may have been there for the others all the time.
     const wasCutOff = nowMs - this.#cutOffMs < CLUSTER_REJOIN_MS_MIN;
     if (isLate) return wasCutOff && replica.heardMs === 0 && replica.crashedMs === 0;
-    const hasLostWrites = host.replicationOffset() === 0 || host.hasStaleFiles?.() === true;
-    if (!replica.isReplica) return hasLostWrites;
+    if (!replica.isReplica) return this.#hasLostWrites;
     if (replica.heardMs !== 0) return false;
     // That it has failed is what the last process knew, and nobody is served so soon anyway.
     const mayAnswer = replica.isWorking || nowMs - this.#startedMs < CLUSTER_START_MS / 2;
     // A primary that is known to have less gives even a dead replica the time to come back.
-    return hasLostWrites || (mayAnswer && replica.crashedMs === 0);
+    return this.#hasLostWrites || (mayAnswer && replica.crashedMs === 0);
+  }
+
+  get #hasLostWrites(): boolean {
+    const { host } = this.#view;
+    return host.replicationOffset() === 0 || host.hasStaleFiles?.() === true;
+  }
+
+  /** A replica that may have more data is silent here, but no majority calls it failed. */
+  #isReachedByOthers(replica: ClusterNode): boolean {
+    const { nowMs, rank, settings } = this.#view;
+    if (!replica.isReplica || replica.is(NODE_FAIL)) return false;
+    if (nowMs - this.#startedMs > settings.replicaTimeoutMs) return false;
+    if (replica.heardMs === 0 || replica.says(MESSAGE_LOADING)) return this.#hasLostWrites;
+    return replica.isZeroHop && compareRanks(replica, rank) > 0;
   }
 
   /** A replica with more data has fallen silent, but it may be this node that is cut off. */
