@@ -8,11 +8,12 @@ import { type TestContext, test } from "node:test";
 import { Worker } from "node:worker_threads";
 import type { StoreThread } from "../../src/embed/store-thread.ts";
 import { open, type Store, type StoreHandle } from "../../src/entries/index.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram } from "../support/servers.ts";
 import { newWords, resultOf, wordReaches } from "./support.ts";
 
-const INDEX: string = JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href);
+const INDEX: string = JSON.stringify(STORE_URL);
 
 function folder(t: TestContext): string {
   const dir = temporaryFolder();

@@ -1,14 +1,13 @@
 /** An open store keeps no process and no worker alive; a listener does until it is closed. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { runProgram } from "../support/servers.ts";
-
-const INDEX = new URL("../../src/entries/index.js", import.meta.url).href;
 
 /** Runs a program that has `open`, `Worker` and `log`, and returns what it printed. */
 async function run(source: string): Promise<string> {
   const head =
-    `import { open } from ${JSON.stringify(INDEX)};\n` +
+    `import { open } from ${JSON.stringify(STORE_URL)};\n` +
     'import { Worker } from "node:worker_threads";\nconst log = console.log;\n';
   const words = ["--input-type=module", "--eval", head + source];
   const program = await runProgram(process.execPath, words);
@@ -20,7 +19,7 @@ async function run(source: string): Promise<string> {
 /** A worker that has the store as `store`. */
 function worker(source: string): string {
   const text =
-    `const { open } = await import(${JSON.stringify(INDEX)});\n` +
+    `const { open } = await import(${JSON.stringify(STORE_URL)});\n` +
     'const { workerData, parentPort } = await import("node:worker_threads");\n' +
     `const store = open({ handle: workerData });\n${source}`;
   // As a module: --eval of a worker is a script.

@@ -4,10 +4,9 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
 import { open, StoreError } from "../../src/entries/index.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram } from "../support/servers.ts";
-
-const INDEX = new URL("../../src/entries/index.js", import.meta.url).href;
 
 describe("a store with a folder", () => {
   test("saves what it has when its first and last handles close, and loads it", async () => {
@@ -111,7 +110,7 @@ describe("a store with a folder", () => {
   test("keeps other processes out, and takes over from one that was killed", async () => {
     const dir = temporaryFolder();
     const source = `
-      import { open } from ${JSON.stringify(INDEX)};
+      import { open } from ${JSON.stringify(STORE_URL)};
       open(${JSON.stringify({ dir })});
       process.kill(process.pid, "SIGKILL");`;
     const run = () => runProgram(process.execPath, ["--input-type=module", "--eval", source]);

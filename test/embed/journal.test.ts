@@ -6,10 +6,11 @@ import { appendFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { Worker } from "node:worker_threads";
 import { open, type Store } from "../../src/entries/index.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { startWorker } from "./support.ts";
 
-const INDEX = JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href);
+const INDEX = JSON.stringify(STORE_URL);
 
 function logged(t: TestContext): { dir: string; appendonly: true; save: "" } {
   const dir = temporaryFolder();

@@ -7,11 +7,12 @@ import { Worker } from "node:worker_threads";
 import { open, openReplica, type Store, type StoreOptions } from "../../src/entries/index.ts";
 import { planTrio } from "../quorum/members.ts";
 import { until } from "../replication/support.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { memberOptions } from "./member-options.ts";
 import { resultOf } from "./support.ts";
 
-const INDEX: string = JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href);
+const INDEX: string = JSON.stringify(STORE_URL);
 const COUNTER = `import(${INDEX}).then(({ open }) => {
   const { parentPort, workerData } = require("node:worker_threads");
   const store = open({ handle: workerData });

@@ -8,6 +8,7 @@ import { test } from "node:test";
 import { open, type Store, StoreError, type StoreOptions } from "../../src/entries/index.ts";
 import { type Member, planTrio } from "../quorum/members.ts";
 import { until } from "../replication/support.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { memberOptions } from "./member-options.ts";
 
 function optionsOf(member: Member): StoreOptions {
@@ -26,7 +27,7 @@ function untilGives(call: () => unknown, wanted: unknown): Promise<void> {
 }
 
 const APPLICATION = `
-  import { open } from ${JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href)};
+  import { open } from ${JSON.stringify(STORE_URL)};
   const store = open(JSON.parse(process.argv[1]));
   const timer = setInterval(() => {
     try { store.set("billing:n", "1"); } catch { return; }
@@ -88,7 +89,7 @@ test("close() lets a follower catch up with a large flush", async (t) => {
 });
 
 const FLUSHER = `
-  import { open } from ${JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href)};
+  import { open } from ${JSON.stringify(STORE_URL)};
   const store = open(JSON.parse(process.argv[1]));
   const timer = setInterval(async () => {
     try { store.mset({ k: "1", "billing:n": "1" }); } catch { return; }
@@ -130,7 +131,7 @@ test("the writes of another thread outlive a killed owner", async (t) => {
   await b.start();
   const program = `
     import { Worker } from "node:worker_threads";
-    const index = ${JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href)};
+    const index = ${JSON.stringify(STORE_URL)};
     const store = (await import(index)).open(${JSON.stringify(memberOptions(a))});
     const timer = setInterval(async () => {
       try { store.set("n", "0"); } catch { return; }

@@ -9,11 +9,12 @@ import type { StoreThread } from "../../src/embed/store-thread.ts";
 import { open, openReplica, type Store, type StoreHandle } from "../../src/entries/index.ts";
 import { planTrio } from "../quorum/members.ts";
 import { until } from "../replication/support.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { memberOptions } from "./member-options.ts";
 import { resultOf } from "./support.ts";
 
-const INDEX: string = JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href);
+const INDEX: string = JSON.stringify(STORE_URL);
 const CREATOR = `import(${INDEX}).then(({ open }) => {
   const { parentPort, workerData } = require("node:worker_threads");
   parentPort.postMessage(open(workerData).handle);

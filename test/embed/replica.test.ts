@@ -5,6 +5,7 @@ import { open, openReplica } from "../../src/entries/index.ts";
 import { startServer } from "../../src/testing/server.ts";
 import { line } from "../quorum/members.ts";
 import { linked, say, until } from "../replication/support.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { needs } from "../support/environment.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram, startRedis, startZeroHop } from "../support/servers.ts";
@@ -80,7 +81,7 @@ test("a store refuses min-sync-replicas, since its calls cannot wait for replica
   assert.throws(() => store.call("CONFIG", "SET", "min-sync-replicas", 1), /cannot wait/);
 });
 
-const INDEX = JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href);
+const INDEX = JSON.stringify(STORE_URL);
 const COUNT = `for (let n = 0; n < 100; n++) store.incr("n");`;
 const CRASH = `process.kill(process.pid, "SIGKILL");`;
 

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { open, type Store } from "../../src/entries/index.ts";
 import { line, planTrio } from "../quorum/members.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { RespClient } from "../support/resp.ts";
 import { runProgram } from "../support/servers.ts";
@@ -11,7 +12,7 @@ import { memberOptions } from "./member-options.ts";
 const APPLICATION = `
   import { once } from "node:events";
   import { connect } from "node:net";
-  import { open } from ${JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href)};
+  import { open } from ${JSON.stringify(STORE_URL)};
   const store = open(JSON.parse(process.argv[1]));
   const { host, port } = await store.listen();
   store.incr("n");

@@ -3,14 +3,17 @@ import assert from "node:assert/strict";
 import { parentPort, workerData } from "node:worker_threads";
 import type { WholeHandle } from "../../src/embed/handle.ts";
 import { busyWord, Members } from "../../src/embed/members.ts";
-import { open, type Store } from "../../src/entries/index.ts";
+import type { Store } from "../../src/entries/index.ts";
 import { ringBell } from "../../src/memory/doorbell.ts";
 import { H_SHARDS, shardRow } from "../../src/memory/layout.ts";
 import { release, tryAcquire } from "../../src/memory/lock.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { checkPieces, piece } from "../support/pieces.ts";
 import { Random } from "../support/random.ts";
 import { Checker } from "./calls.ts";
 import { APPENDED, resultOf, startWorker, type Task } from "./support.ts";
+
+const { open }: typeof import("../../src/entries/index.ts") = await import(STORE_URL);
 
 const task = workerData as Task;
 const { count = 0, seed = 0 } = task;

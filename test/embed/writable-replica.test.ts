@@ -6,10 +6,11 @@ import { Worker } from "node:worker_threads";
 import { Redis } from "ioredis";
 import { open, openReplica, type StoreHandle } from "../../src/entries/index.ts";
 import { until } from "../replication/support.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { resultOf } from "./support.ts";
 
-const INDEX: string = JSON.stringify(new URL("../../src/entries/index.js", import.meta.url).href);
+const INDEX: string = JSON.stringify(STORE_URL);
 const CREATOR = `import(${INDEX}).then(({ open }) => {
   const { parentPort } = require("node:worker_threads");
   const store = open();

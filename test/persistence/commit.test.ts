@@ -4,6 +4,7 @@ import { connect } from "node:net";
 import { test } from "node:test";
 import { open } from "../../src/entries/index.ts";
 import { figure, follow, say, until } from "../replication/support.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
 import { needsOurs } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { encodeCommand } from "../support/resp.ts";
@@ -84,7 +85,7 @@ test(
 test("an embedded call returns once the file has its write", needsOurs(), async () => {
   const dir = temporaryFolder();
   const options = { dir, appendonly: true };
-  const index = new URL("../../src/entries/index.js", import.meta.url).href;
+  const index = STORE_URL;
   const program = `
     const { open } = await import(${JSON.stringify(index)});
     const store = open(${JSON.stringify(options)});

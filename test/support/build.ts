@@ -37,7 +37,7 @@ export async function wholePackage(): Promise<void> {
   await upToDate("dist/types/entries/index.d.ts", "package", []);
 }
 
-async function upToDateBundle(): Promise<string> {
+export async function upToDateBundle(): Promise<string> {
   return upToDate("dist/main.js", "bundles", ["--", "--bundles"]);
 }
 
