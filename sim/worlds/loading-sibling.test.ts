@@ -59,3 +59,15 @@ test("CLUSTER FAILOVER FORCE ends the wait", () => {
   stage.time.run(1000);
   assert.equal(writersOf(servers, "{b}")[0]?.name, replica.name);
 });
+
+test("a sibling that has loaded takes over though the replica that waited for it has died", () => {
+  const { primary, replica, sibling, stage, writeWithout, writer } = cluster(7, DIRECTIVES);
+  writeWithout(replica);
+  restartSlowly(sibling, stage);
+  primary.kill();
+  stage.time.run(3 * TIMEOUT_MS);
+  replica.kill();
+  stage.time.run(TIMEOUT_MS);
+  sibling.ask("CONFIG", "SET", "key-load-delay", 0);
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});

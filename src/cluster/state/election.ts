@@ -204,15 +204,20 @@ export class Election {
 
   /**
    * A replica that has restarted does not know the age of its data. It is recent enough if it is
-   * no less than that of a sibling that may stand, or more than that of a primary that yields.
+   * no less than that of a sibling that has been eligible since the failure, or more than that of
+   * a primary that yields.
    */
   #isBestOfRecent(primary: ClusterNode): boolean {
     const { rank } = this.#view;
     if (primary.says(MESSAGE_YIELDING) && compareRanks(rank, primary) > 0) return true;
     const mayStand = (one: ClusterNode): boolean =>
       one.isContender && (one.isZeroHop ? one.says(MESSAGE_RECENT) : one.offset > 0);
-    const isMatched = (one: ClusterNode): boolean => mayStand(one) && compareRanks(rank, one) >= 0;
-    return rank.offset > 0 && this.#siblings(primary).some(isMatched);
+    let least = primary.eligibleRank;
+    for (const one of this.#siblings(primary).filter(mayStand))
+      if (least === null || compareRanks(one, least) < 0)
+        least = { generation: one.generation, offset: one.offset };
+    if (primary.is(NODE_FAIL)) primary.eligibleRank = least;
+    return rank.offset > 0 && least !== null && compareRanks(rank, least) >= 0;
   }
 
   #siblings(primary: ClusterNode): ClusterNode[] {

@@ -111,6 +111,7 @@ export class FailureDetector {
     const { isReplaceable } = node;
     node.flags &= ~(NODE_PFAIL | NODE_FAIL);
     node.deferredMs = 0;
+    node.eligibleRank = null;
     if (isReplaceable) this.#tellOfLease(node);
     this.#view.host.log("notice", `Node ${node.id} can be reached again`);
     this.#view.changed();

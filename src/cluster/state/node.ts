@@ -86,6 +86,8 @@ export class ClusterNode {
   loadingMs = 0;
   /** Of a failed primary: how long this node has put off its election for a sibling. */
   deferredMs = 0;
+  /** Of a failed primary: the least data with which a sibling of this node has been eligible. */
+  eligibleRank: Rank | null = null;
   /** This node's last vote for one of its replicas. */
   vote: Vote | null = null;
   /** By candidate: those votes whose outcome this node has not heard. See `open-votes.ts`. */
