@@ -502,8 +502,16 @@ export class Follower implements UpstreamHost {
     if (applier.waitingBytes > WAITING_MOST) upstream?.pause(true);
   }
 
+  /** Not in the middle of a backlog: see `Inflow`. With TLS, that comes in short records too. */
+  answerGetAck(): void {
+    this.batches?.interrupt();
+    const isPlain = !this.parts.context.config.flag("tls-replication");
+    if (isPlain && this.inflow.wasLastShort) this.sendOffset();
+    else this.acknowledgeSoon();
+  }
+
   /** Says how far this server is, to a primary that waits for it. */
-  acknowledge(): void {
+  private acknowledge(): void {
     this.batches?.interrupt();
     this.sendOffset();
   }

@@ -15,6 +15,7 @@ export class Inflow {
   private readonly parts: JournalDeps;
   private readonly beforePoll: () => void;
   private bytes = 0;
+  private lastBytes = 0;
 
   /** `beforePoll` must see to it that the next poll reads the socket. */
   constructor(parts: JournalDeps, beforePoll: () => void = () => {}) {
@@ -24,6 +25,12 @@ export class Inflow {
 
   received(bytes: number): void {
     this.bytes += bytes;
+    this.lastBytes = bytes;
+  }
+
+  /** The last read of a plain socket has emptied it. */
+  get wasLastShort(): boolean {
+    return this.lastBytes < BACKLOG_BYTES;
   }
 
   /** Calls back once a poll of the event loop that begins after this call finds no backlog. */

@@ -76,7 +76,7 @@ class ThreadReplication implements Replication {
   }
 
   acknowledge(): void {
-    this.manager?.follower.acknowledge();
+    this.manager?.follower.answerGetAck();
   }
 
   follow(host: string, port: number, done: (isNew: boolean) => void): void {

@@ -92,20 +92,25 @@ for (const thread of [0, 1] as const) {
   );
 }
 
-test("an overdue acknowledgement waits until the socket is empty", needsOurs(), async (t) => {
-  const { primary, replica, threads, writer } = await pair(t);
-  await replica.freeze();
-  await until("it is overdue", async () => /lag=2/.test(await figure(writer, "slave0")));
-  // More than the replica's kernel takes, so that the primary's keeps the rest.
-  const values = 400;
-  for (let n = 0; n < values; n++) await say(writer, "SET", n, "x".repeat(1000));
-  assert.match(await line(writer, "CLIENT", "LIST", "TYPE", "replica"), / omem=0 /);
-  await primary.end("SIGKILL");
-  replica.child.kill("SIGCONT");
-  const [reader] = threads;
-  await until("the link ends", async () => (await figure(reader, "master_link_status")) !== "up");
-  assert.equal(await say(reader, "DBSIZE"), `:${values + 1}`);
-});
+for (const why of ["is overdue", "WAIT has asked for"]) {
+  test(`an acknowledgement that ${why} waits for an empty socket`, needsOurs(), async (t) => {
+    const { primary, replica, threads, writer } = await pair(t);
+    await replica.freeze();
+    await say(writer, "INCR", "key");
+    if (why === "is overdue")
+      await until(why, async () => /lag=2/.test(await figure(writer, "slave0")));
+    else assert.equal(await say(writer, "WAIT", 1, 10), ":0");
+    // More than the replica's kernel takes, so that the primary's keeps the rest.
+    const values = 400;
+    for (let n = 0; n < values; n++) await say(writer, "SET", n, "x".repeat(1000));
+    assert.match(await line(writer, "CLIENT", "LIST", "TYPE", "replica"), / omem=0 /);
+    await primary.end("SIGKILL");
+    replica.child.kill("SIGCONT");
+    const [reader] = threads;
+    await until("the link ends", async () => (await figure(reader, "master_link_status")) !== "up");
+    assert.equal(await say(reader, "DBSIZE"), `:${values + 1}`);
+  });
+}
 
 test("a FAILOVER that was aborted meanwhile does not promote", needsOurs(), async (t) => {
   const { replica, threads, writer } = await pair(t);
