@@ -391,3 +391,20 @@ for (const side of ["source", "dest"] as const) {
     assert.equal(count(all[side]), side === "source" ? "3" : "1");
   });
 }
+
+for (const then of ["is elected", "is linked again", "loses its power"]) {
+  test(`a move waits for a cut-off replica of the destination until that ${then}`, () => {
+    const { dest, destReplica, source, stage, writer } = cluster();
+    source.ask("SET", KEY, "old");
+    const heal = stage.cut((...ends) => ends.includes(dest) && ends.includes(destReplica));
+    importSlot(dest);
+    stage.time.run(6000);
+    assert.equal(writer(KEY).name, source.name);
+    if (then === "is elected") dest.kill();
+    else if (then === "is linked again") heal();
+    else destReplica.cutPower();
+    stage.time.run(10_000);
+    assert.equal(writer(KEY).name, (then === "is elected" ? source : dest).name);
+    assert.equal(writer(KEY).ask("GET", KEY), "old");
+  });
+}

@@ -7,6 +7,7 @@ import {
   type ImportOrder,
 } from "../../replication/filtered/slot-import.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
+import { MESSAGE_RECENT, NODE_FAIL, NODE_NOFAILOVER } from "../bus/packet.ts";
 import type { ClusterNode } from "../state/node.ts";
 import type { Term } from "../sync/term.ts";
 import { FAILING_OVER, NOT_RUNNING, Task } from "./task.ts";
@@ -148,7 +149,21 @@ export class ImportTask extends Task {
       else if (error.code === "OOM") this.cancel(error.text);
       else this.fail(error.text);
     };
-    this.host.threads.ask(IMPORT, order, this.inAttempt(done));
+    this.host.threads.ask(
+      IMPORT,
+      { ...order, replicas: this.eligibleReplicas },
+      this.inAttempt(done),
+    );
+  }
+
+  /** One that is elected without the keys would own the slots all the same. */
+  private get eligibleReplicas(): number {
+    const { recorded, state } = this.host;
+    // With `min-sync-replicas`, such a replica cannot win.
+    if (recorded.isOn) return 0;
+    const isEligible = (one: ClusterNode): boolean =>
+      one.says(MESSAGE_RECENT) && one.crashedMs === 0 && !one.is(NODE_FAIL | NODE_NOFAILOVER);
+    return state.view.myself.replicas.filter(isEligible).length;
   }
 
   private copy(): void {

@@ -30,8 +30,13 @@ export type ImportOrder =
 /** "OOM": the keys do not fit into this node. "ERR": another attempt may succeed. */
 export type ImportError = { readonly code: "OOM" | "ERR"; readonly text: string };
 
-/** One order at a time, except "stop". The answer is what went wrong, or null. */
-export const IMPORT: Topic<ImportOrder, ImportError | null> = { name: "import" };
+/**
+ * One order at a time, except "stop". It fails unless so many `replicas` are online. The answer is
+ * what went wrong, or null.
+ */
+export const IMPORT: Topic<ImportOrder & { readonly replicas?: number }, ImportError | null> = {
+  name: "import",
+};
 /** To the source: see `Copies.here`. */
 export const HERE: Topic<null, Position> = { name: "here" };
 
@@ -49,6 +54,8 @@ export class SlotImport {
   /** What has ended the attempt, if that happened between two orders. */
   private error: ImportError | null = null;
   private flushes = 0;
+  /** Of the order under way. */
+  private neededReplicas = 0;
 
   constructor(parts: JournalDeps, copies: Copies, durability: Durability) {
     this.parts = parts;
@@ -67,6 +74,7 @@ export class SlotImport {
         return;
       }
       this.answer = answer;
+      this.neededReplicas = order.replicas ?? 0;
       if (order.kind === "copy") this.copy(order);
       else if (this.error !== null) this.end(this.error);
       else this.reach(this.replica!, order);
@@ -81,7 +89,7 @@ export class SlotImport {
 
   private copy({ name, place, ranges }: ImportOrder & { kind: "copy" }): void {
     const { context, dispatcher } = this.parts;
-    const obstacle = this.durability.obstacle();
+    const obstacle = this.durability.obstacle() ?? this.missingReplica();
     this.error = null;
     if (obstacle !== null) {
       this.end({ code: "ERR", text: obstacle });
@@ -112,10 +120,20 @@ export class SlotImport {
     // The barrier waits for a FLUSHALL that began before the hand-over.
     const checkLast = (problem: string | null): void =>
       this.parts.afterInFlightWrites(() => check(problem));
+    const secure = (done: (problem: string | null) => void): void => {
+      const missing = this.missingReplica();
+      if (missing === null) durability.secure(done);
+      else done(missing);
+    };
     replica.whenAt(order.offset, () => {
-      if (order.isLast) replica.stop(() => durability.secure(checkLast));
-      else durability.secure(check);
+      if (order.isLast) replica.stop(() => secure(checkLast));
+      else secure(check);
     });
+  }
+
+  private missingReplica(): string | null {
+    const isMissing = this.durability.onlineRows().length < this.neededReplicas;
+    return isMissing ? "a replica that could replace this node is not online" : null;
   }
 
   private problemOfCopy(replica: FilteredReplica, id: string): string | null {
