@@ -454,3 +454,15 @@ for (const [timeouts, value] of [
     assert.equal(writer().ask("GET", "{b}"), value);
   });
 }
+
+test("a replica's data does not grow too old while it waits for a better one that cannot win", () => {
+  const directives = { "cluster-replica-validity-factor": 5, "repl-ping-replica-period": 1 };
+  const { primary, replica, sibling, stage, writeWithout, writer } = cluster(7, directives);
+  writeWithout(replica);
+  stage.time.run(10);
+  stage.cut((...ends) => ends.includes(sibling) && !ends.includes(replica));
+  stage.time.run(2 * TIMEOUT_MS);
+  primary.kill();
+  stage.time.run(60_000);
+  assert.equal(writer().name, replica.name);
+});

@@ -265,8 +265,9 @@ export class Election {
         : one.heardMs < primary.failedMs || one.says(MESSAGE_LOADING),
     );
     this.#askSiblings(unknown);
-    if (unknown.length > 0) primary.deferredMs = waitedMs;
-    return unknown.length > 0 || contenders.some((one) => one.outranks(rank));
+    const isWaiting = unknown.length > 0 || contenders.some((one) => one.outranks(rank));
+    if (isWaiting) primary.deferredMs = waitedMs;
+    return isWaiting;
   }
 
   /** It is loading, and this node has not seen itself level with the primary since that began. */
