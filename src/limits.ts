@@ -139,7 +139,8 @@ export const FOLDER_LOCK_LOOK_MS = 20;
 export const FOLDER_LOCK_ANSWER_MS = 5000;
 /** Descriptors that a process needs besides those of its clients: so many and so many a thread. */
 export const DESCRIPTORS_OWN = 32;
-export const DESCRIPTORS_PER_THREAD = 16;
+/** Eight for its event loop and pipe, four for listeners, eight for connections in the pipe. */
+export const DESCRIPTORS_PER_THREAD = 20;
 /** Address space that a thread's JavaScript heap, code and stack need at its start. */
 export const THREAD_ADDRESS_BYTES: number = 200 * 1024 * 1024;
 /** The same since Node 22. */

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { describe, test } from "node:test";
+import { WINDOW_MIN } from "../../src/server/threads/acceptor.ts";
 import { executable } from "../support/build.ts";
 import { needsOurs } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
@@ -117,6 +118,16 @@ describe("few open files", needed, () => {
       errorOf((await over.next("the refusal")).reply),
       "ERR max number of clients reached",
     );
+    await server.stop();
+  });
+
+  test("maxclients leaves descriptors for files and for full pipes to all threads", async () => {
+    const [threads, limit, files] = [6, 300, 4];
+    const server = await startZeroHop({ threads, bind: "127.0.0.1 -::1" }, limited(limit));
+    const most = await maxclients(await server.connect());
+    const open = readdirSync(`/proc/${server.pid}/fd`).length;
+    const total = open + most - 1 + 2 * WINDOW_MIN * threads + files;
+    assert.ok(total <= limit, `${total} descriptors for ${most} clients`);
     await server.stop();
   });
 

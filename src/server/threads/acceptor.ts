@@ -40,7 +40,7 @@ import type { SharedState } from "./shared-state.ts";
 /** How often a connection waits a millisecond for a script before its thread counts as stuck. */
 const SCRIPT_WAITS_MAX = 50;
 /** Connections in the pipe to a thread. The least fit into `DESCRIPTORS_PER_THREAD`. */
-const WINDOW_MIN = 4;
+export const WINDOW_MIN = 4;
 const WINDOW_MAX = 256;
 const REJECTED = statIndex("connections_rejected");
 const REFUSAL: Uint8Array = latin1Bytes(`-${MAX_CLIENTS}\r\n`);
