@@ -55,6 +55,8 @@ export type ClientPlan = {
 export type Acknowledged = {
   readonly server: SimServer;
   readonly sentMs: number;
+  /** The servers that `server` could not reach at `sentMs`. */
+  readonly cutOff: readonly SimServer[];
   readonly atMs: number;
 };
 
@@ -71,7 +73,7 @@ export class SimClient {
   private last = 0;
   /** Writes by scripts have numbers of their own, below zero. */
   private lastScript = 0;
-  private sentMs = 0;
+  private sent: Omit<Acknowledged, "atMs"> | null = null;
   private expected = 0;
   private cancelTimer: () => void = () => {};
   private giveUp: () => void = () => {};
@@ -115,13 +117,13 @@ export class SimClient {
       };
       this.link = link;
       if (link === null) lost();
-      else this.write();
+      else this.write(server);
       const onData = (chunk: Uint8Array): void => {
         readReplies(reader, chunk, values);
-        const { acknowledged, last, sentMs } = this;
+        const { acknowledged, last, sent } = this;
         if (Array.isArray(values[this.expected - 2]) && !acknowledged.has(last))
-          acknowledged.set(last, { server, sentMs, atMs: this.stage.time.nowMs });
-        if (values.length === this.expected) this.answered(values.splice(0));
+          acknowledged.set(last, { ...sent!, atMs: this.stage.time.nowMs });
+        if (values.length === this.expected) this.answered(server, values.splice(0));
       };
       return { onData, onDrain: () => {}, onEnd: lost, onClose: lost };
     });
@@ -138,7 +140,7 @@ export class SimClient {
       });
   }
 
-  private write(): void {
+  private write(server: SimServer): void {
     const { db, prefix, replicas } = this.plan;
     const number = ++this.last;
     const requests: Request[] = [
@@ -153,12 +155,18 @@ export class SimClient {
     ];
     const bytes = encodeRequests(requests);
     this.expected = requests.length;
-    this.sentMs = this.stage.time.nowMs;
+    this.sent = this.sendingTo(server);
     this.link!.write(bytes, 0, bytes.length);
     this.after(TIMEOUT_MS, () => this.reconnect(""));
   }
 
-  private answered(values: Value[]): void {
+  private sendingTo(server: SimServer): Omit<Acknowledged, "atMs"> {
+    const { plan, stage } = this;
+    const cutOff = plan.servers.filter((other) => stage.isCut(server, other));
+    return { server, sentMs: stage.time.nowMs, cutOff };
+  }
+
+  private answered(server: SimServer, values: Value[]): void {
     const { stage, plan } = this;
     if (!Array.isArray(values.at(-2))) {
       this.refused.add(this.last);
@@ -169,7 +177,7 @@ export class SimClient {
       this.kept.set(this.last, stage.time.nowMs);
       stage.count("writes");
     }
-    this.after(stage.random.float() * plan.pauseMs, () => this.write());
+    this.after(stage.random.float() * plan.pauseMs, () => this.write(server));
   }
 
   /** Makes a write by a script, which stands still on the server while `meanwhile` runs. */
@@ -178,11 +186,11 @@ export class SimClient {
     const { random, time } = this.stage;
     const { node } = server;
     const number = --this.lastScript;
-    const sentMs = time.nowMs;
+    const sent = this.sendingTo(server);
     const line = server.open(server.threads - 1);
     line.onReply = () => {
       if (server.node !== node || !line.values.splice(0).includes("done")) return;
-      this.acknowledged.set(number, { server, sentMs, atMs: time.nowMs });
+      this.acknowledged.set(number, { ...sent, atMs: time.nowMs });
       if (replicas === 0) this.kept.set(number, time.nowMs);
     };
     const script = ["EVAL", SCRIPT, 0, prefix, number, random.pick([1, 1, 2])];

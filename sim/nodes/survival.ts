@@ -227,14 +227,15 @@ export class Survival {
   }
 
   /** The moments of the cut behind which a write was made, and waited on its way to `holder`. */
-  private whileUnderWay({ server, sentMs }: Acknowledged, holder: SimServer): number[] {
+  private whileUnderWay({ cutOff, server, sentMs }: Acknowledged, holder: SimServer): number[] {
     const { moments } = this;
     const isOpen = ({ blocked }: Moment): boolean =>
       !blocked.some(([from, to]) => from === server && to === holder);
     const sent = moments.findLastIndex(({ atMs }) => atMs < sentMs);
     const first = moments.findLastIndex((moment, i) => i <= sent && isOpen(moment)) + 1;
     const end = moments.findIndex((moment, i) => i > sent && isOpen(moment));
-    if (first > sent) return [];
+    // The cut may have begun between the last look and the write.
+    if (first > sent && !cutOff.includes(holder)) return [];
     return moments.slice(first, end < 0 ? undefined : end).map(({ atMs }) => atMs);
   }
 }
