@@ -452,6 +452,8 @@ for (const [timeouts, value] of [
     stage.time.run(timeouts * TIMEOUT_MS);
     heal();
     assert.equal(writer().ask("GET", "{b}"), value);
+    const warnings = stage.events.filter((event) => event.includes("goes on without it"));
+    assert.equal(warnings.length, value === null ? 1 : 0);
   });
 }
 

@@ -43,7 +43,21 @@ export class Recovery {
     const replicas = view.shardPeers.filter((replica) => !replica.is(NODE_NOFAILOVER));
     const better = replicas.find((replica) => replica.isReplica && this.#hasMore(replica));
     if (better !== undefined) this.#yieldTo(better);
-    else if (!replicas.some((replica) => this.#isAwaited(replica))) this.#end();
+    else if (!replicas.some((replica) => this.#isAwaited(replica))) this.#goOn(replicas);
+  }
+
+  #goOn(replicas: readonly ClusterNode[]): void {
+    const { host, rank } = this.#view;
+    for (const replica of replicas) {
+      const isUnranked = replica.heardMs === 0 || replica.says(MESSAGE_LOADING);
+      const mayHaveMore = isUnranked ? this.#hasLostWrites : compareRanks(replica, rank) > 0;
+      if (replica.isReplica && mayHaveMore)
+        host.log(
+          "warning",
+          `Replica ${replica.id} may have more data: this node goes on without it`,
+        );
+    }
+    this.#end();
   }
 
   #hasMore(replica: ClusterNode): boolean {
