@@ -68,6 +68,8 @@ const TABLE = {
   },
   /** Like connections_received, for the acceptor. */
   connections_arrived: { kind: "state" },
+  /** Places of `maxclients` whose descriptors are taken by connections waiting in the acceptor. */
+  connections_reserved: { kind: "state" },
   connections_rejected: {
     counter: "rejected_connections_total",
     help: "Refused because of maxclients.",

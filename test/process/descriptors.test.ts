@@ -218,6 +218,33 @@ describe("few open files", needed, () => {
     await server.stop();
   });
 
+  test("a thread that accepts by itself leaves places for those that wait for another", async () => {
+    const options = { threads: 2, "shard-owners": 2, "enable-debug-command": "yes" };
+    const server = await startZeroHop(options, limited(200));
+    const connect = (owner: number) =>
+      RespClient.connect({ ...server.address, port: server.ownerPorts[owner]! });
+    const [busy, free] = [await connect(0), await connect(1)];
+    const length = await maxclients(free);
+    const stall = busy.call("DEBUG", "SLEEP", 1);
+    const clients: RespClient[] = [];
+    const refusals: string[] = [];
+    for (const owner of [0, 1]) {
+      for (let n = 0; n < length; n++) {
+        const client = await connect(owner);
+        clients.push(client);
+        client.next("a refusal").then(
+          ({ reply }) => refusals.push(show(reply)),
+          () => refusals.push("closed"),
+        );
+      }
+    }
+    await stall;
+    await until("the others are refused", async () => refusals.length >= length + 2);
+    assert.deepEqual(refusals, Array(length + 2).fill("-ERR max number of clients reached"));
+    for (const client of [busy, free, ...clients]) client.close();
+    await server.stop();
+  });
+
   test("a burst of more connections than there are descriptors leaves it serving", async () => {
     const server = await startZeroHop({ threads: 2 }, limited(120));
     const watcher = await server.connect();

@@ -65,6 +65,8 @@ type Send = {
 export class HandleSender {
   /** Most handles in the pipe at once: each has a descriptor at both ends until its receipt. */
   window: number = Number.POSITIVE_INFINITY;
+  /** Called when a handle leaves the queue, before the other end can have it. */
+  onDequeue: () => void = () => {};
   private queue: Send[] = [];
   private readonly pipe: PipeHandle;
   /** Keeps the descriptor that the pipe was opened on. */
@@ -109,8 +111,11 @@ export class HandleSender {
   }
 
   private fillWindow(): void {
-    while (this.queue.length > 0 && this.unconfirmed.length < this.window)
-      this.write(this.queue.shift()!);
+    while (this.queue.length > 0 && this.unconfirmed.length < this.window) {
+      const send = this.queue.shift()!;
+      this.onDequeue();
+      this.write(send);
+    }
   }
 
   private write({ kind, owner, handle, returned }: Send): void {
@@ -132,6 +137,7 @@ export class HandleSender {
   recall(): void {
     const queued = this.queue.filter(({ kind }) => kind !== PASS_LISTENER);
     this.queue = this.queue.filter(({ kind }) => kind === PASS_LISTENER);
+    this.onDequeue();
     for (const returned of this.claimWritten()) returned?.(true);
     for (const { returned } of queued) returned(true);
   }

@@ -179,7 +179,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return session;
   }
 
-  private refuse(link: Link, line: Uint8Array = latin1Bytes(`-${MAX_CLIENTS}\r\n`)): void {
+  refuse(link: Link, line: Uint8Array = latin1Bytes(`-${MAX_CLIENTS}\r\n`)): void {
     const { stats } = this.context;
     stats.add(ARRIVED, 1);
     stats.add(REJECTED, 1);

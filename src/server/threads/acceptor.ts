@@ -43,6 +43,7 @@ const SCRIPT_WAITS_MAX = 50;
 export const WINDOW_MIN = 4;
 const WINDOW_MAX = 256;
 const REJECTED = statIndex("connections_rejected");
+const RESERVED: number = statIndex("connections_reserved");
 const REFUSAL: Uint8Array = latin1Bytes(`-${MAX_CLIENTS}\r\n`);
 const CANNOT_LISTEN = "Unable to listen on this port. Check server logs.";
 const BIND_ERROR: ListenError = {
@@ -122,7 +123,10 @@ export class Acceptor {
     const spare = Math.floor(this.parts.spareDescriptors / senders.length);
     // A connection in a pipe takes two descriptors.
     const more = Math.min(Math.floor(spare / 2), WINDOW_MAX - WINDOW_MIN);
-    for (const sender of senders) sender.window = WINDOW_MIN + more;
+    for (const sender of senders) {
+      sender.window = WINDOW_MIN + more;
+      sender.onDequeue = () => this.reservePlaces();
+    }
     this.connectionsMax -= 2 * more * senders.length;
     this.senders = senders;
     this.isOpen = true;
@@ -152,11 +156,7 @@ export class Acceptor {
    * and leave none for its own hand-over or for the server's files.
    */
   private admit(purpose: Purpose, handle: AcceptedHandle): void {
-    const { parts, senders, stats } = this;
-    const waiting = senders.reduce(
-      (sum, { queued }) => sum + queued,
-      this.early.length + this.delayed,
-    );
+    const { parts, stats, waiting } = this;
     const most = Math.max(this.connectionsMax, parts.config.maxclients);
     if (
       parts.relay !== null ||
@@ -172,7 +172,22 @@ export class Acceptor {
     link.destroy();
   }
 
+  private get waiting(): number {
+    return this.senders.reduce((sum, { queued }) => sum + queued, this.early.length + this.delayed);
+  }
+
+  /** Threads that accept by themselves must not count on the descriptors that are in use here. */
+  private reservePlaces(): void {
+    const spare = Math.max(0, this.connectionsMax - this.parts.config.maxclients);
+    this.stats.set(RESERVED, Math.max(0, this.waiting - spare));
+  }
+
   private pass(purpose: Purpose, handle: AcceptedHandle, lastRun = 0, waits = 0): void {
+    this.route(purpose, handle, lastRun, waits);
+    this.reservePlaces();
+  }
+
+  private route(purpose: Purpose, handle: AcceptedHandle, lastRun: number, waits: number): void {
     const { control, senders } = this;
     if (!this.isOpen) {
       this.early.push([purpose, handle]);

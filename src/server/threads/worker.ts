@@ -279,12 +279,28 @@ class WorkerThread implements ThreadHost {
     }
     if (kind === PASS_LISTENER) {
       const listener = handle as ListeningHandle;
-      takeConnections(listener, (accepted) => this.connected(accepted, owner, PASS_CONNECTION));
+      takeConnections(listener, (accepted) => this.accepted(server, accepted, owner));
       listener.listen(this.config.tcpBacklog);
       this.listeners.push({ listener, isPlain: owner < 0 });
       return;
     }
     this.connected(handle, owner, kind);
+  }
+
+  private accepted(
+    { context, registry }: ServerThread,
+    handle: AcceptedHandle,
+    owner: number,
+  ): void {
+    // In this order, a connection that leaves the acceptor meanwhile is not counted twice.
+    const current = context.stats.sum("connections_current");
+    const reserved = context.stats.sum("connections_reserved");
+    if (reserved === 0 || current + reserved < this.config.maxclients) {
+      this.connected(handle, owner, PASS_CONNECTION);
+      return;
+    }
+    context.countFor(owner);
+    registry.refuse(new SocketLink(handle, null, 0));
   }
 
   /** What was passed did not arrive: there was no descriptor for it. */
