@@ -175,14 +175,14 @@ export class Supervisor {
     });
     // A connected thread has joined the channel. Before that it would miss what the others publish.
     const pipes = await connected;
-    const serving = this.orderServing(isLoading);
-    this.acceptor.open(pipes);
-    await serving;
+    await this.orderServing(isLoading);
     this.plan.threadsServe();
     this.coordinator.open(this.plan.member, {
       port: this.acceptor.plain.port,
       busPort: this.busPort,
     });
+    // Not sooner: only the member tells the threads which node this is.
+    this.acceptor.open(pipes);
     const addresses = this.addresses(this.acceptor.ownerPorts());
     const problem = isLoading ? await loaded : null;
     // As in Redis: a server that cannot read its dataset must not begin with an empty one.
