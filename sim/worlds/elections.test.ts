@@ -468,3 +468,33 @@ test("a replica's data does not grow too old while it waits for a better one tha
   stage.time.run(60_000);
   assert.equal(writer().name, replica.name);
 });
+
+test("an emptied primary does not give up on its replica before it could serve itself", () => {
+  const directives = { appendonly: "no", save: "", "failover-on-crash": "no" };
+  const { primary, replica, stage, writer } = cluster(6, directives);
+  const awaitEvent = (pattern: RegExp): void =>
+    stage.until(() => (stage.events.some((one) => pattern.test(one)) ? null : `no ${pattern}`));
+  primary.kill();
+  primary.start();
+  awaitEvent(/has data that this node lost/);
+  const heal = stage.cut((...ends) => ends.includes(replica));
+  awaitEvent(/primaries cannot reach it/);
+  stage.time.run(1500);
+  heal();
+  assert.equal(writer().ask("GET", "{b}"), "old");
+});
+
+test("a winner that restarts empty waits for a sibling that it still lists under the old primary", () => {
+  const directives = { appendonly: "no", save: "", "failover-on-crash": "no" };
+  const { primary, replica, sibling, stage, writer } = cluster(7, directives);
+  const heal = stage.cut((from, to) => from === sibling && to === replica);
+  assert.equal(replica.ask("CLUSTER", "FAILOVER"), "OK");
+  stage.time.run(500);
+  assert.equal(writer().name, replica.name);
+  for (const server of [primary, replica]) server.kill();
+  primary.disk.erase((path) => path.endsWith(".rdb"));
+  for (const server of [primary, replica]) server.start();
+  stage.time.run(700);
+  heal();
+  assert.equal(writer().ask("GET", "{b}"), "old");
+});

@@ -27,8 +27,6 @@ export class Health {
   readonly #restartedMs: number;
   /** When it last knew no other node. Nobody can call it failed for a node timeout from then. */
   #aloneMs = Number.NEGATIVE_INFINITY;
-  /** When this node was last among a minority. */
-  #cutOffMs = Number.NEGATIVE_INFINITY;
 
   constructor(view: View) {
     this.#view = view;
@@ -60,27 +58,28 @@ export class Health {
     // Where nobody has had a slot yet, nobody can have taken one over.
     // A node that has just started has had no time to hear from anybody, and waits anyway.
     const isStarting = nowMs - this.#restartedMs < CLUSTER_START_MS / 2;
-    if (!hasMajority && voters.length > 0 && !isJoining && !isStarting) this.#cutOffMs = nowMs;
+    if (!hasMajority && voters.length > 0 && !isJoining && !isStarting) this.#delayRejoin();
     const served = nodes.all.reduce(
       (sum, node) => sum + (node.is(NODE_FAIL) ? 0 : node.slotCount),
       0,
     );
     // The election that it has called for may still be won after it has stopped yielding.
-    if (view.recovery === "yielding") this.#cutOffMs = nowMs;
+    if (view.recovery === "yielding") this.#delayRejoin();
     const isCovered = served === SLOTS || !settings.requireFullCoverage;
     const isOk = nowMs < endMs && isCovered && view.recovery === "done";
     if (isOk && !view.isOk && myself.isPrimary) {
-      const { nodeTimeoutMs } = settings;
-      const rejoinMs = Math.min(
-        Math.max(nodeTimeoutMs, CLUSTER_REJOIN_MS_MIN),
-        CLUSTER_REJOIN_MS_MAX,
-      );
-      if (nowMs - this.#restartedMs < CLUSTER_START_MS || nowMs - this.#cutOffMs < rejoinMs) return;
+      if (nowMs - this.#restartedMs < CLUSTER_START_MS || nowMs < view.rejoinEndMs) return;
       if (host.isClosingWriters?.()) return;
     }
     if (view.isOk === isOk) return;
     view.isOk = isOk;
     host.log(isOk ? "notice" : "warning", `The cluster is ${isOk ? "up" : "down"}`);
+  }
+
+  #delayRejoin(): void {
+    const view = this.#view;
+    const delayMs = Math.max(view.settings.nodeTimeoutMs, CLUSTER_REJOIN_MS_MIN);
+    view.rejoinEndMs = view.nowMs + Math.min(delayMs, CLUSTER_REJOIN_MS_MAX);
   }
 
   #leaseEnd(voters: readonly ClusterNode[]): number {

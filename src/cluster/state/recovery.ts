@@ -47,17 +47,21 @@ export class Recovery {
   }
 
   #goOn(replicas: readonly ClusterNode[]): void {
-    const { host, rank } = this.#view;
-    for (const replica of replicas) {
-      const isUnranked = replica.heardMs === 0 || replica.says(MESSAGE_LOADING);
-      const mayHaveMore = isUnranked ? this.#hasLostWrites : compareRanks(replica, rank) > 0;
-      if (replica.isReplica && mayHaveMore)
-        host.log(
-          "warning",
-          `Replica ${replica.id} may have more data: this node goes on without it`,
-        );
+    const view = this.#view;
+    const absent = replicas.filter((replica) => replica.isReplica && this.#mayHaveMore(replica));
+    // Nobody is served yet, so it costs nothing to let them come back.
+    if (absent.length > 0 && view.nowMs < view.rejoinEndMs) {
+      view.recovery = "waiting";
+      return;
     }
+    for (const { id } of absent)
+      view.host.log("warning", `Replica ${id} may have more data: this node goes on without it`);
     this.#end();
+  }
+
+  #mayHaveMore(replica: ClusterNode): boolean {
+    const isUnranked = replica.heardMs === 0 || replica.says(MESSAGE_LOADING);
+    return isUnranked ? this.#hasLostWrites : compareRanks(replica, this.#view.rank) > 0;
   }
 
   #hasMore(replica: ClusterNode): boolean {

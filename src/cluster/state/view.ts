@@ -36,6 +36,8 @@ export class View {
   isPaused = false;
   /** Of a primary after a restart: see `Recovery`. */
   recovery: "waiting" | "yielding" | "done" = "waiting";
+  /** A primary that was among a minority does not serve before this moment: see `Health`. */
+  rejoinEndMs: number = Number.NEGATIVE_INFINITY;
   /** Something is not in the file yet, nor in the judgement of the cluster's health. */
   isChanged = true;
   #currentEpoch = 0;
@@ -104,12 +106,13 @@ export class View {
     return host.data?.rank ?? { generation: null, offset: host.replicationOffset() };
   }
 
-  /** Its replicas, and the primary that it has replaced, which may not know that yet. */
+  /** Its replicas, the primary that it has replaced, and the replicas still listed under that. */
   get shardPeers(): ClusterNode[] {
     const { myself, nodes } = this;
-    const isReplaced = (node: ClusterNode): boolean =>
-      node !== myself && node.isPrimary && !node.isVoter && node.shardId === myself.shardId;
-    return myself.isPrimary ? [...myself.replicas, ...nodes.all.filter(isReplaced)] : [];
+    const isPeer = (node: ClusterNode): boolean =>
+      node.primary === myself ||
+      (node !== myself && node.shardId === myself.shardId && !node.speaksFor.isVoter);
+    return myself.isPrimary ? nodes.all.filter(isPeer) : [];
   }
 
   /** Null unless the node's shard has promised `min-sync-replicas`. */
