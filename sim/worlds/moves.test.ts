@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
 import { unlinked, writersOf } from "../nodes/checks.ts";
-import { SimServer } from "../nodes/server.ts";
+import { PORT, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
 import { discord, found } from "./cluster.ts";
 
@@ -408,3 +408,16 @@ for (const then of ["is elected", "is linked again", "loses its power"]) {
     assert.equal(writer(KEY).ask("GET", KEY), "old");
   });
 }
+
+test("an online replica that cannot be elected does not count in place of a cut-off one", () => {
+  const { dest, destReplica, source, stage, writer } = cluster();
+  const outsider = new SimServer(stage, 7, { replicaof: `${dest.host} ${PORT}` });
+  stage.until(() => (outsider.replication("master_link_status") === "up" ? null : "no link"));
+  source.ask("SET", KEY, "old");
+  stage.cut((...ends) => ends.includes(dest) && ends.includes(destReplica));
+  importSlot(dest);
+  stage.time.run(6000);
+  dest.kill();
+  stage.time.run(10_000);
+  assert.equal(writer(KEY).ask("GET", KEY), "old");
+});

@@ -77,7 +77,7 @@ export class Durability {
     }
   }
 
-  onlineRows(): number[] {
+  private onlineRows(): number[] {
     const { replicas } = this.context.replication;
     return replicas.filter(({ state }) => state === "online").map(({ row }) => row);
   }

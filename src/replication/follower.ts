@@ -279,6 +279,7 @@ export class Follower implements UpstreamHost {
         {
           login: loginWords(config),
           name: config.text("replica-name") || config.text("quorum-node-id"),
+          nodeId: context.cluster?.nodes[0]?.id,
           port,
           address: config.text("replica-announce-ip"),
           has,

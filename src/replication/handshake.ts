@@ -17,6 +17,8 @@ export type Introduction = {
   /** Its shard owners, and who hears of the primary's; null without any. */
   readonly owners: { readonly announced: string; heard(theirs: string): void } | null;
   readonly name: string;
+  /** Its ID in a cluster. */
+  readonly nodeId?: string | undefined;
   /** For `min-sync-replicas`: its id, and who judges the primary's answer, null for a refusal. */
   readonly sync?: { readonly id: string; heard(offer: SyncOffer | null): boolean } | null;
   /** What it has already. */
@@ -65,12 +67,13 @@ export function loginWords(config: Config): string[] {
   return user === "" ? [password] : [user, password];
 }
 
-function stepsOf({ address, login, name, owners, port, sync }: Introduction): Step[] {
+function stepsOf({ address, login, name, nodeId, owners, port, sync }: Introduction): Step[] {
   const steps: Step[] = [{ words: ["PING"], check: isThere }];
   if (login.length > 0) steps.push({ words: ["AUTH", ...login], check: isLetIn });
   steps.push({ words: ["REPLCONF", "listening-port", String(port)], check: anything });
   if (address !== "") steps.push({ words: ["REPLCONF", "ip-address", address], check: anything });
   if (name !== "") steps.push({ words: ["REPLCONF", "zerohop-name", name], check: anything });
+  if (nodeId) steps.push({ words: ["REPLCONF", "zerohop-node", nodeId], check: anything });
   steps.push({ words: ["REPLCONF", "capa", "eof", "capa", "psync2"], check: anything });
   // Valkey sends hash fields with an expiry only to a replica that can read its format 80.
   steps.push({ words: ["REPLCONF", "version", "9.0.0"], check: anything });

@@ -77,7 +77,8 @@ export class Replica implements LogReader {
 
   get shown(): ShownReplica {
     const { address, options, row, state } = this;
-    return { name: options.name, address, port: options.port, owners: options.owners, state, row };
+    const { name, nodeId, owners, port } = options;
+    return { name, nodeId, address, port, owners, state, row };
   }
 
   say(text: string): void {

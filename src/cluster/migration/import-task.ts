@@ -157,13 +157,13 @@ export class ImportTask extends Task {
   }
 
   /** One that is elected without the keys would own the slots all the same. */
-  private get eligibleReplicas(): number {
+  private get eligibleReplicas(): string[] {
     const { recorded, state } = this.host;
     // With `min-sync-replicas`, such a replica cannot win.
-    if (recorded.isOn) return 0;
+    if (recorded.isOn) return [];
     const isEligible = (one: ClusterNode): boolean =>
       one.says(MESSAGE_RECENT) && one.crashedMs === 0 && !one.is(NODE_FAIL | NODE_NOFAILOVER);
-    return state.view.myself.replicas.filter(isEligible).length;
+    return state.view.myself.replicas.filter(isEligible).map(({ id }) => id);
   }
 
   private copy(): void {

@@ -20,6 +20,8 @@ export type ReplicaOptions = {
   subscription: string;
   /** Its `replica-name`, or "". */
   name: string;
+  /** Its ID in a cluster, or "". */
+  nodeId: string;
   /** Its id, if it acknowledges unasked for `min-sync-replicas`, and the term that it was told. */
   syncId: string;
   syncTerm: number;
@@ -39,6 +41,7 @@ export function newReplicaOptions(): ReplicaOptions {
     wantsFunctions: true,
     subscription: "",
     name: "",
+    nodeId: "",
     syncId: "",
     syncTerm: 0,
     user: "",
@@ -50,6 +53,7 @@ export type ReplicaState = "wait_bgsave" | "send_bulk" | "online";
 
 export type ShownReplica = {
   readonly name: string;
+  readonly nodeId: string;
   readonly address: string;
   readonly port: number;
   readonly state: ReplicaState;

@@ -66,6 +66,9 @@ function takeOption(session: Session, args: Args, i: number, about: ReplicaOptio
     case "zerohop-name":
       about.name = args.head(value, ADDRESS_BYTES_MAX).replace(/[^\w.:-]/g, "_");
       return null;
+    case "zerohop-node":
+      about.nodeId = args.head(value, ADDRESS_BYTES_MAX);
+      return null;
     case "zerohop-sync":
       about.syncId = args.head(value, ADDRESS_BYTES_MAX);
       about.syncTerm = session.server.replicationFacts.get("sync_term");

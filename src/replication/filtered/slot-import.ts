@@ -31,10 +31,13 @@ export type ImportOrder =
 export type ImportError = { readonly code: "OOM" | "ERR"; readonly text: string };
 
 /**
- * One order at a time, except "stop". It fails unless so many `replicas` are online. The answer is
- * what went wrong, or null.
+ * One order at a time, except "stop". It fails unless the nodes in `replicas` are online. The
+ * answer is what went wrong, or null.
  */
-export const IMPORT: Topic<ImportOrder & { readonly replicas?: number }, ImportError | null> = {
+export const IMPORT: Topic<
+  ImportOrder & { readonly replicas?: readonly string[] },
+  ImportError | null
+> = {
   name: "import",
 };
 /** To the source: see `Copies.here`. */
@@ -55,7 +58,7 @@ export class SlotImport {
   private error: ImportError | null = null;
   private flushes = 0;
   /** Of the order under way. */
-  private neededReplicas = 0;
+  private neededReplicas: readonly string[] = [];
 
   constructor(parts: JournalDeps, copies: Copies, durability: Durability) {
     this.parts = parts;
@@ -74,7 +77,7 @@ export class SlotImport {
         return;
       }
       this.answer = answer;
-      this.neededReplicas = order.replicas ?? 0;
+      this.neededReplicas = order.replicas ?? [];
       if (order.kind === "copy") this.copy(order);
       else if (this.error !== null) this.end(this.error);
       else this.reach(this.replica!, order);
@@ -132,7 +135,10 @@ export class SlotImport {
   }
 
   private missingReplica(): string | null {
-    const isMissing = this.durability.onlineRows().length < this.neededReplicas;
+    const online = this.parts.context.replication.replicas.filter(
+      ({ state }) => state === "online",
+    );
+    const isMissing = this.neededReplicas.some((id) => !online.some(({ nodeId }) => nodeId === id));
     return isMissing ? "a replica that could replace this node is not online" : null;
   }
 
