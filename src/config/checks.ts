@@ -3,7 +3,8 @@
  * directives, or null. They run once, before the first port is bound.
  */
 
-import { CLUSTER_PORT_OFFSET, PORT_MAX, QUORUM_PORT_OFFSET } from "../limits.ts";
+import { PORT_MAX } from "../limits.ts";
+import { busPortOf, CLUSTER_BUS, QUORUM_BUS } from "./bus-port.ts";
 import { AUTO_PORT, type Config } from "./config.ts";
 import { parseRoster } from "./roster.ts";
 import { tlsProblem } from "./tls.ts";
@@ -38,23 +39,12 @@ export function listeners(config: Config): Listener[] {
   // An owner on the plain port takes its place.
   if (config.owners === 0 || config.port !== config.ownersPort) add("port", config.port);
   if (config.owners > 0) add("shard-owners-port", config.ownersPort, config.owners);
-  if (config.text("quorum-peers") !== "") add("quorum-port", quorumPort(config));
-  if (config.flag("cluster-enabled")) add("cluster-port", clusterPort(config));
+  if (config.text("quorum-peers") !== "") add("quorum-port", busPortOf(QUORUM_BUS, config));
+  if (config.flag("cluster-enabled")) add("cluster-port", busPortOf(CLUSTER_BUS, config));
   add("tls-port", config.number("tls-port"));
   add("shard-owners-tls-port", config.number("shard-owners-tls-port"), config.owners);
   add("admin-port", config.adminPort);
   return list;
-}
-
-function quorumPort(config: Config): number {
-  const port = config.number("quorum-port");
-  return port === 0 && config.port > 0 ? config.port + QUORUM_PORT_OFFSET : port;
-}
-
-function clusterPort(config: Config): number {
-  const port = config.number("cluster-port");
-  const base = config.flag("tls-cluster") ? config.number("tls-port") : config.port;
-  return port === 0 && base > 0 ? base + CLUSTER_PORT_OFFSET : port;
 }
 
 /** Pairs of modes that are never on together. */

@@ -5,6 +5,7 @@
 
 import { Random } from "../base/random.ts";
 import type { CommandTable } from "../commands/table.ts";
+import { busPortOf } from "../config/bus-port.ts";
 import type { Config } from "../config/config.ts";
 import { errorText } from "../env/config-host.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
@@ -15,7 +16,7 @@ import { STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
 import type { Waiting } from "../memory/lock.ts";
 import { newHistoryId } from "../replication/history.ts";
 import type { ClusterPlace } from "../server/threads/cluster-port.ts";
-import { busPortOf, type MemberPlan } from "../server/threads/coordinator.ts";
+import type { MemberPlan } from "../server/threads/coordinator.ts";
 import { LISTEN } from "../server/threads/rpc.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import type { SharedState } from "../server/threads/shared-state.ts";

@@ -7,23 +7,20 @@ import { ClusterMember } from "../cluster/member.ts";
 import { readMove } from "../cluster/migration/task-file.ts";
 import { readNodesFile } from "../cluster/nodes-file.ts";
 import { parseNodesConf } from "../cluster/state/nodes-conf.ts";
+import { type BusPort, CLUSTER_BUS, QUORUM_BUS } from "../config/bus-port.ts";
 import type { Config } from "../config/config.ts";
 import type { DirectiveName } from "../config/directive-name.ts";
 import { secured, type TlsSwitch } from "../config/tls.ts";
 import type { World } from "../env/world.ts";
-import { CLUSTER_PORT_OFFSET, QUORUM_PORT_OFFSET } from "../limits.ts";
 import { EVENT_RING, keepingEvents, NoteRing } from "../observe/note-ring.ts";
 import { ReplicationFacts } from "../observe/replication-facts.ts";
 import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
 import { CLUSTER, HAND_OVER, QUORUM, SPREAD } from "../server/threads/cluster-port.ts";
-import type { BusPort, MemberPlan } from "../server/threads/coordinator.ts";
+import type { MemberPlan } from "../server/threads/coordinator.ts";
 import { handOverBeforeShutdown } from "./hand-over.ts";
 
 type Log = (level: string, text: string) => void;
-
-const CLUSTER_BUS: BusPort = { portDirective: "cluster-port", portOffset: CLUSTER_PORT_OFFSET };
-const QUORUM_BUS: BusPort = { portDirective: "quorum-port", portOffset: QUORUM_PORT_OFFSET };
 
 /** Null for a server on its own. */
 export function busOf(config: Config): BusPort | null {

@@ -11,6 +11,7 @@ import { ask, clusterTool, startNode, untilAll } from "../cluster/nodes.ts";
 import { planTrio } from "../quorum/members.ts";
 import { needs, requireTool } from "../support/environment.ts";
 import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "../support/ports.ts";
+import { RespClient } from "../support/resp.ts";
 import {
   type Options,
   runProgram,
@@ -270,6 +271,20 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
     }
     await b.untilSays("SET x:k v", "+OK");
     await a.untilSays("GET x:k", "v");
+  });
+
+  test("without a plain port, quorum-port is 200 above tls-port", async () => {
+    const block = await reservePortBlock(201);
+    await block.release();
+    const peers = `a@127.0.0.1:${block.first},b@127.0.0.1:${block.first + 1}@${block.first + 2}`;
+    const server = await startZeroHop({
+      ...(await directives()),
+      ...{ port: 0, "tls-port": block.first, "tls-replication": "yes" },
+      ...{ "quorum-node-id": "a", "quorum-peers": peers },
+    });
+    const connecting = RespClient.connect({ host: "127.0.0.1", port: block.first + 200 });
+    await assert.doesNotReject(connecting.then((client) => client.close()));
+    await server.stop();
   });
 
   test("joins redis-server in a cluster, and leads each client to its kind of port", async () => {

@@ -293,7 +293,7 @@ export const QUORUM: readonly DirectiveSpec[] = [
     type: integer(0, PORT_MAX),
     default: "0",
     set: "fixed",
-    summary: "Port for the other members; 0 is port + 200.",
+    summary: "Port for the other members; 0 is 200 above port, or else above tls-port.",
   },
   {
     name: "quorum-bind",

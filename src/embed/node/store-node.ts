@@ -5,6 +5,7 @@
  */
 
 import { StoreError } from "../../api/errors.ts";
+import { busPortOf } from "../../config/bus-port.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/disk.ts";
 import { MemoryDisk } from "../../env/memory-disk.ts";
@@ -18,7 +19,7 @@ import { SUBSYSTEMS } from "../../node/subsystems.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { OFFSET } from "../../replication/waits.ts";
 import { CLOSING, LOG_FAILS } from "../../server/dispatch/gate.ts";
-import { busPortOf, Coordinator } from "../../server/threads/coordinator.ts";
+import { Coordinator } from "../../server/threads/coordinator.ts";
 import { type Answer, LISTEN, type Question, type Topic } from "../../server/threads/rpc.ts";
 import type { SharedState } from "../../server/threads/shared-state.ts";
 import type { Subsystems } from "../../server/threads/thread-parts.ts";

@@ -4,8 +4,7 @@
  * in one thread has the same object.
  */
 
-import type { Config } from "../../config/config.ts";
-import type { DirectiveName } from "../../config/directive-name.ts";
+import type { BusPort } from "../../config/bus-port.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
 import { H_SERVED_UNTIL } from "../../memory/layout.ts";
@@ -30,12 +29,6 @@ export type MemberSeat = {
   readonly rpcServer: RpcServer;
 };
 
-export type BusPort = {
-  /** The directive that names the bus port. If it is 0, the bus is `portOffset` above `port`. */
-  readonly portDirective: DirectiveName;
-  readonly portOffset: number;
-};
-
 /** A member whose files are read and whose ports are not bound yet. */
 export type MemberPlan = BusPort & {
   readonly network: Network;
@@ -43,12 +36,6 @@ export type MemberPlan = BusPort & {
   readonly bind?: readonly string[];
   open(seat: MemberSeat): Member;
 };
-
-/** Beside a port that the system chooses, it chooses that of the bus too: 0. */
-export function busPortOf(plan: BusPort, config: Config): number {
-  const port = config.flag("tls-cluster") ? config.number("tls-port") : config.port;
-  return config.number(plan.portDirective) || (port > 0 ? port + plan.portOffset : 0);
-}
 
 export type CoordinatorHost = {
   /** Appends to the control log. */

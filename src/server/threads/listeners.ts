@@ -3,6 +3,7 @@
  */
 
 import type { Server } from "node:net";
+import { busPortOf } from "../../config/bus-port.ts";
 import { AUTO_PORT, type Config } from "../../config/config.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { entropy } from "../../env/entropy.ts";
@@ -14,7 +15,7 @@ import {
   OWNER_PORTS_TO,
   UNIX_PATH_BYTES_MAX,
 } from "../../limits.ts";
-import { busPortOf, type Member, type MemberPlan } from "./coordinator.ts";
+import type { Member, MemberPlan } from "./coordinator.ts";
 
 /** What a listener is for: an owner's port, or -1. */
 export type Purpose = { readonly owner: number; readonly isUnix: boolean; readonly isTls: boolean };
