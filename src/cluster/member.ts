@@ -91,6 +91,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private lost: number[] = [];
   /** The last that the journal's thread was told to follow. */
   private followed: ClusterNode | null = null;
+  /** The Unix time of its last link to an earlier primary of this shard; 0 for none. */
+  private earlierLinkMs = 0;
   /** By the monotonic clock: until then nobody can have taken the place of this primary. */
   private leaseMs = 0;
   private readonly tenure: Tenure;
@@ -292,6 +294,12 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     return this.clock.unixMs - this.parts.facts.get(since);
   }
 
+  dataAgeMs(): number {
+    // A full sync that broke off has left nothing of the earlier primary's data.
+    const linkMs = this.replicationOffset() > 0 ? this.earlierLinkMs : 0;
+    return Math.min(this.primarySilenceMs(), this.clock.unixMs - linkMs);
+  }
+
   isReplicating(): boolean {
     return this.parts.facts.get("primary_is_up") !== 0;
   }
@@ -314,6 +322,9 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   follow(primary: ClusterNode | null, dropsData = false): void {
     const isTls = this.parts.config.flag("tls-replication");
     const place = primary && { host: primary.ip, port: clientPort(primary, isTls) };
+    const isSameShard = primary !== null && primary.shardId === this.followed?.shardId;
+    const linkMs = Math.max(this.earlierLinkMs, this.clock.unixMs - this.primarySilenceMs());
+    this.earlierLinkMs = isSameShard ? linkMs : 0;
     this.followed = primary;
     this.tellShard();
     this.data.roleChanges++;

@@ -70,6 +70,8 @@ export type ClusterHost = {
   offsetAnnounced(offset: number): void;
   /** How long nothing has come from the primary; 0 on a primary. */
   primarySilenceMs(): number;
+  /** The same, but a link to an earlier primary of the shard counts too. */
+  dataAgeMs?(): number;
   /** False once the link to the primary has ended and all that came by it is applied. */
   isReplicating(): boolean;
   /** The data is "loading" until all that has come from the primary is applied. Then calls back. */

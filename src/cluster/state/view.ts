@@ -96,7 +96,8 @@ export class View {
     const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = this.settings;
     // No replica has heard anything while the failure was found, or the election put off.
     const deferredMs = this.myself.primary?.deferredMs ?? 0;
-    const silenceMs = this.host.primarySilenceMs() - nodeTimeoutMs - deferredMs;
+    const ageMs = this.host.dataAgeMs?.() ?? this.host.primarySilenceMs();
+    const silenceMs = ageMs - nodeTimeoutMs - deferredMs;
     const mostMs = replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
     return replicaValidityFactor === 0 || silenceMs <= mostMs;
   }
