@@ -47,6 +47,8 @@ function cluster(timeoutMs = TIMEOUT_MS) {
   const all = { ...SYNC, "cluster-enabled": "yes", "cluster-node-timeout": timeoutMs };
   const servers = Array.from({ length: 7 }, (_, n) => new SimServer(stage, n + 1, all, 1));
   found(stage, servers);
+  // A voter ignores a node that it has not heard of yet.
+  stage.until(() => discord(servers));
   return group(stage, servers);
 }
 
@@ -111,9 +113,7 @@ test("cluster: a primary that restarts empty yields to a replica", () => {
 });
 
 test("cluster: a primary that is replaced without knowing it serves no old value", () => {
-  const { holder, primary, servers, stage } = cluster();
-  // A voter ignores a node that it has not heard of yet.
-  stage.until(() => discord(servers));
+  const { holder, primary, stage } = cluster();
   assert.equal(holder.ask("CLUSTER", "FAILOVER", "FORCE"), "OK");
   stage.cut((_, to) => to === primary);
   stage.until(() => (holder.ask("SET", "{b}", "new") === "OK" ? null : "it does not serve"));
