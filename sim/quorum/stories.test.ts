@@ -68,7 +68,7 @@ class Story {
 
   expect(line: string, wanted: RegExp): void {
     let outcome = this.step(line);
-    for (let tries = 0; /^\w+\?/.test(line) && !wanted.test(outcome) && tries < 4000; tries++) {
+    for (let tries = 0; /^[\w.]+\?/.test(line) && !wanted.test(outcome) && tries < 4000; tries++) {
       this.group.scheduler.run(0.25);
       outcome = this.step(line);
     }

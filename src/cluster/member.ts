@@ -329,8 +329,12 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.tellShard();
     this.data.roleChanges++;
     this.sync.leaseUntil(0);
+    const hasPeer = this.view.shardPeers.some((peer) => peer.isWorking && peer.crashedMs === 0);
+    const waits = hasPeer && !dropsData && this.sync.needed === 0;
+    const awaitFollower = waits ? this.pause.untilFollowed(this.clock.monotonicMs()) : null;
     const changed = (): void => {
       this.data.roleChanges--;
+      awaitFollower?.();
       if (this.lost.length > 0) this.state.enter(() => this.view.changed());
       else if (this.sync.needed > 0) this.state.enter(() => {});
     };

@@ -3,9 +3,14 @@
  * thread changes, and a long command can keep it from that. A write that ran by the old rows would
  * be acknowledged here, and never reach the new owner.
  */
+
 import type { Timers } from "../env/env.ts";
+import { FOLLOWED } from "../replication/first-follower.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
 import type { SlotRows } from "./slot-rows.ts";
+
+/** The longest pause for a first replica, which may be gone or need a full sync. */
+const FOLLOWER_MS = 250;
 
 export class WritePause {
   private readonly threads: ClusterThreads;
@@ -15,6 +20,8 @@ export class WritePause {
   private failover: { readonly endMs: number } | null = null;
   /** Calls of `untilRerouted` whose rows are not in force yet. */
   private reroutes = 0;
+  /** When the wait of `untilFollowed` ends at the latest; 0 for none. */
+  private followerEndMs = 0;
 
   constructor(threads: ClusterThreads, timers: Timers, rows: SlotRows) {
     this.threads = threads;
@@ -44,6 +51,18 @@ export class WritePause {
     });
   }
 
+  /** Pauses a new primary. Call the result once its role has changed and its old links are gone. */
+  untilFollowed(nowMs: number): () => void {
+    const endMs = nowMs + FOLLOWER_MS;
+    this.followerEndMs = endMs;
+    this.publish();
+    return () =>
+      this.threads.ask(FOLLOWED, FOLLOWER_MS, () => {
+        if (this.followerEndMs === endMs) this.followerEndMs = 0;
+        this.publish();
+      });
+  }
+
   private whenRerouted(change: () => void): void {
     // A step updates the rows at its end.
     this.timers.after(0, () =>
@@ -55,7 +74,8 @@ export class WritePause {
   }
 
   private publish(): void {
-    const endMs = this.reroutes > 0 ? Number.MAX_SAFE_INTEGER : (this.failover?.endMs ?? 0);
+    const timedMs = Math.max(this.failover?.endMs ?? 0, this.followerEndMs);
+    const endMs = this.reroutes > 0 ? Number.MAX_SAFE_INTEGER : timedMs;
     this.threads.publish({ kind: "failover-pause", endMs });
   }
 }

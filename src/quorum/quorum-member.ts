@@ -83,6 +83,8 @@ export class QuorumMember {
   private readonly probes: Map<string, LoadProbe> = new Map();
   private readonly transfers: Transfers;
   private readonly sentinel: Sentinel;
+  /** Seats that wait for their first follower. */
+  private pauses = 0;
   private readonly leases: Float64Array;
   private readonly tenure: Tenure;
   private readonly stopTicks: () => void;
@@ -191,6 +193,15 @@ export class QuorumMember {
       this.probes.set(member.id, new LoadProbe(member, { clock, downAfterMs, limitMs, network }));
   }
 
+  private pauseWrites(limitMs: number): () => void {
+    const { clock, threads } = this.parts;
+    this.pauses++;
+    threads.publish({ kind: "failover-pause", endMs: clock.monotonicMs() + limitMs });
+    return () => {
+      if (--this.pauses === 0) threads.publish({ kind: "failover-pause", endMs: 0 });
+    };
+  }
+
   private openSeat(seat: number): Seat {
     const { clock, config, files, log, random, threads } = this.parts;
     const listed = this.roster.seats[seat]!;
@@ -224,6 +235,7 @@ export class QuorumMember {
           done(holding);
         });
       },
+      pauseWrites: (limitMs) => this.pauseWrites(limitMs),
       show: () => this.show(seat),
       log: (text) => log("notice", `${name}: ${text}`),
     });

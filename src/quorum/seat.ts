@@ -55,6 +55,8 @@ export type SeatParts = {
   delayLimitMs(): number;
   send(to: string, message: SeatMessage): void;
   order(order: DataOrder, done: (report: Report) => void): void;
+  /** Makes clients' writes wait until the result is called, or for so long. */
+  pauseWrites(limitMs: number): () => void;
   /** Tells every thread of the seat's row at once, if it has changed. */
   show(): void;
   log(text: string): void;
@@ -62,6 +64,8 @@ export type SeatParts = {
 
 /** After a hand-over, writes wait this long for a first follower: they would have one copy only. */
 const LINK_MS = 1000;
+/** The same after an election. It is shorter, as it holds up the member's other seats too. */
+const ELECTED_LINK_MS = 500;
 const NEW_SEAT: SavedSeat = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
 
 export class Seat implements ElectionHost {
@@ -388,9 +392,15 @@ export class Seat implements ElectionHost {
     };
     this.order({ kind: "lead", epoch, final: this.final }, ({ origin }) => {
       if (!isCurrent()) return;
-      const { downAfterMs, id, syncReplicas } = this.parts.settings;
+      const { downAfterMs, id, others, syncReplicas } = this.parts.settings;
       this.reign = { owner: id, origin: origin! };
       this.spreadOrigin();
+      // Clients see the new role at once, so their writes wait instead of being refused.
+      if (!isHandOver && !syncReplicas && others.length > 0)
+        this.order(
+          { kind: "link", limitMs: ELECTED_LINK_MS },
+          this.parts.pauseWrites(ELECTED_LINK_MS),
+        );
       if (!isHandOver || syncReplicas) promoted();
       else this.order({ kind: "link", limitMs: Math.min(LINK_MS, downAfterMs) }, promoted);
     });

@@ -42,7 +42,7 @@ export type PrimaryHost = {
   readonly journals: JournalOwner;
   /** See `FullSyncHost`. */
   streamDatabase(): number;
-  /** Writes wait for a CLUSTER FAILOVER. */
+  /** Writes wait for a change of primary. */
   isHandingOver(): boolean;
   /** A replica has said how far it is. */
   heard(): void;
@@ -177,6 +177,15 @@ export class Primary {
     context.log("notice", reason);
     stats.add(SYNC_REFUSED, 1);
     return false;
+  }
+
+  /** A replica gets the stream. In a quorum, only members count. */
+  get isFollowed(): boolean {
+    const members = this.parts.context.seats?.roster.members;
+    return [...this.replicas.values()].some(
+      ({ isStreaming, options }) =>
+        isStreaming && (members?.some(({ port }) => port === options.port) ?? true),
+    );
   }
 
   private goOn(replica: Replica, offset: number): void {

@@ -24,6 +24,7 @@ import { DRAIN, drain } from "./drain.ts";
 import { Durability } from "./durability.ts";
 import { Copies } from "./filtered/copies.ts";
 import { SlotImport } from "./filtered/slot-import.ts";
+import { FOLLOWED, whenFollowed } from "./first-follower.ts";
 import { Follower } from "./follower.ts";
 import { Generations, type Recovered, SHARD } from "./generation.ts";
 import { type NewReplica, receiveReplicas } from "./handover.ts";
@@ -241,6 +242,9 @@ export class ReplicationManager {
       this.findOffset((offset) => answer(`${context.replication.id}:${offset}`));
     });
     rpcServer.on(FOLLOW, (place, answer) => this.changeRole(place, () => answer(null)));
+    rpcServer.on(FOLLOWED, (limitMs, answer) =>
+      whenFollowed(this.files, this.primary, limitMs, () => answer(null)),
+    );
     rpcServer.on(APPLIED, (_, answer) => this.whenApplied(() => answer(null)));
     rpcServer.on(ALL_APPLIED, (_, answer) =>
       this.copies.whenApplied(() => this.whenApplied(() => answer(null))),

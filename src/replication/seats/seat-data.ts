@@ -2,12 +2,14 @@
  * The data behind the seats of a quorum, on the thread that keeps the journal: carries out what the
  * elections decide, one order after another, and says how far each seat's data goes.
  */
+
 import type { Place } from "../../env/network.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { SeatNote } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { RpcServer, Topic } from "../../server/threads/rpc.ts";
 import type { Durability } from "../durability.ts";
+import { whenFollowed } from "../first-follower.ts";
 import type { EarlierScopes, Fetch, Parts } from "./earlier-scopes.ts";
 import type { Position } from "./position.ts";
 
@@ -95,7 +97,6 @@ export type SeatStream = {
 type Task = { readonly order: DataOrder; readonly done: (holding: Holding) => void };
 
 const RETRY_MS = 5;
-const LINK_POLL_MS = 1;
 
 function work(parts: JournalDeps, earlier: EarlierScopes, stream: SeatStream, queue: Task[]): void {
   const { controlLog, gate } = parts.context;
@@ -113,21 +114,6 @@ function work(parts: JournalDeps, earlier: EarlierScopes, stream: SeatStream, qu
   const changesKeys = order.kind === "lead" || order.kind === "follow" || order.kind === "drop";
   controlLog.take();
   unlessLoading(() => (changesKeys ? earlier.retire(stream.key, run) : run()));
-}
-
-function whenFollowed(
-  parts: JournalDeps,
-  stream: SeatStream,
-  limitMs: number,
-  done: () => void,
-): void {
-  const { clock } = parts.context.store;
-  const endMs = clock.monotonicMs() + limitMs;
-  const look = (): void => {
-    if (stream.isFollowed || clock.monotonicMs() >= endMs) done();
-    else parts.after(LINK_POLL_MS, look);
-  };
-  look();
 }
 
 export function serveSeats(

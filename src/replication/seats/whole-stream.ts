@@ -16,6 +16,7 @@ export type WholeHost = {
     readonly isIntact: boolean;
     elected(term: number, start: number, isSelf: boolean): void;
   };
+  readonly primary: { readonly isFollowed: boolean };
   readonly isHeldUp: boolean;
   logEnd(): number;
   findOffset(found: () => void): void;
@@ -55,11 +56,7 @@ export class WholeStream implements SeatStream {
   }
 
   get isFollowed(): boolean {
-    const { replication, seats } = this.parts.context;
-    return replication.replicas.some(
-      ({ port, state }) =>
-        state === "online" && seats!.roster.members.some((one) => one.port === port),
-    );
+    return this.host.primary.isFollowed;
   }
 
   whenRead(done: () => void): void {

@@ -23,7 +23,7 @@ export class Pause {
   isFrozen = false;
   /** Writes wait for the end of a FAILOVER; CLIENT UNPAUSE does not end that. */
   isFailingOver = false;
-  /** Writes wait for a CLUSTER FAILOVER until then, whatever clients say; 0: they do not. */
+  /** Writes wait for a change of primary until then, whatever clients say; 0: they do not. */
   heldUntilMs = 0;
   private isAll = false;
   private endMs = 0;

@@ -43,7 +43,7 @@ export type ControlEntry =
   /** Times of the monotonic clock, which is the same in all threads. */
   | { kind: "pause"; nowMs: number; endMs: number; isAll: boolean }
   | { kind: "unpause" }
-  /** A cluster node that may be losing slots holds writes until then; 0 ends that. */
+  /** A node that is losing slots, or was just elected, holds writes until then; 0 ends that. */
   | { kind: "failover-pause"; endMs: number }
   /** All nodes of the Redis Cluster, this one first. */
   | { kind: "cluster"; nodes: readonly ClusterRow[] }
