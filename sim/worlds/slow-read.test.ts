@@ -217,6 +217,28 @@ for (const ms of [500, 8000]) {
   });
 }
 
+for (const [seconds, value] of [
+  [60, "new"],
+  [6, "old"],
+] as const) {
+  test(`with repl-timeout ${seconds}, a primary with an old snapshot and a busy replica has ${value}`, () => {
+    const { servers, stage } = cluster({ appendonly: "no", "repl-timeout": seconds, save: "" });
+    const [primary, replica] = [servers[0]!, servers[3]!];
+    primary.ask("SET", KEY, "old");
+    assert.equal(primary.ask("WAIT", 1, 0), "1");
+    replica.stall(replica.open(1), [["READONLY"], READ], () => {
+      primary.ask("SET", KEY, "old");
+      assert.equal(primary.ask("SAVE"), "OK");
+      assert.equal(primary.ask("SET", KEY, "new"), "OK");
+      primary.kill();
+      primary.start();
+      stage.time.run(10_000);
+    });
+    stage.until(() => (writersOf(servers, KEY).length === 1 ? null : "nobody writes"));
+    assert.equal(writersOf(servers, KEY)[0]!.ask("GET", KEY), value);
+  });
+}
+
 test("CLUSTER FAILOVER goes on after a read that outlasts the period of PINGs", () => {
   const { servers, stage } = cluster();
   const [primary, replica] = [servers[0]!, servers[3]!];

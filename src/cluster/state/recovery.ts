@@ -78,7 +78,8 @@ export class Recovery {
     const isLate = nowMs - this.#startedMs > settings.nodeTimeoutMs;
     // A slow read may hold up what the last process sent, and the replica's offset with it.
     const isApplying = replica.isReplica && replica.isZeroHop && !replica.says(MESSAGE_FINAL);
-    if (isApplying) return replica.isWorking && (!isLate || host.replicationOffset() === 0);
+    const isOverdue = isLate && nowMs - this.#startedMs > settings.replicaTimeoutMs;
+    if (isApplying) return replica.isWorking && (!isOverdue || host.replicationOffset() === 0);
     // Nobody is served meanwhile, and the replica may have been there for the others all the time.
     const wasCutOff = nowMs - this.#cutOffMs < CLUSTER_REJOIN_MS_MIN;
     if (isLate) return wasCutOff && replica.heardMs === 0 && replica.crashedMs === 0;
