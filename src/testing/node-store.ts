@@ -50,7 +50,7 @@ export function callHostOf(server: ServerThread, time: LiveTime, isUp: () => boo
     if (!isUp()) throw new StoreError("CLOSED The server of this store has ended");
   };
   const spare = new Reply();
-  /** Hands a write to the append-only file before its call returns, so that a kill keeps it. */
+  /** Hands a write to the file and the replicas before its call returns, so that a kill keeps it. */
   const commit = (): void => {
     store.needsCommit = false;
     const { commitPoint } = context;
@@ -75,7 +75,7 @@ export function callHostOf(server: ServerThread, time: LiveTime, isUp: () => boo
     dispatcher.memory.release();
     if (registry.hasTurnHooks) registry.afterTurn();
     if (store.needsCommit && context.syncGuard.isOn) awaitReplicas(server, time, isUp);
-    else if (store.needsCommit && context.config.flag("appendonly")) commit();
+    else if (store.needsCommit) commit();
   };
   clients.enter(Number.POSITIVE_INFINITY);
   return {
