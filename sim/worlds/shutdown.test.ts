@@ -33,3 +33,15 @@ for (const [index, name] of ["a primary", "the middle of a chain"].entries()) {
     assert.equal(behind.ask("STRLEN", "key"), String(WRITES * VALUE.length));
   });
 }
+
+test("a connection that reaches a thread after its end does not keep it alive", () => {
+  const stage = new Stage("late connection");
+  const primary = new SimServer(stage, 1, {}, 1);
+  stage.time.run(100);
+  const thread = primary.node!.servers[0]!;
+  thread.end();
+  const replica = new SimServer(stage, 2, { replicaof: `${primary.host} ${PORT}` });
+  stage.time.run(500);
+  assert.equal(thread.registry.sessions.size, 0);
+  assert.equal(replica.replication("master_link_status"), "down");
+});

@@ -97,6 +97,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   private responder: BusyResponder | null = null;
   private isSending = false;
   private readonly mailboxes: Mailboxes;
+  isEnding = false;
   private warnedOfHttpMs = 0;
 
   constructor(parts: RegistryParts) {
@@ -150,6 +151,11 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     isUnix: boolean,
     isOutgoing = false,
   ): ClientSession | null {
+    // It was on its way from another thread, and nobody would close it.
+    if (this.isEnding) {
+      link.destroy();
+      return null;
+    }
     const { context } = this;
     const { clients, config, controlLog, store } = context;
     context.countFor(ownerPort);
@@ -445,6 +451,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   /** Answers what was received and closes all. */
   end(): void {
+    this.isEnding = true;
     // The mail may hold the only copy of what was popped for a client.
     this.deliverMail();
     for (const session of this.sessions.values()) session.end();

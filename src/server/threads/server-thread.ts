@@ -73,7 +73,6 @@ export class ServerThread {
   private readonly rates: Rates;
   private readonly loopMeter: LoopMeter;
   private readonly recent: RecentMost = new RecentMost();
-  private isEnding = false;
 
   constructor(parts: ThreadParts) {
     const { host, waiting, counters } = parts;
@@ -399,7 +398,7 @@ export class ServerThread {
    */
   tick(): boolean {
     const { dispatcher, host, registry } = this;
-    if (this.isEnding) {
+    if (registry.isEnding) {
       registry.resumeParked();
       return false;
     }
@@ -431,7 +430,7 @@ export class ServerThread {
 
   /** The part of a tick that may be behind. True if it still is. */
   catchUp(): boolean {
-    if (this.isEnding || !this.keepsHouse) return false;
+    if (this.registry.isEnding || !this.keepsHouse) return false;
     this.enterTick();
     const hasGarbage = this.house.freeGarbage(false);
     return this.expireDue() || hasGarbage;
@@ -492,7 +491,6 @@ export class ServerThread {
 
   /** Answers what was received, closes all sessions and takes no more. */
   end(): void {
-    this.isEnding = true;
     this.registry.end();
   }
 }
