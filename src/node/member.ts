@@ -29,16 +29,28 @@ export function busOf(config: Config): BusPort | null {
 }
 
 /** Reads the member's files. Returns null for a server on its own, or why it must not start. */
-export function planMember(config: Config, world: World, log: Log): MemberPlan | string | null {
+export function planMember(
+  config: Config,
+  world: World,
+  log: Log,
+  isEmbedded = false,
+): MemberPlan | string | null {
   const under = (directive: TlsSwitch): World => ({
     ...world,
     network: secured(world.network, config, directive, log),
   });
   if (config.flag("cluster-enabled")) return planCluster(config, under("tls-cluster"), log);
-  return config.text("quorum-peers") === "" ? null : planQuorum(config, under("tls-quorum"), log);
+  return config.text("quorum-peers") === ""
+    ? null
+    : planQuorum(config, under("tls-quorum"), log, isEmbedded);
 }
 
-function planQuorum(config: Config, world: World, log: Log): MemberPlan | string {
+function planQuorum(
+  config: Config,
+  world: World,
+  log: Log,
+  isEmbedded: boolean,
+): MemberPlan | string {
   const files = readQuorumFiles(config, world.disk);
   if (typeof files === "string") return files;
   const bind = config.get(["quorum-bind"])[1]!;
@@ -53,6 +65,7 @@ function planQuorum(config: Config, world: World, log: Log): MemberPlan | string
         config,
         threads,
         files,
+        isEmbedded,
         newId,
         log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock),
       });

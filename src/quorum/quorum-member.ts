@@ -33,6 +33,7 @@ export type QuorumParts = {
   readonly config: Config;
   readonly threads: Pick<ClusterThreads, "publish" | "ask" | "deliver" | "tenure">;
   readonly files: QuorumFiles;
+  readonly isEmbedded: boolean;
   readonly network: Network;
   readonly timers: Timers;
   readonly clock: Clock;
@@ -235,7 +236,7 @@ export class QuorumMember {
           done(holding);
         });
       },
-      pauseWrites: (limitMs) => this.pauseWrites(limitMs),
+      pauseWrites: this.parts.isEmbedded ? null : (limitMs) => this.pauseWrites(limitMs),
       show: () => this.show(seat),
       log: (text) => log("notice", `${name}: ${text}`),
     });

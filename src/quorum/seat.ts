@@ -55,17 +55,20 @@ export type SeatParts = {
   delayLimitMs(): number;
   send(to: string, message: SeatMessage): void;
   order(order: DataOrder, done: (report: Report) => void): void;
-  /** Makes clients' writes wait until the result is called, or for so long. */
-  pauseWrites(limitMs: number): () => void;
+  /**
+   * Makes writes wait until the result is called, or for so long. Null in an embedded store, whose
+   * calls cannot wait for a follower: that links through the caller's event loop.
+   */
+  readonly pauseWrites: ((limitMs: number) => () => void) | null;
   /** Tells every thread of the seat's row at once, if it has changed. */
   show(): void;
   log(text: string): void;
 };
 
-/** After a hand-over, writes wait this long for a first follower: they would have one copy only. */
+/** A seat stays closed this long for a first follower: writes would have one copy only. */
 const LINK_MS = 1000;
-/** The same after an election. It is shorter, as it holds up the member's other seats too. */
-const ELECTED_LINK_MS = 500;
+/** A pause for that is shorter, as it holds up the member's other seats too. */
+const PAUSE_MS = 500;
 const NEW_SEAT: SavedSeat = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
 
 export class Seat implements ElectionHost {
@@ -75,7 +78,7 @@ export class Seat implements ElectionHost {
   readonly election: Election;
   /** The last planned hand-over from this member, running or not. */
   transfer: Transfer | null = null;
-  private stage: "closed" | "promoting" | "promoted" | "open" = "closed";
+  private stage: "closed" | "promoting" | "linking" | "promoted" | "open" = "closed";
   private promotions = 0;
   private saved: SavedSeat;
   private known: Position = NOTHING;
@@ -384,7 +387,8 @@ export class Seat implements ElectionHost {
     this.followed = 0;
     this.parts.log(`elected in epoch ${epoch} (${this.election.lastReason})`);
     this.parts.show();
-    const isCurrent = (): boolean => this.stage === "promoting" && promotion === this.promotions;
+    const isCurrent = (): boolean =>
+      (this.stage === "promoting" || this.stage === "linking") && promotion === this.promotions;
     const promoted = (): void => {
       if (!isCurrent()) return;
       this.stage = "promoted";
@@ -395,14 +399,18 @@ export class Seat implements ElectionHost {
       const { downAfterMs, id, others, syncReplicas } = this.parts.settings;
       this.reign = { owner: id, origin: origin! };
       this.spreadOrigin();
-      // Clients see the new role at once, so their writes wait instead of being refused.
-      if (!isHandOver && !syncReplicas && others.length > 0)
-        this.order(
-          { kind: "link", limitMs: ELECTED_LINK_MS },
-          this.parts.pauseWrites(ELECTED_LINK_MS),
-        );
-      if (!isHandOver || syncReplicas) promoted();
-      else this.order({ kind: "link", limitMs: Math.min(LINK_MS, downAfterMs) }, promoted);
+      const { pauseWrites } = this.parts;
+      const link: DataOrder = { kind: "link", limitMs: Math.min(LINK_MS, downAfterMs) };
+      if (syncReplicas || others.length === 0) promoted();
+      else if (isHandOver) this.order(link, promoted);
+      else if (pauseWrites === null) {
+        this.stage = "linking";
+        this.order(link, promoted);
+      } else {
+        // Clients see the new role at once, so their writes wait instead of being refused.
+        this.order({ ...link, limitMs: PAUSE_MS }, pauseWrites(PAUSE_MS));
+        promoted();
+      }
     });
   }
 

@@ -147,3 +147,27 @@ test("the writes of another thread outlive a killed owner", async (t) => {
   assert.deepEqual(await once(application, "exit"), [null, "SIGKILL"]);
   await b.untilSays("GET n", "100");
 });
+
+const ONE_WRITE = `
+  import { open } from ${JSON.stringify(STORE_URL)};
+  const store = open(JSON.parse(process.argv[1]));
+  setInterval(() => {
+    try { store.set("billing:n", "1"); } catch { return; }
+    process.kill(process.pid, "SIGKILL");
+  }, 1);`;
+
+for (const [mode, options] of Object.entries({ quorum: {}, scopes: { scopes: "billing:=a|b" } })) {
+  test(`${mode}: the first call after an election outlives a member without files`, async (t) => {
+    const [a, b] = await planTrio(t, options);
+    b.options["replica-priority"] = 0;
+    await b.start();
+    const application = spawn(
+      process.execPath,
+      ["--input-type=module", "-e", ONE_WRITE, JSON.stringify(memberOptions(a))],
+      { stdio: "inherit" },
+    );
+    t.after(() => application.kill("SIGKILL"));
+    assert.deepEqual(await once(application, "exit"), [null, "SIGKILL"]);
+    await b.untilSays("GET billing:n", "1");
+  });
+}

@@ -141,7 +141,7 @@ export class StoreNode {
     const { coordinator, handle, releases } = this;
     const { context, replication } = handle.server;
     const { config } = context;
-    const plan = planMember(config, this.world, () => {});
+    const plan = planMember(config, this.world, () => {}, true);
     if (typeof plan === "string") throw new StoreError(`DATA ${plan}`);
     const place = { port: context.tcpPort, busPort: plan === null ? 0 : busPortOf(plan, config) };
     const places = (plan?.bind ?? []).map((host) => ({ host, port: place.busPort }));
