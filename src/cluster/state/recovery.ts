@@ -4,7 +4,13 @@
  * declares itself failed, which makes replicas of any kind hold an election.
  */
 import { CLUSTER_REJOIN_MS_MIN, CLUSTER_START_MS } from "../../limits.ts";
-import { MESSAGE_FINAL, MESSAGE_LOADING, NODE_FAIL, NODE_NOFAILOVER } from "../bus/packet.ts";
+import {
+  MESSAGE_FINAL,
+  MESSAGE_LOADING,
+  MESSAGE_RECENT,
+  NODE_FAIL,
+  NODE_NOFAILOVER,
+} from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
 import { compareRanks } from "./rank.ts";
@@ -78,7 +84,9 @@ export class Recovery {
     const isLate = nowMs - this.#startedMs > settings.nodeTimeoutMs;
     // A slow read may hold up what the last process sent, and the replica's offset with it.
     const isApplying = replica.isReplica && replica.isZeroHop && !replica.says(MESSAGE_FINAL);
-    const isOverdue = isLate && nowMs - this.#startedMs > settings.replicaTimeoutMs;
+    // A winner that cannot save its claim looks the same, but does not call its data recent.
+    const limitMs = replica.says(MESSAGE_RECENT) ? settings.replicaTimeoutMs : 0;
+    const isOverdue = isLate && nowMs - this.#startedMs > limitMs;
     if (isApplying) return replica.isWorking && (!isOverdue || host.replicationOffset() === 0);
     // Nobody is served meanwhile, and the replica may have been there for the others all the time.
     const wasCutOff = nowMs - this.#cutOffMs < CLUSTER_REJOIN_MS_MIN;
