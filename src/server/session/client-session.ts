@@ -54,6 +54,8 @@ export class ClientSession
     ShownSession,
     StreamClient
 {
+  /** The session lasts only until the first thread has taken its connection. */
+  isGivenAway = false;
   memoryBytes = 0;
   requestBytes = 0;
   private readonly pushes: Pushes = new Pushes();
@@ -536,7 +538,8 @@ export class ClientSession
 
   giveAway(): AcceptedHandle | string | null {
     const handle = this.link.giveAway?.() ?? null;
-    if (handle !== null) this.hold();
+    this.isGivenAway = handle !== null;
+    if (this.isGivenAway) this.hold();
     return handle;
   }
 }

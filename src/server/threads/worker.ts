@@ -488,7 +488,8 @@ class WorkerThread implements ThreadHost {
     if (server === null) process.exit(0);
     server.end();
     const leave = (): void => {
-      if (server.registry.sessions.size > 0) return;
+      // The first thread may have left without taking a replica that was passed to it.
+      for (const session of server.registry.sessions.values()) if (!session.isGivenAway) return;
       this.channel.close();
       process.exit(0);
     };
