@@ -51,7 +51,7 @@ test(
   needsLong(),
   (t) => {
     t.mock.method(ClusterMember.prototype, "dataState", () => "unranked");
-    assert.match(firstFailure("cluster"), /is lost/);
+    assert.match(firstFailure("cluster-storm"), /is lost/);
   },
 );
 
