@@ -1,4 +1,7 @@
-/** The owner of a seat ends at a moment when its stream does not reach its healthy followers. */
+/**
+ * The owner of an election group ends at a moment when its stream does not reach its healthy
+ * followers.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { requestBytes } from "../../src/protocol/request.ts";
 import { Copies } from "../../src/replication/filtered/copies.ts";
 import type { FollowPlan } from "../../src/replication/filtered/filtered-replica.ts";
-import { CopyFile } from "../../src/replication/seats/copy-file.ts";
+import { CopyFile } from "../../src/replication/groups/copy-file.ts";
 import { type Directives, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
 import { DIRECTIVES as QUORUM } from "./quorum.ts";
@@ -41,14 +41,14 @@ function begin(files: Directives): Story {
 }
 
 /** Starts the followers, and ends each when it has only some of the keys. */
-function interrupt({ followers, stage }: Story, end: (one: SimServer) => void, seat = 1): void {
+function interrupt({ followers, stage }: Story, end: (one: SimServer) => void, group = 1): void {
   const left = new Set(followers);
   for (const one of followers) one.start();
   for (let steps = 0; left.size > 0; steps++) {
     assert(steps < 500_000, "no copy has begun");
     stage.time.run(0.02);
     for (const one of left) {
-      if (!one.node!.servers[0]!.context.replication.tornSeats.includes(seat)) continue;
+      if (!one.node!.servers[0]!.context.replication.tornGroups.includes(group)) continue;
       if (!(Number(one.askWithin(0, ["DBSIZE"])) < KEYS / 2)) continue;
       left.delete(one);
       end(one);
@@ -218,14 +218,14 @@ for (const [name, files, end] of [
   });
 }
 
-for (const [change, before, after, seat] of [
+for (const [change, before, after, group] of [
   ["its prefix is removed", "x:=n1|n2", "", 1],
   ["its prefix is replaced", "x:=n1|n2", "x:1=n1|n2", 1],
   ["a prefix is added to the keys outside", "=n1|n2, y:=n1|n2", "=n1|n2, y:=n1|n2, x:=n1|n2", 0],
 ] as const) {
   test(`a follower finishes half a copy after ${change}`, () => {
     const story = begin({ ...LOGGED, scopes: before });
-    interrupt(story, kill, seat);
+    interrupt(story, kill, group);
     loseOwner(story);
     for (const one of [story.owner, ...story.followers])
       one.directives = { ...one.directives, scopes: after };

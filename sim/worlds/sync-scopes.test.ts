@@ -199,8 +199,8 @@ for (const needed of [0, 1]) {
     let count = 0;
     stage.time.timers.every(1, () => send(owner, `SET q:k ${++count}`).session?.onClose());
     owner.ask("MOVE-SCOPE", "p:", "FROM", "n1", "TO", "n3", "ASYNC");
-    const { seats } = owner.node!.servers[0]!.context;
-    while (seats!.isOwn(1)) stage.time.run(0.05);
+    const { groups } = owner.node!.servers[0]!.context;
+    while (groups!.isOwn(1)) stage.time.run(0.05);
     reader.kill();
     stage.time.run(3 * TIMEOUT_MS);
     const [writer] = writersOf(servers, "p:");

@@ -1,4 +1,4 @@
-/** Stories of slots and seats that change hands at a bad moment. */
+/** Stories of slots and election groups that change hands at a bad moment. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";

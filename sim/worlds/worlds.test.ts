@@ -4,7 +4,7 @@ import { ClusterMember } from "../../src/cluster/member.ts";
 import { Command } from "../../src/commands/command.ts";
 import { KEY_RO } from "../../src/commands/key-specs.ts";
 import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/kept-values.ts";
-import { Seat } from "../../src/quorum/seat.ts";
+import { ElectionGroup } from "../../src/quorum/election-group.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
 import { DispatchLocks } from "../../src/server/dispatch/shard-locks.ts";
 import { ClusterMap } from "../../src/topology/cluster-map.ts";
@@ -56,7 +56,7 @@ test(
 );
 
 test("planted: members that do not compare their data", (t) => {
-  t.mock.method(Seat.prototype, "position", () => ({ generation: 1, offset: 0 }));
+  t.mock.method(ElectionGroup.prototype, "position", () => ({ generation: 1, offset: 0 }));
   assert.match(firstFailure("quorum"), /is lost/);
 });
 

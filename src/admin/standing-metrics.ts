@@ -2,7 +2,7 @@
 import { rosterOf } from "../config/roster.ts";
 import { H_SERVED_UNTIL } from "../memory/layout.ts";
 import type { Standing } from "../server/threads/standing.ts";
-import { PRIMARY_SEAT } from "../topology/seat-map.ts";
+import { PRIMARY_GROUP } from "../topology/group-map.ts";
 import type { Figures } from "./figures.ts";
 import { type Emit, type Metric, many } from "./metric.ts";
 
@@ -122,16 +122,16 @@ export const STANDING_ROWS: readonly Metric[] = [
   gauge(
     "quorum_alive",
     "Members that this one hears, including itself.",
-    ({ seats }) => seats?.election.alive ?? null,
+    ({ groups }) => groups?.election.alive ?? null,
   ),
   gauge(
     "quorum_epoch",
     "Grows with each election of a primary.",
-    ({ seats }) => seats?.rows[PRIMARY_SEAT]?.epoch ?? null,
+    ({ groups }) => groups?.rows[PRIMARY_GROUP]?.epoch ?? null,
   ),
   gauge(
     "quorum_is_primary",
     "1 on the elected primary.",
-    ({ seats }) => seats && seats.election.role === "primary",
+    ({ groups }) => groups && groups.election.role === "primary",
   ),
 ];

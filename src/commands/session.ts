@@ -19,7 +19,7 @@ import type { ReplicationFacts } from "../observe/replication-facts.ts";
 import type { SlowLog } from "../observe/slow-log.ts";
 import type { Reply } from "../protocol/reply.ts";
 import type { ClusterMap } from "../topology/cluster-map.ts";
-import type { SeatMap } from "../topology/seat-map.ts";
+import type { GroupMap } from "../topology/group-map.ts";
 import type { Topology } from "../topology/slot-map.ts";
 import type { CommandCatalog } from "./catalog.ts";
 import type { TrackingOptions } from "./connection/host.ts";
@@ -183,7 +183,7 @@ export type Server = {
   /** Null unless the process is a node of a Redis Cluster. */
   readonly cluster: ClusterMap | null;
   /** Null unless the process is a member of a quorum. */
-  readonly seats: SeatMap | null;
+  readonly groups: GroupMap | null;
   readonly random: RandomSource;
   readonly thread: number;
   /** As many as there may be. */

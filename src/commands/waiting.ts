@@ -165,13 +165,13 @@ function migratedKeys(session: Session, db: Database, keys: readonly Args[]): st
 }
 
 /** The redirection for a key whose scope another member owns by now, or null. */
-function movedScope({ seats }: Server, keys: readonly Args[]): string | null {
-  if (seats === null) return null;
+function movedScope({ groups }: Server, keys: readonly Args[]): string | null {
+  if (groups === null) return null;
   for (const { buffer } of keys) {
-    const seat = seats.seatOf(buffer, 0, buffer.length);
-    const { target, owner, writer } = seats.view.rows[seat]!;
+    const group = groups.groupOf(buffer, 0, buffer.length);
+    const { target, owner, writer } = groups.view.rows[group]!;
     const isSettled = writer !== "" && owner !== "" && target === "";
-    if (isSettled && owner !== seats.roster.self.id) return seats.refusal(seat);
+    if (isSettled && owner !== groups.roster.self.id) return groups.refusal(group);
   }
   return null;
 }

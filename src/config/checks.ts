@@ -85,7 +85,7 @@ function quorum(config: Config): string | null {
   if (config.number("min-sync-replicas") >= roster.members.length)
     return "min-sync-replicas must be less than the number of quorum-peers";
   const followsAll = roster.members.every(({ id }) => roster.followed.includes(id));
-  if (config.number("min-sync-replicas") > 0 && roster.seats.length > 1 && !followsAll)
+  if (config.number("min-sync-replicas") > 0 && roster.groups.length > 1 && !followsAll)
     return "min-sync-replicas needs scope-follow all: every member votes on every scope";
   // A lease is two heartbeats shorter than this time, and must outlast one that is lost.
   if (config.number("quorum-down-after-ms") >= 5 * config.number("quorum-heartbeat-ms"))

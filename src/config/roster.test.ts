@@ -13,13 +13,13 @@ function parse(changes: Record<string, string>): ReturnType<typeof parseRoster> 
   return parseRoster({ text: (name) => all[name]! });
 }
 
-test("members have their quorum ports, and seats have one order however they are listed", () => {
-  const { members, seats } = parse({ scopes: "y:=b , app:x: = a | b" }) as Roster;
+test("members have their quorum ports, and groups have one order however they are listed", () => {
+  const { members, groups } = parse({ scopes: "y:=b , app:x: = a | b" }) as Roster;
   assert.deepEqual(members, [
     { id: "a", host: "db.local", port: 6379, quorumPort: 6579 },
     { id: "b", host: "::1", port: 7000, quorumPort: 7001 },
   ]);
-  assert.deepEqual(seats, [
+  assert.deepEqual(groups, [
     { prefix: "", writer: "", fallback: "" },
     { prefix: "app:x:", writer: "a", fallback: "b" },
     { prefix: "y:", writer: "b", fallback: "" },

@@ -15,12 +15,12 @@ export type ListedMember = {
 };
 
 /**
- * A seat is the right to write some keys, held by one member at a time. Each scope is a seat, and
- * so are the keys outside all scopes, with the empty prefix.
+ * An election group is the right to write some keys, held by one member at a time. Each scope is an
+ * election group, and so are the keys outside all scopes, with the empty prefix.
  */
-export type ListedSeat = {
+export type ListedGroup = {
   readonly prefix: string;
-  /** Empty: any member may hold the seat. */
+  /** Empty: any member may hold the election group. */
   readonly writer: string;
   readonly fallback: string;
 };
@@ -29,7 +29,7 @@ export type Roster = {
   readonly self: ListedMember;
   readonly members: readonly ListedMember[];
   /** Sorted by prefix, so that all members number them alike and the empty prefix comes first. */
-  readonly seats: readonly ListedSeat[];
+  readonly groups: readonly ListedGroup[];
   /** Members whose scopes this one replicates. */
   readonly followed: readonly string[];
 };
@@ -67,8 +67,8 @@ function parseMembers(text: string): ListedMember[] | string {
   return members.length > QUORUM_MEMBERS_MAX ? `more than ${QUORUM_MEMBERS_MAX} members` : members;
 }
 
-function parseSeats(text: string, ids: readonly string[]): ListedSeat[] | string {
-  const seats: ListedSeat[] = [];
+function parseGroups(text: string, ids: readonly string[]): ListedGroup[] | string {
+  const groups: ListedGroup[] = [];
   for (const entry of entriesOf(text)) {
     const [, prefix, writer = "", fallback = ""] = SCOPE.exec(entry) ?? [];
     if (prefix === undefined) return `'${entry}' is not <prefix>=<writer>[|<fallback>]`;
@@ -77,16 +77,16 @@ function parseSeats(text: string, ids: readonly string[]): ListedSeat[] | string
     const unknown = [writer, fallback].find((id) => id !== "" && !ids.includes(id));
     if (unknown !== undefined)
       return `'${prefix}' names '${unknown}', which is not in quorum-peers`;
-    seats.push({ prefix, writer, fallback });
+    groups.push({ prefix, writer, fallback });
   }
-  if (seats.length > SCOPES_MAX) return `more than ${SCOPES_MAX} scopes`;
-  seats.sort((a, b) => (a.prefix < b.prefix ? -1 : 1));
-  for (let i = 1; i < seats.length; i++) {
-    const [shorter, longer] = [seats[i - 1]!.prefix, seats[i]!.prefix];
+  if (groups.length > SCOPES_MAX) return `more than ${SCOPES_MAX} scopes`;
+  groups.sort((a, b) => (a.prefix < b.prefix ? -1 : 1));
+  for (let i = 1; i < groups.length; i++) {
+    const [shorter, longer] = [groups[i - 1]!.prefix, groups[i]!.prefix];
     if (shorter === longer) return `'${shorter}' is listed twice`;
     if (shorter !== "" && longer.startsWith(shorter)) return `'${shorter}' and '${longer}' overlap`;
   }
-  return seats[0]?.prefix === "" ? seats : [{ prefix: "", writer: "", fallback: "" }, ...seats];
+  return groups[0]?.prefix === "" ? groups : [{ prefix: "", writer: "", fallback: "" }, ...groups];
 }
 
 /** The roster, null without `quorum-peers`, or one line that says what is wrong. */
@@ -98,13 +98,13 @@ export function parseRoster(config: Pick<Config, "text">): Roster | string | nul
   const self = members.find(({ id }) => id === name);
   if (self === undefined) return `quorum-node-id: '${name}' is not in quorum-peers`;
   const ids = members.map(({ id }) => id);
-  const seats = parseSeats(config.text("scopes"), ids);
-  if (typeof seats === "string") return `scopes: ${seats}`;
+  const groups = parseGroups(config.text("scopes"), ids);
+  if (typeof groups === "string") return `scopes: ${groups}`;
   const follow = config.text("scope-follow");
   const followed = follow === "all" ? ids : follow === "none" ? [] : entriesOf(follow);
   const unknown = followed.find((id) => !ids.includes(id));
   if (unknown !== undefined) return `scope-follow: '${unknown}' is not in quorum-peers`;
-  return { self, members, seats, followed };
+  return { self, members, groups, followed };
 }
 
 /** Like `parseRoster`, for a configuration that has passed its checks. */

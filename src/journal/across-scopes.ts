@@ -21,7 +21,7 @@ export class AcrossScopes {
 
   /** Whether a request must be told by `tell`. The request of a served waiter has no id. */
   concerns(id: number, args: Args): boolean {
-    const { commands, seats } = this.context;
+    const { commands, groups } = this.context;
     const { keys } = this;
     const command = id < 0 ? commands.logged(args) : commands.list[id]!;
     if (command === null || command.isDirect || !command.hasKeys) return false;
@@ -32,9 +32,9 @@ export class AcrossScopes {
     let first = -1;
     for (let k = 0; k < keys.count; k++) {
       const i = keys.at[k]!;
-      const seat = seats!.seatOf(args.source(i), args.start[i]!, args.end[i]!);
-      if (k === 0) first = seat;
-      else if (seat !== first) return !KEY_BY_KEY.test(command.name);
+      const group = groups!.groupOf(args.source(i), args.start[i]!, args.end[i]!);
+      if (k === 0) first = group;
+      else if (group !== first) return !KEY_BY_KEY.test(command.name);
     }
     return false;
   }

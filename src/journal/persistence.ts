@@ -89,8 +89,8 @@ export class FilePersistence implements Persistence {
   }
 
   private get isMember(): boolean {
-    const { cluster, seats } = this.parts.context;
-    return cluster !== null || seats !== null;
+    const { cluster, groups } = this.parts.context;
+    return cluster !== null || groups !== null;
   }
 
   private loadSnapshot(done: Done): void {

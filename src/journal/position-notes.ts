@@ -4,11 +4,11 @@
  *
  *   #ZH-LOG <offset> [<id> <place>]       the next command is at this offset of the log
  *   #ZH-GEN [<shard> <epoch> <ms> <history>]  the generation of a cluster node's data
- *   #ZH-SEAT <key> <generation> <extent>  the seat's keys are of this generation; the extent is
+ *   #ZH-SEAT <key> <generation> <extent>  the group's keys are of this generation; the extent is
  *       <offset>                            as of this offset of another member's log, or later
  *       log [<generation> <offset>]         as of this log; from that offset on, of that generation
  *       torn                                part of a copy
- *       gone                                there is no such seat any more
+ *       gone                                there is no such election group any more
  *   #ZH-OWN                               up to the next #ZH-LOG, commands are no part of the log
  *   #ZH-FLUSHED                           a client has flushed this replica; it holds until a
  *                                           #ZH-LOG without an id, as after a promotion
@@ -40,7 +40,7 @@ export type Generation = {
   readonly history: number;
 };
 
-export type SeatNote = {
+export type GroupNote = {
   readonly generation: number;
   readonly extent: number | "log" | "torn";
   readonly next?: { readonly generation: number; readonly offset: number };
@@ -55,7 +55,7 @@ type Journal = {
 
 const LOG_LINE = /^#ZH-LOG (\d+)(?: (\w+) (\w+))?\r\n$/;
 const GENERATION_LINE = /^#ZH-GEN(?: (\d+) (\d+) (\d+) (\d+))?\r\n$/;
-const SEAT_LINE = /^#ZH-SEAT (\w+) (\d+) (\d+|log|torn|gone)(?: (\d+) (\d+))?\r\n$/;
+const GROUP_LINE = /^#ZH-SEAT (\w+) (\d+) (\d+|log|torn|gone)(?: (\d+) (\d+))?\r\n$/;
 
 /** Stands for a prefix or an address, which may be longer than Redis allows an annotation to be. */
 export function keyOf(text: string): string {
@@ -70,7 +70,7 @@ function generationLine(of: Generation | null): string {
   return `#ZH-GEN${of === null ? "" : ` ${of.shard} ${of.epoch} ${of.ms} ${of.history}`}\r\n`;
 }
 
-function seatLine(key: string, note: SeatNote | null): string {
+function groupLine(key: string, note: GroupNote | null): string {
   if (note === null) return `#ZH-SEAT ${key} 0 gone\r\n`;
   const { extent, generation, next } = note;
   const more = next === undefined ? "" : ` ${next.generation} ${next.offset}`;
@@ -97,7 +97,7 @@ export class NoteReader {
   offset: number | null = null;
   source: Source | null = null;
   generation: Generation | null = null;
-  readonly seats: Map<string, SeatNote> = new Map();
+  readonly groups: Map<string, GroupNote> = new Map();
   /** Bytes of the current file up to the end of its last position note. */
   notedBytes = 0;
   /** The files lack keys that their position stands for. */
@@ -124,7 +124,7 @@ export class NoteReader {
     this.aloneAt = 0;
     this.source = null;
     this.generation = null;
-    for (const key of this.seats.keys()) this.seats.set(key, { generation: 0, extent: 0 });
+    for (const key of this.groups.keys()) this.groups.set(key, { generation: 0, extent: 0 });
   }
 
   /** Takes the auxiliary field of a snapshot. */
@@ -170,13 +170,13 @@ export class NoteReader {
     if (line === FLUSHED_LINE) this.isFlushed = true;
     if (line === OWN_LINE || line === ALONE_LINE) this.isInOwnWrites = line === OWN_LINE;
     if (line === ALONE_LINE) this.aloneAt ??= this.offset;
-    const [, key, generation, extent, next, nextOffset] = SEAT_LINE.exec(line) ?? [];
+    const [, key, generation, extent, next, nextOffset] = GROUP_LINE.exec(line) ?? [];
     if (key === undefined) return line === FLUSHED_LINE;
     if (extent === "gone") {
-      this.seats.delete(key);
+      this.groups.delete(key);
       return true;
     }
-    this.seats.set(key, {
+    this.groups.set(key, {
       generation: Number(generation),
       extent: extent === "log" || extent === "torn" ? extent : Number(extent),
       ...(next !== undefined && { next: { generation: Number(next), offset: Number(nextOffset) } }),
@@ -188,17 +188,20 @@ export class NoteReader {
 /** Writes the notes. Each takes effect behind the changes that were made before it. */
 export class PositionNotes {
   private readonly journal: Journal;
-  private readonly seats: Map<string, SeatNote>;
+  private readonly groups: Map<string, GroupNote>;
   private readonly publish: (text: string) => void;
   private source: Source | null;
   private generation: Generation | null;
   private isUnpublished = false;
 
-  /** `publish` gets `position` when it has changed: at the next tick if only a seat's offset has. */
+  /**
+   * `publish` gets `position` when it has changed: at the next tick if only an election group's
+   * offset has.
+   */
   constructor(journal: Journal, restored: NoteReader, publish: (text: string) => void) {
     this.journal = journal;
     this.publish = publish;
-    this.seats = new Map(restored.seats);
+    this.groups = new Map(restored.groups);
     this.source = restored.source;
     this.generation = restored.generation;
     publish(this.position);
@@ -210,9 +213,9 @@ export class PositionNotes {
   }
 
   private get position(): string {
-    const seats = [...this.seats].map(([key, note]) => seatLine(key, note));
+    const groups = [...this.groups].map(([key, note]) => groupLine(key, note));
     const generation = this.generation === null ? "" : generationLine(this.generation);
-    return logLine(this.journal.log.end, this.source) + generation + seats.join("");
+    return logLine(this.journal.log.end, this.source) + generation + groups.join("");
   }
 
   noteSource(source: Source | null): void {
@@ -233,13 +236,13 @@ export class PositionNotes {
     });
   }
 
-  noteSeat(key: string, note: SeatNote | null): void {
+  noteGroup(key: string, note: GroupNote | null): void {
     const { journal } = this;
     journal.mark(() => {
-      const before = this.seats.get(key);
-      if (note === null) this.seats.delete(key);
-      else this.seats.set(key, note);
-      journal.file?.note(seatLine(key, note));
+      const before = this.groups.get(key);
+      if (note === null) this.groups.delete(key);
+      else this.groups.set(key, note);
+      journal.file?.note(groupLine(key, note));
       const hasOffsets = typeof before?.extent === "number" && typeof note?.extent === "number";
       if (!hasOffsets || before.generation !== note.generation) this.publish(this.position);
       else this.isUnpublished = true;

@@ -56,8 +56,8 @@ export class Producer {
 
   /** A replica keeps the ring that it had as a primary. In a quorum it takes no writes. */
   private get logsOwnWrites(): boolean {
-    const { config, replication, seats } = this.parts.context;
-    if (this.ring !== null || replication.primary === null || seats !== null) return false;
+    const { config, replication, groups } = this.parts.context;
+    if (this.ring !== null || replication.primary === null || groups !== null) return false;
     // Whatever `appendonly` says: the file stays open for a moment after it is turned off.
     return !config.flag("replica-read-only");
   }
@@ -82,7 +82,7 @@ export class Producer {
       applied: () => journals.current?.applied(),
       flushed: () => this.flushed(),
     });
-    if (context.seats?.isDivided) writer.across = new AcrossScopes(context);
+    if (context.groups?.isDivided) writer.across = new AcrossScopes(context);
     context.commitPoint = new RingCommitPoint(end, waiting, {
       journal: () => (journals.current?.ring === ring ? journals.current : null),
       ringReader: () => parts.ring(reader),

@@ -89,8 +89,8 @@ export class Shutdown {
 
   /** The stream of a primary may wait behind a runaway script. True if one is being ended. */
   private killLateRead(): boolean {
-    const { replication, seats, store, threads } = this.parts.context;
-    const follows = replication.primary !== null || seats !== null;
+    const { replication, groups, store, threads } = this.parts.context;
+    const follows = replication.primary !== null || groups !== null;
     return follows && killLateReads(store.control, threads);
   }
 

@@ -3,10 +3,10 @@
  * another. Members repeat the last move with their heartbeats, and the highest epoch wins. This is
  * only a preference: elections alone give the right to write.
  */
-import type { ListedSeat } from "../config/roster.ts";
+import type { ListedGroup } from "../config/roster.ts";
 import type { Done } from "../env/disk.ts";
+import type { GroupFile } from "./group-file.ts";
 import type { Move } from "./message.ts";
-import type { SeatFile } from "./seat-file.ts";
 
 /** A record of `scopes.meta`; `listed` is the writer that `scopes` named when it was written. */
 export type SavedMove = Move & { readonly listed: string };
@@ -14,38 +14,39 @@ export type SavedMove = Move & { readonly listed: string };
 const NO_MOVE: Move = { epoch: 0, writer: "", from: "" };
 
 /** Why a member must not start: `scopes` was changed against a move. */
-export function contradiction(seat: ListedSeat, file: SeatFile<SavedMove>): string | null {
-  const saved = file.get(seat.prefix);
-  if (saved === null || saved.writer === "" || seat.writer === "") return null;
-  if (seat.writer === saved.listed || seat.writer === saved.writer) return null;
+export function contradiction(group: ListedGroup, file: GroupFile<SavedMove>): string | null {
+  const saved = file.get(group.prefix);
+  if (saved === null || saved.writer === "" || group.writer === "") return null;
+  if (group.writer === saved.listed || group.writer === saved.writer) return null;
   return (
-    `scope ${seat.prefix} moved to ${saved.writer} at epoch ${saved.epoch} but the file says ` +
-    `${seat.writer}: name ${saved.writer}, or run SCOPE FORGET`
+    `scope ${group.prefix} moved to ${saved.writer} at epoch ${saved.epoch} but the file says ` +
+    `${group.writer}: name ${saved.writer}, or run SCOPE FORGET`
   );
 }
 
 export class Assignment {
   move: Move;
-  private readonly seat: ListedSeat;
-  private readonly file: SeatFile<SavedMove>;
+  private readonly group: ListedGroup;
+  private readonly file: GroupFile<SavedMove>;
 
-  constructor(seat: ListedSeat, file: SeatFile<SavedMove>, ids: readonly string[]) {
-    this.seat = seat;
+  constructor(group: ListedGroup, file: GroupFile<SavedMove>, ids: readonly string[]) {
+    this.group = group;
     this.file = file;
-    this.move = (seat.writer === "" ? null : file.get(seat.prefix)) ?? NO_MOVE;
+    this.move = (group.writer === "" ? null : file.get(group.prefix)) ?? NO_MOVE;
     // A scope whose writer was taken off the list returns to the configured one.
     if (!ids.includes(this.move.writer)) this.move = { ...this.move, writer: "" };
     // The configuration has caught up with the move: a later change of it must count again.
-    if (this.move.writer !== "" && this.move.writer === seat.writer) this.save(this.move, () => {});
+    if (this.move.writer !== "" && this.move.writer === group.writer)
+      this.save(this.move, () => {});
   }
 
   get writer(): string {
-    return this.move.writer || this.seat.writer;
+    return this.move.writer || this.group.writer;
   }
 
   /** A scope that moves to its fallback gets its configured writer as the fallback. */
   get fallback(): string {
-    return this.writer === this.seat.fallback ? this.seat.writer : this.seat.fallback;
+    return this.writer === this.group.fallback ? this.group.writer : this.group.fallback;
   }
 
   heard(move: Move): void {
@@ -69,7 +70,7 @@ export class Assignment {
   }
 
   private save({ epoch, from, writer }: Move, done: Done): void {
-    const { prefix, writer: listed } = this.seat;
+    const { prefix, writer: listed } = this.group;
     this.file.set(prefix, { epoch, writer: writer === listed ? "" : writer, from, listed }, done);
   }
 }

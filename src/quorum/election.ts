@@ -23,7 +23,7 @@
  */
 import { assert } from "../base/assert.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
-import { comparePositions } from "../replication/seats/position.ts";
+import { comparePositions } from "../replication/groups/position.ts";
 import { Lease, type LeaseEnd, type LeaseTimes } from "./lease.ts";
 import { type ElectionMessage, NO_ANSWER, type Position, WOULD_STAND_IN } from "./message.ts";
 

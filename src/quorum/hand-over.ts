@@ -1,7 +1,7 @@
 /** A primary that is about to shut down runs FAILOVER to a member that is in step. */
 
-import { comparePositions } from "../replication/seats/position.ts";
-import { PRIMARY_SEAT } from "../topology/seat-map.ts";
+import { comparePositions } from "../replication/groups/position.ts";
+import { PRIMARY_GROUP } from "../topology/group-map.ts";
 
 import type { Transfers, TransfersParts } from "./transfers.ts";
 
@@ -12,20 +12,20 @@ const RECENT_MS = 1000;
 /** Calls `done` with null once another member takes writes, or with the reason why it gives up. */
 export function handOver(
   transfers: Transfers,
-  { absence, clock, roster, seats, timers }: Omit<TransfersParts, "showFailover">,
+  { absence, clock, roster, groups, timers }: Omit<TransfersParts, "showFailover">,
   limitMs: number,
   done: (failure: string | null) => void,
 ): void {
-  const seat = seats[PRIMARY_SEAT]!;
+  const group = groups[PRIMARY_GROUP]!;
   const startMs = clock.monotonicMs();
-  const sinceMs = startMs - Math.max(RECENT_MS, 3 * seat.parts.settings.heartbeatMs);
-  const [best] = [...seat.election.peers]
+  const sinceMs = startMs - Math.max(RECENT_MS, 3 * group.parts.settings.heartbeatMs);
+  const [best] = [...group.election.peers]
     .filter(([id, peer]) => peer.isEligible && peer.heardMs > sinceMs && absence(id) === null)
-    .filter(([, { position }]) => position.generation === seat.position().generation)
+    .filter(([, { position }]) => position.generation === group.position().generation)
     .sort(([, a], [, b]) => comparePositions(b.position, a.position));
   const to = roster.members.find(({ id }) => id === best?.[0]);
   let refusal: string | null = null;
-  if (!seat.isMoving) {
+  if (!group.isMoving) {
     refusal =
       to === undefined
         ? "no replica is ready"
@@ -35,7 +35,7 @@ export function handOver(
     done(refusal);
     return;
   }
-  const transfer = seat.transfer!;
+  const transfer = group.transfer!;
   const obstacle = (): string | null => {
     const linked = roster.members.filter((one) => one === roster.self || absence(one.id) === null);
     if (2 * linked.length <= roster.members.length) return "no majority is there to vote";

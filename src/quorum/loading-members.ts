@@ -4,7 +4,7 @@
  * crashes in one load after another.
  */
 import type { Clock } from "../env/env.ts";
-import { LOADING, type SeatMessage } from "./message.ts";
+import { type GroupMessage, LOADING } from "./message.ts";
 
 export const ATTEMPTS_MAX = 3;
 
@@ -22,13 +22,13 @@ export class LoadingMembers {
   }
 
   /** What this member sends while it loads. */
-  heartbeat(epoch: number): SeatMessage {
+  heartbeat(epoch: number): GroupMessage {
     const position = { generation: 0, offset: this.beats++ };
     return { verb: "HB", epoch, answers: LOADING, position, isEligible: false };
   }
 
   /** True if the message says nothing but that its sender is loading. */
-  heard(from: string, message: SeatMessage): boolean {
+  heard(from: string, message: GroupMessage): boolean {
     if (message.verb !== "HB") return false;
     if (message.answers !== LOADING) {
       this.loads.delete(from);

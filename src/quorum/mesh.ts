@@ -14,7 +14,7 @@ import type { Network } from "../env/network.ts";
 import { hmacSha256Hex, sha256Hex } from "../env/sha256.ts";
 import { QUORUM_LINKS_MAX, QUORUM_UNSENT_BYTES_MAX } from "../limits.ts";
 import { requestBytes } from "../protocol/request.ts";
-import type { SeatMessage } from "./message.ts";
+import type { GroupMessage } from "./message.ts";
 import { messageWords, parseMessage, WordReader } from "./wire.ts";
 
 export type MeshParts = {
@@ -26,7 +26,7 @@ export type MeshParts = {
   readonly network: Network;
   readonly clock: Clock;
   newId(): string;
-  heard(from: string, seat: number, message: SeatMessage): void;
+  heard(from: string, group: number, message: GroupMessage): void;
   log(level: string, text: string): void;
 };
 
@@ -57,9 +57,9 @@ export class Mesh {
   }
 
   /** Drops the message if there is no link: every message is sent again until it has its effect. */
-  send(to: string, seat: number, message: SeatMessage): void {
+  send(to: string, group: number, message: GroupMessage): void {
     const wire = this.open.get(to);
-    if (wire !== undefined) this.write(wire, messageWords(seat, message));
+    if (wire !== undefined) this.write(wire, messageWords(group, message));
   }
 
   accept(link: Link): LinkHandler {
@@ -130,8 +130,8 @@ export class Mesh {
     if (wire.stage === "hello") return this.takeHello(wire, words);
     if (wire.stage === "proof") return this.takeProof(wire, words);
     const parsed = parseMessage(words);
-    if (parsed === null || roster.seats[parsed.seat] === undefined) return false;
-    heard(wire.peer, parsed.seat, parsed.message);
+    if (parsed === null || roster.groups[parsed.group] === undefined) return false;
+    heard(wire.peer, parsed.group, parsed.message);
     return true;
   }
 

@@ -1,6 +1,6 @@
 /** What the members of a quorum tell each other. */
 
-import type { Origin, Position } from "../replication/seats/seat-data.ts";
+import type { Origin, Position } from "../replication/groups/group-data.ts";
 
 export type { Position };
 
@@ -60,7 +60,7 @@ export type Progress = {
   readonly isOpen: boolean;
 };
 
-export type SeatMessage =
+export type GroupMessage =
   | ElectionMessage
   /** With each heartbeat of an owner whose data leads: follow me. */
   | ({ readonly verb: "ORIGIN" } & Origin)

@@ -1,5 +1,5 @@
 /**
- * This process as a member of a quorum, on its main thread: joins the seats to the directives, the
+ * This process as a member of a quorum, on its main thread: joins the groups to the directives, the
  * files, the other members and the threads.
  */
 
@@ -9,24 +9,24 @@ import { hostAndPort, type ListedMember, type Roster, rosterOf } from "../config
 import type { Disk } from "../env/disk.ts";
 import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
-import { SEAT_DATA } from "../replication/seats/seat-data.ts";
+import { GROUP_DATA } from "../replication/groups/group-data.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
-import { type ElectionFacts, LEASE_DOUBLES, PRIMARY_SEAT } from "../topology/seat-map.ts";
+import { type ElectionFacts, LEASE_DOUBLES, PRIMARY_GROUP } from "../topology/group-map.ts";
 import { Tenure } from "../topology/tenure.ts";
 import { Assignment, contradiction, type SavedMove } from "./assignment.ts";
 import type { ElectionSettings } from "./election.ts";
+import { ElectionGroup, type SavedGroup } from "./election-group.ts";
+import { GroupFile } from "./group-file.ts";
 import { handOver } from "./hand-over.ts";
 import { LoadProbe } from "./load-probe.ts";
 import { Mesh } from "./mesh.ts";
-import { type SavedSeat, Seat } from "./seat.ts";
-import { SeatFile } from "./seat-file.ts";
 import { Sentinel } from "./sentinel.ts";
 import { electionSettingsOf, termsOf } from "./terms.ts";
 import { Transfers } from "./transfers.ts";
 
 export type QuorumFiles = {
-  readonly votes: SeatFile<SavedSeat>;
-  readonly moves: SeatFile<SavedMove>;
+  readonly votes: GroupFile<SavedGroup>;
+  readonly moves: GroupFile<SavedMove>;
 };
 
 export type QuorumParts = {
@@ -52,14 +52,14 @@ const ROLES = {
 /** What the member kept in `dir`, or why it must not start. */
 export function readQuorumFiles(config: Config, disk: Disk): QuorumFiles | string {
   const pathOf = (name: string): string => config.host.resolvePath(config.dir, name);
-  const votes = new SeatFile<SavedSeat>(disk, () => pathOf("elect.meta"));
-  const moves = new SeatFile<SavedMove>(disk, () => pathOf("scopes.meta"));
+  const votes = new GroupFile<SavedGroup>(disk, () => pathOf("elect.meta"));
+  const moves = new GroupFile<SavedMove>(disk, () => pathOf("scopes.meta"));
   let problem = votes.load() ?? moves.load();
-  for (const seat of rosterOf(config)!.seats) problem ??= contradiction(seat, moves);
+  for (const group of rosterOf(config)!.groups) problem ??= contradiction(group, moves);
   return problem ?? { votes, moves };
 }
 
-function warningsOf({ members, seats }: Roster, secret: string, syncReplicas: number): string[] {
+function warningsOf({ members, groups }: Roster, secret: string, syncReplicas: number): string[] {
   const warnings: string[] = [];
   if (syncReplicas === members.length - 1 && syncReplicas > 0) {
     warnings.push(`with min-sync-replicas ${syncReplicas}, writes stop when any member is down`);
@@ -68,7 +68,7 @@ function warningsOf({ members, seats }: Roster, secret: string, syncReplicas: nu
   if (secret === "" && members.some(({ host }) => !/^(127\.[\d.]+|::1|localhost)$/.test(host))) {
     warnings.push("without quorum-secret, anybody who reaches quorum-port can vote");
   }
-  for (const { fallback, prefix, writer } of seats) {
+  for (const { fallback, prefix, writer } of groups) {
     if (writer === "" || fallback !== "") continue;
     warnings.push(`scope '${prefix}' has no fallback: its writes stop while ${writer} is down`);
   }
@@ -76,7 +76,7 @@ function warningsOf({ members, seats }: Roster, secret: string, syncReplicas: nu
 }
 
 export class QuorumMember {
-  readonly seats: readonly Seat[];
+  readonly groups: readonly ElectionGroup[];
   private readonly parts: QuorumParts;
   private readonly roster: Roster;
   private readonly settings: ElectionSettings;
@@ -84,12 +84,12 @@ export class QuorumMember {
   private readonly probes: Map<string, LoadProbe> = new Map();
   private readonly transfers: Transfers;
   private readonly sentinel: Sentinel;
-  /** Seats that wait for their first follower. */
+  /** Election groups that wait for their first follower. */
   private pauses = 0;
   private readonly leases: Float64Array;
   private readonly tenure: Tenure;
   private readonly stopTicks: () => void;
-  /** What the threads were told last, for each seat. */
+  /** What the threads were told last, for each group. */
   private readonly shown: string[] = [];
   private isStopped = false;
 
@@ -100,7 +100,7 @@ export class QuorumMember {
     this.parts = parts;
     this.roster = roster;
     this.settings = electionSettingsOf(config, roster);
-    const doubles = roster.seats.length * (LEASE_DOUBLES + roster.members.length);
+    const doubles = roster.groups.length * (LEASE_DOUBLES + roster.members.length);
     this.leases = new Float64Array(new SharedArrayBuffer(doubles * 8));
     this.tenure = new Tenure(threads.tenure, parts.clock);
     this.mesh = new Mesh({
@@ -109,21 +109,21 @@ export class QuorumMember {
       secret,
       terms: termsOf(roster, this.settings),
       silenceMs: this.settings.downAfterMs,
-      heard: (from, seat, message) => {
+      heard: (from, group, message) => {
         this.probes.get(from)?.reset();
         this.sentinel.heard(message);
-        this.seats[seat]!.heard(from, message);
-        this.show(seat);
+        this.groups[group]!.heard(from, message);
+        this.show(group);
       },
     });
     this.openProbes();
-    this.seats = roster.seats.map((_, seat) => this.openSeat(seat));
+    this.groups = roster.groups.map((_, group) => this.openGroup(group));
     const absence = (id: string): string | null => this.absence(id);
-    this.sentinel = new Sentinel({ ...parts, roster, seat: this.seats[PRIMARY_SEAT]!, absence });
+    this.sentinel = new Sentinel({ ...parts, roster, group: this.groups[PRIMARY_GROUP]!, absence });
     this.transfers = new Transfers({
       ...parts,
       roster,
-      seats: this.seats,
+      groups: this.groups,
       absence,
       showFailover: (failover) => {
         if (failover === "no-failover") this.sentinel.resumesWrites();
@@ -158,15 +158,15 @@ export class QuorumMember {
 
   /** A default scope changes hands only by MOVE-SCOPE. */
   get isPrimary(): boolean {
-    const seat = this.seats[PRIMARY_SEAT]!;
-    return seat.isHeld && seat.parts.listed.writer === "";
+    const group = this.groups[PRIMARY_GROUP]!;
+    return group.isHeld && group.parts.listed.writer === "";
   }
 
   handOver(limitMs: number, done: (failure: string | null) => void): void {
-    const { parts, roster, seats, transfers } = this;
+    const { parts, roster, groups, transfers } = this;
     handOver(
       transfers,
-      { ...parts, roster, seats, absence: (id) => this.absence(id) },
+      { ...parts, roster, groups, absence: (id) => this.absence(id) },
       limitMs,
       done,
     );
@@ -179,7 +179,7 @@ export class QuorumMember {
     this.mesh.stop();
     for (const probe of this.probes.values()) probe.reset();
     this.leases.fill(0);
-    for (const { transfer } of this.seats)
+    for (const { transfer } of this.groups)
       if (transfer?.isRunning) transfer.abort("this member is stopping");
   }
 
@@ -203,12 +203,12 @@ export class QuorumMember {
     };
   }
 
-  private openSeat(seat: number): Seat {
+  private openGroup(group: number): ElectionGroup {
     const { clock, config, files, log, random, threads } = this.parts;
-    const listed = this.roster.seats[seat]!;
+    const listed = this.roster.groups[group]!;
     const name = listed.writer === "" ? "Quorum" : `Scope '${listed.prefix}'`;
-    const { members, seats } = this.roster;
-    return new Seat({
+    const { members, groups } = this.roster;
+    return new ElectionGroup({
       listed,
       roster: this.roster,
       settings: this.settings,
@@ -217,27 +217,27 @@ export class QuorumMember {
         files.moves,
         members.map(({ id }) => id),
       ),
-      primaryGeneration: () => this.seats[PRIMARY_SEAT]!.position().generation,
+      primaryGeneration: () => this.groups[PRIMARY_GROUP]!.position().generation,
       votes: files.votes,
-      lease: this.leases.subarray(seat * LEASE_DOUBLES, (seat + 1) * LEASE_DOUBLES),
-      promises: this.leases.subarray(seats.length * LEASE_DOUBLES + seat * members.length),
+      lease: this.leases.subarray(group * LEASE_DOUBLES, (group + 1) * LEASE_DOUBLES),
+      promises: this.leases.subarray(groups.length * LEASE_DOUBLES + group * members.length),
       tenure: this.tenure,
       clock,
       random,
       mayBePrimary: () => config.number("replica-priority") > 0,
       silentlyLoading: () => [...this.probes].filter(([, one]) => one.isLoading).map(([id]) => id),
       delayLimitMs: () => config.number("repl-timeout") * 1000,
-      send: (to, message) => this.mesh.send(to, seat, message),
+      send: (to, message) => this.mesh.send(to, group, message),
       order: (order, done) => {
         if (this.isStopped) return;
-        threads.ask(SEAT_DATA, { seat, order }, (holding) => {
+        threads.ask(GROUP_DATA, { group, order }, (holding) => {
           if (this.isStopped) return;
-          if (seat === PRIMARY_SEAT && order.kind === "follow") this.sentinel.demoted();
+          if (group === PRIMARY_GROUP && order.kind === "follow") this.sentinel.demoted();
           done(holding);
         });
       },
       pauseWrites: this.parts.isEmbedded ? null : (limitMs) => this.pauseWrites(limitMs),
-      show: () => this.show(seat),
+      show: () => this.show(group),
       log: (text) => log("notice", `${name}: ${text}`),
     });
   }
@@ -247,29 +247,32 @@ export class QuorumMember {
     this.parts.files.moves.tick();
     this.mesh.tick();
     for (const [id, probe] of this.probes) if (!this.mesh.isLinked(id)) probe.tick();
-    for (const [index, seat] of this.seats.entries()) {
-      seat.tick();
+    for (const [index, group] of this.groups.entries()) {
+      group.tick();
       this.show(index);
     }
     this.transfers.tick();
     this.tenure.tick();
   }
 
-  /** Tells the threads of all seats if this one has changed. */
-  private show(seat: number): void {
-    const { leases, seats } = this;
+  /** Tells the threads of all groups if this one has changed. */
+  private show(group: number): void {
+    const { leases, groups } = this;
     const election = this.electionFacts();
-    if (this.isStopped || JSON.stringify([seats[seat]!.row, election]) === this.shown[seat]) return;
-    const rows = seats.map(({ row }) => row);
+    if (this.isStopped || JSON.stringify([groups[group]!.row, election]) === this.shown[group])
+      return;
+    const rows = groups.map(({ row }) => row);
     for (const [index, row] of rows.entries()) this.shown[index] = JSON.stringify([row, election]);
-    this.parts.threads.publish({ kind: "seats", view: { rows, election, leases } });
+    this.parts.threads.publish({ kind: "groups", view: { rows, election, leases } });
     this.sentinel.announce();
   }
 
   private electionFacts(): ElectionFacts {
-    const { election } = this.seats[PRIMARY_SEAT]!;
+    const { election } = this.groups[PRIMARY_GROUP]!;
     const [problem] = this.mesh.problems.values();
-    const diskError = this.seats.map((seat) => seat.election.diskError).find((one) => one !== null);
+    const diskError = this.groups
+      .map((group) => group.election.diskError)
+      .find((one) => one !== null);
     return {
       role: ROLES[election.phase],
       votedFor: election.votedFor,
@@ -285,12 +288,12 @@ export class QuorumMember {
   }
 
   private describe({ host, id, port, quorumPort }: ListedMember): Shown {
-    const seat = this.seats[PRIMARY_SEAT]!;
-    const { epoch, peers, primary } = seat.election;
+    const group = this.groups[PRIMARY_GROUP]!;
+    const { epoch, peers, primary } = group.election;
     const nowMs = this.parts.clock.monotonicMs();
     const peer =
       id === this.settings.id
-        ? { heardMs: nowMs, epoch, position: seat.position() }
+        ? { heardMs: nowMs, epoch, position: group.position() }
         : peers.get(id);
     const silenceMs = peer === undefined ? -1 : Math.floor(nowMs - peer.heardMs);
     return {

@@ -4,15 +4,15 @@ import type { Shown } from "../commands/quorum/host.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster } from "../config/roster.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
-import { sentinelId } from "../topology/seat-map.ts";
-import { SENTINEL_CLIENT, type SeatMessage } from "./message.ts";
-import type { Seat } from "./seat.ts";
+import { sentinelId } from "../topology/group-map.ts";
+import type { ElectionGroup } from "./election-group.ts";
+import { type GroupMessage, SENTINEL_CLIENT } from "./message.ts";
 
 export type SentinelParts = {
   readonly config: Config;
   readonly roster: Roster;
   /** The primary's. */
-  readonly seat: Seat;
+  readonly group: ElectionGroup;
   readonly threads: Pick<ClusterThreads, "publish" | "deliver">;
   absence(id: string): string | null;
 };
@@ -30,13 +30,13 @@ export class Sentinel {
     this.parts = parts;
   }
 
-  heard(message: SeatMessage): void {
+  heard(message: GroupMessage): void {
     if (message.verb === "HB" && message.answers === SENTINEL_CLIENT) this.hasClients = true;
   }
 
   /** After a FAILOVER, the writes that have waited would be refused here. */
   resumesWrites(): void {
-    if (this.parts.seat.election.phase !== "leader") this.closeClients();
+    if (this.parts.group.election.phase !== "leader") this.closeClients();
   }
 
   /** From now on INFO and ROLE turn away a client that looks for the primary. */
@@ -52,9 +52,9 @@ export class Sentinel {
 
   /** Publishes Sentinel's events to this member's subscribers if the primary has changed. */
   announce(): void {
-    const { config, roster, seat, threads } = this.parts;
+    const { config, roster, group, threads } = this.parts;
     const old = this.primary;
-    const now = roster.members.find(({ id }) => id === seat.election.primary) ?? old;
+    const now = roster.members.find(({ id }) => id === group.election.primary) ?? old;
     this.primary = now;
     if (old === null || now === null || now === old) return;
     const publish = (channel: string, ...words: (string | number)[]): void =>
@@ -93,10 +93,10 @@ export class Sentinel {
   }
 
   private describePrimary(primary: ListedMember): Shown {
-    const { config, roster, seat } = this.parts;
-    const { election } = seat;
+    const { config, roster, group } = this.parts;
+    const { election } = group;
     const isLive = election.hasPrimary && election.primary === primary.id && this.isUp(primary);
-    const isUp = primary === roster.self ? seat.isHeld : isLive;
+    const isUp = primary === roster.self ? group.isHeld : isLive;
     if (isUp) this.sendClientTo(primary);
     const others = String(roster.members.length - 1);
     return {
@@ -110,15 +110,15 @@ export class Sentinel {
   }
 
   private sendClientTo(primary: ListedMember): void {
-    const { roster, seat } = this.parts;
+    const { roster, group } = this.parts;
     if (primary === roster.self) {
       this.hasClients = true;
       return;
     }
-    const about = { position: seat.position(), isEligible: seat.isEligible() };
-    seat.send(primary.id, {
+    const about = { position: group.position(), isEligible: group.isEligible() };
+    group.send(primary.id, {
       verb: "HB",
-      epoch: seat.election.epoch,
+      epoch: group.election.epoch,
       answers: SENTINEL_CLIENT,
       ...about,
     });
@@ -126,9 +126,9 @@ export class Sentinel {
 
   /** One that does not have the primary's data yet counts as down, so that nobody reads from it. */
   private describeReplica(replica: ListedMember, primary: ListedMember): Shown {
-    const { roster, seat } = this.parts;
+    const { roster, group } = this.parts;
     const positionOf = (member: ListedMember) =>
-      member === roster.self ? seat.position() : seat.election.peers.get(member.id)?.position;
+      member === roster.self ? group.position() : group.election.peers.get(member.id)?.position;
     const { generation = 0, offset = 0 } = positionOf(replica) ?? {};
     const isUp = this.isUp(replica) && generation > 0;
     const isLinked = isUp && generation === positionOf(primary)?.generation;
@@ -153,7 +153,7 @@ export class Sentinel {
       port: String(member.port),
       runid: sentinelId(member.id),
       flags: isUp ? role : role + DOWN,
-      "down-after-milliseconds": String(this.parts.seat.parts.settings.downAfterMs),
+      "down-after-milliseconds": String(this.parts.group.parts.settings.downAfterMs),
     };
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Who may be the first owner of a seat after a prefix was added to `scopes` or removed. Its keys
- * come from several earlier seats, and the latest copy of each may be on another member. So all
+ * Who may be the first owner of a group after a prefix was added to `scopes` or removed. Its keys
+ * come from several earlier groups, and the latest copy of each may be on another member. So all
  * members tell each other their parts. Whoever has the latest keys outside the earlier scopes
  * copies the removed scopes that others have more of, and only then stands. A scope that it does
  * not list was merged before its data began, and is only on members that have missed that change.
@@ -12,8 +12,8 @@ import {
   type Part,
   type Parts,
   scopeKey,
-} from "../replication/seats/earlier-scopes.ts";
-import { comparePositions, NOTHING, type Position } from "../replication/seats/position.ts";
+} from "../replication/groups/earlier-scopes.ts";
+import { comparePositions, NOTHING, type Position } from "../replication/groups/position.ts";
 
 /** Offsets that rank such data: above keys of no history at all, which have 1. */
 const [BEHIND, COMPLETE] = [2, 3];
@@ -93,9 +93,9 @@ export class Succession {
     return this.missing.length === 0 && this.lacks.length === 0;
   }
 
-  /** Epochs of the primary's seat go on across the change; those of a new seat begin anew. */
-  rank(isPrimarySeat: boolean): Position {
-    const { generation } = (isPrimarySeat && this.own[OUTSIDE]) || NOTHING;
+  /** Epochs of the primary's group go on across the change; those of a new group begin anew. */
+  rank(isPrimaryGroup: boolean): Position {
+    const { generation } = (isPrimaryGroup && this.own[OUTSIDE]) || NOTHING;
     return { generation, offset: this.isComplete ? COMPLETE : BEHIND };
   }
 

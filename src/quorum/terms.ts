@@ -16,11 +16,11 @@ export function electionSettingsOf(config: Config, roster: Roster): ElectionSett
   };
 }
 
-export function termsOf({ members, seats }: Roster, settings: ElectionSettings): string {
+export function termsOf({ members, groups }: Roster, settings: ElectionSettings): string {
   const { downAfterMs, electionTimeoutMs, heartbeatMs, syncReplicas } = settings;
   const sync = syncReplicas ? `, min-sync-replicas ${syncReplicas}` : "";
   const ids = members.map(({ id }) => id).sort();
-  const prefixes = sha256Hex(latin1Bytes(seats.map(({ prefix }) => prefix).join())).slice(0, 16);
+  const prefixes = sha256Hex(latin1Bytes(groups.map(({ prefix }) => prefix).join())).slice(0, 16);
   const timings = `${heartbeatMs}/${downAfterMs}/${electionTimeoutMs}`;
   return `timings ${timings}, members ${ids.join("/")}, prefixes ${prefixes}${sync}`;
 }

@@ -2,7 +2,7 @@
 import { assert } from "../base/assert.ts";
 import { Random } from "../base/random.ts";
 import type { Clock } from "../env/env.ts";
-import { comparePositions } from "../replication/seats/position.ts";
+import { comparePositions } from "../replication/groups/position.ts";
 import { Election, type ElectionSettings, type Vote } from "./election.ts";
 import type { LeaseEnd, LeaseTimes } from "./lease.ts";
 import type { ElectionMessage, Position } from "./message.ts";

@@ -1,21 +1,21 @@
 /**
- * The planned hand-over of a seat, on its owner: FAILOVER, MOVE-SCOPE, a fallback returning a scope
- * to its writer, and the relief of a stand-in.
+ * The planned hand-over of a group, on its owner: FAILOVER, MOVE-SCOPE, a fallback returning a
+ * scope to its writer, and the relief of a stand-in.
  *
  *   copying     the target catches up
  *   quiescing   writes have stopped; the target gets the last ones
  *   committing  a move is written to scopes.meta; nobody can abort from here on
  *   resigned    the owner has given up its lease; the target is elected in the next epoch
  *
- * The owner stops before the target starts. If either dies, an ordinary election fills the seat.
+ * The owner stops before the target starts. If either dies, an ordinary election fills the group.
  */
 import { assert } from "../base/assert.ts";
 import type { Timers } from "../env/env.ts";
-import { comparePositions } from "../replication/seats/position.ts";
-import type { Holding } from "../replication/seats/seat-data.ts";
+import type { Holding } from "../replication/groups/group-data.ts";
+import { comparePositions } from "../replication/groups/position.ts";
 import type { Assignment } from "./assignment.ts";
 import type { Election, ElectionSettings } from "./election.ts";
-import type { Position, Progress, SeatMessage } from "./message.ts";
+import type { GroupMessage, Position, Progress } from "./message.ts";
 
 const STATES = ["copying", "quiescing", "committing", "resigned", "committed", "aborted"] as const;
 export type TransferState = (typeof STATES)[number];
@@ -38,7 +38,7 @@ export type TransferPlan = {
   changed(transfer: Transfer): void;
 };
 
-export type TransferredSeat = {
+export type TransferredGroup = {
   readonly election: Election;
   readonly isHeld: boolean;
   readonly clock: { monotonicMs(): number };
@@ -49,7 +49,7 @@ export type TransferredSeat = {
     log(text: string): void;
   };
   order(order: { kind: "look" | "settle" }, done: (holding: Holding) => void): void;
-  send(to: string, message: SeatMessage): void;
+  send(to: string, message: GroupMessage): void;
   spreadMove(): void;
 };
 
@@ -61,7 +61,7 @@ export class Transfer {
   /** How long nobody took writes. */
   silenceMs = 0;
   error = "";
-  private readonly seat: TransferredSeat;
+  private readonly group: TransferredGroup;
   private readonly timers: Timers;
   private readonly startedMs: number;
   private heardMs: number;
@@ -71,14 +71,14 @@ export class Transfer {
   private goal: Position | null = null;
   /** See `Holding.confirmed`. Writes behind it would cost their clients the connection. */
   private confirmed = 0;
-  private resignation: SeatMessage | null = null;
+  private resignation: GroupMessage | null = null;
   private cancelPoll: () => void = () => {};
 
-  constructor(seat: TransferredSeat, timers: Timers, plan: TransferPlan) {
-    this.seat = seat;
+  constructor(group: TransferredGroup, timers: Timers, plan: TransferPlan) {
+    this.group = group;
     this.timers = timers;
     this.plan = plan;
-    this.startedMs = seat.clock.monotonicMs();
+    this.startedMs = group.clock.monotonicMs();
     this.heardMs = this.startedMs;
     this.pollIn(0);
   }
@@ -103,9 +103,9 @@ export class Transfer {
   }
 
   heard(from: string, progress: Progress): void {
-    const { goal, plan, seat, state } = this;
+    const { goal, plan, group, state } = this;
     if (from !== plan.to || !this.isRunning) return;
-    this.heardMs = seat.clock.monotonicMs();
+    this.heardMs = group.clock.monotonicMs();
     if (state !== "resigned") this.progress = progress;
     const isLevel = goal !== null && comparePositions(progress.position, goal) >= 0;
     if (state === "resigned" && progress.isOpen) this.advance("committed");
@@ -126,26 +126,26 @@ export class Transfer {
   }
 
   private poll(): void {
-    const { plan, seat } = this;
+    const { plan, group } = this;
     this.checkTimes();
     if (!this.isRunning) return;
-    if (this.resignation !== null) seat.send(plan.to, this.resignation);
-    seat.send(plan.to, { verb: "COPY" });
-    this.pollIn(seat.parts.settings.heartbeatMs);
+    if (this.resignation !== null) group.send(plan.to, this.resignation);
+    group.send(plan.to, { verb: "COPY" });
+    this.pollIn(group.parts.settings.heartbeatMs);
   }
 
   private checkTimes(): void {
-    const { plan, seat, state } = this;
-    const { downAfterMs, electionTimeoutMs } = seat.parts.settings;
-    const nowMs = seat.clock.monotonicMs();
+    const { plan, group, state } = this;
+    const { downAfterMs, electionTimeoutMs } = group.parts.settings;
+    const nowMs = group.clock.monotonicMs();
     if (state === "resigned" && nowMs - this.resignedMs > downAfterMs + electionTimeoutMs) {
       const later = plan.kind === "failover" ? "" : "; it gets the scope once it has caught up";
       this.abort(`${plan.to} did not take over${later}`);
     }
     if (!this.mayAbort) return;
-    if (!seat.isHeld) this.abort("this member lost quorum");
+    if (!group.isHeld) this.abort("this member lost quorum");
     else if (nowMs - this.startedMs > plan.timeoutMs) {
-      if (plan.isForced && seat.parts.settings.syncReplicas) seat.parts.log(VOIDED);
+      if (plan.isForced && group.parts.settings.syncReplicas) group.parts.log(VOIDED);
       if (plan.isForced) this.resign({ generation: 0, offset: 0 });
       else this.abort("timeout");
     } else if (state === "quiescing" && nowMs - this.quiescedMs > plan.quiesceMs) {
@@ -157,7 +157,7 @@ export class Transfer {
 
   /** A target that is busy loading reports late, but its heartbeats go on. */
   private isTargetUp(sinceMs: number): boolean {
-    const beatMs = this.seat.election.peers.get(this.plan.to)?.heardMs ?? 0;
+    const beatMs = this.group.election.peers.get(this.plan.to)?.heardMs ?? 0;
     return Math.max(beatMs, this.heardMs) >= sinceMs;
   }
 
@@ -169,28 +169,28 @@ export class Transfer {
   }
 
   private ask(kind: "look" | "settle", done: (holding: Holding) => void): void {
-    this.seat.order({ kind }, (holding) => {
+    this.group.order({ kind }, (holding) => {
       this.confirmed = holding.confirmed ?? Number.POSITIVE_INFINITY;
       done(holding);
     });
   }
 
   private quiesce(): void {
-    this.quiescedMs = this.seat.clock.monotonicMs();
+    this.quiescedMs = this.group.clock.monotonicMs();
     this.goal = null;
     this.advance("quiescing");
     this.findGoal("settle");
   }
 
   private commit(): void {
-    const { plan, seat } = this;
-    const { assignment, settings } = seat.parts;
+    const { plan, group } = this;
+    const { assignment, settings } = group.parts;
     if (plan.kind !== "move") {
       this.resign(this.goal!);
       return;
     }
     this.advance("committing");
-    const move = { epoch: seat.election.epoch + 1, writer: plan.to, from: settings.id };
+    const move = { epoch: group.election.epoch + 1, writer: plan.to, from: settings.id };
     assignment.change(move, (error) => {
       if (!this.isRunning) return;
       if (error === null) this.resign(this.goal!);
@@ -199,25 +199,25 @@ export class Transfer {
   }
 
   private resign(position: Position): void {
-    const { seat } = this;
-    const { epoch } = seat.election;
-    this.resignedMs = seat.clock.monotonicMs();
+    const { group } = this;
+    const { epoch } = group.election;
+    this.resignedMs = group.clock.monotonicMs();
     this.advance("resigned");
-    seat.spreadMove();
-    if (seat.election.resign()) this.resignation = { verb: "RESIGN", epoch, position };
+    group.spreadMove();
+    if (group.election.resign()) this.resignation = { verb: "RESIGN", epoch, position };
     this.poll();
   }
 
   private advance(state: TransferState): void {
-    const { plan, seat } = this;
+    const { plan, group } = this;
     const isForward = this.isRunning && STATES.indexOf(state) > STATES.indexOf(this.state);
     assert(isForward, `a hand-over went from ${this.state} to ${state}`);
     this.state = state;
-    if (this.quiescedMs > 0) this.silenceMs = seat.clock.monotonicMs() - this.quiescedMs;
-    seat.parts.show();
+    if (this.quiescedMs > 0) this.silenceMs = group.clock.monotonicMs() - this.quiescedMs;
+    group.parts.show();
     if (!this.isRunning) {
       this.cancelPoll();
-      seat.parts.log(`${plan.kind} to ${plan.to} ${state}${this.error && `: ${this.error}`}`);
+      group.parts.log(`${plan.kind} to ${plan.to} ${state}${this.error && `: ${this.error}`}`);
     }
     plan.changed(this);
   }

@@ -8,16 +8,16 @@ import type { Config } from "../config/config.ts";
 import type { Roster } from "../config/roster.ts";
 import type { Clock, Timers } from "../env/env.ts";
 import { SCOPE_MOVES_KEPT } from "../limits.ts";
-import { comparePositions } from "../replication/seats/position.ts";
-import { PRIMARY_SEAT } from "../topology/seat-map.ts";
+import { comparePositions } from "../replication/groups/position.ts";
+import { PRIMARY_GROUP } from "../topology/group-map.ts";
 
-import type { Seat } from "./seat.ts";
+import type { ElectionGroup } from "./election-group.ts";
 import { Transfer, type TransferPlan } from "./transfer.ts";
 
 export type TransfersParts = {
   readonly config: Config;
   readonly roster: Roster;
-  readonly seats: readonly Seat[];
+  readonly groups: readonly ElectionGroup[];
   readonly timers: Timers;
   readonly clock: Clock;
   /** Why a member cannot be reached, or null. */
@@ -41,7 +41,7 @@ export class Transfers {
   private readonly jobs: Job[] = [];
   private begun = 0;
   /** After a return has failed, the next one waits until then. */
-  private readonly nextReturnMs = new Map<Seat, number>();
+  private readonly nextReturnMs = new Map<ElectionGroup, number>();
 
   constructor(parts: TransfersParts) {
     this.parts = parts;
@@ -49,23 +49,23 @@ export class Transfers {
 
   /** Returns each scope whose writer is back and in this member's history; relieves stand-ins. */
   tick(): void {
-    const { absence, clock, seats } = this.parts;
-    for (const seat of seats) {
-      if (!seat.isHeld || seat.isMoving) continue;
-      const { assignment, settings } = seat.parts;
-      const { peers } = seat.election;
+    const { absence, clock, groups } = this.parts;
+    for (const group of groups) {
+      if (!group.isHeld || group.isMoving) continue;
+      const { assignment, settings } = group.parts;
+      const { peers } = group.election;
       const isReady = (id: string): boolean =>
-        absence(id) === null && peers.get(id)?.position.generation === seat.position().generation;
+        absence(id) === null && peers.get(id)?.position.generation === group.position().generation;
       const eligible = [...peers.keys()].filter((id) => peers.get(id)!.isEligible).sort();
-      const to = [assignment.writer, ...(seat.isStandIn ? eligible : [])].find(isReady);
+      const to = [assignment.writer, ...(group.isStandIn ? eligible : [])].find(isReady);
       if (to === undefined) continue;
-      if (clock.monotonicMs() < (this.nextReturnMs.get(seat) ?? 0)) continue;
+      if (clock.monotonicMs() < (this.nextReturnMs.get(group) ?? 0)) continue;
       const changed = ({ state }: Transfer): void => {
         if (state === "aborted")
-          this.nextReturnMs.set(seat, clock.monotonicMs() + 2 * settings.downAfterMs);
+          this.nextReturnMs.set(group, clock.monotonicMs() + 2 * settings.downAfterMs);
       };
-      const kind = seat.isStandIn ? "relief" : "return";
-      this.begin(seat, { kind, to, timeoutMs: NEVER, changed });
+      const kind = group.isStandIn ? "relief" : "return";
+      this.begin(group, { kind, to, timeoutMs: NEVER, changed });
     }
   }
 
@@ -91,9 +91,9 @@ export class Transfers {
 
   move(order: MoveOrder, done: Answer): void {
     const fail = (why: string): void => done({ error: `ERR MOVE-SCOPE: ${why}` });
-    const seat = this.checkMove(order);
-    if (typeof seat === "string") {
-      fail(seat);
+    const group = this.checkMove(order);
+    if (typeof group === "string") {
+      fail(group);
       return;
     }
     const changed = ({ error, isRunning }: Transfer): void => {
@@ -101,7 +101,7 @@ export class Transfers {
       if (error === "") done(null);
       else fail(`aborted: ${error}`);
     };
-    const id = this.begin(seat, {
+    const id = this.begin(group, {
       kind: "move",
       to: order.to,
       timeoutMs: order.timeoutMs || NEVER,
@@ -111,49 +111,49 @@ export class Transfers {
   }
 
   abort(prefix: string): QuorumAnswer {
-    const seat = this.scope(prefix);
+    const group = this.scope(prefix);
     const fail = (why: string): QuorumAnswer => ({ error: `ERR SCOPE ABORT: ${why}` });
-    if (typeof seat === "string") return fail(seat);
-    if (!seat.transfer?.isRunning) return fail("no move of this scope is running");
-    if (!seat.transfer.mayAbort) return fail("the move is being committed");
-    seat.transfer.abort("by SCOPE ABORT");
+    if (typeof group === "string") return fail(group);
+    if (!group.transfer?.isRunning) return fail("no move of this scope is running");
+    if (!group.transfer.mayAbort) return fail("the move is being committed");
+    group.transfer.abort("by SCOPE ABORT");
     return null;
   }
 
   forget(prefix: string, done: Answer): void {
-    const seat = this.ownScope(prefix);
-    if (typeof seat === "string") {
-      done({ error: `ERR SCOPE FORGET: ${seat}` });
+    const group = this.ownScope(prefix);
+    if (typeof group === "string") {
+      done({ error: `ERR SCOPE FORGET: ${group}` });
       return;
     }
-    const move = { epoch: seat.election.epoch + 1, writer: "", from: this.parts.roster.self.id };
-    seat.parts.assignment.change(move, (error) => {
-      seat.parts.show();
+    const move = { epoch: group.election.epoch + 1, writer: "", from: this.parts.roster.self.id };
+    group.parts.assignment.change(move, (error) => {
+      group.parts.show();
       done(error === null ? null : { error: `ERR SCOPE FORGET: scopes.meta: ${error}` });
     });
   }
 
   /** FAILOVER, or with null FAILOVER ABORT. Returns the error, or null. */
   failOver(order: FailoverOrder | null): string | null {
-    const { seats, showFailover, timers } = this.parts;
-    const seat = seats[PRIMARY_SEAT]!;
+    const { groups, showFailover, timers } = this.parts;
+    const group = groups[PRIMARY_GROUP]!;
     if (order?.isForced && this.isSelf(order.to)) {
-      if (seats.filter((one) => one.acceptLoss()).length > 0) return null;
+      if (groups.filter((one) => one.acceptLoss()).length > 0) return null;
     }
-    if (seat.parts.listed.writer !== "")
+    if (group.parts.listed.writer !== "")
       return "ERR FAILOVER not allowed with a default scope. Use MOVE-SCOPE.";
     if (order === null) {
-      if (!seat.transfer?.isRunning) return FAILOVER_ERRORS.none;
-      seat.transfer.abort("by FAILOVER ABORT");
+      if (!group.transfer?.isRunning) return FAILOVER_ERRORS.none;
+      group.transfer.abort("by FAILOVER ABORT");
       return null;
     }
-    if (seat.isMoving) return FAILOVER_ERRORS.running;
-    if (seat.election.phase !== "leader") return FAILOVER_ERRORS.replica;
-    if (!seat.isHeld) return FAILOVER_ERRORS.alone;
-    const target = this.chooseTarget(seat, order);
+    if (group.isMoving) return FAILOVER_ERRORS.running;
+    if (group.election.phase !== "leader") return FAILOVER_ERRORS.replica;
+    if (!group.isHeld) return FAILOVER_ERRORS.alone;
+    const target = this.chooseTarget(group, order);
     if (typeof target === "string") return target;
     showFailover("waiting-for-sync");
-    seat.transfer = new Transfer(seat, timers, {
+    group.transfer = new Transfer(group, timers, {
       kind: "failover",
       to: target.id,
       timeoutMs: order.timeoutMs || NEVER,
@@ -172,9 +172,9 @@ export class Transfers {
     return to?.host === host && to.port === port;
   }
 
-  private chooseTarget(seat: Seat, { to }: FailoverOrder): { id: string } | string {
+  private chooseTarget(group: ElectionGroup, { to }: FailoverOrder): { id: string } | string {
     const { absence, roster } = this.parts;
-    const fit = [...seat.election.peers]
+    const fit = [...group.election.peers]
       .filter(([id, peer]) => peer.isEligible && absence(id) === null)
       .sort(([, a], [, b]) => comparePositions(b.position, a.position))
       .map(([id]) => id);
@@ -185,42 +185,42 @@ export class Transfers {
     return fit.includes(named.id) ? named : "ERR FAILOVER target has replica-priority 0.";
   }
 
-  private checkMove({ from, prefix, to }: MoveOrder): Seat | string {
+  private checkMove({ from, prefix, to }: MoveOrder): ElectionGroup | string {
     const { members, self } = this.parts.roster;
     if (from !== self.id) return `from-id '${from}' is not this node ('${self.id}')`;
     if (!members.some(({ id }) => id === to)) return `unknown member '${to}'`;
-    const seat = this.ownScope(prefix);
-    if (typeof seat === "string") return seat;
+    const group = this.ownScope(prefix);
+    if (typeof group === "string") return group;
     if (to === from) return `'${to}' owns this scope already`;
     const absence = this.parts.absence(to);
-    return absence === null ? seat : `target is not reachable: ${absence}`;
+    return absence === null ? group : `target is not reachable: ${absence}`;
   }
 
-  private scope(prefix: string): Seat | string {
-    const seat = this.parts.seats.find(({ parts }) => parts.listed.prefix === prefix);
-    return seat === undefined || seat.parts.listed.writer === ""
+  private scope(prefix: string): ElectionGroup | string {
+    const group = this.parts.groups.find(({ parts }) => parts.listed.prefix === prefix);
+    return group === undefined || group.parts.listed.writer === ""
       ? `no such scope '${prefix}'`
-      : seat;
+      : group;
   }
 
-  private ownScope(prefix: string): Seat | string {
-    const seat = this.scope(prefix);
-    if (typeof seat === "string") return seat;
-    if (seat.isMoving) return "a move of this scope is running";
-    return seat.isHeld ? seat : `this node does not own '${prefix}'`;
+  private ownScope(prefix: string): ElectionGroup | string {
+    const group = this.scope(prefix);
+    if (typeof group === "string") return group;
+    if (group.isMoving) return "a move of this scope is running";
+    return group.isHeld ? group : `this node does not own '${prefix}'`;
   }
 
   /** Returns the id of the job. */
-  private begin(seat: Seat, plan: Omit<TransferPlan, "quiesceMs" | "isForced">): string {
+  private begin(group: ElectionGroup, plan: Omit<TransferPlan, "quiesceMs" | "isForced">): string {
     const { clock, config, roster, timers } = this.parts;
     const { jobs } = this;
     const quiesceMs = config.number("scope-quiesce-ms");
-    const transfer = new Transfer(seat, timers, { ...plan, quiesceMs, isForced: false });
-    seat.transfer = transfer;
-    seat.parts.show();
-    const id = `${roster.self.id}-${seat.election.epoch}-${++this.begun}`;
+    const transfer = new Transfer(group, timers, { ...plan, quiesceMs, isForced: false });
+    group.transfer = transfer;
+    group.parts.show();
+    const id = `${roster.self.id}-${group.election.epoch}-${++this.begun}`;
     clock.refresh();
-    jobs.push({ id, prefix: seat.parts.listed.prefix, started: clock.unixMs, transfer });
+    jobs.push({ id, prefix: group.parts.listed.prefix, started: clock.unixMs, transfer });
     const ended = jobs.filter((job) => !job.transfer.isRunning);
     if (ended.length > SCOPE_MOVES_KEPT) jobs.splice(jobs.indexOf(ended[0]!), 1);
     return id;

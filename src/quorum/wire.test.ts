@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { requestBytes } from "../protocol/request.ts";
-import type { SeatMessage } from "./message.ts";
+import type { GroupMessage } from "./message.ts";
 import { messageWords, parseMessage, WordReader } from "./wire.ts";
 
 test("messages arrive as they were sent, wherever the stream is cut", () => {
   const position = { generation: 3, offset: 2 ** 52 };
-  const messages: SeatMessage[] = [
+  const messages: GroupMessage[] = [
     { verb: "HB", epoch: 7, answers: -1, position, isEligible: true },
     { verb: "WRITER", epoch: 2, writer: "", from: "a" },
     { verb: "COPY" },
@@ -17,7 +17,7 @@ test("messages arrive as they were sent, wherever the stream is cut", () => {
     const arrays = [...reader.read(text.slice(0, at))!, ...reader.read(text.slice(at))!];
     assert.deepEqual(
       arrays.map(parseMessage),
-      messages.map((message) => ({ seat: 5, message })),
+      messages.map((message) => ({ group: 5, message })),
     );
   }
 });

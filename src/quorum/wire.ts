@@ -1,13 +1,13 @@
 /**
- * The quorum port speaks RESP arrays of bulk strings: the verb, the number of a seat, then the
+ * The quorum port speaks RESP arrays of bulk strings: the verb, the number of a group, then the
  * fields that `FIELDS` lists for the verb. A position takes two words.
  */
 import { EPOCH_MAX, QUORUM_MESSAGE_BYTES_MAX } from "../limits.ts";
-import type { Position, SeatMessage } from "./message.ts";
+import type { GroupMessage, Position } from "./message.ts";
 
 type Kind = "number" | "flag" | "text" | "position";
 type Fields = {
-  readonly [Message in SeatMessage as Message["verb"]]: Record<
+  readonly [Message in GroupMessage as Message["verb"]]: Record<
     Exclude<keyof Message, "verb">,
     Kind
   >;
@@ -29,8 +29,8 @@ const FIELDS: Fields = {
   EARLIER: { parts: "text", asks: "flag" },
 };
 
-export function messageWords(seat: number, message: SeatMessage): string[] {
-  const words = [message.verb, String(seat)];
+export function messageWords(group: number, message: GroupMessage): string[] {
+  const words = [message.verb, String(group)];
   for (const [name, kind] of Object.entries<Kind>(FIELDS[message.verb])) {
     const value = (message as Record<string, unknown>)[name];
     if (kind === "position") {
@@ -44,8 +44,8 @@ export function messageWords(seat: number, message: SeatMessage): string[] {
 /** Null for an unknown verb, a wrong number of words or a word that should be a number. */
 export function parseMessage(
   words: readonly string[],
-): { seat: number; message: SeatMessage } | null {
-  const verb = words[0] as SeatMessage["verb"];
+): { group: number; message: GroupMessage } | null {
+  const verb = words[0] as GroupMessage["verb"];
   if (!Object.hasOwn(FIELDS, verb)) return null;
   let at = 1;
   let isValid = true;
@@ -54,7 +54,7 @@ export function parseMessage(
     isValid &&= /^-?\d{1,16}$/.test(word);
     return Number(word);
   };
-  const seat = number();
+  const group = number();
   const message: Record<string, unknown> = { verb };
   for (const [name, kind] of Object.entries<Kind>(FIELDS[verb])) {
     if (kind === "position") message[name] = { generation: number(), offset: number() };
@@ -62,7 +62,7 @@ export function parseMessage(
     else message[name] = kind === "flag" ? number() !== 0 : number();
   }
   isValid &&= Math.abs(Number(message["epoch"] ?? 0)) <= EPOCH_MAX;
-  return isValid && at === words.length ? { seat, message: message as SeatMessage } : null;
+  return isValid && at === words.length ? { group, message: message as GroupMessage } : null;
 }
 
 /** Cuts a stream into arrays of words. No word of this protocol contains a line break. */

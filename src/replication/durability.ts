@@ -40,7 +40,7 @@ export class Durability {
     if (isFailing || (lacksBase && files.get("rewrite_failures") > 0)) return LOG_ERROR;
     if ((gate.reasons & SNAPSHOT_FAILS) !== 0) return "this node cannot write its snapshot";
     // The members of a quorum gain their replicas only after a hand-over.
-    const hasOwnReplicas = replication.primary === null && this.context.seats === null;
+    const hasOwnReplicas = replication.primary === null && this.context.groups === null;
     if (hasOwnReplicas && (gate.reasons & NO_REPLICAS) !== 0 && gate.lacksReplicas()) {
       return "this node has fewer replicas than min-replicas-to-write";
     }
@@ -88,8 +88,8 @@ export class Durability {
   }
 
   private isReached({ offset, rows }: Wait): boolean {
-    const { config, replicationFacts: facts, seats, syncGuard } = this.context;
-    if (syncGuard.isOn && seats === null && this.host.replicatedOffset() < offset) return false;
+    const { config, replicationFacts: facts, groups, syncGuard } = this.context;
+    if (syncGuard.isOn && groups === null && this.host.replicatedOffset() < offset) return false;
     if (config.flag("appendonly") && facts.get("log_synced") < offset) return false;
     return rows.every((row) => facts.appliedBy(row) >= offset);
   }

@@ -450,12 +450,12 @@ export class Follower implements UpstreamHost {
   }
 
   private makeLoader(id: string, offset: number): SnapshotLoader {
-    const { cluster, log, replicationFacts: facts, seats } = this.parts.context;
+    const { cluster, log, replicationFacts: facts, groups } = this.parts.context;
     const upstream = this.upstream!;
     const isContained =
       (id === this.source?.id || id === this.containedIn) && offset >= this.host.log().end;
     // An operator has chosen the primary of any other replica.
-    const isElected = cluster !== null || seats !== null;
+    const isElected = cluster !== null || groups !== null;
     const mayLose = isElected && !isContained && hasKeys(this.parts);
     return new SnapshotLoader(this.parts, id, {
       emptied: () => {

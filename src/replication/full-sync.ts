@@ -75,10 +75,10 @@ export class FullSync {
 
   /** Redis: only a snapshot that is not kept waits for others who may want it. */
   private get isDue(): boolean {
-    const { config, isFrozen, seats } = this.parts.context;
+    const { config, isFrozen, groups } = this.parts.context;
     if (this.waiting.size === 0 || this.saving.length > 0 || this.isGivenUp) return false;
     // Until the members of a quorum have synced, their primary has the only copy.
-    if (seats !== null || isFrozen || !this.isDiskless([...this.waiting])) return true;
+    if (groups !== null || isFrozen || !this.isDiskless([...this.waiting])) return true;
     const most = config.number("repl-diskless-sync-max-replicas");
     if (most > 0 && this.waiting.size >= most) return true;
     return this.nowMs - this.firstMs >= config.number("repl-diskless-sync-delay") * 1000;
@@ -200,8 +200,8 @@ export class FullSync {
 
   /** Redis keeps the file that it sends. Ours lacks the position that a restart needs. */
   private saveOwn(): void {
-    const { config, files, isFrozen, seats, services } = this.parts.context;
-    if (config.flag("repl-diskless-sync") || config.flag("appendonly") || seats !== null) return;
+    const { config, files, isFrozen, groups, services } = this.parts.context;
+    if (config.flag("repl-diskless-sync") || config.flag("appendonly") || groups !== null) return;
     if (isFrozen || files.get("saving_since") !== 0 || files.get("emptied") !== 0) return;
     if (keepsSyncFiles(this.parts)) services.persistence.save(() => {});
   }

@@ -15,7 +15,7 @@ import type { JournalOwner } from "../journal/journal-owner.ts";
 import { statIndex } from "../observe/counters.ts";
 import { REPLICAS_MAX } from "../observe/replication-facts.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
-import { PRIMARY_SEAT } from "../topology/seat-map.ts";
+import { PRIMARY_GROUP } from "../topology/group-map.ts";
 import { UNSENT_MOST } from "./file-transfer.ts";
 import { FullSync } from "./full-sync.ts";
 import { isCommon, newHistoryId } from "./history.ts";
@@ -127,9 +127,9 @@ export class Primary {
   }
 
   private refusal(): string | null {
-    const { replication, seats } = this.parts.context;
+    const { replication, groups } = this.parts.context;
     const { failover, primary } = replication;
-    if (failover !== "no-failover" && seats === null)
+    if (failover !== "no-failover" && groups === null)
       return "NOMASTERLINK Can't SYNC while failing over";
     if (primary !== null) return primary.state === "connected" ? null : NO_LINK;
     // A primary that has restarted empty must not empty the members that still follow it.
@@ -138,9 +138,9 @@ export class Primary {
 
   /** A member of a quorum that follows nobody and has no lease. */
   private get isUnelected(): boolean {
-    const { replication, seats } = this.parts.context;
-    if (seats === null || seats.isDivided || replication.primary !== null) return false;
-    return seats.leaseLeftMs(PRIMARY_SEAT) === 0;
+    const { replication, groups } = this.parts.context;
+    if (groups === null || groups.isDivided || replication.primary !== null) return false;
+    return groups.leaseLeftMs(PRIMARY_GROUP) === 0;
   }
 
   private freeRow(): number {
@@ -181,7 +181,7 @@ export class Primary {
 
   /** A replica gets the stream. In a quorum, only members count. */
   get isFollowed(): boolean {
-    const members = this.parts.context.seats?.roster.members;
+    const members = this.parts.context.groups?.roster.members;
     return [...this.replicas.values()].some(
       ({ isStreaming, options }) =>
         isStreaming && (members?.some(({ port }) => port === options.port) ?? true),
@@ -253,7 +253,7 @@ export class Primary {
     const ttlMs = context.config.number("repl-backlog-ttl") * 1000;
     const isKept = ttlMs === 0 || context.replication.primary !== null || this.aloneSinceMs === 0;
     if (context.syncGuard.needed > 0) return;
-    if (isKept || context.seats !== null || this.nowMs - this.aloneSinceMs < ttlMs) return;
+    if (isKept || context.groups !== null || this.nowMs - this.aloneSinceMs < ttlMs) return;
     this.aloneSinceMs = 0;
     const id = newHistoryId(context.random);
     settings.changeReplication({ hasBacklog: false, id, previousId: NO_ID, previousEnd: -1 });
@@ -349,8 +349,8 @@ export class Primary {
     for (const { row, state } of this.replicas.values()) {
       if (state === "online" && facts.heardAt(row) >= oldest) good++;
     }
-    const { seats } = this.parts.context;
-    const members = seats?.isDivided ? seats.roster.members.length : 0;
+    const { groups } = this.parts.context;
+    const members = groups?.isDivided ? groups.roster.members.length : 0;
     for (let row = REPLICAS_MAX; row < REPLICAS_MAX + members; row++) {
       if (facts.appliedBy(row) >= 0 && facts.heardAt(row) >= oldest) good++;
     }
@@ -408,7 +408,7 @@ export class Primary {
     this.journal?.commit();
     if (this.replicas.size === 0) {
       this.dropBacklog();
-      if (this.parts.context.seats !== null) this.countGood();
+      if (this.parts.context.groups !== null) this.countGood();
       return;
     }
     this.fullSync.tick();

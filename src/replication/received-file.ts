@@ -12,14 +12,14 @@ const MARK_BYTES = 40;
 
 /** Whether a full sync through a file leaves this server a snapshot. */
 export function keepsSyncFiles({ context, disk, isBlocking, pathOf }: JournalDeps): boolean {
-  const { cluster, config, seats } = context;
+  const { cluster, config, groups } = context;
   const name = config.text("dbfilename");
   if (name === "") return false;
   if (config.text("save") !== "") return true;
   if (config.flag("rdb-del-sync-files")) return false;
   // The embedded store makes no file unasked. Members of a cluster or quorum that restart without
   // data wait for the others, whereas with an old snapshot they would elect each other.
-  return (!isBlocking && (cluster ?? seats) === null) || disk.sizeOf(pathOf(name)) !== 0;
+  return (!isBlocking && (cluster ?? groups) === null) || disk.sizeOf(pathOf(name)) !== 0;
 }
 
 export class ReceivedFile {

@@ -13,7 +13,7 @@ import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import type { Journal } from "../journal/journal.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { FilePersistence } from "../journal/persistence.ts";
-import { isFlushedReplica, type SeatNote } from "../journal/position-notes.ts";
+import { type GroupNote, isFlushedReplica } from "../journal/position-notes.ts";
 import { type FiledPosition, noteOf } from "../journal/saved-position.ts";
 import { hasKeys } from "../journal/set-aside.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
@@ -27,16 +27,16 @@ import { SlotImport } from "./filtered/slot-import.ts";
 import { FOLLOWED, whenFollowed } from "./first-follower.ts";
 import { Follower } from "./follower.ts";
 import { Generations, type Recovered, SHARD } from "./generation.ts";
+import { EarlierScopes } from "./groups/earlier-scopes.ts";
+import { type GroupStream, serveGroups } from "./groups/group-data.ts";
+import { ScopeSnapshots } from "./groups/scope-snapshots.ts";
+import { openScopeStreams } from "./groups/scope-streams.ts";
+import { WholeStream } from "./groups/whole-stream.ts";
 import { type NewReplica, receiveReplicas } from "./handover.ts";
 import { newHistoryId } from "./history.ts";
 import { Inflow } from "./inflow.ts";
 import { LAG_NOTICE } from "./lag-notice.ts";
 import { Primary } from "./primary.ts";
-import { EarlierScopes } from "./seats/earlier-scopes.ts";
-import { ScopeSnapshots } from "./seats/scope-snapshots.ts";
-import { openScopeStreams } from "./seats/scope-streams.ts";
-import { type SeatStream, serveSeats } from "./seats/seat-data.ts";
-import { WholeStream } from "./seats/whole-stream.ts";
 import { FAIL_OVER, Switchover } from "./switchover.ts";
 import { Terms } from "./sync/terms.ts";
 import { Waiters } from "./waits.ts";
@@ -103,7 +103,7 @@ export class ReplicationManager {
   private readonly orders: (() => void)[] = [];
   /** Those of them that wait for the stream that had come before them to run. */
   private earlyOrders = 0;
-  private seatStreams: readonly SeatStream[] = [];
+  private groupStreams: readonly GroupStream[] = [];
   private wholeStream: WholeStream | null = null;
 
   constructor(
@@ -136,7 +136,7 @@ export class ReplicationManager {
       snapshots: this.snapshots,
       journal: () => this.journal!,
       logEnd: () => this.logEnd(),
-      noteSeat: (key, note) => this.primary.keepBacklog().notes!.noteSeat(key, note),
+      noteGroup: (key, note) => this.primary.keepBacklog().notes!.noteGroup(key, note),
     });
     this.durability = new Durability(context, {
       findOffset: (found) => this.findOffset(found),
@@ -320,17 +320,17 @@ export class ReplicationManager {
   /** The dataset is loaded: goes on with the history that its files name. */
   resume(): void {
     const { position, restored } = this.persistence;
-    const { seats } = this.parts.context;
-    if (position !== null || seats !== null || (restored.offset ?? 0) > 0)
+    const { groups } = this.parts.context;
+    if (position !== null || groups !== null || (restored.offset ?? 0) > 0)
       this.primary.keepBacklog();
     this.follower.source = restored.source;
     this.generations.restore(restored.generation);
-    const keys = this.seatStreams.map(({ key }) => key);
-    if (seats !== null) this.earlier.restore(restored.seats, keys);
-    for (const stream of this.seatStreams) stream.restore(restored.seats);
-    this.terms.restore(restored.seats);
+    const keys = this.groupStreams.map(({ key }) => key);
+    if (groups !== null) this.earlier.restore(restored.groups, keys);
+    for (const stream of this.groupStreams) stream.restore(restored.groups);
+    this.terms.restore(restored.groups);
     // Members of a quorum compare their data by elections, not by replication ids.
-    if (position !== null && seats === null) {
+    if (position !== null && groups === null) {
       this.changeHistory({ previousId: position.id, previousEnd: position.offset + 1 });
       this.follower.restored = position;
     }
@@ -413,17 +413,19 @@ export class ReplicationManager {
       lead: () => this.lead(),
     });
     rpcServer.on(FAIL_OVER, (order, answer) => answer(switchover.take(order)));
-    const { seats } = context;
-    if (seats === null) return switchover;
-    if (!seats.isDivided) this.terms.serveQuorum(seats);
-    this.wholeStream = seats.isDivided ? null : new WholeStream(files, this);
-    this.seatStreams = this.wholeStream ? [this.wholeStream] : openScopeStreams(files, seats, this);
-    serveSeats(files, rpcServer, this.seatStreams, this.durability, this.earlier);
+    const { groups } = context;
+    if (groups === null) return switchover;
+    if (!groups.isDivided) this.terms.serveQuorum(groups);
+    this.wholeStream = groups.isDivided ? null : new WholeStream(files, this);
+    this.groupStreams = this.wholeStream
+      ? [this.wholeStream]
+      : openScopeStreams(files, groups, this);
+    serveGroups(files, rpcServer, this.groupStreams, this.durability, this.earlier);
     return switchover;
   }
 
-  noteSeat(key: string, note: SeatNote): void {
-    this.primary.keepBacklog().notes!.noteSeat(key, note);
+  noteGroup(key: string, note: GroupNote): void {
+    this.primary.keepBacklog().notes!.noteGroup(key, note);
     this.earlier.noted(key);
   }
 
@@ -501,7 +503,7 @@ export class ReplicationManager {
     this.copies.closeAll();
     this.changeHistory({ primary: { ...place, state: "connect" }, primaryOwners: null });
     // CONFIG REWRITE must not write a directive that a member of a quorum refuses to start with.
-    if (context.seats === null && context.cluster === null)
+    if (context.groups === null && context.cluster === null)
       settings.publishConfig([{ name: "replicaof", text: `${place.host} ${place.port}` }]);
     context.log("notice", `REPLICAOF ${place.host}:${place.port} enabled`);
     const number = ++this.changes;

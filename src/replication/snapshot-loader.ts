@@ -48,7 +48,7 @@ export class SnapshotLoader {
 
   /** `id` names the history that the snapshot is of. */
   constructor(parts: JournalDeps, id: string, host: LoadHost) {
-    const { config, replication, seats, store } = parts.context;
+    const { config, replication, groups, store } = parts.context;
     this.parts = parts;
     this.host = host;
     const way = config.text("repl-diskless-load");
@@ -58,7 +58,7 @@ export class SnapshotLoader {
     this.staged = isBeside ? store.databases.map((db) => db.staged()) : [];
     // Redis serves only data of the same history meanwhile. A member of a quorum must stay able to
     // change its role, however slowly the snapshot comes.
-    this.reason = isBeside && (id === replication.id || seats !== null) ? ASYNC_LOADING : LOADING;
+    this.reason = isBeside && (id === replication.id || groups !== null) ? ASYNC_LOADING : LOADING;
     this.loader = new RdbLoader(store, {
       fact: (name, value) => {
         if (name === "repl-stream-db") this.database = Math.max(0, Number(value));

@@ -44,8 +44,8 @@ export function countReplicas(
     const has = ofFiles ? facts.syncedBy(row) : facts.appliedBy(row);
     if (state === "online" && has >= offset) count++;
   }
-  if (ofFiles || isWholeOnly || !context.seats?.isDivided) return count;
-  const members = context.seats.roster.members.length;
+  if (ofFiles || isWholeOnly || !context.groups?.isDivided) return count;
+  const members = context.groups.roster.members.length;
   for (let i = 0; i < members; i++) if (facts.appliedBy(REPLICAS_MAX + i) >= offset) count++;
   return count;
 }

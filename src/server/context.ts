@@ -25,8 +25,8 @@ import { portRow, threadOfRow } from "../observe/rows.ts";
 import type { SlowLog } from "../observe/slow-log.ts";
 import { Reply } from "../protocol/reply.ts";
 import { ClusterMap } from "../topology/cluster-map.ts";
+import { GroupMap } from "../topology/group-map.ts";
 import type { Router } from "../topology/redirect.ts";
-import { SeatMap } from "../topology/seat-map.ts";
 import type { Topology } from "../topology/slot-map.ts";
 import type { CommitPoint } from "./commit-point.ts";
 import { Gate } from "./dispatch/gate.ts";
@@ -87,7 +87,7 @@ export class ThreadContext implements Server {
   readonly cluster: ClusterMap | null;
   /** Whichever of the two there is. */
   readonly router: Router | null;
-  readonly seats: SeatMap | null;
+  readonly groups: GroupMap | null;
   readonly random: RandomSource;
   readonly facts: ServerFacts;
   readonly controlLog: ControlLog<ControlEntry>;
@@ -150,12 +150,12 @@ export class ThreadContext implements Server {
       : null;
     this.router = this.topology ?? this.cluster;
     const roster = rosterOf(parts.config);
-    const seats = roster === null ? null : new SeatMap(roster, parts.store.clock);
-    this.seats = seats;
-    if (seats !== null) {
+    const groups = roster === null ? null : new GroupMap(roster, parts.store.clock);
+    this.groups = groups;
+    if (groups !== null) {
       this.store.isForeign = (_slot, source, start, end) => {
-        const seat = seats.seatOf(source, start, end);
-        return !seats.view.rows[seat]!.isOpen || this.syncGuard.isGathering(seat);
+        const group = groups.groupOf(source, start, end);
+        return !groups.view.rows[group]!.isOpen || this.syncGuard.isGathering(group);
       };
     }
     this.random = parts.random;

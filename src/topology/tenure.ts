@@ -51,7 +51,9 @@ function isPast(clock: Clock, monotonicMs: number, unixMs: number): boolean {
 
 type Held = { readonly monotonicMs: number; readonly unixMs: number; lapseSeenMs: number | null };
 
-/** The main thread's side. Each lease is named by its holder: a seat, or a cluster node. */
+/**
+ * The main thread's side. Each lease is named by its holder: an election group, or a cluster node.
+ */
 export class Tenure {
   private readonly shared: Pick<SharedTenure, "countLoss" | "setEnd">;
   private readonly clock: Clock;

@@ -37,7 +37,7 @@ async function start(member: Member, words: Int32Array): Promise<Worker> {
   return new Worker(source, { eval: true, workerData: { index, options, words } });
 }
 
-test("the elections of all seats wait for a loading store that can start no thread", async (t) => {
+test("the elections of all groups wait for a loading store that can start no thread", async (t) => {
   let worker: Worker | undefined;
   t.after(() => worker?.terminate());
   // b is dialled by a, and dials c.
@@ -46,8 +46,8 @@ test("the elections of all seats wait for a loading store that can start no thre
   worker = await start(b, words);
   for (const other of [a, c]) {
     await other.start();
-    for (const seat of ["Quorum", "Scope 'billing:'"]) {
-      const text = `${seat}: waiting for b to finish loading`;
+    for (const group of ["Quorum", "Scope 'billing:'"]) {
+      const text = `${group}: waiting for b to finish loading`;
       await until(`${other.id} logs ${text}`, async () => other.server.output().includes(text));
     }
   }

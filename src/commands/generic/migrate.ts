@@ -111,14 +111,14 @@ class Migration {
    * over or to follow another, a deletion would not reach the next primary.
    */
   private mayMove({ buffer, slot }: Args): boolean {
-    const { cluster, replication, seats } = this.session.server;
+    const { cluster, replication, groups } = this.session.server;
     const { previousId, primary } = this.replication;
     const isPrimaryStill = replication.primary === null && replication.previousId === previousId;
     const isWritable =
       (primary !== null || isPrimaryStill) &&
       replication.failover === "no-failover" &&
       (cluster === null || cluster.takesWrites(slot[1]!)) &&
-      (seats === null || seats.mayWrite(seats.seatOf(buffer, 0, buffer.length)));
+      (groups === null || groups.mayWrite(groups.groupOf(buffer, 0, buffer.length)));
     if (!isWritable) this.error = DEMOTED;
     return isWritable;
   }

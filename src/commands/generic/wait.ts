@@ -76,7 +76,7 @@ export const WAIT: CommandSpec = {
     if (forMs === null) return;
     const wanted = { replicas, files: 0, ofFiles: false };
     waitFor(session, wanted, forMs, reply, (to, _files, count) =>
-      to.integer(session.server.seats?.vouchesFor(session) === false ? 0 : count),
+      to.integer(session.server.groups?.vouchesFor(session) === false ? 0 : count),
     );
   },
 };

@@ -1,7 +1,7 @@
 /** What the commands of a quorum have in common. */
 import type { Args } from "../../base/args.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import type { SeatMap } from "../../topology/seat-map.ts";
+import type { GroupMap } from "../../topology/group-map.ts";
 import { replyWhole } from "../generic/integer-arguments.ts";
 import type { Session } from "../session.ts";
 import type { SessionCommand } from "../spec.ts";
@@ -10,18 +10,18 @@ import type { QuorumAnswer, QuorumOrder, Shown } from "./host.ts";
 export const SINCE = "7.4.0";
 
 export function inQuorum(
-  run: (seats: SeatMap, reply: Reply, args: Args, session: Session) => void,
+  run: (groups: GroupMap, reply: Reply, args: Args, session: Session) => void,
 ): SessionCommand["run"] {
   return (session, args, reply) => {
-    const { seats } = session.server;
-    if (seats === null) reply.error("ERR This instance has quorum support disabled");
-    else run(seats, reply, args, session);
+    const { groups } = session.server;
+    if (groups === null) reply.error("ERR This instance has quorum support disabled");
+    else run(groups, reply, args, session);
   };
 }
 
 /** A command that the member answers; `read` gives the order, or an error. */
 export function askMember(read: (args: Args) => QuorumOrder | string): SessionCommand["run"] {
-  return inQuorum((_seats, reply, args, session) => {
+  return inQuorum((_groups, reply, args, session) => {
     const order = read(args);
     if (typeof order === "string") {
       reply.error(order);

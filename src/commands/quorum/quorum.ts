@@ -1,11 +1,11 @@
 /** QUORUM, and the section of INFO with the same lines. */
-import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
+import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
 import { helpCommand } from "../help.ts";
 import { field, type Section } from "../server/info/section.ts";
 import type { CommandSpec } from "../spec.ts";
 import { askMember, inQuorum, SINCE } from "./ask-member.ts";
 
-type Line = readonly [name: string, about: string, value: (seats: SeatMap) => string | number];
+type Line = readonly [name: string, about: string, value: (groups: GroupMap) => string | number];
 
 const LINES: readonly Line[] = [
   [
@@ -13,10 +13,10 @@ const LINES: readonly Line[] = [
     "`ok` while this member hears a majority, itself included; else `no-quorum`.",
     ({ roster, view }) => (2 * view.election.alive > roster.members.length ? "ok" : "no-quorum"),
   ],
-  ["quorum_epoch", "Grows with each election.", ({ view }) => view.rows[PRIMARY_SEAT]!.epoch],
+  ["quorum_epoch", "Grows with each election.", ({ view }) => view.rows[PRIMARY_GROUP]!.epoch],
   ["quorum_voted_for", "This member's vote in that epoch.", ({ view }) => view.election.votedFor],
   ["quorum_role", "`primary`, `replica` or `candidate`.", ({ view }) => view.election.role],
-  ["quorum_primary", "The last known primary.", ({ view }) => view.rows[PRIMARY_SEAT]!.owner],
+  ["quorum_primary", "The last known primary.", ({ view }) => view.rows[PRIMARY_GROUP]!.owner],
   ["quorum_members", "Members in `quorum-peers`.", ({ roster }) => roster.members.length],
   [
     "quorum_alive",
@@ -26,7 +26,7 @@ const LINES: readonly Line[] = [
   [
     "quorum_lease_ms_left",
     "How long this member may write without hearing from a majority again.",
-    (seats) => (seats.mayWrite(PRIMARY_SEAT) ? Math.ceil(seats.leaseLeftMs(PRIMARY_SEAT)) : 0),
+    (groups) => (groups.mayWrite(PRIMARY_GROUP) ? Math.ceil(groups.leaseLeftMs(PRIMARY_GROUP)) : 0),
   ],
   [
     "quorum_last_election_ms",
@@ -44,10 +44,10 @@ export const QUORUM_SECTION: Section = {
   title: "Quorum",
   names: ["quorum"],
   inDefault: true,
-  isShown: ({ server }) => server.seats !== null,
+  isShown: ({ server }) => server.groups !== null,
   about: "The election of the primary. Only with `quorum-peers`.",
   entries: LINES.map(([name, about, value]) =>
-    field(name, about, ({ server }) => value(server.seats!)),
+    field(name, about, ({ server }) => value(server.groups!)),
   ),
 };
 
@@ -68,8 +68,11 @@ export const QUORUM_SUBCOMMANDS: readonly CommandSpec[] = [
     flags: ["loading", "stale"],
     tips: ["nondeterministic_output"],
     locks: "none",
-    run: inQuorum((seats, reply) => {
-      reply.verbatim(LINES.map(([name, , value]) => `${name}:${value(seats)}\r\n`).join(""), "txt");
+    run: inQuorum((groups, reply) => {
+      reply.verbatim(
+        LINES.map(([name, , value]) => `${name}:${value(groups)}\r\n`).join(""),
+        "txt",
+      );
     }),
   },
   {

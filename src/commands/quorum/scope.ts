@@ -2,7 +2,7 @@
 import type { Args } from "../../base/args.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import type { SeatMap } from "../../topology/seat-map.ts";
+import type { GroupMap } from "../../topology/group-map.ts";
 import { int, opt, str, token } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { CommandSpec } from "../spec.ts";
@@ -32,20 +32,20 @@ function readMove(args: Args): MoveOrder | string {
   };
 }
 
-function list(seats: SeatMap, reply: Reply): void {
-  const all = seats.view.rows.map(({ writer, fallback, owner, epoch, state }, seat) => {
-    const { prefix } = seats.roster.seats[seat]!;
-    return { prefix, writer, fallback, owner, address: seats.addressOf(owner), epoch, state };
+function list(groups: GroupMap, reply: Reply): void {
+  const all = groups.view.rows.map(({ writer, fallback, owner, epoch, state }, group) => {
+    const { prefix } = groups.roster.groups[group]!;
+    return { prefix, writer, fallback, owner, address: groups.addressOf(owner), epoch, state };
   });
   replyAnswer(reply, { maps: all.filter(({ writer }) => writer !== "") });
 }
 
-function ownerOfKey(seats: SeatMap, reply: Reply, args: Args): void {
-  const seat = seats.seatOf(args.source(2), args.start[2]!, args.end[2]!);
-  const { prefix, writer } = seats.roster.seats[seat]!;
-  const { epoch, owner } = seats.view.rows[seat]!;
+function ownerOfKey(groups: GroupMap, reply: Reply, args: Args): void {
+  const group = groups.groupOf(args.source(2), args.start[2]!, args.end[2]!);
+  const { prefix, writer } = groups.roster.groups[group]!;
+  const { epoch, owner } = groups.view.rows[group]!;
   if (writer === "") reply.nil();
-  else replyShown(reply, { prefix, owner, address: seats.addressOf(owner), epoch });
+  else replyShown(reply, { prefix, owner, address: groups.addressOf(owner), epoch });
 }
 
 export const SCOPE_COMMANDS: readonly CommandSpec[] = [

@@ -1,6 +1,6 @@
 /** SENTINEL: the queries by which clients find the primary of a quorum. */
 import type { Reply } from "../../protocol/reply.ts";
-import { sentinelId } from "../../topology/seat-map.ts";
+import { sentinelId } from "../../topology/group-map.ts";
 import { str } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { CommandSpec } from "../spec.ts";
@@ -67,7 +67,7 @@ const QUERIES: readonly Query[] = [
 ];
 
 function subcommands({ about, names, summary, unknown, write }: Query): CommandSpec[] {
-  const run = inQuorum((_seats, reply, args, session) => {
+  const run = inQuorum((_groups, reply, args, session) => {
     const { config, services } = session.server;
     if (unknown !== null && args.text(2) !== config.text("quorum-name")) {
       unknown(reply);

@@ -51,11 +51,14 @@ function textOf(changes: readonly Change[], directive: string): string | undefin
   return changes.find(({ name }) => name === directive)?.text;
 }
 
-function syncRefusal({ config, seats, services }: Server, text: string | undefined): string | null {
+function syncRefusal(
+  { config, groups, services }: Server,
+  text: string | undefined,
+): string | null {
   if (text === undefined || text === config.text("min-sync-replicas")) return null;
   if (services.settings.isEmbedded)
     return "the calls of an embedded store cannot wait for replicas";
-  return seats === null ? null : "the members of a quorum take it at their start";
+  return groups === null ? null : "the members of a quorum take it at their start";
 }
 
 /** Why the changes cannot be made to this server, or null. */

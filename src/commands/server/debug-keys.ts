@@ -200,18 +200,18 @@ function addSample(db: Database, request: Args, prefix: string, n: number, size:
 
 /** In a quorum: why this member may not write one of the samples, or null. */
 function samplesRefusal(session: Session, prefix: string, count: number): string | null {
-  const { mustFinish, seats } = session.server;
-  if (seats === null || session.isApplying) return null;
+  const { mustFinish, groups } = session.server;
+  if (groups === null || session.isApplying) return null;
   // A scope's prefix may reach into the numbers, and is then the name of its first sample.
-  const firsts = seats.prefixes.map((one) =>
+  const firsts = groups.prefixes.map((one) =>
     Number(latin1(one, 0, one.length).slice(prefix.length + 1)),
   );
   // If 0 to 9 are each in a scope, so are all longer numbers.
   for (const n of [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, ...firsts]) {
     if (!Number.isInteger(n) || n < 0 || n >= count) continue;
     const key = latin1Bytes(`${prefix}:${n}`);
-    const seat = seats.seatOf(key, 0, key.length);
-    const refusal = seats.admit(seat, mustFinish);
+    const group = groups.groupOf(key, 0, key.length);
+    const refusal = groups.admit(group, mustFinish);
     if (refusal !== null) return refusal;
   }
   return null;

@@ -62,11 +62,11 @@ function readOrder(args: Args): FailoverOrder | string | null {
 }
 
 function begin(
-  { seats, services }: Server,
+  { groups, services }: Server,
   order: FailoverOrder | null,
   done: (answer: QuorumAnswer) => void,
 ): void {
-  if (seats === null)
+  if (groups === null)
     services.replication.failOver(order, (error) => done(error === null ? null : { error }));
   else if (order?.isForced && (order.to === null || order.timeoutMs === 0))
     done({ error: FAILOVER_ERRORS.force });
@@ -94,7 +94,7 @@ export const FAILOVER: CommandSpec = {
       return;
     }
     // EXEC cannot wait for another thread, so this thread's view decides there.
-    const isJudgedHere = server.seats === null || session.isNested;
+    const isJudgedHere = server.groups === null || session.isNested;
     const refusal = isJudgedHere ? failoverRefusal(server.replication, order) : null;
     if (refusal !== null) reply.error(refusal);
     else if (session.isNested) {

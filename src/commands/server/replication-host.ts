@@ -99,9 +99,11 @@ export type ReplicationView = {
   readonly primaryOwners: string | null;
   /** Writes wait while a FAILOVER runs. */
   readonly failover: FailoverState;
-  /** With scopes: seats whose keys are being copied here, and must not be read meanwhile. */
-  readonly tornSeats: readonly number[];
-  /** With scopes and `min-sync-replicas`: by seat. */
+  /**
+   * With scopes: election groups whose keys are being copied here, and must not be read meanwhile.
+   */
+  readonly tornGroups: readonly number[];
+  /** With scopes and `min-sync-replicas`: by election group. */
   readonly scopeStates: readonly ScopeState[];
   /** Of a member of a cluster or quorum: its position notes, with offsets that may be old. */
   readonly notes: string;
@@ -125,7 +127,7 @@ export function newReplicationView(id: string): ReplicationView {
     primary: null,
     primaryOwners: null,
     failover: "no-failover",
-    tornSeats: [],
+    tornGroups: [],
     scopeStates: [],
     notes: "",
   };

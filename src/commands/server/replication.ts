@@ -137,10 +137,10 @@ function attach(session: Session, wanted: WantedPart | null, reply: Reply): void
 
 /** Why this server cannot change places with a primary of this history, or null. */
 function promotionRefusal({ server }: Session, id: string): string | null {
-  const { cluster, replication, seats } = server;
+  const { cluster, replication, groups } = server;
   if (replication.primary === null) return "ERR PSYNC FAILOVER can't be sent to a master.";
   if (id !== replication.id) return "ERR PSYNC FAILOVER replid must match my replid.";
-  return cluster === null && seats === null
+  return cluster === null && groups === null
     ? null
     : "ERR PSYNC FAILOVER not allowed where elections decide.";
 }
@@ -184,7 +184,7 @@ function follow(session: Session, args: Args, reply: Reply): void {
     reply.error("ERR REPLICAOF not allowed in cluster mode.");
     return;
   }
-  if (session.server.seats !== null) {
+  if (session.server.groups !== null) {
     reply.error("ERR REPLICAOF not allowed with quorum-peers. Use FAILOVER.");
     return;
   }

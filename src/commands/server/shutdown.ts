@@ -81,14 +81,14 @@ export const SHUTDOWN: CommandSpec = {
       } else reply.error("ERR No shutdown in progress.");
       return;
     }
-    const { cluster, seats, services } = session.server;
+    const { cluster, groups, services } = session.server;
     const { persistence, process, running, settings } = services;
     // Without its listeners it would keep its lease, but have no followers.
-    if (settings.isEmbedded && seats !== null) {
+    if (settings.isEmbedded && groups !== null) {
       reply.error(EMBEDDED_MEMBER);
       return;
     }
-    if (shutdown.handsOver && cluster === null && seats === null) {
+    if (shutdown.handsOver && cluster === null && groups === null) {
       reply.error("ERR SHUTDOWN FAILOVER is only supported in cluster mode.");
       return;
     }

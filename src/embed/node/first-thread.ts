@@ -25,8 +25,8 @@ export class FirstThread {
 
   /** Whether a write must never be acknowledged without it. */
   get isRequired(): boolean {
-    const { config, seats } = this.handle.server.context;
-    return seats !== null || config.flag("appendonly");
+    const { config, groups } = this.handle.server.context;
+    return groups !== null || config.flag("appendonly");
   }
 
   /** For a synchronous write: waits until the replicas' sockets have all writes so far. */

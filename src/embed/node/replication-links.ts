@@ -39,7 +39,7 @@ export class ReplicationLinks {
   catchUp(): void {
     const { handle } = this;
     const { context, journal } = handle.server;
-    if (handle.row > 0 || (context.seats === null && context.replication.primary === null)) return;
+    if (handle.row > 0 || (context.groups === null && context.replication.primary === null)) return;
     let isOver = false;
     if (!handle.guarded(() => journal.ask(ALL_APPLIED, null, () => (isOver = true)))) return;
     const { clock } = context.store;
@@ -55,9 +55,9 @@ export class ReplicationLinks {
     const { context, dispatcher, settings } = this.handle.server;
     if (this.handle.row > 0) return;
     context.controlLog.take();
-    const { replication, seats, store } = context;
+    const { replication, groups, store } = context;
     const isFollowed = replication.primary === null && replication.replicas.length > 0;
-    if (seats === null && !isFollowed) return;
+    if (groups === null && !isFollowed) return;
     settings.setReason(CLOSING, true, IS_CLOSING);
     const soon = (run: () => void): void => this.life.world.soon(run);
     barrier({ store, locks: dispatcher.locks, isBlocking: true, soon }).afterInFlightWrites(

@@ -266,8 +266,8 @@ export class StoreNode {
    */
   afterCall(): string | null {
     const { context, persistence } = this.handle.server;
-    const losses = context.seats === null ? 0 : this.tenure.losses;
-    const hasLapsed = context.seats?.takeLapse();
+    const losses = context.groups === null ? 0 : this.tenure.losses;
+    const hasLapsed = context.groups?.takeLapse();
     if (!context.store.needsCommit) return this.afterRead();
     context.store.needsCommit = false;
     if (hasLapsed) return LAPSED;
@@ -278,7 +278,7 @@ export class StoreNode {
     let error: string | null = null;
     if (this.awaitsCommit) error = this.commit();
     else if (context.replication.replicas.length > 0) this.firstThread.awaitReplicas();
-    if (context.seats !== null && this.tenure.losses !== losses) return LAPSED;
+    if (context.groups !== null && this.tenure.losses !== losses) return LAPSED;
     if (error === null) this.turnIfDue();
     return error;
   }
@@ -372,7 +372,7 @@ export class StoreNode {
     const { hasRingReader } = members;
     const isOrphaned = ring !== null && !hasRingReader;
     const isLogged = context.config.flag("appendonly");
-    const isMember = context.seats !== null;
+    const isMember = context.groups !== null;
     if ((isLogged || (isOrphaned && isMember)) && (context.gate.reasons & LOG_FAILS) === 0)
       settings.setReason(LOG_FAILS, true, FIRST_CLOSED);
     if (!hasRingReader && context.replication.replicas.length > 0)
@@ -448,7 +448,7 @@ export class StoreNode {
     }
     if (problem !== null) throw new StoreError(`DATA The store could not be saved: ${problem}`);
     if (!endsJournal) return;
-    const endsWrites = isLogged || context.seats !== null;
+    const endsWrites = isLogged || context.groups !== null;
     // LOG_FAILS would also fail the calls that wait for the commit which follows.
     if (endsWrites) this.handle.work(() => settings.setReason(CLOSING, true, FIRST_CLOSED));
     // This lets the calls of other threads end, and gives the file and the replicas the rest.

@@ -3,11 +3,11 @@
  * once it has all that the term's primary began with. Until then it ranks as it did before, so what
  * a node adds to its log without a term, such as expiries, never raises its rank.
  */
-import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
+import { type GroupNote, keyOf } from "../../journal/position-notes.ts";
 
 export type DataTermHost = {
   logEnd(): number;
-  noteSeat(key: string, note: SeatNote): void;
+  noteGroup(key: string, note: GroupNote): void;
 };
 
 type Position = { readonly term: number; readonly offset: number };
@@ -26,7 +26,7 @@ export class DataTerm {
     this.host = host;
   }
 
-  restore(notes: ReadonlyMap<string, SeatNote>): void {
+  restore(notes: ReadonlyMap<string, GroupNote>): void {
     for (const [key, { extent, generation, next }] of notes) {
       if (typeof extent !== "number" || (generation === 0 && next === undefined)) continue;
       this.key = key;
@@ -66,7 +66,7 @@ export class DataTerm {
   private keep(before: Position, start: Position | null): void {
     this.before = before;
     this.start = start;
-    this.host.noteSeat(this.key, {
+    this.host.noteGroup(this.key, {
       generation: before.term,
       extent: before.offset,
       ...(start !== null && { next: { generation: start.term, offset: start.offset } }),

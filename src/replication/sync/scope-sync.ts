@@ -31,17 +31,17 @@ export class ScopeSync {
   /** A follower has come further, a scope has changed its state, or time has passed. */
   update(): void {
     const { context, ring, settings } = this.files;
-    const { replicationFacts: facts, seats } = context;
+    const { replicationFacts: facts, groups } = context;
     let fewest = Number.POSITIVE_INFINITY;
-    for (const [seat, scope] of this.scopes.entries()) {
+    for (const [group, scope] of this.scopes.entries()) {
       scope.countFollowers();
       // A scope that has just been given up takes no writes, and must not stop those of the others.
-      if (scope.syncState === "serving" && seats!.isOwn(seat))
+      if (scope.syncState === "serving" && groups!.isOwn(group))
         fewest = Math.min(fewest, scope.term!.good);
     }
     if (Number.isFinite(fewest)) facts.set("sync_replicas", fewest);
     const scopeStates = this.scopes.map(({ syncState }) => syncState);
-    if (scopeStates.some((state, seat) => state !== context.replication.scopeStates[seat])) {
+    if (scopeStates.some((state, group) => state !== context.replication.scopeStates[group])) {
       settings.changeReplication({ scopeStates });
       if (!scopeStates.includes("serving")) facts.set("sync_replicas", 0);
       for (let thread = 0; thread < context.threads; thread++) ring(thread);

@@ -14,7 +14,7 @@ import { Sieve } from "../filtered/sieve.ts";
 
 export type ScopeTermParts = {
   readonly files: JournalDeps;
-  readonly seat: number;
+  readonly group: number;
   readonly filter: Filter;
   journal(): Journal;
 };
@@ -41,16 +41,16 @@ export class ScopeTerm {
 
   /** `feedOf` finds the link of a member that follows this term. */
   count(feedOf: (id: string) => Feed | undefined): void {
-    const { files, seat } = this.parts;
+    const { files, group } = this.parts;
     const { syncGuard } = files.context;
-    const seats = files.context.seats!;
+    const groups = files.context.groups!;
     const offsets: number[] = [];
     this.good = 0;
-    if (seats.leaseLeftMs(seat) === 0) return;
-    for (const { id } of seats.roster.members) {
+    if (groups.leaseLeftMs(group) === 0) return;
+    for (const { id } of groups.roster.members) {
       const feed = feedOf(id);
       // A member that may have voted could acknowledge a write that its vote has not weighed.
-      if (feed === undefined || feed.acknowledged < 0 || !seats.hasPromiseOf(id, seat)) continue;
+      if (feed === undefined || feed.acknowledged < 0 || !groups.hasPromiseOf(id, group)) continue;
       offsets.push(feed.acknowledged);
       if (this.keepsUp(feed)) this.good++;
     }

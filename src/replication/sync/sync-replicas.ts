@@ -30,7 +30,7 @@ export class SyncReplicas {
   constructor(parts: JournalDeps, replicas: ReadonlyMap<number, Replica>) {
     this.parts = parts;
     this.replicas = replicas;
-    this.isElected = parts.context.cluster !== null || parts.context.seats !== null;
+    this.isElected = parts.context.cluster !== null || parts.context.groups !== null;
   }
 
   get term(): number {

@@ -3,10 +3,10 @@
  * promised, whether its data is intact, and the sets of replicas that it proposes as a primary.
  */
 import type { JournalDeps } from "../../journal/journal-deps.ts";
-import { isFlushedReplica, type SeatNote } from "../../journal/position-notes.ts";
+import { type GroupNote, isFlushedReplica } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { RpcServer } from "../../server/threads/rpc.ts";
-import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
+import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
 import type { Follower, FollowerTerms } from "../follower.ts";
 import type { SyncOffer } from "../handshake.ts";
 import type { Primary } from "../primary.ts";
@@ -65,15 +65,15 @@ export class Terms implements FollowerTerms {
   }
 
   /** For a member of a quorum, whose set is all other members. */
-  serveQuorum(seats: SeatMap): void {
+  serveQuorum(groups: GroupMap): void {
     const { replicationFacts: facts, syncGuard } = this.parts.context;
     const { primary } = this.host;
     const { syncReplicas } = primary;
-    const { members, self } = seats.roster;
+    const { members, self } = groups.roster;
     const others = members.filter((member) => member !== self).map(({ id }) => id);
     // A member that may have voted could acknowledge a write that its vote has not weighed.
     syncReplicas.isPromised = (id) =>
-      seats.leaseLeftMs(PRIMARY_SEAT) > 0 && seats.hasPromiseOf(id, PRIMARY_SEAT);
+      groups.leaseLeftMs(PRIMARY_GROUP) > 0 && groups.hasPromiseOf(id, PRIMARY_GROUP);
     syncReplicas.onProgress = () => {
       if (syncReplicas.term === 0 || syncReplicas.sets.length > 0) return;
       const set = { needed: syncGuard.needed, members: others };
@@ -83,7 +83,7 @@ export class Terms implements FollowerTerms {
     };
   }
 
-  restore(notes: ReadonlyMap<string, SeatNote>): void {
+  restore(notes: ReadonlyMap<string, GroupNote>): void {
     if (this.parts.context.cluster !== null) this.data.restore(notes);
     this.isRestored = true;
   }
@@ -93,9 +93,9 @@ export class Terms implements FollowerTerms {
   }
 
   get id(): string | null {
-    const { cluster, facts, seats, syncGuard } = this.parts.context;
+    const { cluster, facts, groups, syncGuard } = this.parts.context;
     if (syncGuard.needed === 0 && this.promised === 0) return null;
-    return cluster?.nodes[0]?.id ?? seats?.roster.self.id ?? facts.runId;
+    return cluster?.nodes[0]?.id ?? groups?.roster.self.id ?? facts.runId;
   }
 
   get promiseKey(): string {

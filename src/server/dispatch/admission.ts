@@ -24,12 +24,12 @@ import type { ThreadContext } from "../context.ts";
 import type { PauseGate } from "./care.ts";
 import type { Exec } from "./exec.ts";
 import { JOURNAL_FULL } from "./gate.ts";
+import { areFollowed, groupRefusal } from "./group-check.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import type { NestedCalls } from "./nested-calls.ts";
 import { DONE, PARKED, POSTPONED } from "./outcome.ts";
 import { refusalFor } from "./permissions.ts";
 import { redirectOfKeys, routingOf } from "./routing.ts";
-import { areFollowed, seatRefusal } from "./seat-check.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 import { FOLLOWED_KEYS, usesData } from "./sync-guard.ts";
 
@@ -116,7 +116,7 @@ export class Admission {
       // An owner learns only at the end of a FAILOVER where to send a write.
       const isUndecided =
         context.replication.failover === "failover-in-progress" &&
-        context.seats === null &&
+        context.groups === null &&
         session.node >= 0 &&
         session.isPausable;
       if (isUndecided && pause.holds(exec.flagBitsOf(session, command, flagBits))) return POSTPONED;
@@ -220,7 +220,7 @@ export class Admission {
       this.redirectToPrimary(session, command, bits) ??
       this.unelectedRefusal(session, command, args) ??
       context.gate.refusal(command, bits) ??
-      seatRefusal(context, session, command, args) ??
+      groupRefusal(context, session, command, args) ??
       this.syncRefusal(command, args, bits)
     );
   }
@@ -229,7 +229,7 @@ export class Admission {
   private unelectedRefusal(session: Session, command: Command, args: Args): string | null {
     const { context } = this.parts;
     const isAsked = context.syncGuard.isOn && !context.gate.isLoading;
-    return isAsked ? seatRefusal(context, session, command, args) : null;
+    return isAsked ? groupRefusal(context, session, command, args) : null;
   }
 
   private syncRefusal(command: Command, args: Args, bits: number): string | null {

@@ -30,6 +30,7 @@ import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Script, ScriptCaller, ScriptEngine } from "../scripts.ts";
 import { STALE } from "./gate.ts";
+import { groupRefusal } from "./group-check.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
@@ -37,7 +38,6 @@ import { refusalInScript } from "./permissions.ts";
 import { beginsWrites } from "./routing.ts";
 import type { RunningScript } from "./running-script.ts";
 import { SCRIPT_CROSSSLOT, ScriptKeys } from "./script-keys.ts";
-import { seatRefusal } from "./seat-check.ts";
 import type { Serving } from "./serving.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
@@ -296,7 +296,7 @@ export class ScriptCalls implements ScriptCaller {
     if (this.isReadOnly && (flagBits & FLAGS_CHANGING) !== 0) {
       return "ERR Write commands are not allowed from read-only scripts.";
     }
-    const misplaced = seatRefusal(this.parts.context, this.session!, command, args);
+    const misplaced = groupRefusal(this.parts.context, this.session!, command, args);
     if (misplaced !== null) return misplaced;
     if ((this.parts.context.gate.reasons & STALE) !== 0 && (flagBits & FLAG_STALE) === 0) {
       return "ERR Can not execute the command on a stale replica";

@@ -130,11 +130,11 @@ export class Serving {
   /** Why a waiter must not change the key in argument `i`, or null. */
   private refusal(i: number): string | null {
     const { args } = this;
-    const { gate, seats, syncGuard } = this.context;
+    const { gate, groups, syncGuard } = this.context;
     if ((gate.reasons & READONLY) !== 0) return DEMOTED;
-    if (seats === null) return null;
-    const seat = seats.seatOf(args.source(i), args.start[i]!, args.end[i]!);
-    return seats.mayWrite(seat) ? syncGuard.scopeRefusal(seat) : seats.refusal(seat);
+    if (groups === null) return null;
+    const group = groups.groupOf(args.source(i), args.start[i]!, args.end[i]!);
+    return groups.mayWrite(group) ? syncGuard.scopeRefusal(group) : groups.refusal(group);
   }
 
   private serve(db: Database, key: ReadyKey, p: number, held: number): number {

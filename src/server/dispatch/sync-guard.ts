@@ -11,14 +11,14 @@ import type { Config } from "../../config/config.ts";
 import type { Store } from "../../keyspace/store.ts";
 import type { ReplicationFacts } from "../../observe/replication-facts.ts";
 import type { ClusterMap } from "../../topology/cluster-map.ts";
-import { PRIMARY_SEAT, type SeatMap } from "../../topology/seat-map.ts";
+import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
 import type { CommitPoint } from "../commit-point.ts";
 
 type GuardContext = {
   readonly config: Config;
   readonly store: Store;
   readonly cluster: ClusterMap | null;
-  readonly seats: SeatMap | null;
+  readonly groups: GroupMap | null;
   readonly replication: ReplicationView;
   readonly replicationFacts: ReplicationFacts;
   readonly commitPoint: CommitPoint | null;
@@ -59,11 +59,11 @@ export class SyncGuard {
 
   /** The configuration or the role may have changed. */
   update(): void {
-    const { config, replication, seats, store } = this.context;
+    const { config, replication, groups, store } = this.context;
     const wasOn = this.isOn;
     this.needed = config.number("min-sync-replicas");
     this.isOn = this.needed > 0 && replication.primary === null;
-    this.hasScopes = this.isOn && seats?.isDivided === true;
+    this.hasScopes = this.isOn && groups?.isDivided === true;
     const isNew = !wasOn || replication.scopeStates !== this.scopeStates;
     if (this.isOn && isNew) this.onSinceMs = store.clock.monotonicMs();
     this.scopeStates = replication.scopeStates;
@@ -75,16 +75,16 @@ export class SyncGuard {
    * With scopes, they would count as unconfirmed writes in a hand-over.
    */
   get dropsMessages(): boolean {
-    if (this.hasScopes && this.scopeStates[PRIMARY_SEAT] !== "serving") return false;
-    return this.isOn && this.context.seats?.view.rows[PRIMARY_SEAT]?.isOpen === false;
+    if (this.hasScopes && this.scopeStates[PRIMARY_GROUP] !== "serving") return false;
+    return this.isOn && this.context.groups?.view.rows[PRIMARY_GROUP]?.isOpen === false;
   }
 
   /** No other node can have acknowledged a write that this one lacks. See also `scopeRefusal`. */
   get holdsLease(): boolean {
-    const { cluster, replicationFacts: facts, seats, store } = this.context;
-    if ((cluster === null && seats === null) || this.hasScopes) return true;
+    const { cluster, replicationFacts: facts, groups, store } = this.context;
+    if ((cluster === null && groups === null) || this.hasScopes) return true;
     if (store.clock.monotonicMs() >= facts.get("sync_lease_until")) return false;
-    return seats === null || seats.mayWrite(PRIMARY_SEAT);
+    return groups === null || groups.mayWrite(PRIMARY_GROUP);
   }
 
   /** A write would not be confirmed now. */
@@ -95,16 +95,16 @@ export class SyncGuard {
 
   get state(): string {
     if (!this.isOn) return "replica";
-    if (this.hasScopes) return this.stateOfScopes(this.context.seats!);
+    if (this.hasScopes) return this.stateOfScopes(this.context.groups!);
     if (this.context.replicationFacts.get("sync_replicas") < this.needed) return "no-replicas";
     return this.holdsLease ? "ok" : "no-lease";
   }
 
-  private stateOfScopes(seats: SeatMap): string {
-    const owned = [...seats.view.rows.keys()].filter((seat) => seats.isOwn(seat));
+  private stateOfScopes(groups: GroupMap): string {
+    const owned = [...groups.view.rows.keys()].filter((group) => groups.isOwn(group));
     if (owned.length === 0) return "replica";
-    if (owned.some((seat) => seats.leaseLeftMs(seat) === 0)) return "no-lease";
-    const isServing = owned.every((seat) => this.scopeStates[seat] === "serving");
+    if (owned.some((group) => groups.leaseLeftMs(group) === 0)) return "no-lease";
+    const isServing = owned.every((group) => this.scopeStates[group] === "serving");
     return isServing && !this.lacksReplicas ? "ok" : "no-replicas";
   }
 
@@ -119,28 +119,31 @@ export class SyncGuard {
 
   /** This elected primary lacks replicas, but will soon have them or be a replica itself. */
   get expectsReplicas(): boolean {
-    const { cluster, replicationFacts: facts, seats, store } = this.context;
-    if ((cluster === null && seats === null) || this.hasScopes || !this.lacksReplicas) return false;
+    const { cluster, replicationFacts: facts, groups, store } = this.context;
+    if ((cluster === null && groups === null) || this.hasScopes || !this.lacksReplicas)
+      return false;
     const sinceLossMs = store.clock.monotonicMs() - facts.get("sync_lost_at");
     return this.isNew || (cluster !== null && sinceLossMs < LOSS_MS);
   }
 
   /** The scope's changes would not wait for its followers yet, so its keys must not expire. */
-  isGathering(seat: number): boolean {
-    return this.scopeStates[seat] === "gathering";
+  isGathering(group: number): boolean {
+    return this.scopeStates[group] === "gathering";
   }
 
-  follows(seat: number): boolean {
-    return this.scopeStates[seat] === "following" && !this.context.seats!.isOwn(seat);
+  follows(group: number): boolean {
+    return this.scopeStates[group] === "following" && !this.context.groups!.isOwn(group);
   }
 
-  /** Why the keys of a seat must be neither read nor changed for clients now, or null. */
-  scopeRefusal(seat: number): string | null {
-    if (!this.hasScopes || this.follows(seat)) return null;
-    const seats = this.context.seats!;
-    const state = this.scopeStates[seat];
-    if (state === "serving" && seats.isOwn(seat))
-      return this.context.mustFinish || seats.leaseLeftMs(seat) > 0 ? null : UNCONFIRMED;
+  /**
+   * Why the keys of an election group must be neither read nor changed for clients now, or null.
+   */
+  scopeRefusal(group: number): string | null {
+    if (!this.hasScopes || this.follows(group)) return null;
+    const groups = this.context.groups!;
+    const state = this.scopeStates[group];
+    if (state === "serving" && groups.isOwn(group))
+      return this.context.mustFinish || groups.leaseLeftMs(group) > 0 ? null : UNCONFIRMED;
     // The election has decided, and the journal's thread is about to hear of it.
     const isOutdated = state === "serving" || state === "following";
     return isOutdated || this.isNew ? CHANGING_OWNER : UNCONFIRMED;

@@ -104,7 +104,7 @@ export class SessionOutput implements HeldTarget {
       if (this.awaited !== "commands in flight")
         this.awaited = this.held.isBehind ? "changes" : "nothing";
     }
-    if (server.seats?.takeLapse()) owner.destroy();
+    if (server.groups?.takeLapse()) owner.destroy();
     if (this.isGone) {
       reply.discard();
       return this.isClosed;

@@ -5,7 +5,7 @@ import type { ReplicationView } from "../../commands/server/replication-host.ts"
 import type { Change } from "../../config/config.ts";
 import type { HotKeyTracking } from "../../observe/hot-keys.ts";
 import type { ClusterRow } from "../../topology/cluster-map.ts";
-import type { SeatsView } from "../../topology/seat-map.ts";
+import type { GroupsView } from "../../topology/group-map.ts";
 
 /** A load in which all threads take part: see journal/load-queue.ts. */
 export type SharedLoad = {
@@ -48,7 +48,7 @@ export type ControlEntry =
   /** All nodes of the Redis Cluster, this one first. */
   | { kind: "cluster"; nodes: readonly ClusterRow[] }
   /** Who writes what among the members of a quorum. */
-  | { kind: "seats"; view: SeatsView }
+  | { kind: "groups"; view: GroupsView }
   /** This member has lost the primary's role, and its clients are to look for the new one. */
   | { kind: "close-clients" }
   /** Slots that this shard had, and another has now. */

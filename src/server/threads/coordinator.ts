@@ -21,7 +21,7 @@ export type Member = {
   whenSaved?(then: () => void): void;
 };
 
-export type MemberSeat = {
+export type MemberGroup = {
   readonly place: ClusterPlace;
   readonly shared: SharedState;
   readonly threads: ClusterThreads;
@@ -34,7 +34,7 @@ export type MemberPlan = BusPort & {
   readonly network: Network;
   /** Addresses of the bus port, if not those of `bind`. */
   readonly bind?: readonly string[];
-  open(seat: MemberSeat): Member;
+  open(group: MemberGroup): Member;
 };
 
 export type CoordinatorHost = {

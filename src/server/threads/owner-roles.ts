@@ -1,9 +1,10 @@
 /** Gives the shard owners of a process the role that replication and elections give the process. */
+
+import { PRIMARY_GROUP } from "../../topology/group-map.ts";
 import { siteOf } from "../../topology/owner-sites.ts";
-import { PRIMARY_SEAT } from "../../topology/seat-map.ts";
 import type { ThreadContext } from "../context.ts";
 
-export function updateOwnerRoles({ replication, seats, topology }: ThreadContext): void {
+export function updateOwnerRoles({ replication, groups, topology }: ThreadContext): void {
   if (topology === null) return;
   const { primary, primaryOwners, replicas } = replication;
   const owners = topology.nodes.length;
@@ -11,7 +12,7 @@ export function updateOwnerRoles({ replication, seats, topology }: ThreadContext
   const following = replicas
     .filter(({ state }) => state === "online")
     .flatMap((replica) => siteOf(replica.address, replica.owners, owners) ?? []);
-  const isElected = seats === null || seats.isDivided || seats.view.rows[PRIMARY_SEAT]!.isOpen;
+  const isElected = groups === null || groups.isDivided || groups.view.rows[PRIMARY_GROUP]!.isOpen;
   const isVacant = !isElected && (primary === null || primaryOwners === null);
   topology.setSites({ primary: site, replicas: site === null ? following : [null] }, isVacant);
 }

@@ -100,8 +100,8 @@ export class ThreadSettings implements SettingsHost {
       case "replication":
         this.replicationChanged(entry.changes);
         return;
-      case "seats":
-        context.seats!.view = entry.view;
+      case "groups":
+        context.groups!.view = entry.view;
         updateOwnerRoles(context);
         return;
       case "reason":
@@ -182,7 +182,7 @@ export class ThreadSettings implements SettingsHost {
       { kind: "cron-paused", on: this.isCronPaused },
       { kind: "debug-in-scripts", on: context.allowsDebugInScripts },
       { kind: "replication", changes: context.replication },
-      ...(context.seats === null ? [] : [{ kind: "seats" as const, view: context.seats.view }]),
+      ...(context.groups === null ? [] : [{ kind: "groups" as const, view: context.groups.view }]),
       { kind: "pause", nowMs, ...pause.state },
       { kind: "failover-pause", endMs: pause.heldUntilMs },
       { kind: "journal", ...this.persistence.attached() },
@@ -279,7 +279,7 @@ export class ThreadSettings implements SettingsHost {
       config.text("rdb-format") === "valkey9" ? VALKEY_VERSION : config.rdbWriteVersion;
     dispatcher.configure(config);
     dispatcher.memory.configure(config);
-    dispatcher.memory.admitsApplied = context.seats !== null;
+    dispatcher.memory.admitsApplied = context.groups !== null;
     for (const stats of context.ownRows().commandStats) stats.track(config.latencyTracking);
     clientMemory.setLimit(config.clientMemoryMax);
     this.careChanged();
@@ -305,14 +305,14 @@ export class ThreadSettings implements SettingsHost {
     const isRefusing =
       context.gate.reasons !== 0 ||
       (context.cluster?.isHeld ?? null) !== null ||
-      context.seats !== null;
+      context.groups !== null;
     const isObserved = monitors.isOn || dispatcher.hotKeys.active !== null;
     dispatcher.watch(pause.isOn || pause.isFrozen || isObserved || context.keepsKeys || isRefusing);
     if (isReplica) context.store.ownKeys ??= new OwnKeys(context.store, dispatcher.locks);
     else context.store.ownKeys = null;
     if (!pause.isOn) context.store.isHiding = context.keepsKeys;
     const isLoading = (context.gate.reasons & LOADING) !== 0;
-    dispatcher.memory.obeysApplied = isReplica || isLoading || context.seats !== null;
+    dispatcher.memory.obeysApplied = isReplica || isLoading || context.groups !== null;
     // Calls of an embedded store go on in a pause, so their limit does too.
     dispatcher.memory.isPaused =
       (pause.isOn && host.isBlocking !== true) ||

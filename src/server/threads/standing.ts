@@ -4,7 +4,7 @@ import {
   type ReplicationView,
 } from "../../commands/server/replication-host.ts";
 import type { ClusterRow } from "../../topology/cluster-map.ts";
-import type { SeatsView } from "../../topology/seat-map.ts";
+import type { GroupsView } from "../../topology/group-map.ts";
 import type { ControlEntry } from "./control-entry.ts";
 
 export class Standing {
@@ -12,14 +12,14 @@ export class Standing {
   /** Null outside a cluster. */
   nodes: readonly ClusterRow[] | null = null;
   /** Null outside a quorum. */
-  seats: SeatsView | null = null;
+  groups: GroupsView | null = null;
   /** The replies to writes wait for a file or for replicas. */
   hasJournal = false;
 
   note(entry: ControlEntry): void {
     if (entry.kind === "replication") this.replication = { ...this.replication, ...entry.changes };
     else if (entry.kind === "cluster") this.nodes = entry.nodes;
-    else if (entry.kind === "seats") this.seats = entry.view;
+    else if (entry.kind === "groups") this.groups = entry.view;
     else if (entry.kind === "journal") this.hasJournal = entry.ring !== null;
   }
 }

@@ -1,9 +1,9 @@
-/** A file with one record for each seat, by prefix: `elect.meta` and `scopes.meta`. */
+/** A file with one record for each group, by prefix: `elect.meta` and `scopes.meta`. */
 import type { Disk, Done } from "../env/disk.ts";
 import { saveFile } from "../env/save-file.ts";
 import { metaText, metaValues } from "../topology/meta-text.ts";
 
-export class SeatFile<Entry> {
+export class GroupFile<Entry> {
   private readonly disk: Disk;
   private readonly pathNow: () => string;
   /** Where it was last read or written. */

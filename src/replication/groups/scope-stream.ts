@@ -1,5 +1,5 @@
 /**
- * The keys of one seat on a member with scopes: written here, or followed by a filtered replica.
+ * The keys of one group on a member with scopes: written here, or followed by a filtered replica.
  * Offsets are those of the owner's log. An owner serves only followers that name its generation,
  * and closes their links before it follows anybody, so followed changes are never passed on.
  */
@@ -8,7 +8,7 @@ import type { Done } from "../../env/disk.ts";
 import type { Place } from "../../env/network.ts";
 import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
-import type { SeatNote } from "../../journal/position-notes.ts";
+import type { GroupNote } from "../../journal/position-notes.ts";
 import { hasKeys, setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";
 import type { Feed } from "../filtered/feed.ts";
@@ -16,8 +16,8 @@ import { choiceOf, type Position as LogPosition, type PrefixFilter } from "../fi
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
 import { ScopeTerm } from "../sync/scope-term.ts";
 import { CopyFile } from "./copy-file.ts";
+import type { DataOrder, GroupStream, Holding, Origin, Position } from "./group-data.ts";
 import type { ScopeSnapshots } from "./scope-snapshots.ts";
-import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-data.ts";
 
 /** After a hand-over, a follower has this long to get the last writes; else it copies anew. */
 const LINGER_MS = 250;
@@ -29,11 +29,11 @@ export type ScopeParts = {
   readonly copies: Copies;
   readonly snapshots: ScopeSnapshots;
   readonly self: string;
-  readonly seat: number;
+  readonly group: number;
   readonly prefix: string;
   readonly key: string;
   readonly filter: PrefixFilter;
-  noteSeat(key: string, note: SeatNote): void;
+  noteGroup(key: string, note: GroupNote): void;
   logEnd(): number;
   journal(): Journal;
   /** `isTorn`, `isLeading` or `syncState` may have changed. */
@@ -51,7 +51,7 @@ type Role =
   | { readonly kind: "leading"; readonly origin: Origin }
   | { readonly kind: "following"; readonly origin: Origin; readonly replica: FilteredReplica };
 
-export class ScopeStream implements SeatStream {
+export class ScopeStream implements GroupStream {
   readonly key: string;
   /** Null unless this member owns the scope with `min-sync-replicas`. */
   term: ScopeTerm | null = null;
@@ -74,7 +74,7 @@ export class ScopeStream implements SeatStream {
     this.copyFile = new CopyFile(parts.files, parts.journal, parts.key);
   }
 
-  restore(notes: ReadonlyMap<string, SeatNote>): void {
+  restore(notes: ReadonlyMap<string, GroupNote>): void {
     const { changed, files, logEnd } = this.parts;
     const note = notes.get(this.key);
     this.copyFile.removeUnfinished();
@@ -120,7 +120,7 @@ export class ScopeStream implements SeatStream {
     const extent = this.isLeading ? "log" : offset;
     this.unranked = "none";
     this.notedGeneration = generation;
-    this.parts.noteSeat(this.key, { generation, extent: this.isTorn ? "torn" : extent });
+    this.parts.noteGroup(this.key, { generation, extent: this.isTorn ? "torn" : extent });
   }
 
   get isLeading(): boolean {
@@ -131,7 +131,7 @@ export class ScopeStream implements SeatStream {
     return this.kept.at === null;
   }
 
-  /** True for the name of a follower of this seat in the generation that this member leads. */
+  /** True for the name of a follower of this group in the generation that this member leads. */
   private serves(name: string): boolean {
     const { role } = this;
     return role.kind === "leading" && name.endsWith(this.nameOf("", role.origin));
@@ -139,9 +139,9 @@ export class ScopeStream implements SeatStream {
 
   /** With `min-sync-replicas`, an owner that may have been replaced must not replace a copy. */
   admits(name: string): boolean {
-    const { files, seat } = this.parts;
-    const { seats, syncGuard } = files.context;
-    const isCurrent = this.term !== null && seats!.leaseLeftMs(seat) > 0;
+    const { files, group } = this.parts;
+    const { groups, syncGuard } = files.context;
+    const isCurrent = this.term !== null && groups!.leaseLeftMs(group) > 0;
     return this.serves(name) && (isCurrent || !syncGuard.hasScopes);
   }
 
@@ -247,7 +247,7 @@ export class ScopeStream implements SeatStream {
   }
 
   private nameOf(member: string, { start }: Origin): string {
-    return `${member}/${this.parts.seat}/${start.generation}`;
+    return `${member}/${this.parts.group}/${start.generation}`;
   }
 
   private get kept(): Kept {

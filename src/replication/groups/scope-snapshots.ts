@@ -57,7 +57,7 @@ export class ScopeSnapshots {
     const { config, replication } = context;
     if (config.text("save") === "" || config.text("dbfilename") === "") this.isDue = false;
     // Half a copy lasts as long as its scope has no owner, which must not hold up other scopes.
-    if (!this.isDue || replication.tornSeats.length > 0) {
+    if (!this.isDue || replication.tornGroups.length > 0) {
       this.release(changes);
       return;
     }
@@ -84,7 +84,7 @@ export class ScopeSnapshots {
   private mayWrite(): boolean {
     const { isFrozen, replication } = this.files.context;
     // Half a copy must not take the place of the whole one in the file.
-    const isTorn = replication.tornSeats.length > 0;
+    const isTorn = replication.tornGroups.length > 0;
     this.isDue ||= isTorn;
     return !isFrozen && !isTorn;
   }

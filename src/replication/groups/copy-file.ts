@@ -43,7 +43,7 @@ export class CopyFile {
   /** New files and calls of `release`; each cancels the removal that is pending. */
   private uses = 0;
 
-  /** `key` is that of the seat's note. */
+  /** `key` is that of the group's note. */
   constructor(files: JournalDeps, journal: () => Journal, key: string) {
     this.files = files;
     this.journal = journal;

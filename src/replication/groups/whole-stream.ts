@@ -1,15 +1,15 @@
 /**
- * The one seat of a quorum without scopes: the whole dataset, replicated by PSYNC. The data is of a
- * primary's generation once it is in that primary's history and has all that the primary began
+ * The one group of a quorum without scopes: the whole dataset, replicated by PSYNC. The data is of
+ * a primary's generation once it is in that primary's history and has all that the primary began
  * with. The id alone is not enough: a partial resync renames the history before it brings the
  * missing bytes, and such a member must not outvote one that has them.
  */
 import type { Place } from "../../env/network.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
-import type { SeatNote } from "../../journal/position-notes.ts";
+import type { GroupNote } from "../../journal/position-notes.ts";
 import { hasKeys } from "../../journal/set-aside.ts";
 import { WHOLE_KEY } from "./earlier-scopes.ts";
-import type { DataOrder, Holding, Origin, Position, SeatStream } from "./seat-data.ts";
+import type { DataOrder, GroupStream, Holding, Origin, Position } from "./group-data.ts";
 
 export type WholeHost = {
   readonly terms: {
@@ -28,16 +28,16 @@ export type WholeHost = {
   beginHistory(): void;
   /** The history of this id has all the data that is here. */
   containedIn(id: string): void;
-  noteSeat(key: string, note: SeatNote): void;
+  noteGroup(key: string, note: GroupNote): void;
 };
 
-export class WholeStream implements SeatStream {
+export class WholeStream implements GroupStream {
   readonly key: string = WHOLE_KEY;
   private readonly parts: JournalDeps;
   private readonly host: WholeHost;
   /** Of the last primary, which may be this member. */
   private origin: Origin | null = null;
-  private note: SeatNote = { generation: 0, extent: "log" };
+  private note: GroupNote = { generation: 0, extent: "log" };
   private unranked: Holding["unranked"] = "none";
 
   constructor(parts: JournalDeps, host: WholeHost) {
@@ -45,7 +45,7 @@ export class WholeStream implements SeatStream {
     this.host = host;
   }
 
-  restore(notes: ReadonlyMap<string, SeatNote>): void {
+  restore(notes: ReadonlyMap<string, GroupNote>): void {
     const note = notes.get(this.key);
     this.note = note ?? this.note;
     if (hasKeys(this.parts)) this.unranked = note === undefined ? "unnoted" : "foreign";
@@ -115,9 +115,9 @@ export class WholeStream implements SeatStream {
     this.keep({ generation: 0, extent: "log" });
   }
 
-  private keep(note: SeatNote): void {
+  private keep(note: GroupNote): void {
     this.note = note;
-    this.host.noteSeat(this.key, note);
+    this.host.noteGroup(this.key, note);
   }
 
   private position(): Position {

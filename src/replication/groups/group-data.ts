@@ -1,11 +1,11 @@
 /**
- * The data behind the seats of a quorum, on the thread that keeps the journal: carries out what the
- * elections decide, one order after another, and says how far each seat's data goes.
+ * The data behind the groups of a quorum, on the thread that keeps the journal: carries out what
+ * the elections decide, one order after another, and says how far each group's data goes.
  */
 
 import type { Place } from "../../env/network.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
-import type { SeatNote } from "../../journal/position-notes.ts";
+import type { GroupNote } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { RpcServer, Topic } from "../../server/threads/rpc.ts";
 import type { Durability } from "../durability.ts";
@@ -31,7 +31,7 @@ export type DataOrder =
   | { readonly kind: "follow"; readonly place: Place; readonly origin: Origin }
   /** This member has stopped being the owner. */
   | { readonly kind: "close" }
-  /** Stops following and deletes the seat's keys. */
+  /** Stops following and deletes the group's keys. */
   | { readonly kind: "drop" }
   /** Both change nothing; "settle" answers once every write that has begun is in the log. */
   | { readonly kind: "look" | "settle" }
@@ -71,16 +71,16 @@ export type Report = Holding & {
   readonly earlier: Parts | undefined;
 };
 
-export const SEAT_DATA: Topic<{ readonly seat: number; readonly order: DataOrder }, Report> = {
-  name: "seat-data",
+export const GROUP_DATA: Topic<{ readonly group: number; readonly order: DataOrder }, Report> = {
+  name: "group-data",
 };
 
-/** The replicated history of one seat's keys. */
-export type SeatStream = {
+/** The replicated history of one group's keys. */
+export type GroupStream = {
   /** Of its note in the files. */
   readonly key: string;
   /** The files are loaded, and had these notes. */
-  restore(notes: ReadonlyMap<string, SeatNote>): void;
+  restore(notes: ReadonlyMap<string, GroupNote>): void;
   holding(): Holding;
   /** It has received more than `holding` says, and cannot apply that at once. */
   readonly isHeldUp: boolean;
@@ -98,7 +98,12 @@ type Task = { readonly order: DataOrder; readonly done: (holding: Holding) => vo
 
 const RETRY_MS = 5;
 
-function work(parts: JournalDeps, earlier: EarlierScopes, stream: SeatStream, queue: Task[]): void {
+function work(
+  parts: JournalDeps,
+  earlier: EarlierScopes,
+  stream: GroupStream,
+  queue: Task[],
+): void {
   const { controlLog, gate } = parts.context;
   const unlessLoading = (run: () => void): void => {
     if ((gate.reasons & LOADING) === 0 && !earlier.isRecovering) run();
@@ -116,16 +121,16 @@ function work(parts: JournalDeps, earlier: EarlierScopes, stream: SeatStream, qu
   unlessLoading(() => (changesKeys ? earlier.retire(stream.key, run) : run()));
 }
 
-export function serveSeats(
+export function serveGroups(
   parts: JournalDeps,
   rpcServer: RpcServer,
-  streams: readonly SeatStream[],
+  streams: readonly GroupStream[],
   durability: Durability,
   earlier: EarlierScopes,
 ): void {
   const queues = streams.map((): Task[] => []);
-  rpcServer.on(SEAT_DATA, ({ seat, order }, answer) => {
-    const stream = streams[seat]!;
+  rpcServer.on(GROUP_DATA, ({ group, order }, answer) => {
+    const stream = streams[group]!;
     const done = (holding: Holding): void => {
       // Half a copy whose rest is already on this machine may turn out to be the best one.
       const isFinishing = earlier.isRecovering || (holding.isTorn && stream.isHeldUp);
@@ -140,6 +145,7 @@ export function serveSeats(
       durability.secure((problem) => done({ ...stream.holding(), isUnsafe: problem !== null }));
     else if (order.kind === "link")
       whenFollowed(parts, stream, order.limitMs, () => done(stream.holding()));
-    else if (queues[seat]!.push({ order, done }) === 1) work(parts, earlier, stream, queues[seat]!);
+    else if (queues[group]!.push({ order, done }) === 1)
+      work(parts, earlier, stream, queues[group]!);
   });
 }

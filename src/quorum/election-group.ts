@@ -1,46 +1,46 @@
 /**
- * One seat as this member sees it: runs its election, and makes the seat's data lead or follow as
- * the election decides. The seat opens for writes only when the data leads and a lease holds; it
+ * One group as this member sees it: runs its election, and makes the group's data lead or follow as
+ * the election decides. The group opens for writes only when the data leads and a lease holds; it
  * closes before the data follows anybody.
  */
 
 import { assert } from "../base/assert.ts";
-import type { ListedSeat, Roster } from "../config/roster.ts";
+import type { ListedGroup, Roster } from "../config/roster.ts";
 import type { Done } from "../env/disk.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
-import { OUTSIDE, type Parts } from "../replication/seats/earlier-scopes.ts";
-import { NOTHING } from "../replication/seats/position.ts";
-import type { DataOrder, Holding, Origin, Report } from "../replication/seats/seat-data.ts";
-import type { SeatRow } from "../topology/seat-map.ts";
+import { OUTSIDE, type Parts } from "../replication/groups/earlier-scopes.ts";
+import type { DataOrder, Holding, Origin, Report } from "../replication/groups/group-data.ts";
+import { NOTHING } from "../replication/groups/position.ts";
+import type { GroupRow } from "../topology/group-map.ts";
 import type { Tenure } from "../topology/tenure.ts";
 import type { Assignment } from "./assignment.ts";
 import { Election, type ElectionHost, type ElectionSettings, type Vote } from "./election.ts";
+import type { GroupFile } from "./group-file.ts";
 import type { LeaseEnd } from "./lease.ts";
 import { LoadingMembers } from "./loading-members.ts";
-import type { Position, SeatMessage } from "./message.ts";
-import type { SeatFile } from "./seat-file.ts";
+import type { GroupMessage, Position } from "./message.ts";
 import { formatParts, parseParts, Succession } from "./succession.ts";
 import { type Transfer, VOIDED } from "./transfer.ts";
 
 /** A record of `elect.meta`. The generation ranks data files that have no position notes. */
-export type SavedSeat = Vote & {
+export type SavedGroup = Vote & {
   readonly generation: number;
   readonly hasLed: boolean;
-  /** The seat has had an owner, so there may be data even if this member has none. */
+  /** The group has had an owner, so there may be data even if this member has none. */
   readonly wasOwned?: boolean;
   /** Its files have had position notes, so the offset in any without them is another server's. */
   readonly hadNotes?: boolean;
 };
 
-export type SeatParts = {
-  readonly listed: ListedSeat;
+export type GroupParts = {
+  readonly listed: ListedGroup;
   readonly roster: Roster;
   readonly settings: ElectionSettings;
   readonly assignment: Assignment;
-  readonly votes: SeatFile<SavedSeat>;
-  /** This seat's part of `SeatsView.leases`. */
+  readonly votes: GroupFile<SavedGroup>;
+  /** This group's part of `GroupsView.leases`. */
   readonly lease: Float64Array;
-  /** From where it has the members' promises for this seat. */
+  /** From where it has the members' promises for this group. */
   readonly promises: Float64Array;
   readonly tenure: Tenure;
   readonly clock: Clock;
@@ -53,26 +53,26 @@ export type SeatParts = {
   silentlyLoading(): string[];
   /** How long the others should wait for a slow command on this member. */
   delayLimitMs(): number;
-  send(to: string, message: SeatMessage): void;
+  send(to: string, message: GroupMessage): void;
   order(order: DataOrder, done: (report: Report) => void): void;
   /**
    * Makes writes wait until the result is called, or for so long. Null in an embedded store, whose
    * calls cannot wait for a follower: that links through the caller's event loop.
    */
   readonly pauseWrites: ((limitMs: number) => () => void) | null;
-  /** Tells every thread of the seat's row at once, if it has changed. */
+  /** Tells every thread of the group's row at once, if it has changed. */
   show(): void;
   log(text: string): void;
 };
 
-/** A seat stays closed this long for a first follower: writes would have one copy only. */
+/** A group stays closed this long for a first follower: writes would have one copy only. */
 const LINK_MS = 1000;
-/** A pause for that is shorter, as it holds up the member's other seats too. */
+/** A pause for that is shorter, as it holds up the member's other groups too. */
 const PAUSE_MS = 500;
-const NEW_SEAT: SavedSeat = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
+const NEW_GROUP: SavedGroup = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
 
-export class Seat implements ElectionHost {
-  readonly parts: SeatParts;
+export class ElectionGroup implements ElectionHost {
+  readonly parts: GroupParts;
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly election: Election;
@@ -80,7 +80,7 @@ export class Seat implements ElectionHost {
   transfer: Transfer | null = null;
   private stage: "closed" | "promoting" | "linking" | "promoted" | "open" = "closed";
   private promotions = 0;
-  private saved: SavedSeat;
+  private saved: SavedGroup;
   private known: Position = NOTHING;
   /** A member stands and votes only when its data is ready. */
   private data: Report["state"] = "loading";
@@ -105,22 +105,22 @@ export class Seat implements ElectionHost {
   private outdated = 0;
   /** The last write of an owner that resigned in favour of this member. */
   private final: Position | null = null;
-  /** A member that has owned the seat keeps following it. */
+  /** A member that has owned the group keeps following it. */
   private hasOwned = false;
   /** The target of a move follows while the owner keeps asking for its progress. */
   private guestUntilMs = 0;
   private isLooking = false;
 
-  constructor(parts: SeatParts) {
+  constructor(parts: GroupParts) {
     this.parts = parts;
     this.clock = parts.clock;
     this.random = parts.random;
-    this.saved = parts.votes.get(parts.listed.prefix) ?? NEW_SEAT;
+    this.saved = parts.votes.get(parts.listed.prefix) ?? NEW_GROUP;
     this.loading = new LoadingMembers(parts.clock, parts.settings.downAfterMs);
     this.election = new Election(parts.settings, this, this.saved);
   }
 
-  /** This member owns the seat, and no other can. */
+  /** This member owns the group, and no other can. */
   get isHeld(): boolean {
     return this.stage === "open" && this.election.lease.holds();
   }
@@ -133,14 +133,14 @@ export class Seat implements ElectionHost {
     return this.transfer?.isRunning === true;
   }
 
-  get row(): SeatRow {
+  get row(): GroupRow {
     const { election, stage, transfer } = this;
     const { assignment, settings } = this.parts;
     const { writer } = assignment;
     const owner = election.primary;
     const isArriving = election.isSucceeding || stage === "promoting" || stage === "promoted";
     const target = transfer?.target || (isArriving ? settings.id : "");
-    let state: SeatRow["state"] =
+    let state: GroupRow["state"] =
       writer === "" || owner === "" || owner === writer ? "stable" : "fallback";
     if (transfer?.isRunning) {
       if (transfer.plan.kind === "return") state = "returning";
@@ -165,7 +165,7 @@ export class Seat implements ElectionHost {
     this.logWait(succession?.missing ?? []);
     if (this.isLooking) return;
     this.isLooking = true;
-    const fetch = this.isPrimarySeat ? succession?.nextFetch(this.parts.votes.prefixes) : null;
+    const fetch = this.isPrimaryGroup ? succession?.nextFetch(this.parts.votes.prefixes) : null;
     this.order(fetch ?? { kind: "look" }, () => {
       this.isLooking = false;
     });
@@ -178,7 +178,7 @@ export class Seat implements ElectionHost {
     return this.data === "ready" && (isCurrent || !hasCopy);
   }
 
-  private get isPrimarySeat(): boolean {
+  private get isPrimaryGroup(): boolean {
     return this.parts.listed.prefix === "";
   }
 
@@ -205,7 +205,7 @@ export class Seat implements ElectionHost {
     this.waitText = text;
   }
 
-  private broadcast(message: SeatMessage): void {
+  private broadcast(message: GroupMessage): void {
     for (const id of this.parts.settings.others) this.send(id, message);
   }
 
@@ -214,7 +214,7 @@ export class Seat implements ElectionHost {
     if (move.epoch !== 0) this.broadcast({ ...move, verb: "WRITER" });
   }
 
-  heard(from: string, message: SeatMessage): void {
+  heard(from: string, message: GroupMessage): void {
     if (this.loading.heard(from, message)) return;
     switch (message.verb) {
       case "WRITER":
@@ -253,7 +253,7 @@ export class Seat implements ElectionHost {
     // The prefix was removed and has come back, and this member's files have missed both.
     const own = this.parts.primaryGeneration();
     const isBehind = own > 0 && own < (parts[OUTSIDE]?.generation ?? 0);
-    if (isBehind && !this.isPrimarySeat) this.outdated ||= this.known.generation;
+    if (isBehind && !this.isPrimaryGroup) this.outdated ||= this.known.generation;
   }
 
   /** A vote must weigh every write that this member has acknowledged. */
@@ -293,7 +293,7 @@ export class Seat implements ElectionHost {
       this.succession = null;
       return;
     }
-    // A member that does not follow this seat may have keys of it.
+    // A member that does not follow this group may have keys of it.
     if (this.succession === null && this.followed === 0) this.followed = -1;
     this.succession ??= new Succession(this.parts.roster, this, (id) => this.election.isAlive(id));
     this.succession.own = earlier;
@@ -301,18 +301,18 @@ export class Seat implements ElectionHost {
 
   private rank({ generation, offset, unranked }: Holding): Position {
     if (generation > 0) return generation === this.outdated ? NOTHING : { generation, offset };
-    if (this.succession !== null) return this.succession.rank(this.isPrimarySeat);
+    if (this.succession !== null) return this.succession.rank(this.isPrimaryGroup);
     if (unranked === "none") return NOTHING;
     const { roster } = this.parts;
     const { saved } = this;
     // A server that brings its files into a new quorum ranks before the empty members.
     if (unranked === "foreign" || saved.generation === 0) return { generation: 0, offset: 1 };
     // Files of an earlier release tell their offset only after a shutdown, and not for scopes.
-    const isKnown = roster.seats.length === 1 && offset > 0 && !saved.hadNotes;
+    const isKnown = roster.groups.length === 1 && offset > 0 && !saved.hadNotes;
     return { generation: saved.generation, offset: isKnown ? offset : saved.hasLed ? -1 : -2 };
   }
 
-  send(to: string, message: SeatMessage): void {
+  send(to: string, message: GroupMessage): void {
     this.parts.send(to, message);
   }
 
@@ -453,7 +453,7 @@ export class Seat implements ElectionHost {
     const owner = roster.members.find(({ id }) => id === this.reign?.owner);
     if (owner === undefined || owner === roster.self) return;
     const isWanted =
-      roster.seats.length === 1 ||
+      roster.groups.length === 1 ||
       roster.followed.includes(assignment.writer || owner.id) ||
       this.hasOwned ||
       this.isCandidate() ||
@@ -481,7 +481,7 @@ export class Seat implements ElectionHost {
     });
   }
 
-  private keep(changes: Partial<SavedSeat>, done: Done): void {
+  private keep(changes: Partial<SavedGroup>, done: Done): void {
     this.saved = { ...this.saved, ...changes };
     this.parts.votes.set(this.parts.listed.prefix, this.saved, done);
   }

@@ -1,13 +1,13 @@
 /**
- * What a member holds of the seats that it had before a prefix was added to `scopes` or removed.
- * The keys of a new seat, and those outside all scopes, have no history yet, so elections rank them
- * by these parts until the seat has a note of its own (see quorum/succession.ts).
+ * What a member holds of the groups that it had before a prefix was added to `scopes` or removed.
+ * The keys of a new group, and those outside all scopes, have no history yet, so elections rank
+ * them by these parts until the group has a note of its own (see quorum/succession.ts).
  */
 import type { Done } from "../../env/disk.ts";
 import type { Place } from "../../env/network.ts";
 import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
-import { keyOf, type SeatNote } from "../../journal/position-notes.ts";
+import { type GroupNote, keyOf } from "../../journal/position-notes.ts";
 import { setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";
 import { choiceOf, type PrefixFilter } from "../filtered/filter.ts";
@@ -16,7 +16,7 @@ import { CopyFile } from "./copy-file.ts";
 import { comparePositions, NOTHING, type Position } from "./position.ts";
 import type { ScopeSnapshots } from "./scope-snapshots.ts";
 
-/** `isRetired`: a new seat may have changed its keys, so it is neither served nor replaced. */
+/** `isRetired`: a new group may have changed its keys, so it is neither served nor replaced. */
 export type Part = Position & { readonly isRetired: boolean };
 /** By the key of an earlier scope, also one without a copy here, or `OUTSIDE`. */
 export type Parts = Readonly<Record<string, Part>>;
@@ -34,22 +34,22 @@ export type EarlierHost = {
   readonly snapshots: ScopeSnapshots;
   journal(): Journal;
   logEnd(): number;
-  noteSeat(key: string, note: SeatNote | null): void;
+  noteGroup(key: string, note: GroupNote | null): void;
 };
 
 /** The part of the keys outside all scopes, whose generations go on across changes. */
 export const OUTSIDE = "outside";
 /** The key of the note of an undivided dataset. */
 export const WHOLE_KEY: string = keyOf("");
-/** Begins the key of a note that must not describe a seat, should its prefix come back. */
+/** Begins the key of a note that must not describe a group, should its prefix come back. */
 const RETIRED = "old";
-/** Begins the key of a note which says only that a seat is not new: it may never get another. */
+/** Begins the key of a note which says only that a group is not new: it may never get another. */
 const KNOWN = "has";
-/** Like `KNOWN`, but the seat is still ranked by the earlier ones. */
+/** Like `KNOWN`, but the group is still ranked by the earlier ones. */
 const PENDING = "new";
 const MARKS = new RegExp(`^(${RETIRED}|${KNOWN}|${PENDING})+`);
-const EMPTY_NOTE: SeatNote = { generation: 0, extent: 0 };
-const TORN_NOTE: SeatNote = { generation: 0, extent: "torn" };
+const EMPTY_NOTE: GroupNote = { generation: 0, extent: 0 };
+const TORN_NOTE: GroupNote = { generation: 0, extent: "torn" };
 const FETCHER = "earlier/";
 
 export function scopeKey(prefix: string): string {
@@ -79,7 +79,7 @@ export class EarlierScopes {
   private readonly host: EarlierHost;
   /** By the key of their notes. */
   private readonly earlier: Map<string, Position> = new Map();
-  /** The keys of the new seats that have no note yet. */
+  /** The keys of the new groups that have no note yet. */
   private readonly unnoted: Set<string> = new Set();
   private readonly copyFiles: Map<string, CopyFile> = new Map();
   private recoveries = 0;
@@ -90,14 +90,14 @@ export class EarlierScopes {
     this.host = host;
   }
 
-  restore(notes: ReadonlyMap<string, SeatNote>, keys: readonly string[]): void {
+  restore(notes: ReadonlyMap<string, GroupNote>, keys: readonly string[]): void {
     const end = this.host.logEnd();
     for (const [key, { extent, generation, next }] of [...notes]) {
       if (keys.some((one) => [one, KNOWN + one, PENDING + one].includes(key))) continue;
       const offset = extent === "log" ? end : extent;
       const hasNext = next !== undefined && end >= next.offset;
       const latest = hasNext ? next.generation : generation;
-      // As a number, since other seats move the end of the log.
+      // As a number, since other groups move the end of the log.
       this.restorePart(key, offset === "torn" ? null : { generation: latest, offset });
     }
     // Keys that were copied or written under later prefixes have replaced what is retired.
@@ -108,7 +108,7 @@ export class EarlierScopes {
     for (const key of keys) {
       if (notes.has(key) || notes.has(KNOWN + key)) continue;
       if (isChanged || this.isRecovering) this.unnoted.add(key);
-      else this.host.noteSeat(KNOWN + key, EMPTY_NOTE);
+      else this.host.noteGroup(KNOWN + key, EMPTY_NOTE);
     }
     this.noted("");
   }
@@ -132,7 +132,7 @@ export class EarlierScopes {
   private recover(key: string, file: CopyFile): void {
     const drop = (dropped: Done, filter: PrefixFilter | null): void => {
       if (filter === null) dropped("the prefixes have changed");
-      else if (!this.earlier.has(key)) dropped("other seats have taken its keys over");
+      else if (!this.earlier.has(key)) dropped("other groups have taken its keys over");
       else this.host.copies.drop(filter, () => dropped(null));
     };
     this.keep(key, null);
@@ -155,7 +155,7 @@ export class EarlierScopes {
     this.copyFileOf(key).release(this.host.snapshots.outdated(saved));
   }
 
-  /** Undefined unless they rank the seat whose note has this key. */
+  /** Undefined unless they rank the group whose note has this key. */
   partsFor(key: string): Parts | undefined {
     if (this.earlier.size === 0 || !this.unnoted.has(key) || this.isRecovering) return undefined;
     const parts: Record<string, Part> = {};
@@ -189,7 +189,7 @@ export class EarlierScopes {
     const filter = filterOf(prefix);
     const isContained = own.generation === 0 || own.generation === position.generation;
     const replica = host.copies.follow({
-      ...{ place, filter, from: null, name: FETCHER + files.context.seats!.roster.self.id },
+      ...{ place, filter, from: null, name: FETCHER + files.context.groups!.roster.self.id },
       hasOldCopy: () => own.generation > 0,
       keepCopy: ({ pieces }, kept) =>
         this.copyFileOf(key).write({ ...position, filter }, pieces, kept),
@@ -212,9 +212,9 @@ export class EarlierScopes {
     else running.replica.stop(ended);
   }
 
-  /** Calls back once a seat may change keys of the earlier scopes. */
-  retire(seatKey: string, done: () => void): void {
-    if (!this.unnoted.has(seatKey) || !this.isUnchanged) {
+  /** Calls back once a group may change keys of the earlier scopes. */
+  retire(groupKey: string, done: () => void): void {
+    if (!this.unnoted.has(groupKey) || !this.isUnchanged) {
       done();
       return;
     }
@@ -225,25 +225,25 @@ export class EarlierScopes {
         this.keep(RETIRED + key, position);
         this.forget(key);
       }
-      for (const key of this.unnoted) this.host.noteSeat(PENDING + key, EMPTY_NOTE);
+      for (const key of this.unnoted) this.host.noteGroup(PENDING + key, EMPTY_NOTE);
       done();
     });
   }
 
-  /** A seat has a history of its own now. */
-  noted(seatKey: string): void {
-    this.unnoted.delete(seatKey);
+  /** A group has a history of its own now. */
+  noted(groupKey: string): void {
+    this.unnoted.delete(groupKey);
     if (this.unnoted.size === 0) for (const key of [...this.earlier.keys()]) this.forget(key);
   }
 
   private keep(key: string, position: Position | null): void {
     const note = position && { generation: position.generation, extent: position.offset };
     this.earlier.set(key, position ?? NOTHING);
-    this.host.noteSeat(key, note ?? TORN_NOTE);
+    this.host.noteGroup(key, note ?? TORN_NOTE);
   }
 
   private forget(key: string): void {
     this.earlier.delete(key);
-    this.host.noteSeat(key, null);
+    this.host.noteGroup(key, null);
   }
 }

@@ -10,12 +10,12 @@ import { hostAndPort, type Roster } from "../config/roster.ts";
 import type { Clock } from "../env/env.ts";
 import { SCOPES_MAX } from "../limits.ts";
 
-/** The seat of the keys outside all scopes. Its owner is the primary. */
-export const PRIMARY_SEAT = 0;
-/** Doubles per seat: the end of its lease by the monotonic clock, then by the wall clock. */
+/** The group of the keys outside all scopes. Its owner is the primary. */
+export const PRIMARY_GROUP = 0;
+/** Doubles per group: the end of its lease by the monotonic clock, then by the wall clock. */
 export const LEASE_DOUBLES = 2;
 
-export type SeatRow = {
+export type GroupRow = {
   /** Empty while none is known. */
   readonly owner: string;
   /** The member that should own the scope: as configured, or as moved. */
@@ -38,14 +38,14 @@ export type ElectionFacts = {
   readonly lastReason: string;
 };
 
-export type SeatsView = {
-  readonly rows: readonly SeatRow[];
+export type GroupsView = {
+  readonly rows: readonly GroupRow[];
   readonly election: ElectionFacts;
-  /** After those of the seats, for each seat and member: until when it has promised its vote. */
+  /** After those of the groups, for each group and member: until when it has promised its vote. */
   readonly leases: Float64Array;
 };
 
-const SEATS_MAX = SCOPES_MAX + 1;
+const GROUPS_MAX = SCOPES_MAX + 1;
 const READONLY = "READONLY You can't write against a read only replica.";
 const PRIMARY_FENCED = "NOREPLICAS primary lost quorum; writes fenced";
 const WRITER_FENCED = "NOREPLICAS scope writer lost quorum; writes fenced";
@@ -55,27 +55,27 @@ export function sentinelId(id: string): string {
   return sha1Hex(latin1Bytes(id));
 }
 
-export class SeatMap {
+export class GroupMap {
   readonly roster: Roster;
-  view: SeatsView;
+  view: GroupsView;
   private readonly clock: Clock;
   readonly prefixes: readonly Uint8Array[];
-  /** For writes whose replies have not left yet: the lease that ends first, and its seat or -1. */
-  private admittedSeat = -1;
+  /** For writes whose replies have not left yet: the lease that ends first, and its group or -1. */
+  private admittedGroup = -1;
   private admittedUntilMs = 0;
   private admittedUntilUnixMs = 0;
-  /** By session: epoch * SEATS_MAX + seat of its last write. */
+  /** By session: epoch * GROUPS_MAX + group of its last write. */
   private readonly lastWrites = new WeakMap<object, number>();
 
   constructor(roster: Roster, clock: Clock) {
     this.roster = roster;
     this.clock = clock;
-    this.prefixes = roster.seats.map(({ prefix }) => latin1Bytes(prefix));
+    this.prefixes = roster.groups.map(({ prefix }) => latin1Bytes(prefix));
     const vacant = { owner: "", epoch: 0, state: "stable", isOpen: false, target: "" } as const;
     this.view = {
-      rows: roster.seats.map(({ fallback, writer }) => ({ ...vacant, fallback, writer })),
+      rows: roster.groups.map(({ fallback, writer }) => ({ ...vacant, fallback, writer })),
       election: { role: "replica", votedFor: "", alive: 1, lastElectionMs: 0, lastReason: "" },
-      leases: new Float64Array(roster.seats.length * LEASE_DOUBLES),
+      leases: new Float64Array(roster.groups.length * LEASE_DOUBLES),
     };
   }
 
@@ -84,14 +84,14 @@ export class SeatMap {
     return this.prefixes.length > 1;
   }
 
-  seatOf(source: Uint8Array, start: number, end: number): number {
+  groupOf(source: Uint8Array, start: number, end: number): number {
     const { prefixes } = this;
-    for (let seat = 1; seat < prefixes.length; seat++) {
-      const prefix = prefixes[seat]!;
+    for (let group = 1; group < prefixes.length; group++) {
+      const prefix = prefixes[group]!;
       const last = start + prefix.length;
-      if (last <= end && equalBytes(source, start, last, prefix, 0, prefix.length)) return seat;
+      if (last <= end && equalBytes(source, start, last, prefix, 0, prefix.length)) return group;
     }
-    return PRIMARY_SEAT;
+    return PRIMARY_GROUP;
   }
 
   /** The client address of a member; empty for an unknown one. */
@@ -100,9 +100,9 @@ export class SeatMap {
     return member === undefined ? "" : hostAndPort(member.host, member.port);
   }
 
-  leaseLeftMs(seat: number): number {
+  leaseLeftMs(group: number): number {
     const { leases } = this.view;
-    const at = seat * LEASE_DOUBLES;
+    const at = group * LEASE_DOUBLES;
     return this.leftMs(leases[at]!, leases[at + 1]!);
   }
 
@@ -111,43 +111,43 @@ export class SeatMap {
     return Math.max(0, Math.min(monotonicMs - clock.monotonicMs(), unixMs - clock.unixMs));
   }
 
-  /** On a seat's owner with `min-sync-replicas`: the member votes for nobody else now. */
-  hasPromiseOf(id: string, seat: number): boolean {
-    const { members, seats } = this.roster;
+  /** On a group's owner with `min-sync-replicas`: the member votes for nobody else now. */
+  hasPromiseOf(id: string, group: number): boolean {
+    const { members, groups } = this.roster;
     const index = members.findIndex((member) => member.id === id);
-    const first = seats.length * LEASE_DOUBLES + seat * members.length;
+    const first = groups.length * LEASE_DOUBLES + group * members.length;
     const endMs = index < 0 ? 0 : this.view.leases[first + index];
     return this.clock.monotonicMs() < (endMs ?? 0);
   }
 
-  isOwn(seat: number): boolean {
-    return this.view.rows[seat]!.owner === this.roster.self.id;
+  isOwn(group: number): boolean {
+    return this.view.rows[group]!.owner === this.roster.self.id;
   }
 
-  mayWrite(seat: number): boolean {
-    return this.view.rows[seat]!.isOpen && this.leaseLeftMs(seat) > 0;
+  mayWrite(group: number): boolean {
+    return this.view.rows[group]!.isOpen && this.leaseLeftMs(group) > 0;
   }
 
   /**
-   * Null lets a client write keys of this seat now; else the error to answer with. What must finish
-   * needs no lease, but is not acknowledged without one: see `takeLapse`.
+   * Null lets a client write keys of this group now; else the error to answer with. What must
+   * finish needs no lease, but is not acknowledged without one: see `takeLapse`.
    */
-  admit(seat: number, mustFinish = false): string | null {
+  admit(group: number, mustFinish = false): string | null {
     const { leases, rows } = this.view;
-    const untilMs = leases[seat * LEASE_DOUBLES]!;
-    const untilUnixMs = leases[seat * LEASE_DOUBLES + 1]!;
+    const untilMs = leases[group * LEASE_DOUBLES]!;
+    const untilUnixMs = leases[group * LEASE_DOUBLES + 1]!;
     const hasEnded = !mustFinish && this.leftMs(untilMs, untilUnixMs) === 0;
-    if (!rows[seat]!.isOpen || hasEnded) return this.refusal(seat);
-    if (this.admittedSeat < 0 || untilMs < this.admittedUntilMs) {
-      this.admittedSeat = seat;
+    if (!rows[group]!.isOpen || hasEnded) return this.refusal(group);
+    if (this.admittedGroup < 0 || untilMs < this.admittedUntilMs) {
+      this.admittedGroup = group;
       this.admittedUntilMs = untilMs;
       this.admittedUntilUnixMs = untilUnixMs;
     }
     return null;
   }
 
-  noteWrite(session: object, seat: number): void {
-    this.lastWrites.set(session, this.view.rows[seat]!.epoch * SEATS_MAX + seat);
+  noteWrite(session: object, group: number): void {
+    this.lastWrites.set(session, this.view.rows[group]!.epoch * GROUPS_MAX + group);
   }
 
   /**
@@ -157,13 +157,13 @@ export class SeatMap {
     const { rows } = this.view;
     const last = this.lastWrites.get(session);
     if (last === undefined) return rows.some(({ isOpen }) => isOpen);
-    const { epoch, owner } = rows[last % SEATS_MAX]!;
-    return owner === this.roster.self.id && epoch === Math.floor(last / SEATS_MAX);
+    const { epoch, owner } = rows[last % GROUPS_MAX]!;
+    return owner === this.roster.self.id && epoch === Math.floor(last / GROUPS_MAX);
   }
 
   /** The error for a write that this member may not take. */
-  refusal(seat: number): string {
-    const { target, isOpen, owner, writer } = this.view.rows[seat]!;
+  refusal(group: number): string {
+    const { target, isOpen, owner, writer } = this.view.rows[group]!;
     if (writer === "") return isOpen ? PRIMARY_FENCED : READONLY;
     if (target !== "") return `QUIESCED migrating to ${this.addressOf(target)}`;
     const current = owner || writer;
@@ -176,11 +176,11 @@ export class SeatMap {
    * Another member may be the writer already, so the caller must not acknowledge those writes.
    */
   takeLapse(): boolean {
-    const seat = this.admittedSeat;
-    if (seat < 0) return false;
-    this.admittedSeat = -1;
+    const group = this.admittedGroup;
+    if (group < 0) return false;
+    this.admittedGroup = -1;
     this.clock.refresh();
     const leftMs = this.leftMs(this.admittedUntilMs, this.admittedUntilUnixMs);
-    return leftMs === 0 && this.leaseLeftMs(seat) === 0;
+    return leftMs === 0 && this.leaseLeftMs(group) === 0;
   }
 }
