@@ -191,8 +191,8 @@ test("a stored library that wants a later Redis names the directive that makes i
 test("a stored library may read Valkey's constants", () => {
   const { restart, server } = single({ appendonly: "no" });
   const library = `#!lua name=valkey
-    local facts = { server.SERVER_NAME, server.VALKEY_VERSION, redis.VALKEY_VERSION_NUM }
-    server.register_function('f', function() return facts end)`;
+    local auxFields = { server.SERVER_NAME, server.VALKEY_VERSION, redis.VALKEY_VERSION_NUM }
+    server.register_function('f', function() return auxFields end)`;
   assert.equal(loadLibrary(server.node!.servers[0]!.context, Buffer.from(library)), null);
   server.ask("SAVE");
   restart();

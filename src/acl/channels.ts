@@ -1,6 +1,6 @@
 /** Which arguments of a request are channels. */
 import type { Args } from "../base/args.ts";
-import type { CommandFacts } from "../commands/catalog.ts";
+import type { CommandInfo } from "../commands/catalog.ts";
 
 export type ChannelRange = {
   readonly at: number;
@@ -11,7 +11,7 @@ export type ChannelRange = {
 const NONE: ChannelRange = { at: 0, end: 0, isPattern: false };
 
 /** Leaving a channel is free. */
-export function channelsOf({ name }: CommandFacts, args: Args): ChannelRange {
+export function channelsOf({ name }: CommandInfo, args: Args): ChannelRange {
   switch (name) {
     case "publish":
     case "spublish":

@@ -6,7 +6,7 @@ import type { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import { globMatch } from "../base/glob.ts";
 import { hasWhitespaceOrNul, stripEnd } from "../base/text.ts";
-import type { CommandCatalog, CommandFacts } from "../commands/catalog.ts";
+import type { CommandCatalog, CommandInfo } from "../commands/catalog.ts";
 import { categoryBit, FLAG_NO_AUTH } from "../commands/flags.ts";
 import { KEY_ACCESS, KEY_CHANGES, type KeyList } from "../commands/key-specs.ts";
 import { channelsOf } from "./channels.ts";
@@ -146,7 +146,7 @@ export class Selector {
     return null;
   }
 
-  private set(command: CommandFacts, isAllowed: boolean): void {
+  private set(command: CommandInfo, isAllowed: boolean): void {
     this.allowed[command.id] = isAllowed ? 1 : 0;
     this.firstArguments.delete(command.id);
     for (const sub of command.subcommands.values()) this.set(sub, isAllowed);
@@ -164,7 +164,7 @@ export class Selector {
   }
 
   /** What of a request is not allowed, or null. Its keys are in `keys`. */
-  deny(command: CommandFacts, args: Args, keys: KeyList): Denial | null {
+  deny(command: CommandInfo, args: Args, keys: KeyList): Denial | null {
     if (!this.isCommandAllowed(command, args))
       return { kind: "command", object: command.name, at: 0 };
     if (!this.hasAllKeys) {
@@ -184,7 +184,7 @@ export class Selector {
     return null;
   }
 
-  private isCommandAllowed(command: CommandFacts, args: Args): boolean {
+  private isCommandAllowed(command: CommandInfo, args: Args): boolean {
     if (this.hasAllCommands || (command.flagBits & FLAG_NO_AUTH) !== 0) return true;
     if (this.allowed[command.id] === 1) return true;
     const first = args.count > 1 ? args.lower(1) : "";

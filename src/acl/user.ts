@@ -1,7 +1,7 @@
 /** A user: whether and how it may log in, and what it may do then. */
 import type { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
-import type { CommandCatalog, CommandFacts } from "../commands/catalog.ts";
+import type { CommandCatalog, CommandInfo } from "../commands/catalog.ts";
 import type { KeyList } from "../commands/key-specs.ts";
 import { sha256Hex } from "../env/sha256.ts";
 import { type Denial, gotFurther, Selector } from "./selector.ts";
@@ -135,7 +135,7 @@ export class User {
   }
 
   /** What of a request no selector allows: of the one that allows most of it. */
-  deny(command: CommandFacts, args: Args, keys: KeyList): Denial | null {
+  deny(command: CommandInfo, args: Args, keys: KeyList): Denial | null {
     let found: Denial | null = null;
     for (const selector of this.selectors) {
       const denial = selector.deny(command, args, keys);

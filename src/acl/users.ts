@@ -5,10 +5,10 @@
 
 import type { Args } from "../base/args.ts";
 import { splitOnWhitespace, withoutByteOrderMark } from "../base/text.ts";
-import type { CommandCatalog, CommandFacts } from "../commands/catalog.ts";
+import type { CommandCatalog, CommandInfo } from "../commands/catalog.ts";
 import { DEFAULT_USER } from "../commands/connection/client-names.ts";
 import { KeyList } from "../commands/key-specs.ts";
-import type { SessionUser, UserFacts, UsersHost } from "../commands/server/host.ts";
+import type { SessionUser, UserInfo, UsersHost } from "../commands/server/host.ts";
 import type { Config } from "../config/config.ts";
 import { splitWords } from "../config/quoting.ts";
 import { userLine } from "../config/special-types.ts";
@@ -111,7 +111,7 @@ export class Users implements UsersHost {
     return this.names().map((name) => this.find(name)!.describe());
   }
 
-  facts(name: string): UserFacts | null {
+  info(name: string): UserInfo | null {
     const user = this.find(name);
     if (user === null) return null;
     const selectors = user.selectors.map(({ channelRules, commandRules, keyRules }) => ({
@@ -128,7 +128,7 @@ export class Users implements UsersHost {
   }
 
   /** What of a request a user may not do, or null. */
-  deny(user: User, command: CommandFacts, args: Args): Denial | null {
+  deny(user: User, command: CommandInfo, args: Args): Denial | null {
     const { keys } = this;
     keys.clear();
     if (command.hasKeys) command.keyPositions(args, keys);
@@ -219,7 +219,7 @@ export class Users implements UsersHost {
           `information: ${wrong}`;
   }
 
-  dryRun(name: string, command: CommandFacts, args: Args): string | null {
+  dryRun(name: string, command: CommandInfo, args: Args): string | null {
     const user = this.find(name)!;
     const denial = this.deny(user, command, args);
     if (denial === null) return null;

@@ -174,8 +174,8 @@ export class Figures {
     return this.view.files;
   }
 
-  get replicationFacts(): ThreadView["replicationFacts"] {
-    return this.view.replicationFacts;
+  get replicationStatus(): ThreadView["replicationStatus"] {
+    return this.view.replicationStatus;
   }
 
   get slowLog(): SlowLog {

@@ -16,10 +16,10 @@ function gauge(name: string, help: string, value: Value): Metric {
   });
 }
 
-function readReplicas({ replicationFacts, source }: Figures, emit: Emit): void {
+function readReplicas({ replicationStatus, source }: Figures, emit: Emit): void {
   for (const { address, port, state, name, row } of source.standing.replication.replicas) {
     const labels = { slave_ip: address, slave_port: port, slave_state: state, name };
-    emit(labels, replicationFacts.shownOffset(row));
+    emit(labels, replicationStatus.shownOffset(row));
   }
 }
 
@@ -28,10 +28,10 @@ function isClusterUp({ control, source }: Figures): boolean {
 }
 
 /** "syncing" on a replica that has never had the data of its primary, else null. */
-export function lacksFirstSync({ replicationFacts, source }: Figures): string | null {
+export function lacksFirstSync({ replicationStatus, source }: Figures): string | null {
   const { primary } = source.standing.replication;
   const hasCopy = primary === null || primary.state === "connected";
-  return hasCopy || replicationFacts.get("has_primary_data") !== 0 ? null : "syncing";
+  return hasCopy || replicationStatus.get("has_primary_data") !== 0 ? null : "syncing";
 }
 
 /** Why the server has no current data to serve, or null. */
@@ -72,7 +72,7 @@ export const STANDING_ROWS: readonly Metric[] = [
   gauge(
     "master_repl_offset",
     "Bytes of changes in the history of the data.",
-    (_, { replicationFacts }) => replicationFacts.get("log_end"),
+    (_, { replicationStatus }) => replicationStatus.get("log_end"),
   ),
   gauge(
     "connected_slaves",
@@ -94,9 +94,9 @@ export const STANDING_ROWS: readonly Metric[] = [
   gauge(
     "sync_replicas",
     "On a primary with min-sync-replicas: the replicas that count for it.",
-    ({ replication }, { replicationFacts, source }) =>
+    ({ replication }, { replicationStatus, source }) =>
       takesWrites(replication) && source.config.number("min-sync-replicas") > 0
-        ? replicationFacts.get("sync_replicas")
+        ? replicationStatus.get("sync_replicas")
         : null,
   ),
   gauge(

@@ -1,5 +1,5 @@
 /** What this node's data counts for in an election. */
-import type { ReplicationFacts } from "../observe/replication-facts.ts";
+import type { ReplicationStatus } from "../observe/replication-status.ts";
 import { numberOf } from "../replication/generation.ts";
 import type { Restored } from "../replication/replication-manager.ts";
 import type { Rank } from "./state/rank.ts";
@@ -18,35 +18,35 @@ export class DataRank {
   private endOffset: number | undefined;
   private hasEnded = false;
   private readonly view: View;
-  private readonly facts: ReplicationFacts;
+  private readonly status: ReplicationStatus;
 
-  constructor(view: View, facts: ReplicationFacts, finalOffset: number | undefined) {
+  constructor(view: View, status: ReplicationStatus, finalOffset: number | undefined) {
     this.view = view;
-    this.facts = facts;
+    this.status = status;
     this.endOffset = finalOffset;
   }
 
   get rank(): Rank {
-    const { facts } = this;
+    const { status } = this;
     const { myself } = this.view;
     // Keys that expire meanwhile move the log on, and bring back no write that the files lack.
-    const offset = this.isRecovering ? (this.restored?.offset ?? 0) : facts.get("log_end");
-    const shard = facts.get("generation_shard");
+    const offset = this.isRecovering ? (this.restored?.offset ?? 0) : status.get("log_end");
+    const shard = status.get("generation_shard");
     // A replica's data may be of the shard that it was in before.
-    const isFromPrimary = this.roleChanges === 0 && facts.get("has_primary_data") !== 0;
+    const isFromPrimary = this.roleChanges === 0 && status.get("has_primary_data") !== 0;
     const isOfShard = isFromPrimary || shard === numberOf(myself.shardId);
     if (myself.isReplica && (shard === 0 || !isOfShard || this.isFlushed)) return NOTHING;
     const foreignId = this.restored?.foreignId ?? null;
     if (shard === 0 && foreignId !== null)
       return { generation: [myself.configEpoch, LATEST_MS, numberOf(foreignId)], offset };
-    const epoch = facts.get("generation_epoch");
-    const ms = facts.get("generation_ms");
-    return { generation: [epoch, ms, facts.get("generation_history")], offset };
+    const epoch = status.get("generation_epoch");
+    const ms = status.get("generation_ms");
+    return { generation: [epoch, ms, status.get("generation_history")], offset };
   }
 
   /** Of a replica: one of its own clients has flushed it since its last full sync. */
   get isFlushed(): boolean {
-    return this.facts.get("was_flushed") !== 0;
+    return this.status.get("was_flushed") !== 0;
   }
 
   /** Of a primary that has restarted: its files are all but certain to lack its last writes. */
@@ -63,7 +63,7 @@ export class DataRank {
   /** Nothing is written any more. */
   ended(): void {
     this.hasEnded = true;
-    if (!this.isRecovering) this.endOffset = this.facts.get("log_end");
+    if (!this.isRecovering) this.endOffset = this.status.get("log_end");
   }
 
   private get isRecovering(): boolean {

@@ -23,7 +23,7 @@ function stage() {
     tenure: { countLoss() {}, setEnd() {} },
   };
   const member = new ClusterMember({
-    ...{ facts: idle, disk: idle, network: idle, saved: null, unfinished: null, threads },
+    ...{ status: idle, disk: idle, network: idle, saved: null, unfinished: null, threads },
     config: new Config(systemConfigHost()),
     place: { port: 1, busPort: 2 },
     clock: new SystemClock(),

@@ -6,7 +6,7 @@
 import type { ClusterAnswer, ClusterOrder } from "../commands/cluster/host.ts";
 import type { Clock, Link, LinkHandler, RandomSource } from "../env/env.ts";
 import { SLOTS } from "../limits.ts";
-import type { ReplicationFacts } from "../observe/replication-facts.ts";
+import type { ReplicationStatus } from "../observe/replication-status.ts";
 import { numberOf, type Recovered, SHARD } from "../replication/generation.ts";
 import { LAG_NOTICE } from "../replication/lag-notice.ts";
 import {
@@ -47,7 +47,7 @@ import { WritePause } from "./write-pause.ts";
 
 export type MemberParts = MigrationParts & {
   readonly place: ClusterPlace;
-  readonly facts: ReplicationFacts;
+  readonly status: ReplicationStatus;
   /** What nodes.conf says; null for a new node. */
   readonly saved: SavedCluster | null;
   readonly clock: Clock;
@@ -119,7 +119,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       tidyMoves: () => this.migrations!.tidy(),
     });
     this.view = parts.saved === null ? newView(this) : restoreView(this, parts.saved);
-    this.data = new DataRank(this.view, parts.facts, parts.saved?.finalOffset);
+    this.data = new DataRank(this.view, parts.status, parts.saved?.finalOffset);
     this.rows = new SlotRows(this.view, parts.threads);
     this.pause = new WritePause(parts.threads, parts.timers, this.rows);
     this.state = new ClusterState(this.view);
@@ -153,9 +153,9 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   offsetAnnounced(offset: number): void {
-    const { facts } = this.parts;
+    const { status } = this.parts;
     // A node that has lost its slots has nobody to tell, and its last writes must not wait.
-    facts.set("announced_offset", this.view.myself.isPrimary ? offset : facts.get("log_end"));
+    status.set("announced_offset", this.view.myself.isPrimary ? offset : status.get("log_end"));
   }
 
   whenSaved(then: () => void): void {
@@ -254,7 +254,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   dataState(): "loading" | "unranked" | "ready" {
-    const isChanging = this.data.roleChanges > 0 || this.parts.facts.get("is_replacing") !== 0;
+    const isChanging = this.data.roleChanges > 0 || this.parts.status.get("is_replacing") !== 0;
     const { restored } = this.data;
     if (isChanging || this.streamWaits > 0 || restored === null) return "loading";
     return restored.isRanked ? "ready" : "unranked";
@@ -276,10 +276,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private tellShard(beginsGeneration = false): void {
     const { primary, shardId, speaksFor } = this.view.myself;
     const epoch = speaksFor.configEpoch;
-    const facts = { shard: numberOf(shardId), primary: primary?.id ?? null, epoch };
-    const text = JSON.stringify(facts);
+    const status = { shard: numberOf(shardId), primary: primary?.id ?? null, epoch };
+    const text = JSON.stringify(status);
     if (text !== this.toldShard || beginsGeneration)
-      this.parts.threads.ask(SHARD, { ...facts, beginsGeneration }, () => {});
+      this.parts.threads.ask(SHARD, { ...status, beginsGeneration }, () => {});
     this.toldShard = text;
   }
 
@@ -291,7 +291,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     if (this.view.myself.isPrimary) return 0;
     // Without the data of this primary, the link has been down since 1970.
     const since = this.isReplicating() ? "primary_heard_at" : "primary_down_since";
-    return this.clock.unixMs - this.parts.facts.get(since);
+    return this.clock.unixMs - this.parts.status.get(since);
   }
 
   dataAgeMs(): number {
@@ -301,7 +301,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   isReplicating(): boolean {
-    return this.parts.facts.get("primary_is_up") !== 0;
+    return this.parts.status.get("primary_is_up") !== 0;
   }
 
   awaitStream(then: () => void): void {

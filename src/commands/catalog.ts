@@ -26,7 +26,7 @@ export type CommandDescription = {
 };
 
 /** One command; `Command` says more of each field. */
-export type CommandFacts = {
+export type CommandInfo = {
   readonly id: number;
   readonly name: string;
   readonly spec: CommandDescription & { readonly group: Group };
@@ -38,16 +38,16 @@ export type CommandFacts = {
   readonly keyStep: number;
   readonly hasKeys: boolean;
   readonly keySpecs: readonly KeySpec[];
-  readonly subcommands: ReadonlyMap<string, CommandFacts>;
+  readonly subcommands: ReadonlyMap<string, CommandInfo>;
   takes(count: number): boolean;
   keyPositions(args: Args, out: KeyList, base?: number): number;
 };
 
 export type CommandCatalog = {
-  readonly list: readonly CommandFacts[];
-  readonly callable: readonly CommandFacts[];
-  readonly top: readonly CommandFacts[];
-  resolve(args: Args, base: number): CommandFacts | null;
-  named(name: string): CommandFacts | null;
-  declared(name: string): CommandFacts | null;
+  readonly list: readonly CommandInfo[];
+  readonly callable: readonly CommandInfo[];
+  readonly top: readonly CommandInfo[];
+  resolve(args: Args, base: number): CommandInfo | null;
+  named(name: string): CommandInfo | null;
+  declared(name: string): CommandInfo | null;
 };

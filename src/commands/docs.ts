@@ -5,7 +5,7 @@
  * pairs become arrays in RESP2. The order of pairs is Redis's.
  */
 import type { Reply } from "../protocol/reply.ts";
-import type { CommandFacts } from "./catalog.ts";
+import type { CommandInfo } from "./catalog.ts";
 import { CATEGORY_NAMES, FLAG_NAMES, FLAGS_SHOWN, namesOfBits } from "./flags.ts";
 import type { Argument, KeySpec } from "./grammar.ts";
 
@@ -42,7 +42,7 @@ export function writeDoc(reply: Reply, doc: Doc): void {
 }
 
 /** An element of the reply to COMMAND INFO. */
-export function commandInfo(command: CommandFacts): Doc {
+export function commandInfo(command: CommandInfo): Doc {
   const { spec } = command;
   const subcommands = [...command.subcommands.values()].map(commandInfo);
   const categories = namesOfBits(command.categoryBits, CATEGORY_NAMES, CATEGORY_NAMES.length);
@@ -110,7 +110,7 @@ function findEntries(find: KeySpec["find"]): DocEntry[] {
 }
 
 /** The value that COMMAND DOCS has under the command's name. */
-export function commandDocs(command: CommandFacts): Doc {
+export function commandDocs(command: CommandInfo): Doc {
   const { spec } = command;
   const entries: DocEntry[] = [
     ["summary", spec.summary],
@@ -168,7 +168,7 @@ function argumentDoc(of: Argument, nextKey: () => number): Doc {
 }
 
 /** `SET key value [NX | XX] [GET] [EX seconds | KEEPTTL]`: the call in one line. */
-export function syntaxOf(command: CommandFacts): string {
+export function syntaxOf(command: CommandInfo): string {
   return [command.spec.name, ...(command.spec.args ?? []).map(syntaxOfArgument)].join(" ");
 }
 

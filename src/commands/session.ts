@@ -10,12 +10,12 @@ import type { Store } from "../keyspace/store.ts";
 import type { ClientTable } from "../observe/client-table.ts";
 import type { CommandStats } from "../observe/command-stats.ts";
 import type { Stats } from "../observe/counters.ts";
-import type { FileFacts } from "../observe/file-facts.ts";
+import type { FileStatus } from "../observe/file-status.ts";
 import type { HotKeys } from "../observe/hot-keys.ts";
 import type { LatencyEvents } from "../observe/latency-events.ts";
 import type { LatencyHistograms } from "../observe/latency-histogram.ts";
 import type { NoteRing } from "../observe/note-ring.ts";
-import type { ReplicationFacts } from "../observe/replication-facts.ts";
+import type { ReplicationStatus } from "../observe/replication-status.ts";
 import type { SlowLog } from "../observe/slow-log.ts";
 import type { Reply } from "../protocol/reply.ts";
 import type { ClusterMap } from "../topology/cluster-map.ts";
@@ -174,9 +174,9 @@ export type Server = {
   /** Estimated time of calls, by slot. Threads add without a lock, and may lose a sample. */
   readonly slotUsec: Float64Array;
   readonly clients: ClientTable;
-  readonly files: FileFacts;
+  readonly files: FileStatus;
   /** Null without shard owners. */
-  readonly replicationFacts: ReplicationFacts;
+  readonly replicationStatus: ReplicationStatus;
   /** `min-sync-replicas`, whether it applies to this server now, and what INFO says of it. */
   readonly syncGuard: { readonly needed: number; readonly isOn: boolean; readonly state: string };
   readonly topology: Topology | null;
@@ -189,7 +189,7 @@ export type Server = {
   /** As many as there may be. */
   readonly threads: number;
   readonly shards: number;
-  readonly facts: ServerFacts;
+  readonly status: ServerStatus;
   /** The plain port, 0 if there is none. */
   readonly tcpPort: number;
   readonly replication: ReplicationView;
@@ -200,7 +200,7 @@ export type Server = {
 };
 
 /** What does not change while the process runs. */
-export type ServerFacts = {
+export type ServerStatus = {
   /** The kernel's score before `oom-score-adj` was applied at the start; null if it was not. */
   readonly oomScoreBefore: number | null;
   readonly version: string;

@@ -1,6 +1,6 @@
 /** What a visitor can have done: single commands, and the cluster tool's plans. */
 import { livePrimaries, type Member, memberById, type View } from "../client/cluster-view.ts";
-import { blocks, CommandFacts, type Facts, keysOf, STATEFUL } from "../client/command-facts.ts";
+import { blocks, CommandInfo, type Info, keysOf, STATEFUL } from "../client/command-info.ts";
 import type { Peers } from "../client/peers.ts";
 import { slotOf } from "../client/routing/directory.ts";
 import type { Words } from "../tool/cli/cli.ts";
@@ -33,7 +33,7 @@ export function checkWrite({ seed, mayWrite }: Rights, confirmed: string | null)
     throw new Denial(STATUS.confirm, `This is dangerous. Type ${seed} to confirm.`);
 }
 
-function checkCommand({ name, marks }: Facts, rights: Rights, confirmed: string): void {
+function checkCommand({ name, marks }: Info, rights: Rights, confirmed: string): void {
   if (HARMLESS.test(name)) return;
   // A script can call anything, and even one that only reads can run for ever.
   const isDangerous = marks.has("@dangerous") || marks.has("@scripting");
@@ -58,15 +58,13 @@ export async function runCommand(
     .split(Buffer.from(line).toString("latin1"))
     ?.map((word) => Buffer.from(word, "latin1"));
   if (!words?.length) throw new Denial(STATUS.bad, "Invalid argument(s)");
-  const facts = new CommandFacts(await peers.call(view.seed, "COMMAND", "INFO", words[0]!)).of(
-    words,
-  );
-  if (facts.marks.size === 0)
-    throw new Denial(STATUS.bad, `The server does not know ${facts.name.replace("|", " ")}.`);
-  if (STATEFUL.test(facts.name) || blocks(facts, words))
+  const info = new CommandInfo(await peers.call(view.seed, "COMMAND", "INFO", words[0]!)).of(words);
+  if (info.marks.size === 0)
+    throw new Denial(STATUS.bad, `The server does not know ${info.name.replace("|", " ")}.`);
+  if (STATEFUL.test(info.name) || blocks(info, words))
     throw new Denial(STATUS.bad, "This command needs a connection that lasts: use zerohop cli.");
-  checkCommand(facts, rights, confirmed);
-  const [key] = keysOf(facts, words);
+  checkCommand(info, rights, confirmed);
+  const [key] = keysOf(info, words);
   const owner = key === undefined ? undefined : view.owners[slotOf(key)];
   const usual = owner ?? livePrimaries(view)[0] ?? view.members[0]!;
   const nodes =
@@ -74,7 +72,7 @@ export async function runCommand(
   return Promise.all(
     nodes.map(async ({ name, address }) => {
       const reply = await peers.ask(address, ...words);
-      const format = reply.mark === "$" && HARMLESS.test(facts.name) ? "raw" : "formatted";
+      const format = reply.mark === "$" && HARMLESS.test(info.name) ? "raw" : "formatted";
       const text = Buffer.from(show(reply, format, syntax.quote), "latin1").toString();
       return {
         node: name,

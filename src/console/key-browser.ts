@@ -4,7 +4,7 @@ import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { counted } from "../tool/wording.ts";
-import type { KeyFacts, KeyPage, Picture, ValuePage } from "./picture.ts";
+import type { KeyInfo, KeyPage, Picture, ValuePage } from "./picture.ts";
 
 const PAGE = 100;
 const SCANS_PER_PAGE = 100;
@@ -38,11 +38,11 @@ export function literal(text: string): string {
 }
 
 /** Leaves out keys that are gone, have moved, or that the user may not read. */
-export async function keyFacts(
+export async function keyInfo(
   peers: Peers,
   address: string,
   keys: readonly Buffer[],
-): Promise<KeyFacts[]> {
+): Promise<KeyInfo[]> {
   const replies = await peers.send(
     address,
     keys.flatMap((key) => [
@@ -106,8 +106,8 @@ export async function keyPage(
 ): Promise<KeyPage> {
   const keys: KeyPage["keys"][number][] = [];
   const add = async ({ id, address, lists }: KeySource, names: Buffer[]): Promise<void> => {
-    for (const facts of await keyFacts(peers, address, names.filter(lists)))
-      keys.push({ ...facts, node: id });
+    for (const info of await keyInfo(peers, address, names.filter(lists)))
+      keys.push({ ...info, node: id });
   };
   const exact = pattern.replace(/\\(.)/g, "$1");
   if (literal(exact) === pattern) {

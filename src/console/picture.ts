@@ -93,7 +93,7 @@ export type Running = {
 };
 
 /** `id` is the key's bytes in base64. */
-export type KeyFacts = {
+export type KeyInfo = {
   readonly id: string;
   readonly name: string;
   readonly type: string;
@@ -102,7 +102,7 @@ export type KeyFacts = {
 };
 /** `next` is null on the last page. */
 export type KeyPage = {
-  readonly keys: readonly (KeyFacts & { readonly node: string })[];
+  readonly keys: readonly (KeyInfo & { readonly node: string })[];
   readonly next: string | null;
 };
 export type ValuePage = {

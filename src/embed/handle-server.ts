@@ -1,4 +1,4 @@
-import type { ServerFacts } from "../commands/session.ts";
+import type { ServerStatus } from "../commands/session.ts";
 import type { CommandTable } from "../commands/table.ts";
 import { Config } from "../config/config.ts";
 import { systemConfigHost } from "../env/config-host.ts";
@@ -56,7 +56,7 @@ export function makeServer(handle: WholeHandle, parts: ServerParts): ServerThrea
     config,
     topology: null,
     random,
-    facts: factsWithPort(handle.facts, () => host.listenPort),
+    status: statusWithPort(handle.status, () => host.listenPort),
     thread: row,
     threads: handle.shared.threads,
     waiting,
@@ -73,9 +73,9 @@ export function makeServer(handle: WholeHandle, parts: ServerParts): ServerThrea
 }
 
 /** The port is known once something listens. */
-function factsWithPort(facts: ServerFacts, port: () => number): ServerFacts {
+function statusWithPort(status: ServerStatus, port: () => number): ServerStatus {
   return {
-    ...facts,
+    ...status,
     get tcpPort(): number {
       return port();
     },

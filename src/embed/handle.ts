@@ -3,7 +3,7 @@
  * postMessage and workerData any number of times. It holds the shared memory itself, so the store's
  * memory stays as long as somebody holds a handle object or has the store open.
  */
-import type { ServerFacts } from "../commands/session.ts";
+import type { ServerStatus } from "../commands/session.ts";
 import type { ChunkMessage } from "../memory/pool.ts";
 import type { ControlEntry } from "../server/threads/control-entry.ts";
 import type { SharedState } from "../server/threads/shared-state.ts";
@@ -22,15 +22,15 @@ export type StoreShared = StoreHandle & {
   readonly shared: SharedState;
   readonly members: SharedArrayBuffer;
   readonly channel: string;
-  readonly facts: ServerFacts;
+  readonly status: ServerStatus;
 };
 
 export type WholeHandle = StoreShared & StoreState;
 
 /** Without the chunks, which would keep the memory of a closed store. */
 export function sharedOf(handle: WholeHandle): StoreShared {
-  const { zerohop, shared, members, channel, facts } = handle;
-  return { zerohop, shared, members, channel, facts };
+  const { zerohop, shared, members, channel, status } = handle;
+  return { zerohop, shared, members, channel, status };
 }
 
 /** True for what `Store.handle` gave, here or on another thread. */

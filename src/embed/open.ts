@@ -9,7 +9,7 @@ import type { Config } from "../config/config.ts";
 import { memoryLimit } from "../env/cgroup.ts";
 import { canBroadcast } from "../env/channel.ts";
 import { entropy } from "../env/entropy.ts";
-import { isChecked, processFacts } from "../env/process-facts.ts";
+import { isChecked, processInfo } from "../env/process-info.ts";
 import { hasAddresses, makeSharedBuffer, SystemClock, systemWaiting } from "../env/system.ts";
 import { HANDLES_MAX, HEAP_SHARE, STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
 import { type Bootstrapped, bootstrap } from "../node/bootstrap.ts";
@@ -88,7 +88,7 @@ function bootstrapStore(
   try {
     return bootstrap(config, {
       world: { clock: new SystemClock(), random: entropy },
-      process: processFacts(),
+      process: processInfo(),
       tables: {
         threads: HANDLES_MAX,
         commands: commands.list.length,
@@ -117,15 +117,15 @@ function newStore(options: StoreOptions, commands: CommandTable): WholeHandle {
   const { shared } = node;
   const chunks = firstChunk(shared, { waiting: systemWaiting, makeBuffer: makeSharedBuffer });
   if (chunks === null) throw new StoreError("OOM The system has no memory for a first chunk");
-  const facts = node.facts({ acceptMode: "embedded" });
+  const status = node.status({ acceptMode: "embedded" });
   return {
     zerohop: VERSION,
     shared,
     members: new SharedArrayBuffer(membersBytes()),
-    channel: `zerohop ${facts.runId}`,
+    channel: `zerohop ${status.runId}`,
     chunks,
     settings: [{ kind: "config", changes: config.changes() }],
     controlSerial: 0,
-    facts,
+    status,
   };
 }

@@ -17,7 +17,7 @@ import { errorText, machineProcessors, systemConfigHost, toPath } from "../env/c
 import { entropy } from "../env/entropy.ts";
 import { writeLog, writeLogPicture } from "../env/log.ts";
 import { systemOomScore } from "../env/oom-score.ts";
-import { isChecked, processFacts } from "../env/process-facts.ts";
+import { isChecked, processInfo } from "../env/process-info.ts";
 import { addressSpaceLeft, openFilesMax } from "../env/process-limits.ts";
 import { isDenied } from "../env/runtime.ts";
 import {
@@ -142,8 +142,8 @@ function logMode(config: Config): void {
   const mode = isInCluster ? "cluster" : "standalone";
   const port = Math.max(config.port, 0);
   if (config.flag("always-show-logo") || (config.logfile === "" && process.stdout.isTTY)) {
-    const facts = { version: VERSION, redisVersion: REDIS_VERSION, mode, port };
-    writeLogPicture(config, logo({ ...facts, processId: process.pid }));
+    const status = { version: VERSION, redisVersion: REDIS_VERSION, mode, port };
+    writeLogPicture(config, logo({ ...status, processId: process.pid }));
   } else {
     writeLog(config, "notice", `Running mode=${mode}, port=${port}.`);
   }
@@ -193,7 +193,7 @@ async function startNode(config: Config, clientRows: number): Promise<Bootstrapp
     for (const warning of locks.warnings) writeLog(config, "warning", warning);
     return bootstrap(config, {
       world: systemWorld(0),
-      process: processFacts(),
+      process: processInfo(),
       identityFiles: config.host,
       tables: {
         threads: threadsOf(config),
@@ -394,7 +394,7 @@ export async function main(bundles: Bundles): Promise<void> {
   prepareFiles(config);
   const places = clientPlaces(config);
   const clientRows = Math.min(Math.max(config.maxclients, CLIENT_ROWS), places.most);
-  const { facts, nodeId, shared } = await startNode(config, clientRows);
+  const { status, nodeId, shared } = await startNode(config, clientRows);
   const member = planMember(config, systemWorld(0), (level, text) => writeLog(config, level, text));
   if (typeof member === "string") failStarting(config, member);
   const chunks = firstChunks(config, shared);
@@ -408,8 +408,8 @@ export async function main(bundles: Bundles): Promise<void> {
     ...spreading(config),
     spareDescriptors: places.most - config.maxclients,
     isPortable: !hasFastPath(),
-    facts: (tcpPort, ownerPorts, acceptMode) =>
-      facts({ tcpPort, ownerPorts, acceptMode, oomScoreBefore }),
+    status: (tcpPort, ownerPorts, acceptMode) =>
+      status({ tcpPort, ownerPorts, acceptMode, oomScoreBefore }),
     nodes(ownerPorts) {
       if (config.owners === 0) return null;
       const nodes = ownerNodes(nodeId, config.owners, ownerPorts[0] ?? 0);

@@ -8,7 +8,7 @@
 
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
-import { writeFact } from "../rdb/file.ts";
+import { writeAuxField } from "../rdb/file.ts";
 import { LOG_FAILS } from "../server/dispatch/gate.ts";
 import type { Turnover } from "./append-file.ts";
 import { LogApplier } from "./apply.ts";
@@ -283,16 +283,23 @@ export class AppendOnly {
         else this.turnOver(journal, part, fallback, half);
       });
     };
-    const findLastFacts: SavePlan["findLastFacts"] = (found) =>
+    const findLastAuxFields: SavePlan["findLastAuxFields"] = (found) =>
       journal.mark(() => {
         const notes = journal.notes?.text;
         found((to) => {
-          if (notes !== undefined) writeFact(to, NOTES_FACT, notes);
+          if (notes !== undefined) writeAuxField(to, NOTES_FACT, notes);
         });
       });
     const saved: Done = (error) => (hasBegun ? half(error) : end(error));
     const isWanted = (): boolean => !stopped() && !(context.isFrozen && this.isComplete);
-    saveSnapshot(this.parts, { path, isBase: true, isWanted, begun, findLastFacts, done: saved });
+    saveSnapshot(this.parts, {
+      path,
+      isBase: true,
+      isWanted,
+      begun,
+      findLastAuxFields,
+      done: saved,
+    });
   }
 
   /** Everything behind this place of the log goes to a new part. */

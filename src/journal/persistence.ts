@@ -128,7 +128,7 @@ export class FilePersistence implements Persistence {
     const start = offset ?? this.position?.offset ?? this.restored.offset ?? 0;
     const journal = new Journal(makeRing(), start, {
       synced: () => this.showSynced(),
-      logged: () => context.replicationFacts.set("log_changed", this.journals.changedEnd),
+      logged: () => context.replicationStatus.set("log_changed", this.journals.changedEnd),
       awaitsBase: (needsSync) =>
         (needsSync || this.isOutdated) &&
         this.appendOnly.owesBase &&
@@ -150,11 +150,11 @@ export class FilePersistence implements Persistence {
   }
 
   private showSynced(): void {
-    const { replicationFacts: facts } = this.parts.context;
+    const { replicationStatus: status } = this.parts.context;
     const file = this.appendOnly.isComplete ? this.journals.current?.file : null;
     const offset = file?.syncedOffset ?? -1;
-    if (offset === facts.get("log_synced")) return;
-    facts.set("log_synced", offset);
+    if (offset === status.get("log_synced")) return;
+    status.set("log_synced", offset);
     this.onSynced();
   }
 

@@ -78,8 +78,8 @@ function groupLine(key: string, note: GroupNote | null): string {
 }
 
 /** This server is a replica that one of its own clients has flushed. */
-export function isFlushedReplica({ replication, replicationFacts }: ThreadContext): boolean {
-  return replication.primary !== null && replicationFacts.get("was_flushed") !== 0;
+export function isFlushedReplica({ replication, replicationStatus }: ThreadContext): boolean {
+  return replication.primary !== null && replicationStatus.get("was_flushed") !== 0;
 }
 
 export function flushedNote(context: ThreadContext): string {

@@ -50,8 +50,8 @@ export class Producer {
 
   /** A FLUSHALL or FLUSHDB has run on this thread, and still has its locks. */
   flushed(): void {
-    const { replicationFacts: facts, store } = this.parts.context;
-    if (this.writer?.isOwnOnly && !store.isApplying) facts.set("was_flushed", 1);
+    const { replicationStatus: status, store } = this.parts.context;
+    if (this.writer?.isOwnOnly && !store.isApplying) status.set("was_flushed", 1);
   }
 
   /** A replica keeps the ring that it had as a primary. In a quorum it takes no writes. */

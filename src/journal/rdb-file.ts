@@ -7,7 +7,7 @@ import { emptyDatabase } from "../keyspace/flush.ts";
 import { SNAPSHOT_REPLACED } from "../keyspace/kept-values.ts";
 import type { Store } from "../keyspace/store.ts";
 import { SLOTS } from "../limits.ts";
-import { writeFact, writeFileEnd, writeFileHead, writeLibrary } from "../rdb/file.ts";
+import { writeAuxField, writeFileEnd, writeFileHead, writeLibrary } from "../rdb/file.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import type { ThreadContext } from "../server/context.ts";
 
@@ -21,13 +21,13 @@ export function newRdbWriter(store: Store): RdbWriter {
 
 /** Writes what precedes the keys; a base begins an append-only log. All shards are locked. */
 export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean): void {
-  const { facts, services, store } = context;
+  const { status, services, store } = context;
   writeFileHead(to, store.rdbWriteVersion);
-  writeFact(to, "redis-ver", facts.redisVersion);
-  writeFact(to, "redis-bits", "64");
-  writeFact(to, "ctime", String(Math.floor(store.clock.unixMs / 1000)));
-  writeFact(to, "used-mem", String(store.heap.usedUnits() * 8));
-  writeFact(to, "aof-base", isBase ? "1" : "0");
+  writeAuxField(to, "redis-ver", status.redisVersion);
+  writeAuxField(to, "redis-bits", "64");
+  writeAuxField(to, "ctime", String(Math.floor(store.clock.unixMs / 1000)));
+  writeAuxField(to, "used-mem", String(store.heap.usedUnits() * 8));
+  writeAuxField(to, "aof-base", isBase ? "1" : "0");
   for (const { text } of services.functions.libraries()) writeLibrary(to, latin1Bytes(text));
 }
 

@@ -9,7 +9,7 @@ import { removeFolder, temporaryFolder } from "../../test/support/ports.ts";
 import { startRedis } from "../../test/support/servers.ts";
 import { COMMANDS } from "../commands/all.ts";
 import { TestStore } from "../commands/test-store.ts";
-import { writeFact, writeFileEnd, writeFileHead } from "../rdb/file.ts";
+import { writeAuxField, writeFileEnd, writeFileHead } from "../rdb/file.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
@@ -46,7 +46,7 @@ function fileOf(t: TestStore): Uint8Array {
   const writer = new RdbWriter();
   writer.clear();
   writeFileHead(writer, 10);
-  writeFact(writer, "redis-ver", "7.4.2");
+  writeAuxField(writer, "redis-ver", "7.4.2");
   saveAll(t.store, writer, () => {});
   writeFileEnd(writer);
   assert.equal(writer.isFull, false);

@@ -29,7 +29,7 @@ export class RdbLoader {
   problem = "";
   /** The last `take` has stopped for something else than bytes. */
   isWaiting = false;
-  /** Waits in front of the next value, where the facts about the keys are known. */
+  /** Waits in front of the next value, where the aux fields about the keys are known. */
   stopsAtKey = false;
   readonly about: LoadedFile;
   private readonly store: Store;

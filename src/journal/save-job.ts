@@ -9,7 +9,7 @@ import { CANCELLED, SnapshotJob } from "./snapshot-job.ts";
 /** Bytes that are written at once. */
 const PIECE_BYTES = 1 << 17;
 
-type FactWriter = (to: RdbWriter) => void;
+type AuxFieldWriter = (to: RdbWriter) => void;
 
 export type SavePlan = {
   readonly path: string;
@@ -18,19 +18,19 @@ export type SavePlan = {
   /** Names the temporary file; random unless it is given. */
   readonly id?: number;
   readonly choice?: KeyChoice;
-  /** See `SnapshotPlan`. It may write more facts. */
+  /** See `SnapshotPlan`. It may write more aux fields. */
   begun(to: RdbWriter): void;
   /**
-   * Called like `begun`. It calls back with what writes the facts behind the keys, once the journal
-   * has reached that moment. A few keys are written sooner, and the file waits.
+   * Called like `begun`. It calls back with what writes the aux fields behind the keys, once the
+   * journal has reached that moment. A few keys are written sooner, and the file waits.
    */
-  findLastFacts?(found: (write: FactWriter) => void): void;
+  findLastAuxFields?(found: (write: AuxFieldWriter) => void): void;
   isWanted(): boolean;
   readonly done: Done;
 };
 
 export function temporaryOf({ context, pathOf }: JournalDeps, id: number): string {
-  return pathOf(`temp-${context.facts.processId}-${id}.rdb`);
+  return pathOf(`temp-${context.status.processId}-${id}.rdb`);
 }
 
 export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
@@ -50,10 +50,11 @@ export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
     done(error);
   };
   const objection = (): string | null => (isWanted() ? null : CANCELLED);
-  let writeLastFacts: FactWriter | null = plan.findLastFacts === undefined ? () => {} : null;
+  let writeLastAuxFields: AuxFieldWriter | null =
+    plan.findLastAuxFields === undefined ? () => {} : null;
   let hasKeys = false;
   const finish = (): void => {
-    writeLastFacts!(writer);
+    writeLastAuxFields!(writer);
     file.finish(end, objection);
   };
   new SnapshotJob(parts, {
@@ -63,8 +64,8 @@ export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
     pieceBytes: PIECE_BYTES,
     begun() {
       beginRdb(context, writer, isBase);
-      plan.findLastFacts?.((write) => {
-        writeLastFacts = write;
+      plan.findLastAuxFields?.((write) => {
+        writeLastAuxFields = write;
         if (hasKeys) parts.soon(finish);
       });
       plan.begun(writer);
@@ -73,7 +74,7 @@ export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
     done(error) {
       hasKeys = error === null;
       if (error !== null) end(error);
-      else if (writeLastFacts !== null) finish();
+      else if (writeLastAuxFields !== null) finish();
     },
   }).begin();
 }

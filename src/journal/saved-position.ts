@@ -1,10 +1,10 @@
 /**
  * The place in the replication stream that the files end at, so that a server needs no full sync
- * after a restart. Every snapshot has it in Redis's facts; the append-only file has it after a
+ * after a restart. Every snapshot has it in Redis's aux fields; the append-only file has it after a
  * shutdown, in a last line that redis-server skips.
  */
 import type { Position } from "../commands/server/replication-host.ts";
-import { writeFact } from "../rdb/file.ts";
+import { writeAuxField } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import { NOTES_FACT } from "./position-notes.ts";
 
@@ -14,16 +14,16 @@ export type FiledPosition = Position & { readonly notes?: string | undefined };
 /** Call it with all shards locked. It calls back with the position of that moment. */
 export type Locate = (found: (position: FiledPosition) => void) => void;
 
-const FACTS = ["repl-id", "repl-offset", "repl-stream-db"];
+const AUX_FIELDS = ["repl-id", "repl-offset", "repl-stream-db"];
 
 export function writePosition(to: RdbWriter, { database, id, notes, offset }: FiledPosition): void {
-  if (notes !== undefined) writeFact(to, NOTES_FACT, notes);
+  if (notes !== undefined) writeAuxField(to, NOTES_FACT, notes);
   for (const [i, value] of [id, offset, database].entries())
-    writeFact(to, FACTS[i]!, String(value));
+    writeAuxField(to, AUX_FIELDS[i]!, String(value));
 }
 
-export function positionOfFacts(facts: ReadonlyMap<string, string>): Position | null {
-  return positionOfNote(`#ZH ${FACTS.map((name) => facts.get(name)).join(" ")}\r\n`);
+export function positionOfAuxFields(auxFields: ReadonlyMap<string, string>): Position | null {
+  return positionOfNote(`#ZH ${AUX_FIELDS.map((name) => auxFields.get(name)).join(" ")}\r\n`);
 }
 
 export function noteOf({ database, id, offset }: Position): string {

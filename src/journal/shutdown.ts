@@ -82,7 +82,7 @@ export class Shutdown {
   /** Those of snapshots and syncs under way, which will never be whole. */
   private removeTemporaryFiles(): void {
     const { context, lockedDisk, pathOf } = this.parts;
-    const isOwn = new RegExp(`^temp-${context.facts.processId}[-.]`);
+    const isOwn = new RegExp(`^temp-${context.status.processId}[-.]`);
     for (const name of lockedDisk.list(pathOf(".")))
       if (isOwn.test(name)) lockedDisk.remove(pathOf(name));
   }
@@ -145,9 +145,9 @@ export class Shutdown {
 
   /** A snapshot that is being loaded may be the last copy of the data. */
   private settle(keepsData: boolean, done: (position: Position | null) => void): void {
-    const { config, isFrozen, replicationFacts, services } = this.parts.context;
+    const { config, isFrozen, replicationStatus, services } = this.parts.context;
     if (!isFrozen) done(null);
-    else if (keepsData && replicationFacts.get("loads_snapshot") !== 0)
+    else if (keepsData && replicationStatus.get("loads_snapshot") !== 0)
       this.parts.after(POLL_MS, () => this.settle(keepsData, done));
     else services.replication.settle(config.number("shutdown-timeout") * 1000, done);
   }

@@ -1,6 +1,6 @@
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Disk, Done, InputFile, Opened } from "../env/disk.ts";
-import { SKIPPED_MODULE, writeFact } from "../rdb/file.ts";
+import { SKIPPED_MODULE, writeAuxField } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import type { Locked } from "../server/dispatch/barrier.ts";
 import { SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
@@ -12,7 +12,7 @@ import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
 import { RdbTaker } from "./rdb-taker.ts";
 import { type SavePlan, saveSnapshot, temporaryOf } from "./save-job.ts";
-import { type Locate, positionOfFacts, writePosition } from "./saved-position.ts";
+import { type Locate, positionOfAuxFields, writePosition } from "./saved-position.ts";
 import { REPLACED } from "./snapshot.ts";
 import { CANCELLED } from "./snapshot-job.ts";
 
@@ -52,12 +52,16 @@ export class SnapshotFile {
   }
 
   /** A loader that tells the log what it finds. */
-  makeTaker(locked: Locked, notes: NoteReader, facts: Map<string, string> = new Map()): RdbTaker {
+  makeTaker(
+    locked: Locked,
+    notes: NoteReader,
+    auxFields: Map<string, string> = new Map(),
+  ): RdbTaker {
     const { context, unixSeconds } = this.parts;
     const { log, store } = context;
     const loader = new RdbLoader(store, {
       fact(name, value) {
-        facts.set(name, value);
+        auxFields.set(name, value);
         if (name === NOTES_FACT) notes.readFact(value);
         // Replicas will go on from this file, so they must be told when a key expires.
         if (name === "repl-id") store.setApplying(true);
@@ -77,11 +81,11 @@ export class SnapshotFile {
     const began = store.clock.monotonicMs();
     files.set("loading_since", unixSeconds());
     files.set("loading_bytes", file.size);
-    const facts = new Map<string, string>();
-    const taker = this.makeTaker(locked, this.notes, facts);
+    const auxFields = new Map<string, string>();
+    const taker = this.makeTaker(locked, this.notes, auxFields);
     new FileFeed(file, taker, (problem) => {
       store.setApplying(false);
-      this.position = positionOfFacts(facts);
+      this.position = positionOfAuxFields(auxFields);
       const { expired, keys } = taker.loader;
       files.set("loading_since", 0);
       files.set("loaded_keys", keys);
@@ -124,10 +128,10 @@ export class SnapshotFile {
         flushSaves = files.get("flush_saves");
         files.set("saving_id", id);
         // In front of the keys it tells the loader to keep those that have expired.
-        if (locate !== null) writeFact(to, "repl-id", context.replication.id);
+        if (locate !== null) writeAuxField(to, "repl-id", context.replication.id);
         else this.writeNotes(to);
       },
-      findLastFacts(found) {
+      findLastAuxFields(found) {
         if (locate === null) found(() => {});
         else locate((position) => found((to) => writePosition(to, position)));
       },
@@ -222,8 +226,8 @@ export class SnapshotFile {
   /** Writes all there is to a file; `isBase` if it is the beginning of an append-only log. */
   write(disk: Disk, path: string, isBase: boolean, done: Done): void {
     const { context, pathOf } = this.parts;
-    const { facts, store } = context;
-    const temporary = pathOf(`temp-${facts.processId}.rdb`);
+    const { status, store } = context;
+    const temporary = pathOf(`temp-${status.processId}.rdb`);
     const opened = disk.openOutput(temporary, 0);
     if (!opened.ok) {
       done(opened.error);
@@ -247,16 +251,16 @@ export class SnapshotFile {
 
   /** For a snapshot of a member that does not wait for the journal, or has none. */
   private writeNotes(to: RdbWriter): void {
-    const { cluster, replication, replicationFacts } = this.parts.context;
+    const { cluster, replication, replicationStatus } = this.parts.context;
     // The last changes, such as a flush, may not be in the log yet. No command is one byte long.
-    const offset = replicationFacts.get("log_end") + 1;
+    const offset = replicationStatus.get("log_end") + 1;
     if (replication.notes !== "")
-      writeFact(
+      writeAuxField(
         to,
         NOTES_FACT,
         notesAt(replication.notes, offset) + flushedNote(this.parts.context),
       );
-    else if (cluster !== null) writeFact(to, NOTES_FACT, FIRST_NOTES);
+    else if (cluster !== null) writeAuxField(to, NOTES_FACT, FIRST_NOTES);
   }
 
   /** Begins or ends to refuse writes, as the last snapshot went. */

@@ -7,13 +7,13 @@
  *   3. `planMember` reads the files of its cluster or quorum membership.
  *   4. The host binds its ports and starts its threads, the first of which loads the dataset.
  */
-import type { ServerFacts } from "../commands/session.ts";
+import type { ServerStatus } from "../commands/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigHost } from "../config/host.ts";
 import { toPath } from "../env/config-host.ts";
 import { type FolderLock, lockFolder, lockPlace } from "../env/folder-lock.ts";
 import { lockFolderSync } from "../env/folder-lock-sync.ts";
-import type { ProcessFacts } from "../env/process-facts.ts";
+import type { ProcessInfo } from "../env/process-info.ts";
 import type { World } from "../env/world.ts";
 import { newHistoryId } from "../replication/history.ts";
 import {
@@ -39,20 +39,20 @@ export class LockedError extends StartError {
 
 export type NodeHost = {
   readonly world: Pick<World, "clock" | "random">;
-  readonly process: ProcessFacts;
+  readonly process: ProcessInfo;
   /** Where the identity file is kept. Without it, each start has a new identity. */
   readonly identityFiles?: ConfigHost;
   readonly tables: Omit<SharedOptions, "chunkBytes" | "shards" | "unixMs">;
 };
 
 /** What is known only once the host has bound its ports. */
-export type HostFacts = Partial<Pick<ServerFacts, "oomScoreBefore" | "ownerPorts" | "tcpPort">> &
-  Pick<ServerFacts, "acceptMode">;
+export type HostStatus = Partial<Pick<ServerStatus, "oomScoreBefore" | "ownerPorts" | "tcpPort">> &
+  Pick<ServerStatus, "acceptMode">;
 
 export type Bootstrapped = {
   readonly shared: SharedState;
   readonly nodeId: string;
-  facts(host: HostFacts): ServerFacts;
+  status(host: HostStatus): ServerStatus;
 };
 
 /** Throws a StartError, or a RangeError if the system has no memory for the tables. */
@@ -69,7 +69,7 @@ export function bootstrap(config: Config, host: NodeHost): Bootstrapped {
     chunkBytes: config.memoryChunk,
     unixMs: startedMs,
   });
-  const facts = (known: HostFacts): ServerFacts => ({
+  const status = (known: HostStatus): ServerStatus => ({
     version: VERSION,
     redisVersion: REDIS_VERSION,
     runId,
@@ -82,7 +82,7 @@ export function bootstrap(config: Config, host: NodeHost): Bootstrapped {
     ...host.process,
     ...known,
   });
-  return { shared, nodeId, facts };
+  return { shared, nodeId, status };
 }
 
 function keepsIdentity(config: Config): boolean {

@@ -10,7 +10,7 @@ import type { Config } from "../config/config.ts";
 import { errorText } from "../env/config-host.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
-import type { ProcessFacts } from "../env/process-facts.ts";
+import type { ProcessInfo } from "../env/process-info.ts";
 import type { World } from "../env/world.ts";
 import { STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
 import type { Waiting } from "../memory/lock.ts";
@@ -34,7 +34,7 @@ export type NodeOptions = {
   /** The address to listen on, in numbers. */
   readonly host: string;
   readonly world: World;
-  readonly process: ProcessFacts;
+  readonly process: ProcessInfo;
   readonly checked: boolean;
   /** For tests that step the threads by hand. */
   readonly stepped?: {
@@ -147,9 +147,9 @@ export class InlineNode {
     const { world } = this.life;
     const nodes = stepped?.owners ?? null;
     const ownerPorts = (nodes ?? []).map(({ port }) => port);
-    const facts = node.facts({ tcpPort: this.place.port, ownerPorts, acceptMode: "single" });
+    const status = node.status({ tcpPort: this.place.port, ownerPorts, acceptMode: "single" });
     return new ThreadGroup(
-      { commands, config, facts, clock: world.clock, random, nodes, shared: node.shared },
+      { commands, config, status, clock: world.clock, random, nodes, shared: node.shared },
       {
         log,
         sleep,

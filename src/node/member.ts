@@ -13,7 +13,7 @@ import type { DirectiveName } from "../config/directive-name.ts";
 import { secured, type TlsSwitch } from "../config/tls.ts";
 import type { World } from "../env/world.ts";
 import { EVENT_RING, keepingEvents, NoteRing } from "../observe/note-ring.ts";
-import { ReplicationFacts } from "../observe/replication-facts.ts";
+import { ReplicationStatus } from "../observe/replication-status.ts";
 import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
 import { CLUSTER, HAND_OVER, QUORUM, SPREAD } from "../server/threads/cluster-port.ts";
@@ -115,7 +115,7 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
         threads,
         saved,
         unfinished,
-        facts: new ReplicationFacts(shared.replication),
+        status: new ReplicationStatus(shared.replication),
         newId: () => newHistoryId(world.random),
         log: keepingEvents(log, new NoteRing(shared.events, EVENT_RING), world.clock),
       });

@@ -11,7 +11,7 @@ import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.
 import type { Network } from "../env/network.ts";
 import { GROUP_DATA } from "../replication/groups/group-data.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
-import { type ElectionFacts, LEASE_DOUBLES, PRIMARY_GROUP } from "../topology/group-map.ts";
+import { type ElectionStatus, LEASE_DOUBLES, PRIMARY_GROUP } from "../topology/group-map.ts";
 import { Tenure } from "../topology/tenure.ts";
 import { Assignment, contradiction, type SavedMove } from "./assignment.ts";
 import type { ElectionSettings } from "./election.ts";
@@ -258,7 +258,7 @@ export class QuorumMember {
   /** Tells the threads of all groups if this one has changed. */
   private show(group: number): void {
     const { leases, groups } = this;
-    const election = this.electionFacts();
+    const election = this.electionStatus();
     if (this.isStopped || JSON.stringify([groups[group]!.row, election]) === this.shown[group])
       return;
     const rows = groups.map(({ row }) => row);
@@ -267,7 +267,7 @@ export class QuorumMember {
     this.sentinel.announce();
   }
 
-  private electionFacts(): ElectionFacts {
+  private electionStatus(): ElectionStatus {
     const { election } = this.groups[PRIMARY_GROUP]!;
     const [problem] = this.mesh.problems.values();
     const diskError = this.groups

@@ -2,7 +2,7 @@
  * The frame of an RDB file, around the objects that the types of values write and read:
  *
  *   "REDIS" and 4 digits of the version; Valkey from version 80 on: "VALKEY" and 3
- *   250 name, text         facts about the file
+ *   250 name, text         an aux field
  *   245 text               a library of functions
  *   247 id, fields         data of a module that belongs to no key; it is skipped
  *   254 n, 251 n, m        from here on keys of database n; it has n keys, m of which expire
@@ -52,7 +52,7 @@ export function writeFileHead(to: RdbWriter, version: number): void {
   to.raw(head, 0, head.length);
 }
 
-export function writeFact(to: RdbWriter, name: string, value: string): void {
+export function writeAuxField(to: RdbWriter, name: string, value: string): void {
   to.byte(FACT);
   for (const text of [name, value]) {
     const bytes = latin1Bytes(text);
@@ -109,7 +109,7 @@ export function fileEndWithFact(end: Uint8Array, name: string, value: string): U
   const view = new DataView(end.buffer, end.byteOffset);
   const sum = { lo: view.getInt32(1, true), hi: view.getInt32(5, true) };
   const to = new RdbWriter();
-  writeFact(to, name, value);
+  writeAuxField(to, name, value);
   writeFileEnd(to);
   const sumAt = to.length - 8;
   // A sum of 0 says that the file has none.

@@ -88,9 +88,9 @@ export class Durability {
   }
 
   private isReached({ offset, rows }: Wait): boolean {
-    const { config, replicationFacts: facts, groups, syncGuard } = this.context;
+    const { config, replicationStatus: status, groups, syncGuard } = this.context;
     if (syncGuard.isOn && groups === null && this.host.replicatedOffset() < offset) return false;
-    if (config.flag("appendonly") && facts.get("log_synced") < offset) return false;
-    return rows.every((row) => facts.appliedBy(row) >= offset);
+    if (config.flag("appendonly") && status.get("log_synced") < offset) return false;
+    return rows.every((row) => status.appliedBy(row) >= offset);
   }
 }

@@ -184,7 +184,7 @@ export class Follower implements UpstreamHost {
     this.waitMs = 0;
     this.triedMs = Number.NEGATIVE_INFINITY;
     this.setState("connect");
-    this.parts.context.replicationFacts.set("primary_down_since", 0);
+    this.parts.context.replicationStatus.set("primary_down_since", 0);
     this.showSource();
     if (!this.isLoading) this.connect();
   }
@@ -202,7 +202,7 @@ export class Follower implements UpstreamHost {
 
   private showSource(): void {
     const hasData = this.source?.place === this.placeKey;
-    this.parts.context.replicationFacts.set("has_primary_data", hasData ? 1 : 0);
+    this.parts.context.replicationStatus.set("has_primary_data", hasData ? 1 : 0);
   }
 
   /** Follows nobody any more. What has run is in the log. */
@@ -213,12 +213,12 @@ export class Follower implements UpstreamHost {
 
   private setState(state: UpstreamState): void {
     const { context, settings } = this.parts;
-    const { replicationFacts: facts, store } = context;
+    const { replicationStatus: status, store } = context;
     const wasUp = this.state === "connected";
     this.state = state;
-    facts.set("primary_is_up", state === "connected" ? 1 : 0);
-    if (state === "connected") facts.set("primary_down_since", 0);
-    else if (wasUp) facts.set("primary_down_since", store.clock.unixMs);
+    status.set("primary_is_up", state === "connected" ? 1 : 0);
+    if (state === "connected") status.set("primary_down_since", 0);
+    else if (wasUp) status.set("primary_down_since", store.clock.unixMs);
     const shown = {
       ...this.place!,
       state,
@@ -236,8 +236,8 @@ export class Follower implements UpstreamHost {
     upstream?.stop();
     this.loader?.stop();
     this.loader = null;
-    this.parts.context.replicationFacts.set("loads_snapshot", 0);
-    this.parts.context.replicationFacts.set("is_replacing", 0);
+    this.parts.context.replicationStatus.set("loads_snapshot", 0);
+    this.parts.context.replicationStatus.set("is_replacing", 0);
     this.hideRow();
     if (applier === null) return;
     applier.stop();
@@ -368,10 +368,10 @@ export class Follower implements UpstreamHost {
   }
 
   heard(): void {
-    const { replicationFacts: facts, store } = this.parts.context;
+    const { replicationStatus: status, store } = this.parts.context;
     store.clock.refresh();
     this.heardMs = this.nowMs;
-    facts.set("primary_heard_at", store.clock.unixMs);
+    status.set("primary_heard_at", store.clock.unixMs);
   }
 
   agreed(how: Agreement): void {
@@ -413,7 +413,7 @@ export class Follower implements UpstreamHost {
     const upstream = this.upstream!;
     this.hideRow = showPrimary(this.host.clients, upstream.link, () => upstream.onClose());
     this.heard();
-    this.parts.context.replicationFacts.set("is_replacing", 0);
+    this.parts.context.replicationStatus.set("is_replacing", 0);
     this.obstacle = null;
     this.setState("connected");
     this.waitMs = 0;
@@ -429,28 +429,28 @@ export class Follower implements UpstreamHost {
   }
 
   openFile(size: number): ReturnType<UpstreamHost["openFile"]> {
-    const { replicationFacts: facts } = this.parts.context;
-    facts.set("sync_bytes", size);
-    facts.set("sync_received", 0);
+    const { replicationStatus: status } = this.parts.context;
+    status.set("sync_bytes", size);
+    status.set("sync_received", 0);
     return this.loader!.open(size);
   }
 
   received(bytes: number): void {
     const { context } = this.parts;
-    const { replicationFacts: facts } = context;
-    facts.set("sync_received", facts.get("sync_received") + bytes);
+    const { replicationStatus: status } = context;
+    status.set("sync_received", status.get("sync_received") + bytes);
     context.stats.add(REPL_INPUT, bytes);
   }
 
   snapshot(): void {
     // Behind what was read already the primary keeps the stream.
     this.upstream!.pause(true);
-    this.parts.context.replicationFacts.set("loads_snapshot", 1);
+    this.parts.context.replicationStatus.set("loads_snapshot", 1);
     this.loader!.received();
   }
 
   private makeLoader(id: string, offset: number): SnapshotLoader {
-    const { cluster, log, replicationFacts: facts, groups } = this.parts.context;
+    const { cluster, log, replicationStatus: status, groups } = this.parts.context;
     const upstream = this.upstream!;
     const isContained =
       (id === this.source?.id || id === this.containedIn) && offset >= this.host.log().end;
@@ -459,8 +459,8 @@ export class Follower implements UpstreamHost {
     const mayLose = isElected && !isContained && hasKeys(this.parts);
     return new SnapshotLoader(this.parts, id, {
       emptied: () => {
-        facts.set("primary_down_since", 0);
-        facts.set("is_replacing", 1);
+        status.set("primary_down_since", 0);
+        status.set("is_replacing", 1);
         if (mayLose) setFilesAside(this.parts);
         this.host.emptied();
         this.setSource(null);
@@ -468,7 +468,7 @@ export class Follower implements UpstreamHost {
       done: (error, database) => {
         const { file } = this.loader!;
         this.loader = null;
-        facts.set("loads_snapshot", 0);
+        status.set("loads_snapshot", 0);
         if (error !== null) {
           this.lost(`Failed trying to load the MASTER synchronization DB: ${error}`);
           return;
@@ -521,13 +521,13 @@ export class Follower implements UpstreamHost {
     this.saidMs = this.nowMs;
     this.applier?.logRun();
     if (this.state !== "connected" || this.promiseKey !== this.host.terms.promiseKey) return;
-    const { config, replicationFacts: facts } = this.parts.context;
+    const { config, replicationStatus: status } = this.parts.context;
     const wantsHeartbeats =
       config.number("replica-max-staleness-ms") > 0 || this.host.passesHeartbeats();
     // What the file could not take would not outlive this process.
     if (this.offer !== null && this.applier?.isFileFailing) return;
     this.acknowledgedOffset = this.host.log().end;
-    this.upstream?.acknowledge(this.acknowledgedOffset, facts.get("log_synced"), wantsHeartbeats);
+    this.upstream?.acknowledge(this.acknowledgedOffset, status.get("log_synced"), wantsHeartbeats);
   }
 
   tick(): void {

@@ -13,7 +13,7 @@ import type { JournalDeps } from "../journal/journal-deps.ts";
 import { saveSnapshot } from "../journal/save-job.ts";
 import { KEEPS_TOO_MUCH } from "../journal/snapshot.ts";
 import { ALL_KEYS, keysOfSlots } from "../keyspace/key-choice.ts";
-import { writeFact } from "../rdb/file.ts";
+import { writeAuxField } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import { FileTransfer } from "./file-transfer.ts";
 import { newHistoryId } from "./history.ts";
@@ -117,7 +117,7 @@ export class FullSync {
     const { context, soon } = this.parts;
     const { saving } = this;
     const journal = this.host.journal();
-    writeFact(to, "repl-stream-db", String(Math.max(0, this.host.streamDatabase())));
+    writeAuxField(to, "repl-stream-db", String(Math.max(0, this.host.streamDatabase())));
     const tell = (): void => {
       for (const replica of saving.filter(({ isOld }) => !isOld)) {
         replica.say(`+FULLRESYNC ${context.replication.id} ${replica.offset}\r\n`);
@@ -177,7 +177,7 @@ export class FullSync {
     const { context, disk, pathOf, soon } = this.parts;
     context.log("notice", "Starting BGSAVE for SYNC with target: disk");
     const journal = this.host.journal();
-    const path = pathOf(`temp-${context.facts.processId}-${++this.files}.sync`);
+    const path = pathOf(`temp-${context.status.processId}-${++this.files}.sync`);
     const saved = (problem: string | null): void => {
       for (const replica of this.end(problem)) {
         const opened = disk.openInput(path);

@@ -18,7 +18,7 @@ import { newHistoryId } from "./history.ts";
 const MARK = "2e7040";
 const NAME = new RegExp(`^${MARK}(.{6})(.{11})(.{12})`);
 
-export type ShardFacts = {
+export type ShardStatus = {
   readonly shard: number;
   /** The ID of the node that this one follows, or null. */
   readonly primary: string | null;
@@ -34,7 +34,7 @@ export type ShardFacts = {
  */
 export type Recovered = "replica" | "alone" | "new" | "same";
 
-export const SHARD: Topic<ShardFacts, null> = { name: "shard" };
+export const SHARD: Topic<ShardStatus, null> = { name: "shard" };
 
 /** A number above 0 that stands for the ID of a shard or a history. */
 export function numberOf(id: string): number {
@@ -69,7 +69,7 @@ export class Generations {
   private readonly parts: JournalDeps;
   private readonly host: GenerationHost;
   /** Null outside of a cluster. */
-  private facts: ShardFacts | null = null;
+  private status: ShardStatus | null = null;
   private current: Generation | null = null;
   /** That of the primary, which a replica's data is of once it has reached `start`. */
   private next: (Generation & { readonly start: number }) | null = null;
@@ -79,15 +79,15 @@ export class Generations {
     this.host = host;
   }
 
-  told(facts: ShardFacts): void {
-    const { current, facts: last, next } = this;
-    const { shard } = facts;
-    this.facts = facts;
-    if (facts.beginsGeneration && this.isLeading) this.host.rename();
+  told(status: ShardStatus): void {
+    const { current, status: last, next } = this;
+    const { shard } = status;
+    this.status = status;
+    if (status.beginsGeneration && this.isLeading) this.host.rename();
     if (last === null || last.shard === shard) return;
     // After CLUSTER RESET the epochs of the last shard count no more.
-    if (facts.primary === null && this.isLeading) this.host.rename();
-    if (facts.primary === null || facts.primary !== last.primary) return;
+    if (status.primary === null && this.isLeading) this.host.rename();
+    if (status.primary === null || status.primary !== last.primary) return;
     // A new replica may link before it has heard the ID of its primary's shard.
     this.next = next && { ...next, shard };
     if (current?.shard === last.shard) this.set({ ...current, shard });
@@ -101,9 +101,9 @@ export class Generations {
   /** Names a new history. That of a cluster's primary begins a generation, unless told not to. */
   newId(isNew = true): string {
     const random = newHistoryId(this.parts.context.random);
-    if (this.facts === null || !this.isLeading) return random;
+    if (this.status === null || !this.isLeading) return random;
     const { current } = this;
-    const { epoch, ms } = isNew || current === null ? this.following(this.facts) : current;
+    const { epoch, ms } = isNew || current === null ? this.following(this.status) : current;
     const head = MARK + hex(epoch, 6) + hex(ms, 11) + hex(this.host.logEnd(), 12);
     const id = head + random.slice(head.length);
     this.reach(id);
@@ -111,7 +111,7 @@ export class Generations {
   }
 
   /** Later than the present generation, whatever the clock says. */
-  private following({ epoch, shard }: ShardFacts): { epoch: number; ms: number } {
+  private following({ epoch, shard }: ShardStatus): { epoch: number; ms: number } {
     const last = this.current?.shard === shard ? this.current : { epoch: 0, ms: 0 };
     const nowMs = Math.floor(this.parts.context.store.clock.unixMs);
     return { epoch: Math.max(epoch, last.epoch), ms: Math.max(nowMs, last.ms + 1) };
@@ -119,14 +119,14 @@ export class Generations {
 
   /** The data is a part of this history. */
   reach(id: string): void {
-    const { facts } = this;
+    const { status } = this;
     this.next = null;
-    if (facts === null) return;
-    const { shard } = facts;
+    if (status === null) return;
+    const { shard } = status;
     const named = parse(id);
     if (named !== null) this.next = { ...named, shard, history: 0 };
     else if (this.current?.history !== numberOf(id))
-      this.next = { ...this.following(facts), shard, history: numberOf(id), start: 0 };
+      this.next = { ...this.following(status), shard, history: numberOf(id), start: 0 };
     this.advanced();
   }
 
@@ -151,10 +151,10 @@ export class Generations {
   }
 
   private show(): void {
-    const { replicationFacts: facts } = this.parts.context;
-    facts.set("generation_ms", this.current?.ms ?? 0);
-    facts.set("generation_epoch", this.current?.epoch ?? 0);
-    facts.set("generation_history", this.current?.history ?? 0);
-    facts.set("generation_shard", this.current?.shard ?? 0);
+    const { replicationStatus: status } = this.parts.context;
+    status.set("generation_ms", this.current?.ms ?? 0);
+    status.set("generation_epoch", this.current?.epoch ?? 0);
+    status.set("generation_history", this.current?.history ?? 0);
+    status.set("generation_shard", this.current?.shard ?? 0);
   }
 }

@@ -3,7 +3,7 @@
  * before the primary acknowledges a write that it could not send to a replica, because the socket
  * was full or the link had ended, it announces on the bus an offset which that replica lacks.
  */
-import type { ReplicationFacts } from "../observe/replication-facts.ts";
+import type { ReplicationStatus } from "../observe/replication-status.ts";
 import type { Topic } from "../server/threads/rpc.ts";
 import type { Replica } from "./replica.ts";
 
@@ -13,13 +13,13 @@ export const LAG_NOTICE: Topic<null, null> = { name: "lag-notice" };
 export class LagNotice {
   /** Tells the main thread to announce the offset; null while it is doing so. */
   request: (() => void) | null = null;
-  private readonly facts: ReplicationFacts;
+  private readonly status: ReplicationStatus;
   private readonly replicas: ReadonlyMap<number, Replica>;
   /** What was sent to replicas that are gone. */
   private lost: number[] = [];
 
-  constructor(facts: ReplicationFacts, replicas: ReadonlyMap<number, Replica>) {
-    this.facts = facts;
+  constructor(status: ReplicationStatus, replicas: ReadonlyMap<number, Replica>) {
+    this.status = status;
     this.replicas = replicas;
   }
 
@@ -29,7 +29,7 @@ export class LagNotice {
 
   /** Writes before the returned offset may be acknowledged. Requests a notice for the others. */
   safeOffset(logEnd: number): number {
-    const announced = this.facts.get("announced_offset");
+    const announced = this.status.get("announced_offset");
     let safe = logEnd;
     for (const { sentOffset } of this.replicas.values()) {
       if (sentOffset >= announced) safe = Math.min(safe, sentOffset);

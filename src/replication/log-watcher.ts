@@ -1,16 +1,16 @@
 /** Tells all threads where the log begins and ends. */
 import type { LogReader, StreamLog } from "../journal/stream-log.ts";
-import type { ReplicationFacts } from "../observe/replication-facts.ts";
+import type { ReplicationStatus } from "../observe/replication-status.ts";
 
 export class LogWatcher implements LogReader {
   offset = 0;
   readonly mustHaveAll = false;
   readonly hasCopied = true;
-  private readonly facts: ReplicationFacts;
+  private readonly status: ReplicationStatus;
   private log: StreamLog | null = null;
 
-  constructor(facts: ReplicationFacts) {
-    this.facts = facts;
+  constructor(status: ReplicationStatus) {
+    this.status = status;
   }
 
   watch(log: StreamLog): void {
@@ -27,8 +27,8 @@ export class LogWatcher implements LogReader {
 
   show(): void {
     if (this.log === null) return;
-    this.facts.set("log_start", this.log.keptFrom);
-    this.facts.set("log_end", this.log.end);
+    this.status.set("log_start", this.log.keptFrom);
+    this.status.set("log_end", this.log.end);
   }
 
   take(_source: Uint8Array, start: number, end: number): number {

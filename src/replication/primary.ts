@@ -13,7 +13,7 @@ import type { Journal } from "../journal/journal.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { JournalOwner } from "../journal/journal-owner.ts";
 import { statIndex } from "../observe/counters.ts";
-import { REPLICAS_MAX } from "../observe/replication-facts.ts";
+import { REPLICAS_MAX } from "../observe/replication-status.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";
 import { UNSENT_MOST } from "./file-transfer.ts";
@@ -69,8 +69,8 @@ export class Primary {
   constructor(parts: JournalDeps, host: PrimaryHost) {
     this.parts = parts;
     this.host = host;
-    this.watcher = new LogWatcher(parts.context.replicationFacts);
-    this.lagNotice = new LagNotice(parts.context.replicationFacts, this.replicas);
+    this.watcher = new LogWatcher(parts.context.replicationStatus);
+    this.lagNotice = new LagNotice(parts.context.replicationStatus, this.replicas);
     this.syncReplicas = new SyncReplicas(parts, this.replicas);
     this.fullSync = new FullSync(parts, {
       journal: () => this.journal!,
@@ -109,7 +109,7 @@ export class Primary {
     replica.tookMs = this.nowMs;
     this.replicas.set(client.id, replica);
     this.syncReplicas.recount();
-    context.replicationFacts.heard(row, -1, -1, unixMs);
+    context.replicationStatus.heard(row, -1, -1, unixMs);
     client.beginStream({
       drained: () => this.drained(replica),
       heard: () => this.hear(replica, -1, -1),
@@ -292,9 +292,9 @@ export class Primary {
   }
 
   private hear({ row }: Replica, offset: number, synced: number): void {
-    const { replicationFacts: facts, store } = this.parts.context;
-    const applied = Math.max(offset, facts.appliedBy(row));
-    facts.heard(row, applied, Math.max(synced, facts.syncedBy(row)), store.clock.unixMs);
+    const { replicationStatus: status, store } = this.parts.context;
+    const applied = Math.max(offset, status.appliedBy(row));
+    status.heard(row, applied, Math.max(synced, status.syncedBy(row)), store.clock.unixMs);
     this.countGood();
   }
 
@@ -343,18 +343,18 @@ export class Primary {
 
   /** Those without which `min-replicas-to-write` refuses writes. */
   private countGood(): void {
-    const { config, replicationFacts: facts, store } = this.parts.context;
+    const { config, replicationStatus: status, store } = this.parts.context;
     const oldest = store.clock.unixMs - config.number("min-replicas-max-lag") * 1000;
     let good = 0;
     for (const { row, state } of this.replicas.values()) {
-      if (state === "online" && facts.heardAt(row) >= oldest) good++;
+      if (state === "online" && status.heardAt(row) >= oldest) good++;
     }
     const { groups } = this.parts.context;
     const members = groups?.isDivided ? groups.roster.members.length : 0;
     for (let row = REPLICAS_MAX; row < REPLICAS_MAX + members; row++) {
-      if (facts.appliedBy(row) >= 0 && facts.heardAt(row) >= oldest) good++;
+      if (status.appliedBy(row) >= 0 && status.heardAt(row) >= oldest) good++;
     }
-    facts.set("good_replicas", good);
+    status.set("good_replicas", good);
   }
 
   wantHeartbeats(): void {
@@ -427,12 +427,12 @@ export class Primary {
 
   /** Closes a replica that says nothing, or lacks more than the log may keep for it. */
   private check(replica: Replica, silentMs: number): void {
-    const { config, log, replicationFacts: facts, store } = this.parts.context;
+    const { config, log, replicationStatus: status, store } = this.parts.context;
     const { client, row, state } = replica;
     const { unixMs } = store.clock;
     if (client.outputBytes < UNSENT_MOST) replica.tookMs = this.nowMs;
     const isOnline = state === "online";
-    const quietMs = isOnline ? unixMs - facts.heardAt(row) : this.nowMs - replica.tookMs;
+    const quietMs = isOnline ? unixMs - status.heardAt(row) : this.nowMs - replica.tookMs;
     if (quietMs > silentMs && !(isOnline && replica.isOld)) {
       const stage = isOnline ? "streaming" : "full";
       log("warning", `Disconnecting timedout replica (${stage} sync): ${replica.name}`);

@@ -35,7 +35,7 @@ export class ReceivedFile {
   constructor(parts: JournalDeps) {
     const { context, pathOf } = parts;
     this.parts = parts;
-    this.path = pathOf(`temp-${context.facts.processId}.received`);
+    this.path = pathOf(`temp-${context.status.processId}.received`);
     this.isKept = keepsSyncFiles(parts);
   }
 

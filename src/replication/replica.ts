@@ -37,7 +37,7 @@ export class Replica implements LogReader {
   readonly options: ReplicaOptions;
   /** It came by SYNC and is told no offset. */
   readonly isOld: boolean;
-  /** Of the table in `ReplicationFacts`. */
+  /** Of the table in `ReplicationStatus`. */
   readonly row: number;
   readonly since: number;
   readonly watch: OutputWatch = new OutputWatch();

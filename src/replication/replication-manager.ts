@@ -249,8 +249,8 @@ export class ReplicationManager {
     rpcServer.on(ALL_APPLIED, (_, answer) =>
       this.copies.whenApplied(() => this.whenApplied(() => answer(null))),
     );
-    rpcServer.on(SHARD, (facts, answer) => {
-      this.generations.told(facts);
+    rpcServer.on(SHARD, (status, answer) => {
+      this.generations.told(status);
       answer(null);
     });
     rpcServer.on(RECOVERED, (as, answer) => {
@@ -281,7 +281,7 @@ export class ReplicationManager {
   }
 
   private recovered(as: Recovered): void {
-    const { replication, replicationFacts: facts } = this.parts.context;
+    const { replication, replicationStatus: status } = this.parts.context;
     if (as !== "replica" && replication.primary === null) {
       // Without a log, writes would not count against the data of a replica that is away.
       if (as === "new") this.primary.keepBacklog();
@@ -289,7 +289,7 @@ export class ReplicationManager {
       // No replica knows the present name, so the one before it stays good for a partial resync.
       if (this.journal !== null) this.changeHistory({ id: this.generations.newId(as !== "same") });
     }
-    facts.set("may_serve_syncs", 1);
+    status.set("may_serve_syncs", 1);
   }
 
   private changeRole(place: Place | null, done: () => void): void {
@@ -388,8 +388,8 @@ export class ReplicationManager {
     const user = this.parts.context.services.users.find(options.user);
     if (!user) return "NOAUTH Authentication required.";
     client.login(user);
-    const { cluster, replicationFacts: facts } = this.parts.context;
-    if (cluster !== null && facts.get("may_serve_syncs") === 0) return RECOVERING;
+    const { cluster, replicationStatus: status } = this.parts.context;
+    if (cluster !== null && status.get("may_serve_syncs") === 0) return RECOVERING;
     if (options.subscription !== "") return this.copies.attach(client, options.subscription);
     if (!wanted?.isFailover) return this.primary.attach(client, wanted, options);
     const promote = (): void => {
@@ -549,16 +549,16 @@ export class ReplicationManager {
   }
 
   private forgetOwnWrites(): void {
-    const { config, replicationFacts, stats } = this.parts.context;
-    replicationFacts.set("was_writable", Number(!config.flag("replica-read-only")));
-    replicationFacts.set("was_flushed", 0);
-    replicationFacts.set("dirty_logged", stats.sum("dirty"));
+    const { config, replicationStatus, stats } = this.parts.context;
+    replicationStatus.set("was_writable", Number(!config.flag("replica-read-only")));
+    replicationStatus.set("was_flushed", 0);
+    replicationStatus.set("dirty_logged", stats.sum("dirty"));
   }
 
   /** Clients have written here while this server was a replica. */
   private get hasUnloggedWrites(): boolean {
-    const { replicationFacts: facts, stats } = this.parts.context;
-    return facts.get("was_writable") !== 0 && stats.sum("dirty") > facts.get("dirty_logged");
+    const { replicationStatus: status, stats } = this.parts.context;
+    return status.get("was_writable") !== 0 && stats.sum("dirty") > status.get("dirty_logged");
   }
 
   tick(): void {

@@ -133,7 +133,7 @@ class ThreadReplication implements Replication {
     // A write that is not committed may not be in the log yet, and nobody has confirmed it.
     if (commitPoint !== null && !commitPoint.isCommitted(commitPoint.tail))
       return { files: 0, replicas: 0 };
-    const end = context.replicationFacts.get("log_changed");
+    const end = context.replicationStatus.get("log_changed");
     const files = countFiles(context, end);
     return { files, replicas: countReplicas(context, end, ofFiles) };
   }

@@ -181,23 +181,23 @@ export class StreamApplier {
   }
 
   private rest(): void {
-    const { replicationFacts: facts } = this.parts.context;
+    const { replicationStatus: status } = this.parts.context;
     this.state = "idle";
     // A read that ends within a command has more behind it.
     if (this.logged > 0 && this.applier.isWhole)
-      facts.set("level_at", facts.get("primary_heard_at"));
+      status.set("level_at", status.get("primary_heard_at"));
   }
 
   /** Returns when to go on, -1 if all has run. */
   private runPieces(endMs: number): number {
-    const { replicationFacts: facts, stats, store } = this.parts.context;
+    const { replicationStatus: status, stats, store } = this.parts.context;
     const { clock } = store;
     while (this.next < this.pieces.length && (this.state as string) !== "over") {
       const piece = this.pieces[this.next]!;
       const { bytes, end, run, view } = piece;
       const dirty = stats.own(DIRTY);
       piece.run = this.applier.takeLive(bytes, view, run, end);
-      facts.set("dirty_logged", facts.get("dirty_logged") + stats.own(DIRTY) - dirty);
+      status.set("dirty_logged", status.get("dirty_logged") + stats.own(DIRTY) - dirty);
       this.waitingBytes -= piece.run - run;
       if (this.applier.problem !== "") return -1;
       // A lock was not had.

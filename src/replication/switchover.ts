@@ -51,12 +51,12 @@ export class Switchover {
   look(): void {
     const { attempt } = this;
     if (attempt === null || this.isPromoting) return;
-    const { replication, replicationFacts: facts, store } = this.parts.context;
+    const { replication, replicationStatus: status, store } = this.parts.context;
     const { isForced, to } = attempt.order;
     const level = replication.replicas.find(
       (one) =>
         one.state === "online" &&
-        facts.appliedBy(one.row) >= attempt.offset &&
+        status.appliedBy(one.row) >= attempt.offset &&
         (to === null ? one.port !== 0 : isAt(one, to)),
     );
     if (level !== undefined) this.promote({ host: level.address, port: level.port });

@@ -5,7 +5,7 @@
 
 import type { ReplicaWait } from "../commands/server/replication-host.ts";
 import { ringEach } from "../memory/doorbell.ts";
-import { REPLICAS_MAX } from "../observe/replication-facts.ts";
+import { REPLICAS_MAX } from "../observe/replication-status.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { RpcServer, Topic } from "../server/threads/rpc.ts";
 
@@ -38,25 +38,25 @@ export function countReplicas(
   ofFiles: boolean,
   isWholeOnly = false,
 ): number {
-  const { replication, replicationFacts: facts } = context;
+  const { replication, replicationStatus: status } = context;
   let count = 0;
   for (const { row, state } of replication.replicas) {
-    const has = ofFiles ? facts.syncedBy(row) : facts.appliedBy(row);
+    const has = ofFiles ? status.syncedBy(row) : status.appliedBy(row);
     if (state === "online" && has >= offset) count++;
   }
   if (ofFiles || isWholeOnly || !context.groups?.isDivided) return count;
   const members = context.groups.roster.members.length;
-  for (let i = 0; i < members; i++) if (facts.appliedBy(REPLICAS_MAX + i) >= offset) count++;
+  for (let i = 0; i < members; i++) if (status.appliedBy(REPLICAS_MAX + i) >= offset) count++;
   return count;
 }
 
 /** 1 if the append-only file has the log up to an offset on the disk. */
-export function countFiles({ config, replicationFacts }: ThreadContext, offset: number): number {
-  return config.flag("appendonly") && replicationFacts.get("log_synced") >= offset ? 1 : 0;
+export function countFiles({ config, replicationStatus }: ThreadContext, offset: number): number {
+  return config.flag("appendonly") && replicationStatus.get("log_synced") >= offset ? 1 : 0;
 }
 
-function isAnyBehind({ replication, replicationFacts }: ThreadContext, offset: number): boolean {
-  return replication.replicas.some(({ row }) => replicationFacts.appliedBy(row) < offset);
+function isAnyBehind({ replication, replicationStatus }: ThreadContext, offset: number): boolean {
+  return replication.replicas.some(({ row }) => replicationStatus.appliedBy(row) < offset);
 }
 
 function isReached(context: ThreadContext, { demand, offset }: Waiter): boolean {
@@ -93,10 +93,10 @@ export class Waits {
   }
 
   private ask(waiter: Waiter): () => void {
-    const { replicationFacts, thread } = this.context;
+    const { replicationStatus, thread } = this.context;
     // In this order, since the request may be answered at once.
-    replicationFacts.waitRequests.wantRing(thread);
-    waiter.request = replicationFacts.waitRequests.ask();
+    replicationStatus.waitRequests.wantRing(thread);
+    waiter.request = replicationStatus.waitRequests.ask();
     this.asking.add(waiter);
     this.ringJournal();
     return () => void this.asking.delete(waiter);
@@ -104,7 +104,7 @@ export class Waits {
 
   private hasOffset(waiter: Waiter): boolean {
     if (waiter.offset < 0 && this.waiters === null)
-      waiter.offset = this.context.replicationFacts.waitRequests.offsetFor(waiter.request);
+      waiter.offset = this.context.replicationStatus.waitRequests.offsetFor(waiter.request);
     return waiter.offset >= 0;
   }
 
@@ -113,7 +113,7 @@ export class Waits {
     const { asking, context } = this;
     this.waiters?.answerRequests();
     if (asking.size === 0) return;
-    context.replicationFacts.waitRequests.wantRing(context.thread);
+    context.replicationStatus.waitRequests.wantRing(context.thread);
     for (const waiter of asking) {
       if (!this.hasOffset(waiter) || !isReached(context, waiter)) continue;
       asking.delete(waiter);
@@ -150,7 +150,7 @@ export class Waiters {
 
   answerRequests(): void {
     const { context, host } = this;
-    const { waitRequests } = context.replicationFacts;
+    const { waitRequests } = context.replicationStatus;
     const request = waitRequests.lastAsked;
     if (request === this.request) return;
     this.request = request;
@@ -164,8 +164,8 @@ export class Waiters {
   }
 
   private ringWaiting(): void {
-    const { replicationFacts, threads } = this.context;
-    ringEach(replicationFacts.waitRequests.takeWaiting(), threads, this.host.ring);
+    const { replicationStatus, threads } = this.context;
+    ringEach(replicationStatus.waitRequests.takeWaiting(), threads, this.host.ring);
   }
 
   /** Waits for all changes so far, or the whole log. The returned function cancels the wait. */

@@ -6,7 +6,7 @@
 
 import { newReplicationView, type ReplicationView } from "../commands/server/replication-host.ts";
 import type { Services } from "../commands/services.ts";
-import type { LeftOver, Server, ServerFacts } from "../commands/session.ts";
+import type { LeftOver, Server, ServerStatus } from "../commands/session.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
 import { rosterOf } from "../config/roster.ts";
@@ -15,12 +15,12 @@ import type { Store } from "../keyspace/store.ts";
 import type { ClientTable } from "../observe/client-table.ts";
 import type { CommandStats } from "../observe/command-stats.ts";
 import type { Stats } from "../observe/counters.ts";
-import type { FileFacts } from "../observe/file-facts.ts";
+import type { FileStatus } from "../observe/file-status.ts";
 import type { HotKeys } from "../observe/hot-keys.ts";
 import type { LatencyEvents } from "../observe/latency-events.ts";
 import type { LatencyHistograms } from "../observe/latency-histogram.ts";
 import { keepingEvents, type NoteRing } from "../observe/note-ring.ts";
-import type { ReplicationFacts } from "../observe/replication-facts.ts";
+import type { ReplicationStatus } from "../observe/replication-status.ts";
 import { portRow, threadOfRow } from "../observe/rows.ts";
 import type { SlowLog } from "../observe/slow-log.ts";
 import { Reply } from "../protocol/reply.ts";
@@ -53,13 +53,13 @@ export type ContextParts = {
   readonly keySamples: NoteRing;
   readonly slotUsec: Float64Array;
   readonly clients: ClientTable;
-  readonly files: FileFacts;
-  readonly replicationFacts: ReplicationFacts;
+  readonly files: FileStatus;
+  readonly replicationStatus: ReplicationStatus;
   readonly topology: Topology | null;
   /** Rows of `topology/slot-map.ts`. */
   readonly slots: Int32Array;
   readonly random: RandomSource;
-  readonly facts: ServerFacts;
+  readonly status: ServerStatus;
   readonly controlLog: ControlLog<ControlEntry>;
   readonly log: (level: string, text: string) => void;
 };
@@ -81,15 +81,15 @@ export class ThreadContext implements Server {
   readonly keySamples: NoteRing;
   readonly slotUsec: Float64Array;
   readonly clients: ClientTable;
-  readonly files: FileFacts;
-  readonly replicationFacts: ReplicationFacts;
+  readonly files: FileStatus;
+  readonly replicationStatus: ReplicationStatus;
   readonly topology: Topology | null;
   readonly cluster: ClusterMap | null;
   /** Whichever of the two there is. */
   readonly router: Router | null;
   readonly groups: GroupMap | null;
   readonly random: RandomSource;
-  readonly facts: ServerFacts;
+  readonly status: ServerStatus;
   readonly controlLog: ControlLog<ControlEntry>;
   readonly log: (level: string, text: string) => void;
   /** The replies of the turn under way. */
@@ -118,7 +118,7 @@ export class ThreadContext implements Server {
   private ownerPort = -1;
   private readonly allStats: readonly Stats[];
   private readonly allCommandStats: readonly CommandStats[];
-  /** What `port` was set to at the start; its listener is in the facts. */
+  /** What `port` was set to at the start; its listener is in `status`. */
   private readonly portAtStart: number;
 
   constructor(parts: ContextParts) {
@@ -139,7 +139,7 @@ export class ThreadContext implements Server {
     this.slotUsec = parts.slotUsec;
     this.clients = parts.clients;
     this.files = parts.files;
-    this.replicationFacts = parts.replicationFacts;
+    this.replicationStatus = parts.replicationStatus;
     this.topology = parts.topology;
     this.cluster = parts.config.flag("cluster-enabled")
       ? new ClusterMap(parts.slots, parts.store.control, {
@@ -159,16 +159,16 @@ export class ThreadContext implements Server {
       };
     }
     this.random = parts.random;
-    this.facts = parts.facts;
+    this.status = parts.status;
     this.controlLog = parts.controlLog;
     this.log = keepingEvents(parts.log, parts.events, parts.store.clock);
     this.gate.lacksReplicas = () =>
-      this.replicationFacts.get("good_replicas") < this.config.number("min-replicas-to-write");
+      this.replicationStatus.get("good_replicas") < this.config.number("min-replicas-to-write");
     this.gate.lacksSyncReplicas = () => this.syncGuard.lacksReplicas;
     this.gate.isTooOld = () =>
-      this.store.clock.unixMs - this.replicationFacts.get("level_at") >
+      this.store.clock.unixMs - this.replicationStatus.get("level_at") >
       this.config.number("replica-max-staleness-ms");
-    this.replication = newReplicationView(parts.facts.runId);
+    this.replication = newReplicationView(parts.status.runId);
     this.portAtStart = parts.config.port;
     this.allStats = parts.stats;
     this.allCommandStats = parts.commandStats;
@@ -214,7 +214,7 @@ export class ThreadContext implements Server {
 
   get tcpPort(): number {
     const { port } = this.config;
-    return port === this.portAtStart ? this.facts.tcpPort : port;
+    return port === this.portAtStart ? this.status.tcpPort : port;
   }
 
   /** Whether lines about single connections are asked for. */

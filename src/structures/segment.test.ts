@@ -10,7 +10,7 @@ import { Random } from "../base/random.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
 import { codeFor, FULL_AT, homeOf, NO_EXPIRY, REMOVED, tagOf } from "./segment.ts";
 import { TableModel } from "./table-test-model.ts";
-import { eachSegment, segmentFacts } from "./table-walks.ts";
+import { eachSegment, segmentInfo } from "./table-walks.ts";
 
 test("a tag is never that of an empty or of a removed place", () => {
   for (let hash = -70_000; hash < 70_000; hash++) {
@@ -45,7 +45,7 @@ function missCost(model: TableModel, random: Random): number {
   let sum = 0;
   let segments = 0;
   eachSegment(table, model.root, (segment) => {
-    const { capacity } = segmentFacts(table, segment);
+    const { capacity } = segmentInfo(table, segment);
     if (capacity <= 16) return;
     const u8 = heap.u8[segment >>> CHUNK_SHIFT]!;
     const tags = (((segment & UNIT_MASK) << 1) + 2 + capacity) << 2;

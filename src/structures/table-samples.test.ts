@@ -12,7 +12,7 @@ import {
   randomRun,
 } from "./table-samples.ts";
 import { filledTable, TableModel } from "./table-test-model.ts";
-import { eachRecord, eachSegment, segmentFacts } from "./table-walks.ts";
+import { eachRecord, eachSegment, segmentInfo } from "./table-walks.ts";
 
 /** Sum of (seen - expected)^2 / expected, and what it exceeds with a chance of one in a million. */
 function chiSquare(counts: readonly number[], draws: number): { value: number; most: number } {
@@ -44,7 +44,7 @@ for (const [name, size, hash] of [
       assert.ok(value <= most, `chi-square ${value}, at most ${most}`);
       if (size > 2000) {
         const depths = new Set<number>();
-        eachSegment(model.table, model.root, (s) => depths.add(segmentFacts(model.table, s).depth));
+        eachSegment(model.table, model.root, (s) => depths.add(segmentInfo(model.table, s).depth));
         assert.ok(depths.size > 3, "all segments have one depth");
       }
     });

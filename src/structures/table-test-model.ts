@@ -25,7 +25,7 @@ import {
   eachSegment,
   HASH_END,
   scanTable,
-  segmentFacts,
+  segmentInfo,
 } from "./table-walks.ts";
 
 /** What a stub makes of the real hash. */
@@ -149,20 +149,20 @@ export class TableModel {
     let units = 0;
     let records = 0;
     eachSegment(table, root, (segment) => {
-      const facts = segmentFacts(table, segment);
+      const info = segmentInfo(table, segment);
       let expires = 0;
-      assert(facts.count === facts.taken, "a segment counts other entries than it has");
-      assert(facts.depth <= depthOf(table, root), "a segment is deeper than the directory");
-      assert(facts.count > 0 || depthOf(table, root) > 0, "a segment is empty");
+      assert(info.count === info.taken, "a segment counts other entries than it has");
+      assert(info.depth <= depthOf(table, root), "a segment is deeper than the directory");
+      assert(info.count > 0 || depthOf(table, root) > 0, "a segment is empty");
       eachOfSegment(table, segment, (p) => {
         const entry = entries.get(this.keyOf(p));
         assert(entry?.p === p, "a record that is not in the model");
         if (entry.seconds === NO_EXPIRY) return;
         expires++;
-        assert(facts.earliest >>> 0 <= entry.seconds >>> 0, "the earliest expiry is too late");
+        assert(info.earliest >>> 0 <= entry.seconds >>> 0, "the earliest expiry is too late");
       });
-      assert(facts.expires === expires, "a segment counts other expiring entries than it has");
-      records += facts.count;
+      assert(info.expires === expires, "a segment counts other expiring entries than it has");
+      records += info.count;
       units += heap.blockUnits(segment);
     });
     assert(records === entries.size, `${records} records in segments`);

@@ -335,7 +335,7 @@ function emptySegment(
   return done;
 }
 
-export type SegmentFacts = {
+export type SegmentInfo = {
   count: number;
   taken: number;
   capacity: number;
@@ -346,7 +346,7 @@ export type SegmentFacts = {
 };
 
 /** What a segment's header says, and how many of its places are taken. For checks. */
-export function segmentFacts(table: Table, segment: number): SegmentFacts {
+export function segmentInfo(table: Table, segment: number): SegmentInfo {
   const { segments } = table;
   const head = segments.headOf(segment);
   let taken = 0;

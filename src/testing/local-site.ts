@@ -17,7 +17,7 @@ import { entropy } from "../env/entropy.ts";
 import { writeLog } from "../env/log.ts";
 import { MemoryDisk } from "../env/memory-disk.ts";
 import { type Network, systemNetwork } from "../env/network.ts";
-import { isChecked, processFacts } from "../env/process-facts.ts";
+import { isChecked, processInfo } from "../env/process-info.ts";
 import { realTime } from "../env/real-time.ts";
 import { atExit, block, holdProcess } from "../env/system.ts";
 import type { World } from "../env/world.ts";
@@ -196,7 +196,7 @@ export class LocalRunner implements Runner {
       ready,
       host: HOST,
       world: this.world,
-      process: processFacts(),
+      process: processInfo(),
       checked: isChecked(),
       log: (level, text) => writeLog(config, level, `[${this.port}] ${text}`),
       stopwatchMs: realTime.nowMs,

@@ -30,7 +30,7 @@ export type GroupRow = {
 };
 
 /** The election of the primary, for INFO. */
-export type ElectionFacts = {
+export type ElectionStatus = {
   readonly role: "primary" | "replica" | "candidate";
   readonly votedFor: string;
   readonly alive: number;
@@ -40,7 +40,7 @@ export type ElectionFacts = {
 
 export type GroupsView = {
   readonly rows: readonly GroupRow[];
-  readonly election: ElectionFacts;
+  readonly election: ElectionStatus;
   /** After those of the groups, for each group and member: until when it has promised its vote. */
   readonly leases: Float64Array;
 };

@@ -1,7 +1,7 @@
 /** ClusterClient against the test kit's servers. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { CommandFacts, keysOf } from "../../src/client/command-facts.ts";
+import { CommandInfo, keysOf } from "../../src/client/command-info.ts";
 import { Connection } from "../../src/client/connection.ts";
 import { itemsOf, stringOf } from "../../src/client/reply-values.ts";
 import { ClusterClient } from "../../src/entries/client.ts";
@@ -115,7 +115,7 @@ test("keys are found where COMMAND GETKEYS finds them", async (t) => {
   const server = await startServer();
   t.after(() => server.stop());
   const connection = await Connection.open(server);
-  const facts = new CommandFacts(await connection.call("COMMAND"));
+  const info = new CommandInfo(await connection.call("COMMAND"));
   for (const line of [
     "memory usage a",
     "mset a 1 b 2",
@@ -128,7 +128,7 @@ test("keys are found where COMMAND GETKEYS finds them", async (t) => {
   ]) {
     const words = line.split(" ");
     assert.deepEqual(
-      keysOf(facts.of(words), words),
+      keysOf(info.of(words), words),
       itemsOf(await connection.call("COMMAND", "GETKEYS", ...words)).map(stringOf),
     );
   }

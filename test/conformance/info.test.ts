@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { splitOnWhitespace } from "../../src/base/text.ts";
 import { SECTIONS } from "../../src/commands/server/info/sections.ts";
-import { processFacts } from "../../src/env/process-facts.ts";
+import { processInfo } from "../../src/env/process-info.ts";
 import { needs } from "../support/environment.ts";
 import { textOf } from "../support/resp-parser.ts";
 import { type Server, startReference } from "../support/servers.ts";
@@ -65,6 +65,6 @@ describe("INFO against redis-server", needs("redis-8"), () => {
   test("the system is named as it names it", async () => {
     const client = await redis.connect();
     const { reply } = await client.call("INFO", "server");
-    assert.ok(textOf(reply).split("\r\n").includes(`os:${processFacts().os}`));
+    assert.ok(textOf(reply).split("\r\n").includes(`os:${processInfo().os}`));
   });
 });

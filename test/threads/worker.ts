@@ -198,7 +198,7 @@ class Worker {
       config,
       topology: null,
       random,
-      facts: {} as never,
+      status: {} as never,
       thread,
       threads: shared.threads,
       waiting: systemWaiting,

@@ -1,6 +1,6 @@
 /** Turns commands into errands: finds their keys, and splits those that span slots or nodes. */
 import { ReplyError } from "../client-errors.ts";
-import { blocks, CommandFacts, keysOf, STATEFUL } from "../command-facts.ts";
+import { blocks, CommandInfo, keysOf, STATEFUL } from "../command-info.ts";
 import type { Word } from "../connection.ts";
 import type { Request } from "../peers.ts";
 import { checked, fieldsOf, valueOf } from "../reply-values.ts";
@@ -10,7 +10,7 @@ import { type OpenWatch, Watches } from "./watches.ts";
 
 /** What the servers said about themselves when the client connected. */
 export type Traits = {
-  readonly commands: CommandFacts;
+  readonly commands: CommandInfo;
   /** Shard owners that serve commands over several slots, or that each show all keys. */
   readonly takesCrossSlot: boolean;
   readonly sharesKeyspace: boolean;
@@ -44,7 +44,7 @@ export async function readTraits({ peers, directory }: Router): Promise<Traits> 
   ]);
   const settings = fieldsOf(config)["shard-owners"] === "no" ? {} : fieldsOf(config);
   return {
-    commands: new CommandFacts(checked(table!)),
+    commands: new CommandInfo(checked(table!)),
     takesCrossSlot: !directory.isCluster || settings["shard-owners-cross-slot"] === "yes",
     sharesKeyspace: settings["shard-owners-keyspace"] === "all",
   };
@@ -175,14 +175,14 @@ export class Sender {
   }
 
   #errandOf(commands: readonly Request[], how: Sending): Errand {
-    const facts = commands.map((words) => this.#traits.commands.of(words));
-    const stateful = facts.find(({ name }) => STATEFUL.test(name));
+    const info = commands.map((words) => this.#traits.commands.of(words));
+    const stateful = info.find(({ name }) => STATEFUL.test(name));
     if (stateful !== undefined) {
       throw new TypeError(
         `${stateful.name.toUpperCase()} would change a connection that all calls share; see multi(), watch() and subscribe()`,
       );
     }
-    const keys = facts.flatMap((each, i) =>
+    const keys = info.flatMap((each, i) =>
       each.name === "migrate" ? [] : keysOf(each, commands[i]!),
     );
     if (how.key !== undefined) keys.unshift(how.key);
@@ -193,12 +193,12 @@ export class Sender {
       this.#refuseCrossSlot(all, [...how.watch.slots, ...slots]);
       this.#refuseCrossWriter(all);
     }
-    const isRead = facts.every(({ marks }) => marks.has("readonly"));
+    const isRead = info.every(({ marks }) => marks.has("readonly"));
     // No token covers a write without keys, such as FLUSHALL.
     if (
       this.#written &&
       keys.length === 0 &&
-      facts.some(({ marks }) => marks.has("write") || marks.has("@scripting"))
+      info.some(({ marks }) => marks.has("write") || marks.has("@scripting"))
     )
       this.#prefersReplica = false;
     return {
@@ -206,12 +206,12 @@ export class Sender {
       slot: how.slot ?? slots[0] ?? null,
       key: keys[0],
       isRead,
-      blocks: !how.isAtomic && blocks(facts[0]!, commands[0]!),
+      blocks: !how.isAtomic && blocks(info[0]!, commands[0]!),
       prefersReplica:
         this.#prefersReplica &&
         isRead &&
         keys.length > 0 &&
-        !facts[0]!.name.endsWith("scan") &&
+        !info[0]!.name.endsWith("scan") &&
         !this.watches.covers(slots),
       written: this.#track(slots, isRead),
     };

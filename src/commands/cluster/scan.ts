@@ -28,13 +28,13 @@ function slotOf(args: Args): number {
 
 /** Returns the error, unless it has answered. */
 function scanCluster(db: Database, args: Args, reply: Reply, session: Session): string | null {
-  const { cluster, facts, topology } = session.server;
+  const { cluster, status, topology } = session.server;
   const router = cluster ?? topology;
   if (router === null) return CLUSTER_DISABLED;
   const options = scanOptions(args, 2, "CLUSTERSCAN");
   if (typeof options === "string") return options;
   const only = options.slot ?? options.glob?.slot ?? -1;
-  const order = facts.runId.slice(0, 8);
+  const order = status.runId.slice(0, 8);
   const cursor = args.head(1, CURSOR_BYTES_MAX);
   if (cursor === "0") {
     reply.array(2);

@@ -54,7 +54,7 @@ function runCountKeys(db: Database, args: Args, reply: Reply): void {
 function runGetKeys(db: Database, args: Args, reply: Reply, { server }: Session): void {
   // A tool that finds no keys gives the slot away, and a replica may still have them.
   const mayLackKeys =
-    server.cluster !== null && server.replicationFacts.get("may_serve_syncs") === 0;
+    server.cluster !== null && server.replicationStatus.get("may_serve_syncs") === 0;
   const slot = args.integer(2);
   const most = args.integer(3);
   if (isDisabled(db)) reply.error(CLUSTER_DISABLED);

@@ -10,7 +10,7 @@ import type { Tip } from "../flags.ts";
 import { oneOf, opt, str, token } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { CommandSpec } from "../spec.ts";
-import type { LibraryFacts } from "./host.ts";
+import type { LibraryInfo } from "./host.ts";
 
 const HELP: readonly string[] = [
   "LOAD [REPLACE] <FUNCTION CODE>",
@@ -220,7 +220,7 @@ const FUNCTION_LIST: CommandSpec = {
   },
 };
 
-function writeLibrary(reply: Reply, library: LibraryFacts, hasCode: boolean): void {
+function writeLibrary(reply: Reply, library: LibraryInfo, hasCode: boolean): void {
   reply.map(hasCode ? 4 : 3);
   reply.text("library_name");
   reply.text(library.name);

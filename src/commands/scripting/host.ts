@@ -19,21 +19,21 @@ export type ScriptsHost = {
   counts(): ScriptCounts;
 };
 
-export type FunctionFacts = {
+export type FunctionInfo = {
   readonly name: string;
   readonly description: string | null;
   readonly flags: ReadonlySet<string>;
 };
 
-export type LibraryFacts = {
+export type LibraryInfo = {
   readonly name: string;
   readonly text: string;
-  readonly functions: readonly FunctionFacts[];
+  readonly functions: readonly FunctionInfo[];
 };
 
 /** Libraries of functions. Whoever changes them has all shards locked. */
 export type FunctionsHost = {
-  libraries(): readonly LibraryFacts[];
+  libraries(): readonly LibraryInfo[];
   /** The library's name, or the error. */
   load(text: string, replaces: boolean): { readonly name: string } | { readonly error: string };
   /** Adds several, or none of them; with `isOnly` all others go. Null, or the error. */

@@ -218,18 +218,18 @@ const GETUSER: CommandSpec = {
   hidden: from(2),
   locks: "none",
   run({ server }, args, reply) {
-    const facts = server.services.users.facts(args.text(2));
-    if (facts === null) {
+    const info = server.services.users.info(args.text(2));
+    if (info === null) {
       reply.nil();
       return;
     }
-    const [own, ...more] = facts.selectors;
+    const [own, ...more] = info.selectors;
     reply.map(6);
     reply.text("flags");
-    reply.set(facts.flags.length);
-    for (const flag of facts.flags) reply.text(flag);
+    reply.set(info.flags.length);
+    for (const flag of info.flags) reply.text(flag);
     reply.text("passwords");
-    replyTexts(reply, facts.passwords);
+    replyTexts(reply, info.passwords);
     replySelector(reply, own!);
     reply.text("selectors");
     reply.array(more.length);

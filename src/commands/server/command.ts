@@ -6,7 +6,7 @@ import type { Args } from "../../base/args.ts";
 import { globMatchText } from "../../base/glob.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import type { CommandFacts } from "../catalog.ts";
+import type { CommandInfo } from "../catalog.ts";
 import { commandDocs, commandInfo, statuses, writeDoc } from "../docs.ts";
 import { categoryBit, FLAG_NO_MANDATORY_KEYS, namesOfBits } from "../flags.ts";
 import { multiple, oneOf, opt, pattern, str, token } from "../grammar.ts";
@@ -35,7 +35,7 @@ const HELP: readonly string[] = [
 /** Position of the first argument after COMMAND and its subcommand. */
 const REST = 2;
 
-function writeInfo(commands: readonly (CommandFacts | null)[], reply: Reply): void {
+function writeInfo(commands: readonly (CommandInfo | null)[], reply: Reply): void {
   reply.array(commands.length);
   for (const command of commands) {
     if (command === null) reply.nil();
@@ -44,10 +44,10 @@ function writeInfo(commands: readonly (CommandFacts | null)[], reply: Reply): vo
 }
 
 /** The commands that the arguments name, null for an unknown name; all if there are none. */
-function commandsNamed(session: Session, args: Args): readonly (CommandFacts | null)[] {
+function commandsNamed(session: Session, args: Args): readonly (CommandInfo | null)[] {
   const { commands } = session.server;
   if (args.count === REST) return commands.top;
-  const named: (CommandFacts | null)[] = [];
+  const named: (CommandInfo | null)[] = [];
   for (let i = REST; i < args.count; i++) named.push(commands.named(args.text(i)));
   return named;
 }
@@ -105,7 +105,7 @@ function listCommands(session: Session, args: Args, reply: Reply): void {
   for (const name of names) reply.text(name);
 }
 
-function filterOf(args: Args): ((command: CommandFacts) => boolean) | null {
+function filterOf(args: Args): ((command: CommandInfo) => boolean) | null {
   if (args.count !== REST + 3 || !args.is(REST, "FILTERBY")) return null;
   const wanted = args.text(REST + 2);
   if (args.is(REST + 1, "MODULE")) return () => false;

@@ -12,7 +12,7 @@ import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import { CHUNK_BYTES_MAX, SLOTS, UNIT_BYTES } from "../../limits.ts";
 import { NO_SUCH_KEY, OOM, unknownSubcommandOrArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { eachRecord, eachSegment, segmentFacts } from "../../structures/table-walks.ts";
+import { eachRecord, eachSegment, segmentInfo } from "../../structures/table-walks.ts";
 import { countOrReply, int64OrReply } from "../generic/integer-arguments.ts";
 import type { Session } from "../session.ts";
 import { isNumber, isString, readInteger, setString, stringLength } from "../string/value.ts";
@@ -140,7 +140,7 @@ function replyTables(db: Database, args: Args, reply: Reply): void {
     if (root === 0) continue;
     sum.slots++;
     eachSegment(table, root, (segment) => {
-      const { capacity, count, expires } = segmentFacts(table, segment);
+      const { capacity, count, expires } = segmentInfo(table, segment);
       sum.segments++;
       sum.places += capacity;
       sum.keys += count;

@@ -3,7 +3,7 @@ import type { Args } from "../../base/args.ts";
 import type { Change } from "../../config/config.ts";
 import type { Usage } from "../../env/usage.ts";
 import type { HotKeyTracking } from "../../observe/hot-keys.ts";
-import type { CommandFacts } from "../catalog.ts";
+import type { CommandInfo } from "../catalog.ts";
 
 /** Settings that every thread shares. A change holds for the next command on any of them. */
 export type SettingsHost = {
@@ -86,7 +86,7 @@ export type ListenError = {
 };
 
 /** What ACL GETUSER tells; the first selector is the user's own. */
-export type UserFacts = {
+export type UserInfo = {
   readonly flags: readonly string[];
   readonly passwords: readonly string[];
   readonly selectors: readonly { commands: string; keys: string; channels: string }[];
@@ -112,13 +112,13 @@ export type UsersHost = {
   lines(): string[];
   /** The `user` directive that makes the users of now at the next start. */
   directive(): string;
-  facts(name: string): UserFacts | null;
+  info(name: string): UserInfo | null;
   /** Makes or changes a user. */
   set(name: string, rules: readonly string[]): string | null;
   /** False if there is none. */
   delete(name: string): boolean;
   /** Why a user may not send this request. */
-  dryRun(name: string, command: CommandFacts, args: Args): string | null;
+  dryRun(name: string, command: CommandInfo, args: Args): string | null;
   /** The user, if that is the password and it may log in. */
   login(name: string, password: string): SessionUser | null;
   load(): string | null;

@@ -6,7 +6,7 @@ import { ARGUMENT_SHOWN_BYTES_MAX } from "../../limits.ts";
 import type { LatencySeries } from "../../observe/latency-events.ts";
 import { cumulativeCalls } from "../../observe/latency-histogram.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import type { CommandFacts } from "../catalog.ts";
+import type { CommandInfo } from "../catalog.ts";
 import { multiple, opt, str } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { Server, Session } from "../session.ts";
@@ -98,9 +98,9 @@ const LATENCY_GRAPH: CommandSpec = {
 
 const LATENCY_HELP: CommandSpec = helpCommand("LATENCY", { since: "2.8.13" }, HELP);
 
-type Times = { command: CommandFacts; calls: number; levels: [usec: number, calls: number][] };
+type Times = { command: CommandInfo; calls: number; levels: [usec: number, calls: number][] };
 
-function timesOf(server: Server, command: CommandFacts): Times[] {
+function timesOf(server: Server, command: CommandInfo): Times[] {
   const calls = server.commandStats.trackedCalls(command.id);
   if (calls === 0) return [];
   const histogram = server.latencyHistograms.of(command.id);
@@ -110,9 +110,9 @@ function timesOf(server: Server, command: CommandFacts): Times[] {
 }
 
 /** The commands that the arguments name, containers with what they contain, in order. */
-function commandsNamed(server: Server, args: Args): readonly CommandFacts[] {
+function commandsNamed(server: Server, args: Args): readonly CommandInfo[] {
   if (args.count === FIRST) return server.commands.callable;
-  const named: CommandFacts[] = [];
+  const named: CommandInfo[] = [];
   for (let i = FIRST; i < args.count; i++) {
     const command = server.commands.named(args.text(i));
     if (command === null) continue;

@@ -14,13 +14,13 @@ const DEFAULT_MS = 1000;
 const LONGEST_MS = 60_000;
 
 function hasApplied(
-  { replication, replicationFacts }: Server,
+  { replication, replicationStatus }: Server,
   id: string,
   offset: number,
 ): boolean {
   if (id === replication.previousId) return offset < replication.previousEnd;
   if (id !== replication.id) return false;
-  return replication.primary === null || replicationFacts.get("log_end") >= offset;
+  return replication.primary === null || replicationStatus.get("log_end") >= offset;
 }
 
 function misdirected({ local, server }: Session): string {

@@ -58,7 +58,7 @@ export type ShownReplica = {
   readonly port: number;
   readonly state: ReplicaState;
   readonly owners: string;
-  /** Of the table in `ReplicationFacts`. */
+  /** Of the table in `ReplicationStatus`. */
   readonly row: number;
 };
 
@@ -83,7 +83,7 @@ export type FailoverOrder = {
   readonly isForced: boolean;
 };
 
-/** The part that changes seldom; figures are in `ReplicationFacts`. */
+/** The part that changes seldom; figures are in `ReplicationStatus`. */
 export type ReplicationView = {
   /** 40 hexadecimal digits that name the history of the data. */
   readonly id: string;

@@ -71,7 +71,7 @@ function takeOption(session: Session, args: Args, i: number, about: ReplicaOptio
       return null;
     case "zerohop-sync":
       about.syncId = args.head(value, ADDRESS_BYTES_MAX);
-      about.syncTerm = session.server.replicationFacts.get("sync_term");
+      about.syncTerm = session.server.replicationStatus.get("sync_term");
       return null;
     case "zerohop-filter":
       about.subscription = args.text(value);
@@ -114,10 +114,10 @@ export const REPLCONF: CommandSpec = {
       if (problem !== UNANSWERED) reply.error(problem);
       return;
     }
-    const { replicationFacts: facts, topology } = session.server;
+    const { replicationStatus: status, topology } = session.server;
     if (args.count > 1 && args.is(1, "ZEROHOP-SYNC")) {
       const { syncTerm } = session.replica;
-      reply.simple(`OK ${syncTerm} ${facts.get("sync_term_start")} ${facts.get("log_end")}`);
+      reply.simple(`OK ${syncTerm} ${status.get("sync_term_start")} ${status.get("log_end")}`);
       return;
     }
     const tellsOwners = topology !== null && args.count > 1 && args.is(1, "ZEROHOP-OWNERS");

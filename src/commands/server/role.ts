@@ -12,7 +12,7 @@ function replyAsReplica(server: Server, primary: ShownPrimary, reply: Reply): vo
   reply.text(primary.host);
   reply.integer(primary.port);
   reply.text(primary.state);
-  replyWhole(reply, isUp ? server.replicationFacts.get("log_end") : -1);
+  replyWhole(reply, isUp ? server.replicationStatus.get("log_end") : -1);
 }
 
 export const ROLE: CommandSpec = {
@@ -24,7 +24,7 @@ export const ROLE: CommandSpec = {
   categories: ["admin", "dangerous"],
   locks: "none",
   run({ server }, _args, reply) {
-    const { replication, replicationFacts: facts } = server;
+    const { replication, replicationStatus: status } = server;
     if (replication.primary !== null) {
       replyAsReplica(server, replication.primary, reply);
       return;
@@ -32,13 +32,13 @@ export const ROLE: CommandSpec = {
     const online = replication.replicas.filter(({ state }) => state === "online");
     reply.array(3);
     reply.text("master");
-    replyWhole(reply, facts.get("log_end"));
+    replyWhole(reply, status.get("log_end"));
     reply.array(online.length);
     for (const { address, port, row } of online) {
       reply.array(3);
       reply.text(address);
       reply.text(String(port));
-      reply.text(String(facts.shownOffset(row)));
+      reply.text(String(status.shownOffset(row)));
     }
   },
 };

@@ -7,8 +7,8 @@ import type { Peers } from "../../client/peers.ts";
 import { bytesOf, itemsOf, mapOf, numberOf, stringOf } from "../../client/reply-values.ts";
 import { tagOf } from "../../tool/cluster/slot-loads.ts";
 import { amount, duration, size, sum } from "../../tool/wording.ts";
-import { describeKey, keyFacts, literal, shown } from "../key-browser.ts";
-import type { KeyFacts, KeyLine, Picture } from "../picture.ts";
+import { describeKey, keyInfo, literal, shown } from "../key-browser.ts";
+import type { KeyInfo, KeyLine, Picture } from "../picture.ts";
 
 const KEYS_PER_STEP = 200;
 const GROUPS_MAX = 2000;
@@ -27,7 +27,7 @@ class Tally {
     prefixes: new Map(),
   };
 
-  add({ name, bytes, ttlMs }: KeyFacts): void {
+  add({ name, bytes, ttlMs }: KeyInfo): void {
     const prefix = /^[^:]*:/.exec(name)?.[0] ?? null;
     this.keys++;
     count(this.groups.tags, tagOf(name), bytes);
@@ -49,7 +49,7 @@ function count(groups: Map<string, Group>, name: string | null, bytes: number): 
 }
 
 export class KeySample {
-  biggest: (KeyFacts & { what: string })[] = [];
+  biggest: (KeyInfo & { what: string })[] = [];
   /** The last whole pass, until the running one has seen more. */
   tally: Tally = new Tally();
   #running = new Tally();
@@ -64,26 +64,24 @@ export class KeySample {
     const [next, names] = itemsOf(
       await peers.call(address, "SCAN", this.#cursor, "COUNT", KEYS_PER_STEP),
     );
-    const found = await keyFacts(peers, address, itemsOf(names).map(bytesOf));
-    for (const facts of found) this.#running.add(facts);
+    const found = await keyInfo(peers, address, itemsOf(names).map(bytesOf));
+    for (const info of found) this.#running.add(info);
     this.#cursor = stringOf(next);
     if (this.#cursor === "0" || this.#running.keys > this.tally.keys) this.tally = this.#running;
-    const again = await keyFacts(peers, address, [
+    const again = await keyInfo(peers, address, [
       ...this.biggest.map(({ id }) => Buffer.from(id, "base64")),
       ...suspects,
     ]);
-    const top = [...new Map([...again, ...found].map((facts) => [facts.id, facts])).values()]
+    const top = [...new Map([...again, ...found].map((info) => [info.id, info])).values()]
       .sort((a, b) => b.bytes - a.bytes)
       .slice(0, LINES);
     this.biggest = await Promise.all(
-      top.map(async (facts) => {
-        const known = this.biggest.find(
-          ({ id, bytes }) => id === facts.id && bytes === facts.bytes,
-        );
+      top.map(async (info) => {
+        const known = this.biggest.find(({ id, bytes }) => id === info.id && bytes === info.bytes);
         return (
           known ?? {
-            ...facts,
-            what: await describeKey(peers, address, Buffer.from(facts.id, "base64"), facts.type),
+            ...info,
+            what: await describeKey(peers, address, Buffer.from(info.id, "base64"), info.type),
           }
         );
       }),
@@ -159,9 +157,7 @@ export function keyLists(
   shards: readonly SampledShard[],
   hottest: readonly KeyLine[],
 ): Pick<Picture, "keys" | "sampled"> {
-  const all = shards.flatMap(({ hue, sample }) =>
-    sample.biggest.map((facts) => ({ ...facts, hue })),
-  );
+  const all = shards.flatMap(({ hue, sample }) => sample.biggest.map((info) => ({ ...info, hue })));
   const biggest = all
     .sort((a, b) => b.bytes - a.bytes)
     .slice(0, LINES)

@@ -22,7 +22,7 @@ import {
   shardRow,
   UNIT_MASK,
 } from "../../memory/layout.ts";
-import { eachRecord, eachSegment, segmentFacts } from "../../structures/table-walks.ts";
+import { eachRecord, eachSegment, segmentInfo } from "../../structures/table-walks.ts";
 import { BIG_BLOCK_LOOSE, makeBigBlock } from "../big-string.ts";
 import { freeGarbageSlice } from "../flush.ts";
 import { checkHeap } from "./heap-check.ts";
@@ -199,7 +199,7 @@ describe("damage", () => {
     let segment = 0;
     for (let slot = 0; slot < SLOTS; slot++) {
       eachSegment(t.store.table, t.db.rootOf(slot), (one) => {
-        if (segmentFacts(t.store.table, one).count >= 2) segment = one;
+        if (segmentInfo(t.store.table, one).count >= 2) segment = one;
       });
     }
     const { m, at } = words(t, segment);

@@ -32,7 +32,7 @@ import {
   eachOfSegment,
   eachRecord,
   eachSegment,
-  segmentFacts,
+  segmentInfo,
 } from "../../structures/table-walks.ts";
 import { BIG_BLOCK_LOOSE, BIG_BLOCK_ORPHAN, bigCapacity } from "../big-string.ts";
 import type { Database } from "../database.ts";
@@ -126,10 +126,10 @@ function walk(check: HeapCheck, db: Database, root: number, what: string): Found
   if (depth > 0) reach(check, root, what);
   eachSegment(table, root, (segment) => {
     if (reach(check, segment, `${what}: the table`) === 0) throw new Unsound("a broken segment");
-    const facts = segmentFacts(table, segment);
-    if (facts.depth > depth) throw new Unsound(`a segment has depth ${facts.depth} of ${depth}`);
-    if (facts.count > facts.capacity) throw new Unsound(`a segment has ${facts.count} entries`);
-    expect(check, `${what}: places of a segment`, facts.taken, facts.count);
+    const info = segmentInfo(table, segment);
+    if (info.depth > depth) throw new Unsound(`a segment has depth ${info.depth} of ${depth}`);
+    if (info.count > info.capacity) throw new Unsound(`a segment has ${info.count} entries`);
+    expect(check, `${what}: places of a segment`, info.taken, info.count);
     let expires = 0;
     eachOfSegment(table, segment, (p) => {
       const units = checkRecord(check, db, p, what);
@@ -139,11 +139,11 @@ function walk(check: HeapCheck, db: Database, root: number, what: string): Found
       const expiry = db.expiryOf(p);
       if (expiry === 0) return;
       expires++;
-      if (facts.earliest >>> 0 > db.store.expirySeconds(expiry) >>> 0) {
+      if (info.earliest >>> 0 > db.store.expirySeconds(expiry) >>> 0) {
         check.findings.add(`${what}: a record expires before its segment's earliest`);
       }
     });
-    expect(check, `${what}: expiring entries of a segment`, facts.expires, expires);
+    expect(check, `${what}: expiring entries of a segment`, info.expires, expires);
     found.expires += expires;
   });
   return found;

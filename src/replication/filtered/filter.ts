@@ -18,7 +18,7 @@
 
 import { equalBytes, latin1Bytes } from "../../base/bytes.ts";
 import { isSlotRange, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
-import type { LibraryFacts } from "../../commands/scripting/host.ts";
+import type { LibraryInfo } from "../../commands/scripting/host.ts";
 import type { Position } from "../../commands/server/replication-host.ts";
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 
@@ -51,7 +51,7 @@ export type Subscription = {
 };
 
 /** The names that no other library of a server may have. */
-export function namesOf({ functions, name }: LibraryFacts): string[] {
+export function namesOf({ functions, name }: LibraryInfo): string[] {
   return [name, ...functions.map((one) => `${one.name.toLowerCase()}()`)];
 }
 

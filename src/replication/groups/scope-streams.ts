@@ -2,7 +2,7 @@
 import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
-import { REPLICAS_MAX } from "../../observe/replication-facts.ts";
+import { REPLICAS_MAX } from "../../observe/replication-status.ts";
 import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
 import type { Copies } from "../filtered/copies.ts";
 import { ScopeSync } from "../sync/scope-sync.ts";
@@ -94,7 +94,7 @@ function showAcknowledged(
         feed === undefined || groups.leaseLeftMs(group) === 0 ? -1 : feed.acknowledged,
       );
     }
-    context.replicationFacts.heard(
+    context.replicationStatus.heard(
       REPLICAS_MAX + index,
       offset,
       -1,

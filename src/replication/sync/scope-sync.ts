@@ -31,7 +31,7 @@ export class ScopeSync {
   /** A follower has come further, a scope has changed its state, or time has passed. */
   update(): void {
     const { context, ring, settings } = this.files;
-    const { replicationFacts: facts, groups } = context;
+    const { replicationStatus: status, groups } = context;
     let fewest = Number.POSITIVE_INFINITY;
     for (const [group, scope] of this.scopes.entries()) {
       scope.countFollowers();
@@ -39,11 +39,11 @@ export class ScopeSync {
       if (scope.syncState === "serving" && groups!.isOwn(group))
         fewest = Math.min(fewest, scope.term!.good);
     }
-    if (Number.isFinite(fewest)) facts.set("sync_replicas", fewest);
+    if (Number.isFinite(fewest)) status.set("sync_replicas", fewest);
     const scopeStates = this.scopes.map(({ syncState }) => syncState);
     if (scopeStates.some((state, group) => state !== context.replication.scopeStates[group])) {
       settings.changeReplication({ scopeStates });
-      if (!scopeStates.includes("serving")) facts.set("sync_replicas", 0);
+      if (!scopeStates.includes("serving")) status.set("sync_replicas", 0);
       for (let thread = 0; thread < context.threads; thread++) ring(thread);
     }
     this.journal()?.commit();

@@ -34,7 +34,7 @@ export class SyncReplicas {
   }
 
   get term(): number {
-    return this.parts.context.replicationFacts.get("sync_term");
+    return this.parts.context.replicationStatus.get("sync_term");
   }
 
   get goodIds(): readonly string[] {
@@ -50,11 +50,11 @@ export class SyncReplicas {
 
   /** A term begins at an offset; 0 ends the last one. */
   setTerm(term: number, start: number): void {
-    const { replicationFacts: facts } = this.parts.context;
+    const { replicationStatus: status } = this.parts.context;
     // Other threads read the term first.
-    facts.set("sync_term", 0);
-    facts.set("sync_term_start", start);
-    facts.set("sync_term", term);
+    status.set("sync_term", 0);
+    status.set("sync_term_start", start);
+    status.set("sync_term", term);
     this.committed = start;
     this.sets = [];
     this.recount();
@@ -120,7 +120,7 @@ export class SyncReplicas {
 
   /** The replicas or the sets have changed. */
   recount(): void {
-    const { config, replicationFacts: facts, store, syncGuard } = this.parts.context;
+    const { config, replicationStatus: status, store, syncGuard } = this.parts.context;
     if (syncGuard.hasScopes) return;
     const { linked } = this;
     linked.clear();
@@ -138,9 +138,9 @@ export class SyncReplicas {
     const members = this.isElected ? (this.sets.at(-1)?.members ?? []) : this.good;
     const count = this.good.filter((id) => members.includes(id)).length;
     const { needed } = this.parts.context.syncGuard;
-    if (count < needed && facts.get("sync_replicas") >= needed)
-      facts.set("sync_lost_at", store.clock.monotonicMs());
-    facts.set("sync_replicas", count);
+    if (count < needed && status.get("sync_replicas") >= needed)
+      status.set("sync_lost_at", store.clock.monotonicMs());
+    status.set("sync_replicas", count);
     this.onProgress();
   }
 

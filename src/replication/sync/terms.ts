@@ -66,7 +66,7 @@ export class Terms implements FollowerTerms {
 
   /** For a member of a quorum, whose set is all other members. */
   serveQuorum(groups: GroupMap): void {
-    const { replicationFacts: facts, syncGuard } = this.parts.context;
+    const { replicationStatus: status, syncGuard } = this.parts.context;
     const { primary } = this.host;
     const { syncReplicas } = primary;
     const { members, self } = groups.roster;
@@ -78,7 +78,7 @@ export class Terms implements FollowerTerms {
       if (syncReplicas.term === 0 || syncReplicas.sets.length > 0) return;
       const set = { needed: syncGuard.needed, members: others };
       if (!syncReplicas.isSatisfied(set)) return;
-      facts.set("sync_lease_until", Number.MAX_SAFE_INTEGER);
+      status.set("sync_lease_until", Number.MAX_SAFE_INTEGER);
       primary.useSets([set]);
     };
   }
@@ -93,9 +93,9 @@ export class Terms implements FollowerTerms {
   }
 
   get id(): string | null {
-    const { cluster, facts, groups, syncGuard } = this.parts.context;
+    const { cluster, status, groups, syncGuard } = this.parts.context;
     if (syncGuard.needed === 0 && this.promised === 0) return null;
-    return cluster?.nodes[0]?.id ?? groups?.roster.self.id ?? facts.runId;
+    return cluster?.nodes[0]?.id ?? groups?.roster.self.id ?? status.runId;
   }
 
   get promiseKey(): string {
@@ -131,7 +131,7 @@ export class Terms implements FollowerTerms {
   elected(term: number, start: number, isSelf: boolean): void {
     if (this.parts.context.syncGuard.needed === 0) return;
     this.promised = term;
-    this.parts.context.replicationFacts.set("sync_lease_until", 0);
+    this.parts.context.replicationStatus.set("sync_lease_until", 0);
     if (isSelf) this.begin(term, start);
   }
 

@@ -9,7 +9,7 @@ import { FLAG_READONLY, FLAG_WRITE } from "../../commands/flags.ts";
 import type { ReplicationView, ScopeState } from "../../commands/server/replication-host.ts";
 import type { Config } from "../../config/config.ts";
 import type { Store } from "../../keyspace/store.ts";
-import type { ReplicationFacts } from "../../observe/replication-facts.ts";
+import type { ReplicationStatus } from "../../observe/replication-status.ts";
 import type { ClusterMap } from "../../topology/cluster-map.ts";
 import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
 import type { CommitPoint } from "../commit-point.ts";
@@ -20,7 +20,7 @@ type GuardContext = {
   readonly cluster: ClusterMap | null;
   readonly groups: GroupMap | null;
   readonly replication: ReplicationView;
-  readonly replicationFacts: ReplicationFacts;
+  readonly replicationStatus: ReplicationStatus;
   readonly commitPoint: CommitPoint | null;
   readonly mustFinish: boolean;
 };
@@ -81,22 +81,22 @@ export class SyncGuard {
 
   /** No other node can have acknowledged a write that this one lacks. See also `scopeRefusal`. */
   get holdsLease(): boolean {
-    const { cluster, replicationFacts: facts, groups, store } = this.context;
+    const { cluster, replicationStatus: status, groups, store } = this.context;
     if ((cluster === null && groups === null) || this.hasScopes) return true;
-    if (store.clock.monotonicMs() >= facts.get("sync_lease_until")) return false;
+    if (store.clock.monotonicMs() >= status.get("sync_lease_until")) return false;
     return groups === null || groups.mayWrite(PRIMARY_GROUP);
   }
 
   /** A write would not be confirmed now. */
   get lacksReplicas(): boolean {
     if (!this.isOn || (this.hasScopes && !this.servesScope)) return false;
-    return this.context.replicationFacts.get("sync_replicas") < this.needed || !this.holdsLease;
+    return this.context.replicationStatus.get("sync_replicas") < this.needed || !this.holdsLease;
   }
 
   get state(): string {
     if (!this.isOn) return "replica";
     if (this.hasScopes) return this.stateOfScopes(this.context.groups!);
-    if (this.context.replicationFacts.get("sync_replicas") < this.needed) return "no-replicas";
+    if (this.context.replicationStatus.get("sync_replicas") < this.needed) return "no-replicas";
     return this.holdsLease ? "ok" : "no-lease";
   }
 
@@ -119,10 +119,10 @@ export class SyncGuard {
 
   /** This elected primary lacks replicas, but will soon have them or be a replica itself. */
   get expectsReplicas(): boolean {
-    const { cluster, replicationFacts: facts, groups, store } = this.context;
+    const { cluster, replicationStatus: status, groups, store } = this.context;
     if ((cluster === null && groups === null) || this.hasScopes || !this.lacksReplicas)
       return false;
-    const sinceLossMs = store.clock.monotonicMs() - facts.get("sync_lost_at");
+    const sinceLossMs = store.clock.monotonicMs() - status.get("sync_lost_at");
     return this.isNew || (cluster !== null && sinceLossMs < LOSS_MS);
   }
 

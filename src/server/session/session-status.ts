@@ -173,7 +173,7 @@ export abstract class SessionStatus extends SessionState {
     this.mayHaveCertificate = false;
     const name = config.text("tls-auth-clients-user") === "CN" ? this.link.peerName?.() : undefined;
     if (name === undefined) return;
-    if (services.users.facts(name)?.flags.includes("on")) this.login(services.users.find(name)!);
+    if (services.users.info(name)?.flags.includes("on")) this.login(services.users.find(name)!);
     else this.server.stats.add(DENIED_CERTIFICATES, 1);
   }
 

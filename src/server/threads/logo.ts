@@ -3,7 +3,7 @@
  * words, and test suites look for them there.
  */
 
-export type LogoFacts = {
+export type LogoInfo = {
   version: string;
   redisVersion: string;
   /** "standalone" or "cluster". */
@@ -14,8 +14,8 @@ export type LogoFacts = {
 };
 
 /** The picture, with line ends. */
-export function logo(facts: LogoFacts): string {
-  const { version, redisVersion, mode, port, processId } = facts;
+export function logo(info: LogoInfo): string {
+  const { version, redisVersion, mode, port, processId } = info;
   return `
      ____________
     |__________ /      ZeroHop ${version} (Redis ${redisVersion}) 64 bit

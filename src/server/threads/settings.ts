@@ -69,7 +69,7 @@ export class ThreadSettings implements SettingsHost {
 
   constructor(parts: SettingsParts) {
     this.parts = parts;
-    this.oomScoreBefore = parts.context.facts.oomScoreBefore;
+    this.oomScoreBefore = parts.context.status.oomScoreBefore;
     updateOwnerRoles(parts.context);
     this.configChanged();
   }
@@ -324,13 +324,13 @@ export class ThreadSettings implements SettingsHost {
 
   /** Those that follow from the configuration and from what is known of replication. */
   private findReasons(): void {
-    const { config, gate, replication, replicationFacts, syncGuard } = this.parts.context;
+    const { config, gate, replication, replicationStatus, syncGuard } = this.parts.context;
     const { primary } = replication;
     syncGuard.update();
     gate.hold(SYNC_REPLICAS, syncGuard.isOn);
     const isStale = primary !== null && primary.state !== "connected";
     gate.hold(READONLY, primary !== null && config.flag("replica-read-only"));
-    if (!config.flag("replica-read-only")) replicationFacts.set("was_writable", 1);
+    if (!config.flag("replica-read-only")) replicationStatus.set("was_writable", 1);
     gate.hold(AGING, primary !== null && config.number("replica-max-staleness-ms") > 0);
     gate.hold(STALE, isStale && !config.flag("replica-serve-stale-data"));
     gate.hold(
@@ -346,11 +346,11 @@ export class ThreadSettings implements SettingsHost {
   }
 
   publishConfig(changes: Change[]): void {
-    const { config, files, replicationFacts } = this.parts.context;
+    const { config, files, replicationStatus } = this.parts.context;
     const wantsLog = changes.some(({ name, text }) => name === "appendonly" && text === "yes");
     if (wantsLog && !config.flag("appendonly") && files.get("log_on") !== 0) {
       files.set("log_restarts", 1);
-      replicationFacts.set("log_synced", -1);
+      replicationStatus.set("log_synced", -1);
     }
     this.publish({ kind: "config", changes });
     this.parts.dispatcher.times.trimSlowLog();

@@ -28,11 +28,11 @@ import { type ChunkMessage, ChunkPool, type PoolHost } from "../../memory/pool.t
 import { ClientTable, clientTableBytes } from "../../observe/client-table.ts";
 import { CommandStats, commandStatsBytes } from "../../observe/command-stats.ts";
 import { Stats, statsBytes } from "../../observe/counters.ts";
-import { FILE_FACTS_BYTES, FileFacts } from "../../observe/file-facts.ts";
+import { FILE_STATUS_BYTES, FileStatus } from "../../observe/file-status.ts";
 import { LATENCY_EVENT_BYTES, LatencyEvents } from "../../observe/latency-events.ts";
 import { LatencyHistograms, latencyHistogramBytes } from "../../observe/latency-histogram.ts";
 import { EVENT_RING, KEY_SAMPLE_RING, NoteRing, noteRingBytes } from "../../observe/note-ring.ts";
-import { REPLICATION_FACTS_BYTES, ReplicationFacts } from "../../observe/replication-facts.ts";
+import { REPLICATION_STATUS_BYTES, ReplicationStatus } from "../../observe/replication-status.ts";
 import { allRows, threadRows } from "../../observe/rows.ts";
 import { SlowLog, slowLogBytes } from "../../observe/slow-log.ts";
 import { clientMemoryBytes } from "../session/client-memory.ts";
@@ -114,8 +114,8 @@ export function makeSharedState(options: SharedOptions): SharedState {
     clients: new SharedArrayBuffer(clientTableBytes(options.clientRows)),
     clientMemory: new SharedArrayBuffer(clientMemoryBytes(threads)),
     mailboxes: new SharedArrayBuffer(mailboxBytes(threads, options.ringBytes)),
-    files: fileFacts(options.unixMs),
-    replication: new SharedArrayBuffer(REPLICATION_FACTS_BYTES),
+    files: fileStatus(options.unixMs),
+    replication: new SharedArrayBuffer(REPLICATION_STATUS_BYTES),
     slots: new SharedArrayBuffer(SLOTS * 4),
     bells: new SharedArrayBuffer(threads * BELL_WORDS * 4),
     threads: options.threads,
@@ -125,12 +125,12 @@ export function makeSharedState(options: SharedOptions): SharedState {
   };
 }
 
-function fileFacts(unixMs: number): SharedArrayBuffer {
-  const buffer = new SharedArrayBuffer(FILE_FACTS_BYTES);
-  const facts = new FileFacts(buffer);
-  facts.set("saved_at", Math.floor(unixMs / 1000));
-  facts.set("save_seconds", -1);
-  facts.set("rewrite_seconds", -1);
+function fileStatus(unixMs: number): SharedArrayBuffer {
+  const buffer = new SharedArrayBuffer(FILE_STATUS_BYTES);
+  const status = new FileStatus(buffer);
+  status.set("saved_at", Math.floor(unixMs / 1000));
+  status.set("save_seconds", -1);
+  status.set("rewrite_seconds", -1);
   return buffer;
 }
 
@@ -172,8 +172,8 @@ export type ThreadView = {
   clients: ClientTable;
   clientMemory: SharedArrayBuffer;
   mailboxes: SharedArrayBuffer;
-  files: FileFacts;
-  replicationFacts: ReplicationFacts;
+  files: FileStatus;
+  replicationStatus: ReplicationStatus;
   slots: Int32Array;
 };
 
@@ -215,8 +215,8 @@ export function viewShared(
     clients: new ClientTable(shared.clients, thread, shared.threads),
     clientMemory: shared.clientMemory,
     mailboxes: shared.mailboxes,
-    files: new FileFacts(shared.files),
-    replicationFacts: new ReplicationFacts(shared.replication),
+    files: new FileStatus(shared.files),
+    replicationStatus: new ReplicationStatus(shared.replication),
     slots: new Int32Array(shared.slots),
   };
 }

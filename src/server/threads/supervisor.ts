@@ -6,7 +6,7 @@
 import type { Server } from "node:net";
 import { Worker } from "node:worker_threads";
 import type { Renames } from "../../commands/renames.ts";
-import type { ServerFacts } from "../../commands/session.ts";
+import type { ServerStatus } from "../../commands/session.ts";
 import type { Change, Config } from "../../config/config.ts";
 import { openChannel, openPorts, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
 import { errorText } from "../../env/config-host.ts";
@@ -75,7 +75,7 @@ export type Plan = {
   spareDescriptors: number;
   /** The portable I/O path, which has one thread. */
   isPortable: boolean;
-  facts(tcpPort: number, ownerPorts: number[], acceptMode: string): ServerFacts;
+  status(tcpPort: number, ownerPorts: number[], acceptMode: string): ServerStatus;
   /** Owner nodes by their ports, null without owners. Fills the slots. */
   nodes(ownerPorts: number[]): TopologyNode[] | null;
   /** There is a dataset to load. */
@@ -125,7 +125,7 @@ export class Supervisor {
   constructor(plan: Plan) {
     this.plan = plan;
     this.config = plan.config;
-    this.channelName = `zerohop ${process.pid} ${plan.facts(0, [], "").runId}`;
+    this.channelName = `zerohop ${process.pid} ${plan.status(0, [], "").runId}`;
     let channel: string | ThreadPort = this.channelName;
     let relay: Connected | null = null;
     if (plan.isPortable) {
@@ -302,7 +302,7 @@ export class Supervisor {
     const message: ThreadServe = {
       kind: "serve",
       config: changes,
-      facts: plan.facts(plain, ownerPorts, acceptMode),
+      status: plan.status(plain, ownerPorts, acceptMode),
       isLoading,
       nodes: this.nodes,
       boundAddress: oneAddress(this.config),

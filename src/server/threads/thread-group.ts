@@ -2,7 +2,7 @@
  * Any number of "threads" and their main thread in one: the same objects as real threads have.
  * Doorbells, questions and answers are tasks that the host runs soon.
  */
-import type { ServerFacts } from "../../commands/session.ts";
+import type { ServerStatus } from "../../commands/session.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { Config } from "../../config/config.ts";
 import type { Clock, RandomSource } from "../../env/env.ts";
@@ -23,7 +23,7 @@ export type GroupOptions = {
   config: Config;
   clock: Clock;
   random: RandomSource;
-  facts: ServerFacts;
+  status: ServerStatus;
   /** Owner nodes; null without shard owners. */
   nodes: readonly TopologyNode[] | null;
   shared: SharedState;
@@ -116,7 +116,7 @@ export class ThreadGroup {
       config,
       topology: options.nodes === null ? null : new Topology(view.slots, options.nodes, config, ""),
       random,
-      facts: options.facts,
+      status: options.status,
       thread,
       threads: config.threads,
       waiting,

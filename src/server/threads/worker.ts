@@ -18,7 +18,7 @@ import { forgetScratchRanges } from "../../base/byte-range.ts";
 import type { Renames } from "../../commands/renames.ts";
 import type { EndOptions } from "../../commands/server/host.ts";
 import { isUnsafe } from "../../commands/server/shutdown.ts";
-import type { ServerFacts } from "../../commands/session.ts";
+import type { ServerStatus } from "../../commands/session.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { type Change, Config } from "../../config/config.ts";
 import { acceptTls } from "../../config/tls.ts";
@@ -90,7 +90,7 @@ export type ThreadStart = {
 export type ThreadServe = {
   kind: "serve";
   config: Change[];
-  facts: ServerFacts;
+  status: ServerStatus;
   /** There may be a dataset to load: clients are answered -LOADING until that is done. */
   isLoading: boolean;
   nodes: TopologyNode[] | null;
@@ -233,7 +233,7 @@ class WorkerThread implements ThreadHost {
       config: this.config,
       topology,
       random,
-      facts: message.facts,
+      status: message.status,
       thread: start.thread,
       threads: shared.threads,
       waiting: systemWaiting,

@@ -23,8 +23,8 @@ export async function commandHelp(caller: Caller, words: readonly string[]): Pro
   const name = words.join(" ").toUpperCase();
   if (docs === undefined) return `The server has no help for ${name}.\n`;
   const syntax = [name, ...itemsOf(mapOf(docs).get("arguments")).map(syntaxOf)].join(" ");
-  const facts = ["summary", "since", "group"].map(
+  const info = ["summary", "since", "group"].map(
     (fact) => `${fact}: ${stringOf(mapOf(docs).get(fact))}`,
   );
-  return `\n${[syntax, ...facts].map((line) => `  ${line}\n`).join("")}\n`;
+  return `\n${[syntax, ...info].map((line) => `  ${line}\n`).join("")}\n`;
 }

@@ -15,7 +15,7 @@ import {
   H_SPANS_USED,
 } from "../../../memory/layout.ts";
 import { rowMemory } from "../../../observe/client-table.ts";
-import type { LibraryFacts, ScriptCounts } from "../../scripting/host.ts";
+import type { LibraryInfo, ScriptCounts } from "../../scripting/host.ts";
 import { keptLogBytes } from "./replication.ts";
 import { type Field, field, idle, ratio, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
@@ -89,7 +89,7 @@ function percent(part: number, whole: number): string {
 
 function scriptFields(): Field[] {
   const scripts = ({ server }: InfoView): ScriptCounts => server.services.scripts.counts();
-  const libraries = ({ server }: InfoView): readonly LibraryFacts[] =>
+  const libraries = ({ server }: InfoView): readonly LibraryInfo[] =>
     server.services.functions.libraries();
   const libraryBytes = (view: InfoView): number =>
     libraries(view).reduce((sum, { text }) => sum + text.length, 0);
@@ -149,7 +149,10 @@ export const MEMORY: Section = {
     ...both("used_memory_rss", "Resident memory of the process.", resident),
     ...both("used_memory_peak", "Most bytes that spans in use have had.", peak),
     field("used_memory_peak_time", "Unix time of the peak, up to a second late.", ({ server }) =>
-      Math.max(Math.floor(server.facts.startedMs / 1000), server.stats.most("memory_peak_seconds")),
+      Math.max(
+        Math.floor(server.status.startedMs / 1000),
+        server.stats.most("memory_peak_seconds"),
+      ),
     ),
     field("used_memory_peak_perc", "`used_memory` of the peak.", (view) =>
       percent(used(view), peak(view)),

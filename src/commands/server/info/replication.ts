@@ -8,32 +8,32 @@ function secondsSince(unixMs: number, { server }: InfoView): number {
 
 /** Of a snapshot on its way from the primary. */
 function syncLines(view: InfoView): string[] {
-  const { replicationFacts: facts } = view.server;
-  const whole = facts.get("sync_bytes");
-  const received = facts.get("sync_received");
+  const { replicationStatus: status } = view.server;
+  const whole = status.get("sync_bytes");
+  const received = status.get("sync_received");
   const isKnown = whole > 0;
   return [
     `master_sync_total_bytes:${isKnown ? whole : 0}`,
     `master_sync_read_bytes:${received}`,
     `master_sync_left_bytes:${isKnown ? whole - received : -received}`,
     `master_sync_perc:${isKnown ? ((100 * received) / whole).toFixed(2) : "0.00"}`,
-    `master_sync_last_io_seconds_ago:${secondsSince(facts.get("primary_heard_at"), view)}`,
+    `master_sync_last_io_seconds_ago:${secondsSince(status.get("primary_heard_at"), view)}`,
   ];
 }
 
 function primaryLines(view: InfoView): string[] {
-  const { config, replication, replicationFacts: facts } = view.server;
+  const { config, replication, replicationStatus: status } = view.server;
   const { primary } = replication;
   if (primary === null) return [];
   const isUp = primary.state === "connected";
   const isSyncing = primary.state === "sync";
-  const downSince = facts.get("primary_down_since");
-  const offset = facts.get("log_end");
+  const downSince = status.get("primary_down_since");
+  const offset = status.get("log_end");
   return [
     `master_host:${primary.host}`,
     `master_port:${primary.port}`,
     `master_link_status:${isUp ? "up" : "down"}`,
-    `master_last_io_seconds_ago:${isUp ? secondsSince(facts.get("primary_heard_at"), view) : -1}`,
+    `master_last_io_seconds_ago:${isUp ? secondsSince(status.get("primary_heard_at"), view) : -1}`,
     `master_sync_in_progress:${isSyncing ? 1 : 0}`,
     `slave_read_repl_offset:${offset}`,
     `slave_repl_offset:${offset}`,
@@ -51,28 +51,28 @@ function primaryLines(view: InfoView): string[] {
 }
 
 function replicaLines(view: InfoView): string[] {
-  const { config, replication, replicationFacts: facts } = view.server;
+  const { config, replication, replicationStatus: status } = view.server;
   const lines: string[] = [];
   if (config.number("min-replicas-to-write") > 0 && config.number("min-replicas-max-lag") > 0) {
-    lines.push(`min_slaves_good_slaves:${facts.get("good_replicas")}`);
+    lines.push(`min_slaves_good_slaves:${status.get("good_replicas")}`);
   }
   replication.replicas.forEach(({ address, name, port, row, state }, i) => {
     const named = name === "" ? "" : `,name=${name}`;
-    const lag = state === "online" ? secondsSince(facts.heardAt(row), view) : 0;
+    const lag = state === "online" ? secondsSince(status.heardAt(row), view) : 0;
     lines.push(
-      `slave${i}:ip=${address},port=${port},state=${state},offset=${facts.shownOffset(row)},lag=${lag}${named}`,
+      `slave${i}:ip=${address},port=${port},state=${state},offset=${status.shownOffset(row)},lag=${lag}${named}`,
     );
   });
   return lines;
 }
 
 function minSyncLines({ server }: InfoView): string[] {
-  const { replicationFacts: facts, stats, syncGuard } = server;
+  const { replicationStatus: status, stats, syncGuard } = server;
   if (syncGuard.needed === 0) return [];
   return [
     `min_sync_replicas:${syncGuard.needed}`,
     `sync_state:${syncGuard.state}`,
-    `sync_replicas:${syncGuard.isOn ? facts.get("sync_replicas") : 0}`,
+    `sync_replicas:${syncGuard.isOn ? status.get("sync_replicas") : 0}`,
     `sync_waits:${stats.sum("sync_waits")}`,
     `sync_wait_usec:${stats.sum("sync_wait_usec")}`,
     `sync_disconnections:${stats.sum("sync_disconnections")}`,
@@ -80,8 +80,8 @@ function minSyncLines({ server }: InfoView): string[] {
 }
 
 export function keptLogBytes({ server }: InfoView): number {
-  const { replication, replicationFacts: facts } = server;
-  return replication.hasBacklog ? facts.get("log_end") - facts.get("log_start") : 0;
+  const { replication, replicationStatus: status } = server;
+  return replication.hasBacklog ? status.get("log_end") - status.get("log_start") : 0;
 }
 
 export const REPLICATION: Section = {
@@ -130,7 +130,7 @@ export const REPLICATION: Section = {
       ({ server }) => server.replication.previousId,
     ),
     field("master_repl_offset", "Bytes of changes in that history.", ({ server }) =>
-      server.replicationFacts.get("log_end"),
+      server.replicationStatus.get("log_end"),
     ),
     field(
       "second_repl_offset",
@@ -144,7 +144,7 @@ export const REPLICATION: Section = {
       server.config.number("repl-backlog-size"),
     ),
     field("repl_backlog_first_byte_offset", "The first of those that are there.", ({ server }) =>
-      server.replication.hasBacklog ? server.replicationFacts.get("log_start") + 1 : 0,
+      server.replication.hasBacklog ? server.replicationStatus.get("log_start") + 1 : 0,
     ),
     field("repl_backlog_histlen", "Bytes that are there.", keptLogBytes),
   ],

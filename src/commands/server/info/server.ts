@@ -5,22 +5,22 @@ import { family, field, idle, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
 
 function seconds(view: InfoView): number {
-  const { facts, store } = view.server;
-  return Math.max(0, Math.floor((store.clock.unixMs - facts.startedMs) / 1000));
+  const { status, store } = view.server;
+  return Math.max(0, Math.floor((store.clock.unixMs - status.startedMs) / 1000));
 }
 
 function port(view: InfoView): number {
-  const { facts, tcpPort } = view.server;
-  return view.isOwner ? (facts.ownerPorts[view.owner] ?? 0) : tcpPort;
+  const { status, tcpPort } = view.server;
+  return view.isOwner ? (status.ownerPorts[view.owner] ?? 0) : tcpPort;
 }
 
 function listeners(view: InfoView): string[] {
-  const { config, facts, tcpPort } = view.server;
+  const { config, status, tcpPort } = view.server;
   const lines: string[] = [];
   const bind = config.bind.map((address) => `,bind=${address}`).join("");
   if (tcpPort !== 0) lines.push(`name=tcp${bind},port=${tcpPort}`);
   if (config.unixsocket !== "") lines.push(`name=unix,bind=${config.unixsocket}`);
-  for (const ownerPort of facts.ownerPorts) lines.push(`name=owner${bind},port=${ownerPort}`);
+  for (const ownerPort of status.ownerPorts) lines.push(`name=owner${bind},port=${ownerPort}`);
   return lines.map((line, i) => `listener${i}:${line}`);
 }
 
@@ -44,7 +44,7 @@ export const SERVER: Section = {
     field("redis_version", "The Redis that this server answers as.", ({ server }) =>
       server.config.text("reported-redis-version"),
     ),
-    field("zerohop_version", "The version of ZeroHop.", ({ server }) => server.facts.version),
+    field("zerohop_version", "The version of ZeroHop.", ({ server }) => server.status.version),
     ...idle("Of Redis's build; there is none.", {
       redis_git_sha1: "00000000",
       redis_git_dirty: 0,
@@ -55,19 +55,19 @@ export const SERVER: Section = {
       "`cluster` with cluster-enabled and on the port of a shard owner, else `standalone`.",
       (view) => (view.isInCluster ? "cluster" : "standalone"),
     ),
-    field("os", "System, release and processor.", ({ server }) => server.facts.os),
-    field("arch_bits", "64.", ({ server }) => server.facts.archBits),
+    field("os", "System, release and processor.", ({ server }) => server.status.os),
+    field("arch_bits", "64.", ({ server }) => server.status.archBits),
     ...idle("What the runtime is built on.", {
       monotonic_clock: "performance.now",
       multiplexing_api: "libuv",
       atomicvar_api: "Atomics",
     }),
     ...idle("No C compiler was at work.", { gcc_version: "0.0.0" }),
-    field("node_version", "The version of Node.js.", ({ server }) => server.facts.nodeVersion),
+    field("node_version", "The version of Node.js.", ({ server }) => server.status.nodeVersion),
     field(
       "process_id",
       "The process, one for all threads.",
-      ({ server }) => server.facts.processId,
+      ({ server }) => server.status.processId,
     ),
     field("process_supervised", "The value of `supervised`.", ({ server }) =>
       server.config.text("supervised"),
@@ -75,7 +75,7 @@ export const SERVER: Section = {
     field(
       "run_id",
       "40 random hexadecimal digits, new at each start.",
-      ({ server }) => server.facts.runId,
+      ({ server }) => server.status.runId,
     ),
     field("tcp_port", "The port that was asked: the plain one, or an owner's.", port),
     field("server_time_usec", "Unix time in microseconds.", ({ server }) =>
@@ -92,7 +92,7 @@ export const SERVER: Section = {
       "Unix seconds in 24 bits, as keys remember them.",
       ({ server }) => server.store.lruClock,
     ),
-    field("executable", "The program.", ({ server }) => server.facts.executable),
+    field("executable", "The program.", ({ server }) => server.status.executable),
     field(
       "config_file",
       "The file it was configured by, or empty.",

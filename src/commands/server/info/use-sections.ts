@@ -146,7 +146,7 @@ export const THREADS: Section = {
     field(
       "accept_mode",
       "How connections reach threads: `single`, `reuseport`, `acceptor`, `portable`.",
-      ({ server }) => server.facts.acceptMode,
+      ({ server }) => server.status.acceptMode,
     ),
     total("keyed_commands_local", "Commands with keys run by the thread that received them."),
     total("keyed_commands_forwarded", "Commands handed to another thread: 0."),

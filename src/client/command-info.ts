@@ -4,7 +4,7 @@ import type { Request } from "./peers.ts";
 import type { ServerReply } from "./reply-reader.ts";
 import { type Fields, fieldsOf, itemsOf, mapOf, numberOf, stringOf } from "./reply-values.ts";
 
-export type Facts = {
+export type Info = {
   /** In lower case; "config|get" for a subcommand. */
   readonly name: string;
   /** Flags and ACL categories. */
@@ -40,17 +40,17 @@ function keysBy(spec: Fields, words: Request): Word[] {
   return words.filter((_, i) => i >= first && i <= last && (i - first) % field("keystep") === 0);
 }
 
-export function keysOf(facts: Facts, words: Request): Word[] {
-  return facts.keySpecs.flatMap((spec) => keysBy(spec, words));
+export function keysOf(info: Info, words: Request): Word[] {
+  return info.keySpecs.flatMap((spec) => keysBy(spec, words));
 }
 
-export function blocks({ name, marks }: Facts, words: Request): boolean {
+export function blocks({ name, marks }: Info, words: Request): boolean {
   if (name.startsWith("xread")) return words.some((word) => lowerWord(word) === "block");
   return marks.has("@blocking");
 }
 
-export class CommandFacts {
-  readonly #byName = new Map<string, Facts>();
+export class CommandInfo {
+  readonly #byName = new Map<string, Info>();
   readonly #containers = new Set<string>();
 
   /** Takes the reply of COMMAND. */
@@ -81,7 +81,7 @@ export class CommandFacts {
   }
 
   /** An unknown command has no marks and no keys. */
-  of(words: Request): Facts {
+  of(words: Request): Info {
     let name = lowerWord(words[0]);
     if (this.#containers.has(name) && words.length > 1) name += `|${lowerWord(words[1])}`;
     return this.#byName.get(name) ?? { name, marks: new Set(), keySpecs: [] };

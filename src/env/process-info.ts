@@ -1,14 +1,14 @@
 /** What the process is, as Node and the system tell. */
 import { machine, release, type } from "node:os";
 
-export type ProcessFacts = {
+export type ProcessInfo = {
   readonly processId: number;
   readonly nodeVersion: string;
   readonly os: string;
   readonly executable: string;
 };
 
-export function processFacts(): ProcessFacts {
+export function processInfo(): ProcessInfo {
   return {
     processId: process.pid,
     nodeVersion: process.versions.node,

@@ -66,9 +66,9 @@ export type FileFact = (typeof NAMES)[number];
 
 const INDEX = new Map<FileFact, number>(NAMES.map((name, i) => [name, i]));
 
-export const FILE_FACTS_BYTES: number = NAMES.length * 8;
+export const FILE_STATUS_BYTES: number = NAMES.length * 8;
 
-export class FileFacts {
+export class FileStatus {
   private readonly values: Float64Array;
 
   constructor(buffer: SharedArrayBuffer) {

@@ -67,9 +67,9 @@ const ROW = 3;
 
 const VALUES: number = NAMES.length + (REPLICAS_MAX + QUORUM_MEMBERS_MAX) * ROW;
 
-export const REPLICATION_FACTS_BYTES: number = VALUES * 8 + WAIT_REQUESTS_BYTES;
+export const REPLICATION_STATUS_BYTES: number = VALUES * 8 + WAIT_REQUESTS_BYTES;
 
-export class ReplicationFacts {
+export class ReplicationStatus {
   readonly waitRequests: WaitRequests;
   private readonly values: Float64Array;
 
