@@ -182,7 +182,7 @@ class TracedCache {
     await Promise.all(writes);
   }
 
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     this.fullest = Math.max(this.fullest, (await usedMemory(this.#control)) / this.maxmemory);
   }
 
@@ -225,7 +225,7 @@ export async function runTrace(
     const ranks = Array.from({ length: BATCH }, () => picker.next());
     await Promise.all(caches.map((cache) => cache.batch(policy, ranks, value)));
     if (n % LOOK_EVERY === 0 && n > batches >> 1)
-      await Promise.all(caches.map((cache) => cache.look()));
+      await Promise.all(caches.map((cache) => cache.poll()));
     const due = began + (options.seconds * 1000 * n) / batches;
     const early = due - performance.now();
     if (early > 1) await new Promise((resolve) => setTimeout(resolve, early));

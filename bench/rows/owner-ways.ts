@@ -25,7 +25,7 @@ export async function callsOf(way: Way, command: string): Promise<number> {
 }
 
 const CLUSTER_LOOKS_MAX = 400;
-const CLUSTER_LOOK_MS = 50;
+const CLUSTER_POLL_MS = 50;
 
 async function openWay(
   name: Way["name"],
@@ -58,7 +58,7 @@ async function makeCluster(way: Way): Promise<void> {
     for (let look = 0; look < CLUSTER_LOOKS_MAX; look++) {
       text = await control.call("CLUSTER", "INFO");
       if (typeof text === "string" && /cluster_state:ok/.test(text)) break;
-      await new Promise((resolve) => setTimeout(resolve, CLUSTER_LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, CLUSTER_POLL_MS));
     }
     if (!String(text).includes(`cluster_size:${count}`)) throw new Error("no cluster came up");
   }

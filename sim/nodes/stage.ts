@@ -3,7 +3,7 @@ import { Random } from "../../src/base/random.ts";
 import { type Machine, MemoryNetwork } from "../../src/testing/machine/memory-network.ts";
 import { Scheduler } from "../../src/testing/machine/scheduler.ts";
 
-const LOOK_MS = 100;
+const POLL_MS = 100;
 const GIVE_UP_MS = 120_000;
 
 export class Stage {
@@ -72,7 +72,7 @@ export class Stage {
     const endMs = this.time.nowMs + GIVE_UP_MS;
     for (let reason = obstacle(), looks = 0; reason !== null; reason = obstacle()) {
       if (this.time.nowMs > endMs) throw new Error(`no rest: ${reason}`);
-      this.time.run(Math.min(5 * 2 ** looks, LOOK_MS + 10 * looks++));
+      this.time.run(Math.min(5 * 2 ** looks, POLL_MS + 10 * looks++));
     }
   }
 }

@@ -11,7 +11,7 @@ import type { Acknowledged, SimClient } from "./client.ts";
 import type { SimServer } from "./server.ts";
 import type { Stage } from "./stage.ts";
 
-const LOOK_MS = 25;
+const POLL_MS = 25;
 /** Timeouts count from the last heartbeat, which precedes the fault by up to this share of one. */
 const HEARTBEAT_SHARE = 0.3;
 /** A server that returns while the votes are cast, or its links are rebuilt, comes too late. */
@@ -80,7 +80,7 @@ export class Survival {
       takeovers: [],
       term: "",
     }));
-    this.stop = stage.time.timers.every(LOOK_MS, () => this.look());
+    this.stop = stage.time.timers.every(POLL_MS, () => this.poll());
   }
 
   /** Call before each fault: a server that it stops cannot be read afterwards. */
@@ -93,7 +93,7 @@ export class Survival {
 
   /** Every write that the final writers lack must have had an excuse at the takeover that lost it. */
   check(): void {
-    this.look();
+    this.poll();
     for (const { client, takeovers } of this.watched) {
       const { writer } = takeovers.at(-1)!;
       const { numbers } = this.read(client, writer)!;
@@ -113,7 +113,7 @@ export class Survival {
     }
   }
 
-  private look(): void {
+  private poll(): void {
     const { servers, stage } = this;
     const cut = servers.flatMap((a) =>
       servers.filter((b) => stage.areApart(a, b)).map((b) => [a, b] as const),
@@ -217,12 +217,12 @@ export class Survival {
       absent.includes(holder) ||
       underWay.includes(atMs) ||
       cut.some(([a, b]) => a === holder && (b === writer || (b !== previous && !dead.includes(b))));
-    if (moments.filter(isKeptOut).length * LOOK_MS >= timeoutMs * (1 - HEARTBEAT_SHARE))
+    if (moments.filter(isKeptOut).length * POLL_MS >= timeoutMs * (1 - HEARTBEAT_SHARE))
       return false;
     if (!skipsDead || !moments.some(({ dead }) => dead.includes(holder))) return true;
     // A dead primary must have passed on all but its last moment.
     const hasDied = ({ atMs, dead }: Moment): boolean =>
-      dead.includes(holder) && atMs >= write.sentMs && atMs < write.atMs + IN_FLIGHT_MS + LOOK_MS;
+      dead.includes(holder) && atMs >= write.sentMs && atMs < write.atMs + IN_FLIGHT_MS + POLL_MS;
     return holder === write.server && !moments.some(hasDied);
   }
 

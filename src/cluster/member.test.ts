@@ -25,7 +25,7 @@ function stage() {
   const member = new ClusterMember({
     ...{ status: idle, disk: idle, network: idle, saved: null, unfinished: null, threads },
     config: new Config(systemConfigHost()),
-    place: { port: 1, busPort: 2 },
+    endpoint: { port: 1, busPort: 2 },
     clock: new SystemClock(),
     random: systemRandom(),
     timers: { every() {}, after: (ms: number, run: () => void) => ms === 0 && queue.push(run) },

@@ -19,7 +19,7 @@ import {
 import { SYNC_FORGET } from "../replication/sync/topics.ts";
 import { OFFSET } from "../replication/waits.ts";
 import {
-  type ClusterPlace,
+  type ClusterEndpoint,
   type ClusterPort,
   IS_ENDING,
   type Spread,
@@ -46,7 +46,7 @@ import { threadHost } from "./sync/thread-host.ts";
 import { WritePause } from "./write-pause.ts";
 
 export type MemberParts = MigrationParts & {
-  readonly place: ClusterPlace;
+  readonly endpoint: ClusterEndpoint;
   readonly status: ReplicationStatus;
   /** What nodes.conf says; null for a new node. */
   readonly saved: SavedCluster | null;
@@ -108,7 +108,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   constructor(parts: MemberParts) {
     this.parts = parts;
     this.file = new NodesFile(parts.disk);
-    this.settings = settingsOf(parts.config, parts.place);
+    this.settings = settingsOf(parts.config, parts.endpoint);
     this.clock = parts.clock;
     this.random = parts.random;
     this.tenure = new Tenure(parts.threads.tenure, parts.clock);
@@ -321,7 +321,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   follow(primary: ClusterNode | null, dropsData = false): void {
     const isTls = this.parts.config.flag("tls-replication");
-    const place = primary && { host: primary.ip, port: clientPort(primary, isTls) };
+    const endpoint = primary && { host: primary.ip, port: clientPort(primary, isTls) };
     const isSameShard = primary !== null && primary.shardId === this.followed?.shardId;
     const linkMs = Math.max(this.earlierLinkMs, this.clock.unixMs - this.primarySilenceMs());
     this.earlierLinkMs = isSameShard ? linkMs : 0;
@@ -339,7 +339,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       else if (this.sync.needed > 0) this.state.enter(() => {});
     };
     if (dropsData) this.parts.threads.ask(DETACH, null, changed);
-    else this.parts.threads.ask(FOLLOW, place, changed);
+    else this.parts.threads.ask(FOLLOW, endpoint, changed);
   }
 
   /** A replica that has taken over goes on applying what it has received before this is true. */
@@ -349,7 +349,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   leaseUntil(endMs: number): void {
     this.leaseMs = endMs;
-    this.rows.look();
+    this.rows.poll();
     this.serve();
   }
 
@@ -366,7 +366,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     for (const slot of released.size > 0 ? slots : []) if (isBack(slot)) released.delete(slot);
     this.rows.update(slots);
     this.serve();
-    this.migrations?.running?.look();
+    this.migrations?.running?.poll();
     if (this.isEmptying) this.parts.threads.run({ kind: "empty", slots: allSlots() }, () => {});
     else if (lost.length > 0) this.migrations!.recorded.empty(lost, () => {});
     this.isEmptying = false;

@@ -1,9 +1,9 @@
 import type { Config } from "../config/config.ts";
-import type { ClusterPlace } from "../server/threads/cluster-port.ts";
+import type { ClusterEndpoint } from "../server/threads/cluster-port.ts";
 import type { ClusterSettings } from "./state/host.ts";
 
 /** The directives as the rules read them; they follow CONFIG SET. */
-export function settingsOf(config: Config, place: ClusterPlace): ClusterSettings {
+export function settingsOf(config: Config, endpoint: ClusterEndpoint): ClusterSettings {
   return {
     get nodeTimeoutMs() {
       return config.number("cluster-node-timeout");
@@ -51,13 +51,13 @@ export function settingsOf(config: Config, place: ClusterPlace): ClusterSettings
       return config.text("cluster-announce-human-nodename");
     },
     get tcpPort() {
-      return config.number("cluster-announce-port") || place.port;
+      return config.number("cluster-announce-port") || endpoint.port;
     },
     get tlsPort() {
       return config.number("cluster-announce-tls-port") || config.number("tls-port");
     },
     get busPort() {
-      return config.number("cluster-announce-bus-port") || place.busPort;
+      return config.number("cluster-announce-bus-port") || endpoint.busPort;
     },
   };
 }

@@ -40,7 +40,7 @@ export class SlotRows {
   }
 
   /** Replicas are announced once they have data, of which no message makes a change. */
-  look(): void {
+  poll(): void {
     const { all } = this.#view.nodes;
     const ready = all.map((node) => this.#offsetOf(node) > 0).join();
     if (ready === this.#ready) return;

@@ -28,8 +28,8 @@ export type Loaded =
 export type RenameCommand = (from: string, to: string) => string | null;
 
 /** Where a setting was made, for messages: "redis.conf line 3". */
-type Place = string;
-const COMMAND_LINE: Place = "command line";
+type Origin = string;
+const COMMAND_LINE: Origin = "command line";
 
 type State = {
   source: ConfigSource;
@@ -38,7 +38,7 @@ type State = {
   /** By the directive's own name. */
   texts: Map<string, string>;
   /** Of the last setting; also of what is no directive of ours, which is refused at the end. */
-  places: Map<string, Place>;
+  places: Map<string, Origin>;
   errors: string[];
   warnings: string[];
 };
@@ -99,7 +99,7 @@ function readLayers(state: State, line: CommandLine): void {
 }
 
 /** Others set variables with our prefix too, so an unknown one is usually only a warning. */
-function unknownVariable(state: State, place: Place, variable: string): void {
+function unknownVariable(state: State, place: Origin, variable: string): void {
   const meant = nearest(variable.slice(PREFIX.length).replaceAll("_", "-"), directiveList());
   const hint = meant === undefined ? "" : `; did you mean ${variableName(meant)}?`;
   const list = GUARDS.test(meant ?? "") ? state.errors : state.warnings;
@@ -139,7 +139,7 @@ function finish(state: State): void {
 }
 
 /** `from` is the place of the include, or empty. */
-function readFile(state: State, path: string, depth: number, from: Place): Outcome {
+function readFile(state: State, path: string, depth: number, from: Origin): Outcome {
   const file = state.source.readFile(state.source.resolvePath(currentDir(state), path));
   if (file.ok) {
     readText(state, path, file.text, depth);
@@ -161,7 +161,7 @@ function readText(state: State, name: string, text: string, depth: number): void
   }
 }
 
-function readLine(state: State, place: Place, line: string, depth: number): Outcome {
+function readLine(state: State, place: Origin, line: string, depth: number): Outcome {
   const text = trimLine(line);
   if (text === "" || text.startsWith("#")) return null;
   const words = splitWords(text);
@@ -169,7 +169,7 @@ function readLine(state: State, place: Place, line: string, depth: number): Outc
   return words.length === 0 ? null : setByWords(state, place, words, depth);
 }
 
-function setByWords(state: State, place: Place, words: readonly string[], depth: number): Outcome {
+function setByWords(state: State, place: Origin, words: readonly string[], depth: number): Outcome {
   const [given = "", ...values] = words;
   const named = findDirective(given);
   if (named !== undefined) return setValue(state, place, named, values);
@@ -184,14 +184,14 @@ function setByWords(state: State, place: Place, words: readonly string[], depth:
       return rename(state, place, values[0]!, values[1]!);
     case "loadmodule":
     case "sentinel":
-      setPlace(state, name, place);
+      setOrigin(state, name, place);
       return null;
     default:
       return `${place}: unknown directive "${given}"${unknownHint(place, given)}`;
   }
 }
 
-function unknownHint(place: Place, given: string): string {
+function unknownHint(place: Origin, given: string): string {
   const isOption = place === COMMAND_LINE;
   // `--port=7000` is nothing to Redis either.
   const [, name = "", value = ""] = /^([^=]+)=(.+)$/.exec(given) ?? [];
@@ -207,7 +207,7 @@ function directiveList(): string[] {
 
 function setValue(
   state: State,
-  place: Place,
+  place: Origin,
   { name, row }: Named,
   values: readonly string[],
 ): Outcome {
@@ -226,18 +226,18 @@ function setValue(
     return `${place}: ${name}: ${about}${parsed.error}`;
   }
   state.texts.set(row.name, parsed.text);
-  setPlace(state, row.name, place);
+  setOrigin(state, row.name, place);
   return null;
 }
 
 /** Set anew, so that the order is that of the last setting. */
-function setPlace({ places }: State, name: string, place: Place): void {
+function setOrigin({ places }: State, name: string, place: Origin): void {
   places.delete(name);
   places.set(name, place);
 }
 
 /** `zerohop --port 7000 my.conf`: the file is taken for a second value. */
-function fileHint(place: Place, values: readonly string[]): string {
+function fileHint(place: Origin, values: readonly string[]): string {
   const last = values.length > 1 ? (values.at(-1) as string) : "";
   const isFile = place === COMMAND_LINE && /[./]/.test(last);
   return isFile ? "; a configuration file comes before the options" : "";
@@ -248,7 +248,7 @@ function currentDir(state: State): string {
   return state.texts.get("dir") ?? state.source.cwd;
 }
 
-function include(state: State, place: Place, path: string, depth: number): Outcome {
+function include(state: State, place: Origin, path: string, depth: number): Outcome {
   if (depth >= INCLUDE_DEPTH_MAX) {
     return `${place}: include: more than ${INCLUDE_DEPTH_MAX} files deep`;
   }
@@ -261,7 +261,7 @@ function include(state: State, place: Place, path: string, depth: number): Outco
   return null;
 }
 
-function rename(state: State, place: Place, from: string, to: string): Outcome {
+function rename(state: State, place: Origin, from: string, to: string): Outcome {
   const error = state.renameCommand(from, to);
   return error === null ? null : `${place}: rename-command: ${error}`;
 }

@@ -25,7 +25,7 @@ import type { StoreThread } from "./store-thread.ts";
 /** How long closing waits for replies that are on their way. */
 const DRAIN_MS = 1000;
 
-export type Place = {
+export type Endpoint = {
   /** A unix socket; empty for TCP. */
   readonly path: string;
   readonly permissions: number;
@@ -38,30 +38,30 @@ export class Listener implements Ending {
   readonly isListener: true = true;
   listening: Listening | null = null;
   private readonly thread: StoreThread;
-  private readonly place: Place;
+  private readonly endpoint: Endpoint;
   private readonly links: Set<GuardedLink> = new Set();
   private allGone: () => void = () => {};
   private closing: Promise<void> | null = null;
 
-  constructor(thread: StoreThread, place: Place) {
+  constructor(thread: StoreThread, endpoint: Endpoint) {
     this.thread = thread;
-    this.place = place;
+    this.endpoint = endpoint;
   }
 
   /** Throws a StoreError when the place cannot be had. */
   async open(): Promise<Listening> {
-    const { place } = this;
-    const name = place.path === "" ? `${place.host}:${place.port}` : place.path;
-    if (Buffer.byteLength(place.path) > UNIX_PATH_BYTES_MAX) {
+    const { endpoint } = this;
+    const name = endpoint.path === "" ? `${endpoint.host}:${endpoint.port}` : endpoint.path;
+    if (Buffer.byteLength(endpoint.path) > UNIX_PATH_BYTES_MAX) {
       throw new StoreError(`LISTEN ${name}: longer than ${UNIX_PATH_BYTES_MAX} bytes`);
     }
     let listening: Listening;
     try {
       const accepted = (handle: AcceptedHandle): void => this.connected(handle);
       listening =
-        place.path === ""
-          ? await listenTcp({ ...place, ipv6Only: false, reusePort: false }, accepted)
-          : await listenUnix(place, accepted);
+        endpoint.path === ""
+          ? await listenTcp({ ...endpoint, ipv6Only: false, reusePort: false }, accepted)
+          : await listenUnix(endpoint, accepted);
     } catch (error) {
       throw this.failure(name, error);
     }
@@ -70,20 +70,20 @@ export class Listener implements Ending {
 
   /** Like `open`, at once: for a port at an address in numbers. */
   openNow(): void {
-    const { place } = this;
+    const { endpoint } = this;
     try {
       this.opened(
-        listenAt({ ...place, ipv6Only: false, reusePort: false }, (handle) =>
+        listenAt({ ...endpoint, ipv6Only: false, reusePort: false }, (handle) =>
           this.connected(handle),
         ),
       );
     } catch (error) {
-      throw this.failure(`${place.host}:${place.port}`, error);
+      throw this.failure(`${endpoint.host}:${endpoint.port}`, error);
     }
   }
 
   private failure(name: string, error: unknown): StoreError {
-    const isTaken = this.place.path === "" && (error as { code?: string }).code === "EADDRINUSE";
+    const isTaken = this.endpoint.path === "" && (error as { code?: string }).code === "EADDRINUSE";
     const hint = isTaken ? "; without port the system chooses one" : "";
     return new StoreError(`LISTEN ${name}: ${errorText(error)}${hint}`, { cause: error });
   }
@@ -103,11 +103,11 @@ export class Listener implements Ending {
   }
 
   private connected(handle: AcceptedHandle): void {
-    const { thread, place } = this;
+    const { thread, endpoint } = this;
     const { server } = thread;
     const { config } = server.context;
-    const isUnix = place.path !== "";
-    const socket = linkOf(handle, isUnix ? place.path : null, config.tcpKeepalive);
+    const isUnix = endpoint.path !== "";
+    const socket = linkOf(handle, isUnix ? endpoint.path : null, config.tcpKeepalive);
     const link = new GuardedLink(thread, socket, (gone) => this.gone(gone));
     let session: ClientSession | null = null;
     const isSound = thread.guarded(() => {

@@ -15,7 +15,7 @@ import type { Members } from "./members.ts";
 
 /** How long a lock without an owner is looked at before it counts as a dead thread's. */
 const OWNERLESS_MS = 100;
-const LOOK_AGAIN_MS = 1;
+const POLL_AGAIN_MS = 1;
 
 export const BROKEN_BY_END = 1;
 export const BROKEN_BY_FAULT = 2;
@@ -72,7 +72,7 @@ function reap(world: Reaper, row: number): void {
   }
   Atomics.compareExchange(control, H_LEASE, row + 1, 0);
   for (let tries = OWNERLESS_MS; tries > 0 && !world.giveBack(row); tries--) {
-    world.sleep(LOOK_AGAIN_MS);
+    world.sleep(POLL_AGAIN_MS);
   }
   members.free(row);
 }
@@ -94,7 +94,7 @@ function getsOwner(world: Reaper, lock: number): boolean {
   const began = world.monotonicMs();
   while (world.locks.isOwnerless(lock)) {
     if (world.monotonicMs() - began > OWNERLESS_MS) return false;
-    world.sleep(LOOK_AGAIN_MS);
+    world.sleep(POLL_AGAIN_MS);
   }
   return true;
 }

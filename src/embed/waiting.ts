@@ -13,7 +13,7 @@ import { BROKEN_BY_END } from "./reaper.ts";
 
 const SLICE_MS = 10;
 /** A lock is held for microseconds; after this, its owner may be gone. */
-const LOOK_AFTER_MS = 50;
+const POLL_AFTER_MS = 50;
 
 /** Throws if the store cannot be used any more. */
 export function throwIfBroken(control: Int32Array, cause: unknown = undefined): void {
@@ -59,9 +59,9 @@ export class StoreWaiting implements Waiting {
     systemWaiting.wait(words, index, value, Math.min(timeoutMs, SLICE_MS));
     throwIfBroken(this.control);
     const now = systemWaiting.now();
-    if (this.lookAt === 0) this.lookAt = now + LOOK_AFTER_MS;
+    if (this.lookAt === 0) this.lookAt = now + POLL_AFTER_MS;
     if (now < this.lookAt) return;
-    this.lookAt = now + LOOK_AFTER_MS;
+    this.lookAt = now + POLL_AFTER_MS;
     this.reap();
     throwIfBroken(this.control);
   }

@@ -15,7 +15,7 @@
 import { lstatSync, readdirSync, realpathSync, rmSync } from "node:fs";
 import type { Server } from "node:net";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { FOLDER_LOCK_ANSWER_MS, FOLDER_LOCK_LOOK_MS } from "../limits.ts";
+import { FOLDER_LOCK_ANSWER_MS, FOLDER_LOCK_POLL_MS } from "../limits.ts";
 import { errorText } from "./config-host.ts";
 import { randomHex } from "./entropy.ts";
 
@@ -65,7 +65,7 @@ export async function lockFolder(folder: string, what = "zerohop"): Promise<Fold
         return { kind: "used", processId: NAME.exec(other.name)?.[2] ?? "" };
       }
       // It sees this one and gives up, or has looked before and holds.
-      await pause(FOLDER_LOCK_LOOK_MS);
+      await pause(FOLDER_LOCK_POLL_MS);
     }
   } catch (error) {
     release();

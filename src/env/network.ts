@@ -9,12 +9,12 @@ import { PORT_MAX } from "../limits.ts";
 import type { Link, LinkHandler } from "./env.ts";
 import { isDenied } from "./runtime.ts";
 import { hasFastPath } from "./sockets/io-path.ts";
-import { type Listener, listenAt, listenTcp, type TcpPlace } from "./sockets/listen.ts";
+import { type Listener, listenAt, listenTcp, type TcpEndpoint } from "./sockets/listen.ts";
 import { connectNet, linkOf, type StartableLink } from "./sockets/net-link.ts";
 import type { AcceptedHandle } from "./sockets/socket-link.ts";
 import { binding } from "./sockets/stream-binding.ts";
 
-export type Place = { readonly host: string; readonly port: number };
+export type Endpoint = { readonly host: string; readonly port: number };
 
 export type Listening = {
   /** As bound. */
@@ -26,22 +26,22 @@ export type Listening = {
 export type Network = {
   /**
    * Present where binding takes time: then each `listen` must be preceded by this, with the same
-   * place. Rejects with the system's error. Closing the result gives up a port that `listen` has
+   * endpoint. Rejects with the system's error. Closing the result gives up a port that `listen` has
    * not taken, and does nothing afterwards.
    */
-  reserve?(place: Place): Promise<{ close(): void }>;
+  reserve?(endpoint: Endpoint): Promise<{ close(): void }>;
   /**
    * Takes connections; `accepted` returns who hears what comes in, or null to close the link. The
    * host is an address in numbers. Throws the system's error.
    */
-  listen(place: Place, accepted: (link: Link) => LinkHandler | null): Listening;
+  listen(endpoint: Endpoint, accepted: (link: Link) => LinkHandler | null): Listening;
   /**
    * Opens a connection and calls back later: with the link, or with null and whether the other side
    * has refused it, which says that the machine lives and the process does not. `opened` returns
    * who hears what comes in; null gives the link back. The returned function gives up.
    */
   connect(
-    place: Place,
+    endpoint: Endpoint,
     opened: (link: Link | null, isRefused: boolean) => LinkHandler | null,
   ): () => void;
 };
@@ -86,38 +86,40 @@ function starter(keepAliveSeconds: number, holds: boolean): Start {
   };
 }
 
-function tcpPlace({ host, port }: Place): TcpPlace {
+function tcpEndpoint({ host, port }: Endpoint): TcpEndpoint {
   return { host, port, backlog: BACKLOG, ipv6Only: host.includes(":"), reusePort: false };
 }
 
 export function portableNetwork(keepAliveSeconds: number, holds = true): Network {
   const start = starter(keepAliveSeconds, holds);
-  type Reserved = { place: Place; listener: Listener; accepted: Parameters<Start>[1] };
+  type Reserved = { endpoint: Endpoint; listener: Listener; accepted: Parameters<Start>[1] };
   const reserved = new Set<Reserved>();
   return {
-    async reserve(place) {
-      const listener = await listenTcp(tcpPlace(place), (handle) => start(handle, entry.accepted));
-      const entry: Reserved = { place, listener, accepted: () => null };
+    async reserve(endpoint) {
+      const listener = await listenTcp(tcpEndpoint(endpoint), (handle) =>
+        start(handle, entry.accepted),
+      );
+      const entry: Reserved = { endpoint, listener, accepted: () => null };
       if (!holds) listener.handle.unref();
       reserved.add(entry);
       return { close: () => void (reserved.delete(entry) && listener.close()) };
     },
-    listen(place, accepted) {
+    listen(endpoint, accepted) {
       const entry = [...reserved].find(
-        (each) => each.place.host === place.host && each.place.port === place.port,
+        (each) => each.endpoint.host === endpoint.host && each.endpoint.port === endpoint.port,
       );
       if (entry === undefined)
-        return listenAt(tcpPlace(place), (handle) => start(handle, accepted));
+        return listenAt(tcpEndpoint(endpoint), (handle) => start(handle, accepted));
       reserved.delete(entry);
       entry.accepted = accepted;
       return entry.listener;
     },
-    connect(place, opened) {
-      if (place.port !== (place.port & PORT_MAX) || isDenied("net")) {
+    connect(endpoint, opened) {
+      if (endpoint.port !== (endpoint.port & PORT_MAX) || isDenied("net")) {
         const failure = setTimeout(() => opened(null, false), 0);
         return () => clearTimeout(failure);
       }
-      return connectNet(place, (handle, isRefused) => {
+      return connectNet(endpoint, (handle, isRefused) => {
         if (handle === null) opened(null, isRefused);
         else start(handle, (link) => opened(readingToEnd(link), false));
       });
@@ -134,23 +136,23 @@ function readingToEnd(link: StartableLink): Link {
 function fastNetwork(keepAliveSeconds: number, holds: boolean): Network {
   const start = starter(keepAliveSeconds, holds);
   return {
-    listen(place, accepted) {
-      const listener = listenAt(tcpPlace(place), (handle) => start(handle, accepted));
+    listen(endpoint, accepted) {
+      const listener = listenAt(tcpEndpoint(endpoint), (handle) => start(handle, accepted));
       if (!holds) listener.handle.unref();
       return listener;
     },
-    connect(place, opened) {
+    connect(endpoint, opened) {
       let isWanted = true;
       let stop = (): void => {};
       // Addresses in numbers come back at once.
-      process.getBuiltinModule("node:dns").lookup(place.host, { all: true }, (error, found) => {
+      process.getBuiltinModule("node:dns").lookup(endpoint.host, { all: true }, (error, found) => {
         if (!isWanted) return;
-        if (error !== null || found.length === 0 || place.port !== (place.port & PORT_MAX)) {
+        if (error !== null || found.length === 0 || endpoint.port !== (endpoint.port & PORT_MAX)) {
           opened(null, false);
           return;
         }
         const addresses = found.map(({ address }) => address);
-        stop = dialAny(addresses, place.port, (handle, isRefused) => {
+        stop = dialAny(addresses, endpoint.port, (handle, isRefused) => {
           if (handle === null) opened(null, isRefused);
           else start(handle, (link) => opened(readingToEnd(link), false));
         });

@@ -34,13 +34,13 @@ export class LeaseCheck {
     // With `min-sync-replicas` the replicas vouch for each write.
     if (syncGuard.needed > 0) return true;
     if (this.tenure.hasLapsed(store.clock)) return false;
-    this.look();
+    this.poll();
     if (this.openLosses > 0) this.host.closeWaiting();
     return true;
   }
 
   /** Also many times a second, so that an old loss does not count against writes of a new lease. */
-  look(): void {
+  poll(): void {
     const { losses } = this.tenure;
     if (losses === this.seenLosses) return;
     this.seenLosses = losses;

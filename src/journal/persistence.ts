@@ -293,7 +293,7 @@ export class FilePersistence implements Persistence {
   }
 
   tick(): void {
-    this.journals.current?.leaseCheck.look();
+    this.journals.current?.leaseCheck.poll();
     if (this.parts.context.files.get("emptied") !== 0) return;
     this.snapshot.tick(() => this.save(() => {}));
     this.tickLog();

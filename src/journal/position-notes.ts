@@ -30,7 +30,7 @@ export const OWN_LINE = "#ZH-OWN\r\n";
 const FLUSHED_LINE = "#ZH-FLUSHED\r\n";
 
 /** The primary that the data was last replicated from: its history, and the key of its address. */
-export type Source = { readonly id: string; readonly place: string };
+export type Source = { readonly id: string; readonly endpoint: string };
 
 /** See `replication/generation.ts`. */
 export type Generation = {
@@ -63,7 +63,7 @@ export function keyOf(text: string): string {
 }
 
 function logLine(offset: number, source: Source | null): string {
-  return `#ZH-LOG ${offset}${source === null ? "" : ` ${source.id} ${source.place}`}\r\n`;
+  return `#ZH-LOG ${offset}${source === null ? "" : ` ${source.id} ${source.endpoint}`}\r\n`;
 }
 
 function generationLine(of: Generation | null): string {
@@ -152,13 +152,13 @@ export class NoteReader {
   }
 
   private parse(line: string): boolean {
-    const [, offset, id, place = ""] = LOG_LINE.exec(line) ?? [];
+    const [, offset, id, endpoint = ""] = LOG_LINE.exec(line) ?? [];
     if (offset !== undefined) {
       this.offset = Number(offset);
       this.aloneAt = null;
       this.isInOwnWrites = false;
       this.isFlushed &&= id !== undefined;
-      this.source = id === undefined ? null : { id, place };
+      this.source = id === undefined ? null : { id, endpoint };
       return true;
     }
     const parts = GENERATION_LINE.exec(line);

@@ -44,7 +44,7 @@ export class OwnKeys implements OwnWrites {
       if (left-- === 0) break;
       let mayExpire = true;
       locks.tryShard(store.shardOf(key.args.slot[1]!), () => {
-        mayExpire = this.look(key);
+        mayExpire = this.poll(key);
       });
       keys.delete(name);
       if (mayExpire) keys.set(name, key);
@@ -54,7 +54,7 @@ export class OwnKeys implements OwnWrites {
   }
 
   /** True if something of the key is left that may expire. */
-  private look({ args, database }: OwnKey): boolean {
+  private poll({ args, database }: OwnKey): boolean {
     const db = this.store.databases[database]!;
     const p = db.find(args, 1);
     // A thread that is behind with its settings only hides an expired key.

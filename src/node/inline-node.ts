@@ -15,7 +15,7 @@ import type { World } from "../env/world.ts";
 import { STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
 import type { Waiting } from "../memory/lock.ts";
 import { newHistoryId } from "../replication/history.ts";
-import type { ClusterPlace } from "../server/threads/cluster-port.ts";
+import type { ClusterEndpoint } from "../server/threads/cluster-port.ts";
 import type { MemberPlan } from "../server/threads/coordinator.ts";
 import { LISTEN } from "../server/threads/rpc.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
@@ -56,7 +56,7 @@ export type NodeOptions = {
 };
 
 export class InlineNode {
-  readonly place: ClusterPlace;
+  readonly endpoint: ClusterEndpoint;
   readonly servers: readonly ServerThread[];
   readonly shared: SharedState;
   /** Pauses, resumes and kills the node. */
@@ -81,8 +81,8 @@ export class InlineNode {
     this.shared = node.shared;
     const plan = planMember(config, world, log);
     if (typeof plan === "string") throw new Error(plan);
-    this.place = this.bind(plan, (link) => coordinator.accept(link));
-    config.apply([{ name: "port", text: String(this.place.port), shownOnly: true }]);
+    this.endpoint = this.bind(plan, (link) => coordinator.accept(link));
+    config.apply([{ name: "port", text: String(this.endpoint.port), shownOnly: true }]);
     config.clientsMax = config.maxclients;
     const { coordinator, servers } = this.makeThreads(node, random);
     this.servers = servers;
@@ -101,10 +101,13 @@ export class InlineNode {
       const turn = (): void => void timers.after(server.housekeeper.turn(), turn);
       if (options.stepped === undefined) turn();
     }
-    coordinator.open(plan, this.place);
+    coordinator.open(plan, this.endpoint);
   }
 
-  private bind(plan: MemberPlan | null, toBus: (link: Link) => LinkHandler | null): ClusterPlace {
+  private bind(
+    plan: MemberPlan | null,
+    toBus: (link: Link) => LinkHandler | null,
+  ): ClusterEndpoint {
     const { config, host } = this.options;
     const listen = (network: Network, port: number, accepted: typeof toBus): number => {
       try {
@@ -147,7 +150,7 @@ export class InlineNode {
     const { world } = this.life;
     const nodes = stepped?.owners ?? null;
     const ownerPorts = (nodes ?? []).map(({ port }) => port);
-    const status = node.status({ tcpPort: this.place.port, ownerPorts, acceptMode: "single" });
+    const status = node.status({ tcpPort: this.endpoint.port, ownerPorts, acceptMode: "single" });
     return new ThreadGroup(
       { commands, config, status, clock: world.clock, random, nodes, shared: node.shared },
       {

@@ -111,7 +111,7 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
       const member = new ClusterMember({
         ...world,
         config,
-        place,
+        endpoint,
         threads,
         saved,
         unfinished,

@@ -94,12 +94,12 @@ export class OwnedWorld {
     const { network } = this.outer;
     return {
       ...network,
-      listen: (place, accepted) => {
-        const listening = network.listen(place, (link) => this.adopt(link, accepted));
+      listen: (endpoint, accepted) => {
+        const listening = network.listen(endpoint, (link) => this.adopt(link, accepted));
         return { port: listening.port, close: this.own(() => listening.close()) };
       },
-      connect: (place, opened) => {
-        const giveUp = network.connect(place, (link, ...how) => {
+      connect: (endpoint, opened) => {
+        const giveUp = network.connect(endpoint, (link, ...how) => {
           const tell = (): LinkHandler | null =>
             this.closers.delete(giveUp) ? opened(link, ...how) : null;
           if (link !== null) return this.adopt(link, tell);

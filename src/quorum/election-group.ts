@@ -463,8 +463,8 @@ export class ElectionGroup implements ElectionHost {
     if (generation === this.followed) return;
     this.followed = generation;
     log(isWanted ? `following ${owner.id}, elected in epoch ${generation}` : "dropping its keys");
-    const place = { host: owner.host, port: owner.port };
-    this.order(isWanted ? { kind: "follow", place, origin } : { kind: "drop" });
+    const endpoint = { host: owner.host, port: owner.port };
+    this.order(isWanted ? { kind: "follow", endpoint, origin } : { kind: "drop" });
   }
 
   private report(to: string): void {

@@ -12,7 +12,7 @@
  */
 import type { ListedMember } from "../config/roster.ts";
 import type { Clock, Link } from "../env/env.ts";
-import type { Network, Place } from "../env/network.ts";
+import type { Endpoint, Network } from "../env/network.ts";
 import { requestBytes } from "../protocol/request.ts";
 import { ATTEMPTS_MAX } from "./loading-members.ts";
 
@@ -34,14 +34,14 @@ class Dial {
   private link: Link | null = null;
   private readonly giveUp: () => void;
 
-  constructor({ clock, network }: ProbeParts, place: Place) {
+  constructor({ clock, network }: ProbeParts, endpoint: Endpoint) {
     const end = (state: Dial["state"]): void => {
       if (this.state !== "silent") return;
       this.state = state;
       this.close();
     };
     this.beganMs = clock.monotonicMs();
-    this.giveUp = network.connect(place, (link, isRefused) => {
+    this.giveUp = network.connect(endpoint, (link, isRefused) => {
       if (link === null) {
         this.state = isRefused ? "refused" : "unreachable";
         return null;

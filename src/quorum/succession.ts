@@ -108,7 +108,7 @@ export class Succession {
       const { host, port } = this.roster.members.find((member) => member.id === id)!;
       const { generation, isRetired, offset } = position;
       if (prefix === undefined || isRetired) continue;
-      return { kind: "fetch", prefix, place: { host, port }, position: { generation, offset } };
+      return { kind: "fetch", prefix, endpoint: { host, port }, position: { generation, offset } };
     }
     return null;
   }

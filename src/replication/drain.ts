@@ -8,7 +8,7 @@ import type { Waiters } from "./waits.ts";
 export const DRAIN: Topic<number, null> = { name: "drain" };
 
 /** How often it checks that those it waits for are still there. */
-const LOOK_MS = 10;
+const POLL_MS = 10;
 
 export type DrainHost = {
   readonly copies: Copies;
@@ -29,7 +29,7 @@ export function drain(parts: JournalDeps, host: DrainHost, waitMs: number, done:
     const isAnyBehind = host.copies.feeds.some(
       (feed) => feed.isOfScope && feed.acknowledged < offset,
     );
-    if (isAnyBehind && !isAborted() && !isLate()) after(LOOK_MS, () => awaitFollowers(offset));
+    if (isAnyBehind && !isAborted() && !isLate()) after(POLL_MS, () => awaitFollowers(offset));
     else done();
   };
 
@@ -51,11 +51,11 @@ export function drain(parts: JournalDeps, host: DrainHost, waitMs: number, done:
       if (isAnyGone()) awaitReplicas();
       else next();
     });
-    const look = (): void => {
+    const poll = (): void => {
       if (isOver || isLate() || isAnyGone()) end();
-      else after(LOOK_MS, look);
+      else after(POLL_MS, poll);
     };
-    after(LOOK_MS, look);
+    after(POLL_MS, poll);
   };
 
   awaitReplicas();

@@ -63,13 +63,13 @@ export class Durability {
         }
         this.waits.push({ offset, rows, done });
         if (rows.length > 0) host.askAll();
-        this.look();
+        this.poll();
       }),
     );
   }
 
   /** A replica or the file has come further, or time has passed. */
-  look(): void {
+  poll(): void {
     for (const wait of this.waits.splice(0)) {
       const problem = this.obstacle() ?? this.lostReplica(wait);
       if (problem !== null || this.isReached(wait)) wait.done(problem);

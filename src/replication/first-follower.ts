@@ -15,9 +15,9 @@ export function whenFollowed(
 ): void {
   const { clock } = parts.context.store;
   const endMs = clock.monotonicMs() + limitMs;
-  const look = (): void => {
+  const poll = (): void => {
     if (stream.isFollowed || clock.monotonicMs() >= endMs) done();
-    else parts.after(POLL_MS, look);
+    else parts.after(POLL_MS, poll);
   };
-  look();
+  poll();
 }

@@ -68,7 +68,7 @@ export type FollowerHost = {
   sourceChanged(source: Source | null): void;
 };
 
-type Place = { readonly host: string; readonly port: number };
+type Endpoint = { readonly host: string; readonly port: number };
 
 export class Follower implements UpstreamHost {
   /** Says how far this server is, though the primary has not asked. */
@@ -76,7 +76,7 @@ export class Follower implements UpstreamHost {
   private readonly inflow: Inflow;
   private readonly parts: JournalDeps;
   private readonly host: FollowerHost;
-  private place: Place | null = null;
+  private endpoint: Endpoint | null = null;
   private state: UpstreamState = "connect";
   private upstream: Upstream | null = null;
   /** Null until the stream runs, and on links that cannot be read by a timer. */
@@ -119,7 +119,7 @@ export class Follower implements UpstreamHost {
 
   /** The database of the stream while it comes, else -1. */
   get database(): number {
-    if (this.place === null) return -1;
+    if (this.endpoint === null) return -1;
     return this.state === "sync"
       ? this.lastDatabase
       : (this.applier?.database ?? this.lastDatabase);
@@ -139,7 +139,7 @@ export class Follower implements UpstreamHost {
   }
 
   get isStopped(): boolean {
-    return this.place === null;
+    return this.endpoint === null;
   }
 
   /** Some of the stream has come and is yet to run. */
@@ -154,7 +154,7 @@ export class Follower implements UpstreamHost {
 
   /** The primary has accepted this replica. */
   get isLinked(): boolean {
-    return this.place !== null && (this.state === "sync" || this.state === "connected");
+    return this.endpoint !== null && (this.state === "sync" || this.state === "connected");
   }
 
   /** A whole snapshot is about to replace the data, whatever becomes of the link. */
@@ -164,22 +164,22 @@ export class Follower implements UpstreamHost {
 
   /** Lets the link go on under the current promise. False if there is no stream to go on with. */
   keepLink(): boolean {
-    if (this.place === null || this.state !== "connected") return false;
+    if (this.endpoint === null || this.state !== "connected") return false;
     this.promiseKey = this.host.terms.promiseKey;
     return true;
   }
 
   /** Gives up the link, and opens another at once. */
   reconnect(): void {
-    if (this.place === null || this.isReplacing) return;
+    if (this.endpoint === null || this.isReplacing) return;
     this.close();
     this.waitMs = 0;
     this.setState("connect");
     if (!this.isLoading) this.connect();
   }
 
-  begin(place: Place): void {
-    this.place = place;
+  begin(endpoint: Endpoint): void {
+    this.endpoint = endpoint;
     this.obstacle = null;
     this.waitMs = 0;
     this.triedMs = Number.NEGATIVE_INFINITY;
@@ -196,19 +196,19 @@ export class Follower implements UpstreamHost {
     this.host.sourceChanged(source);
   }
 
-  private get placeKey(): string {
-    return keyOf(`${this.place?.host}:${this.place?.port}`);
+  private get endpointKey(): string {
+    return keyOf(`${this.endpoint?.host}:${this.endpoint?.port}`);
   }
 
   private showSource(): void {
-    const hasData = this.source?.place === this.placeKey;
+    const hasData = this.source?.endpoint === this.endpointKey;
     this.parts.context.replicationStatus.set("has_primary_data", hasData ? 1 : 0);
   }
 
   /** Follows nobody any more. What has run is in the log. */
   stop(): void {
     this.close();
-    this.place = null;
+    this.endpoint = null;
   }
 
   private setState(state: UpstreamState): void {
@@ -220,7 +220,7 @@ export class Follower implements UpstreamHost {
     if (state === "connected") status.set("primary_down_since", 0);
     else if (wasUp) status.set("primary_down_since", store.clock.unixMs);
     const shown = {
-      ...this.place!,
+      ...this.endpoint!,
       state,
       ...(this.obstacle && { unsupported: this.obstacle.name }),
     };
@@ -247,12 +247,12 @@ export class Follower implements UpstreamHost {
 
   private connect(): void {
     const { context } = this.parts;
-    const place = this.place!;
+    const endpoint = this.endpoint!;
     this.triedMs = this.nowMs;
     this.heardMs = this.nowMs;
     this.setState("connecting");
-    context.log("notice", `Connecting to MASTER ${place.host}:${place.port}`);
-    this.giveUp = this.parts.network.connect(place, (link) => {
+    context.log("notice", `Connecting to MASTER ${endpoint.host}:${endpoint.port}`);
+    this.giveUp = this.parts.network.connect(endpoint, (link) => {
       this.giveUp = () => {};
       if (link === null) {
         this.lost("Error condition on socket for SYNC");
@@ -345,7 +345,7 @@ export class Follower implements UpstreamHost {
     log("warning", reason);
     this.close();
     this.host.switchover.answered(false);
-    if (this.place === null) return;
+    if (this.endpoint === null) return;
     const least = config.number("repl-reconnect-min-ms");
     const most = config.number("repl-reconnect-max-ms");
     const wasUp = this.state === "connected";
@@ -406,7 +406,7 @@ export class Follower implements UpstreamHost {
   /** The data is a part of the primary's history. */
   private join(): void {
     this.host.terms.linked(this.offer);
-    this.setSource({ id: this.parts.context.replication.id, place: this.placeKey });
+    this.setSource({ id: this.parts.context.replication.id, endpoint: this.endpointKey });
   }
 
   private goOn(database: number): void {
@@ -531,7 +531,7 @@ export class Follower implements UpstreamHost {
   }
 
   tick(): void {
-    if (this.place === null) return;
+    if (this.endpoint === null) return;
     const { nowMs, upstream } = this;
     if (this.state === "connect") {
       if (nowMs - this.triedMs >= this.waitMs && !this.isLoading) this.connect();
@@ -553,7 +553,7 @@ export class Follower implements UpstreamHost {
   }
 
   private timedOut(): void {
-    if (this.place === null || !this.isSilent) return;
+    if (this.endpoint === null || !this.isSilent) return;
     this.disconnect(
       this.isLinked
         ? "MASTER timeout: no data nor PING received..."

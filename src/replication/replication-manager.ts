@@ -8,7 +8,7 @@ import {
   type ReplicationView,
   type WantedPart,
 } from "../commands/server/replication-host.ts";
-import type { Place } from "../env/network.ts";
+import type { Endpoint } from "../env/network.ts";
 import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import type { Journal } from "../journal/journal.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
@@ -52,7 +52,7 @@ export const FOLLOW: Topic<{ readonly host: string; readonly port: number } | nu
 export const DETACH: Topic<null, null> = { name: "detach" };
 
 /** Like `FOLLOW`, but answers false and keeps the link if it follows that server already. */
-export const REPLICA_OF: Topic<Place, boolean> = { name: "replica-of" };
+export const REPLICA_OF: Topic<Endpoint, boolean> = { name: "replica-of" };
 
 /** Answered once the stream that has reached this machine has run. */
 export const APPLIED: Topic<null, null> = { name: "applied" };
@@ -241,7 +241,7 @@ export class ReplicationManager {
       this.primary.keepBacklog();
       this.findOffset((offset) => answer(`${context.replication.id}:${offset}`));
     });
-    rpcServer.on(FOLLOW, (place, answer) => this.changeRole(place, () => answer(null)));
+    rpcServer.on(FOLLOW, (endpoint, answer) => this.changeRole(endpoint, () => answer(null)));
     rpcServer.on(FOLLOWED, (limitMs, answer) =>
       whenFollowed(this.files, this.primary, limitMs, () => answer(null)),
     );
@@ -267,15 +267,15 @@ export class ReplicationManager {
       });
       this.obey();
     });
-    rpcServer.on(REPLICA_OF, (place, answer) => {
+    rpcServer.on(REPLICA_OF, (endpoint, answer) => {
       const { primary } = context.replication;
       const isSame =
-        primary?.port === place.port && lowerText(primary.host) === lowerText(place.host);
+        primary?.port === endpoint.port && lowerText(primary.host) === lowerText(endpoint.host);
       if (isSame && this.orders.length === 0) this.whenDemoted(() => answer(false));
-      else this.changeRole(place, () => this.whenDemoted(() => answer(true)));
+      else this.changeRole(endpoint, () => this.whenDemoted(() => answer(true)));
     });
     persistence.onSynced = () => {
-      this.waiters.look();
+      this.waiters.poll();
       if (!this.follower.isStopped) this.follower.acknowledgeSoon();
     };
   }
@@ -292,10 +292,10 @@ export class ReplicationManager {
     status.set("may_serve_syncs", 1);
   }
 
-  private changeRole(place: Place | null, done: () => void): void {
+  private changeRole(endpoint: Endpoint | null, done: () => void): void {
     this.orders.push(() => {
-      if (place === null) this.lead();
-      else this.follow(place);
+      if (endpoint === null) this.lead();
+      else this.follow(endpoint);
       done();
     });
     this.earlyOrders++;
@@ -409,7 +409,7 @@ export class ReplicationManager {
     const switchover = new Switchover(files, {
       offset: (found) => this.findOffset(found),
       askAll: () => this.primary.askAll(),
-      follow: (place) => this.follow(place),
+      follow: (endpoint) => this.follow(endpoint),
       lead: () => this.lead(),
     });
     rpcServer.on(FAIL_OVER, (order, answer) => answer(switchover.take(order)));
@@ -446,10 +446,10 @@ export class ReplicationManager {
   }
 
   heard(): void {
-    this.waiters.look();
+    this.waiters.poll();
     this.files.soon(() => {
-      this.durability.look();
-      this.switchover.look();
+      this.durability.poll();
+      this.switchover.poll();
     });
   }
 
@@ -492,7 +492,7 @@ export class ReplicationManager {
   }
 
   /** Becomes a replica, or that of another primary. */
-  follow(place: { readonly host: string; readonly port: number }): void {
+  follow(endpoint: { readonly host: string; readonly port: number }): void {
     const { context, settings } = this.parts;
     const { follower } = this;
     const wasLeading = context.replication.primary === null;
@@ -501,16 +501,16 @@ export class ReplicationManager {
     follower.stop();
     this.terms.begin(0, 0);
     this.copies.closeAll();
-    this.changeHistory({ primary: { ...place, state: "connect" }, primaryOwners: null });
+    this.changeHistory({ primary: { ...endpoint, state: "connect" }, primaryOwners: null });
     // CONFIG REWRITE must not write a directive that a member of a quorum refuses to start with.
     if (context.groups === null && context.cluster === null)
-      settings.publishConfig([{ name: "replicaof", text: `${place.host} ${place.port}` }]);
-    context.log("notice", `REPLICAOF ${place.host}:${place.port} enabled`);
+      settings.publishConfig([{ name: "replicaof", text: `${endpoint.host} ${endpoint.port}` }]);
+    context.log("notice", `REPLICAOF ${endpoint.host}:${endpoint.port} enabled`);
     const number = ++this.changes;
     const begin = (): void => {
       if (number !== this.changes) return;
       if (context.syncGuard.needed > 0) journal.abandon();
-      follower.begin(place);
+      follower.begin(endpoint);
     };
     if (!wasLeading) {
       begin();
@@ -570,7 +570,7 @@ export class ReplicationManager {
     this.primary.watcher.show();
     this.follower.tick();
     this.copies.tick();
-    this.durability.look();
-    this.switchover.look();
+    this.durability.poll();
+    this.switchover.poll();
   }
 }

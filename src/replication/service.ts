@@ -97,12 +97,12 @@ class ThreadReplication implements Replication {
 
   watch(isReached: () => boolean, reached: () => void): () => void {
     let isOver = false;
-    const look = (): void => {
+    const poll = (): void => {
       if (isOver) return;
       if (isReached()) reached();
-      else this.parts.after(WATCH_MS, look);
+      else this.parts.after(WATCH_MS, poll);
     };
-    this.parts.after(WATCH_MS, look);
+    this.parts.after(WATCH_MS, poll);
     return () => (isOver = true);
   }
 

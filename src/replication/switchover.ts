@@ -5,7 +5,7 @@
  */
 import { failoverRefusal, isAt } from "../commands/server/failover.ts";
 import type { FailoverOrder, FailoverState } from "../commands/server/replication-host.ts";
-import type { Place } from "../env/network.ts";
+import type { Endpoint } from "../env/network.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { Topic } from "../server/threads/rpc.ts";
 
@@ -16,7 +16,7 @@ export type SwitchoverHost = {
   /** Calls back with the offset behind all finished writes. */
   offset(found: (offset: number) => void): void;
   askAll(): void;
-  follow(place: Place): void;
+  follow(endpoint: Endpoint): void;
   lead(): void;
 };
 
@@ -48,7 +48,7 @@ export class Switchover {
   }
 
   /** Time has passed, or a replica has come further. */
-  look(): void {
+  poll(): void {
     const { attempt } = this;
     if (attempt === null || this.isPromoting) return;
     const { replication, replicationStatus: status, store } = this.parts.context;
@@ -98,10 +98,10 @@ export class Switchover {
     return to === null ? "any replica" : `${to.host}:${to.port}`;
   }
 
-  private promote(place: Place): void {
-    this.parts.context.log("notice", `Failing over to ${place.host}:${place.port}.`);
+  private promote(endpoint: Endpoint): void {
+    this.parts.context.log("notice", `Failing over to ${endpoint.host}:${endpoint.port}.`);
     this.show("failover-in-progress");
-    this.host.follow(place);
+    this.host.follow(endpoint);
   }
 
   private abort(why: string): void {

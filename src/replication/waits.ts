@@ -174,7 +174,7 @@ export class Waiters {
     waiters.add(waiter);
     host.offset((end) => {
       waiter.offset = wanted === "log" ? end : host.changedEnd();
-      if (isReached(context, waiter)) host.soon(() => this.look());
+      if (isReached(context, waiter)) host.soon(() => this.poll());
       else host.askAll();
     });
     return () => void waiters.delete(waiter);
@@ -198,7 +198,7 @@ export class Waiters {
   }
 
   /** Some replica, or the file here, has come further. */
-  look(): void {
+  poll(): void {
     this.ringWaiting();
     for (const waiter of this.waiters) {
       if (!isReached(this.context, waiter)) continue;

@@ -213,7 +213,7 @@ export function dueRecords(
   const { segments } = table;
   const before = walk.visits;
   let n = 0;
-  const look = (segment: number): void => {
+  const poll = (segment: number): void => {
     walk.visits--;
     if (n === found.length) return;
     if (segments.earliest(segment) >>> 0 > nowSeconds) {
@@ -234,7 +234,7 @@ export function dueRecords(
   while (walk.hash < HASH_END && walk.visits > 0) {
     const first = segmentOf(segments.heap.i32, root, walk.hash | 0);
     const span = SPANS[depthIn(segments.headOf(first))]!;
-    eachOfChain(segments, first, look);
+    eachOfChain(segments, first, poll);
     if (n === found.length) break;
     walk.hash = (Math.floor(walk.hash / span) + 1) * span;
   }

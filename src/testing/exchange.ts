@@ -2,7 +2,7 @@
 
 import { StoreError } from "../api/errors.ts";
 import { ReplyReader, type ServerReply } from "../client/reply-reader.ts";
-import type { Network, Place } from "../env/network.ts";
+import type { Endpoint, Network } from "../env/network.ts";
 import { realTime } from "../env/real-time.ts";
 import { requestBytes } from "../protocol/request.ts";
 
@@ -24,7 +24,7 @@ export function valueOf(reply: ServerReply): Value {
 /** Rejects with the first error among the replies. */
 export function exchange(
   network: Network,
-  place: Place,
+  endpoint: Endpoint,
   requests: readonly Request[],
 ): Promise<Value[]> {
   if (requests.length === 0) return Promise.resolve([]);
@@ -37,9 +37,9 @@ export function exchange(
       if (error === null) resolve(values);
       else reject(new StoreError(error));
     };
-    const lost = (): void => end(`CLOSED The server on port ${place.port} does not answer`);
+    const lost = (): void => end(`CLOSED The server on port ${endpoint.port} does not answer`);
     const release = realTime.hold(ANSWER_MS, lost);
-    let close = network.connect(place, (link) => {
+    let close = network.connect(endpoint, (link) => {
       if (link === null) {
         lost();
         return null;

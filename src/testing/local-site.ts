@@ -204,7 +204,7 @@ export class LocalRunner implements Runner {
       ended: () => this.ended(),
     });
     this.node = node;
-    this.port = node.place.port;
+    this.port = node.endpoint.port;
     this.phase = "running";
     node.life.world.network.listen({ host: BACK_DOOR, port: this.port }, (link) => {
       const session = node.servers[0]!.connect(link, -1, false);

@@ -13,7 +13,7 @@ import {
 } from "../support/servers.ts";
 
 const LIMIT_MS = 60_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 const MINUS = 45;
 const COLON = 58;
 
@@ -71,7 +71,7 @@ export async function untilAll(
       if (Date.now() > endMs) {
         assert.fail(`${addressOf(node)} is not as wanted:\n${await ask(node, "CLUSTER NODES")}`);
       }
-      await delay(LOOK_MS);
+      await delay(POLL_MS);
     }
   }
 }

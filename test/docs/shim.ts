@@ -20,7 +20,7 @@ import { setTimeout as delay } from "node:timers/promises";
 
 const START_LIMIT_MS = 60_000;
 const STOP_LIMIT_MS = 60_000;
-const LOOK_MS = 10;
+const POLL_MS = 10;
 /** The last line that a server, a whole cluster or the console prints when it starts. */
 const READY = /Ready to accept connections|^Try: |^ +http:/m;
 
@@ -75,7 +75,7 @@ async function untilGone(pid: number): Promise<void> {
   const deadline = Date.now() + STOP_LIMIT_MS;
   while (isAlive(pid)) {
     if (Date.now() > deadline) fail(`server ${pid} does not end`);
-    await delay(LOOK_MS);
+    await delay(POLL_MS);
   }
 }
 
@@ -128,7 +128,7 @@ async function startServer(words: readonly string[]): Promise<void> {
       child.kill("SIGKILL");
       fail(`the server is not ready after ${START_LIMIT_MS} ms:\n${text}`);
     }
-    await delay(LOOK_MS);
+    await delay(POLL_MS);
   }
 }
 

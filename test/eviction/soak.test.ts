@@ -28,7 +28,7 @@ const ROUNDS_MIN = 3 * PHASE_ROUNDS;
 const CONNECTIONS = 8;
 const PIPELINE = 16;
 const KEYS = 200_000;
-const LOOK_MS = 10;
+const POLL_MS = 10;
 /** The last step of a stretch, and of what is done under one lock, may go on from just below. */
 const LAST_STEP = 16;
 /** What may be done under one lock, whatever the command; see memory/work.ts. */
@@ -113,7 +113,7 @@ async function watch(client: RespClient, isOver: () => boolean): Promise<Watched
     watched.most = Math.max(watched.most, memory.get("used_memory") ?? Number.NaN);
     watched.mostSpans = Math.max(watched.mostSpans, memory.get("allocator_active") ?? 0);
     watched.looks++;
-    await delay(LOOK_MS);
+    await delay(POLL_MS);
   }
   return watched;
 }

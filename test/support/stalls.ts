@@ -9,7 +9,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 
 /** Between two looks. What the machine withheld before the first one is not known. */
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
 export class Stalls {
   readonly #pid: number;
@@ -22,7 +22,7 @@ export class Stalls {
 
   constructor(pid: number) {
     this.#pid = pid;
-    this.#timer = setInterval(() => this.#look(), LOOK_MS);
+    this.#timer = setInterval(() => this.#poll(), POLL_MS);
   }
 
   /** From here on it counts. */
@@ -47,14 +47,14 @@ export class Stalls {
     clearInterval(this.#timer);
   }
 
-  #look(): void {
+  #poll(): void {
     this.#noteLateness();
     this.#first ??= waitedNs(this.#pid);
   }
 
   #noteLateness(): void {
     const now = performance.now();
-    this.#latestMs = Math.max(this.#latestMs, now - this.#lastLook - LOOK_MS);
+    this.#latestMs = Math.max(this.#latestMs, now - this.#lastLook - POLL_MS);
     this.#lastLook = now;
   }
 }

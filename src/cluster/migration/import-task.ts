@@ -48,7 +48,7 @@ export class ImportTask extends Task {
     return this.state === "takeover";
   }
 
-  look(): void {
+  poll(): void {
     const { myself, nowMs } = this.host.state.view;
     const { source } = this;
     if (myself.isReplica) this.cancel("switching to replica");
@@ -169,13 +169,13 @@ export class ImportTask extends Task {
   private copy(): void {
     const { dest: name, ranges } = this.move;
     const source = this.source!;
-    const place = {
+    const endpoint = {
       host: source.ip,
       port: clientPort(source, this.host.config.flag("tls-replication")),
     };
     this.state = "accumulate-buffer";
     this.dueMs = this.host.state.view.nowMs + HEARTBEAT_MS;
-    this.order({ kind: "copy", place, ranges, name }, () => {
+    this.order({ kind: "copy", endpoint, ranges, name }, () => {
       this.state = "streaming-buffer";
       this.catchUp(Number.POSITIVE_INFINITY, VAIN_ROUNDS);
     });
@@ -205,7 +205,7 @@ export class ImportTask extends Task {
     this.ask("HOLD", ([id = "", offset, epoch, promisedMs]) => {
       this.claimByMs = Math.min(this.claimByMs, beganMs + Number(promisedMs));
       this.order({ kind: "reach", id, offset: Number(offset), isLast: true }, () => {
-        this.look();
+        this.poll();
         if (this.source === null) return;
         if (state.view.isOk) this.claim(Number(epoch));
         else this.fail("the cluster is down");

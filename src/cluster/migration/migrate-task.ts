@@ -55,7 +55,7 @@ export class MigrateTask extends Task {
     return true;
   }
 
-  look(): void {
+  poll(): void {
     if (this.isEnding) return;
     const { recorded, state } = this.host;
     const { myself, nowMs, settings, slots } = state.view;

@@ -92,7 +92,7 @@ export class Migrations implements TaskHost {
     if (task instanceof ImportTask)
       view.release(task.slots.filter((slot) => !view.myself.hasSlot(slot)));
     this.finished = this.finished.filter(({ move }) => move.id !== task.move.id);
-    this.stopTicks = this.timers.every(TICK_MS, () => task.look());
+    this.stopTicks = this.timers.every(TICK_MS, () => task.poll());
     return task;
   }
 
@@ -190,7 +190,7 @@ export class Migrations implements TaskHost {
       });
       // The step tells the replicas that the keys of these slots do not count yet.
       this.state.enter(() => this.beginDurably(task, { kind: "bulk", text: id }, done));
-      task.look();
+      task.poll();
     }
   }
 

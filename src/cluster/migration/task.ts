@@ -74,7 +74,7 @@ export abstract class Task {
   }
 
   /** Time has passed, or the cluster has changed. */
-  abstract look(): void;
+  abstract poll(): void;
 
   /** False if it is too late. */
   abstract cancel(why: string): boolean;

@@ -11,7 +11,7 @@ import { block, multiple, str } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { Server, Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
-import type { ListenPlace } from "./host.ts";
+import type { ListenEndpoint } from "./host.ts";
 
 /** The words behind CONFIG and its subcommand. */
 const FIRST = 2;
@@ -82,7 +82,7 @@ function refusalOf(server: Server, changes: readonly Change[]): string | null {
 }
 
 /** Where the changes want the server to listen; null if it is where it listens now. */
-function placeOf({ config, tcpPort }: Server, changes: readonly Change[]): ListenPlace | null {
+function placeOf({ config, tcpPort }: Server, changes: readonly Change[]): ListenEndpoint | null {
   const port = Number(textOf(changes, "port") ?? tcpPort);
   const tlsPort = Number(textOf(changes, "tls-port") ?? config.text("tls-port"));
   const bind = textOf(changes, "bind");
@@ -93,7 +93,7 @@ function placeOf({ config, tcpPort }: Server, changes: readonly Change[]): Liste
 }
 
 /** Nothing is changed before the server listens there, and the reply waits for it. */
-function moveThere(session: Session, place: ListenPlace, changes: Change[]): void {
+function moveThere(session: Session, place: ListenEndpoint, changes: Change[]): void {
   const { server } = session;
   const answer = session.hold();
   server.services.process.listenOn(place, (error) =>

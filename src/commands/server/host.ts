@@ -60,7 +60,7 @@ export type ProcessHost = {
    * Listens on another plain port, or on none (0), or on other addresses, and no more where it did
    * before. Calls `done` when that is so; with an error nothing has changed.
    */
-  listenOn(place: ListenPlace, done: (error: ListenError | null) => void): void;
+  listenOn(place: ListenEndpoint, done: (error: ListenError | null) => void): void;
   /** In a cluster or a quorum: calls back when a replica has taken over, or none can. */
   handOver(done: () => void): void;
   /** Ends the process once what is under way has been answered. */
@@ -73,7 +73,7 @@ export type ProcessHost = {
 };
 
 /** Where to listen for the plain port; addresses as `bind` has them, null for those of now. */
-export type ListenPlace = {
+export type ListenEndpoint = {
   readonly tlsPort: number;
   readonly port: number;
   readonly bind: readonly string[] | null;

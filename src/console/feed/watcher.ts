@@ -129,18 +129,18 @@ export class Watcher {
     ]);
     this.#seed = seed;
     this.hidesKeys = hidesKeys;
-    this.picture = this.#look();
+    this.picture = this.#poll();
     this.#next = this.picture;
-    void this.#keepLooking();
+    void this.#keepPolling();
   }
 
-  async #keepLooking(): Promise<void> {
+  async #keepPolling(): Promise<void> {
     for (;;) {
       await this.#next.catch(() => undefined);
       if (this.#peers.isClosed) return;
       this.picture = this.#next;
       const pauseMs = this.#round < this.#quickUntil ? QUICK_ROUND_MS : ROUND_MS;
-      this.#next = sleep(pauseMs).then(() => this.#look());
+      this.#next = sleep(pauseMs).then(() => this.#poll());
     }
   }
 
@@ -176,7 +176,7 @@ export class Watcher {
     }
   }
 
-  async #look(): Promise<Picture> {
+  async #poll(): Promise<Picture> {
     const view = await survey(this.#peers, this.#seed, this.view);
     const roles = (of: View | null) =>
       of?.members.map(({ id, primaryId, silence }) => [id, primaryId, silence]).join();

@@ -7,7 +7,7 @@ import { startThread } from "../open.ts";
 import { Store } from "../store.ts";
 import type { ReplicaOptions, StoreOptions } from "../types.ts";
 
-const LOOK_MS = 5;
+const POLL_MS = 5;
 const TIMEOUT_MS = 10_000;
 
 export async function openReplicaStore(
@@ -29,7 +29,7 @@ export async function openReplicaStore(
   );
   const store = new Store(thread);
   const { context } = thread.server;
-  for (const sinceMs = realTime.nowMs(); waitForSync; await realTime.sleep(LOOK_MS)) {
+  for (const sinceMs = realTime.nowMs(); waitForSync; await realTime.sleep(POLL_MS)) {
     thread.attend();
     const state = context.replication.primary?.state;
     if (state === "connected") break;

@@ -52,12 +52,12 @@ async function accept(count: number, run: (handles: AcceptedHandle[]) => void): 
 function arrivalOf(count: number, arrivals: readonly unknown[]): Promise<void> {
   const deadline = performance.now() + 60_000;
   return new Promise((resolve, reject) => {
-    const look = (): void => {
+    const poll = (): void => {
       if (arrivals.length === count) resolve();
       else if (performance.now() > deadline) reject(new Error(`${arrivals.length} of ${count}`));
-      else setImmediate(look);
+      else setImmediate(poll);
     };
-    look();
+    poll();
   });
 }
 

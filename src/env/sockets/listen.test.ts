@@ -5,9 +5,9 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { type Listener, listenPath, listenTcp, listenUnix, type TcpPlace } from "./listen.ts";
+import { type Listener, listenPath, listenTcp, listenUnix, type TcpEndpoint } from "./listen.ts";
 
-const LOCAL: TcpPlace = {
+const LOCAL: TcpEndpoint = {
   host: "127.0.0.1",
   port: 0,
   backlog: 16,

@@ -34,7 +34,7 @@ export type Listener = {
   close(): void;
 };
 
-export type TcpPlace = {
+export type TcpEndpoint = {
   /** An address in numbers, or a name, which is looked up. */
   readonly host: string;
   /** 0 has the system choose. */
@@ -46,7 +46,7 @@ export type TcpPlace = {
   readonly reusePort: boolean;
 };
 
-export type UnixPlace = {
+export type UnixEndpoint = {
   readonly path: string;
   readonly backlog: number;
   /** Of the socket; 0 leaves the system's. */
@@ -77,20 +77,20 @@ type PipeBinding = {
 const PORT_MAX = 65_535;
 
 /** Rejects with the system's error. */
-export async function listenTcp(place: TcpPlace, accepted: Accepted): Promise<Listener> {
-  const { port } = place;
+export async function listenTcp(endpoint: TcpEndpoint, accepted: Accepted): Promise<Listener> {
+  const { port } = endpoint;
   if (!Number.isInteger(port) || port < 0 || port > PORT_MAX) {
     throw new RangeError(`a port is a whole number up to ${PORT_MAX}`);
   }
   if (!hasFastPath()) {
-    const { backlog, host, ipv6Only } = place;
+    const { backlog, host, ipv6Only } = endpoint;
     return listenerOf(await listenNet({ backlog, host, ipv6Only, port }, accepted), host);
   }
-  const listener = listenOn(place.host, place, accepted);
+  const listener = listenOn(endpoint.host, endpoint, accepted);
   if (listener !== null) return listener;
-  const { address } = await process.getBuiltinModule("node:dns").promises.lookup(place.host);
-  const found = listenOn(address, place, accepted);
-  if (found === null) throw new Error(`${place.host} stands for no address`);
+  const { address } = await process.getBuiltinModule("node:dns").promises.lookup(endpoint.host);
+  const found = listenOn(address, endpoint, accepted);
+  if (found === null) throw new Error(`${endpoint.host} stands for no address`);
   return found;
 }
 
@@ -101,21 +101,21 @@ function listenerOf(server: Server, name: string): Listener {
 }
 
 /** At an address in numbers. Throws the system's error. */
-export function listenAt(place: TcpPlace, accepted: Accepted): Listener {
+export function listenAt(endpoint: TcpEndpoint, accepted: Accepted): Listener {
   if (!hasFastPath()) throw new Error("the portable I/O path cannot bind a port synchronously");
-  const listener = listenOn(place.host, place, accepted);
-  if (listener === null) throw new Error(`${place.host} is no address in numbers`);
+  const listener = listenOn(endpoint.host, endpoint, accepted);
+  if (listener === null) throw new Error(`${endpoint.host} is no address in numbers`);
   return listener;
 }
 
 /** Null where `address` is not one in numbers, which the system finds out. */
-function listenOn(address: string, place: TcpPlace, accepted: Accepted): Listener | null {
+function listenOn(address: string, endpoint: TcpEndpoint, accepted: Accepted): Listener | null {
   const { TCP, constants } = binding("tcp_wrap") as TcpBinding;
   const handle = new TCP(constants.SERVER);
-  const { port } = place;
+  const { port } = endpoint;
   const flags =
-    (place.ipv6Only ? constants.UV_TCP_IPV6ONLY : 0) |
-    (place.reusePort ? (constants.UV_TCP_REUSEPORT ?? 0) : 0);
+    (endpoint.ipv6Only ? constants.UV_TCP_IPV6ONLY : 0) |
+    (endpoint.reusePort ? (constants.UV_TCP_REUSEPORT ?? 0) : 0);
   const isSix = address.includes(":");
   const status = isSix ? handle.bind6(address, port, flags) : handle.bind(address, port, flags);
   if (status !== 0 && getSystemErrorName(status) === "EINVAL") {
@@ -124,7 +124,7 @@ function listenOn(address: string, place: TcpPlace, accepted: Accepted): Listene
   }
   demand(handle, status);
   takeConnections(handle, accepted);
-  demand(handle, handle.listen(place.backlog));
+  demand(handle, handle.listen(endpoint.backlog));
   const name: SocketName = {};
   demand(handle, handle.getsockname(name));
   const close = (): void => handle.close();
@@ -132,8 +132,8 @@ function listenOn(address: string, place: TcpPlace, accepted: Accepted): Listene
 }
 
 /** Takes the place of a socket that an earlier server has left. Rejects with the error. */
-export async function listenUnix(place: UnixPlace, accepted: Accepted): Promise<Listener> {
-  const { path, backlog, permissions, group = "" } = place;
+export async function listenUnix(endpoint: UnixEndpoint, accepted: Accepted): Promise<Listener> {
+  const { path, backlog, permissions, group = "" } = endpoint;
   const groupId = group === "" ? -1 : groupIdOf(group);
   await makeWayForSocket(path);
   const handle = hasFastPath()

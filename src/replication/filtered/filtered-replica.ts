@@ -6,7 +6,7 @@
  */
 
 import type { Done } from "../../env/disk.ts";
-import type { Place } from "../../env/network.ts";
+import type { Endpoint } from "../../env/network.ts";
 import { LogApplier } from "../../journal/apply.ts";
 import { ApplySession } from "../../journal/apply-session.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
@@ -35,7 +35,7 @@ const WAITING_BYTES_MAX: number = 4 << 20;
 export type WholeCopy = { readonly position: Position; readonly pieces: readonly Uint8Array[] };
 
 export type FollowPlan = Subscription & {
-  readonly place: Place;
+  readonly endpoint: Endpoint;
   /** `state` or `problem` has changed. */
   changed?(): void;
   /** True if a new copy would replace keys that are worth keeping. */
@@ -191,7 +191,7 @@ export class FilteredReplica {
 
   private connect(): void {
     const { context, network } = this.parts;
-    const { filter, name, place } = this.plan;
+    const { filter, name, endpoint } = this.plan;
     const wishes =
       filter.kind === "prefixes"
         ? { runsFlushes: true }
@@ -204,10 +204,10 @@ export class FilteredReplica {
       ["PSYNC", "?", "-1"],
     ];
     this.heardMs = this.nowMs;
-    this.stopConnecting = network.connect(place, (link) => {
+    this.stopConnecting = network.connect(endpoint, (link) => {
       this.stopConnecting = null;
       if (link === null) {
-        this.lost(`${place.host}:${place.port} cannot be reached`);
+        this.lost(`${endpoint.host}:${endpoint.port} cannot be reached`);
         return null;
       }
       this.link = new SourceLink(link, requests, {

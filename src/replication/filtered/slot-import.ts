@@ -1,7 +1,7 @@
 /** The keys of a slot migration, on the thread that keeps the journal. The main thread leads it. */
 
 import type { SlotRange } from "../../base/slot-ranges.ts";
-import type { Place } from "../../env/network.ts";
+import type { Endpoint } from "../../env/network.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { H_FLUSHES } from "../../memory/layout.ts";
 import type { RpcServer, Topic } from "../../server/threads/rpc.ts";
@@ -14,7 +14,7 @@ export type ImportOrder =
   /** Answered when the copy is whole. */
   | {
       readonly kind: "copy";
-      readonly place: Place;
+      readonly endpoint: Endpoint;
       readonly ranges: readonly SlotRange[];
       readonly name: string;
     }
@@ -90,7 +90,7 @@ export class SlotImport {
     answer?.(error);
   }
 
-  private copy({ name, place, ranges }: ImportOrder & { kind: "copy" }): void {
+  private copy({ name, endpoint, ranges }: ImportOrder & { kind: "copy" }): void {
     const { context, dispatcher } = this.parts;
     const obstacle = this.durability.obstacle() ?? this.missingReplica();
     this.error = null;
@@ -108,7 +108,7 @@ export class SlotImport {
       this.end(this.error);
     };
     const filter = { kind: "slots", ranges } as const;
-    const replica = this.copies.follow({ place, filter, name, from: null, changed });
+    const replica = this.copies.follow({ endpoint, filter, name, from: null, changed });
     this.replica = replica;
     replica.whenAt(0, () => this.end(null));
   }

@@ -123,15 +123,15 @@ export class CopyFile {
     const found = (isDurable: boolean): void => {
       if (use !== this.uses) return;
       if (isDurable) disk.remove(this.path);
-      else after(REMOVE_RETRY_MS, look);
+      else after(REMOVE_RETRY_MS, poll);
     };
-    const look = (): void => {
+    const poll = (): void => {
       if (context.isFrozen) found(false);
       else if (!context.config.flag("appendonly")) found(isInSnapshot());
       else if (!context.files.isLogWhole) found(false);
       else this.journal().flush((error) => found(error === null && context.files.isLogWhole));
     };
-    if (this.exists) after(REMOVE_RETRY_MS, look);
+    if (this.exists) after(REMOVE_RETRY_MS, poll);
   }
 
   /** Runs the commands, once `drop` has made room. `done` gets null if the keys are not whole. */

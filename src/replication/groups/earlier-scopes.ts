@@ -4,7 +4,7 @@
  * them by these parts until the group has a note of its own (see quorum/succession.ts).
  */
 import type { Done } from "../../env/disk.ts";
-import type { Place } from "../../env/network.ts";
+import type { Endpoint } from "../../env/network.ts";
 import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { type GroupNote, keyOf } from "../../journal/position-notes.ts";
@@ -25,7 +25,7 @@ export type Parts = Readonly<Record<string, Part>>;
 export type Fetch = {
   readonly kind: "fetch";
   readonly prefix: string;
-  readonly place: Place;
+  readonly endpoint: Endpoint;
   readonly position: Position;
 };
 
@@ -181,15 +181,15 @@ export class EarlierScopes {
     const { files, host, running } = this;
     if (running !== null && JSON.stringify(running.order) !== JSON.stringify(order))
       this.endFetch(() => {});
-    const { place, position, prefix } = order;
+    const { endpoint, position, prefix } = order;
     const key = scopeKey(prefix);
     const own = this.earlier.get(key) ?? NOTHING;
     if (running !== null || !this.isUnchanged || comparePositions(own, position) >= 0) return;
-    files.context.log("notice", `Copying the removed scope '${prefix}' from ${place.host}`);
+    files.context.log("notice", `Copying the removed scope '${prefix}' from ${endpoint.host}`);
     const filter = filterOf(prefix);
     const isContained = own.generation === 0 || own.generation === position.generation;
     const replica = host.copies.follow({
-      ...{ place, filter, from: null, name: FETCHER + files.context.groups!.roster.self.id },
+      ...{ endpoint, filter, from: null, name: FETCHER + files.context.groups!.roster.self.id },
       hasOldCopy: () => own.generation > 0,
       keepCopy: ({ pieces }, kept) =>
         this.copyFileOf(key).write({ ...position, filter }, pieces, kept),

@@ -3,7 +3,7 @@
  * the elections decide, one order after another, and says how far each group's data goes.
  */
 
-import type { Place } from "../../env/network.ts";
+import type { Endpoint } from "../../env/network.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
@@ -28,7 +28,7 @@ export type Origin = {
 export type DataOrder =
   /** `final`: the last write of an owner that has resigned. */
   | { readonly kind: "lead"; readonly epoch: number; readonly final: Position | null }
-  | { readonly kind: "follow"; readonly place: Place; readonly origin: Origin }
+  | { readonly kind: "follow"; readonly endpoint: Endpoint; readonly origin: Origin }
   /** This member has stopped being the owner. */
   | { readonly kind: "close" }
   /** Stops following and deletes the group's keys. */

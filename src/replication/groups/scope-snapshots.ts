@@ -41,7 +41,7 @@ export class ScopeSnapshots {
 
   private ask(): void {
     this.isDue = true;
-    this.look();
+    this.poll();
   }
 
   private release(changes: number): void {
@@ -50,7 +50,7 @@ export class ScopeSnapshots {
   }
 
   /** The last scope that had only half a copy may be whole now. */
-  look(): void {
+  poll(): void {
     if (!this.isDue || this.isPreparing) return;
     const { changes } = this;
     const { context, locked, soon } = this.files;
@@ -71,7 +71,7 @@ export class ScopeSnapshots {
       this.isPreparing = false;
       if (isLarge) this.saveInBackground(changes);
       else this.release(changes);
-      this.look();
+      this.poll();
     };
     const journal = this.journal();
     // An election ranks the snapshot by the positions in it, so they must include this change.

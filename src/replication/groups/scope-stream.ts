@@ -5,7 +5,7 @@
  */
 import type { ScopeState } from "../../commands/server/replication-host.ts";
 import type { Done } from "../../env/disk.ts";
-import type { Place } from "../../env/network.ts";
+import type { Endpoint } from "../../env/network.ts";
 import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
@@ -205,8 +205,8 @@ export class ScopeStream implements GroupStream {
     if (order.kind === "lead") {
       this.whenApplied(() => this.rest(() => this.lead(order.epoch, order.final, end)));
     } else if (order.kind === "follow") {
-      const { origin, place } = order;
-      this.linger(origin, LINGER_MS, () => this.rest(() => this.follow(place, origin, end)));
+      const { origin, endpoint } = order;
+      this.linger(origin, LINGER_MS, () => this.rest(() => this.follow(endpoint, origin, end)));
     } else if (order.kind === "drop") {
       const drop = (): void => {
         this.before = { generation: 0, at: NOWHERE };
@@ -312,13 +312,13 @@ export class ScopeStream implements GroupStream {
     });
   }
 
-  private follow(place: Place, origin: Origin, done: () => void): void {
+  private follow(endpoint: Endpoint, origin: Origin, done: () => void): void {
     const { changed, copies, files, filter, self } = this.parts;
     const name = this.nameOf(self, origin);
     const from = this.resumption(origin);
     const isSync = files.context.syncGuard.hasScopes;
     const replica = copies.follow({
-      ...{ place, filter, name, from, changed },
+      ...{ endpoint, filter, name, from, changed },
       hasOldCopy: () => this.position.generation > 0 || this.unranked !== "none",
       keepCopy: ({ pieces, position }, kept) =>
         this.copyFile.write({ ...origin.start, offset: position.offset, filter }, pieces, kept),

@@ -39,7 +39,7 @@ export function openScopeStreams(
     const tornGroups = streams.flatMap(({ isTorn }, group) => (isTorn ? [group] : []));
     if (tornGroups.join() !== context.replication.tornGroups.join())
       settings.changeReplication({ tornGroups });
-    snapshots.look();
+    snapshots.poll();
     heard();
   };
   const streams: ScopeStream[] = roster.groups.map(({ prefix }, group) => {

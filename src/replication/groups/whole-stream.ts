@@ -4,7 +4,7 @@
  * with. The id alone is not enough: a partial resync renames the history before it brings the
  * missing bytes, and such a member must not outvote one that has them.
  */
-import type { Place } from "../../env/network.ts";
+import type { Endpoint } from "../../env/network.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
 import { hasKeys } from "../../journal/set-aside.ts";
@@ -23,7 +23,7 @@ export type WholeHost = {
   whenRead(done: () => void): void;
   /** Calls back once the primary's stream has run, as far as it has come. */
   whenApplied(done: () => void): void;
-  follow(place: Place): void;
+  follow(endpoint: Endpoint): void;
   /** Follows nobody, under a new id. */
   beginHistory(): void;
   /** The history of this id has all the data that is here. */
@@ -90,7 +90,7 @@ export class WholeStream implements GroupStream {
       if (own.generation > 0 && own.generation === base.generation && own.offset <= base.offset)
         this.host.containedIn(id);
       this.host.terms.elected(start.generation, start.offset, false);
-      this.host.follow(order.place);
+      this.host.follow(order.endpoint);
     } else if (order.kind === "lead") {
       this.host.beginHistory();
       const start = { generation: order.epoch, offset: this.host.logEnd() };

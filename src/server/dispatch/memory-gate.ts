@@ -186,7 +186,7 @@ export class MemoryGate {
     return this.limit - this.taken() - reserved;
   }
 
-  private look(): number {
+  private poll(): number {
     this.roomLeft = this.room();
     return this.roomLeft;
   }
@@ -400,7 +400,7 @@ export class MemoryGate {
         const result = eviction.removeSome(missing);
         if (result === NOTHING_LEFT) return this.outcomeOfNothing(wanted);
         if (result === NOT_NOW && ++failures === FAILURES_MAX) {
-          this.look();
+          this.poll();
           return TIME_IS_UP;
         }
         if (result === REMOVED) {
@@ -414,7 +414,7 @@ export class MemoryGate {
       }
       if (missing > 0 && !looks) continue;
       // Others may have freed some as well.
-      missing = goal - this.look();
+      missing = goal - this.poll();
       if (missing <= 0) return ENOUGH;
       unlooked = 0;
       if (this.isRoundOver(began)) return this.roomLeft >= wanted ? ENOUGH : TIME_IS_UP;
@@ -448,7 +448,7 @@ export class MemoryGate {
   }
 
   private outcomeOfNothing(wanted: number): number {
-    if (this.look() >= wanted) return ENOUGH;
+    if (this.poll() >= wanted) return ENOUGH;
     // What others are freeing, or is behind a lock, is room soon.
     return hasGarbage(this.store) ? TIME_IS_UP : NOTHING_TO_EVICT;
   }

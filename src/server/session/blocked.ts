@@ -88,12 +88,12 @@ export class BlockedSessions {
       this.arm(session, entry);
     }
     context.stats.add(BLOCKED, 1);
-    if (block.poll !== undefined) this.poll(entry);
+    if (block.poll !== undefined) this.startPolling(entry);
   }
 
-  private poll(entry: Entry): void {
+  private startPolling(entry: Entry): void {
     entry.cancelPoll = this.host.after(POLL_MS, () => {
-      this.poll(entry);
+      this.startPolling(entry);
       this.host.readClock();
       if (!entry.isServed) entry.block.poll?.();
     });
@@ -130,8 +130,8 @@ export class BlockedSessions {
   }
 
   /** Answers those that somebody has asked to be unblocked. */
-  lookAtAll(): void {
-    for (const session of this.entries.keys()) this.look(session);
+  pollAll(): void {
+    for (const session of this.entries.keys()) this.poll(session);
   }
 
   /** The server has become a replica. As in Redis, every wait fails and its connection closes. */
@@ -142,7 +142,7 @@ export class BlockedSessions {
     }
   }
 
-  look(session: BlockedClient): void {
+  poll(session: BlockedClient): void {
     const entry = this.entries.get(session);
     if (entry === undefined) return;
     entry.failure ??= this.ignoresTopology ? null : (entry.block.failure?.() ?? null);
@@ -155,7 +155,7 @@ export class BlockedSessions {
     const entry = this.entries.get(session);
     if (entry?.block.words === undefined) return;
     entry.failure ??= refusalOf(argsOf(entry.block.words));
-    this.look(session);
+    this.poll(session);
   }
 
   /** Ends a wait as if its time were up. */

@@ -283,7 +283,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     mailboxes.register(MAIL_UNBLOCK, {
       message: (_, bytes) => {
         const session = sessions.get(idIn(bytes));
-        if (session !== undefined) this.blocked.look(session);
+        if (session !== undefined) this.blocked.poll(session);
       },
     });
     mailboxes.register(MAIL_PUSH, {
@@ -398,12 +398,12 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   /** Looks at every client for what mail has told already: a net, for the tick. */
-  lookAtAll(): void {
+  pollAll(): void {
     const { clients } = this.context;
     for (const session of this.sessions.values()) {
       if (clients.isKilled(session.row, session.id)) session.closeKilled();
     }
-    this.blocked.lookAtAll();
+    this.blocked.pollAll();
   }
 
   /**

@@ -9,7 +9,7 @@
  */
 
 import { latin1Bytes } from "../../base/bytes.ts";
-import type { ListenError, ListenPlace } from "../../commands/server/host.ts";
+import type { ListenEndpoint, ListenError } from "../../commands/server/host.ts";
 import type { Config } from "../../config/config.ts";
 import { writeLog } from "../../env/log.ts";
 import {
@@ -268,18 +268,19 @@ export class Acceptor {
   }
 
   /** CONFIG SET of `port`, `tls-port` or `bind`; one after another. */
-  move(place: ListenPlace, done: (error: ListenError | null) => void): void {
-    this.moves = this.moves.then(() => this.moveBoth(place)).then(done);
+  move(endpoint: ListenEndpoint, done: (error: ListenError | null) => void): void {
+    this.moves = this.moves.then(() => this.moveBoth(endpoint)).then(done);
   }
 
-  private async moveBoth(place: ListenPlace): Promise<ListenError | null> {
+  private async moveBoth(endpoint: ListenEndpoint): Promise<ListenError | null> {
     const before = {
       ...this.plain,
       tlsPort: this.bound.find(isTlsPort)?.listener.port ?? 0,
     };
-    const error = await this.movePlain(place);
-    if (error !== null || (place.bind === null && place.tlsPort === before.tlsPort)) return error;
-    if ((await this.listenTls(place.tlsPort)) === null) return null;
+    const error = await this.movePlain(endpoint);
+    if (error !== null || (endpoint.bind === null && endpoint.tlsPort === before.tlsPort))
+      return error;
+    if ((await this.listenTls(endpoint.tlsPort)) === null) return null;
     await this.movePlain(before);
     await this.listenTls(before.tlsPort);
     return { directive: "tls-port", reason: CANNOT_LISTEN };
@@ -289,7 +290,7 @@ export class Acceptor {
    * A new port is bound before the old one is closed, so that a failure changes nothing. New
    * addresses may overlap the old, so these are closed first, and bound again after a failure.
    */
-  private async movePlain({ port, bind }: ListenPlace): Promise<ListenError | null> {
+  private async movePlain({ port, bind }: ListenEndpoint): Promise<ListenError | null> {
     const { plain } = this;
     if (port !== plain.port) {
       const error = await this.listenPlain(port, bind ?? plain.bind);

@@ -57,4 +57,4 @@ export type ClusterThreads = {
 };
 
 /** Where the node is, as bound. */
-export type ClusterPlace = { readonly port: number; readonly busPort: number };
+export type ClusterEndpoint = { readonly port: number; readonly busPort: number };

@@ -9,7 +9,13 @@ import type { Link, LinkHandler } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
 import { H_SERVED_UNTIL } from "../../memory/layout.ts";
 import { SharedTenure } from "../../topology/tenure.ts";
-import { type ClusterPlace, type ClusterThreads, HAND_OVER, JOB, SPREAD } from "./cluster-port.ts";
+import {
+  type ClusterEndpoint,
+  type ClusterThreads,
+  HAND_OVER,
+  JOB,
+  SPREAD,
+} from "./cluster-port.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import { type Answer, type Question, RpcClient, RpcServer } from "./rpc.ts";
 import type { SharedState } from "./shared-state.ts";
@@ -22,7 +28,7 @@ export type Member = {
 };
 
 export type MemberGroup = {
-  readonly place: ClusterPlace;
+  readonly endpoint: ClusterEndpoint;
   readonly shared: SharedState;
   readonly threads: ClusterThreads;
   /** The member registers its topics here. */
@@ -83,7 +89,7 @@ export class Coordinator {
   }
 
   /** All ports are bound and all threads serve. */
-  open(plan: MemberPlan | null, place: ClusterPlace): void {
+  open(plan: MemberPlan | null, endpoint: ClusterEndpoint): void {
     const { rpcServer, early, first, host, shared } = this;
     const times = new Float64Array(shared.control);
     const threads: ClusterThreads = {
@@ -96,7 +102,7 @@ export class Coordinator {
       },
       tenure: new SharedTenure(new Int32Array(shared.control)),
     };
-    this.member = plan?.open({ place, shared, threads, rpcServer }) ?? null;
+    this.member = plan?.open({ endpoint, shared, threads, rpcServer }) ?? null;
     this.early = null;
     for (const ask of early ?? []) ask();
   }

@@ -115,8 +115,8 @@ async function bindClientPort(
   const { reusePort, connected } = plan;
   const backlog = plan.config.tcpBacklog;
   const listeners = await bindPort(directive, port, plan.bind, (host, chosen) => {
-    const place = { host, port: chosen, backlog, ipv6Only: host.includes(":"), reusePort };
-    return listenTcp(place, (handle) => connected(purpose, handle));
+    const endpoint = { host, port: chosen, backlog, ipv6Only: host.includes(":"), reusePort };
+    return listenTcp(endpoint, (handle) => connected(purpose, handle));
   });
   return listeners.map((listener) => ({ ...purpose, listener }));
 }
@@ -169,13 +169,13 @@ async function bindUnix(config: Config, connected: Connected): Promise<Bound> {
   const purpose: Purpose = { owner: -1, isUnix: true, isTls: false };
   const { tcpBacklog: backlog, unixsocketPerm: permissions } = config;
   try {
-    const place = {
+    const endpoint = {
       path: toPath(text),
       backlog,
       permissions,
       group: config.text("unixsocketgroup"),
     };
-    const listener = await listenUnix(place, (handle) => connected(purpose, handle));
+    const listener = await listenUnix(endpoint, (handle) => connected(purpose, handle));
     return { ...purpose, listener };
   } catch (error) {
     throw new BindError(`unixsocket ${text}: ${lowerFirst(errorText(error))}`);

@@ -12,7 +12,7 @@ export class RecentMost {
   private second = 0;
 
   /** Once a second. */
-  look(clients: Iterable<Buffers>): void {
+  poll(clients: Iterable<Buffers>): void {
     this.second = (this.second + 1) % SECONDS;
     let input = 0;
     let output = 0;

@@ -10,7 +10,7 @@
  */
 import { assert } from "../../base/assert.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
-import type { ListenError, ListenPlace } from "../../commands/server/host.ts";
+import type { ListenEndpoint, ListenError } from "../../commands/server/host.ts";
 import { MAIL_ANSWER, MAIL_QUESTION } from "../../memory/mail-kinds.ts";
 import type { Mailboxes } from "../../memory/mailbox.ts";
 
@@ -22,7 +22,7 @@ export type Topic<Question, Answer> = {
 };
 
 /** To main: listens for the plain port somewhere else; see `ProcessHost.listenOn`. */
-export const LISTEN: Topic<ListenPlace, ListenError | null> = { name: "listen" };
+export const LISTEN: Topic<ListenEndpoint, ListenError | null> = { name: "listen" };
 
 export type Question = {
   readonly number: number;

@@ -277,7 +277,7 @@ export class ServerThread {
       clients: this.registry,
       settings: this.settings,
       process: {
-        listenOn: (place, done) => main.ask(LISTEN, place, done),
+        listenOn: (endpoint, done) => main.ask(LISTEN, endpoint, done),
         handOver: (done) => main.ask(HAND_OVER, null, done),
         shutdown: () => host.shutdown(),
         sleep: (ms) => host.sleep(ms),
@@ -412,7 +412,7 @@ export class ServerThread {
     registry.pause.endIfOver();
     this.settings.endHotKeysIfOver();
     this.takeMail();
-    registry.lookAtAll();
+    registry.pollAll();
     registry.held.tick();
     this.context.services.tracking.trim();
     registry.clientMemory.evict();
@@ -483,7 +483,7 @@ export class ServerThread {
     const { stats } = context;
     stats.set(HEAP_USED, host.heapUsed());
     stats.set(ACTIVE_CLIENTS, activeClients);
-    recent.look(registry.sessions.values());
+    recent.poll(registry.sessions.values());
     stats.set(RECENT_INPUT, recent.inputBytes);
     stats.set(RECENT_OUTPUT, recent.outputBytes);
     this.rates.sample(context.store.clock.monotonicMs());

@@ -152,7 +152,7 @@ export class Supervisor {
       askFirst: (question) => this.order(this.threads[0]!, { kind: "question", question }),
     });
     this.signals = new EndSignals(this.config, (done) => this.coordinator.handOver(done));
-    this.coordinator.rpcServer.on(LISTEN, (place, done) => this.acceptor.move(place, done));
+    this.coordinator.rpcServer.on(LISTEN, (endpoint, done) => this.acceptor.move(endpoint, done));
     this.watchdog = new Watchdog(new Int32Array(plan.shared.control), (text) =>
       this.log("warning", text),
     );
@@ -192,7 +192,7 @@ export class Supervisor {
     this.showTitle();
     this.log("notice", `Ready to accept connections ${addresses}`);
     publishReady(addresses);
-    systemTimers.every(WATCH_MS, () => this.watchdog.look());
+    systemTimers.every(WATCH_MS, () => this.watchdog.poll());
   }
 
   private async bindAll(): Promise<void> {

@@ -12,33 +12,33 @@ import { Watchdog } from "./watchdog.ts";
 
 const SHARDS = 64;
 
-function watched(): { control: Int32Array; lines: string[]; look(times: number): void } {
+function watched(): { control: Int32Array; lines: string[]; poll(times: number): void } {
   const control = new Int32Array(controlWords(SHARDS));
   control[H_SHARDS] = SHARDS;
   const lines: string[] = [];
   const watchdog = new Watchdog(control, (text) => lines.push(text));
-  const look = (times: number): void => {
-    for (let n = 0; n < times; n++) watchdog.look();
+  const poll = (times: number): void => {
+    for (let n = 0; n < times; n++) watchdog.poll();
   };
-  return { control, lines, look };
+  return { control, lines, poll };
 }
 
 test("a lock is named once, when it has been held for ten looks without a command", () => {
-  const { control, lines, look } = watched();
+  const { control, lines, poll } = watched();
   control[shardRow(7) + LOCK_OWNER] = 3;
-  look(5);
+  poll(5);
   control[shardRow(7) + S_RECORDER_AT] = 1;
-  look(10);
+  poll(10);
   assert.deepEqual(lines, []);
-  look(20);
+  poll(20);
   assert.deepEqual(lines, ["The lock of shard 7 has been held by thread 2 for 10 looks"]);
 });
 
 test("all that a thread holds is one line", () => {
-  const { control, lines, look } = watched();
+  const { control, lines, poll } = watched();
   for (let shard = 0; shard < SHARDS; shard++) control[shardRow(shard) + LOCK_OWNER] = 1;
   control[shardRow(9) + LOCK_OWNER] = 2;
-  look(30);
+  poll(30);
   assert.deepEqual(lines, [
     "The locks of 63 shards (0 to 63) have been held by thread 0 for 10 looks",
     "The lock of shard 9 has been held by thread 1 for 10 looks",

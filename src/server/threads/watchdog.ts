@@ -25,7 +25,7 @@ export class Watchdog {
   }
 
   /** Called at a fixed interval. */
-  look(): void {
+  poll(): void {
     const late = new Map<number, number[]>();
     for (let shard = 0; shard < this.owners.length; shard++) {
       const row = shardRow(shard);

@@ -3,7 +3,7 @@
  * meet a cut wait for its end, as retransmitted ones do, and the sender notices only the silence.
  */
 import type { Link, LinkHandler } from "../../env/env.ts";
-import type { Network, Place } from "../../env/network.ts";
+import type { Endpoint, Network } from "../../env/network.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 /** Bytes that the systems at both ends buffer. Beyond it a write is pending. */
@@ -27,7 +27,7 @@ export class MemoryNetwork {
   /** A firewall that rejects new connections, as a port does on which nobody listens. */
   isRefused: (from: Machine, to: Machine) => boolean = () => false;
   private isCut: (from: Machine, to: Machine) => boolean = () => false;
-  /** Every place that was ever listened on. */
+  /** Every endpoint that was ever listened on. */
   private readonly ports: Map<string, Port> = new Map();
   private readonly stalled: Set<() => void> = new Set();
   private lastPort = 0;
@@ -52,17 +52,17 @@ export class MemoryNetwork {
     this.scheduler.after(this.delayMs(), attempt);
   }
 
-  knows({ host, port }: Place): boolean {
+  knows({ host, port }: Endpoint): boolean {
     return this.ports.has(`${host}:${port}`);
   }
 
   /** The network as one machine sees it. */
   of(machine: Machine): Network {
     return {
-      listen: (place, accepted) => {
-        const port = place.port || this.freePort();
+      listen: (endpoint, accepted) => {
+        const port = endpoint.port || this.freePort();
         const entry: Port = { machine, accepted };
-        this.ports.set(`${place.host}:${port}`, entry);
+        this.ports.set(`${endpoint.host}:${port}`, entry);
         return {
           port,
           close() {
@@ -70,7 +70,8 @@ export class MemoryNetwork {
           },
         };
       },
-      connect: (place, opened) => this.connect(machine, `${place.host}:${place.port}`, opened),
+      connect: (endpoint, opened) =>
+        this.connect(machine, `${endpoint.host}:${endpoint.port}`, opened),
     };
   }
 

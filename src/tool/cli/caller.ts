@@ -3,7 +3,7 @@
  */
 import { Connection, errorOf, type Word } from "../../client/connection.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
-import type { Place } from "../../env/network.ts";
+import type { Endpoint } from "../../env/network.ts";
 import type { TlsOptions } from "../../env/sockets/client-socket.ts";
 import type { Terminal } from "../../env/terminal.ts";
 import type { CliOptions } from "./options.ts";
@@ -12,11 +12,11 @@ const REDIRECTS_MAX = 16;
 const REDIRECT = /^(MOVED|ASK|MISDIRECTED) (?:(\d+)|writer is) \[?(.*?)\]?:(\d+)$/;
 
 export class Caller {
-  place: Place;
+  endpoint: Endpoint;
   db: number;
   isInMulti = false;
   /** Told of every redirect that is followed. */
-  onRedirect: (what: string, place: Place) => void = () => {};
+  onRedirect: (what: string, endpoint: Endpoint) => void = () => {};
   /** Told of what answers no request. */
   onPush: (message: ServerReply) => void = () => {};
   private readonly options: CliOptions;
@@ -29,7 +29,7 @@ export class Caller {
     this.tls = options.isTls ? Object.fromEntries(files) : undefined;
     this.options = options;
     this.complain = complain;
-    this.place = { host: options.host, port: options.port };
+    this.endpoint = { host: options.host, port: options.port };
     this.db = options.db;
   }
 
@@ -40,7 +40,7 @@ export class Caller {
   /** Rejects if nobody listens. */
   async open(): Promise<Connection> {
     if (this.connection?.isOpen === true) return this.connection;
-    const connection = await Connection.open(this.place, this.tls);
+    const connection = await Connection.open(this.endpoint, this.tls);
     this.connection = connection;
     this.isInMulti = false;
     connection.onPush = (message) => this.onPush(message);
@@ -79,8 +79,8 @@ export class Caller {
       // Elsewhere the command would run outside of its transaction.
       if (kind === undefined || (kind === "MISDIRECTED" && this.isInMulti)) break;
       // A node that does not know its own address leaves the host out.
-      this.place = { host: host === "" ? this.place.host : host, port: Number(port) };
-      this.onRedirect(slot === undefined ? "the writer" : `slot [${slot}]`, this.place);
+      this.endpoint = { host: host === "" ? this.endpoint.host : host, port: Number(port) };
+      this.onRedirect(slot === undefined ? "the writer" : `slot [${slot}]`, this.endpoint);
       this.close();
       const connection = await this.open();
       if (kind === "ASK") await connection.call("ASKING");
@@ -100,9 +100,9 @@ export class Caller {
     if (name === "reset") this.db = 0;
   }
 
-  moveTo(place: Place): void {
-    if (place !== this.place) this.close();
-    this.place = place;
+  moveTo(endpoint: Endpoint): void {
+    if (endpoint !== this.endpoint) this.close();
+    this.endpoint = endpoint;
   }
 
   close(): void {

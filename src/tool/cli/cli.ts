@@ -195,9 +195,9 @@ class Cli {
   }
 
   private prompt(): string {
-    const { place, db, isOpen, isInMulti } = this.caller;
+    const { endpoint, db, isOpen, isInMulti } = this.caller;
     if (!isOpen) return "not connected> ";
-    const host = place.host.includes(":") ? `[${place.host}]` : place.host;
-    return `${host}:${place.port}${db === 0 ? "" : `[${db}]`}${isInMulti ? "(TX)" : ""}> `;
+    const host = endpoint.host.includes(":") ? `[${endpoint.host}]` : endpoint.host;
+    return `${host}:${endpoint.port}${db === 0 ? "" : `[${db}]`}${isInMulti ? "(TX)" : ""}> `;
   }
 }

@@ -2,7 +2,7 @@
 import { errorOf } from "../../client/connection.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
 import { itemsOf, numberOf, stringOf } from "../../client/reply-values.ts";
-import type { Place } from "../../env/network.ts";
+import type { Endpoint } from "../../env/network.ts";
 import type { Caller } from "./caller.ts";
 import { textOf } from "./format.ts";
 import type { CliOptions } from "./options.ts";
@@ -18,19 +18,23 @@ const SIZES: ReadonlyMap<string, readonly [command: string, unit: string]> = new
 ]);
 
 /** The primaries of a cluster; none for any other server. */
-async function primariesOf(caller: Caller): Promise<Place[]> {
-  const places = itemsOf(await caller.call(["CLUSTER", "SLOTS"])).map((range) => {
+async function primariesOf(caller: Caller): Promise<Endpoint[]> {
+  const endpoints = itemsOf(await caller.call(["CLUSTER", "SLOTS"])).map((range) => {
     const [host, port] = itemsOf(itemsOf(range)[2]);
-    return { host: stringOf(host) || caller.place.host, port: numberOf(port) };
+    return { host: stringOf(host) || caller.endpoint.host, port: numberOf(port) };
   });
-  return [...new Map(places.map((place) => [`${place.host} ${place.port}`, place])).values()];
+  return [
+    ...new Map(
+      endpoints.map((endpoint) => [`${endpoint.host} ${endpoint.port}`, endpoint]),
+    ).values(),
+  ];
 }
 
 /** Pages of keys as SCAN gives them; a key may come twice. Throws the server's error. */
 export async function* scan(caller: Caller, options: CliOptions): AsyncGenerator<ServerReply[]> {
-  const places = options.isCluster ? await primariesOf(caller) : [];
-  for (const place of places.length > 0 ? places : [caller.place]) {
-    caller.moveTo(place);
+  const endpoints = options.isCluster ? await primariesOf(caller) : [];
+  for (const endpoint of endpoints.length > 0 ? endpoints : [caller.endpoint]) {
+    caller.moveTo(endpoint);
     yield* scanNode(caller, options);
   }
 }
@@ -39,11 +43,11 @@ async function* scanNode(caller: Caller, options: CliOptions): AsyncGenerator<Se
   const words: string[] = [];
   if (options.pattern !== "") words.push("MATCH", options.pattern);
   if (options.count > 0) words.push("COUNT", String(options.count));
-  const { place } = caller;
+  const { endpoint } = caller;
   let cursor = "0";
   do {
     // A redirect between two pages leads elsewhere.
-    caller.moveTo(place);
+    caller.moveTo(endpoint);
     const reply = await caller.call(["SCAN", cursor, ...words]);
     const error = errorOf(reply);
     if (error !== null) throw new Error(error);

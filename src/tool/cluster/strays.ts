@@ -23,7 +23,7 @@ import { countKeys } from "./slot-loads.ts";
 export type Stray = { readonly slot: number; readonly keys: number };
 
 /** A node that drops the keys of slots that it has lost gets on with it within this time. */
-const SECOND_LOOK_MS = 1000;
+const SECOND_POLL_MS = 1000;
 
 /** True if the node's own slots account for all its keys. False also if it does not tell. */
 async function addsUp(peers: Peers, node: Member): Promise<boolean> {
@@ -77,7 +77,7 @@ async function findingOf(peers: Peers, view: View, node: Member): Promise<Findin
   };
 }
 
-async function look(peers: Peers, view: View): Promise<Finding[]> {
+async function poll(peers: Peers, view: View): Promise<Finding[]> {
   const all = await Promise.all(livePrimaries(view).map((node) => findingOf(peers, view, node)));
   return all.filter((finding) => finding !== null);
 }
@@ -87,9 +87,9 @@ async function look(peers: Peers, view: View): Promise<Finding[]> {
  * slot that has moved since the view was read.
  */
 export async function strayFindings({ peers, seed }: Context, view: View): Promise<Finding[]> {
-  const first = await look(peers, view);
+  const first = await poll(peers, view);
   if (first.length === 0) return [];
-  await sleep(SECOND_LOOK_MS);
-  const second = await look(peers, await readView(peers, seed));
+  await sleep(SECOND_POLL_MS);
+  const second = await poll(peers, await readView(peers, seed));
   return second.filter(({ what }) => first.some((finding) => finding.what === what));
 }
