@@ -8,7 +8,7 @@
  *   a? GET k            repeats a command until it gets this reply
  *   set abc name value  a directive for these members
  *   tick 500            milliseconds pass
- *   cut a bc            nothing passes from a to b and c, until "mend"
+ *   cut a bc            nothing passes from a to b and c, until "repair"
  *   damage a file       flips a bit in it
  *   find a text         the names of the files that contain it
  *   equal abc           these have the same data
@@ -52,7 +52,7 @@ class Story {
         .join();
     }
     if (verb === "tick") group.scheduler.run(Number(whom));
-    else if (verb === "mend") group.repairNetwork();
+    else if (verb === "repair") group.repairNetwork();
     else if (verb === "equal") {
       const digests = new Set(boxes.map((box) => box.say("DEBUG DIGEST")));
       assert.match([...digests].join(), /^\+\w{40}$/);

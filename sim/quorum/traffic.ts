@@ -71,7 +71,7 @@ export class Traffic {
   /** Ends all faults and waits until every list has a writer and all members are equal. */
   settle(): void {
     const { group } = this;
-    group.note("all is mended");
+    group.note("all is repaired");
     group.repairNetwork();
     for (const box of group.boxes) {
       box.disk.state = "sound";

@@ -163,12 +163,12 @@ for (const [what, begin, end] of [
 test("a primary that is back while the election is delayed takes no write", () => {
   const quiet = { "repl-ping-replica-period": 3600, "repl-timeout": 7200 };
   const { primary, replica, servers, sibling, stage, writer } = cluster(7, quiet);
-  const mend = stage.cut((a, b) => a === primary || b === primary);
+  const repair = stage.cut((a, b) => a === primary || b === primary);
   while (!stage.events.some((event) => event.includes("has failed"))) stage.time.run(10);
   stage.time.run(100);
   // They cannot ask for votes without saving the epoch.
   for (const { disk } of [replica, sibling]) disk.state = "full";
-  mend();
+  repair();
   stage.time.run(1.5 * TIMEOUT_MS);
   assert.equal(writersOf(servers, "{b}").length, 0);
   for (const { disk } of [replica, sibling]) disk.state = "sound";
@@ -253,11 +253,11 @@ test("a replica that alone finds the primary's ports closed gets no votes", () =
 
 test("a replica that has asked in vain does not get the votes when the primary crashes later", () => {
   const { primary, replica, stage, writer } = cluster(6);
-  const mend = firewall(stage, primary, replica);
+  const repair = firewall(stage, primary, replica);
   stage.time.run(500);
   assert.equal(primary.ask("SET", "{b}", "new"), "OK");
   primary.kill();
-  mend();
+  repair();
   stage.time.run(1000);
   primary.start();
   assert.equal(writer().ask("GET", "{b}"), "new");

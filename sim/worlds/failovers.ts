@@ -48,14 +48,14 @@ export function failoversWorld(stage: Stage): void {
     const isDeaf = random.chance(0.5);
     const others = servers.filter((server) => server !== old);
     stage.note(`=== ${old.name} is ${isDeaf ? "cut off" : "mute"}`);
-    const mend = stage.cut(
+    const repair = stage.cut(
       (from, to) => from !== client && to !== client && (from === old || (isDeaf && to === old)),
     );
     time.run(random.below(500));
     if (random.chance(0.3)) old.kill();
     stutter(stage, others);
     stage.until(() => (writersOf(others, "{b}").length > 0 ? null : "no replica takes over"));
-    mend();
+    repair();
     if (old.phase === "down") old.start();
     stutter(stage, servers);
     recover();

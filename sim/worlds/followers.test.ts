@@ -97,11 +97,11 @@ test("a large SWAPDB is answered at once, and outlives the owner", () => {
 test("SHUTDOWN of a scope's owner waits for followers that lag", () => {
   const { owner, stage, writer } = begin({ scopes: "=n2|n3, x:=n1|n2" });
   const value = "x".repeat(500_000);
-  const mend = stage.cut((from) => from === owner);
+  const repair = stage.cut((from) => from === owner);
   for (let n = 1; n <= 10; n++) assert.equal(owner.ask("RPUSH", "x:list", value), String(n));
   owner.open(0).send([["SHUTDOWN"]]);
   stage.time.run(300);
-  mend();
+  repair();
   stage.time.run(1000);
   assert.equal(owner.phase, "down");
   assert.equal(writer().ask("LLEN", "x:list"), "10");
@@ -138,11 +138,11 @@ test("at a shutdown, the followers of a scope do not stand in for a whole replic
   const { owner, stage } = begin(SCOPES);
   const replica = new SimServer(stage, 4, { replicaof: `${owner.host} ${PORT}` });
   stage.until(() => (replica.ask("GET", "x:n") === "0" ? null : "it has no copy"));
-  const mend = stage.cut((_, to) => to === replica);
+  const repair = stage.cut((_, to) => to === replica);
   owner.ask("SET", "x:n", "v".repeat(2_000_000));
   owner.open(0).send([["SHUTDOWN"]]);
   stage.time.run(500);
-  mend();
+  repair();
   stage.time.run(1000);
   assert.equal(replica.ask("STRLEN", "x:n"), "2000000");
 });

@@ -55,10 +55,10 @@ test("a replica that takes nothing of its snapshot is closed, and frees the next
   slow(1);
   follow();
   reach(replica, "master_sync_in_progress", "1");
-  const mend = stage.cut(() => true);
+  const repair = stage.cut(() => true);
   assert.equal(primary.askWithin(10_000, ["SAVE"]), "OK");
   assert.ok(stage.events.some((event) => event.includes("timedout replica (full sync)")));
-  mend();
+  repair();
   level();
 });
 
@@ -82,11 +82,11 @@ test("a sync that stalls while too many changed keys are kept is tried again thr
   slow(1);
   follow();
   reach(replica, "master_sync_in_progress", "1");
-  const mend = stage.cut(() => true);
+  const repair = stage.cut(() => true);
   stage.time.run(300);
   primary.ask("DEL", ...Array.from({ length: 300 }, (_, n) => `key:${n}`));
   reach(primary, "rdb_bgsave_in_progress", "0");
-  mend();
+  repair();
   level();
   assert.ok(stage.events.some((event) => event.includes("target: disk")));
 });

@@ -119,12 +119,12 @@ test("a destination keeps its slot if the source's successor has not heard of th
   // With the newest epoch already, the destination takes no other for its claim.
   dest.ask("CLUSTER", "BUMPEPOCH");
   stage.time.run(100);
-  const mend = stage.cut((_from, to) => to === sourceReplica);
+  const repair = stage.cut((_from, to) => to === sourceReplica);
   const mute = stage.cut((from, to) => from === dest && to === source);
   assert.equal(dest.ask("CLUSTER", "SETSLOT", SLOT, "NODE", idOf(dest)), "OK");
   sourceReplica.ask("CLUSTER", "FAILOVER", "TAKEOVER");
   stage.time.run(100);
-  mend();
+  repair();
   mute();
   stage.time.run(3000);
   assert.equal(writer(KEY).ask("GET", KEY), "1");
@@ -151,13 +151,15 @@ test("a replica that takes over without the news of a move still has the keys", 
   // Its disk holds up the promotion, and the announcement.
   sourceReplica.disk.state = "slow";
   const others = servers.filter((one) => one !== source);
-  const mend = stage.cut((from, to) => to === sourceReplica && others.includes(from as SimServer));
+  const repair = stage.cut(
+    (from, to) => to === sourceReplica && others.includes(from as SimServer),
+  );
   sourceReplica.open(0).send([["CLUSTER", "FAILOVER", "TAKEOVER"]]);
   stage.time.run(20);
   sourceReplica.open(0).send([["CLUSTER", "BUMPEPOCH"]]);
   stage.time.run(600);
   sourceReplica.disk.state = "sound";
-  mend();
+  repair();
   stage.time.run(3000);
   assert.equal(writer(KEY).ask("GET", KEY), "1");
 });

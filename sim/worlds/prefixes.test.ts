@@ -173,13 +173,13 @@ for (const [name, more] of Object.entries({ "": {}, "sync, ": { "min-sync-replic
         for (const key of KEYS) count(key);
         time.run(3000);
         // The last writes stay on their writers.
-        const mend =
+        const repair =
           name === ""
             ? stage.cut((from, to) => servers.includes(to as SimServer) && from !== to)
             : () => {};
         for (const key of KEYS) count(key);
         restart(random.pick(LAYOUTS));
-        mend();
+        repair();
         // Somebody, or everybody, crashes in the middle of it.
         time.run(random.below(1500));
         const victims = random.chance(0.3) ? servers : [random.pick(servers)];

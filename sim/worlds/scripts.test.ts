@@ -46,9 +46,9 @@ function deploy(directives: Directives) {
   };
   /** No other node can take over meanwhile. */
   const loseMajority = (): (() => void) => {
-    const mend = stage.cut(() => true);
+    const repair = stage.cut(() => true);
     stage.time.run(2500);
-    return mend;
+    return repair;
   };
   return { loseMajority, writer };
 }
@@ -58,9 +58,9 @@ for (const [place, directives] of Object.entries(DEPLOYMENTS)) {
     test(`${place}: a ${kind} that has written runs to its end though the lease ends`, () => {
       const { loseMajority, writer } = deploy(directives);
       const server = writer();
-      let mend = (): void => {};
-      server.stall(server.open(1), requests, () => (mend = loseMajority()));
-      mend();
+      let repair = (): void => {};
+      server.stall(server.open(1), requests, () => (repair = loseMajority()));
+      repair();
       const [first, second] = writer().ask("MGET", "{b}1", "{b}2") as unknown[];
       assert.equal(second, first);
     });
@@ -69,9 +69,13 @@ for (const [place, directives] of Object.entries(DEPLOYMENTS)) {
   test(`${place}: a script that has not written is refused once the lease ends`, () => {
     const { loseMajority, writer } = deploy(directives);
     const server = writer();
-    let mend = (): void => {};
-    server.stall(server.open(1), [["EVAL", `${PAUSE} ${FIRST}`, 0]], () => (mend = loseMajority()));
-    mend();
+    let repair = (): void => {};
+    server.stall(
+      server.open(1),
+      [["EVAL", `${PAUSE} ${FIRST}`, 0]],
+      () => (repair = loseMajority()),
+    );
+    repair();
     assert.equal(writer().ask("EXISTS", "{b}1"), "0");
   });
 }

@@ -18,7 +18,7 @@ for (const [index, name] of ["a primary", "the middle of a chain"].entries()) {
     const [leaving, behind] = [chain[index]!, chain[index + 1]!];
     stage.until(() => unlinked(chain));
     stage.time.run(1000);
-    const mend = stage.cut((from, to) => from === leaving && to === behind);
+    const repair = stage.cut((from, to) => from === leaving && to === behind);
     for (let n = 0; n < WRITES; n++) chain[0]!.ask("APPEND", "key", VALUE);
     stage.time.run(100);
     leaving.open(0).send([["SHUTDOWN"]]);
@@ -28,7 +28,7 @@ for (const [index, name] of ["a primary", "the middle of a chain"].entries()) {
       one.replication("master_repl_offset"),
     );
     assert.ok(Number(offset) <= Number(first), "a replica has added to its primary's stream");
-    mend();
+    repair();
     stage.until(() => (leaving.phase === "running" ? "it still runs" : null));
     assert.equal(behind.ask("STRLEN", "key"), String(WRITES * VALUE.length));
   });

@@ -78,13 +78,13 @@ for (const [place, directives] of Object.entries({ quorum: {}, scope: SCOPE })) 
   test(`${place}: a reply waits for a lease that is renewed in time`, () => {
     const { primary, servers, stage } = quorum(directives, 2);
     const line = send(primary, 1, ["SET", "{b}1", "kept"]);
-    const mend = stage.cut(() => true);
+    const repair = stage.cut(() => true);
     primary.pause();
     stage.time.run(850);
     primary.resume();
     stage.time.run(5);
     assert.deepEqual(line.values, []);
-    mend();
+    repair();
     stage.time.run(500);
     assert.deepEqual(line.values, ["OK"]);
     for (const server of servers) assert.equal(server.ask("GET", "{b}1"), "kept");
@@ -93,13 +93,13 @@ for (const [place, directives] of Object.entries({ quorum: {}, scope: SCOPE })) 
   test(`${place}: a reply does not wait for ever, and later writes are answered`, () => {
     const { primary, servers, stage } = quorum(directives, 2);
     const line = send(primary, 1, ["SET", "{b}1", "unknown"]);
-    const mend = stage.cut(() => true);
+    const repair = stage.cut(() => true);
     primary.pause();
     stage.time.run(1500);
     primary.resume();
     stage.time.run(2500);
     assertClosed(line);
-    mend();
+    repair();
     stage.time.run(2500);
     assert.equal(writerAmong(stage, servers).ask("SET", "{b}2", "v"), "OK");
   });

@@ -382,7 +382,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const reopened = all.filter((slot) => slots.importing.has(slot));
     if (reopened.length > 0 && this.isLeading) this.migrations!.recorded.empty(reopened, () => {});
     const lost = all.filter((slot) => !isBack(slot));
-    const mustWait = myself.isPrimary && (!this.isLeading || this.state.briefing.isAwaited);
+    const mustWait = myself.isPrimary && (!this.isLeading || this.state.moveNotices.isAwaited);
     this.lost = mustWait ? lost : [];
     return mustWait ? [] : lost;
   }

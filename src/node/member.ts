@@ -107,7 +107,7 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
   return {
     network: world.network,
     ...CLUSTER_BUS,
-    open({ rpcServer, place, shared, threads }) {
+    open({ rpcServer, endpoint, shared, threads }) {
       const member = new ClusterMember({
         ...world,
         config,

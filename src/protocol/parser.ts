@@ -1,5 +1,5 @@
 /**
- * The careful request parser: one per session, kept over reads. It takes what the fast path did
+ * The slow-path request parser: one per session, kept over reads. It takes what the fast path did
  * not: inline requests, requests cut anywhere, arguments of any length, everything malformed.
  *
  * It keeps its place, so that a byte is looked at once when it comes and once when it is copied.

@@ -1,7 +1,7 @@
 /**
  * Requests in a buffer. `scan` is the fast path: a complete, well-formed multibulk request of
  * ordinary size that lies in one buffer. At anything else it returns ODD and changes nothing that
- * matters; the careful parser (`Parser`) then does everything, and only it makes errors.
+ * matters; the slow-path parser (`Parser`) then does everything, and only it makes errors.
  */
 import type { Args } from "../base/args.ts";
 
@@ -13,7 +13,7 @@ const LF = 10;
 const STAR = 42;
 const DOLLAR = 36;
 const ZERO = 48;
-/** Requests with more arguments go to the careful parser, unless the caller allows more. */
+/** Requests with more arguments go to the slow-path parser, unless the caller allows more. */
 export const FAST_ARGS_MAX = 64;
 /** What a caller may allow: three digits. */
 export const SCANNED_ARGS_MAX = 999;

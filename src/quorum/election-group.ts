@@ -19,7 +19,7 @@ import type { GroupFile } from "./group-file.ts";
 import type { LeaseEnd } from "./lease.ts";
 import { LoadingMembers } from "./loading-members.ts";
 import type { GroupMessage, Position } from "./message.ts";
-import { formatParts, parseParts, Succession } from "./succession.ts";
+import { formatParts, parseParts, ScopeChange } from "./scope-change.ts";
 import { type Transfer, VOIDED } from "./transfer.ts";
 
 /** A record of `elect.meta`. The generation ranks data files that have no position notes. */
@@ -94,11 +94,11 @@ export class ElectionGroup implements ElectionHost {
   isIntact = false;
   private isTorn = false;
   /** Where the history of the last owner begins, which may be this member. */
-  private reign: { readonly owner: string; readonly origin: Origin } | null = null;
+  private leaderTerm: { readonly owner: string; readonly origin: Origin } | null = null;
   /** The generation that the data was told to follow; 0 for none, -1 if it must yet be told. */
   private followed = 0;
   /** Null unless the data is ranked by the scopes that there were before. */
-  private succession: Succession | null = null;
+  private scopeChange: ScopeChange | null = null;
   /** What the log has said last of a wait for other members. */
   private waitText = "";
   /** A generation from before the prefix was removed for a time; 0 for none. */
@@ -159,13 +159,13 @@ export class ElectionGroup implements ElectionHost {
       this.broadcast(this.loading.heartbeat(this.election.epoch));
     this.delayMs += this.parts.settings.heartbeatMs;
     this.spreadOrigin();
-    const succession = this.election.hasPrimary ? null : this.succession;
-    if (succession !== null)
-      this.broadcast({ verb: "EARLIER", parts: formatParts(succession.own), asks: true });
-    this.logWait(succession?.missing ?? []);
+    const scopeChange = this.election.hasPrimary ? null : this.scopeChange;
+    if (scopeChange !== null)
+      this.broadcast({ verb: "EARLIER", parts: formatParts(scopeChange.own), asks: true });
+    this.logWait(scopeChange?.missing ?? []);
     if (this.isLooking) return;
     this.isLooking = true;
-    const fetch = this.isPrimaryGroup ? succession?.nextFetch(this.parts.votes.prefixes) : null;
+    const fetch = this.isPrimaryGroup ? scopeChange?.nextFetch(this.parts.votes.prefixes) : null;
     this.order(fetch ?? { kind: "look" }, () => {
       this.isLooking = false;
     });
@@ -183,7 +183,7 @@ export class ElectionGroup implements ElectionHost {
   }
 
   get isGathering(): boolean {
-    return this.succession?.isComplete === false;
+    return this.scopeChange?.isComplete === false;
   }
 
   /** With `min-sync-replicas`, the voters vouch for the data themselves. */
@@ -221,7 +221,7 @@ export class ElectionGroup implements ElectionHost {
         this.parts.assignment.heard(message);
         return;
       case "ORIGIN":
-        if (from === this.election.primary) this.reign = { owner: from, origin: message };
+        if (from === this.election.primary) this.leaderTerm = { owner: from, origin: message };
         this.steer();
         return;
       case "RESIGN":
@@ -247,8 +247,8 @@ export class ElectionGroup implements ElectionHost {
   }
 
   private heardParts(from: string, parts: Parts, asks: boolean): void {
-    this.succession?.hear(from, parts);
-    if (!asks || this.succession !== null || this.data !== "ready") return;
+    this.scopeChange?.hear(from, parts);
+    if (!asks || this.scopeChange !== null || this.data !== "ready") return;
     this.send(from, { verb: "EARLIER", parts: "", asks: false });
     // The prefix was removed and has come back, and this member's files have missed both.
     const own = this.parts.primaryGeneration();
@@ -290,18 +290,20 @@ export class ElectionGroup implements ElectionHost {
 
   private noteEarlier({ earlier }: Report): void {
     if (earlier === undefined) {
-      this.succession = null;
+      this.scopeChange = null;
       return;
     }
     // A member that does not follow this group may have keys of it.
-    if (this.succession === null && this.followed === 0) this.followed = -1;
-    this.succession ??= new Succession(this.parts.roster, this, (id) => this.election.isAlive(id));
-    this.succession.own = earlier;
+    if (this.scopeChange === null && this.followed === 0) this.followed = -1;
+    this.scopeChange ??= new ScopeChange(this.parts.roster, this, (id) =>
+      this.election.isAlive(id),
+    );
+    this.scopeChange.own = earlier;
   }
 
   private rank({ generation, offset, unranked }: Holding): Position {
     if (generation > 0) return generation === this.outdated ? NOTHING : { generation, offset };
-    if (this.succession !== null) return this.succession.rank(this.isPrimaryGroup);
+    if (this.scopeChange !== null) return this.scopeChange.rank(this.isPrimaryGroup);
     if (unranked === "none") return NOTHING;
     const { roster } = this.parts;
     const { saved } = this;
@@ -383,7 +385,7 @@ export class ElectionGroup implements ElectionHost {
     this.hasOwned = true;
     this.wasElectedToStandIn = !this.isCandidate();
     this.noteOwner();
-    this.reign = null;
+    this.leaderTerm = null;
     this.followed = 0;
     this.parts.log(`elected in epoch ${epoch} (${this.election.lastReason})`);
     this.parts.show();
@@ -397,7 +399,7 @@ export class ElectionGroup implements ElectionHost {
     this.order({ kind: "lead", epoch, final: this.final }, ({ origin }) => {
       if (!isCurrent()) return;
       const { downAfterMs, id, others, syncReplicas } = this.parts.settings;
-      this.reign = { owner: id, origin: origin! };
+      this.leaderTerm = { owner: id, origin: origin! };
       this.spreadOrigin();
       const { pauseWrites } = this.parts;
       const link: DataOrder = { kind: "link", limitMs: Math.min(LINK_MS, downAfterMs) };
@@ -418,7 +420,7 @@ export class ElectionGroup implements ElectionHost {
     if (primary !== null) this.noteOwner();
     const wasOwner = this.stage !== "closed";
     this.stage = "closed";
-    this.reign = null;
+    this.leaderTerm = null;
     this.parts.show();
     this.parts.tenure.end(this, this.transfer?.state === "resigned");
     if (wasOwner) this.order({ kind: "close" });
@@ -443,14 +445,14 @@ export class ElectionGroup implements ElectionHost {
   }
 
   private spreadOrigin(): void {
-    if (this.reign?.owner !== this.parts.settings.id) return;
-    this.broadcast({ ...this.reign.origin, verb: "ORIGIN" });
+    if (this.leaderTerm?.owner !== this.parts.settings.id) return;
+    this.broadcast({ ...this.leaderTerm.origin, verb: "ORIGIN" });
   }
 
   /** Makes the data follow the owner, or drops a copy that this member does not need. */
   private steer(): void {
     const { assignment, log, roster } = this.parts;
-    const owner = roster.members.find(({ id }) => id === this.reign?.owner);
+    const owner = roster.members.find(({ id }) => id === this.leaderTerm?.owner);
     if (owner === undefined || owner === roster.self) return;
     const isWanted =
       roster.groups.length === 1 ||
@@ -458,7 +460,7 @@ export class ElectionGroup implements ElectionHost {
       this.hasOwned ||
       this.isCandidate() ||
       this.clock.monotonicMs() < this.guestUntilMs;
-    const { origin } = this.reign!;
+    const { origin } = this.leaderTerm!;
     const generation = isWanted ? origin.start.generation : 0;
     if (generation === this.followed) return;
     this.followed = generation;

@@ -66,7 +66,7 @@ for (const [who, quorum, client] of [
   ["is stopped", "is silent", "is silent"],
   ["is cut off", "drops packets", "drops packets"],
   ["runs as a single server", "refuses", "answers"],
-  ["has other terms", "answers", "is silent"],
+  ["has other settings", "answers", "is silent"],
 ] as const) {
   test(`nobody waits for a member that ${who}`, () => {
     const run = probed();

@@ -2,10 +2,11 @@
  * One link to each other member; the member with the smaller id dials. Both ends open with
  *
  *   HELLO <id> <nonce>
- *   PROOF <HMAC of both ids and both nonces under quorum-secret> <terms>
+ *   PROOF <HMAC of both ids and both nonces under quorum-secret> <shared settings>
  *
  * The dialler proves itself first, so a stranger who connects learns nothing about the secret.
- * Terms are the settings that leases and majorities rest on: members whose terms differ stay apart.
+ * Shared settings are those that leases and majorities rest on: members in which they differ stay
+ * apart.
  */
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { ListedMember, Roster } from "../config/roster.ts";
@@ -20,7 +21,7 @@ import { messageWords, parseMessage, WordReader } from "./wire.ts";
 export type MeshParts = {
   readonly roster: Roster;
   readonly secret: string;
-  readonly terms: string;
+  readonly sharedSettings: string;
   /** A link that is silent for this long is made anew. */
   readonly silenceMs: number;
   readonly network: Network;
@@ -150,7 +151,7 @@ export class Mesh {
   }
 
   private takeProof(wire: Wire, words: readonly string[]): boolean {
-    const { roster, terms } = this.parts;
+    const { roster, sharedSettings } = this.parts;
     const [verb, proof = "", theirs] = words;
     if (verb !== "PROOF" || words.length !== 3) return false;
     const expected = this.sign([wire.peer, roster.self.id, wire.peerNonce, wire.nonce]);
@@ -161,7 +162,8 @@ export class Mesh {
       return this.refuse(wire, "its quorum-secret differs");
     }
     if (!wire.isDialled) this.prove(wire);
-    if (theirs !== terms) return this.refuse(wire, `it has ${theirs}; this member has ${terms}`);
+    if (theirs !== sharedSettings)
+      return this.refuse(wire, `it has ${theirs}; this member has ${sharedSettings}`);
     const older = this.open.get(wire.peer);
     if (older !== undefined) this.close(older);
     wire.stage = "open";
@@ -171,9 +173,9 @@ export class Mesh {
   }
 
   private prove(wire: Wire): void {
-    const { roster, terms } = this.parts;
+    const { roster, sharedSettings } = this.parts;
     const proof = this.sign([roster.self.id, wire.peer, wire.nonce, wire.peerNonce]);
-    this.write(wire, ["PROOF", proof, terms]);
+    this.write(wire, ["PROOF", proof, sharedSettings]);
   }
 
   private sign(words: readonly string[]): string {

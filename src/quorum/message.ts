@@ -69,5 +69,5 @@ export type GroupMessage =
   /** To the target of a hand-over: follow me, and answer with HAS. */
   | { readonly verb: "COPY" }
   | ({ readonly verb: "HAS" } & Progress)
-  /** After a change of the prefixes (see succession.ts). With `asks`, it wants the same back. */
+  /** After a change of the prefixes (see scope-change.ts). With `asks`, it wants the same back. */
   | { readonly verb: "EARLIER"; readonly parts: string; readonly asks: boolean };

@@ -21,7 +21,7 @@ import { handOver } from "./hand-over.ts";
 import { LoadProbe } from "./load-probe.ts";
 import { Mesh } from "./mesh.ts";
 import { Sentinel } from "./sentinel.ts";
-import { electionSettingsOf, termsOf } from "./terms.ts";
+import { electionSettingsOf, sharedSettingsOf } from "./settings.ts";
 import { Transfers } from "./transfers.ts";
 
 export type QuorumFiles = {
@@ -107,7 +107,7 @@ export class QuorumMember {
       ...parts,
       roster,
       secret,
-      terms: termsOf(roster, this.settings),
+      sharedSettings: sharedSettingsOf(roster, this.settings),
       silenceMs: this.settings.downAfterMs,
       heard: (from, group, message) => {
         this.probes.get(from)?.reset();

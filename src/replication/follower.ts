@@ -13,10 +13,10 @@ import { statIndex } from "../observe/counters.ts";
 import type { StreamClients } from "../server/replication.ts";
 import { BatchedReads } from "./batched-reads.ts";
 import { type Agreement, type Introduction, loginWords, type SyncOffer } from "./handshake.ts";
-import { Inflow } from "./inflow.ts";
 import { showPrimary } from "./primary-row.ts";
 import type { ReceivedFile } from "./received-file.ts";
 import { SnapshotLoader } from "./snapshot-loader.ts";
+import { SocketDrain } from "./socket-drain.ts";
 import { StreamApplier } from "./stream-applier.ts";
 import { unsupportedIn } from "./unsupported.ts";
 import { Upstream, type UpstreamHost } from "./upstream.ts";
@@ -73,7 +73,7 @@ type Endpoint = { readonly host: string; readonly port: number };
 export class Follower implements UpstreamHost {
   /** Says how far this server is, though the primary has not asked. */
   readonly acknowledgeSoon: () => void;
-  private readonly inflow: Inflow;
+  private readonly socketDrain: SocketDrain;
   private readonly parts: JournalDeps;
   private readonly host: FollowerHost;
   private endpoint: Endpoint | null = null;
@@ -113,8 +113,8 @@ export class Follower implements UpstreamHost {
   constructor(parts: JournalDeps, host: FollowerHost) {
     this.parts = parts;
     this.host = host;
-    this.inflow = new Inflow(parts, () => this.batches?.restart());
-    this.acknowledgeSoon = this.inflow.deferring(() => this.sendOffset());
+    this.socketDrain = new SocketDrain(parts, () => this.batches?.restart());
+    this.acknowledgeSoon = this.socketDrain.deferring(() => this.sendOffset());
   }
 
   /** The database of the stream while it comes, else -1. */
@@ -322,7 +322,7 @@ export class Follower implements UpstreamHost {
 
   /** Calls back once the socket has been read; at once if there is none. */
   whenRead(done: () => void): void {
-    if (this.upstream?.isOver === false) this.inflow.whenRead(done);
+    if (this.upstream?.isOver === false) this.socketDrain.whenRead(done);
     else done();
   }
 
@@ -495,7 +495,7 @@ export class Follower implements UpstreamHost {
     const { applier, upstream } = this;
     if (applier === null) return;
     this.parts.context.stats.add(REPL_INPUT, end - start);
-    this.inflow.received(end - start);
+    this.socketDrain.received(end - start);
     this.host.stamp();
     applier.receive(bytes, start, end);
     if (applier.waitingBytes > 0) this.batches?.interrupt();
@@ -503,11 +503,13 @@ export class Follower implements UpstreamHost {
     if (applier.waitingBytes > WAITING_MOST) upstream?.pause(true);
   }
 
-  /** Not in the middle of a backlog: see `Inflow`. With TLS, that comes in short records too. */
+  /**
+   * Not in the middle of a backlog: see `SocketDrain`. With TLS, that comes in short records too.
+   */
   answerGetAck(): void {
     this.batches?.interrupt();
     const isPlain = !this.parts.context.config.flag("tls-replication");
-    if (isPlain && this.inflow.wasLastShort) this.sendOffset();
+    if (isPlain && this.socketDrain.wasLastShort) this.sendOffset();
     else this.acknowledgeSoon();
   }
 

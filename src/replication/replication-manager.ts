@@ -32,11 +32,11 @@ import { type GroupStream, serveGroups } from "./groups/group-data.ts";
 import { ScopeSnapshots } from "./groups/scope-snapshots.ts";
 import { openScopeStreams } from "./groups/scope-streams.ts";
 import { WholeStream } from "./groups/whole-stream.ts";
-import { type NewReplica, receiveReplicas } from "./handover.ts";
 import { newHistoryId } from "./history.ts";
-import { Inflow } from "./inflow.ts";
 import { LAG_NOTICE } from "./lag-notice.ts";
 import { Primary } from "./primary.ts";
+import { SocketDrain } from "./socket-drain.ts";
+import { type NewReplica, receiveReplicas } from "./socket-passing.ts";
 import { FAIL_OVER, Switchover } from "./switchover.ts";
 import { Terms } from "./sync/terms.ts";
 import { Waiters } from "./waits.ts";
@@ -228,7 +228,7 @@ export class ReplicationManager {
           foreignId: restored.offset === null ? (position?.id ?? null) : null,
         });
       });
-      this.obey();
+      this.handleOrders();
     });
     persistence.locate = (found) => this.findOffset(() => found(this.filePosition()));
     rpcServer.on(SETTLE, (waitMs, answer) => this.settle(waitMs, answer));
@@ -258,14 +258,14 @@ export class ReplicationManager {
         this.recovered(as);
         answer(null);
       });
-      this.obey();
+      this.handleOrders();
     });
     rpcServer.on(DETACH, (_, answer) => {
       this.orders.push(() => {
         this.lead();
         answer(null);
       });
-      this.obey();
+      this.handleOrders();
     });
     rpcServer.on(REPLICA_OF, (endpoint, answer) => {
       const { primary } = context.replication;
@@ -301,7 +301,7 @@ export class ReplicationManager {
     this.earlyOrders++;
     this.whenApplied(() => {
       this.earlyOrders--;
-      this.obey();
+      this.handleOrders();
     });
   }
 
@@ -311,7 +311,7 @@ export class ReplicationManager {
     else done();
   }
 
-  private obey(): void {
+  private handleOrders(): void {
     const isLoading = (this.parts.context.gate.reasons & LOADING) !== 0;
     if (this.earlyOrders > 0 || (isLoading && !this.follower.mayBreakOff)) return;
     for (const order of this.orders.splice(0)) order();
@@ -398,7 +398,7 @@ export class ReplicationManager {
       const refusal = this.primary.attach(client, wanted, options);
       if (refusal !== null) client.refuse(refusal);
     };
-    new Inflow(this.files).whenRead(() => this.whenApplied(promote));
+    new SocketDrain(this.files).whenRead(() => this.whenApplied(promote));
     return null;
   }
 
@@ -562,7 +562,7 @@ export class ReplicationManager {
   }
 
   tick(): void {
-    this.obey();
+    this.handleOrders();
     const { replication, syncGuard } = this.parts.context;
     this.journal?.notes?.tick();
     if (syncGuard.needed > 0 && replication.primary !== null) this.journal?.abandon();

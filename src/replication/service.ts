@@ -16,7 +16,6 @@ import { journalDeps } from "../journal/journal-deps.ts";
 import { FilePersistence } from "../journal/persistence.ts";
 import type { Replication, ReplicationParts } from "../server/replication.ts";
 import type { Topic } from "../server/threads/rpc.ts";
-import { HandoverSender, type NewReplica } from "./handover.ts";
 import {
   FOLLOW,
   RELOAD_LOG,
@@ -26,6 +25,7 @@ import {
   SETTLE,
   TOKEN,
 } from "./replication-manager.ts";
+import { type NewReplica, SocketSender } from "./socket-passing.ts";
 import { FAIL_OVER } from "./switchover.ts";
 import { countFiles, countReplicas, Waits } from "./waits.ts";
 
@@ -41,14 +41,14 @@ const WATCH_MS = 1;
 class ThreadReplication implements Replication {
   private readonly parts: ReplicationParts;
   private readonly waits: Waits;
-  private readonly handover: HandoverSender;
+  private readonly socketSender: SocketSender;
   /** Null on all threads but one. */
   private readonly manager: ReplicationManager | null;
 
   constructor(parts: ReplicationParts) {
     const { context, journal } = parts;
     this.parts = parts;
-    this.handover = new HandoverSender(journal);
+    this.socketSender = new SocketSender(journal);
     this.manager = context.thread === MANAGER_THREAD ? makeManager(parts) : null;
     const ringJournal = (): void => parts.ring(MANAGER_THREAD);
     this.waits = new Waits(context, ringJournal, this.manager?.waiters ?? null);
@@ -66,7 +66,7 @@ class ThreadReplication implements Replication {
     }
     if (handle === null) return "ERR this connection cannot be one to a replica";
     const path = client.isUnix ? client.local.replace(/:0$/, "") : "";
-    this.handover.send(handle, { wanted, options, path }, () => client.destroy());
+    this.socketSender.send(handle, { wanted, options, path }, () => client.destroy());
     return null;
   }
 

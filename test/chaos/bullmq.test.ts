@@ -19,7 +19,7 @@ const PAUSE_MS = 100;
 /** Clients still reach the primary. It is cut off in one direction or both, and may be killed. */
 async function failOver(deployment: Deployment, old: ChaosNode, random: Random): Promise<void> {
   const isDeaf = random.chance(0.5);
-  const mend = deployment.network.cutOneWay(
+  const repair = deployment.network.cutOneWay(
     (from, to) => from === old.index || (isDeaf && to === old.index),
   );
   const isKilled = random.chance(0.3);
@@ -31,7 +31,7 @@ async function failOver(deployment: Deployment, old: ChaosNode, random: Random):
     );
     return states.includes("ok") ? null : `the replicas of ${old.name} say ${states}`;
   });
-  mend();
+  repair();
   if (isKilled) await old.start();
 }
 

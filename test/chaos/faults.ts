@@ -51,9 +51,9 @@ function cut(
   isCut: (a: number, b: number) => boolean,
 ): Promise<void> {
   return during(incidents, async () => {
-    const mend = round.deployment.network.cut(isCut);
+    const repair = round.deployment.network.cut(isCut);
     await someTime(round);
-    mend();
+    repair();
   });
 }
 

@@ -1,7 +1,8 @@
 /**
  * One chaos run: a new deployment goes through rounds. In each, up to three faults and operations
- * overlap under load. Then all is mended, and the copies are compared with each other and with what
- * the clients were told. A seed fixes the settings and the faults; the timing is the machine's.
+ * overlap under load. Then all is repaired, and the copies are compared with each other and with
+ * what the clients were told. A seed fixes the settings and the faults; the timing is the
+ * machine's.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "../support/random.ts";

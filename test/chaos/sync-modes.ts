@@ -26,11 +26,11 @@ function partition(name: string, isOut: boolean, isIn: boolean): Action {
   return {
     name,
     async run({ deployment }, { index }) {
-      const mend = deployment.network.cutOneWay(
+      const repair = deployment.network.cutOneWay(
         (from, to) => (isOut && from === index) || (isIn && to === index),
       );
       await delay(3 * TIMEOUT_MS);
-      mend();
+      repair();
     },
   };
 }

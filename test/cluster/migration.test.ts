@@ -237,7 +237,7 @@ describe("moving slots", { ...needsOurs(), ...needs("redis-cli") }, () => {
 
   const CLASSIC = ["importing", "migrating", "half", "all", "claimed"];
   for (const [step, victim] of crashes(CLASSIC, ["half both"])) {
-    test(`fix mends a classic move after kill -9 of ${victim} at "${step}"`, async () => {
+    test(`fix repairs a classic move after kill -9 of ${victim} at "${step}"`, async () => {
       const slot = await newSlot();
       const [from, to] = [await ask(source(), "CLUSTER MYID"), await ask(target(), "CLUSTER MYID")];
       const migrate = `MIGRATE 127.0.0.1 ${target().port}  0 60000 KEYS`;

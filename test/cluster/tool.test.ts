@@ -1,5 +1,5 @@
 /**
- * What operators do to a cluster with redis-cli beside moving slots: mending, growing, shrinking.
+ * What operators do to a cluster with redis-cli beside moving slots: repairing, growing, shrinking.
  */
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
@@ -51,7 +51,7 @@ describe("two of ours and one redis-server", needs("redis-server", "redis-cli"),
     return Number(raw.toString("latin1", 1));
   };
 
-  test("a move that was broken off is mended, and the keys are there", async () => {
+  test("a move that was broken off is repaired, and the keys are there", async () => {
     for (let i = 1; i <= 10; i++) assert.equal(await ask(owner, `SET {foo}${i} ${i}`), "OK");
     assert.equal(await ask(other, `CLUSTER SETSLOT ${SLOT} IMPORTING ${ids[2]}`), "OK");
     assert.equal(await ask(owner, `CLUSTER SETSLOT ${SLOT} MIGRATING ${ids[1]}`), "OK");

@@ -26,7 +26,7 @@ export class Subscription implements Subscriber {
   readonly #lines = new Map<string, Line>();
   /** Broken channels, each with the last time that it is known to have worked. */
   readonly #broken = new Map<string, number>();
-  readonly #stopChecks = repeat(CHECK_MS, () => this.#mend());
+  readonly #stopChecks = repeat(CHECK_MS, () => this.#repair());
   #phase: "working" | "idle" | "closed" = "working";
   #checkedMs: number | null = null;
 
@@ -48,7 +48,7 @@ export class Subscription implements Subscriber {
     return this;
   }
 
-  #mend(): void {
+  #repair(): void {
     if (this.#phase !== "idle") return;
     this.#phase = "working";
     this.#settle(new BackOff(Infinity), () => true).catch(() => this.close());
@@ -120,7 +120,7 @@ export class Subscription implements Subscriber {
     void connection.ended.then(() => {
       this.#lines.delete(address);
       for (const channel of line.channels) this.#noteBroken(channel, line.heardMs);
-      this.#mend();
+      this.#repair();
     });
     return line;
   }
@@ -136,7 +136,7 @@ export class Subscription implements Subscriber {
     } else if (kind === "sunsubscribe") {
       line.channels.delete(rest[0]!);
       this.#noteBroken(rest[0]!, line.heardMs);
-      this.#mend();
+      this.#repair();
     } else if (kind.endsWith("subscribe")) {
       line.channels.add(rest[0]!);
     }

@@ -128,7 +128,7 @@ export type Body =
       readonly configEpoch: number;
       readonly slots: Uint8Array;
     }
-  /** Ours: see `sync/message.ts` and `state/briefing.ts`. */
+  /** Ours: see `sync/message.ts` and `state/slot-move-notices.ts`. */
   | { readonly kind: "module"; readonly text: string }
   | { readonly kind: "auth-req" | "auth-ack" | "mfstart" };
 

@@ -7,18 +7,18 @@ import type { Body, Header } from "../bus/packet.ts";
 import { hasSlot } from "../sync/record.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
 import { VOTE_TIMEOUTS } from "./ballot.ts";
-import type { Briefing } from "./briefing.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import { type ClusterNode, slotsBeyond } from "./node.ts";
 import type { Role } from "./role.ts";
+import type { SlotMoveNotices } from "./slot-move-notices.ts";
 import type { View } from "./view.ts";
 
 export class Claims {
   readonly #view: View;
   readonly #busSender: BusSender;
   readonly #role: Role;
-  readonly #briefing: Briefing;
+  readonly #moveNotices: SlotMoveNotices;
   readonly #manual: ManualFailover;
   readonly #sync: ShardSync | null;
   /** Since when a node has sent nothing but headers that seem outdated. */
@@ -29,9 +29,9 @@ export class Claims {
     busSender: BusSender,
     role: Role,
     sync: ShardSync | null,
-    { briefing, manual }: { briefing: Briefing; manual: ManualFailover },
+    { moveNotices, manual }: { moveNotices: SlotMoveNotices; manual: ManualFailover },
   ) {
-    this.#briefing = briefing;
+    this.#moveNotices = moveNotices;
     this.#manual = manual;
     this.#sync = sync;
     this.#view = view;
@@ -165,7 +165,7 @@ export class Claims {
     const next = mine.slotCount > 0 ? null : (this.#successor() ?? (mayMove ? node : null));
     if (next !== null) this.#role.follow(next);
     else if (myself.isPrimary) {
-      this.#briefing.lost(lost, node);
+      this.#moveNotices.lost(lost, node);
       this.#view.host.drop(lost);
     }
   }

@@ -21,7 +21,6 @@ import {
 import { parseMessage } from "../sync/message.ts";
 import { ShardSync } from "../sync/shard-sync.ts";
 import { Ballot } from "./ballot.ts";
-import { Briefing } from "./briefing.ts";
 import { BusSender } from "./bus-sender.ts";
 import { Claims } from "./claims.ts";
 import { ConfigFile } from "./config-file.ts";
@@ -38,6 +37,7 @@ import { Pings } from "./pings.ts";
 import { Recovery } from "./recovery.ts";
 import { ReplicaMigration } from "./replica-migration.ts";
 import { Role } from "./role.ts";
+import { SlotMoveNotices } from "./slot-move-notices.ts";
 import type { View } from "./view.ts";
 
 type OtherBody = Exclude<Body, PingBody>;
@@ -48,7 +48,7 @@ export class ClusterState {
   readonly file: ConfigFile;
   readonly failures: FailureDetector;
   readonly manual: ManualFailover;
-  readonly briefing: Briefing;
+  readonly moveNotices: SlotMoveNotices;
   readonly role: Role;
   readonly election: Election;
   readonly operations: Operations;
@@ -81,8 +81,8 @@ export class ClusterState {
     });
     this.failures = new FailureDetector(view, this.busSender);
     this.manual = new ManualFailover(view, this.busSender, this.file);
-    this.briefing = new Briefing(view, this.busSender);
-    this.role = new Role(view, this.busSender, this.file, this.manual, this.briefing);
+    this.moveNotices = new SlotMoveNotices(view, this.busSender);
+    this.role = new Role(view, this.busSender, this.file, this.manual, this.moveNotices);
     const { busSender, file, manual } = this;
     const host = view.host.sync;
     const sync = host ? new ShardSync({ view, busSender, file, manual, host }) : null;
@@ -94,7 +94,7 @@ export class ClusterState {
     this.#recovery = new Recovery(view, this.busSender);
     this.#health = new Health(view);
     this.#claims = new Claims(view, busSender, this.role, sync, {
-      briefing: this.briefing,
+      moveNotices: this.moveNotices,
       manual,
     });
     this.#gossip = new Gossip(view, this.failures);
@@ -323,7 +323,7 @@ export class ClusterState {
       view.changed();
     }
     this.manual.heard(sender, header);
-    this.briefing.heardHeader(sender, header);
+    this.moveNotices.heardHeader(sender, header);
   }
 
   #heardPing(link: BusLink, sender: ClusterNode | null, header: Header, body: PingBody): void {
@@ -393,7 +393,7 @@ export class ClusterState {
         if (message?.kind === "prepare" || message?.kind === "record")
           this.#claims.heard(sender, header);
         if (message !== null) this.sync?.heard(sender, message);
-        else this.briefing.heard(sender, body.text);
+        else this.moveNotices.heard(sender, body.text);
         break;
       }
       case "mfstart":
@@ -411,7 +411,7 @@ export class ClusterState {
       this.sync?.step();
       this.#isSyncStepping = false;
     }
-    this.briefing.step(file.unsavedClaims > 0);
+    this.moveNotices.step(file.unsavedClaims > 0);
     const hasChanged = view.isChanged;
     view.isChanged = false;
     if (hasChanged) this.#health.evaluate();

@@ -1,10 +1,10 @@
 /** This node's own changes of role. */
 import { assert } from "../../base/assert.ts";
-import type { Briefing } from "./briefing.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import type { ClusterNode } from "./node.ts";
+import type { SlotMoveNotices } from "./slot-move-notices.ts";
 import type { View } from "./view.ts";
 
 export class Role {
@@ -12,16 +12,16 @@ export class Role {
   readonly #busSender: BusSender;
   readonly #file: ConfigFile;
   readonly #manual: ManualFailover;
-  readonly #briefing: Briefing;
+  readonly #moveNotices: SlotMoveNotices;
 
   constructor(
     view: View,
     busSender: BusSender,
     file: ConfigFile,
     manual: ManualFailover,
-    briefing: Briefing,
+    moveNotices: SlotMoveNotices,
   ) {
-    this.#briefing = briefing;
+    this.#moveNotices = moveNotices;
     this.#view = view;
     this.#busSender = busSender;
     this.#file = file;
@@ -50,7 +50,7 @@ export class Role {
     assert(old !== null, "only a replica takes over");
     this.#view.becamePrimary(myself);
     slots.moveAll(old, myself);
-    this.#briefing.inherit(old);
+    this.#moveNotices.inherit(old);
     myself.configEpoch = Math.max(myself.configEpoch, epoch);
     this.#view.currentEpoch = Math.max(this.#view.currentEpoch, epoch);
     this.#manual.end();

@@ -22,7 +22,10 @@ export class View {
    * other slot that this node does not own may be the only copy, left by an unfinished move.
    */
   readonly released: Set<number> = new Set();
-  /** Of a replica: slots whose keys are outdated once another shard owns them. See `Briefing`. */
+  /**
+   * Of a replica: slots whose keys are outdated once another shard owns them. See
+   * `SlotMoveNotices`.
+   */
   expendable: readonly SlotRange[] = [];
   /** Slots that have come key by key: from whom, and when. */
   readonly imported: Map<number, { from: ClusterNode; shardId: string; atMs: number }> = new Map();

@@ -228,7 +228,9 @@ export class Watcher {
     };
   }
 
-  /** While slots move, nodes disagree for moments. So what `fix` would mend must be seen twice. */
+  /**
+   * While slots move, nodes disagree for moments. So what `fix` would repair must be seen twice.
+   */
   #lastingFindings(view: View): Picture["findings"] {
     const [all, before] = [
       isCluster(view) ? findingsOf(view) : groupFindings(view),

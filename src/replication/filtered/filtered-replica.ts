@@ -13,7 +13,7 @@ import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import { dropKeys } from "../../server/drop-keys.ts";
 import { loginWords } from "../handshake.ts";
-import { Inflow } from "../inflow.ts";
+import { SocketDrain } from "../socket-drain.ts";
 import {
   choiceOf,
   EVERYWHERE_NOTE,
@@ -65,7 +65,7 @@ export class FilteredReplica {
   bytes = 0;
   private readonly parts: JournalDeps;
   private readonly plan: FollowPlan;
-  private readonly inflow: Inflow;
+  private readonly socketDrain: SocketDrain;
   private readonly acknowledgeSoon: () => void;
   private readonly rendezvous: Rendezvous;
   private applier: LogApplier;
@@ -99,8 +99,8 @@ export class FilteredReplica {
   constructor(parts: JournalDeps, plan: FollowPlan, replicas: () => readonly FilteredReplica[]) {
     this.parts = parts;
     this.plan = plan;
-    this.inflow = new Inflow(parts);
-    this.acknowledgeSoon = this.inflow.deferring(() => this.acknowledge());
+    this.socketDrain = new SocketDrain(parts);
+    this.acknowledgeSoon = this.socketDrain.deferring(() => this.acknowledge());
     this.position = plan.from;
     this.rendezvous = new Rendezvous({
       filter: plan.filter,
@@ -163,7 +163,7 @@ export class FilteredReplica {
   /** Calls back once the socket has been read; at once if there is none. */
   whenRead(done: () => void): void {
     if (this.link === null) done();
-    else this.inflow.whenRead(done);
+    else this.socketDrain.whenRead(done);
   }
 
   private whenRun(done: () => void): void {
@@ -213,7 +213,7 @@ export class FilteredReplica {
       this.link = new SourceLink(link, requests, {
         heard: (bytes) => {
           this.heardMs = this.nowMs;
-          this.inflow.received(bytes);
+          this.socketDrain.received(bytes);
         },
         frame: (frame) => this.received(frame),
         lost: (reason) => this.lost(reason),

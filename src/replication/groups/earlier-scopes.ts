@@ -1,7 +1,7 @@
 /**
  * What a member holds of the groups that it had before a prefix was added to `scopes` or removed.
  * The keys of a new group, and those outside all scopes, have no history yet, so elections rank
- * them by these parts until the group has a note of its own (see quorum/succession.ts).
+ * them by these parts until the group has a note of its own (see quorum/scope-change.ts).
  */
 import type { Done } from "../../env/disk.ts";
 import type { Endpoint } from "../../env/network.ts";

@@ -91,7 +91,7 @@ export type GroupStream = {
   /** Calls back when every write that has begun is in the log. */
   settle(done: () => void): void;
   /** Runs after `settle`. */
-  obey(order: DataOrder, done: () => void): void;
+  handleOrder(order: DataOrder, done: () => void): void;
 };
 
 type Task = { readonly order: DataOrder; readonly done: (holding: Holding) => void };
@@ -115,7 +115,7 @@ function work(
     queue.shift();
     if (queue.length > 0) work(parts, earlier, stream, queue);
   };
-  const run = (): void => stream.settle(() => unlessLoading(() => stream.obey(order, end)));
+  const run = (): void => stream.settle(() => unlessLoading(() => stream.handleOrder(order, end)));
   const changesKeys = order.kind === "lead" || order.kind === "follow" || order.kind === "drop";
   controlLog.take();
   unlessLoading(() => (changesKeys ? earlier.retire(stream.key, run) : run()));

@@ -195,7 +195,7 @@ export class ScopeStream implements GroupStream {
     else done();
   }
 
-  obey(order: DataOrder, done: () => void): void {
+  handleOrder(order: DataOrder, done: () => void): void {
     const { changed, copies, files, filter, prefix } = this.parts;
     const end = (): void => {
       changed();

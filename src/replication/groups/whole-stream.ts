@@ -77,7 +77,7 @@ export class WholeStream implements GroupStream {
     afterInFlightWrites(() => this.host.findOffset(() => soon(done)));
   }
 
-  obey(order: DataOrder, done: () => void): void {
+  handleOrder(order: DataOrder, done: () => void): void {
     if (order.kind === "lead") this.host.whenApplied(() => this.carryOut(order, done));
     else this.carryOut(order, done);
   }

@@ -1,6 +1,6 @@
 /**
- * What stands before a command while the dispatcher is careful: rights, MONITOR, subscriptions, the
- * gate, a pause, and the queue of a transaction, in the order in which Redis looks at them.
+ * What stands before a command on the slow path of the dispatcher: rights, MONITOR, subscriptions,
+ * the gate, a pause, and the queue of a transaction, in the order in which Redis looks at them.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -21,7 +21,6 @@ import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ROUTE_WRITES } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
-import type { PauseGate } from "./care.ts";
 import type { Exec } from "./exec.ts";
 import { JOURNAL_FULL } from "./gate.ts";
 import { areFollowed, groupRefusal } from "./group-check.ts";
@@ -31,6 +30,7 @@ import { DONE, PARKED, POSTPONED } from "./outcome.ts";
 import { refusalFor } from "./permissions.ts";
 import { redirectOfKeys, routingOf } from "./routing.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
+import type { PauseGate } from "./slow-path.ts";
 import { FOLLOWED_KEYS, usesData } from "./sync-guard.ts";
 
 /** The command is to run: no outcome yet. */

@@ -1,5 +1,5 @@
 /**
- * Runs one request: finds its command, chooses the short or the careful path, and times it. The
+ * Runs one request: finds its command, chooses the fast or the slow path, and times it. The
  * checks come in Redis's order: name and arity here, then `admission.ts`, then `locked-calls.ts`.
  */
 
@@ -25,7 +25,6 @@ import type { Reply } from "../../protocol/reply.ts";
 import type { ScriptEngine } from "../scripts.ts";
 import { Admission, breakTransaction, endAsking, PASSED } from "./admission.ts";
 import type { CallTimes, SlowCaller } from "./call-times.ts";
-import type { MonitorTap, PauseGate } from "./care.ts";
 import type { EachProgress } from "./each.ts";
 import { Exec } from "./exec.ts";
 import { HotKeyCalls } from "./hot-key-calls.ts";
@@ -35,6 +34,7 @@ import { lockSetOf } from "./nested-calls.ts";
 import { DONE } from "./outcome.ts";
 import { refusalInExec } from "./permissions.ts";
 import { ScriptCalls } from "./script-calls.ts";
+import type { MonitorTap, PauseGate } from "./slow-path.ts";
 import { usesData } from "./sync-guard.ts";
 
 /** The clock is read again after so many commands of one batch. */
@@ -58,7 +58,7 @@ export type DispatcherParts = LockedParts & {
 
 export class Dispatcher extends LockedCalls {
   /** Commands take the longer path: for one of the next two reasons. */
-  isCareful = false;
+  isSlowPath = false;
   /** Clients are paused, somebody monitors, or hot keys are tracked. */
   private isWatching = false;
   /** There is something about the session that runs: see `Session.careChanged`. */
@@ -95,12 +95,12 @@ export class Dispatcher extends LockedCalls {
 
   watch(isWatching: boolean): void {
     this.isWatching = isWatching;
-    this.isCareful = isWatching || this.isSpecial;
+    this.isSlowPath = isWatching || this.isSpecial;
   }
 
   careFor(isSpecial: boolean): void {
     this.isSpecial = isSpecial;
-    this.isCareful = this.isWatching || isSpecial;
+    this.isSlowPath = this.isWatching || isSpecial;
   }
 
   configure(config: Config): void {
@@ -130,8 +130,8 @@ export class Dispatcher extends LockedCalls {
       return DONE;
     }
     this.lastCommand = command.id;
-    if (this.isCareful) {
-      const outcome = this.runCarefully(session, command, args, reply, isLong);
+    if (this.isSlowPath) {
+      const outcome = this.runSlowPath(session, command, args, reply, isLong);
       if (session.isAsking && outcome === DONE) endAsking(session, command);
       return outcome;
     }
@@ -231,8 +231,8 @@ export class Dispatcher extends LockedCalls {
     this.count();
   }
 
-  /** As the rest of `execute`, while `isCareful`. */
-  private runCarefully(
+  /** As the rest of `execute`, while `isSlowPath`. */
+  private runSlowPath(
     session: Session,
     command: Command,
     args: Args,

@@ -37,7 +37,6 @@ import { redirectOf } from "../../topology/redirect.ts";
 import { ROUTE_MIGRATE } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
 import { ABORTED } from "./admission.ts";
-import type { PauseGate } from "./care.ts";
 import { EachShard, setScope } from "./each.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { changesLibraries, isForKeys, NestedCalls } from "./nested-calls.ts";
@@ -47,6 +46,7 @@ import { lockedRedirectOfKey, routingOf } from "./routing.ts";
 import type { RunningScript } from "./running-script.ts";
 import { Serving } from "./serving.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
+import type { PauseGate } from "./slow-path.ts";
 
 const COMMANDS = statIndex("commands_processed");
 const KEYED_LOCAL = statIndex("keyed_commands_local");

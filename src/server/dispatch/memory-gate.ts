@@ -97,7 +97,7 @@ export class MemoryGate {
   /** Changes to followed scopes pass whatever the limit: only their writers can evict them. */
   admitsApplied = false;
   /** The commands of this server's log or of its primary have happened, so none is refused. */
-  obeysApplied = false;
+  exemptsApplied = false;
   /** How often keys of arriving slots were refused. */
   importsRefused = 0;
   private readonly store: Store;
@@ -223,7 +223,7 @@ export class MemoryGate {
   }
 
   private admitBlock(bytes: number): number {
-    if (bytes > this.limit && !(this.obeysApplied && this.store.isApplying)) return REFUSED;
+    if (bytes > this.limit && !(this.exemptsApplied && this.store.isApplying)) return REFUSED;
     this.release();
     // Chunks for it are made with it, since its spans must be neighbours.
     const { pool } = this.store.heap;
@@ -327,7 +327,7 @@ export class MemoryGate {
     this.allowance = 0;
     const isNear = room + this.band >= 0;
     if (outcome === NOTHING_TO_EVICT) {
-      if (this.obeysApplied && this.store.isApplying) return ADMITTED;
+      if (this.exemptsApplied && this.store.isApplying) return ADMITTED;
       if (isNear && this.taken() <= this.limit) return ADMITTED;
       this.release();
       return REFUSED;

@@ -15,9 +15,9 @@ import type { ReadyKey } from "../../keyspace/waiters.ts";
 import { DEMOTED } from "../../protocol/errors.ts";
 import { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
-import type { PauseGate } from "./care.ts";
 import { READONLY } from "./gate.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
+import type { PauseGate } from "./slow-path.ts";
 
 /** What became of the first of those that wait. */
 const SERVED = 0;

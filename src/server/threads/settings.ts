@@ -312,7 +312,7 @@ export class ThreadSettings implements SettingsHost {
     else context.store.ownKeys = null;
     if (!pause.isOn) context.store.isHiding = context.keepsKeys;
     const isLoading = (context.gate.reasons & LOADING) !== 0;
-    dispatcher.memory.obeysApplied = isReplica || isLoading || context.groups !== null;
+    dispatcher.memory.exemptsApplied = isReplica || isLoading || context.groups !== null;
     // Calls of an embedded store go on in a pause, so their limit does too.
     dispatcher.memory.isPaused =
       (pause.isOn && host.isBlocking !== true) ||

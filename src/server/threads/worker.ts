@@ -142,7 +142,7 @@ export function runThread(
   process.on("uncaughtException", (error) => worker.die(error));
   port.on("message", (message: ThreadServe | ThreadOrder) => {
     if (message.kind !== "serve") {
-      worker.obey(message);
+      worker.handleOrder(message);
       return;
     }
     worker.serve(message);
@@ -350,9 +350,9 @@ class WorkerThread implements ThreadHost {
       const next = receiveMessageOnPort(this.port);
       if (next === undefined) return;
       const order = next.message as ThreadOrder;
-      if (order.kind === "adopt") this.obey(order);
+      if (order.kind === "adopt") this.handleOrder(order);
       // Right behind the script, and so before later orders.
-      else process.nextTick(() => this.obey(order));
+      else process.nextTick(() => this.handleOrder(order));
     }
   }
 
@@ -405,7 +405,7 @@ class WorkerThread implements ThreadHost {
     writeLog(this.config, level, text, Boolean(this.server?.context.replication.primary));
   }
 
-  obey(order: ThreadOrder): void {
+  handleOrder(order: ThreadOrder): void {
     switch (order.kind) {
       case "end":
         this.end();

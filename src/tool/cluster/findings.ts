@@ -1,4 +1,4 @@
-/** What is wrong with a cluster, why, and which command mends it. Pure functions of a view. */
+/** What is wrong with a cluster, why, and which command repairs it. Pure functions of a view. */
 
 import { slotsText } from "../../base/slot-ranges.ts";
 import {

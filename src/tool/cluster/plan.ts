@@ -53,7 +53,7 @@ export type Finding = {
   readonly level: "problem" | "warning";
   readonly what: string;
   readonly why: string;
-  /** The words after `zerohop cluster` that mend it. */
+  /** The words after `zerohop cluster` that repair it. */
   readonly mend?: readonly string[];
 };
 

@@ -49,7 +49,7 @@ function addTo<Key>(groups: Map<Key, number[]>, key: Key, slot: number): void {
 }
 
 /** Further addresses on the command line are members that came back somewhere else. */
-const mendLinks: Stage = async (context, view, flags) => {
+const repairLinks: Stage = async (context, view, flags) => {
   const live = view.members.filter(isUp);
   const given = flags.words.length > 1 ? await askNew(context, flags.words) : [];
   const foreign = given.find(({ id }) => memberById(view, id) === undefined);
@@ -257,7 +257,7 @@ const gatherStrays: Stage = async (context, view, flags) => {
 };
 
 const STAGES: readonly (readonly [string, Stage])[] = [
-  ["Fix the links between the nodes", mendLinks],
+  ["Fix the links between the nodes", repairLinks],
   ["Replace dead primaries", replaceDead],
   ["Give every slot one owner", settleOwners],
   ["End running moves", cancelMoves],

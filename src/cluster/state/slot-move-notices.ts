@@ -37,7 +37,7 @@ function parseMoves(text: string): Moves | null {
   }
 }
 
-export class Briefing {
+export class SlotMoveNotices {
   readonly #view: View;
   readonly #busSender: BusSender;
   /** On a primary: what it would tell now, or "" if that must be found anew. */

@@ -1,4 +1,4 @@
-/** What commands pass on the longer path, which the dispatcher takes while `isCareful`. */
+/** What commands pass on the slow path, which the dispatcher takes while `isSlowPath`. */
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
 import type { Session } from "../../commands/session.ts";

@@ -16,7 +16,7 @@ export function electionSettingsOf(config: Config, roster: Roster): ElectionSett
   };
 }
 
-export function termsOf({ members, groups }: Roster, settings: ElectionSettings): string {
+export function sharedSettingsOf({ members, groups }: Roster, settings: ElectionSettings): string {
   const { downAfterMs, electionTimeoutMs, heartbeatMs, syncReplicas } = settings;
   const sync = syncReplicas ? `, min-sync-replicas ${syncReplicas}` : "";
   const ids = members.map(({ id }) => id).sort();

@@ -30,7 +30,7 @@ const PIPE: Topic<Ticket, null> = { name: "replica-pipe" };
 const REPLICA: Topic<Numbered, null> = { name: "replica" };
 
 /** The end of any other thread. */
-export class HandoverSender {
+export class SocketSender {
   private readonly journal: RpcClient;
   private sender: HandleSender | null = null;
   private hub: HandleHub | null = null;

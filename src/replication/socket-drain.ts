@@ -11,7 +11,7 @@ const BACKLOG_BYTES = 16384;
 /** A living primary may keep the socket full; reading what two kernels hold takes less. */
 const LIMIT_MS = 1000;
 
-export class Inflow {
+export class SocketDrain {
   private readonly parts: JournalDeps;
   private readonly beforePoll: () => void;
   private bytes = 0;

@@ -37,7 +37,7 @@ export function parseParts(text: string): Parts {
 
 type Lack = { readonly id: string; readonly key: string; readonly position: Part };
 
-export class Succession {
+export class ScopeChange {
   own: Parts = {};
   private readonly roster: Roster;
   private readonly operator: { readonly acceptsLoss: boolean };
