@@ -46,7 +46,7 @@ async function runRow(row: Row, args: readonly string[]): Promise<void> {
   if (options.chart !== undefined) writeFileSync(options.chart, drawChart(table));
 }
 
-/** Splits leading row names from the options behind them. */
+/** Splits leading row names from the options after them. */
 function splitNames(args: readonly string[]): { names: string[]; rest: string[] } {
   const firstOption = args.findIndex((argument) => argument.startsWith("--"));
   const end = firstOption < 0 ? args.length : firstOption;

@@ -9,7 +9,7 @@ import {
   residentBytes,
 } from "./process-stats.ts";
 
-test("ticks are read behind a name with blanks and parentheses", () => {
+test("ticks are read after a name with blanks and parentheses", () => {
   const rest = "S 1 2 3 4 5 6 7 8 9 10 700 42 0 0";
   assert.equal(parseStatTicks(`17 (a) b (c) ${rest}`), 742);
 });

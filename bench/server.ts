@@ -99,7 +99,7 @@ function portIsFree(port: number): Promise<boolean> {
   });
 }
 
-/** A port below the ephemeral range with `more` free ones behind it. */
+/** A port below the ephemeral range with `more` free ones after it. */
 export async function freePort(more: number): Promise<number> {
   for (let attempt = 0; attempt < 200; attempt++) {
     const port = randomInt(PORT_MIN, PORT_MAX - more);

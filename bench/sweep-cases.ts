@@ -1,5 +1,5 @@
 /**
- * The calls of the `sweep` row, one case a line. Commands behind a "|" undo the first one, so that
+ * The calls of the `sweep` row, one case a line. Commands after a "|" undo the first one, so that
  * every repetition finds the same data.
  *
  * `$v` is a value, `$m` an element in the middle of every collection, `$ms` several elements, `$n`

@@ -72,7 +72,7 @@ function banner(entry: Entry): string {
     lines.push('import { createRequire } from "node:module";');
     lines.push("const require = createRequire(import.meta.url);");
   }
-  // esbuild's own directive comes behind the banner, where it has no effect.
+  // esbuild's own directive comes after the banner, where it has no effect.
   if (entry.commonJs !== undefined) lines.push('"use strict";');
   lines.push(nodeCheck(entry));
   return lines.join("\n");

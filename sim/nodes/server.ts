@@ -47,7 +47,7 @@ const DEFAULTS: Directives = {
   "propagation-error-behavior": "panic-on-replicas",
 };
 
-/** Adds the replies that these bytes complete. An error is its text behind a minus. */
+/** Adds the replies that these bytes complete. An error is its text after a minus. */
 export function readReplies(reader: ReplyReader, bytes: Uint8Array, values: Value[]): void {
   reader.push(Buffer.from(bytes));
   for (let reply = reader.next(); reply !== null; reply = reader.next()) {

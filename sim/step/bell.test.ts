@@ -5,7 +5,7 @@ import { BELL_WORDS, ringBell, takeBellBack } from "../../src/memory/doorbell.ts
 import { type Body, type Fault, Machine, type Scheduler } from "./machine.ts";
 import { everyOrder, randomScheduler } from "./schedulers.ts";
 
-/** The thread that listens is 1; the words of its mail are behind the bells. */
+/** The thread that listens is 1; the words of its mail are after the bells. */
 const LISTENER = 1;
 const MAIL = 2 * BELL_WORDS;
 

@@ -70,7 +70,7 @@ test("a failed load leaves the old data in the files", () => {
   }
 });
 
-test("a shutdown right behind a full sync keeps what that has brought", () => {
+test("a shutdown right after a full sync keeps what that has brought", () => {
   const { follow, replica, restart, stage } = pair(LOGGED);
   follow();
   while (replica.replication("master_link_status") !== "up") stage.time.run(1);
@@ -80,7 +80,7 @@ test("a shutdown right behind a full sync keeps what that has brought", () => {
   assert.equal(replica.ask("DBSIZE"), "300");
 });
 
-test("always: a replica that is promoted right behind a full sync loses no acknowledged write", () => {
+test("always: a replica that is promoted right after a full sync loses no acknowledged write", () => {
   const { follow, level, replica, restart } = pair(LOGGED);
   replica.ask("CONFIG", "SET", "rdb-key-save-delay", 5000);
   follow();
@@ -91,7 +91,7 @@ test("always: a replica that is promoted right behind a full sync loses no ackno
   assert.equal(replica.ask("DBSIZE"), "301");
 });
 
-test("a shutdown right behind `appendonly yes` writes the log, or is refused", () => {
+test("a shutdown right after `appendonly yes` writes the log, or is refused", () => {
   const { primary, restart } = pair();
   primary.disk.state = "full";
   primary.ask("CONFIG", "SET", "appendonly", "yes");

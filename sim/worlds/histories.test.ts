@@ -267,7 +267,7 @@ test("a replica that has only begun to catch up with a new primary does not outr
   replica.ask("CLUSTER", "FAILOVER");
   stage.time.run(1000);
   assert.equal(writer().name, replica.name);
-  // Its link brings the answer to PSYNC, and nothing behind it.
+  // Its link brings the answer to PSYNC, and nothing after it.
   stage.network.readBytes = () => 1;
   sibling.ask("CONFIG", "SET", "masterauth", "");
   const isLinked = () => stage.events.at(-1)!.includes("Successful partial");
@@ -354,7 +354,7 @@ test("a deposed primary that hears of a dead successor from a third node takes n
   assert.equal(second.takesWrite("{b}probe"), false);
 });
 
-test("the base file after a full sync tells its generation without the part behind it", () => {
+test("the base file after a full sync tells its generation without the part after it", () => {
   const { primary, replica, sibling, stage, writer } = cluster(7, {
     "cluster-replica-validity-factor": 0,
   });

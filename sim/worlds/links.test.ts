@@ -84,7 +84,7 @@ test("no reply enters the stream: a replica that asks for one is closed", () => 
   assert.equal(server.ask("DBSIZE"), "0");
 });
 
-test("a client that wanted only a snapshot is closed behind it", () => {
+test("a client that wanted only a snapshot is closed after it", () => {
   const { replica: server, stage } = pair();
   const line = dial(stage, server);
   line.say("REPLCONF rdb-only 1");

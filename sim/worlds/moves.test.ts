@@ -352,7 +352,7 @@ function migrating() {
   return { line, primary, replica, stage, target };
 }
 
-test("a MIGRATE deletes nothing behind the last write of a FAILOVER", () => {
+test("a MIGRATE deletes nothing after the last write of a FAILOVER", () => {
   const { line, primary, replica, stage, target } = migrating();
   replica.pause();
   primary.ask("SET", OTHER, 1);

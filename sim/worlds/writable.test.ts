@@ -102,7 +102,7 @@ test("an own write between two commands of one piece of the stream keeps its pla
 });
 
 for (const threads of [1, 2]) {
-  test(`${threads} threads: a pop that the primary's push has served is in the file, behind it`, () => {
+  test(`${threads} threads: a pop that the primary's push has served is in the file, after it`, () => {
     const { primary, replica, restart, stage } = writable(threads);
     const push = (item: string): Request => ["RPUSH", "from", item];
     const streams = [[push("a")], [["MULTI"], push("b"), push("c"), ["EXEC"], ["LPOP", "from"]]];

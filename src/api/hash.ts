@@ -89,7 +89,7 @@ export interface HashMethods {
   /** Adds to a whole number, 0 without the field. The new value is a bigint from 2^53 on. */
   hincrby(key: Text, field: Text, increment: number | bigint): number | bigint;
 
-  /** The new value as Redis writes it, up to 17 digits behind the point. */
+  /** The new value as Redis writes it, up to 17 digits after the point. */
   hincrbyfloat(key: Text, field: Text, increment: number | string): string;
 
   /** A field by chance, null without a key. */

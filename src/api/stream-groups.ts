@@ -116,7 +116,7 @@ export type ConsumerInfo = {
 type Info = Map<string, unknown>;
 
 export interface StreamGroupMethods {
-  /** Makes a group that gets entries behind an ID, "$" being the last one. */
+  /** Makes a group that gets entries after an ID, "$" being the last one. */
   xgroupCreate(key: Text, group: Text, id: string, options?: XgroupCreateOptions): "OK";
 
   /** Says which entry the group got last. */
@@ -132,8 +132,8 @@ export interface StreamGroupMethods {
   xgroupDelconsumer(key: Text, group: Text, consumer: Text): number;
 
   /**
-   * Entries for a consumer, by key: new ones for the ID ">", else those that it got behind that ID and
-   * has not acknowledged.
+   * Entries for a consumer, by key: new ones for the ID ">", else those that it got after that ID
+   * and has not acknowledged.
    */
   xreadgroup(
     group: Text,

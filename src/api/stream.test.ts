@@ -39,7 +39,7 @@ describe("streams", () => {
     assert.deepEqual(store.xrange("none"), []);
   });
 
-  test("are read behind an ID", () => {
+  test("are read after an ID", () => {
     fill();
     const read = store.xread({ s: "2-0", none: "0" });
     assert.deepEqual([...read], [["s", [{ id: "3-0", fields: fields({ n: "3" }) }]]]);

@@ -149,7 +149,7 @@ export interface StreamMethods {
   xlen(key: Text): number;
 
   /**
-   * Entries from `start` to `end`, both included: "-" is the first, "+" the last, "(5-1" behind it.
+   * Entries from `start` to `end`, both included: "-" is the first, "+" the last, "(5-1" after it.
    * Defaults: `start` "-", `end` "+".
    */
   xrange(key: Text, start?: string, end?: string, options?: CountOption): StreamEntry<TextFields>[];
@@ -177,7 +177,7 @@ export interface StreamMethods {
   ): StreamEntry<BufferFields>[];
 
   /**
-   * Entries behind an ID of each stream, by key: `xread({ key: "0" })`. Only streams with some
+   * Entries after an ID of each stream, by key: `xread({ key: "0" })`. Only streams with some
    * come.
    */
   xread(ids: StreamIds, options?: CountOption): Map<string, StreamEntry<TextFields>[]>;

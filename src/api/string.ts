@@ -162,7 +162,7 @@ export interface StringMethods {
   /** Takes from a whole number, as `incr`. */
   decrby(key: Text, decrement: number | bigint): number | bigint;
 
-  /** The new value as Redis writes it, up to 17 digits behind the point. */
+  /** The new value as Redis writes it, up to 17 digits after the point. */
   incrbyfloat(key: Text, increment: number | string): string;
 
   /** Adds to a whole number within bounds and sets its expiry, as a rate limiter does. */
@@ -321,7 +321,7 @@ function getexWords(key: Text, options: GetexOptions): Word[] {
   return words;
 }
 
-/** Keys or fields with their values, one behind the other. */
+/** Keys or fields with their values, one after the other. */
 export function pairWords(pairs: Pairs): Text[] {
   if (typeof pairs !== "object" || pairs === null || ArrayBuffer.isView(pairs)) {
     throw new TypeError(`pairs are ${kindOf(pairs)}: an object, a Map or a list of [key, value]`);

@@ -1,5 +1,5 @@
 /**
- * Arguments for tests, laid out as those of a request are: one behind another in one buffer, with
+ * Arguments for tests, laid out as those of a request are: one after another in one buffer, with
  * bytes between them that belong to none. Words are binary text, one character per byte.
  */
 import { Args } from "./args.ts";

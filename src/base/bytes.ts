@@ -1,6 +1,6 @@
 /**
  * Small work on byte ranges. A range is always (buf, start, end), end excluded; whoever writes
- * takes (buf, at) and returns the offset behind what it wrote. Text is binary: one character per
+ * takes (buf, at) and returns the offset after what it wrote. Text is binary: one character per
  * byte (latin1), so that any bytes survive a round trip through a string.
  *
  * Ranges may lie in shared memory. Nothing here allocates, except what returns a string or an

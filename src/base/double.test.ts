@@ -174,7 +174,7 @@ test("all 17 digits, as C prints them", () => {
   for (const [value, text] of rows) assert.equal(formatPrecise(value), text);
 });
 
-test("a number of digits behind the point, as C prints them", () => {
+test("a number of digits after the point, as C prints them", () => {
   const rows: [value: number, text: string][] = [
     [181.5, "181.500000"],
     [-0.0000004, "-0.000000"],

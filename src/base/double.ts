@@ -40,11 +40,11 @@ export function formatDouble(x: number): string {
 
 /** Longest text of `formatDouble`. */
 export const DOUBLE_CHARS_MAX = 25;
-/** Most digits behind the point that `writeDouble` looks for. */
+/** Most digits after the point that `writeDouble` looks for. */
 const PLACES_MAX = 4;
 
 /**
- * Writes what `formatDouble` says and returns the offset behind it. Whole numbers, prices and their
+ * Writes what `formatDouble` says and returns the offset after it. Whole numbers, prices and their
  * like are written without a string.
  */
 export function writeDouble(buf: Uint8Array, at: number, x: number): number {
@@ -111,7 +111,7 @@ export function formatPrecise(x: number): string {
   return `${sign}${whole}${fraction === "" ? "" : "."}${fraction}`;
 }
 
-/** With so many digits behind the point: "%.6f" and its like. */
+/** With so many digits after the point: "%.6f" and its like. */
 export function formatFixed(x: number, digits: number): string {
   if (!Number.isFinite(x)) return formatNonFinite(x);
   if (Math.abs(x) >= 1e21) return `${BigInt(x)}.${"0".repeat(digits)}`;
@@ -195,7 +195,7 @@ function beginsInfinity(buf: Uint8Array, start: number, length: number): boolean
 
 const DECIMAL = /^(?=\.?[0-9])[0-9]*\.?[0-9]*(?:e[-+]?[0-9]+)?$/i;
 
-/** No double needs more digits to be rounded, if a digit behind them says that there are more. */
+/** No double needs more digits to be rounded, if a digit after them says that there are more. */
 const DIGITS_MAX = 800;
 
 function parseDecimal(buf: Uint8Array, start: number, end: number): number | undefined {

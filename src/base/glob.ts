@@ -7,7 +7,7 @@
  *   - bounds of ranges are put in order as signed bytes and folded afterwards, so that `[Z-a]` is
  *     empty when case is ignored;
  *   - an escaped byte in a class keeps its case even when the rest ignores it;
- *   - nothing matches a pattern that goes on behind more than GLOB_STARS_MAX stars.
+ *   - nothing matches a pattern that goes on after more than GLOB_STARS_MAX stars.
  *
  * Each element but the star takes exactly one byte, so when an attempt fails only the last star has
  * to be tried further on. Time is at most pattern length times text length, and nothing is
@@ -54,7 +54,7 @@ function matchFrom(
   const patternEnd = pattern.length;
   let p = patternAt;
   let t = start;
-  // Where the pattern goes on behind the last star, and where the text it has taken ends.
+  // Where the pattern goes on after the last star, and where the text it has taken ends.
   let starP = -1;
   let starT = 0;
   let stars = 0;
@@ -85,7 +85,7 @@ function skipStars(pattern: Uint8Array, at: number): number {
   return p;
 }
 
-/** Where the pattern goes on behind the element at `p` if that matches `byte`, else -1. */
+/** Where the pattern goes on after the element at `p` if that matches `byte`, else -1. */
 function matchOne(pattern: Uint8Array, p: number, byte: number, isNoCase: boolean): number {
   const symbol = pattern[p]!;
   if (symbol === QUESTION) return p + 1;
@@ -150,7 +150,7 @@ export class Glob {
   readonly isLiteral: boolean;
   /** The hash slot of every key that matches, or -1 when they can be in several. */
   readonly slot: number;
-  // Where the pattern goes on behind the literal prefix, and whether only stars follow there.
+  // Where the pattern goes on after the literal prefix, and whether only stars follow there.
   readonly #rest: number;
   readonly #isPrefixOnly: boolean;
 

@@ -45,7 +45,7 @@ export function shortestDigits(x: number): Digits {
 }
 
 /**
- * Whether the shortest digits, which have so many places behind the point, lie so far from the ends
+ * Whether the shortest digits, which have so many places after the point, lie so far from the ends
  * of the rounding interval, and so much nearer to `x` than other digits of that length, that the
  * errors of 64-bit fractions cannot matter: Redis writes the same ones then.
  */
@@ -101,7 +101,7 @@ export function grisuDigits(x: number): Digits {
 }
 
 /**
- * Digits of `upper`, a fixed-point number with `point` bits behind its point, until the rest is
+ * Digits of `upper`, a fixed-point number with `point` bits after its point, until the rest is
  * within `width`; then the last digit goes down while that comes nearer to `upper - toMiddle`.
  */
 function cut(

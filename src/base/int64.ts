@@ -103,7 +103,7 @@ function digits(buf: Uint8Array, start: number, end: number): number {
   return value;
 }
 
-/** Writes the decimal text and returns the offset behind it: at most INT64_CHARS_MAX bytes. */
+/** Writes the decimal text and returns the offset after it: at most INT64_CHARS_MAX bytes. */
 export function formatInt64(hi: number, lo: number, buf: Uint8Array, at: number): number {
   if (isSafeInt64(hi, lo)) return writeDecimal(buf, at, int64ToNumber(hi, lo));
   let start = at;

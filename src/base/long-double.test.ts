@@ -239,7 +239,7 @@ test("sums are rounded once", () => {
   }
 });
 
-test("text has at most 17 digits behind the point, the nearest, and no trailing zeros", () => {
+test("text has at most 17 digits after the point, the nearest, and no trailing zeros", () => {
   const random = new Random("text");
   for (let i = 0; i < 4000; i++) {
     const digits = BigInt(random.below(2 ** 53)) * BigInt(1 + random.below(2 ** 11));

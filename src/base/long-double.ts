@@ -26,7 +26,7 @@ const EXPONENT_MIN = -16445;
 const MAGNITUDE_MAX = 16384;
 /** Beyond these powers of ten a number is too big or comes to 0 whatever its digits are. */
 const DECIMAL_MAX = 5000;
-/** Redis copies the text into a buffer of 5 KiB first, with a zero byte behind it. */
+/** Redis copies the text into a buffer of 5 KiB first, with a zero byte after it. */
 const TEXT_MAX = 5 * 1024 - 1;
 const FRACTION_DIGITS = 17;
 
@@ -113,7 +113,7 @@ export function addLongDouble(a: LongDouble, b: LongDouble): LongDouble {
   return round(sum < 0n ? -sum : sum, exponent, sum < 0n);
 }
 
-/** At most 17 digits behind the point, no trailing zeros, never an exponent: "%.17Lf", trimmed. */
+/** At most 17 digits after the point, no trailing zeros, never an exponent: "%.17Lf", trimmed. */
 export function formatLongDoubleHuman(a: LongDouble): string {
   if (a.kind === "nan") return "nan";
   const sign = a.significand < 0n ? "-" : "";

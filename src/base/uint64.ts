@@ -43,7 +43,7 @@ export function parseUint64(buf: Uint8Array, start: number, end: number): boolea
   return true;
 }
 
-/** Writes the decimal text and returns the offset behind it: at most UINT64_CHARS_MAX bytes. */
+/** Writes the decimal text and returns the offset after it: at most UINT64_CHARS_MAX bytes. */
 export function formatUint64(hi: number, lo: number, buf: Uint8Array, at: number): number {
   const upper = hi >>> 0;
   if (upper < 0x200000) return writeDecimal(buf, at, upper * TWO_32 + (lo >>> 0));

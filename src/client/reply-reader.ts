@@ -108,7 +108,7 @@ export class ReplyReader {
   private add(element: ServerReply): ServerReply | null {
     let done = element;
     for (;;) {
-      // Attributes are about the element behind them, and nobody here wants to know.
+      // Attributes are about the element after them, and nobody here wants to know.
       if (done.mark === "|") return null;
       const around = this.open.at(-1);
       if (around === undefined) return done;

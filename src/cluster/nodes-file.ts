@@ -68,7 +68,7 @@ export class NodesFile {
 
   private append(log: Log, text: string, mustSync: boolean, done: Done): void {
     const end: Done = (error) => {
-      // Nothing behind a torn record can be read.
+      // Nothing after a torn record can be read.
       if (error !== null) this.closeLog();
       done(error);
     };

@@ -65,7 +65,7 @@ export type CursorCommand = CommandMeta & {
   run(db: Database, args: Args, reply: Reply, session: Session): void;
 };
 
-/** What comes behind a part: the next shard, the same shard once more, or nothing. */
+/** What comes after a part: the next shard, the same shard once more, or nothing. */
 export type AfterPart = "next" | "again" | "stop";
 
 /**

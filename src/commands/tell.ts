@@ -78,7 +78,7 @@ export function tellText(db: Database, args: Args, i: number, text: string): voi
   words.text("KEEPTTL");
 }
 
-/** The request as it came, with other words in the places of some arguments, and more behind it. */
+/** The request as it came, with other words in the places of some arguments, and more after it. */
 export function tellRequest(
   db: Database,
   args: Args,

@@ -214,7 +214,7 @@ export class TestStore {
     }
   }
 
-  /** Words lie behind one another with some bytes between them, as they do in a request. */
+  /** Words lie after one another with some bytes between them, as they do in a request. */
   #fillArgs(words: readonly Uint8Array[]): void {
     const { args } = this;
     const isBig = (word: Uint8Array): boolean =>

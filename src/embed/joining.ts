@@ -21,7 +21,7 @@ export function catchUp(
   bus: StoreBus,
   known: StoreState,
 ): StoreState {
-  // Every entry behind this one is in the channel.
+  // Every entry after this one is in the channel.
   const serial = Atomics.load(control, H_CONTROL_SERIAL);
   let state = known;
   const isEnough = (): boolean => pool.isComplete() && state.controlSerial >= serial;

@@ -31,7 +31,7 @@ const PINNED = 8;
 const IN_CALL = 1;
 const SWITCHING_LOG = 2;
 
-/** Behind the rows: the state of the handle that made the store, whose row 0 may go to another. */
+/** After the rows: the state of the handle that made the store, whose row 0 may go to another. */
 const CREATOR: number = HANDLES_MAX * ROW_WORDS;
 /** 1 once the handle that has row 0 now has begun a journal. */
 const RING_READER: number = CREATOR + 1;

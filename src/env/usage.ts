@@ -16,7 +16,7 @@ export type CpuTime = { readonly userSeconds: number; readonly systemSeconds: nu
 
 /** The kernel counts processor time for user space in hundredths of a second. */
 const TICKS_PER_SECOND = 100;
-/** Positions of user and system time behind the name, which stands in parentheses. */
+/** Positions of user and system time after the name, which stands in parentheses. */
 const USER_AT = 11;
 const SYSTEM_AT = 12;
 

@@ -33,7 +33,7 @@ export type AppendHost = {
   failed(error: string | null): void;
 };
 
-/** Another file takes the place of this one behind an offset of the log. */
+/** Another file takes the place of this one after an offset of the log. */
 export type Turnover = {
   readonly offset: number;
   readonly path: string;
@@ -88,7 +88,7 @@ export class AppendFile implements LogReader {
   /** In ascending order. */
   private readonly waiters: SyncWaiter[] = [];
 
-  /** Goes on behind the first `size` bytes of a file, with what the log gets from now on. */
+  /** Goes on after the first `size` bytes of a file, with what the log gets from now on. */
   constructor(disk: Disk, log: StreamLog, path: string, size: number, host: AppendHost) {
     this.disk = disk;
     this.log = log;
@@ -214,7 +214,7 @@ export class AppendFile implements LogReader {
     return kept.subarray(0, length);
   }
 
-  /** Puts text that is no part of the log into the file, behind what the log has now. */
+  /** Puts text that is no part of the log into the file, after what the log has now. */
   note(text: string): void {
     this.insert(latin1Bytes(text));
     this.advance();
@@ -320,7 +320,7 @@ export class AppendFile implements LogReader {
     });
   }
 
-  /** Goes on in a new file behind an offset of the log that it has not passed. */
+  /** Goes on in a new file after an offset of the log that it has not passed. */
   turnOverAt(turnover: Turnover): void {
     const isAhead = this.turnover === null && turnover.offset >= this.offset;
     assert(isAhead, "a file ends before what it has");

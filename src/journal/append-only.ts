@@ -302,7 +302,7 @@ export class AppendOnly {
     });
   }
 
-  /** Everything behind this place of the log goes to a new part. */
+  /** Everything after this place of the log goes to a new part. */
   private turnOver(journal: Journal, part: LogPart, fallback: Fallback, done: Done): void {
     const path = this.files.pathOf(part.name);
     if (journal.file === null) {

@@ -53,7 +53,7 @@ class LoggedStore extends TestStore {
     } while (!this.writer.flush());
   }
 
-  /** The requests behind an offset of the log. */
+  /** The requests after an offset of the log. */
   takeLog(from: number): string[][] {
     this.drain();
     this.drain();

@@ -191,7 +191,7 @@ export class LogApplier {
     return after;
   }
 
-  /** Runs a request that ends so many bytes behind the start of the call. */
+  /** Runs a request that ends so many bytes after the start of the call. */
   private run(request: Args, bytes: number): boolean {
     const { dispatcher, session } = this.parts;
     const { commands, reply } = session.server;

@@ -7,7 +7,7 @@ const PIECE_BYTES = 1 << 18;
 export type FileTaker = {
   /**
    * Takes what it can of the first `length` bytes and calls `next` with how many those were; the
-   * others come again with more behind them.
+   * others come again with more after them.
    */
   take(bytes: Uint8Array, view: DataView, length: number, next: (taken: number) => void): void;
   /** It wants no more, and what is wrong if that is why. */

@@ -327,7 +327,7 @@ export class Journal implements Interleaving {
     this.wake();
   }
 
-  /** Begins to write what comes from now on behind the first `size` bytes of a file. */
+  /** Begins to write what comes from now on after the first `size` bytes of a file. */
   openFile(disk: Disk, path: string, size: number): void {
     const { context, failed } = this.host;
     this.file = new AppendFile(disk, this.log, path, size, {

@@ -89,7 +89,7 @@ test(`expired keys are counted and left out (${seedText(seed)})`, () => {
 
 test(`a damaged value is named, also without a check sum (${seedText(seed)})`, () => {
   const damaged = Buffer.from(file).fill(0, file.length - 8);
-  // The width of the integers, behind the name and the value's length.
+  // The width of the integers, after the name and the value's length.
   damaged[damaged.lastIndexOf("typed:ints") + 11] = 3;
   const { loader, t } = load(damaged, new Random(seed));
   assert.equal(loader.problem, 'it has a value that makes no sense: "typed:ints"');

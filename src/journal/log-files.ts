@@ -134,7 +134,7 @@ export class LogFiles {
     });
   }
 
-  /** Adds a part behind a base that was the last file, and so may be torn behind `baseBytes`. */
+  /** Adds a part after a base that was the last file, and so may be torn behind `baseBytes`. */
   addFirstPart(baseBytes: number, done: Done): void {
     this.secure(this.manifest.base!, baseBytes, (error) => {
       if (error === null) this.addPart(this.nextPart(), done);

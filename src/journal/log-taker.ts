@@ -1,5 +1,5 @@
 /**
- * Takes one file of an append-only log: a snapshot, commands, or a snapshot and behind it commands,
+ * Takes one file of an append-only log: a snapshot, commands, or a snapshot and after it commands,
  * as Redis wrote them before its log had several files.
  */
 import { latin1 } from "../base/bytes.ts";

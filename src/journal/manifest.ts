@@ -33,7 +33,7 @@ export function incrementName(fileName: string, sequence: number): string {
   return `${fileName}.${sequence}.incr.aof`;
 }
 
-/** The sequence that comes behind all increments. */
+/** The sequence that comes after all increments. */
 export function nextIncrement({ increments }: Manifest): number {
   return (increments.at(-1)?.sequence ?? 0) + 1;
 }

@@ -100,7 +100,7 @@ export class Merge {
     if ((ring.flags & SELECTS) !== 0) this.database = UNKNOWN;
   }
 
-  /** Selects the entry's database, behind its MULTI as in Redis. Returns where the rest begins. */
+  /** Selects the entry's database, after its MULTI as in Redis. Returns where the rest begins. */
   private selectFirst(): number {
     const { database, flags, source, start, view } = this.ring;
     const rest = (flags & (GROUP | ASIDE)) === GROUP ? start + MULTI.length : start;

@@ -185,7 +185,7 @@ export class NoteReader {
   }
 }
 
-/** Writes the notes. Each takes effect behind the changes that were made before it. */
+/** Writes the notes. Each takes effect after the changes that were made before it. */
 export class PositionNotes {
   private readonly journal: Journal;
   private readonly groups: Map<string, GroupNote>;

@@ -65,7 +65,7 @@ export class RdbLoader {
 
   /**
    * Takes what it can of bytes `start..end`, whose view has the same indices. Returns the place of
-   * the first byte that must come again, with those behind it.
+   * the first byte that must come again, with those after it.
    */
   take(input: Uint8Array, view: DataView, start: number, end: number): number {
     const batches = this.shared?.batches;

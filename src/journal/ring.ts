@@ -13,7 +13,7 @@
  *   word 66   bit per thread (modulo 32) that waits for a commit
  *   word 96   with `min-sync-replicas`, the place after the last change: of anything, of several
  *             slots, and of each slot
- *   then      the ring, and behind it room for an entry that begins at its end
+ *   then      the ring, and after it room for an entry that begins at its end
  *
  * An entry is one or more pieces: i32 length (17 bits), flags, database (11 bits), never 0; i32
  * slot + 1, or 0; then the bytes, padded to 8. The first word is written last.

@@ -21,7 +21,7 @@ export type SavePlan = {
   /** See `SnapshotPlan`. It may write more aux fields. */
   begun(to: RdbWriter): void;
   /**
-   * Called like `begun`. It calls back with what writes the aux fields behind the keys, once the
+   * Called like `begun`. It calls back with what writes the aux fields after the keys, once the
    * journal has reached that moment. A few keys are written sooner, and the file waits.
    */
   findLastAuxFields?(found: (write: AuxFieldWriter) => void): void;

@@ -49,7 +49,7 @@ export type SnapshotPlan = {
   readonly hasFallback?: boolean;
   /**
    * Called at the moment that the snapshot shows, with all shards locked: a `journal.mark` made
-   * then runs where the log goes on behind the snapshot.
+   * then runs where the log goes on after the snapshot.
    */
   begun(): void;
   /** Once this is false the snapshot ends with `CANCELLED`, and makes way for the next. */

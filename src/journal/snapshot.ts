@@ -286,7 +286,7 @@ export class Snapshot {
     return slot === end && this.parts.length === 0;
   }
 
-  /** The next database that has keys at all, or 0 behind the last one. */
+  /** The next database that has keys at all, or 0 after the last one. */
   private nextDatabase(index: number): number {
     const { databases, kept } = this.store;
     let next = index + 1;

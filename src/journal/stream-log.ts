@@ -80,12 +80,12 @@ export class StreamLog {
     this.pieces.push(this.last);
   }
 
-  /** Offset behind the last byte. */
+  /** Offset after the last byte. */
   get end(): number {
     return this.last.offset + this.last.length;
   }
 
-  /** Offset behind the last change: `end`, less the PINGs and GETACKs that follow that. */
+  /** Offset after the last change: `end`, less the PINGs and GETACKs that follow that. */
   get changedEnd(): number {
     return this.saidEnd === this.end ? this.saidStart : this.end;
   }
@@ -157,7 +157,7 @@ export class StreamLog {
     asides.push({ start, end });
   }
 
-  /** The first part for replicas alone that ends behind an offset, or null. */
+  /** The first part for replicas alone that ends after an offset, or null. */
   asideAt(offset: number): { readonly start: number; readonly end: number } | null {
     return this.asides[this.asidesUpTo(offset)] ?? null;
   }
@@ -178,7 +178,7 @@ export class StreamLog {
     this.pieces.push(this.last);
   }
 
-  /** A reader gets what is behind its offset from now on, which must still be there. */
+  /** A reader gets what is after its offset from now on, which must still be there. */
   add(reader: LogReader): void {
     assert(reader.offset >= this.start && reader.offset <= this.end, "a reader outside of the log");
     this.readers.add(reader);

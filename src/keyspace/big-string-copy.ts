@@ -59,7 +59,7 @@ export class BlockCopy {
   }
 
   /**
-   * True if there is a copy of the block `from` (0: of nothing) with zeros behind the string up to
+   * True if there is a copy of the block `from` (0: of nothing) with zeros after the string up to
    * `filledTo`, and with room for `total` bytes; or if there was no memory for it, then `block` is 0.
    */
   fits(from: number, filledTo: number, total: number): boolean {
@@ -82,8 +82,8 @@ export class BlockCopy {
 
   /**
    * Asks for a copy of the first `length` bytes of the string in block `from`, whose shard is locked,
-   * with zeros behind them up to `total`, and with room for `most` bytes unless memory is short. True
-   * if the command is put off until it is made; false if it is to copy itself.
+   * with zeros after them up to `total`, and with room for `most` bytes unless memory is short.
+   * True if the command is put off until it is made; false if it is to copy itself.
    */
   want(from: number, length: number, total: number, most: number): boolean {
     if (this.isOff) return false;

@@ -9,7 +9,7 @@ import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
 import { BIG_HEADER_BYTES } from "../structures/record.ts";
 
 /**
- * Word behind the pins: the thread that has the block while no record does, else 0. So checks know
+ * Word after the pins: the thread that has the block while no record does, else 0. So checks know
  * it, and it can be freed when that thread has ended.
  */
 export const BIG_BLOCK_LOOSE = 1;

@@ -133,7 +133,7 @@ export class KeptValues implements Keeping {
     const db = this.databases[database]!;
     const p = this.recordOf(db, slot, args.hash[i]!);
     if (p === 0) return false;
-    const units = db.unitsBehind(p);
+    const units = db.unitsAfter(p);
     if (this.units + units <= control[H_KEPT_MAX]! >>> 0) return false;
     const wanted = shardRow(shard) + S_KEPT_WANTED;
     if (units > 0 && row === 0 && control[wanted] === 0)

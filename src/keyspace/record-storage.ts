@@ -179,11 +179,11 @@ export abstract class RecordStorage {
   /** Bytes that a record costs, its blocks at class size. */
   bytesUsed(p: number): number {
     const { heap } = this;
-    return (heap.blockUnits(p) + this.unitsBehind(p)) * 8;
+    return (heap.blockUnits(p) + this.unitsAfter(p)) * 8;
   }
 
   /** Units of what hangs on a record. */
-  unitsBehind(p: number): number {
+  unitsAfter(p: number): number {
     const kind = this.kindOf(p);
     if (kind === STRING_BIG) return this.heap.blockUnits(this.blockOf(p));
     return isLarge(kind) ? unitsOfValue(this.heap, this.blockOf(p)) : 0;
@@ -647,8 +647,8 @@ export abstract class RecordStorage {
     const old = (p & UNIT_MASK) << 3;
     const to = (q & UNIT_MASK) << 3;
     copyBytes(this.bytesOf(q), this.viewOf(q), to, u8, view, old, gap - old);
-    const behind = to + gap - old + inserted;
-    copyBytes(this.bytesOf(q), this.viewOf(q), behind, u8, view, gap + removed, tail);
+    const tailAt = to + gap - old + inserted;
+    copyBytes(this.bytesOf(q), this.viewOf(q), tailAt, u8, view, gap + removed, tail);
     this.setValueLength(q, after);
     this.store.table.replaceFound(q);
     heap.free(shard, p);
@@ -703,7 +703,7 @@ export abstract class RecordStorage {
    */
   takeBlock(args: Args, i: number, p: number): number {
     const block = this.blockOf(p);
-    this.addUnits(args.slot[i]!, -this.unitsBehind(p));
+    this.addUnits(args.slot[i]!, -this.unitsAfter(p));
     const m = this.heap.i32[p >>> CHUNK_SHIFT]!;
     const word = (p & UNIT_MASK) << 1;
     if (this.kindOf(p) === STRING_BIG) this.setLongLength(p, POINTER_BYTES);
@@ -713,7 +713,7 @@ export abstract class RecordStorage {
 
   /** Takes what hangs on a record off its slot's count and drops it. Returns its units. */
   protected dropValue(p: number, slot: number): number {
-    const units = this.unitsBehind(p);
+    const units = this.unitsAfter(p);
     this.addUnits(slot, -units);
     this.release(p, this.store.shardOf(slot));
     return units;

@@ -100,7 +100,7 @@ export class Waiters {
     return last !== 0 && this.requestOf(last) === request;
   }
 
-  /** Puts a client behind those that wait for a row's key already. False when memory is out. */
+  /** Puts a client after those that wait for a row's key already. False when memory is out. */
   add(
     shard: number,
     row: number,

@@ -6,7 +6,7 @@ import { LuaTable, type LuaValue } from "./table.ts";
 /** In place of a key: the value is the next element of the list. */
 export const ELEMENT: LuaTable = new LuaTable();
 
-/** Lua stores elements in groups of so many, each when the field behind it begins. */
+/** Lua stores elements in groups of so many, each when the field after it begins. */
 const GROUP = 50;
 
 /** The sizes that Lua's code can name: all below 16, then those with four significant bits. */

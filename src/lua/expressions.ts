@@ -48,7 +48,7 @@ export abstract class ExpressionReader {
     this.scopes = new Scopes(this.lexer);
   }
 
-  /** Behind the word `function` and its name. */
+  /** After the word `function` and its name. */
   protected abstract body(isMethod: boolean, line: number): FunctionBody;
 
   protected at(token: string): boolean {
@@ -171,7 +171,7 @@ export abstract class ExpressionReader {
     return { kind: "constant", value };
   }
 
-  /** A name or a group, and what is indexed and called behind it. */
+  /** A name or a group, and what is indexed and called after it. */
   protected suffixed(): Expression {
     const { lexer } = this;
     let left = this.#prefix();

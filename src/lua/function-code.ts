@@ -294,7 +294,7 @@ class FunctionCode extends ExpressionCode {
         ? [`${last}=1,${place};(${place}=${table}.get(${last}))!==undefined;${last}++`, place]
         : [
             `${place}=${table}.nextPlace(-1),${last};${place}>=0;` +
-              `${place}=placeBehind(${table},${last},${place})`,
+              `${place}=placeAfter(${table},${last},${place})`,
             `${table}.valueAt(${place})`,
           ];
     const key = way === "ipairs" ? last : `${last}=${table}.keyAt(${place})`;

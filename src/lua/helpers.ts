@@ -7,7 +7,7 @@ import { checkKey, ELEMENT, listTable, mixedTable } from "./constructor.ts";
 import { resumable, settleSteps, stepsOf } from "./coroutine.ts";
 import { frames, withEnvironment } from "./environment.ts";
 import { fail, leaving } from "./errors.ts";
-import { iterator, limitOf, placeBehind, startOf, stepOf, tableToLoop } from "./loops.ts";
+import { iterator, limitOf, placeAfter, startOf, stepOf, tableToLoop } from "./loops.ts";
 import {
   add,
   concatenate,
@@ -68,6 +68,6 @@ export const HELPERS: Readonly<Record<string, unknown>> = {
   },
   ...{ first, frames, index, isAtLeast, isAtMost, isEqual, isLess, isMore, iterator, lastCall },
   ...{ leaving, lengthOf, limitOf, listTable, LuaTable, mixedTable, multiply, negate, NONE, pause },
-  ...{ modulo, placeBehind, raise, remainder, resumable, setIndex, settle, settleSteps, startOf },
+  ...{ modulo, placeAfter, raise, remainder, resumable, setIndex, settle, settleSteps, startOf },
   ...{ stepOf, stepsOf, subtract, tableToLoop, TAIL, withEnvironment },
 };

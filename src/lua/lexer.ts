@@ -70,7 +70,7 @@ export class Lexer {
   #at = 0;
   /** What a string began with, a quote or `[==[`; for messages. */
   #opening = "";
-  /** The token behind the current one, if the parser has asked for it. */
+  /** The token after the current one, if the parser has asked for it. */
   #ahead: { token: Token; text: string; number: number } | undefined;
 
   constructor(source: string, chunk: string) {
@@ -92,7 +92,7 @@ export class Lexer {
     this.number = ahead.number;
   }
 
-  /** The kind of the token behind the current one. */
+  /** The kind of the token after the current one. */
   peek(): Token {
     const { text, number } = this;
     const token = this.#read();
@@ -227,7 +227,7 @@ export class Lexer {
     return STRING;
   }
 
-  /** Behind a backslash. */
+  /** After a backslash. */
   #readEscape(text: TextBuilder): void {
     const source = this.#source;
     const code = source.charCodeAt(this.#at);

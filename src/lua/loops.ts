@@ -27,8 +27,8 @@ export function tableToLoop(value: LuaValue): LuaTable {
   return value instanceof LuaTable ? value : failArgumentType(1, "table", typeOf(value));
 }
 
-/** Where a traversal goes on behind `key`, which was at `place`. */
-export function placeBehind(table: LuaTable, key: LuaValue, place: number): number {
+/** Where a traversal goes on after `key`, which was at `place`. */
+export function placeAfter(table: LuaTable, key: LuaValue, place: number): number {
   const next = table.placeAfter(key, place);
   return next === NO_KEY ? fail("invalid key to 'next'", NATIVE) : next;
 }

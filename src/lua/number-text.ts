@@ -85,14 +85,14 @@ function evenLast(text: string, isHalfway: boolean): string {
 /** Whether a number above 0 is exactly between two texts with so many digits. */
 function isBetween(x: number, digits: number, exponent: number): boolean {
   const bits = fractionBits(x);
-  // With n bits behind the point there are n decimals, and the last one is a 5.
+  // With n bits after the point there are n decimals, and the last one is a 5.
   if (bits > 0) return bits + exponent + 1 === digits + 1;
   if (exponent < digits) return false;
   const unit = 10n ** BigInt(exponent - digits);
   return BigInt(x) % (unit * 10n) === unit * 5n;
 }
 
-/** Binary digits behind the point; 0 for integers. */
+/** Binary digits after the point; 0 for integers. */
 function fractionBits(x: number): number {
   if (x === 0) return 0;
   double[0] = x;
@@ -116,7 +116,7 @@ const SPECIAL =
   /^[ \t-\r]*([-+]?)(?:0x([0-9a-f.]+(?:p[-+]?\d+)?)|(inf(?:inity)?)|nan(?:\(\w*\))?)[ \t-\r]*$/i;
 
 /**
- * The number that a text spells for Lua, or undefined. What is behind a zero byte does not count.
+ * The number that a text spells for Lua, or undefined. What is after a zero byte does not count.
  */
 export function parseNumber(text: string): number | undefined {
   if (DECIMAL.test(text)) return Number(text);

@@ -46,7 +46,7 @@ export class LuaObject {
 
 /** Instead of a place: the key that a traversal should go on from is not in the table. */
 export const NO_KEY = -2;
-/** Array parts end here, however dense the keys behind are. */
+/** Array parts end here, however dense the keys after are. */
 const ARRAY_MAX = 2 ** 26;
 /** More keys than this have an index. */
 const SCANNED_MAX = 8;
@@ -61,7 +61,7 @@ export const DEFERRED_MAX = 16;
 export class LuaTable {
   meta: LuaTable | undefined = undefined;
   isReadonly = false;
-  /** The array part up to the last element that was ever set; nothing is behind it. */
+  /** The array part up to the last element that was ever set; nothing is after it. */
   array: LuaValue[] = [];
   /** Elements for which Lua's array part has room. */
   size = 0;
@@ -215,7 +215,7 @@ export class LuaTable {
 
   // Places number everything that a traversal can visit: the array part, then the nodes.
 
-  /** The place of the next value behind `place`, or -1; begins with -1. */
+  /** The place of the next value after `place`, or -1; begins with -1. */
   nextPlace(place: number): number {
     const { array, size } = this;
     let next = place + 1;
@@ -241,7 +241,7 @@ export class LuaTable {
   }
 
   /**
-   * The next place behind a key that was last seen at `place`: the table may have changed since, and
+   * The next place after a key that was last seen at `place`: the table may have changed since, and
    * then the key is looked for. NO_KEY if it is gone; one that was only set to nil is still there.
    */
   placeAfter(key: LuaValue, place: number): number {
@@ -304,7 +304,7 @@ export class LuaTable {
     else this.#grow(key, value);
   }
 
-  /** Adds a key behind the others; there is room. */
+  /** Adds a key after the others; there is room. */
   #append(key: LuaValue, value: LuaValue): void {
     const entries = this.#entries;
     entries.push(key, value);

@@ -33,7 +33,7 @@ export const CHUNK_ROW_WORDS = 8;
 export const CHUNK_STATE = 0;
 export const CHUNK_SPANS = 1;
 export const CHUNK_FREE = 2;
-/** First span behind the page table. */
+/** First span after the page table. */
 export const CHUNK_FIRST_SPAN = 3;
 /** H_CHUNK_VERSION once it was made: a later chunk in the same place has another one. */
 export const CHUNK_SERIAL = 4;
@@ -270,7 +270,7 @@ export function pageRow(page: number): number {
 
 export const KEPT_FILTER_WORDS = 512;
 
-/** Behind the last shard comes the row of the side shard: see keyspace/side-table. */
+/** After the last shard comes the row of the side shard: see keyspace/side-table. */
 export function keptFilterAt(shards: number): number {
   return shardRow(shards + 1);
 }

@@ -6,10 +6,12 @@ import { QUORUM_MEMBERS_MAX } from "../limits.ts";
 import { WAIT_REQUESTS_BYTES, WaitRequests } from "./wait-requests.ts";
 
 const NAMES = [
-  /** Offset of the first byte of the log that is still there, and of the one behind the last. */
+  /** Offset of the first byte of the log that is still there, and of the one after the last. */
   "log_start",
   "log_end",
-  /** Behind the last change in the log, committed ones included. It is kept without a backlog too. */
+  /**
+   * After the last change in the log, committed ones included. It is kept without a backlog too.
+   */
   "log_changed",
   /** On a replica: the sum of `dirty`, less the writes of its own clients. */
   "dirty_logged",
@@ -61,7 +63,7 @@ export type ReplicationFact = (typeof NAMES)[number];
 
 const INDEX = new Map<ReplicationFact, number>(NAMES.map((name, i) => [name, i]));
 
-/** Replicas that can be attached at once. Behind their rows, each member with scopes has one. */
+/** Replicas that can be attached at once. After their rows, each member with scopes has one. */
 export const REPLICAS_MAX = 128;
 const ROW = 3;
 

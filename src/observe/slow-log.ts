@@ -103,7 +103,7 @@ export class SlowLog {
     return found;
   }
 
-  /** Goes on behind what was found so far. True at the end. */
+  /** Goes on after what was found so far. True at the end. */
   #readPortion(count: number, found: SlowEntry[]): boolean {
     const words = this.#words;
     if (this.length === 0) return true;
@@ -141,7 +141,7 @@ export class SlowLog {
     release(this.#words, LOCK_LINE);
   }
 
-  /** Makes room for so many bytes behind the newest entry, or at the start of the ring. */
+  /** Makes room for so many bytes after the newest entry, or at the start of the ring. */
   #place(bytes: number): number {
     const end = this.#bytes.length;
     let at = Math.max(this.#words[NEXT_AT]!, RING_AT);

@@ -1,9 +1,9 @@
 /**
  * What a thread with a client in WAIT needs from the thread that keeps the journal, in shared
- * memory: the log's offset behind that client's writes, and a ring when a replica has answered.
+ * memory: the log's offset after that client's writes, and a ring when a replica has answered.
  *
  *   word 0   ASKED: requests for an offset so far
- *   word 1   ANSWERED: OFFSET is behind all that was changed before this request
+ *   word 1   ANSWERED: OFFSET is after all that was changed before this request
  *   word 2   WAITING: bit per thread (modulo 32) that wants to be rung, once
  *   byte 16  OFFSET, a double
  *

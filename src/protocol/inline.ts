@@ -67,7 +67,7 @@ function escapeLength(buffer: Uint8Array, at: number, end: number, quote: number
   return isHex ? 4 : 2;
 }
 
-/** Writes what is between quotes to `target`, which is not behind it. Returns the end of that. */
+/** Writes what is between quotes to `target`, which is not after it. Returns the end of that. */
 function copyUnescaped(
   buffer: Uint8Array,
   from: number,
@@ -86,7 +86,7 @@ function copyUnescaped(
   return to;
 }
 
-/** What a backslash makes of the byte behind it; of an apostrophe, and most others, nothing. */
+/** What a backslash makes of the byte after it; of an apostrophe, and most others, nothing. */
 function escaped(byte: number): number {
   if (byte === 110) return 10;
   if (byte === 114) return 13;

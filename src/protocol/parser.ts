@@ -3,7 +3,7 @@
  * not: inline requests, requests cut anywhere, arguments of any length, everything malformed.
  *
  * It keeps its place, so that a byte is looked at once when it comes and once when it is copied.
- * Bytes of arguments are collected one behind the other in `buffer`, and ranges in `args` point
+ * Bytes of arguments are collected one after the other in `buffer`, and ranges in `args` point
  * there, except arguments over BIG_ARGUMENT_BYTES, which go straight into a block of the heap.
  *
  *   idle -> line of "*n" or inline -> (line of "$n" -> n bytes and two more) * n -> complete
@@ -63,9 +63,9 @@ export const LATER = 2;
 
 export class Parser {
   readonly args: Args;
-  /** Index behind the bytes that `feed` took. */
+  /** Index after the bytes that `feed` took. */
   consumed = 0;
-  /** Text behind "ERR Protocol error: " after FAILED. */
+  /** Text after "ERR Protocol error: " after FAILED. */
   error = "";
   /** Where in its chunk a zero byte was first met in a line; else -1. */
   zeroAt = -1;
@@ -76,7 +76,7 @@ export class Parser {
   private buffer: Uint8Array = NO_BYTES;
   private view: DataView = NO_VIEW;
   private used = 0;
-  /** Bytes of the line under way that are in `buffer` behind `used`. */
+  /** Bytes of the line under way that are in `buffer` after `used`. */
   private lineBytes = 0;
   private wanted = 0;
   private bulkLength = 0;
@@ -97,7 +97,7 @@ export class Parser {
     return this.state === IDLE;
   }
 
-  /** Bytes of an unfinished request behind its last complete argument. */
+  /** Bytes of an unfinished request after its last complete argument. */
   get unparsed(): number {
     if (this.state === IDLE) return 0;
     return this.used + this.lineBytes + this.bigBytes - this.argumentBytes;
@@ -164,13 +164,13 @@ export class Parser {
   }
 
   /**
-   * Adds bytes to the line under way up to its end. Returns the index behind the line, or -1 when
+   * Adds bytes to the line under way up to its end. Returns the index after the line, or -1 when
    * the chunk ends before it. A multibulk line ends with "\r" and whatever byte follows; an inline
    * one with "\n".
    */
   private takeLine(chunk: Uint8Array, start: number, end: number): number {
     const multibulk = this.state !== INLINE;
-    // Redis never sees the end of a request's first line behind a zero byte.
+    // Redis never sees the end of a request's first line after a zero byte.
     const isFirst = this.state !== BULK_LINE;
     const wasCut =
       multibulk &&

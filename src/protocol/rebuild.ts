@@ -96,7 +96,7 @@ export class Rebuilder {
     return reader;
   }
 
-  /** Moves behind what the reader has read, unless it ran out of bytes. */
+  /** Moves after what the reader has read, unless it ran out of bytes. */
   private took(): boolean {
     const { at, problem } = this.reader;
     assert(problem === "none" || problem === "short", "saved keys cannot be read");
@@ -140,7 +140,7 @@ export class Rebuilder {
     return this.commands;
   }
 
-  /** Begins a command that has `more` words behind the key. */
+  /** Begins a command that has `more` words after the key. */
   private aboutKey(name: string, more: number): RequestText {
     this.begin(name, 2 + more).word(this.key, 0, this.key.length);
     return this.commands;

@@ -120,7 +120,7 @@ export class Reply {
   /**
    * Forgets what was written. The handler goes on, and short pieces are written over one another:
    * nothing may be thrown here, since a lock is held. The reply counts as a long one from then on,
-   * so that nothing is run behind the command.
+   * so that nothing is run after the command.
    */
   private overflow(): number {
     this.truncate(0);
@@ -253,7 +253,7 @@ export class Reply {
     this.endLine(this.bulkHead(at, n) + n);
   }
 
-  /** Writes what is in front of `n` bytes, up to 256 of them. Returns the position behind it. */
+  /** Writes what is in front of `n` bytes, up to 256 of them. Returns the position after it. */
   private bulkHead(at: number, n: number): number {
     if (n > 99) {
       this.buffer[at] = DOLLAR;
@@ -452,7 +452,7 @@ function makeBuffer(bytes: number): ArrayBuffer | null {
   }
 }
 
-/** Writes a safe integer in decimal. Returns the index behind it. */
+/** Writes a safe integer in decimal. Returns the index after it. */
 function decimal(b: Uint8Array, at: number, n: number): number {
   let value = n;
   let start = at;

@@ -19,7 +19,7 @@ export const FAST_ARGS_MAX = 64;
 export const SCANNED_ARGS_MAX = 999;
 
 /**
- * Reads one request from `start`. Returns the index behind it and sets `args`, or ODD.
+ * Reads one request from `start`. Returns the index after it and sets `args`, or ODD.
  * `args.buffer` is the caller's business.
  */
 export function scan(

@@ -43,7 +43,7 @@ const NEWLINE = 10;
 /** The most that `counted` and a comma add to a name. */
 const COUNT_BYTES = 12;
 
-/** Bytes behind their length: the form of names in subkey events. */
+/** Bytes after their length: the form of names in subkey events. */
 function counted(bytes: Uint8Array): string {
   return `${bytes.length}:${latin1(bytes, 0, bytes.length)}`;
 }

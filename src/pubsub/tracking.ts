@@ -4,7 +4,7 @@
  * and a thread that changes keys mails their names to those, once a turn and before its replies.
  *
  * A read is remembered before it runs, and mail is taken between turns. So the message about a
- * change that came in between goes out behind the reply, and no client keeps an old value.
+ * change that came in between goes out after the reply, and no client keeps an old value.
  */
 import type { Args } from "../base/args.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";

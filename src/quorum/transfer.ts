@@ -69,7 +69,7 @@ export class Transfer {
   private resignedMs = 0;
   /** What the target must have for the next step; null while the data is being asked. */
   private goal: Position | null = null;
-  /** See `Holding.confirmed`. Writes behind it would cost their clients the connection. */
+  /** See `Holding.confirmed`. Writes after it would cost their clients the connection. */
   private confirmed = 0;
   private resignation: GroupMessage | null = null;
   private cancelPoll: () => void = () => {};

@@ -1,5 +1,5 @@
 /**
- * Behind each entry of a listpack is its size, 7 bits a byte. Where all those bits are set (texts
+ * After each entry of a listpack is its size, 7 bits a byte. Where all those bits are set (texts
  * of 16,378 or 2,097,146 bytes), Redis 7.0 puts a zero byte in front, as we do in memory. Redis 8.8
  * and Valkey 9.1 do not, and neither kind of server reads the other's form.
  */
@@ -15,7 +15,7 @@ export function isDisputedText(length: number): boolean {
   return DISPUTED_SIZES.includes(LONG_TEXT_HEAD_BYTES + length);
 }
 
-/** Of the entry at `at`, without the size behind it; NaN if no entry begins so. */
+/** Of the entry at `at`, without the size after it; NaN if no entry begins so. */
 function sizeAt(pack: Uint8Array, at: number): number {
   const first = pack[at]!;
   if (first < 0x80) return 1;

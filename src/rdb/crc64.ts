@@ -50,7 +50,7 @@ function makeTable(): Int32Array {
 /** Shorter ranges are not worth a view. */
 const VIEWED_BYTES_MIN = 64;
 /**
- * If the first call of `addWords` is long, V8 compiles its loop before it has seen the code behind
+ * If the first call of `addWords` is long, V8 compiles its loop before it has seen the code after
  * it, and leaves that compiled code at the end of every later call.
  */
 const BLOCK_BYTES = 1024;
@@ -146,7 +146,7 @@ export function undoCrc64(state: Crc64, byte: number): void {
   state.lo = (lo << 8) | (index ^ byte);
 }
 
-/** Writes the sum as files hold it: eight bytes, little-endian. Returns the offset behind it. */
+/** Writes the sum as files hold it: eight bytes, little-endian. Returns the offset after it. */
 export function writeCrc64(state: Crc64, buf: Uint8Array, at: number): number {
   for (let i = 0; i < 4; i++) {
     buf[at + i] = state.lo >>> (8 * i);

@@ -100,7 +100,7 @@ function endOfMatch(from: DataView, start: number, end: number, distance: number
   return at;
 }
 
-/** Returns the offset behind what it wrote, 0 if it does not fit. */
+/** Returns the offset after what it wrote, 0 if it does not fit. */
 function putLiterals(
   from: DataView,
   start: number,
@@ -159,7 +159,7 @@ export function lzfLength(from: Uint8Array, start: number, end: number): number 
   return length;
 }
 
-/** Writes the text of a stream that `lzfLength` found valid. Returns the offset behind it. */
+/** Writes the text of a stream that `lzfLength` found valid. Returns the offset after it. */
 export function lzfDecompress(
   from: DataView,
   start: number,

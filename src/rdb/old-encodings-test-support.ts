@@ -56,7 +56,7 @@ export function ziplist(values: readonly string[]): Buffer {
   return Buffer.concat([...parts, Buffer.from([0xff])]);
 }
 
-/** A zipmap of keys and values, with `unusedOf` bytes behind each value. */
+/** A zipmap of keys and values, with `unusedOf` bytes after each value. */
 export function zipmap(
   pairs: readonly (readonly [string, string])[],
   unusedOf: () => number = () => 0,

@@ -5,7 +5,7 @@
  *             an entry: size of the one before (1 byte, or 0xfe and u32), code, value
  *   zipmap    u8 count, then key and value by turns, 0xff
  *             a key: length (1 byte, or 0xfe and u32), text
- *             a value: length, u8 unused bytes behind it, text, unused bytes
+ *             a value: length, u8 unused bytes after it, text, unused bytes
  *
  * Codes of ziplist entries:
  *
@@ -97,7 +97,7 @@ export class OldElements implements ViewedRange {
     return !this.isValue && (pairs >= ZIPMAP_UNCOUNTED || 2 * pairs === this.count);
   }
 
-  /** Goes to the next element; false behind the last one. */
+  /** Goes to the next element; false after the last one. */
   next(): boolean {
     return this.at < this.limit && this.step();
   }
@@ -106,7 +106,7 @@ export class OldElements implements ViewedRange {
     return this.format === "ziplist" ? this.stepZiplist() : this.stepZipmap();
   }
 
-  /** Reads a length of one or five bytes and goes behind it; -1 if there is none. */
+  /** Reads a length of one or five bytes and goes after it; -1 if there is none. */
   private length(): number {
     const first = this.input[this.at]!;
     if (first < LONG) {

@@ -4,7 +4,7 @@
  *
  *   "short"   The bytes end within the piece. Where more of them come, `open` those from the last
  *             place on that was good (see `at`) once they are there. In a payload there are no more.
- *   "bad"     No bytes behind these would help.
+ *   "bad"     No bytes after these would help.
  *   "full"    There is no memory for a string that was compressed.
  */
 
@@ -72,7 +72,7 @@ export class RdbReader implements ViewedRange {
     this.problem = "none";
   }
 
-  /** Goes back to an earlier place, and forgets a problem behind it. */
+  /** Goes back to an earlier place, and forgets a problem after it. */
   rewind(to: number): void {
     this.at = to;
     this.problem = "none";

@@ -130,13 +130,13 @@ test("any bytes are read within their bounds", () => {
     if (start < end && random.chance(0.5)) {
       buffer[start] = random.pick([0xc0, 0xc1, 0xc2, 0xc3, 0x80, 0x81, 5, 0x40]);
     }
-    const behind = readRdbString(buffer, start, end, found);
+    const after = readRdbString(buffer, start, end, found);
     read.c++;
-    if (behind < 0) continue;
+    if (after < 0) continue;
     read.valid++;
-    assert.ok(behind > start && behind <= end, seedText(seed));
+    assert.ok(after > start && after <= end, seedText(seed));
     if (found.form === "integer") continue;
-    assert.ok(found.start > start && found.end === behind, seedText(seed));
+    assert.ok(found.start > start && found.end === after, seedText(seed));
   }
   assert.ok(read.valid > 1000);
 });

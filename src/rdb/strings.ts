@@ -47,7 +47,7 @@ export function newRdbString(): RdbString {
   return { form: "plain", start: 0, end: 0, length: 0, value: 0 };
 }
 
-/** Returns the offset behind what it wrote. */
+/** Returns the offset after what it wrote. */
 export function writeRdbLength(to: Uint8Array, at: number, length: number): number {
   if (length < 64) {
     to[at] = length;
@@ -68,7 +68,7 @@ export function writeRdbLength(to: Uint8Array, at: number, length: number): numb
   return at + 1 + bytes;
 }
 
-/** The longest form of a length, for one of 64 bits. Returns the offset behind it. */
+/** The longest form of a length, for one of 64 bits. Returns the offset after it. */
 export function writeRdbUint64(to: Uint8Array, at: number, hi: number, lo: number): number {
   to[at] = LENGTH_64;
   for (let i = 0; i < 4; i++) {
@@ -84,7 +84,7 @@ export function rdbLengthBytes(length: number): number {
   return length < 2 ** 32 ? 5 : 9;
 }
 
-/** The integer form of a string that spells an int32. Returns the offset behind it. */
+/** The integer form of a string that spells an int32. Returns the offset after it. */
 export function writeRdbInteger(to: Uint8Array, at: number, value: number): number {
   const bytes = value === (value << 24) >> 24 ? 1 : value === (value << 16) >> 16 ? 2 : 4;
   to[at] = bytes === 1 ? INT8 : bytes === 2 ? INT16 : INT32;
@@ -92,7 +92,7 @@ export function writeRdbInteger(to: Uint8Array, at: number, value: number): numb
   return at + 1 + bytes;
 }
 
-/** The header of a compressed string. Returns the offset behind it. */
+/** The header of a compressed string. Returns the offset after it. */
 export function writeRdbLzfHeader(
   to: Uint8Array,
   at: number,
@@ -105,11 +105,11 @@ export function writeRdbLzfHeader(
 
 /** What reading returns when the bytes end too early: with more of them it may go well. */
 export const RDB_SHORT = -2;
-/** What it returns when no bytes behind these could make them right. */
+/** What it returns when no bytes after these could make them right. */
 export const RDB_BAD = -1;
 
 /**
- * Reads the length at `from[at, end)` into `found.length`. Returns the offset behind it, RDB_SHORT
+ * Reads the length at `from[at, end)` into `found.length`. Returns the offset after it, RDB_SHORT
  * or RDB_BAD. As in Redis, the two high bits may both be set.
  */
 export function readRdbLength(from: Uint8Array, at: number, end: number, found: RdbString): number {
@@ -126,17 +126,17 @@ export function readRdbLength(from: Uint8Array, at: number, end: number, found: 
     return at + 2;
   }
   if (first !== LENGTH_32 && first !== LENGTH_64) return RDB_BAD;
-  const behind = at + (first === LENGTH_32 ? 5 : 9);
-  if (behind > end) return RDB_SHORT;
+  const after = at + (first === LENGTH_32 ? 5 : 9);
+  if (after > end) return RDB_SHORT;
   let length = 0;
-  for (let i = at + 1; i < behind; i++) length = length * 256 + from[i]!;
+  for (let i = at + 1; i < after; i++) length = length * 256 + from[i]!;
   found.length = length;
-  return behind;
+  return after;
 }
 
 /**
  * Reads the string at `from[at, end)` into `found`, its LZF stream checked. Returns the offset
- * behind it, RDB_SHORT or RDB_BAD.
+ * after it, RDB_SHORT or RDB_BAD.
  */
 export function readRdbString(from: Uint8Array, at: number, end: number, found: RdbString): number {
   if (at >= end) return RDB_SHORT;

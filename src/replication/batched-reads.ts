@@ -10,7 +10,7 @@
 const BATCH_MS = 4;
 /** About 5,000 short writes a second. */
 const DENSE_BYTES_PER_MS = 300;
-/** A read of this size is a batch already, and may have more behind it. */
+/** A read of this size is a batch already, and may have more after it. */
 const LARGE_READ_BYTES = 16384;
 /** Batching begins after this much in small reads: more than `SocketDrain` takes for a backlog. */
 const LEAD_BYTES = 32768;

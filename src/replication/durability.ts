@@ -8,7 +8,7 @@ import type { ThreadContext } from "../server/context.ts";
 import { LOG_FAILS, NO_REPLICAS, SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
 
 export type DurabilityHost = {
-  /** Calls back with the offset behind all finished writes. */
+  /** Calls back with the offset after all finished writes. */
   findOffset(found: (offset: number) => void): void;
   syncLog(done: Done): void;
   /** Asks the replicas for their offsets. */

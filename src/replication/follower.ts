@@ -443,7 +443,7 @@ export class Follower implements UpstreamHost {
   }
 
   snapshot(): void {
-    // Behind what was read already the primary keeps the stream.
+    // After what was read already the primary keeps the stream.
     this.upstream!.pause(true);
     this.parts.context.replicationStatus.set("loads_snapshot", 1);
     this.loader!.received();

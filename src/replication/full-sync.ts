@@ -159,7 +159,7 @@ export class FullSync {
       transfer.sendTo(replicas);
     };
     const done = (problem: string | null): void => {
-      // The stream waits for an acknowledgement: right behind the mark it would hide the mark.
+      // The stream waits for an acknowledgement: right after the mark it would hide the mark.
       for (const replica of this.end(problem)) {
         replica.say(mark);
         this.host.synced(replica);
@@ -193,7 +193,7 @@ export class FullSync {
       path,
       isBase: false,
       begun: (to) => this.split(to, () => {}),
-      // The same way as in `split`, so that the file comes behind the offset.
+      // The same way as in `split`, so that the file comes after the offset.
       done: (problem) => journal.mark(() => soon(() => saved(problem))),
     });
   }

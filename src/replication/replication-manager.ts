@@ -474,7 +474,7 @@ export class ReplicationManager {
     return this.persistence.journals.of("replication");
   }
 
-  /** Calls back with the offset behind all that was changed until now. */
+  /** Calls back with the offset after all that was changed until now. */
   findOffset(found: (offset: number) => void): void {
     this.persistence.journals.findOffset(found);
   }

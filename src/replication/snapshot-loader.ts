@@ -24,7 +24,7 @@ import { ReceivedFile } from "./received-file.ts";
 export type LoadHost = {
   /** The old data is about to go. */
   emptied(): void;
-  /** With the database that the stream behind the snapshot begins in. Not called after `stop`. */
+  /** With the database that the stream after the snapshot begins in. Not called after `stop`. */
   done(error: string | null, database: number): void;
 };
 
@@ -43,7 +43,7 @@ export class SnapshotLoader {
   private database = 0;
   private isStopped = false;
   private hasEmptied = false;
-  /** The last key is loaded, and the mark behind it has not come yet. */
+  /** The last key is loaded, and the mark after it has not come yet. */
   private awaitsMark = false;
 
   /** `id` names the history that the snapshot is of. */

@@ -29,7 +29,7 @@ export class SnapshotReceiver {
   private isPaused = false;
   private state: "open" | "complete" | "over" = "open";
 
-  /** `head` is what stands behind the "$". */
+  /** `head` is what stands after the "$". */
   constructor(head: string, file: OutputFile, host: ReceiverHost) {
     const mark = /^EOF:(.{40})$/.exec(head)?.[1];
     this.left = mark === undefined ? Number(head) : Number.POSITIVE_INFINITY;
@@ -43,7 +43,7 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Takes bytes `start..end`; returns the index behind the last one that belongs to the snapshot.
+   * Takes bytes `start..end`; returns the index after the last one that belongs to the snapshot.
    */
   take(bytes: Uint8Array, start: number, end: number): number {
     const piece = bytes.slice(start, Math.min(end, start + this.left));

@@ -183,7 +183,7 @@ export class StreamApplier {
   private rest(): void {
     const { replicationStatus: status } = this.parts.context;
     this.state = "idle";
-    // A read that ends within a command has more behind it.
+    // A read that ends within a command has more after it.
     if (this.logged > 0 && this.applier.isWhole)
       status.set("level_at", status.get("primary_heard_at"));
   }

@@ -13,7 +13,7 @@ import type { Topic } from "../server/threads/rpc.ts";
 export const FAIL_OVER: Topic<FailoverOrder | null, string | null> = { name: "fail-over" };
 
 export type SwitchoverHost = {
-  /** Calls back with the offset behind all finished writes. */
+  /** Calls back with the offset after all finished writes. */
   offset(found: (offset: number) => void): void;
   askAll(): void;
   follow(endpoint: Endpoint): void;

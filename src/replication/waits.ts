@@ -19,7 +19,7 @@ export type Demand = {
   readonly isWholeOnly?: true;
 };
 
-/** The offset behind all that was changed until now. */
+/** The offset after all that was changed until now. */
 export const OFFSET: Topic<null, number> = { name: "wait-offset" };
 
 type Waiter = {
@@ -125,7 +125,7 @@ export class Waits {
 export type WaitersHost = {
   /** Calls back with the offset after all changes so far. */
   offset(found: (offset: number) => void): void;
-  /** Within that call, the same offset without the PINGs and GETACKs behind the last change. */
+  /** Within that call, the same offset without the PINGs and GETACKs after the last change. */
   changedEnd(): number;
   askAll(): void;
   soon(run: () => void): void;

@@ -1,5 +1,5 @@
 /**
- * The words of `redis.call` as the arguments of a command. They lie one behind another in a buffer
+ * The words of `redis.call` as the arguments of a command. They lie one after another in a buffer
  * that serves every call of a thread.
  */
 
@@ -9,7 +9,7 @@ import { formatDouble } from "../base/double.ts";
 import type { LuaValue } from "../lua/table.ts";
 
 const INITIAL_BYTES = 1024;
-/** A larger buffer is given up behind the call that needed it. */
+/** A larger buffer is given up after the call that needed it. */
 const KEPT_BYTES: number = 64 * 1024;
 
 const NO_WORDS = "Please specify at least one argument for this redis lib call";

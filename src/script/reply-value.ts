@@ -74,7 +74,7 @@ class ReplyReader {
       case "=":
         return LuaTable.record(["verbatim_string", this.#verbatim(Number(line))]);
       case "|":
-        // Attributes are not for scripts: the reply is behind them.
+        // Attributes are not for scripts: the reply is after them.
         this.#list(2 * Number(line));
         return this.value();
       default:

@@ -140,7 +140,7 @@ export class TestClient {
   }
 }
 
-/** Owners with equal shares of the slots, on the ports behind the plain one. */
+/** Owners with equal shares of the slots, on the ports after the plain one. */
 function ownerNodes(owners: number): TopologyNode[] {
   return Array.from({ length: owners }, (_, index) => ({
     index,

@@ -3,7 +3,7 @@
  * shrinks at either end without moving what it has. Four words, then bytes:
  *
  *   u32 start       first byte of the entries, counted from that of the block
- *   u32 end         behind the last one
+ *   u32 end         after the last one
  *   u32 count       of the entries
  *   u32 capacity    bytes of the block; 0 if it is closed
  *   room, entries, room
@@ -65,7 +65,7 @@ export class EndBlocks {
     return ((block & UNIT_MASK) << 3) + this.word(block, START);
   }
 
-  /** Position behind the last entry. */
+  /** Position after the last entry. */
   end(block: number): number {
     return ((block & UNIT_MASK) << 3) + this.word(block, END);
   }
@@ -140,10 +140,10 @@ export class EndBlocks {
     const front = at - (w << 2) - start;
     const tail = end - start - front - removed;
     const growth = inserted - removed;
-    const fitsBehind = end + growth <= m[w + CAPACITY]!;
+    const fitsAfter = end + growth <= m[w + CAPACITY]!;
     // The shorter side moves, so that nothing does at an end.
-    const movesFront = front < tail || (front === tail && !fitsBehind);
-    if (movesFront ? start - growth < HEADER_BYTES : !fitsBehind) {
+    const movesFront = front < tail || (front === tail && !fitsAfter);
+    if (movesFront ? start - growth < HEADER_BYTES : !fitsAfter) {
       return this.enlarge(shard, block, front, removed, inserted, change, movesFront);
     }
     if (movesFront) {
@@ -202,7 +202,7 @@ export class EndBlocks {
   }
 
   /**
-   * Copies the entries to a new block of at least `size` bytes, with a gap behind the first `front`
+   * Copies the entries to a new block of at least `size` bytes, with a gap after the first `front`
    * bytes. At least half of the room is on the side that grows.
    */
   private layOut(
@@ -224,9 +224,9 @@ export class EndBlocks {
     const tail = end - start - front - removed;
     const bytes = front + inserted + tail;
     const half = (capacity - HEADER_BYTES - bytes) >>> 1;
-    const behind = this.word(block, CAPACITY) - end;
+    const after = this.word(block, CAPACITY) - end;
     const first = growsLeft
-      ? capacity - bytes - Math.min(behind, half)
+      ? capacity - bytes - Math.min(after, half)
       : HEADER_BYTES + Math.min(start - HEADER_BYTES, half);
     this.write(to, first, first + bytes, this.count(block) + change, capacity);
     const from = this.start(block);
@@ -265,7 +265,7 @@ export class EndBlocks {
     return right;
   }
 
-  /** Forgets what is behind a position, or takes it back: its bytes are still there. */
+  /** Forgets what is after a position, or takes it back: its bytes are still there. */
   cut(block: number, end: number, count: number): void {
     const m = this.i32[block >>> CHUNK_SHIFT]!;
     const w = (block & UNIT_MASK) << 1;

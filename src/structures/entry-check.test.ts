@@ -55,7 +55,7 @@ test("entries that Redis takes and would not write are not canonical", () => {
     assert.equal(countEntries(u8, 0, u8.length), 1, name);
     assert.equal(areCanonical(u8, 0, u8.length), false, name);
   }
-  // A size behind the entry that steps back to it, but has a byte too many; our references.
+  // A size after the entry that steps back to it, but has a byte too many; our references.
   for (const bytes of ["830061000084", "f5010000000a00000009", "ff"]) {
     const u8 = hex(bytes);
     assert.equal(countEntries(u8, 0, u8.length), -1, bytes);

@@ -28,7 +28,7 @@ export function countEntries(u8: Uint8Array, start: number, end: number): number
   return count;
 }
 
-/** Position behind an entry; -1 if that is behind `end`, or the size behind the entry is wrong. */
+/** Position after an entry; -1 if that is behind `end`, or the size after the entry is wrong. */
 function soundEnd(u8: Uint8Array, at: number, end: number): number {
   if (u8[at]! > FIRST_MAX) return -1;
   let size = 0;

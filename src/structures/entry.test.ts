@@ -179,7 +179,7 @@ test("a reference is stepped over in both directions and gives back what it refe
   assert.throws(() => text.read(bytes, entry.view, 0), /block of its own/);
 });
 
-test("a search reads nothing behind its buffer", () => {
+test("a search reads nothing after its buffer", () => {
   const entry = new Entry();
   encode(entry, "a".repeat(300));
   const wanted = new Entry();

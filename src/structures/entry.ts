@@ -10,7 +10,7 @@
  *   0xf1 ... 0xf4, value            integer of 2, 3, 4 or 8 bytes
  *   0xf5, u32 pointer, u32 length   text over 64 KiB in a block of its own; Redis has no such code
  *
- * and behind it the size of all that, so that a walk can go back: 7 bits a byte, high bits first,
+ * and after it the size of all that, so that a walk can go back: 7 bits a byte, high bits first,
  * and the top bit set in all bytes except the first.
  *
  * Text that spells an int64 is always an integer, in the shortest form. So two elements are equal
@@ -55,7 +55,7 @@ SIZE[INTEGER_32] = 6;
 SIZE[INTEGER_64] = 10;
 SIZE[REFERENCE] = REFERENCE_BYTES;
 
-/** Position behind the entry at `at`. */
+/** Position after the entry at `at`. */
 export function entryEnd(u8: Uint8Array, at: number): number {
   const size = SIZE[u8[at]!]!;
   return at + (size !== 0 ? size : longSize(u8, at));
@@ -79,7 +79,7 @@ export function entryBefore(u8: Uint8Array, end: number): number {
 }
 
 /**
- * Bytes that a size takes behind an entry. As in Redis 16,383 has three, though two would do, and
+ * Bytes that a size takes after an entry. As in Redis 16,383 has three, though two would do, and
  * so on.
  */
 function sizeBytes(size: number): number {
@@ -130,7 +130,7 @@ function int32At(u8: Uint8Array, at: number): number {
   return u8[at]! | (u8[at + 1]! << 8) | (u8[at + 2]! << 16) | (u8[at + 3]! << 24);
 }
 
-/** Bytes of a text of up to 63 bytes, which begins behind the entry's first byte; else -1. */
+/** Bytes of a text of up to 63 bytes, which begins after the entry's first byte; else -1. */
 export function shortTextLength(u8: Uint8Array, at: number): number {
   const first = u8[at]!;
   return (first & 0xc0) === TEXT_6 ? first & 63 : -1;
@@ -195,7 +195,7 @@ function integerCode(hi: number, lo: number): number {
   return value === (value << 8) >> 8 ? INTEGER_24 : INTEGER_32;
 }
 
-/** Writes the entry for a text of up to 64 KiB. Returns the position behind it. */
+/** Writes the entry for a text of up to 64 KiB. Returns the position after it. */
 export function writeEntry(
   to: Uint8Array,
   toView: DataView,
@@ -226,7 +226,7 @@ export function longEntryBytes(length: number): number {
 
 /**
  * Writes an entry for a text from 64 bytes on, of any length: as Redis has it, and as we have those
- * of up to 64 KiB. Returns the position behind it.
+ * of up to 64 KiB. Returns the position after it.
  */
 export function writeText(
   to: Uint8Array,
@@ -250,7 +250,7 @@ export function writeText(
   return writeSize(to, text + length, text + length - at);
 }
 
-/** Writes the entry for an integer. Returns the position behind it. */
+/** Writes the entry for an integer. Returns the position after it. */
 export function writeIntegerEntry(to: Uint8Array, at: number, hi: number, lo: number): number {
   const code = integerCode(hi, lo);
   const size = SIZE[code]! - 1;
@@ -271,7 +271,7 @@ export function writeIntegerEntry(to: Uint8Array, at: number, hi: number, lo: nu
   return at + size + 1;
 }
 
-/** Writes an entry whose text is in a block of its own. Returns the position behind it. */
+/** Writes an entry whose text is in a block of its own. Returns the position after it. */
 export function writeReference(
   to: Uint8Array,
   at: number,
@@ -315,7 +315,7 @@ export class Entry {
     copyBytes(this.bytes, this.view, 0, u8, view, at, this.length);
   }
 
-  /** Returns the position behind what it wrote. */
+  /** Returns the position after what it wrote. */
   write(to: Uint8Array, toView: DataView, at: number): number {
     copyBytes(to, toView, at, this.bytes, this.view, 0, this.length);
     return at + this.length;

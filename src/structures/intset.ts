@@ -78,7 +78,7 @@ export function findInt(
   return -1 - low;
 }
 
-/** Rewrites integers in place with a greater width; there is room behind them. */
+/** Rewrites integers in place with a greater width; there is room after them. */
 export function widenInts(
   view: DataView,
   start: number,

@@ -227,7 +227,7 @@ export class TreeNodes {
     return true;
   }
 
-  /** Puts an entry behind the place. Returns the root, 0 when memory is out. */
+  /** Puts an entry after the place. Returns the root, 0 when memory is out. */
   insert(shard: number, path: TreePath, key: number, item: number, total: number): number {
     if (path.leaf === 0) {
       const root = this.make(shard, 0);
@@ -247,7 +247,7 @@ export class TreeNodes {
         this.open(node, index, key, item, total, child);
         return nodes[0]!;
       }
-      // The new node stands behind this one, in the node above.
+      // The new node stands after this one, in the node above.
       const right = this.spares[depth - u]!;
       this.split(node, right, this.splitIndex(path, u, index), index, key, item, total, child);
       key = this.key(right, 0);
@@ -323,13 +323,13 @@ export class TreeNodes {
     return this.lower(shard, nodes[0]!);
   }
 
-  /** Joins the child at an index with the one behind or in front of it, if they have room. */
+  /** Joins the child at an index with the one after or in front of it, if they have room. */
   private joinNeighbour(shard: number, node: number, index: number): boolean {
     if (this.count(this.child(node, index)) > JOINED_MAX >> 1) return false;
     return this.join(shard, node, index) || this.join(shard, node, index - 1);
   }
 
-  /** Joins the children at an index and behind it; false if there are none or they are too full. */
+  /** Joins the children at an index and after it; false if there are none or they are too full. */
   private join(shard: number, node: number, index: number): boolean {
     if (index < 0 || index + 1 >= this.count(node)) return false;
     const left = this.child(node, index);

@@ -14,7 +14,7 @@ import {
   unitsUsed,
 } from "../memory/heap-test-support.ts";
 import type { PoolHost } from "../memory/pool.ts";
-import { BEFORE, BEHIND, OrderTree, PROBE } from "./order-tree.ts";
+import { AFTER, BEFORE, OrderTree, PROBE } from "./order-tree.ts";
 import { checkTree } from "./order-tree-test-model.ts";
 
 function newHeap(): RefusingHeap {
@@ -37,7 +37,7 @@ class OrderedModel {
   constructor() {
     this.tree = new OrderTree(this.heap, (item, other) => {
       assert.notEqual(item, BEFORE);
-      assert.notEqual(item, BEHIND);
+      assert.notEqual(item, AFTER);
       return mirrored(item === PROBE ? this.probe : item) - mirrored(other);
     });
   }
@@ -51,7 +51,7 @@ class OrderedModel {
       const there = this.pairs[middle]!;
       const isReached =
         there.key < key ||
-        (there.key === key && item !== BEFORE && (item === BEHIND || isUpTo(there.item, item)));
+        (there.key === key && item !== BEFORE && (item === AFTER || isUpTo(there.item, item)));
       if (isReached) low = middle + 1;
       else high = middle;
     }
@@ -113,7 +113,7 @@ class OrderedModel {
   search(random: Random, key: number, wanted: number): void {
     const { tree, pairs, root } = this;
     this.probe = wanted;
-    const item = random.pick([wanted, PROBE, BEFORE, BEHIND]);
+    const item = random.pick([wanted, PROBE, BEFORE, AFTER]);
     const rank = this.rankOf(key, item === PROBE ? wanted : item) - 1;
     assert.equal(tree.find(root, key, item), pairs[rank]?.item ?? 0);
     assert.equal(tree.rank(), rank);
@@ -255,7 +255,7 @@ test("a tree without an order does what an array of weights does", () => {
         const index = go();
         if (index < 0 || list.length < size === random.chance(0.9)) {
           const added = { item: ++last, weight: 1 + random.below(100) };
-          const after = tree.insertBehind(0, root, added.item, added.weight);
+          const after = tree.insertAfter(0, root, added.item, added.weight);
           if (after === 0) continue;
           root = after;
           list.splice(index + 1, 0, added);

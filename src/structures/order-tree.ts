@@ -29,11 +29,11 @@ import { TreeNodes, TreePath } from "./order-tree-shape.ts";
 export const PROBE = 0;
 /** In front of all items that have the key. */
 export const BEFORE: number = 1 << CHUNK_SHIFT;
-/** Behind all items that have the key. */
-export const BEHIND: number = 2 << CHUNK_SHIFT;
+/** After all items that have the key. */
+export const AFTER: number = 2 << CHUNK_SHIFT;
 
 /**
- * Negative, 0 or positive as `item` belongs in front of `other`, is the same or belongs behind it;
+ * Negative, 0 or positive as `item` belongs in front of `other`, is the same or belongs after it;
  * both have the same key. For an `item` of PROBE, whoever searches has said elsewhere what to
  * compare with.
  */
@@ -94,9 +94,9 @@ export class OrderTree {
     return low - 1;
   }
 
-  /** True if `item` is `other` or behind it; both have the same key. */
+  /** True if `item` is `other` or after it; both have the same key. */
   private isReached(item: number, other: number): boolean {
-    if (item === other || item === BEHIND) return true;
+    if (item === other || item === AFTER) return true;
     return item !== BEFORE && this.order!(item, other) >= 0;
   }
 
@@ -251,11 +251,11 @@ export class OrderTree {
   }
 
   /**
-   * Puts an item into a tree without an order, behind the place. Returns the root; 0 when memory is
+   * Puts an item into a tree without an order, after the place. Returns the root; 0 when memory is
    * out, and nothing has changed.
    */
-  insertBehind(shard: number, root: number, item: number, weight: number): number {
-    assert(this.order === null, "insertBehind: the tree has an order");
+  insertAfter(shard: number, root: number, item: number, weight: number): number {
+    assert(this.order === null, "insertAfter: the tree has an order");
     if (root === 0) this.path.leaf = 0;
     else this.assertIn(root);
     return this.insertHere(shard, 0, item, weight);

@@ -1,6 +1,6 @@
 /**
  * A record: one key of a database with its value, or one element of a large value, in one block.
- * Byte layout, unaligned behind the header, little-endian:
+ * Byte layout, unaligned after the header, little-endian:
  *
  *   0   u8   kind: low 5 bits type and encoding, then the flags expiry, long, age
  *   1   u8   key length          (short form)

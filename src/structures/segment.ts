@@ -34,7 +34,7 @@ export const FULL_AT: Int32Array = new Int32Array(
   CAPACITIES.map((n) => (n <= DENSE_MAX ? n : Math.floor(n * (n <= TIGHT_MAX ? 0.91 : 0.8)))),
 );
 const SEGMENT_UNITS = new Int32Array(CAPACITIES.map((n) => (8 + 5 * n + 7) >>> 3));
-/** A segment of the last code has room for this word behind its tags. */
+/** A segment of the last code has room for this word after its tags. */
 export const OVERFLOW_WORD = 680;
 SEGMENT_UNITS[LAST_CODE] = 341;
 /** Most entries of one segment. */

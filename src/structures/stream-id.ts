@@ -121,7 +121,7 @@ export class StreamId {
     return true;
   }
 
-  /** Writes the text and returns the offset behind it: at most ID_CHARS_MAX bytes. */
+  /** Writes the text and returns the offset after it: at most ID_CHARS_MAX bytes. */
   format(to: Uint8Array, at: number): number {
     const end = formatUint64(this.msHi, this.msLo, to, at);
     to[end] = MINUS;

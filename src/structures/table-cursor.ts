@@ -13,9 +13,9 @@ const LISTED_MAX = 512;
 export class TableCursor {
   private segments: Segments | null = null;
   private root = 0;
-  /** The segment that comes next, 0 behind the last one. */
+  /** The segment that comes next, 0 after the last one. */
   private segment = 0;
-  /** Of the directory: the place behind those that point to that segment or its chain. */
+  /** Of the directory: the place after those that point to that segment or its chain. */
   private place = 0;
   /** Records of the segment before, and how many of them were not given yet. */
   private readonly records: Int32Array = new Int32Array(LISTED_MAX);

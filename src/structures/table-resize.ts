@@ -76,7 +76,7 @@ function replaceSegment(segments: Segments, place: TablePlace, from: number, to:
   }
 }
 
-/** Makes `next` the segment behind this one, or none for 0. */
+/** Makes `next` the segment after this one, or none for 0. */
 function setNext(segments: Segments, segment: number, next: number): void {
   const m = segments.heap.i32[segment >>> CHUNK_SHIFT]!;
   const at = (segment & UNIT_MASK) << 1;

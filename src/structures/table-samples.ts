@@ -124,7 +124,7 @@ export function drawExpiring(
  * on, and returns how many: those that lie side by side in one segment, from a random place on, all
  * of them or only those that expire. Fewer are found only where the segment has no more. This costs
  * little more than one record does, and is for whoever does not need exactly equal chances: a
- * record behind empty places is drawn more often.
+ * record after empty places is drawn more often.
  */
 export function randomRun(
   table: Table,

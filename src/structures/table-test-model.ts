@@ -73,7 +73,7 @@ export class TableModel {
   }
 
   find(key: string): number {
-    // Bytes before and behind, so that a wrong start or length shows.
+    // Bytes before and after, so that a wrong start or length shows.
     const bytes = latin1Bytes(`<<${key}>>`);
     const view = new DataView(bytes.buffer, bytes.byteOffset);
     const end = 2 + key.length;
@@ -178,7 +178,7 @@ export class TableModel {
       assert(!met.has(p), "a cursor meets a record twice");
       met.add(p);
     }
-    assert(cursor.step() === 0, "a cursor goes on behind the end");
+    assert(cursor.step() === 0, "a cursor goes on after the end");
     assert(met.size === this.entries.size, `a cursor met ${met.size} of ${this.entries.size}`);
   }
 

@@ -9,7 +9,7 @@ import { keySlot } from "../base/crc16.ts";
 import { type TestClient, TestServer } from "../server/test-server.ts";
 
 const OWNERS = 4;
-/** Of owner 0; the others' are behind it. */
+/** Of owner 0; the others' are after it. */
 const FIRST_PORT = 6380;
 const KEYS: readonly string[] = Array.from({ length: 200 }, (_, i) => `key:${i}`);
 

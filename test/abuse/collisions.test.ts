@@ -19,7 +19,7 @@ const BATCH = 512;
 /** Chance makes two sets of random keys differ by less, and colliding ones by far more. */
 const APART_MAX = 0.1;
 
-/** Hash tags of 8 bytes, so that words of the keys behind them stay words. */
+/** Hash tags of 8 bytes, so that words of the keys after them stay words. */
 const PLACES: readonly (readonly [string, (n: number) => string])[] = [
   ["one slot", () => "{tagtag}"],
   ["a thousand slots", (n) => `{${String(n % 1000).padStart(6, "0")}}`],

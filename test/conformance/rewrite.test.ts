@@ -66,7 +66,7 @@ async function started(program: string, args: readonly string[], cwd: string) {
   return child;
 }
 
-/** The lines up to the signature, and those behind it in order. */
+/** The lines up to the signature, and those after it in order. */
 async function rewrittenBy(program: string, before: readonly string[]): Promise<string[][]> {
   const folder = temporaryFolder();
   const file = path.join(folder, "r.conf");

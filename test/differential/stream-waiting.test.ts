@@ -12,7 +12,7 @@ import { type Scene, testScenes } from "./scenes.ts";
 
 const SCENES: readonly Scene[] = [
   [
-    "what comes behind an ID",
+    "what comes after an ID",
     `3> XADD s 1-1 f v
      3< 1
      1> XREAD BLOCK 0 STREAMS s none $ 0

@@ -40,7 +40,7 @@ test("commands that limits.md lists as missing are missing", () => {
   const [, section = ""] = /## Not there yet\n(.*?)\n## /s.exec(source) ?? [];
   let named = 0;
   for (const [, group, missing = ""] of section.matchAll(/^\| ([^|]+) \| ([^|]+) \|$/gm)) {
-    // Behind a semicolon is what there is instead.
+    // After a semicolon is what there is instead.
     named += assertMissing(`docs/limits.md, ${group}`, missing.split(";")[0] ?? "");
   }
   assert.ok(named > 0, `only ${named} commands are named`);

@@ -1,7 +1,7 @@
 /**
  * Why a case that valkey-server passes does not pass here. `reasons.json` has two lists: `cases`
  * names a case of a unit, `errors` stands for all cases that end with a certain error. A case may
- * also be kept from running (`skip`), since it would stop the ones behind it.
+ * also be kept from running (`skip`), since it would stop the ones after it.
  *
  * Names that begin with `/` are regular expressions, as in the runner's own lists.
  */

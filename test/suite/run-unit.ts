@@ -2,7 +2,7 @@
  * Runs units of Valkey's suite with its own runner.
  *
  * A case that hangs ends the whole runner. It is run again without that case, which counts as
- * failed, so that the ones behind it are executed too.
+ * failed, so that the ones after it are executed too.
  */
 import { execFileSync, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";

@@ -25,7 +25,7 @@ class World {
   readonly client: TestClient;
   /** On another thread. */
   readonly other: TestClient;
-  /** Called before each copy and behind it, by the number of the copy. */
+  /** Called before each copy and after it, by the number of the copy. */
   before: (n: number) => void = () => {};
   after: (n: number) => void = () => {};
   copies = 0;

@@ -335,7 +335,7 @@ function extension(type: number, data: Uint8Array, more: Uint8Array = NOTHING): 
   return bytes;
 }
 
-/** The text that begins at `at`, without the zeros behind it. */
+/** The text that begins at `at`, without the zeros after it. */
 function text(bytes: Uint8Array, at: number, room: number): string {
   const limit = Math.min(at + room, bytes.length);
   let end = at;

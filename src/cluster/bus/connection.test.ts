@@ -78,7 +78,7 @@ test("messages come out whole, however they were cut", () => {
   });
 });
 
-test("what is no message closes the connection, and nothing is read behind it", () => {
+test("what is no message closes the connection, and nothing is read after it", () => {
   const link = new FakeLink();
   let [received, closed] = [0, 0];
   const connection = new BusConnection(link, false, 0, {

@@ -82,7 +82,7 @@ export class OpenVotes {
       !node.deniesLease && node.confirmedMs > Math.max(dueMs, nowMs - settings.nodeTimeoutMs / 2);
     if (!isDue || others.filter(vouches).length < Math.min(quorum, others.length))
       this.#unvouchedMs = nowMs;
-    // A voter that knows of a winner says so right behind its answer.
+    // A voter that knows of a winner says so right after its answer.
     if (nowMs - this.#unvouchedMs < CLUSTER_REJOIN_MS_MIN) return;
     this.#trustedMs = nowMs;
     host.log("notice", "A replica that may have been elected is silent: taking a new epoch");

@@ -14,7 +14,7 @@ export class SlotTable {
   /** Slots that have changed since `takeChanged`; a slot may be listed twice. */
   #changed: number[] = [];
   readonly #owners: (ClusterNode | null)[] = new Array(SLOTS).fill(null);
-  /** 1 where a slot has another owner than the one before it, and behind the last slot. */
+  /** 1 where a slot has another owner than the one before it, and after the last slot. */
   readonly #borders = new Uint8Array(SLOTS + 1).fill(1, SLOTS);
   /** Slots whose owner does not claim them any more. They stay its until another claims them. */
   readonly #abandoned = new Set<number>();

@@ -36,7 +36,7 @@ const repeated = new Int32Array(BLOCK_BYTES / 4);
 const sumBytes = new Uint8Array(sum.buffer);
 const nextBytes = new Uint8Array(next.buffer);
 
-/** Copies `bytes` bytes of the source in argument `i` from `at` on, with zeros behind its end. */
+/** Copies `bytes` bytes of the source in argument `i` from `at` on, with zeros after its end. */
 function load(
   db: Database,
   args: Args,

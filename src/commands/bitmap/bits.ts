@@ -167,8 +167,8 @@ export const BITPOS: CommandSpec = {
     }
     const at = from < to ? findBit(found, from, to, bit) : -1;
     // And so is what follows one, unless an end was given.
-    const isBehind = at < 0 && from < to && bit === 0 && !hasEnd;
-    reply.integer(isBehind ? to : at);
+    const isAfter = at < 0 && from < to && bit === 0 && !hasEnd;
+    reply.integer(isAfter ? to : at);
   },
 };
 

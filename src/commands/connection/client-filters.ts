@@ -28,7 +28,7 @@ const TYPES: readonly (readonly [name: string, kind: number])[] = [
   ["PUBSUB", CLASS_PUBSUB],
 ];
 
-/** Position of the first argument behind the two words of the command. */
+/** Position of the first argument after the two words of the command. */
 const REST = 2;
 
 type Test = (client: ClientRow) => boolean;

@@ -21,7 +21,7 @@ import type { CommandSpec } from "../spec.ts";
 import { type ClientFilter, filterOf, isMeant } from "./client-filters.ts";
 import { clientLine } from "./client-line.ts";
 
-/** Position of the first argument behind the two words of the command. */
+/** Position of the first argument after the two words of the command. */
 const REST = 2;
 
 /** Clients that are connected and that nobody has told to go, by ascending id. */

@@ -23,7 +23,7 @@ describe("CLIENT REPLY", () => {
     ["a wrong word too", ["CLIENT REPLY SKIP", "CLIENT REPLY bad", "PING"], "PONG"],
     ["SKIP and OFF", ["CLIENT REPLY SKIP", "CLIENT REPLY OFF", "PING", "CLIENT REPLY ON"], "OK"],
     ["OFF and SKIP", ["CLIENT REPLY OFF", "CLIENT REPLY SKIP", "PING", "CLIENT REPLY ON"], "OK"],
-    ["ON answers behind SKIP", ["CLIENT REPLY SKIP", "CLIENT REPLY ON", "PING"], "OK PONG"],
+    ["ON answers after SKIP", ["CLIENT REPLY SKIP", "CLIENT REPLY ON", "PING"], "OK PONG"],
     ["RESET ends OFF", ["CLIENT REPLY OFF", "RESET", "PING"], "RESET PONG"],
     ["RESET can be skipped", ["CLIENT REPLY SKIP", "RESET", "PING"], "PONG"],
   ];

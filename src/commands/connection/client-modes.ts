@@ -6,7 +6,7 @@ import { oneOf, token } from "../grammar.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 
-/** Position of the first argument behind the two words of the command. */
+/** Position of the first argument after the two words of the command. */
 const REST = 2;
 
 /** +OK for ON and OFF, told to `set`; a syntax error for anything else. */

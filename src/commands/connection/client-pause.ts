@@ -14,7 +14,7 @@ import { int, oneOf, opt, since, token } from "../grammar.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 
-/** Position of the first argument behind the two words of the command. */
+/** Position of the first argument after the two words of the command. */
 const REST = 2;
 
 /** How many milliseconds argument `i` is, 0 for none as Redis has it; or what is wrong. */

@@ -7,7 +7,7 @@ import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import type { ClientPlace, TrackingOptions } from "./host.ts";
 
-/** Position of the first argument behind the two words of the command. */
+/** Position of the first argument after the two words of the command. */
 const REST = 2;
 
 type Options = {

@@ -42,7 +42,7 @@ describe("what a client says about itself", () => {
     assert.equal(a.say("CLIENT GETNAME"), "$-1\r\n");
   });
 
-  test("what is behind a zero byte is neither looked at nor shown", () => {
+  test("what is after a zero byte is neither looked at nor shown", () => {
     const { a } = pair();
     a.say("CONFIG SET slowlog-log-slower-than 0");
     for (const [name, shown] of [

@@ -19,7 +19,7 @@ import {
   CLIENT_TRACKINGINFO,
 } from "./client-tracking.ts";
 
-/** Position of the first argument behind the two words of the command. */
+/** Position of the first argument after the two words of the command. */
 const REST = 2;
 
 const HELP: readonly string[] = [

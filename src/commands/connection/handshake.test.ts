@@ -114,7 +114,7 @@ describe("SELECT", () => {
   });
 });
 
-test("QUIT answers, then closes, and what came behind it is not run", () => {
+test("QUIT answers, then closes, and what came after it is not run", () => {
   const server = new TestServer();
   const client = server.connect();
   assert.equal(

@@ -10,7 +10,7 @@ const PIECE_BYTES_MAX = 65536;
 /** A piece has room for as many keys as it has of this length. */
 const KEY_BYTES = 16;
 
-/** Keys copied one behind another, and where each ends. */
+/** Keys copied one after another, and where each ends. */
 class Piece {
   readonly bytes: Uint8Array;
   readonly ends: Int32Array;

@@ -42,7 +42,7 @@ type Options = {
 /** A key on its way, with the version that was sent. Without a command it goes in pieces. */
 type Sent = { readonly args: Args; readonly version: number; readonly command: Uint8Array | null };
 
-/** The one key of argument 3 or, where that is empty, those behind KEYS. */
+/** The one key of argument 3 or, where that is empty, those after KEYS. */
 function findKeys(args: Args, base: number, out: KeyList): void {
   let first = base + KEY;
   let last = first;

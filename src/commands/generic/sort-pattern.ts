@@ -101,7 +101,7 @@ export class SortPattern {
     const { args, at, suffix } = this;
     const bytes = at + end - start + suffix.length;
     if (bytes > args.buffer.length) this.makeRoom(args.buffer.subarray(0, at), 2 * bytes);
-    const behind = copyText(args.buffer, at, source, start, end);
-    args.end[KEY] = copyText(args.buffer, behind, suffix, 0, suffix.length);
+    const after = copyText(args.buffer, at, source, start, end);
+    args.end[KEY] = copyText(args.buffer, after, suffix, 0, suffix.length);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Texts by number, copied one behind another: what SORT compares, answers with and stores. There is
+ * Texts by number, copied one after another: what SORT compares, answers with and stores. There is
  * room for 1 GiB and TEXTS_MAX of them.
  */
 import type { ViewedRange } from "../../base/byte-range.ts";
@@ -92,7 +92,7 @@ export class Texts implements ViewedRange {
   }
 }
 
-/** Copies `from[start, end)` to `to[at...]`. Returns the position behind it. */
+/** Copies `from[start, end)` to `to[at...]`. Returns the position after it. */
 export function copyText(
   to: Uint8Array,
   at: number,

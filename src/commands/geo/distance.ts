@@ -49,7 +49,7 @@ export function distance(
   return 2 * EARTH_RADIUS_METRES * Math.asin(Math.sqrt(a));
 }
 
-/** A distance in some unit, with four digits behind the point. */
+/** A distance in some unit, with four digits after the point. */
 export function replyDistance(length: number, reply: Reply): void {
   // The sum has no room for a fraction, and is rounded to even as C does it.
   const tenThousandths = length * 10_000 + 2 ** 52 - 2 ** 52;

@@ -21,7 +21,7 @@ const BAD_COUNT = "ERR COUNT must be > 0";
 const ANY_WITHOUT_COUNT = "ERR the ANY argument requires COUNT argument";
 
 export type SearchKind = {
-  /** What is behind the key: a place, a member, or options that say it. */
+  /** What is after the key: a place, a member, or options that say it. */
   from: "place" | "member" | "options";
   /** Argument with the source. */
   key: number;

@@ -134,7 +134,7 @@ function listOrReply(
   return options.end <= args.count || failed(reply, "ERR wrong number of arguments");
 }
 
-/** Reads the arguments of HEXPIRE behind the time into `options`; false if it has answered. */
+/** Reads the arguments of HEXPIRE after the time into `options`; false if it has answered. */
 export function expireOptionsOrReply(args: Args, reply: Reply): boolean {
   reset();
   let hasSeveral = false;

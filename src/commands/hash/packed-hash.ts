@@ -3,7 +3,7 @@
  * structures/record.ts.
  *
  * A field is named by its place: where the entry of its value begins in the value area. Its name
- * ends there, its time begins behind the value. The key is argument KEY of the request.
+ * ends there, its time begins after the value. The key is argument KEY of the request.
  *
  * What can run out of memory returns 0 and has changed nothing. The caller sees to it that a value
  * stays within SMALL_BYTES_MAX.
@@ -24,7 +24,7 @@ import {
 import { HASH_PACK, HASH_PACK_TIMED } from "../../structures/record.ts";
 
 export const KEY = 1;
-/** The first field's name is behind the number of fields. */
+/** The first field's name is after the number of fields. */
 export const FIRST_ENTRY = 2;
 
 const NO_TIME_BYTES = 2;
@@ -68,7 +68,7 @@ export function packedPlace(db: Database, p: number, at: number): number {
   return entryEnd(db.bytesOf(p), start + at) - start;
 }
 
-/** Offset behind the field at `place`. */
+/** Offset after the field at `place`. */
 export function packedEnd(db: Database, p: number, place: number): number {
   const u8 = db.bytesOf(p);
   const start = db.valueAt(p);
@@ -149,7 +149,7 @@ function writeEntry(db: Database, p: number, at: number, entry: Entry): void {
   entry.write(db.bytesOf(p), db.viewOf(p), db.valueAt(p) + at);
 }
 
-/** Writes a value, and behind it the time that was encoded last if fields have times. */
+/** Writes a value, and after it the time that was encoded last if fields have times. */
 function writeValue(db: Database, p: number, at: number, value: Entry): void {
   writeEntry(db, p, at, value);
   if (isTimed(db, p)) writeEntry(db, p, at + value.length, time);
@@ -274,8 +274,8 @@ export function setPackedTime(
  */
 function sortIn(db: Database, p: number, place: number, ms: number): void {
   const from = packedName(db, p, place);
-  const behind = packedEnd(db, p, place);
-  const length = behind - from;
+  const after = packedEnd(db, p, place);
+  const length = after - from;
   let to = db.valueLength(p);
   if (ms !== 0) {
     for (let at = FIRST_ENTRY; at < to; ) {
@@ -285,16 +285,16 @@ function sortIn(db: Database, p: number, place: number, ms: number): void {
       else at = packedEnd(db, p, other);
     }
   }
-  if (to === from || to === behind) return;
+  if (to === from || to === after) return;
   const u8 = db.bytesOf(p);
   const view = db.viewOf(p);
   const start = db.valueAt(p);
-  stage.set(u8.subarray(start + from, start + behind));
+  stage.set(u8.subarray(start + from, start + after));
   db.store.heap.work.copied(Math.abs(to - from));
   if (to < from) {
     moveBytes(u8, view, start + to + length, start + to, from - to);
   } else {
-    moveBytes(u8, view, start + from, start + behind, to - behind);
+    moveBytes(u8, view, start + from, start + after, to - after);
     to -= length;
   }
   copyLong(u8, start + to, stage, 0, length);

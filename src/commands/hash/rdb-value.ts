@@ -4,7 +4,7 @@
  *    4  count, then name and value by turns
  *    9  a zipmap of them                   13  a ziplist                    16  a listpack
  *   24  i64 earliest time, count, then time, name and value by turns. A time is 0 for none, else 1
- *       more than the milliseconds behind the earliest one
+ *       more than the milliseconds after the earliest one
  *   25  i64 earliest time, a listpack of name, value and time by turns
  *   22, 23  the same as 24 and 25 in previews of Redis 7.4: without the earliest time, times as
  *       unix milliseconds

@@ -12,7 +12,7 @@ const M_LOW = 0x5bd1e995;
 const R = 47 - 32;
 export const REGISTERS: number = 1 << 14;
 const REGISTER_BITS = 14;
-/** Bits of the hash behind those that name the register. */
+/** Bits of the hash after those that name the register. */
 export const Q = 50;
 
 /** The hash of the last element. */
@@ -59,7 +59,7 @@ export function place(view: DataView, start: number, end: number): void {
   const low = hashed[0]!;
   const high = hashed[1]!;
   placed.register = low & (REGISTERS - 1);
-  // The other 50 bits, with a one behind them.
+  // The other 50 bits, with a one after them.
   const restLow = (low >>> REGISTER_BITS) | (high << (32 - REGISTER_BITS));
   const restHigh = (high >>> REGISTER_BITS) | (1 << (Q - 32));
   placed.value = 1 + (restLow === 0 ? 32 + trailingZeros(restHigh) : trailingZeros(restLow));

@@ -21,14 +21,14 @@ import { COUNT_BYTES, entry, listLength, openRun, seek, writeToPack } from "./va
 /** Most bytes of entries in a small list. */
 export const PACK_BYTES_MAX = 512;
 
-/** Index of a new element that comes behind all others. */
-export const BEHIND_ALL = 0xffffffff;
+/** Index of a new element that comes after all others. */
+export const AFTER_ALL = 0xffffffff;
 /** In place of the first argument to add: the one element that `entry` has. */
 export const TAKEN = 0;
 
 /**
  * Adds arguments `from` to `to` (excluded) to the list of key `i`, each in front of the element that
- * has this index then: several ones at 0 or BEHIND_ALL only. `p` is what `find` just returned; 0
+ * has this index then: several ones at 0 or AFTER_ALL only. `p` is what `find` just returned; 0
  * makes a list. Returns its length, or 0 when memory is out.
  */
 export function addElements(
@@ -276,7 +276,7 @@ export function rotate(db: Database, args: Args, i: number, p: number, fromLeft:
     const { heap } = db.store;
     const slot = args.slot[i]!;
     const before = heap.balance;
-    const isDone = insertEntry(db, db.store.shardOf(slot), head, fromLeft ? BEHIND_ALL : 0);
+    const isDone = insertEntry(db, db.store.shardOf(slot), head, fromLeft ? AFTER_ALL : 0);
     db.settle(slot, head, before);
     if (!isDone) return false;
     passTaken(db, args, i, p, fromLeft);

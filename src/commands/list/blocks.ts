@@ -65,9 +65,9 @@ export function openAt(db: Database, head: number, index: number): void {
     openBlock(db, head, m[at + FIRST]!, 0);
     return;
   }
-  const behind = m[at + V_COUNT]! - endBlocks.count(m[at + LAST]!);
-  if (index >= behind) {
-    openBlock(db, head, m[at + LAST]!, behind);
+  const after = m[at + V_COUNT]! - endBlocks.count(m[at + LAST]!);
+  if (index >= after) {
+    openBlock(db, head, m[at + LAST]!, after);
     return;
   }
   const within = blockTree.seek(m[at + TREE]!, index - front);
@@ -139,19 +139,19 @@ function dropOpen(db: Database, shard: number, head: number): void {
   heap.free(shard, block);
 }
 
-/** Puts a block behind the open one. False when memory is out, with nothing changed. */
-function linkBehind(db: Database, shard: number, head: number, added: number): boolean {
+/** Puts a block after the open one. False when memory is out, with nothing changed. */
+function linkAfter(db: Database, shard: number, head: number, added: number): boolean {
   const { blockTree, endBlocks, heap } = db.store;
   const { block } = run;
   const root = valueWord(heap, head, TREE);
   const isFirst = block === valueWord(heap, head, FIRST);
   const isLast = block === valueWord(heap, head, LAST);
   if (!isLast || !isFirst) {
-    // The last block goes to the end of the tree; behind another one, the new block goes into it.
+    // The last block goes to the end of the tree; after another one, the new block goes into it.
     if (isLast) blockTree.last(root);
     else if (isFirst) blockTree.front(root);
     const between = isLast ? block : added;
-    const tree = blockTree.insertBehind(shard, root, between, endBlocks.count(between));
+    const tree = blockTree.insertAfter(shard, root, between, endBlocks.count(between));
     if (tree === 0) return false;
     setValueWord(heap, head, TREE, tree);
   }
@@ -166,7 +166,7 @@ function linkFirst(db: Database, shard: number, head: number, added: number): bo
   if (first !== valueWord(heap, head, LAST)) {
     const root = valueWord(heap, head, TREE);
     blockTree.front(root);
-    const tree = blockTree.insertBehind(shard, root, first, endBlocks.count(first));
+    const tree = blockTree.insertAfter(shard, root, first, endBlocks.count(first));
     if (tree === 0) return false;
     setValueWord(heap, head, TREE, tree);
   }
@@ -174,14 +174,14 @@ function linkFirst(db: Database, shard: number, head: number, added: number): bo
   return true;
 }
 
-/** Moves what the open block has from a position on, all but `kept` elements, to one behind it. */
+/** Moves what the open block has from a position on, all but `kept` elements, to one after it. */
 function splitOpen(db: Database, shard: number, head: number, at: number, kept: number): boolean {
   const { blockTree, endBlocks, heap } = db.store;
   const { block, count, end, first } = run;
   const hasWeight = isBetween(heap, head, block);
   const right = endBlocks.split(shard, block, at, kept);
   if (right === 0) return false;
-  if (!linkBehind(db, shard, head, right)) {
+  if (!linkAfter(db, shard, head, right)) {
     endBlocks.cut(block, end, count);
     heap.free(shard, right);
     return false;
@@ -193,7 +193,7 @@ function splitOpen(db: Database, shard: number, head: number, at: number, kept: 
 }
 
 /**
- * Puts a block with entries in front of all others if `index` is 0, else behind the open one. False
+ * Puts a block with entries in front of all others if `index` is 0, else after the open one. False
  * when memory is out, with nothing changed.
  */
 export function linkBlock(
@@ -208,7 +208,7 @@ export function linkBlock(
   if (length === 0) {
     setValueWord(heap, head, FIRST, block);
     setValueWord(heap, head, LAST, block);
-  } else if (!(index === 0 ? linkFirst : linkBehind)(db, shard, head, block)) {
+  } else if (!(index === 0 ? linkFirst : linkAfter)(db, shard, head, block)) {
     return false;
   }
   setValueWord(heap, head, V_COUNT, length + endBlocks.count(block));
@@ -240,7 +240,7 @@ export function addBlock(
 }
 
 /**
- * Makes a gap for an entry of so many bytes in front of the element with this index, or behind all.
+ * Makes a gap for an entry of so many bytes in front of the element with this index, or after all.
  * Returns the block that has it, at `endBlocks.gap`; 0 when memory is out, with no element changed.
  * A reference is alone in a closed block.
  */
@@ -283,7 +283,7 @@ export function openGap(
 }
 
 /**
- * Position of an element of the run, counted from its first one; behind the last it is `run.end`.
+ * Position of an element of the run, counted from its first one; after the last it is `run.end`.
  */
 export function positionInRun(index: number): number {
   const { count, source } = run;

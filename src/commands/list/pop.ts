@@ -8,7 +8,7 @@ import { replyEntry } from "../entry-reply.ts";
 import { countOrReply } from "../generic/integer-arguments.ts";
 import { int, key, multiple, oneOf, opt, since, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
-import { addElements, BEHIND_ALL, rotate, TAKEN } from "./add.ts";
+import { AFTER_ALL, addElements, rotate, TAKEN } from "./add.ts";
 import { run } from "./blocks.ts";
 import { replyElements } from "./read.ts";
 import { passTaken, removeElement, removeEnds } from "./remove.ts";
@@ -206,7 +206,7 @@ export function moveOrReply(
       reply.error(WRONGTYPE);
       return true;
     }
-    if (addElements(db, args, 2, to, toLeft ? 0 : BEHIND_ALL, TAKEN, TAKEN + 1) === 0) {
+    if (addElements(db, args, 2, to, toLeft ? 0 : AFTER_ALL, TAKEN, TAKEN + 1) === 0) {
       reply.error(OOM);
       return true;
     }

@@ -5,7 +5,7 @@ import { OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { key, multiple, str } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
-import { addElements, BEHIND_ALL } from "./add.ts";
+import { AFTER_ALL, addElements } from "./add.ts";
 import { isList } from "./value.ts";
 
 const ELEMENTS = 2;
@@ -20,7 +20,7 @@ function push(db: Database, args: Args, isLeft: boolean, makesList: boolean, rep
     reply.integer(0);
     return;
   }
-  const index = isLeft ? 0 : BEHIND_ALL;
+  const index = isLeft ? 0 : AFTER_ALL;
   const length = addElements(db, args, 1, p, index, ELEMENTS, args.count);
   if (length === 0) {
     reply.error(OOM);

@@ -40,7 +40,7 @@ import {
 } from "../../structures/entry.ts";
 import { countEntries } from "../../structures/entry-check.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";
-import { BEHIND_ALL, fillFirst, insertEntry, PACK_BYTES_MAX } from "./add.ts";
+import { AFTER_ALL, fillFirst, insertEntry, PACK_BYTES_MAX } from "./add.ts";
 import { countBlocks, run } from "./blocks.ts";
 import { exceedsListpack, growEncoding, isQuicklist } from "./encoding.ts";
 import { COUNT_BYTES, entry, gatherElements, listLength, openRun } from "./value.ts";
@@ -175,7 +175,7 @@ function loadListpack(db: Database, shard: number, from: RdbReader, into: Loaded
   return outcome;
 }
 
-/** Adds an element behind the others, of which there may be none. */
+/** Adds an element after the others, of which there may be none. */
 export function appendText(
   db: Database,
   shard: number,
@@ -194,7 +194,7 @@ export function appendText(
     if (!enlarge(db, shard, into)) return dropped(heap);
   }
   const before = heap.balance;
-  const isDone = insertEntry(db, shard, into.block, BEHIND_ALL);
+  const isDone = insertEntry(db, shard, into.block, AFTER_ALL);
   settleValue(heap, into.block, before);
   return isDone ? LOADED : dropped(heap);
 }

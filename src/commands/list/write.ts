@@ -44,8 +44,8 @@ export const LINSERT: CommandSpec = {
   ],
   locks: "keys",
   run(db, args, reply) {
-    const isBehind = args.is(2, "AFTER");
-    if (!isBehind && !args.is(2, "BEFORE")) {
+    const isAfter = args.is(2, "AFTER");
+    if (!isAfter && !args.is(2, "BEFORE")) {
       reply.error(SYNTAX_ERROR);
       return;
     }
@@ -63,7 +63,7 @@ export const LINSERT: CommandSpec = {
       reply.integer(-1);
       return;
     }
-    const length = addElements(db, args, 1, p, isBehind ? pivot + 1 : pivot, 4, 5);
+    const length = addElements(db, args, 1, p, isAfter ? pivot + 1 : pivot, 4, 5);
     if (length === 0) {
       reply.error(OOM);
       return;

@@ -13,7 +13,7 @@ import type { Server, Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import type { ListenEndpoint } from "./host.ts";
 
-/** The words behind CONFIG and its subcommand. */
+/** The words after CONFIG and its subcommand. */
 const FIRST = 2;
 
 function words(args: Args): string[] {

@@ -17,7 +17,7 @@ const FUZZ_LENGTH_MAX = 32;
 
 /**
  * A value of each type of the protocol; an attribute comes before an ordinary reply, and a push
- * behind it, as whatever is pushed while a command runs.
+ * after it, as whatever is pushed while a command runs.
  */
 const SAMPLES: Readonly<Record<string, (reply: Reply) => void>> = {
   string: (reply) => reply.text("Hello World"),

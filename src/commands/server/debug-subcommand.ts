@@ -13,7 +13,7 @@ export type DebugSubcommand = {
   help: readonly string[];
 } & (
   | { locks: "none"; run(session: Session, args: Args, reply: Reply): void }
-  /** "keys": all words behind the name are keys, and their shards are locked. */
+  /** "keys": all words after the name are keys, and their shards are locked. */
   | { locks: "keys" | "all"; run(db: Database, args: Args, reply: Reply, session: Session): void }
 );
 

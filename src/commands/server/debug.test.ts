@@ -95,7 +95,7 @@ describe("DEBUG", () => {
     assert.deepEqual(slept, [500, 10, 9223372036854000]);
   });
 
-  test("PROTOCOL pushes behind the reply of the command, and in RESP3 only", () => {
+  test("PROTOCOL pushes after the reply of the command, and in RESP3 only", () => {
     const client = new TestServer().connect();
     assert.equal(
       client.say("DEBUG PROTOCOL push"),

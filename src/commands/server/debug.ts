@@ -16,7 +16,7 @@ import { DEBUG_PROCESS } from "./debug-process.ts";
 import { DEBUG_PROTOCOL } from "./debug-protocol.ts";
 import type { DebugSubcommand } from "./debug-subcommand.ts";
 
-/** The words behind DEBUG and its subcommand. */
+/** The words after DEBUG and its subcommand. */
 const REST = 2;
 
 function byName(a: DebugSubcommand, b: DebugSubcommand): number {

@@ -9,7 +9,7 @@ import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import { city, schotter } from "./lolwut-art.ts";
 
-/** Behind LOLWUT VERSION n. */
+/** After LOLWUT VERSION n. */
 const OPTIONS_AT = 3;
 
 /** A number from 1 to `most`, `standard` if it is not given; NaN once its error is written. */

@@ -23,7 +23,7 @@ import { memoryFigures } from "./info/memory.ts";
 import { InfoView } from "./info/view.ts";
 import { memoryReport } from "./memory-report.ts";
 
-/** Position of the key behind the two words of MEMORY USAGE. */
+/** Position of the key after the two words of MEMORY USAGE. */
 const KEY = 2;
 /** What the table of keys keeps of each: a pointer and a byte of its hash. */
 const TABLE_BYTES = 5;

@@ -136,7 +136,7 @@ describe("MONITOR", () => {
     assert.equal(a.say("DEBUG HEAP-CHECK"), "+OK\r\n");
   });
 
-  test("shows a monitor its own commands behind their replies", () => {
+  test("shows a monitor its own commands after their replies", () => {
     const { near } = world();
     near.send("PING\r\nSELECT 2\r\nPING x\r\n");
     assert.equal(

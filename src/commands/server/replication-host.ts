@@ -9,7 +9,7 @@ export type ReplicaOptions = {
   owners: string;
   /** It can take a snapshot whose length is not known beforehand. */
   takesUnsized: boolean;
-  /** It understands another id behind +CONTINUE. */
+  /** It understands another id after +CONTINUE. */
   takesNewId: boolean;
   /** It wants a snapshot and no changes. */
   wantsSnapshotOnly: boolean;

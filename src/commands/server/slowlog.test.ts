@@ -13,7 +13,7 @@ function sleepingServer(settings: Readonly<Record<string, string>> = {}): TestSe
 
 type Value = string | Value[];
 
-/** Decodes one RESP2 reply of integers, strings and arrays; `at` is moved behind it. */
+/** Decodes one RESP2 reply of integers, strings and arrays; `at` is moved after it. */
 function decode(reply: string, place: { at: number }): Value {
   const end = reply.indexOf("\r\n", place.at);
   const line = reply.slice(place.at + 1, end);

@@ -49,7 +49,7 @@ export function writePack(
   return p;
 }
 
-/** Returns the position behind the entry. */
+/** Returns the position after the entry. */
 function stageEntry(member: Member, at: number): number {
   if (member.toInteger()) return writeIntegerEntry(stage, at, member.hi, member.lo);
   const { source, view, start, end } = member;

@@ -20,7 +20,7 @@ export const PACK_AT = 2;
 
 /** Gives one member after another. */
 export type Members = {
-  /** False behind the last one. */
+  /** False after the last one. */
   next(member: Member): boolean;
 };
 

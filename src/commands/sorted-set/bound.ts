@@ -14,19 +14,19 @@ const PLUS = 43;
 const MINUS = 45;
 const BRACKET = 91;
 
-/** Some members are in front of it, the others behind. */
+/** Some members are in front of it, the others after. */
 export class Bound {
   /** NaN: only names count, since all members have one score. */
   score = 0;
-  /** Null: the point is in front of or behind all members with the score. */
+  /** Null: the point is in front of or after all members with the score. */
   name: Member | null = null;
   /** Members that are equal to the bound are in front of it. */
-  isBehind = false;
+  isAfter = false;
 
-  at(score: number, name: Member | null, isBehind: boolean): void {
+  at(score: number, name: Member | null, isAfter: boolean): void {
     this.score = score;
     this.name = name;
-    this.isBehind = isBehind;
+    this.isAfter = isAfter;
   }
 }
 
@@ -75,7 +75,7 @@ export function namesOrReply(args: Args, min: number, max: number, reply: Reply)
   return false;
 }
 
-/** "-" and "+" are in front of and behind all names, others come with "[" or "(" in front. */
+/** "-" and "+" are in front of and after all names, others come with "[" or "(" in front. */
 function readName(args: Args, i: number, bound: Bound, name: Member, isHigh: boolean): boolean {
   const source = args.source(i);
   const start = args.start[i]!;

@@ -27,7 +27,7 @@ const AGGREGATE = opt(
   ),
 );
 
-/** The keys behind their number in argument `i`; null once it has answered. */
+/** The keys after their number in argument `i`; null once it has answered. */
 function sourcesOrReply(
   db: Database,
   args: Args,
@@ -51,7 +51,7 @@ function sourcesOrReply(
   return sources;
 }
 
-/** What is behind the keys. */
+/** What is after the keys. */
 const options = { aggregate: "SUM" as Aggregate, hasScores: false };
 
 /** Reads WEIGHTS into the sources, and the other options; false once it has answered. */

@@ -18,7 +18,7 @@ import {
   V_TREE,
   valueWord,
 } from "../../keyspace/large-value.ts";
-import { BEFORE, BEHIND, OrderTree, PROBE } from "../../structures/order-tree.ts";
+import { AFTER, BEFORE, OrderTree, PROBE } from "../../structures/order-tree.ts";
 import { SCORED, ZSET } from "../../structures/record.ts";
 import { Member } from "../set/member.ts";
 import { loadMember } from "../set/members.ts";
@@ -143,19 +143,19 @@ export function indexOfLarge(db: Database, p: number, member: number): number {
 /** How many members are in front of a bound. */
 export function countLargeBefore(db: Database, p: number, bound: Bound): number {
   const { elements, scoreTree } = db.store;
-  const { isBehind, name, score } = bound;
+  const { isAfter, name, score } = bound;
   const root = treeOf(db, p);
   if (name === null) {
-    if (isBehind && score === Number.POSITIVE_INFINITY) return largeCount(db, p);
-    if (!isBehind && score === Number.NEGATIVE_INFINITY) return 0;
-    scoreTree.find(root, score, isBehind ? BEHIND : BEFORE);
+    if (isAfter && score === Number.POSITIVE_INFINITY) return largeCount(db, p);
+    if (!isAfter && score === Number.NEGATIVE_INFINITY) return 0;
+    scoreTree.find(root, score, isAfter ? AFTER : BEFORE);
     return scoreTree.rank() + 1;
   }
   name.toText();
   elements.seek(name.source, name.view, name.start, name.end);
   const last = scoreTree.find(root, score, PROBE);
   const isEqual = last !== 0 && elements.compareMeant(last) === 0;
-  return scoreTree.rank() + (isEqual && !isBehind ? 0 : 1);
+  return scoreTree.rank() + (isEqual && !isAfter ? 0 : 1);
 }
 
 /**

@@ -2,7 +2,7 @@
  * Small sorted sets: entries in the key's own record, in the layout ZSET_PACK of
  * structures/record.ts.
  *
- * A member is named by its place: where its entry begins in the value area. Its score is behind it.
+ * A member is named by its place: where its entry begins in the value area. Its score is after it.
  *
  * What can run out of memory returns 0 and has changed nothing. The caller sees to it that a value
  * stays within SMALL_BYTES_MAX.
@@ -18,7 +18,7 @@ import { Member } from "../set/member.ts";
 import type { Bound } from "./bound.ts";
 import { encodeScore, readScore, type ScoredMembers } from "./score.ts";
 
-/** Place of the first member, behind the number of members. */
+/** Place of the first member, after the number of members. */
 export const FIRST_PLACE = 2;
 
 /**
@@ -88,8 +88,8 @@ export function indexOfPacked(db: Database, p: number, place: number): number {
   return index;
 }
 
-/** Index and place of the first member behind the bound that was looked for last. */
-export const behind = { index: 0, place: 0 };
+/** Index and place of the first member after the bound that was looked for last. */
+export const after = { index: 0, place: 0 };
 
 export function seekPacked(db: Database, p: number, bound: Bound): void {
   const end = db.valueLength(p);
@@ -106,8 +106,8 @@ export function seekPacked(db: Database, p: number, bound: Bound): void {
     place = packedNext(db, p, place);
     index++;
   }
-  behind.index = index;
-  behind.place = place;
+  after.index = index;
+  after.place = place;
 }
 
 function isInFront(db: Database, p: number, place: number, bound: Bound): boolean {
@@ -116,11 +116,11 @@ function isInFront(db: Database, p: number, place: number, bound: Bound): boolea
     if (score !== bound.score) return score < bound.score;
   }
   const { name } = bound;
-  if (name === null) return bound.isBehind;
+  if (name === null) return bound.isAfter;
   text.read(db.bytesOf(p), db.viewOf(p), db.valueAt(p) + place);
   const { source, start, end } = name;
   const order = compareBytes(text.source, text.start, text.end, source, start, end);
-  return order === 0 ? bound.isBehind : order < 0;
+  return order === 0 ? bound.isAfter : order < 0;
 }
 
 /** Makes the sorted set of a key that is not there, with one member. Returns the record. */
@@ -158,7 +158,7 @@ export function putPacked(
   name: Entry,
   score: Entry,
 ): number {
-  const to = behind.place;
+  const to = after.place;
   const hole = from === 0 ? to : from;
   const removed = from === 0 ? 0 : packedNext(db, p, from) - from;
   const length = name.length + score.length;

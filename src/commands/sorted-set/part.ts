@@ -33,7 +33,7 @@ export function locateBounds(db: Database, p: number): void {
   part.end = Math.max(countBefore(db, p, high), part.start);
 }
 
-/** Leaves `count` members of the part, or all if that is negative, behind the first `offset`. */
+/** Leaves `count` members of the part, or all if that is negative, after the first `offset`. */
 export function limitPart(offset: number, count: number, isDown: boolean): void {
   const size = part.end - part.start;
   const from = offset < 0 ? size : Math.min(offset, size);

@@ -10,7 +10,7 @@ import { BZPOPMIN } from "./blocking.ts";
 import { popAnyOrReply } from "./pop.ts";
 import { ZADD } from "./write.ts";
 
-test("the only member and its score, flat and behind the key", () => {
+test("the only member and its score, flat and after the key", () => {
   const commands = group("sorted-set", [
     ZADD,
     {

@@ -61,7 +61,7 @@ function optionsOrReply(
   return true;
 }
 
-/** Reads what is behind the key before argument `i`; false once it has answered. */
+/** Reads what is after the key before argument `i`; false once it has answered. */
 function queryOrReply(
   args: Args,
   i: number,

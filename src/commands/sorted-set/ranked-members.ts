@@ -6,7 +6,7 @@ import { loadMember } from "../set/members.ts";
 import { Bound } from "./bound.ts";
 import { treeOf } from "./large-sorted-set.ts";
 import {
-  behind,
+  after,
   FIRST_PLACE,
   packedNext,
   packedPlace,
@@ -32,7 +32,7 @@ export class RankedMembers implements ScoredMembers {
   /** Where the next member of a small one begins, or ends on the way down. */
   private edge = 0;
 
-  /** Begins in front of the member that has this index, or behind it on the way down. */
+  /** Begins in front of the member that has this index, or after it on the way down. */
   begin(db: Database, p: number, index = 0, isDown = false): void {
     this.db = db;
     this.isDown = isDown;
@@ -58,11 +58,11 @@ export class RankedMembers implements ScoredMembers {
       this.set = p;
       bound.at(score, null, false);
       seekPacked(db, p, bound);
-      this.edge = behind.place;
+      this.edge = after.place;
     }
   }
 
-  /** Goes to the next member; false behind the last one, where the walk is over. */
+  /** Goes to the next member; false after the last one, where the walk is over. */
   step(): boolean {
     const { db, set, isDown, edge } = this;
     if (db === null) return false;

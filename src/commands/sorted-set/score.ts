@@ -19,13 +19,13 @@ export type Scored = { readonly member: Member; readonly score: number };
 
 /** Gives members one after another, in any order. */
 export type ScoredMembers = {
-  /** False behind the last one. */
+  /** False after the last one. */
   next(member: Member): boolean;
   /** Score of the member that `next` gave. */
   score(): number;
 };
 
-/** Most bytes of a score's entry: the text, and one in front of it and behind it. */
+/** Most bytes of a score's entry: the text, and one in front of it and after it. */
 export const SCORE_ENTRY_MAX: number = DOUBLE_CHARS_MAX + 2;
 
 const characters = new Uint8Array(SCORE_ENTRY_MAX);

@@ -11,11 +11,11 @@ export function inOrder(set: Iterable<Pair>): Pair[] {
 }
 
 export function betweenScores(pairs: readonly Pair[], min: string, max: string): Pair[] {
-  const isBehind = (text: string, score: number, sign: number): boolean => {
+  const isAfter = (text: string, score: number, sign: number): boolean => {
     const limit = Number(text.replace("(", "").replace("inf", "Infinity"));
     return text.startsWith("(") ? score * sign > limit * sign : score * sign >= limit * sign;
   };
-  return pairs.filter(([, score]) => isBehind(min, score, 1) && isBehind(max, score, -1));
+  return pairs.filter(([, score]) => isAfter(min, score, 1) && isAfter(max, score, -1));
 }
 
 /** For members with equal scores. */

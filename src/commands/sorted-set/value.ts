@@ -31,7 +31,7 @@ import {
   writeLarge,
 } from "./large-sorted-set.ts";
 import {
-  behind,
+  after,
   createPacked,
   findPacked,
   indexOfPacked,
@@ -86,7 +86,7 @@ export function indexAt(db: Database, p: number, place: number): number {
 export function countBefore(db: Database, p: number, limit: Bound): number {
   if (db.kindOf(p) === ZSET) return countLargeBefore(db, p, limit);
   seekPacked(db, p, limit);
-  return behind.index;
+  return after.index;
 }
 
 const NO_MEMBERS: ScoredMembers = { next: () => false, score: () => 0 };

@@ -120,7 +120,7 @@ export function giveScores(
   else reply.double(reached);
 }
 
-/** Tells of changes by the words in front of argument `end`; those behind were not done. */
+/** Tells of changes by the words in front of argument `end`; those after were not done. */
 function tellScores(db: Database, args: Args, end: number, changed: number, options: number): void {
   if (end < args.count) {
     const words = db.store.effects?.command(upperText(args.text(0)), end);

@@ -51,7 +51,7 @@ const idText = new Uint8Array(ID_CHARS_MAX);
 type Wanted = "nothing" | "sequence" | "all";
 
 /**
- * Makes `id` that of an entry behind `last`. False if it is not behind it.
+ * Makes `id` that of an entry after `last`. False if it is not after it.
  */
 function completeId(wanted: Wanted, nowMs: number): boolean {
   if (wanted === "all") {

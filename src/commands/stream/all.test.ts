@@ -144,13 +144,13 @@ class Run {
 
   private read(): void {
     const found = KEYS.map((key) => {
-      const behind = this.id(this.stream(key));
+      const after = this.id(this.stream(key));
       const entries = this.stream(key)
-        .between(behind + 1n, 2n ** 128n)
+        .between(after + 1n, 2n ** 128n)
         .slice(0, 5);
-      return { key, behind, entries };
+      return { key, after, entries };
     });
-    const ids = found.map(({ behind }) => idText(behind));
+    const ids = found.map(({ after }) => idText(after));
     const streams = found.filter(({ entries }) => entries.length > 0);
     const replies = streams.map(({ key, entries }) =>
       array([bulk(key), array(entries.map(entryReply))]),

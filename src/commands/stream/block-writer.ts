@@ -158,7 +158,7 @@ export function makeBlock(
 }
 
 /**
- * Writes every `step`-th argument behind the end of a block that has room. False when there is no
+ * Writes every `step`-th argument after the end of a block that has room. False when there is no
  * memory for a long one; those in front of it are the block's then.
  */
 function writeTexts(heap: Heap, block: number, args: Args, from: number, step: number): boolean {
@@ -184,7 +184,7 @@ function writeTexts(heap: Heap, block: number, args: Args, from: number, step: n
   return isDone;
 }
 
-/** Writes an entry behind the end of a block that has room. False is as for `writeTexts`. */
+/** Writes an entry after the end of a block that has room. False is as for `writeTexts`. */
 function writeFields(
   heap: Heap,
   block: number,
@@ -209,7 +209,7 @@ function writeFields(
   return isDone;
 }
 
-/** Writes a - b. Returns the position behind it. */
+/** Writes a - b. Returns the position after it. */
 function writeDifference(
   u8: Uint8Array,
   at: number,

@@ -64,7 +64,7 @@ export function blockEnd(heap: Heap, block: number): number {
 }
 
 /**
- * A block of at least so many bytes without anything behind its header, for entries from this ID
+ * A block of at least so many bytes without anything after its header, for entries from this ID
  * on; 0 when memory is out.
  */
 export function newBlock(heap: Heap, shard: number, id: StreamId, bytes: number): number {

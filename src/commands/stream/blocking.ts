@@ -11,14 +11,14 @@ import { findIdle } from "./deliver.ts";
 import { IdList } from "./group-effects.ts";
 import { findGroup, V_BY_TIME } from "./groups.ts";
 import { findReadKeys, newReadRequest, readRequestOrReply } from "./read-request.ts";
-import { lookedBehind, readOrReply } from "./read-streams.ts";
+import { lookedAfter, readOrReply } from "./read-streams.ts";
 
 /** Of the call that was read last. */
 const request = newReadRequest();
 const idle = new IdList();
 
 /**
- * The words of a request that found nothing, with the IDs that it looked behind: $ would mean
+ * The words of a request that found nothing, with the IDs that it looked after: $ would mean
  * another one later.
  */
 function withRealIds(args: Args): Args {
@@ -37,7 +37,7 @@ function withRealIds(args: Args): Args {
       words.buffer.set(args.source(i).subarray(args.start[i]!, args.end[i]!), at);
       at += args.length(i);
     } else {
-      at = lookedBehind(i - firstId).format(words.buffer, at);
+      at = lookedAfter(i - firstId).format(words.buffer, at);
     }
     words.end[i] = at;
     words.slot[i] = args.slot[i]!;

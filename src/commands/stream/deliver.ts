@@ -26,7 +26,7 @@ import {
   givePending,
   indexByTime,
   isIdle,
-  pendingBehind,
+  pendingAfter,
   pendingFrom,
   setDelivery,
 } from "./pending-entries.ts";
@@ -92,7 +92,7 @@ export type Wish = {
   noAck: boolean;
   /** Pending entries that are idle for so long come before new ones; -1: none do. */
   claimMs: number;
-  /** Entries behind this ID that the consumer got before; null: new ones. */
+  /** Entries after this ID that the consumer got before; null: new ones. */
   after: StreamId | null;
 };
 
@@ -273,7 +273,7 @@ function replyOld(
       reply.nilArray();
     }
     replied++;
-    pending = replied === count ? 0 : pendingBehind(db, root, pending);
+    pending = replied === count ? 0 : pendingAfter(db, root, pending);
   }
   reply.endArray(mark, replied);
   tellClaim(db, args, names, ids, now, -1, true);

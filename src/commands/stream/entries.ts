@@ -19,8 +19,8 @@ import {
 } from "./block.ts";
 import {
   addLength,
+  blockAfter,
   blockBefore,
-  blockBehind,
   blockWith,
   firstBlock,
   removeBlock,
@@ -44,7 +44,7 @@ function positionBefore(source: Uint8Array, end: number): number {
 }
 
 /**
- * Reads the ID of the entry at a position; `base` is the block's. Returns the position behind it.
+ * Reads the ID of the entry at a position; `base` is the block's. Returns the position after it.
  */
 function readEntryId(source: Uint8Array, start: number, base: StreamId, id: StreamId): number {
   let at = entryEnd(source, start);
@@ -117,7 +117,7 @@ export class StreamEntries implements ViewedRange {
     keepScratch(this);
   }
 
-  /** Begins in front of the first entry from `from` to `to`, or behind the last one if `isDown`. */
+  /** Begins in front of the first entry from `from` to `to`, or after the last one if `isDown`. */
   begin(db: Database, head: number, from: StreamId, to: StreamId, isDown = false): void {
     this.db = db;
     this.head = head;
@@ -158,7 +158,7 @@ export class StreamEntries implements ViewedRange {
   next(): boolean {
     while (this.block !== 0) {
       if (this.isDown ? this.at === this.start : this.passEntry() === this.end) {
-        const step = this.isDown ? blockBefore : blockBehind;
+        const step = this.isDown ? blockBefore : blockAfter;
         if (!this.enter(step(this.db!, this.head, this.block))) return false;
         continue;
       }
@@ -175,7 +175,7 @@ export class StreamEntries implements ViewedRange {
     return false;
   }
 
-  /** Goes behind the entry, if the walk is at one, and returns the position. */
+  /** Goes after the entry, if the walk is at one, and returns the position. */
   private passEntry(): number {
     if (this.texts < 0) return this.at;
     const { source } = this;
@@ -196,10 +196,10 @@ export class StreamEntries implements ViewedRange {
     const counted = hasNames ? at : blockStart(this.block);
     entryInteger(source, counted);
     this.fields = int64.lo;
-    const behind = entryEnd(source, counted);
+    const after = entryEnd(source, counted);
     this.texts = 2 * this.fields;
-    this.name = hasNames ? 0 : behind;
-    this.own = hasNames ? behind : at;
+    this.name = hasNames ? 0 : after;
+    this.own = hasNames ? after : at;
     return (flags & DELETED) !== 0;
   }
 

@@ -65,7 +65,7 @@ const id = new StreamId();
 
 type Options = { makesStream: boolean; entriesRead: number };
 
-/** Reads what is behind the ID; null if it is wrong, which has been answered. */
+/** Reads what is after the ID; null if it is wrong, which has been answered. */
 function optionsOrReply(args: Args, takesStream: boolean, reply: Reply): Options | null {
   const options: Options = { makesStream: false, entriesRead: UNKNOWN };
   for (let i = ID + 1; i < args.count; i++) {

@@ -174,7 +174,7 @@ class Run {
       return;
     }
     assert.ok(this.t.heap.refusals > 0);
-    // What came behind the entry for which there was no memory has not been looked at.
+    // What came after the entry for which there was no memory has not been looked at.
     const tried = ids.slice(0, ids.indexOf(there[got?.length ?? 0]!));
     const isMade = got !== null || tried.length > 0;
     if (isMade && this.hasConsumer(group, consumer)) this.take(pending, tried, got ?? [], consumer);

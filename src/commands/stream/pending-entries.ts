@@ -98,7 +98,7 @@ export function indexByTime(db: Database, shard: number, group: number): boolean
   const { heap, idTree } = db.store;
   if (valueWord(heap, group, V_BY_TIME) !== 0) return true;
   const root = valueWord(heap, group, V_TREE);
-  for (let p = idTree.first(root); p !== 0; p = pendingBehind(db, root, p)) {
+  for (let p = idTree.first(root); p !== 0; p = pendingAfter(db, root, p)) {
     if (!addToIndex(db, shard, group, p)) return false;
   }
   return true;
@@ -145,8 +145,8 @@ export function pendingFrom(db: Database, root: number, id: StreamId): number {
   return found !== 0 && compareToItem(heap, id, found) === 0 ? found : idTree.next();
 }
 
-/** The entry behind another one of a tree of pending ones, 0 if that is the last. */
-export function pendingBehind(db: Database, root: number, pending: number): number {
+/** The entry after another one of a tree of pending ones, 0 if that is the last. */
+export function pendingAfter(db: Database, root: number, pending: number): number {
   const { heap, idTree } = db.store;
   idTree.find(root, itemKey(heap, pending), pending);
   return idTree.next();

@@ -16,7 +16,7 @@ import {
   consumerOf,
   deliveredAt,
   deliveriesOf,
-  pendingBehind,
+  pendingAfter,
   pendingFrom,
 } from "./pending-entries.ts";
 import { isStreamOrReply } from "./value.ts";
@@ -53,7 +53,7 @@ function replySummary(db: Database, group: number, reply: Reply): void {
 /** What is asked for: entries from `from` to `to` that were delivered no later than that. */
 type Filter = { idleMs: number; count: number; consumer: number };
 
-/** Reads the arguments behind the group; null if they are wrong, which has been answered. */
+/** Reads the arguments after the group; null if they are wrong, which has been answered. */
 function filterOrReply(args: Args, reply: Reply): Filter | null {
   let start = 3;
   let idleMs = 0;
@@ -78,7 +78,7 @@ function replyPending(db: Database, root: number, { idleMs, count }: Filter, rep
   const mark = reply.beginArray();
   let replied = 0;
   let pending = count > 0 ? pendingFrom(db, root, from) : 0;
-  for (; pending !== 0 && replied < count; pending = pendingBehind(db, root, pending)) {
+  for (; pending !== 0 && replied < count; pending = pendingAfter(db, root, pending)) {
     id.readItem(heap, pending);
     if (id.compare(to) > 0) break;
     const idle = now - deliveredAt(heap, pending);

@@ -209,14 +209,14 @@ class Loading {
     if (this.pending > 0) return this.readPending(db, shard, from);
     if (this.owned > 0) return this.readOwned(db, shard, from);
     if (this.consumers > 0) return this.readConsumer(db, shard, from);
-    if (this.consumers === 0) return this.readBehindGroup(db, shard, from);
+    if (this.consumers === 0) return this.readAfterGroup(db, shard, from);
     const consumers = from.count();
     if (consumers < 0) return loadFailure(from);
     this.consumers = consumers;
     return LOADED;
   }
 
-  private readBehindGroup(db: Database, shard: number, from: RdbReader): number {
+  private readAfterGroup(db: Database, shard: number, from: RdbReader): number {
     if (this.released > 0) return this.readReleased(db, shard, from);
     if (this.released < 0) {
       this.released = from.count();
@@ -261,11 +261,11 @@ class Loading {
       return live === 0 ? LOADED : LOAD_NO_MEMORY;
     }
     addLength(heap, head, live);
-    return this.isBehind(db, block) ? LOADED : LOAD_BAD;
+    return this.isAfter(db, block) ? LOADED : LOAD_BAD;
   }
 
-  /** True if the last block and its entries are in order, behind all others. */
-  private isBehind(db: Database, block: number): boolean {
+  /** True if the last block and its entries are in order, after all others. */
+  private isAfter(db: Database, block: number): boolean {
     const { top } = this;
     if (compareToItem(db.store.heap, top, block) >= 0) return false;
     top.readItem(db.store.heap, block);

@@ -21,7 +21,7 @@ export type ReadRequest = {
   claimMs: number;
   /** Argument with the name of the group, in front of the consumer's; 0 for XREAD. */
   group: number;
-  /** Argument with the first key. Behind the keys there are as many IDs. */
+  /** Argument with the first key. After the keys there are as many IDs. */
   firstKey: number;
   keys: number;
 };

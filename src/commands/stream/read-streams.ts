@@ -38,7 +38,7 @@ type Source = {
   group: number;
   /** Entries are wanted that the group has not got yet. */
   isNew: boolean;
-  /** Otherwise only those behind this one are. */
+  /** Otherwise only those after this one are. */
   readonly after: StreamId;
 };
 
@@ -57,14 +57,14 @@ function sourceAt(k: number): Source {
 }
 
 /**
- * The ID behind which the last `readOrReply` looked for entries of key `k`: what a $ stands for.
+ * The ID after which the last `readOrReply` looked for entries of key `k`: what a $ stands for.
  */
-export function lookedBehind(k: number): StreamId {
+export function lookedAfter(k: number): StreamId {
   return sourceAt(k).after;
 }
 
 /**
- * Answers with entries of all streams that have some behind the given IDs, of `keys` keys of the
+ * Answers with entries of all streams that have some after the given IDs, of `keys` keys of the
  * request from argument `firstKey` on. False if none has, and nothing is answered.
  */
 export function readOrReply(
@@ -85,7 +85,7 @@ export function readOrReply(
     const source = sources[k]!;
     const outcome =
       source.group === 0
-        ? readBehind(db, source, args, firstKey + k, request.count, reply)
+        ? readAfter(db, source, args, firstKey + k, request.count, reply)
         : readForGroup(db, source, args, firstKey + k, request, reply);
     if (outcome === "served") served++;
     if (outcome !== "full") continue;
@@ -103,7 +103,7 @@ export function readOrReply(
 
 type Outcome = "nothing" | "served" | "full";
 
-function readBehind(
+function readAfter(
   db: Database,
   { after, head }: Source,
   args: Args,
@@ -166,7 +166,7 @@ function sourceOrReply(
   return false;
 }
 
-/** Reads behind which ID entries are wanted; false if argument `i` is none, which is answered. */
+/** Reads after which ID entries are wanted; false if argument `i` is none, which is answered. */
 function afterOrReply(db: Database, source: Source, args: Args, i: number, reply: Reply): boolean {
   const { after, head } = source;
   const isLastEntry = isCharacter(args, i, PLUS);

@@ -60,7 +60,7 @@ export class TrimOptions {
 
   /**
    * Reads options from argument 2 on. Returns the first argument that is none, where XADD has its
-   * ID; -1 if they are wrong, which has been answered. `limitOrReply` comes behind it.
+   * ID; -1 if they are wrong, which has been answered. `limitOrReply` comes after it.
    */
   readOrReply(args: Args, isAdd: boolean, reply: Reply): number {
     this.strategy = "none";

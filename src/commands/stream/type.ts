@@ -18,7 +18,7 @@ import {
   streamRdbType,
 } from "./rdb-save.ts";
 import {
-  blockBehind,
+  blockAfter,
   copyCounters,
   firstBlock,
   lastBlock,
@@ -80,7 +80,7 @@ export const STREAM_TYPE: ValueType = {
       const copy = duplicateBlock(heap, shard, block);
       isDone = copy !== 0 && linkLast(db, shard, head, copy);
       if (!isDone && copy !== 0) freeBlock(heap, shard, copy);
-      block = blockBehind(db, from, block);
+      block = blockAfter(db, from, block);
     }
     copyCounters(heap, from, head);
     isDone = isDone && copyGroups(db, from, shard, head) && copyProducers(db, from, shard, head);

@@ -110,7 +110,7 @@ export function createStream(db: Database, args: Args, i: number): number {
 }
 
 /**
- * Adds an entry with the fields from argument `from` on behind all others. False when memory is
+ * Adds an entry with the fields from argument `from` on after all others. False when memory is
  * out, with nothing changed.
  */
 export function appendEntry(
@@ -144,7 +144,7 @@ export function appendEntry(
   return true;
 }
 
-/** Puts a block behind all others. False when memory is out, with nothing changed. */
+/** Puts a block after all others. False when memory is out, with nothing changed. */
 export function linkLast(db: Database, shard: number, head: number, block: number): boolean {
   const { heap, idTree } = db.store;
   const last = valueWord(heap, head, V_LAST);
@@ -217,7 +217,7 @@ export function lastBlock(heap: Heap, head: number): number {
   return valueWord(heap, head, V_LAST);
 }
 
-/** The block where the entry with an ID is or would be; 0 if all are behind it. */
+/** The block where the entry with an ID is or would be; 0 if all are after it. */
 export function blockWith(db: Database, head: number, id: StreamId): number {
   const { heap, idTree, soughtId } = db.store;
   const last = valueWord(heap, head, V_LAST);
@@ -226,8 +226,8 @@ export function blockWith(db: Database, head: number, id: StreamId): number {
   return idTree.find(valueWord(heap, head, V_TREE), id.key, PROBE);
 }
 
-/** The block behind another one, 0 if that is the last. */
-export function blockBehind(db: Database, head: number, block: number): number {
+/** The block after another one, 0 if that is the last. */
+export function blockAfter(db: Database, head: number, block: number): number {
   const { heap, idTree } = db.store;
   const last = valueWord(heap, head, V_LAST);
   if (block === last) return 0;

@@ -77,7 +77,7 @@ test("appending bit by bit to a big string moves it now and then only", () => {
   t.check();
 });
 
-test("SETRANGE writes into, behind and far behind the end", () => {
+test("SETRANGE writes into, after and far behind the end", () => {
   const t = store();
   assert.equal(t.call("SETRANGE", "k", "3", "abc"), integer(6));
   assert.equal(t.call("GET", "k"), bulk("\0\0\0abc"));

@@ -30,7 +30,7 @@ export const stretched: ByteRange = scratchRange();
 /**
  * Makes the string of key `i` `total` bytes long, no shorter than it is, and marks it as changed in
  * place. `old` is what find returned, `length` its length, 0 if there is none. Its bytes stay, up to
- * `filledTo` zeros follow; what comes behind them is not written. Points `stretched` at the whole.
+ * `filledTo` zeros follow; what comes after them is not written. Points `stretched` at the whole.
  * One of the outcomes of keyspace/block-copy.
  */
 export function stretch(
@@ -127,7 +127,7 @@ function makeRoomyBlock(heap: Heap, most: number, least: number): number {
   return block === 0 && least < most ? makeBigBlock(heap, least) : block;
 }
 
-/** Zeros from the end of the string to where something is written behind it. */
+/** Zeros from the end of the string to where something is written after it. */
 function fill(db: Database, length: number, filledTo: number): void {
   if (filledTo === length) return;
   db.store.heap.work.copied(filledTo - length);

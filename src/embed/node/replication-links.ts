@@ -30,7 +30,7 @@ export class ReplicationLinks {
     for (const { output } of this.streams) output.poll();
   }
 
-  /** One that is not heard times out, or never gets the stream behind its snapshot. */
+  /** One that is not heard times out, or never gets the stream after its snapshot. */
   hearReplicas(): void {
     for (const { link } of this.streams) link.deliverNow?.();
   }

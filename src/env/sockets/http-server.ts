@@ -79,7 +79,7 @@ export function makeHttpServer(rpcServer: RpcServer, failed: (error: unknown) =>
   const counts = new WeakMap<Socket, number>();
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
     // Node hands over all that was sent in one go, which could be thousands of answers for the
-    // thread that supervises the others. The connection ends behind the last that is given.
+    // thread that supervises the others. The connection ends after the last that is given.
     const count = (counts.get(request.socket) ?? 0) + 1;
     counts.set(request.socket, count);
     if (count > HTTP_CONNECTION_REQUESTS_MAX) return;

@@ -41,7 +41,7 @@ test("a counter falls by one for each whole period, never below zero", () => {
   assert.equal(frequencyAt(then, 1020, 1), 0);
   assert.equal(frequencyAt(then, 1500, 1), 0);
   assert.equal(frequencyAt(then, 1500, 0), 20);
-  // Behind the wrap: 65535 - 65530 + 3 minutes.
+  // After the wrap: 65535 - 65530 + 3 minutes.
   assert.equal(frequencyAt(lfuAccess(65_530, 20), 3, 1), 12);
   assert.equal(frequencyAt(lfuAccess(65_530, 255), 3, 2 ** 31 - 1), 255);
 });

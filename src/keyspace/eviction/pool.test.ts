@@ -19,7 +19,7 @@ class ModelPool {
     if (this.list.length === POOL_SIZE && candidate.score <= this.list[0]!.score) {
       return;
     }
-    // Behind its equals, so that it goes first.
+    // After its equals, so that it goes first.
     this.list = [...this.list, candidate];
     this.list.sort((a, b) => a.score - b.score);
     this.list = this.list.slice(-POOL_SIZE);

@@ -5,7 +5,7 @@ import type { LuaFunction, LuaTable, LuaValue } from "../table.ts";
 import { numberArgument } from "./arguments.ts";
 import { libraryTable } from "./library.ts";
 
-/** A double of this size has its lowest 32 bits behind one another, those of whole numbers. */
+/** A double of this size has its lowest 32 bits after one another, those of whole numbers. */
 const ROUNDING = 2 ** 52 + 2 ** 51;
 const double = new Float64Array(1);
 const words = new Int32Array(double.buffer);

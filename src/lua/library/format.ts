@@ -67,7 +67,7 @@ function formatted(item: Item, value: LuaValue, n: number): string {
   switch (letter) {
     case "c": {
       const byte = Math.trunc(numberArgument(value, n)) & 255;
-      // C ends the text at a zero byte, behind the spaces in front of it.
+      // C ends the text at a zero byte, after the spaces in front of it.
       const text = padded(item, String.fromCharCode(byte), false);
       return text.split("\0", 1)[0]!;
     }
@@ -144,7 +144,7 @@ function signed(item: Item, isNegative: boolean, digits: string, canHaveZeros?: 
   return padded(item, digits, canHaveZeros ?? precision === undefined, isNegative ? "-" : plus);
 }
 
-/** Fills up to the width, by zeros behind the sign where the item says so and may have them. */
+/** Fills up to the width, by zeros after the sign where the item says so and may have them. */
 function padded({ flags, width }: Item, text: string, canHaveZeros: boolean, sign = ""): string {
   if (flags.includes("-")) return (sign + text).padEnd(width);
   if (flags.includes("0") && canHaveZeros) return sign + text.padStart(width - sign.length, "0");

@@ -22,7 +22,7 @@ function bytes(code: number, value: number, count: number): string {
   return String.fromCharCode(code) + integerBytes(value, count, false);
 }
 
-/** A length: in the code itself if it is small, else in 1, 2 or 4 bytes behind one. */
+/** A length: in the code itself if it is small, else in 1, 2 or 4 bytes after one. */
 function packLength(length: number, small: number, smallMax: number, code16: number): string {
   if (length <= smallMax) return String.fromCharCode(small | length);
   if (length <= 0xffff) return bytes(code16, length, 2);
@@ -101,7 +101,7 @@ const NUMBERS: Readonly<Record<number, readonly [number, "signed" | "unsigned"] 
   211: [8, "signed"],
 };
 
-/** Bytes of the length behind the codes of strings, arrays and maps. */
+/** Bytes of the length after the codes of strings, arrays and maps. */
 const LENGTHS: Readonly<Record<number, readonly [number, "text" | "array" | "map"] | undefined>> = {
   217: [1, "text"],
   218: [2, "text"],
@@ -192,7 +192,7 @@ class Unpacker {
 }
 
 /**
- * At most `limit` values from an offset on, behind the offset of the rest, which is -1 at the end.
+ * At most `limit` values from an offset on, after the offset of the rest, which is -1 at the end.
  */
 function unpackSome(data: string, limit: number, offset: number): LuaValue[] {
   if (offset < 0 || limit < 0) {

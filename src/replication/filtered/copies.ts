@@ -39,7 +39,7 @@ export class Copies {
     else first.whenApplied(() => this.whenApplied(done, rest));
   }
 
-  /** Finds the position in this server's log behind every write that has begun. */
+  /** Finds the position in this server's log after every write that has begun. */
   here(done: (position: Position) => void): void {
     const { afterInFlightWrites, context, soon } = this.parts;
     const journal = this.source.keepBacklog();

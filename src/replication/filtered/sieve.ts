@@ -23,7 +23,7 @@ export class Sieve {
   /** The log is sifted up to here, which is never within a transaction. */
   offset: number;
   database: number;
-  /** A command behind `offset` that a filtered replica cannot run; "" while there is none. */
+  /** A command after `offset` that a filtered replica cannot run; "" while there is none. */
   obstacle = "";
   private readonly commands: CommandTable;
   private readonly choice: KeyChoice;

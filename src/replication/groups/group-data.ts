@@ -21,7 +21,7 @@ export type Origin = {
   readonly id: string;
   readonly start: Position;
   readonly base: Position;
-  /** The previous owner resigned, so it wrote nothing behind `base`. */
+  /** The previous owner resigned, so it wrote nothing after `base`. */
   readonly isFinal: boolean;
 };
 

@@ -114,7 +114,7 @@ export class ScopeStream implements GroupStream {
     this.copyFile.release(this.parts.snapshots.outdated(saved));
   }
 
-  /** Records the position behind the changes so far. */
+  /** Records the position after the changes so far. */
   private note(): void {
     const { generation, offset } = this.position;
     const extent = this.isLeading ? "log" : offset;

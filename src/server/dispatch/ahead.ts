@@ -19,7 +19,7 @@ const MOST = PREFETCHED_MAX;
 const WIDTH = 32;
 const ARGS_MAX = 15;
 
-/** EVAL, EVALSHA and FCALL have it behind the script and the number of keys. */
+/** EVAL, EVALSHA and FCALL have it after the script and the number of keys. */
 const FIRST_SCRIPT_KEY = 3;
 
 /** The argument that is worth prefetching, if the request has so many; 0 for none. */
@@ -98,7 +98,7 @@ export class Ahead {
     return n;
   }
 
-  /** Commands name an element right behind the key, or last if a score may come first. */
+  /** Commands name an element right after the key, or last if a score may come first. */
   private prefetchAll(db: Database, view: DataView, count: number): void {
     const { places, prefetch } = this;
     prefetch.keys(db, count);
@@ -150,7 +150,7 @@ export class Ahead {
     return true;
   }
 
-  /** Puts request `n` into `args`. Returns the index behind it. */
+  /** Puts request `n` into `args`. Returns the index after it. */
   take(n: number): number {
     const { args, places, prefetch } = this;
     const from = n * WIDTH;

@@ -244,7 +244,7 @@ describe("time", () => {
     assert.ok(stat(observer, "eviction_slice_max_bytes") >= 16 * SLICE_KEYS_MAX);
   });
 
-  test("a long argument waits before it is received, and what comes behind it waits too", () => {
+  test("a long argument waits before it is received, and what comes after it waits too", () => {
     const settings = { maxmemory: `${4 * MB}`, "maxmemory-policy": "allkeys-lru" };
     const server = tickingServer(settings, 0.002);
     const client = server.connect();

@@ -1,5 +1,5 @@
 /**
- * Gives clients that wait what has come for them: right behind the change of a key, under the same
+ * Gives clients that wait what has come for them: right after the change of a key, under the same
  * locks, so that nobody else ever sees it. The client that has waited longest goes first, of
  * whatever thread it is.
  */

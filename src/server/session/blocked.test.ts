@@ -278,7 +278,7 @@ describe("CLIENT UNBLOCK", () => {
   });
 });
 
-describe("the commands behind one that waits", () => {
+describe("the commands after one that waits", () => {
   test("wait as well, in the same read and in later ones", () => {
     const w = world();
     assert.equal(w.a.send(lines("SET k 1", "WAIT 1 100", "INCR k", "WAIT 1 50")), "+OK\r\n");
@@ -324,7 +324,7 @@ describe("the commands behind one that waits", () => {
 });
 
 describe("CLIENT PAUSE", () => {
-  test("does not hold up the end of a wait, but what comes behind it", () => {
+  test("does not hold up the end of a wait, but what comes after it", () => {
     const w = world();
     w.b.send(lines("WAIT 1 100", "PING"));
     w.a.say("CLIENT PAUSE 60000 WRITE");
@@ -354,7 +354,7 @@ describe("CLIENT PAUSE", () => {
     assert.equal(taken(w.c), ":0\r\n");
   });
 
-  test("what waits for its end behind a wait is not unblocked", () => {
+  test("what waits for its end after a wait is not unblocked", () => {
     const w = world();
     w.a.say("CLIENT PAUSE 60000 WRITE");
     w.b.send(lines("WAIT 1 0", "SET k v"));

@@ -59,7 +59,7 @@ export class BusyResponder {
     if (session.outputBytes === 0) free(session);
   }
 
-  /** Sets `args`, and returns the index behind the request, or ODD. */
+  /** Sets `args`, and returns the index after the request, or ODD. */
   private parse(bytes: Uint8Array, start: number, end: number): number {
     const { args } = this;
     const isInline = bytes[start] !== STAR;

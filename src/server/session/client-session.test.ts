@@ -66,7 +66,7 @@ describe("a session behind a lock", () => {
     assert.equal(watcher.say("DEBUG HEAP-CHECK"), "+OK\r\n");
   });
 
-  test("whose client is gone runs nothing behind its QUIT, and is over then", () => {
+  test("whose client is gone runs nothing after its QUIT, and is over then", () => {
     const server = new TestServer();
     const [client, watcher] = [server.connect(), server.connect()];
     const release = server.holdShard(server.shardOf(KEY));

@@ -40,7 +40,7 @@ const KEEP_BUFFER_MS = 2000;
 const SHOWN_BYTES = 64;
 /** Input that is kept while nothing can be run, before reading stops: many may wait at once. */
 const INPUT_KEPT_BYTES = 128 << 10;
-/** `hasLeft` looks for the end of the input behind at most this many bytes. */
+/** `hasLeft` looks for the end of the input after at most this many bytes. */
 const lookAhead = new Uint8Array(16 << 10);
 
 export class ClientSession

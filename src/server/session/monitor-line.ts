@@ -22,7 +22,7 @@ const CR = 13;
 const LF = 10;
 const REDACTED = "(redacted)";
 
-/** For each byte the letter behind a backslash, or 0. */
+/** For each byte the letter after a backslash, or 0. */
 const ESCAPES = new Uint8Array(256);
 for (const [byte, letter] of [
   [QUOTE, '"'],

@@ -5,7 +5,7 @@
  * A thread collects the lines of a turn, sends them to its own sessions when the turn is over, and
  * posts them to the threads that have such sessions. How many each has, all are told by the control
  * log; so what is sent after MONITOR was answered is shown, on whatever connection it comes. A
- * session that is one itself sees its own commands behind their replies.
+ * session that is one itself sees its own commands after their replies.
  */
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
@@ -92,7 +92,7 @@ export class Monitors {
   }
 
   /**
-   * Sends what was collected. A session whose turn it is sees it behind its reply, or not at all if
+   * Sends what was collected. A session whose turn it is sees it after its reply, or not at all if
    * it is to see no replies.
    */
   deliver(runner: MonitorClient | null, reply: Reply | null): void {

@@ -200,7 +200,7 @@ export class SessionOutput implements HeldTarget {
     if (awaited !== "nothing") this.awaited = awaited;
   }
 
-  /** Closes the link behind all output. */
+  /** Closes the link after all output. */
   end(): void {
     if (this.heldCount === 0) {
       this.link.end();

@@ -122,7 +122,7 @@ describe("pushed bytes", () => {
   const writes = (client: TestClient): number =>
     client.session.server.stats.sum("writes_processed");
 
-  test("come behind the reply under way, in one write for each client", () => {
+  test("come after the reply under way, in one write for each client", () => {
     const w = world();
     const before = writes(w.a);
     during(w, w.a, () => {

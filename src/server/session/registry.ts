@@ -358,7 +358,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return this.dueSessions.length > 0 && !this.isSending;
   }
 
-  /** A session that is served goes on, and may serve others: they come behind it, in this loop. */
+  /** A session that is served goes on, and may serve others: they come after it, in this loop. */
   sendDue(): void {
     const { dueSessions } = this;
     this.isSending = true;

@@ -13,7 +13,7 @@ import type { Barrier } from "../dispatch/barrier.ts";
 import { LOADING } from "../dispatch/gate.ts";
 import { type DropHost, dropKeys } from "../drop-keys.ts";
 
-/** Neighbouring slots with the same row; `end` is the first slot behind them. */
+/** Neighbouring slots with the same row; `end` is the first slot after them. */
 export type RowRun = { readonly first: number; end: number; readonly row: number };
 
 export type ShardJob =

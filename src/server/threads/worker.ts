@@ -351,7 +351,7 @@ class WorkerThread implements ThreadHost {
       if (next === undefined) return;
       const order = next.message as ThreadOrder;
       if (order.kind === "adopt") this.handleOrder(order);
-      // Right behind the script, and so before later orders.
+      // Right after the script, and so before later orders.
       else process.nextTick(() => this.handleOrder(order));
     }
   }

@@ -12,7 +12,7 @@ const EMPTY: Readonly<Record<string, string>> = { "~": "(empty set)", "%": "(emp
 /** The kind of a verbatim string, "txt:", is in front of its text. */
 const VERBATIM_HEAD = 4;
 
-/** One reply, with the line feed behind it. */
+/** One reply, with the line feed after it. */
 export function show(reply: ServerReply, format: Format, quote: Quote): string {
   switch (format) {
     case "formatted":

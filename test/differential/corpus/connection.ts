@@ -120,7 +120,7 @@ CLIENT GETNAME x
 CLIENT SETNAME
 CLIENT SETNAME a b
 
-# What is behind a zero byte in a name is not looked at, but it is kept
+# What is after a zero byte in a name is not looked at, but it is kept
 CLIENT SETNAME "a\x00 b"
 CLIENT GETNAME
 CLIENT SETNAME "\x00"
