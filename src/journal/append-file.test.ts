@@ -41,7 +41,7 @@ for (const end of ["tick", "close"] as const) {
 
 test("a part exists when the manifest names it", () => {
   const disk = new MemoryDisk().view((run) => run());
-  const files = new LogFiles(disk, new Config(testConfigHost(1)));
+  const files = new LogFiles(disk, new Config(testConfigHost(1)), () => {});
   files.addPart(files.nextPart(), assert.ifError);
   assert.ok(disk.openInput(files.pathOf(files.parts[0]!.name)).ok);
 });
@@ -49,12 +49,12 @@ test("a part exists when the manifest names it", () => {
 test("a new log does not write over the files of a manifest that cannot be read", () => {
   const disk = new MemoryDisk().view((run) => run());
   const config = new Config(testConfigHost(1));
-  const old = new LogFiles(disk, config);
+  const old = new LogFiles(disk, config, () => {});
   const [base, part] = [old.nextBase(), old.nextPart()];
   for (const one of [base, part]) old.secure(one, 0, assert.ifError);
   old.rebase(base, part, assert.ifError);
   const readText = () => ({ ok: false, isMissing: false, error: "Input/output error" }) as const;
-  const files = new LogFiles({ ...disk, readText }, config);
+  const files = new LogFiles({ ...disk, readText }, config, () => {});
   assert.match(files.read()!, /Input\/output error/);
   assert.notEqual(files.nextBase().name, base.name);
   assert.notEqual(files.nextPart().name, part.name);

@@ -23,12 +23,16 @@ import type { LogPart } from "./manifest.ts";
 import { NOTES_FACT, NoteReader } from "./position-notes.ts";
 import { type SavePlan, saveSnapshot } from "./save-job.ts";
 import { positionOfNote } from "./saved-position.ts";
+import { setEndAside } from "./set-aside.ts";
 import { REPLACED } from "./snapshot.ts";
 import type { SnapshotFile } from "./snapshot-file.ts";
 import { CANCELLED } from "./snapshot-job.ts";
+import { TornEndCheck } from "./torn-end.ts";
 
 const STOPPED = "the log was stopped";
 const MISCONF = "MISCONF Errors writing to the AOF file: ";
+const GARBLED = " (Bad file format reading the append only file)";
+const CUT_SHORT = " (Unexpected end of file reading the append only file)";
 /** Pause after a rewrite that has failed. */
 const RETRY_SECONDS = 5;
 
@@ -52,7 +56,9 @@ export class AppendOnly {
   constructor(parts: JournalDeps, snapshot: SnapshotFile) {
     this.parts = parts;
     this.snapshot = snapshot;
-    this.files = new LogFiles(parts.disk, parts.context.config);
+    this.files = new LogFiles(parts.disk, parts.context.config, (text) =>
+      parts.context.log("warning", text),
+    );
   }
 
   private advance(event: LogEvent): void {
@@ -102,7 +108,7 @@ export class AppendOnly {
   /** Loads one file, whose end may be torn off if it is the last one. */
   private loadPart(path: string, name: string, isLast: boolean, done: Done): void {
     const { context, disk, dispatcher, locked, soon } = this.parts;
-    const { config, log } = context;
+    const { log } = context;
     const opened = disk.openInput(path);
     if (!opened.ok) {
       done(`${name} cannot be opened: ${opened.error}`);
@@ -126,25 +132,34 @@ export class AppendOnly {
     new FileFeed(opened.file, taker, (problem) => {
       this.lastBytes = taker.good;
       this.position = positionOfNote(applier.lastNote);
-      const { good, isTorn } = taker;
+      const { good, hasRest } = taker;
       notes.endFile(applier.applied);
       applier.release();
-      if (problem !== null) {
-        const kind = applier.isGarbled ? " (Bad file format reading the append only file)" : "";
-        done(`${name}: ${problem}, at offset ${good}${kind}`);
-      } else if (!isTorn) {
-        done(null);
+      const end: Done = (error) => done(error === null ? null : `${name}: ${error}`);
+      if (problem !== null) end(`${problem}, at offset ${good}${applier.isGarbled ? GARBLED : ""}`);
+      else if (hasRest) this.dropTornEnd(name, good, isLast, end);
+      else end(null);
+    });
+  }
+
+  /** Fails unless the file may be cut at `good`, which `begin` does. */
+  private dropTornEnd(name: string, good: number, isLast: boolean, done: Done): void {
+    const { config, log } = this.parts.context;
+    const path = this.files.pathOf(name);
+    const checked: Done = (damage) => {
+      if (damage !== null) {
+        done(`${damage}, at offset ${good}${GARBLED}`);
       } else if (isLast && config.flag("aof-load-truncated")) {
         log("warning", `!!! Warning: short read while loading the AOF file ${name}!!!`);
         log("warning", `AOF ${name} loaded anyway because aof-load-truncated is enabled`);
-        done(null);
+        setEndAside(this.parts, path, good, done);
       } else {
-        done(
-          `${name}: it ends within a command, at offset ${good} ` +
-            "(Unexpected end of file reading the append only file)",
-        );
+        done(`it ends within a command, at offset ${good}${CUT_SHORT}`);
       }
-    });
+    };
+    const opened = this.parts.disk.openInput(path);
+    if (opened.ok) new FileFeed(opened.file, new TornEndCheck(good), checked);
+    else done(opened.error);
   }
 
   /** Goes on with the log that was loaded, or begins one. */

@@ -10,6 +10,7 @@ import { saveFile } from "../env/save-file.ts";
 import {
   baseName,
   incrementName,
+  isPartName,
   type LogPart,
   type Manifest,
   manifestName,
@@ -27,12 +28,14 @@ export class LogFiles {
   manifest: Manifest = NO_PARTS;
   /** Named by manifests that came into place and could not be synced. */
   private readonly perhapsNamed: Map<string, LogPart> = new Map();
-  /** The files that were beside a manifest which could not be read. */
+  /** Files with data that a lost or damaged manifest may have named. They are left alone. */
   private unknown: readonly string[] = [];
   private readonly disk: Disk;
   private readonly config: Config;
+  private readonly warn: (text: string) => void;
 
-  constructor(disk: Disk, config: Config) {
+  constructor(disk: Disk, config: Config, warn: (text: string) => void) {
+    this.warn = warn;
     this.disk = disk;
     this.config = config;
   }
@@ -59,12 +62,29 @@ export class LogFiles {
   read(): string | null {
     const name = manifestName(this.fileName);
     const read = this.disk.readText(this.pathOf(name));
-    if (!read.ok && read.isMissing) return null;
-    const manifest = read.ok ? readManifest(read.file) : read.error;
-    this.unknown = typeof manifest === "string" ? this.disk.list(this.folder) : [];
-    if (typeof manifest === "string") return `${name}: ${manifest}`;
+    let manifest: Manifest | string = this.manifest;
+    if (read.ok) manifest = readManifest(read.file);
+    else if (!read.isMissing) manifest = read.error;
+    if (typeof manifest === "string") {
+      this.unknown = this.disk.list(this.folder);
+      return `${name}: ${manifest}`;
+    }
     this.manifest = manifest;
+    this.findUnknown();
     return null;
+  }
+
+  private findUnknown(): void {
+    const named = [...this.parts, ...this.manifest.history].map((part) => part.name);
+    const known = this.unknown;
+    this.unknown = this.disk
+      .list(this.folder)
+      .filter((name) => isPartName(this.fileName, name) && !named.includes(name))
+      .filter((name) => this.disk.sizeOf(this.pathOf(name)) !== 0);
+    for (const name of this.unknown) {
+      if (!known.includes(name))
+        this.warn(`${this.pathOf(name)} is not in the manifest: it is neither loaded nor removed`);
+    }
   }
 
   /**

@@ -34,8 +34,8 @@ export class LogTaker implements FileTaker {
     return rdb.taken + Math.max(applier.applied, notes.notedBytes);
   }
 
-  /** The file ends in the middle of a command or transaction. */
-  get isTorn(): boolean {
+  /** Some bytes after `good` did not run: a torn end, or damage that `TornEndCheck` finds. */
+  get hasRest(): boolean {
     return this.stage === "zeros" || !this.parts.applier.isWhole;
   }
 

@@ -33,6 +33,10 @@ export function incrementName(fileName: string, sequence: number): string {
   return `${fileName}.${sequence}.incr.aof`;
 }
 
+export function isPartName(fileName: string, name: string): boolean {
+  return name.startsWith(fileName) && /^\.\d+\.(base|incr)\.\w+$/.test(name.slice(fileName.length));
+}
+
 /** The sequence that comes after all increments. */
 export function nextIncrement({ increments }: Manifest): number {
   return (increments.at(-1)?.sequence ?? 0) + 1;

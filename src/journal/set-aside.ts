@@ -1,9 +1,11 @@
 /**
- * A member that must drop data which its new primary may lack keeps the last such data in the
- * folder `discarded`, for an operator to recover. A failure to do so is logged and stops nothing.
+ * The folder `discarded` keeps dropped data for an operator to recover: the torn ends of the log,
+ * and the last data of a member that its new primary may lack. If a member cannot keep its data
+ * there, it logs that and goes on.
  */
-import type { Done } from "../env/disk.ts";
+import type { Done, OutputFile } from "../env/disk.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
+import { FileFeed, type FileTaker } from "./file-feed.ts";
 import type { JournalDeps } from "./journal-deps.ts";
 import { saveSnapshot } from "./save-job.ts";
 import type { SnapshotFile } from "./snapshot-file.ts";
@@ -77,4 +79,56 @@ export function setKeysAside(
   const isWanted = (): boolean => !context.isFrozen;
   if (problem !== null) end(problem);
   else saveSnapshot(parts, { path, choice, isWanted, isBase: false, begun: () => {}, done: end });
+}
+
+/** Copies the end of a log file, from offset `from` on, to a new file that outlives the machine. */
+export function setEndAside(parts: JournalDeps, path: string, from: number, done: Done): void {
+  const { context, disk, pathOf } = parts;
+  const folder = pathOf(FOLDER);
+  const stem = `${path.slice(path.lastIndexOf("/") + 1)}.torn-`;
+  const taken = new Set(disk.list(folder));
+  let n = 1;
+  while (taken.has(stem + n)) n++;
+  const aside = `${folder}/${stem}${n}`;
+  const temporary = `${folder}/temp-torn`;
+  const end: Done = (error) => {
+    if (error === null) context.log("warning", `The end from offset ${from} on is now in ${aside}`);
+    else disk.remove(temporary);
+    done(error === null ? null : `its torn end cannot be set aside in ${aside}: ${error}`);
+  };
+  const problem = disk.makeFolder(folder);
+  const output = disk.openOutput(temporary, 0);
+  if (!output.ok) {
+    end(problem ?? output.error);
+    return;
+  }
+  const synced: Done = (error) => {
+    output.file.close();
+    if (error === null) disk.rename(temporary, aside, end);
+    else end(error);
+  };
+  const copied: Done = (error) => (error === null ? output.file.sync(synced) : synced(error));
+  const input = disk.openInput(path);
+  if (input.ok) new FileFeed(input.file, copier(from, output.file), copied);
+  else copied(input.error);
+}
+
+function copier(from: number, to: OutputFile): FileTaker {
+  let offset = 0;
+  const taker = {
+    isDone: false,
+    problem: "",
+    ended: () => "",
+    take(bytes: Uint8Array, _view: DataView, length: number, next: (taken: number) => void): void {
+      const start = Math.max(0, from - offset);
+      const appended: Done = (error) => {
+        taker.problem = error ?? "";
+        next(length);
+      };
+      offset += length;
+      if (start < length) to.append(bytes.subarray(start, length), appended);
+      else next(length);
+    },
+  };
+  return taker;
 }
