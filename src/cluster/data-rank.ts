@@ -29,8 +29,7 @@ export class DataRank {
   get rank(): Rank {
     const { status } = this;
     const { myself } = this.view;
-    // Keys that expire meanwhile move the log on, and bring back no write that the files lack.
-    const offset = this.isRecovering ? (this.restored?.offset ?? 0) : status.get("log_end");
+    const offset = this.restored === null ? 0 : status.rankedOffset();
     const shard = status.get("generation_shard");
     // A replica's data may be of the shard that it was in before.
     const isFromPrimary = this.roleChanges === 0 && status.get("has_primary_data") !== 0;

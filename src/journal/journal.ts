@@ -30,6 +30,8 @@ const FILE_LAG_MAX: number = 64 << 20;
 /** Beyond so many turns that wait for a commit, further ones join the last. */
 const PENDING_TURNS_MAX = 4096;
 
+export const NO_BASE = "the append-only file has no base";
+
 export type JournalHost = {
   readonly context: ThreadContext;
   /** Runs something on this thread once the current turn is over, or after so many milliseconds. */
@@ -40,8 +42,8 @@ export type JournalHost = {
   ringAll(mask: number): void;
   /** The append-only file cannot be written, for this reason; null: it can again. */
   failed(error: string | null): void;
-  /** More of the append-only file may be on the disk. */
-  synced(): void;
+  /** More of the log may be in the append-only file, or on the disk. */
+  filed(): void;
   /** The log may have grown. Called before any of that is committed. */
   logged(): void;
   /** Replies wait for the base of the file, which is worth nothing without. */
@@ -198,6 +200,10 @@ export class Journal implements Interleaving {
     return flushedNote(this.host.context);
   }
 
+  get frozenOffset(): number {
+    return this.host.context.replicationStatus.get("frozen_offset");
+  }
+
   private fileOwn(commands: Uint8Array): void {
     if (this.gap === null) this.frameOwn((file) => file.insert(commands));
     else this.gap.pieces.push(commands);
@@ -259,6 +265,16 @@ export class Journal implements Interleaving {
   private get needsSync(): boolean {
     const { config, controlLog } = this.host.context;
     return config.text("appendfsync") === "always" || controlLog.isBehind();
+  }
+
+  /**
+   * With `appendonly`, the offset up to which a restart of the process would find the log in the
+   * files: -1 while they have no base. No copy counts for `min-sync-replicas` beyond it.
+   */
+  get filedOffset(): number {
+    const { config, files } = this.host.context;
+    if (!config.flag("appendonly")) return this.log.end;
+    return files.isLogWhole ? (this.file?.offset ?? -1) : -1;
   }
 
   /** Writes before this offset may be acknowledged. */
@@ -337,7 +353,7 @@ export class Journal implements Interleaving {
       nowMs: () => this.nowMs,
       wake: () => this.wake(),
       advanced: () => {
-        this.host.synced();
+        this.host.filed();
         this.commit();
       },
       failed,
@@ -400,7 +416,8 @@ export class Journal implements Interleaving {
   whenWritten(done: Done): void {
     this.mark(() => {
       if (this.file?.hasAll === false) this.file.advance();
-      if (this.file?.hasAll === false) this.file.whenSynced(done);
+      if (this.filedOffset < 0) done(NO_BASE);
+      else if (this.file?.hasAll === false) this.file.whenSynced(done);
       else done(null);
     });
   }

@@ -27,6 +27,8 @@ import { SnapshotFile } from "./snapshot-file.ts";
 export class FilePersistence implements Persistence {
   /** Called when `log_synced` has changed. */
   onSynced: () => void = () => {};
+  /** Called when `Journal.filedOffset` may have changed. */
+  onFiled: () => void = () => {};
   /** The place in the replication stream that the data had at the start, if the files say so. */
   position: Position | null = null;
   /** What the files of a member said about their data at the start. */
@@ -74,6 +76,7 @@ export class FilePersistence implements Persistence {
         this.restored.discountAll();
         this.position = null;
       }
+      this.freezeRank();
       if (problem === null && isLogged) this.resumeLog(source.notes, end);
       else end(problem);
     };
@@ -91,6 +94,16 @@ export class FilePersistence implements Persistence {
   private get isMember(): boolean {
     const { cluster, groups } = this.parts.context;
     return cluster !== null || groups !== null;
+  }
+
+  /** Where the log of the loaded files ends. */
+  private get loadedOffset(): number {
+    return this.position?.offset ?? this.restored.offset ?? 0;
+  }
+
+  private freezeRank(): void {
+    const offset = this.restored.frozenOffset ?? this.loadedOffset;
+    this.parts.context.replicationStatus.set("frozen_offset", this.isMember ? offset : -1);
   }
 
   private loadSnapshot(done: Done): void {
@@ -120,17 +133,17 @@ export class FilePersistence implements Persistence {
     }
     notes.discountForeignWrites();
     this.position = null;
+    this.freezeRank();
     setDatasetAside(this.parts, this.snapshot, begin);
   }
 
   private makeJournal(offset: number | null): Journal {
     const { after, afterInFlightWrites, context, ring, settings, soon } = this.parts;
-    const start = offset ?? this.position?.offset ?? this.restored.offset ?? 0;
-    const journal = new Journal(makeRing(), start, {
-      synced: () => this.showSynced(),
+    const journal = new Journal(makeRing(), offset ?? this.loadedOffset, {
+      filed: () => this.showFiled(),
       logged: () => context.replicationStatus.set("log_changed", this.journals.changedEnd),
       awaitsBase: (needsSync) =>
-        (needsSync || this.isOutdated) &&
+        (needsSync || this.isOutdated || context.syncGuard.isOn) &&
         this.appendOnly.owesBase &&
         context.replication.primary === null,
       context,
@@ -149,7 +162,8 @@ export class FilePersistence implements Persistence {
     return journal;
   }
 
-  private showSynced(): void {
+  private showFiled(): void {
+    this.onFiled();
     const { replicationStatus: status } = this.parts.context;
     const file = this.appendOnly.isComplete ? this.journals.current?.file : null;
     const offset = file?.syncedOffset ?? -1;
@@ -194,7 +208,7 @@ export class FilePersistence implements Persistence {
     this.journals.current?.closeFile();
     if (this.journals.of("file") !== null) this.appendOnly.stop("stop");
     this.journals.unsubscribe("file");
-    this.showSynced();
+    this.showFiled();
   }
 
   /** The log lacks some writes, so later ones would replay on other data: it begins anew. */
@@ -301,7 +315,7 @@ export class FilePersistence implements Persistence {
 
   private tickLog(): void {
     const { config, files } = this.parts.context;
-    this.showSynced();
+    this.showFiled();
     const isWanted = config.flag("appendonly");
     const journal = this.journals.of("file");
     const restarts = journal !== null && files.get("log_restarts") !== 0;

@@ -3,6 +3,8 @@
  * after any kind of restart. The append-only file has it in annotations, which Redis skips:
  *
  *   #ZH-LOG <offset> [<id> <place>]       the next command is at this offset of the log
+ *   #ZH-FROZEN <offset>                   before a #ZH-LOG: until the one after that, the data
+ *                                           ranks as of this offset, however the log grows
  *   #ZH-GEN [<shard> <epoch> <ms> <history>]  the generation of a cluster node's data
  *   #ZH-SEAT <key> <generation> <extent>  the group's keys are of this generation; the extent is
  *       <offset>                            as of this offset of another member's log, or later
@@ -50,10 +52,13 @@ type Journal = {
   readonly log: { readonly end: number };
   readonly file: { note(text: string): void } | null;
   readonly flushedNote: string;
+  /** See `ReplicationStatus.rankedOffset`; -1 if the rank is not frozen. */
+  readonly frozenOffset: number;
   mark(run: () => void): void;
 };
 
 const LOG_LINE = /^#ZH-LOG (\d+)(?: (\w+) (\w+))?\r\n$/;
+const FROZEN_LINE = /^#ZH-FROZEN (\d+)\r\n$/;
 const GENERATION_LINE = /^#ZH-GEN(?: (\d+) (\d+) (\d+) (\d+))?\r\n$/;
 const GROUP_LINE = /^#ZH-SEAT (\w+) (\d+) (\d+|log|torn|gone)(?: (\d+) (\d+))?\r\n$/;
 
@@ -62,8 +67,9 @@ export function keyOf(text: string): string {
   return sha256Hex(latin1Bytes(text)).slice(0, 16);
 }
 
-function logLine(offset: number, source: Source | null): string {
-  return `#ZH-LOG ${offset}${source === null ? "" : ` ${source.id} ${source.endpoint}`}\r\n`;
+function logLine({ frozenOffset, log }: Journal, source: Source | null): string {
+  const frozen = frozenOffset < 0 ? "" : `#ZH-FROZEN ${frozenOffset}\r\n`;
+  return `${frozen}#ZH-LOG ${log.end}${source === null ? "" : ` ${source.id} ${source.endpoint}`}\r\n`;
 }
 
 function generationLine(of: Generation | null): string {
@@ -88,13 +94,15 @@ export function flushedNote(context: ThreadContext): string {
 
 /** The same notes, as of another offset of the log. */
 export function notesAt(notes: string, offset: number): string {
-  return notes.replace(/\d+/, String(offset));
+  return notes.replace(/(?<=#ZH-LOG )\d+/, String(offset));
 }
 
 /** Finds the position of the files that are being loaded. */
 export class NoteReader {
   /** Null if the files do not say. */
   offset: number | null = null;
+  /** Null unless the data ranks as of an earlier offset. */
+  frozenOffset: number | null = null;
   source: Source | null = null;
   generation: Generation | null = null;
   readonly groups: Map<string, GroupNote> = new Map();
@@ -103,6 +111,8 @@ export class NoteReader {
   /** The files lack keys that their position stands for. */
   isFlushed = false;
   private countedBytes = 0;
+  /** For the next #ZH-LOG. */
+  private nextFrozenOffset: number | null = null;
   private isInOwnWrites = false;
   /** The offset of the first `ALONE_LINE` that no member's note has followed. */
   private aloneAt: number | null = null;
@@ -115,12 +125,14 @@ export class NoteReader {
   /** Such writes must not outrank those of members, and win only a tie: no command is one byte. */
   discountForeignWrites(): void {
     this.offset = this.aloneAt! + 1;
+    if (this.frozenOffset !== null) this.frozenOffset++;
     this.source = null;
   }
 
   /** The files rank like those of a node that has never synced. */
   discountAll(): void {
     this.offset = this.hasForeignWrites ? 1 : 0;
+    this.frozenOffset = null;
     this.aloneAt = 0;
     this.source = null;
     this.generation = null;
@@ -152,9 +164,13 @@ export class NoteReader {
   }
 
   private parse(line: string): boolean {
+    const { nextFrozenOffset } = this;
+    const [, frozen] = FROZEN_LINE.exec(line) ?? [];
+    this.nextFrozenOffset = frozen === undefined ? null : Number(frozen);
     const [, offset, id, endpoint = ""] = LOG_LINE.exec(line) ?? [];
     if (offset !== undefined) {
       this.offset = Number(offset);
+      this.frozenOffset = nextFrozenOffset;
       this.aloneAt = null;
       this.isInOwnWrites = false;
       this.isFlushed &&= id !== undefined;
@@ -215,14 +231,14 @@ export class PositionNotes {
   private get position(): string {
     const groups = [...this.groups].map(([key, note]) => groupLine(key, note));
     const generation = this.generation === null ? "" : generationLine(this.generation);
-    return logLine(this.journal.log.end, this.source) + generation + groups.join("");
+    return logLine(this.journal, this.source) + generation + groups.join("");
   }
 
   noteSource(source: Source | null): void {
     const { journal } = this;
     journal.mark(() => {
       this.source = source;
-      journal.file?.note(logLine(journal.log.end, source));
+      journal.file?.note(logLine(journal, source));
       this.publish(this.position);
     });
   }

@@ -7,6 +7,7 @@ import { isAnyMigrating } from "../keyspace/held.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import { isScriptLate, killLateReads } from "../server/dispatch/running-script.ts";
 import type { AppendOnly } from "./append-only.ts";
+import { NO_BASE } from "./journal.ts";
 import type { JournalDeps } from "./journal-deps.ts";
 import type { JournalOwner } from "./journal-owner.ts";
 import type { Producer } from "./producer.ts";
@@ -15,7 +16,6 @@ import type { SnapshotFile } from "./snapshot-file.ts";
 /** How often a thread checks whether another one has written the log to its end. */
 const POLL_MS = 2;
 const LOG_FAILED = "the append-only file cannot be written";
-const NO_BASE = "the append-only file has no base";
 /** Values of `flush_asked`. */
 const FLUSHED = 0;
 const ASKED = 1;

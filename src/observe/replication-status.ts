@@ -13,6 +13,8 @@ const NAMES = [
    * After the last change in the log, committed ones included. It is kept without a backlog too.
    */
   "log_changed",
+  /** See `rankedOffset`; -1 once the log is part of a primary's history again. */
+  "frozen_offset",
   /** On a replica: the sum of `dirty`, less the writes of its own clients. */
   "dirty_logged",
   /** 1 if `replica-read-only` has been off since then. */
@@ -86,6 +88,16 @@ export class ReplicationStatus {
 
   set(name: ReplicationFact, value: number): void {
     this.values[INDEX.get(name)!] = value;
+  }
+
+  /**
+   * The offset by which elections rank a member whose log ends at `logEnd`. From its start until it
+   * leads or follows, that is the offset of its files: the messages, expiries and refreshed caches
+   * that it logs meanwhile bring back no write that the files lack.
+   */
+  rankedOffset(logEnd: number = this.get("log_end")): number {
+    const frozen = this.get("frozen_offset");
+    return frozen < 0 ? logEnd : frozen;
   }
 
   /** What a replica has said: the offset it has applied, and the one on its disk. */

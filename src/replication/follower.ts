@@ -47,6 +47,8 @@ export type FollowerHost = {
   /** See `Journal.stamp`. */
   stamp(): void;
   readonly log: () => StreamLog;
+  /** See `Journal.filedOffset`. */
+  filedOffset(): number;
   readonly switchover: { readonly isPromoting: boolean; answered(isAccepted: boolean): void };
   /** The stream goes on where it broke off, in `database` and without a SELECT. */
   resumed(): void;
@@ -396,10 +398,9 @@ export class Follower implements UpstreamHost {
       this.hasDiverged = true;
       this.upstream?.fail(`The stream of the master cannot be run: ${reason}`);
     });
-    const isUnasked = this.offer !== null;
     this.applier.advanced = () => {
       this.host.advanced();
-      if (isUnasked && this.host.log().end !== this.acknowledgedOffset) this.acknowledge();
+      this.confirm();
     };
   }
 
@@ -513,8 +514,10 @@ export class Follower implements UpstreamHost {
     else this.acknowledgeSoon();
   }
 
-  /** Says how far this server is, to a primary that waits for it. */
-  private acknowledge(): void {
+  /** Tells a primary with `min-sync-replicas` at once if more of its writes are kept here. */
+  confirm(): void {
+    if (this.offer === null || this.state !== "connected") return;
+    if (this.host.filedOffset() === this.acknowledgedOffset) return;
     this.batches?.interrupt();
     this.sendOffset();
   }
@@ -526,9 +529,8 @@ export class Follower implements UpstreamHost {
     const { config, replicationStatus: status } = this.parts.context;
     const wantsHeartbeats =
       config.number("replica-max-staleness-ms") > 0 || this.host.passesHeartbeats();
-    // What the file could not take would not outlive this process.
-    if (this.offer !== null && this.applier?.isFileFailing) return;
-    this.acknowledgedOffset = this.host.log().end;
+    // An offset of -1 confirms nothing, but starts the stream and keeps the link alive.
+    this.acknowledgedOffset = this.offer === null ? this.host.log().end : this.host.filedOffset();
     this.upstream?.acknowledge(this.acknowledgedOffset, status.get("log_synced"), wantsHeartbeats);
   }
 

@@ -71,7 +71,11 @@ export class Primary {
     this.host = host;
     this.watcher = new LogWatcher(parts.context.replicationStatus);
     this.lagNotice = new LagNotice(parts.context.replicationStatus, this.replicas);
-    this.syncReplicas = new SyncReplicas(parts, this.replicas);
+    this.syncReplicas = new SyncReplicas(
+      parts,
+      this.replicas,
+      () => this.journal?.filedOffset ?? -1,
+    );
     this.fullSync = new FullSync(parts, {
       journal: () => this.journal!,
       streamDatabase: () => host.streamDatabase(),

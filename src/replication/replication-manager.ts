@@ -66,6 +66,7 @@ export type Restored = {
   /** False if the files have keys and no offset. */
   readonly isRanked: boolean;
   readonly isEmpty: boolean;
+  /** By which they rank. */
   readonly offset: number;
   /** They end with what this server had as a replica. */
   readonly isReplicated: boolean;
@@ -135,7 +136,7 @@ export class ReplicationManager {
       copies: this.copies,
       snapshots: this.snapshots,
       journal: () => this.journal!,
-      logEnd: () => this.logEnd(),
+      rankedOffset: () => this.rankedOffset(),
       noteGroup: (key, note) => this.primary.keepBacklog().notes!.noteGroup(key, note),
     });
     this.durability = new Durability(context, {
@@ -174,6 +175,7 @@ export class ReplicationManager {
       passesHeartbeats: () => this.primary.givesHeartbeats,
       stamp: () => this.journal?.stamp(),
       log: () => this.journal!.log,
+      filedOffset: () => this.journal!.filedOffset,
       advanced: () => this.generations.advanced(),
       resumed: () => this.journal!.beginPart(),
       renamed: (id) => this.renameHistory(id),
@@ -203,7 +205,7 @@ export class ReplicationManager {
         return error;
       },
       sourceChanged: (source) => {
-        this.journal?.notes?.noteSource(source);
+        this.thawRank();
         if (source !== null) this.generations.reach(source.id);
         this.wholeStream?.linked();
       },
@@ -223,7 +225,7 @@ export class ReplicationManager {
         answer({
           isRanked: offset !== null || isEmpty,
           isEmpty,
-          offset: offset ?? 0,
+          offset: restored.frozenOffset ?? offset ?? 0,
           isReplicated: restored.source !== null,
           foreignId: restored.offset === null ? (position?.id ?? null) : null,
         });
@@ -274,6 +276,7 @@ export class ReplicationManager {
       if (isSame && this.orders.length === 0) this.whenDemoted(() => answer(false));
       else this.changeRole(endpoint, () => this.whenDemoted(() => answer(true)));
     });
+    persistence.onFiled = () => this.follower.confirm();
     persistence.onSynced = () => {
       this.waiters.poll();
       if (!this.follower.isStopped) this.follower.acknowledgeSoon();
@@ -288,6 +291,7 @@ export class ReplicationManager {
       this.generations.isLeading = true;
       // No replica knows the present name, so the one before it stays good for a partial resync.
       if (this.journal !== null) this.changeHistory({ id: this.generations.newId(as !== "same") });
+      this.thawRank();
     }
     status.set("may_serve_syncs", 1);
   }
@@ -329,6 +333,8 @@ export class ReplicationManager {
     if (groups !== null) this.earlier.restore(restored.groups, keys);
     for (const stream of this.groupStreams) stream.restore(restored.groups);
     this.terms.restore(restored.groups);
+    // Each scope has noted an offset of its own by now.
+    if (groups?.isDivided) this.thawRank();
     // Members of a quorum compare their data by elections, not by replication ids.
     if (position !== null && groups === null) {
       this.changeHistory({ previousId: position.id, previousEnd: position.offset + 1 });
@@ -455,6 +461,16 @@ export class ReplicationManager {
 
   logEnd(): number {
     return this.journal?.log.end ?? 0;
+  }
+
+  rankedOffset(): number {
+    return this.parts.context.replicationStatus.rankedOffset(this.logEnd());
+  }
+
+  /** The log is this primary's history, or that of the follower's source, so its end ranks it. */
+  private thawRank(): void {
+    this.parts.context.replicationStatus.set("frozen_offset", -1);
+    this.persistence.journals.current?.notes?.noteSource(this.follower.source);
   }
 
   /** Like `lead`, but the history gets a new name even if this server has followed nobody. */

@@ -140,7 +140,7 @@ export class StreamApplier {
       this.parts.soon(waits.shift()!.done);
   }
 
-  get isFileFailing(): boolean {
+  private get isFileFailing(): boolean {
     const { config, files } = this.parts.context;
     return (
       files.get("log_failed") !== 0 &&

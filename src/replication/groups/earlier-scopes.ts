@@ -33,7 +33,7 @@ export type EarlierHost = {
   readonly copies: Copies;
   readonly snapshots: ScopeSnapshots;
   journal(): Journal;
-  logEnd(): number;
+  rankedOffset(): number;
   noteGroup(key: string, note: GroupNote | null): void;
 };
 
@@ -91,7 +91,7 @@ export class EarlierScopes {
   }
 
   restore(notes: ReadonlyMap<string, GroupNote>, keys: readonly string[]): void {
-    const end = this.host.logEnd();
+    const end = this.host.rankedOffset();
     for (const [key, { extent, generation, next }] of [...notes]) {
       if (keys.some((one) => [one, KNOWN + one, PENDING + one].includes(key))) continue;
       const offset = extent === "log" ? end : extent;

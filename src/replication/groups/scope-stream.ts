@@ -76,6 +76,7 @@ export class ScopeStream implements GroupStream {
 
   restore(notes: ReadonlyMap<string, GroupNote>): void {
     const { changed, files, logEnd } = this.parts;
+    const end = files.context.replicationStatus.rankedOffset(logEnd());
     const note = notes.get(this.key);
     this.copyFile.removeUnfinished();
     if (note?.extent !== "torn") this.copyFile.release(() => true);
@@ -84,7 +85,7 @@ export class ScopeStream implements GroupStream {
       return;
     }
     const { extent, generation } = note;
-    const offset = extent === "log" ? logEnd() : extent;
+    const offset = extent === "log" ? end : extent;
     this.before = { generation, at: offset === "torn" ? null : { ...NOWHERE, offset } };
     this.note();
     changed();

@@ -19,6 +19,7 @@ export type WholeHost = {
   readonly primary: { readonly isFollowed: boolean };
   readonly isHeldUp: boolean;
   logEnd(): number;
+  rankedOffset(): number;
   findOffset(found: () => void): void;
   whenRead(done: () => void): void;
   /** Calls back once the primary's stream has run, as far as it has come. */
@@ -122,7 +123,7 @@ export class WholeStream implements GroupStream {
 
   private position(): Position {
     const { generation, next } = this.note;
-    const offset = this.host.logEnd();
+    const offset = this.host.rankedOffset();
     const hasNext = next !== undefined && offset >= next.offset;
     return { generation: hasNext ? next.generation : generation, offset };
   }

@@ -21,14 +21,21 @@ export class SyncReplicas {
   private committed = 0;
   private readonly parts: JournalDeps;
   private readonly replicas: ReadonlyMap<number, Replica>;
+  /** This primary's `Journal.filedOffset`. */
+  private readonly filedOffset: () => number;
   private readonly isElected: boolean;
   /** The newest connection of each replica that has acknowledged something. */
   private readonly linked: Map<string, Replica> = new Map();
   /** Those of them that answer in time. */
   private good: string[] = [];
 
-  constructor(parts: JournalDeps, replicas: ReadonlyMap<number, Replica>) {
+  constructor(
+    parts: JournalDeps,
+    replicas: ReadonlyMap<number, Replica>,
+    filedOffset: () => number,
+  ) {
     this.parts = parts;
+    this.filedOffset = filedOffset;
     this.replicas = replicas;
     this.isElected = parts.context.cluster !== null || parts.context.groups !== null;
   }
@@ -84,9 +91,9 @@ export class SyncReplicas {
     return safe;
   }
 
-  /** Whether enough members of a set have everything that was ever committed. */
+  /** Whether this primary and enough members of a set have everything that was ever committed. */
   isSatisfied({ members, needed }: SyncSet): boolean {
-    return this.reachedBy(members, needed) >= this.committed;
+    return Math.min(this.filedOffset(), this.reachedBy(members, needed)) >= this.committed;
   }
 
   /** The greatest offset that so many of these replicas have; -1 if there are fewer. */
@@ -100,6 +107,7 @@ export class SyncReplicas {
   }
 
   acknowledged(replica: Replica, offset: number): void {
+    if (offset < 0) return;
     const isFirst = replica.acknowledged < 0;
     replica.acknowledged = Math.max(replica.acknowledged, offset);
     if (isFirst) replica.keptUpMs = this.parts.context.store.clock.monotonicMs();

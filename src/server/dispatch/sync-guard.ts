@@ -71,8 +71,8 @@ export class SyncGuard {
   }
 
   /**
-   * The offset of a member that is not the primary ranks its data, so messages must not raise it.
-   * With scopes, they would count as unconfirmed writes in a hand-over.
+   * A member that is not the primary logs no messages: nobody would confirm them, and in a
+   * hand-over they would count as unconfirmed writes.
    */
   get dropsMessages(): boolean {
     if (this.hasScopes && this.scopeStates[PRIMARY_GROUP] !== "serving") return false;
