@@ -60,7 +60,8 @@ export class MigrateTask extends Task {
     const { recorded, state } = this.host;
     const { myself, nowMs, settings, slots } = state.view;
     const dest = recorded.destinationOf(this.move);
-    const mayTakeBack = !recorded.isOn && nowMs > this.promisedUntilMs;
+    const mayTakeBack =
+      (!recorded.isOn || recorded.isDestinationForgotten) && nowMs > this.promisedUntilMs;
     if (this.isOwnedBy(dest?.speaksFor ?? null) && dest?.speaksFor !== myself) {
       this.finish("completed", "");
     } else if (!this.slots.some((slot) => slots.ownerOf(slot) === myself)) {
@@ -96,6 +97,7 @@ export class MigrateTask extends Task {
     const { state } = this.host;
     this.isEnding = true;
     this.lastError = "the destination has failed";
+    this.host.recorded.noteAborted(this.move);
     state.claimSlots([], state.view.greatestEpoch + 1, () => this.release("failed"));
   }
 

@@ -3,7 +3,8 @@
  * so the records of their shards decide who owns the slots, and the claims on the bus follow:
  *
  * - The source records `giving` before it answers HOLD. From then on every primary of its shard
- *   holds the slots until the serving primary of the other shard has told the outcome.
+ *   holds the slots until the serving primary of the other shard has told the outcome, or that
+ *   whole shard is forgotten.
  * - The destination records `gained` once the keys are committed, and only then claims. From then on
  *   every primary of its shard claims them, and outbids any claim of the source.
  * - The source records `lost`, so that no later primary of its shard claims them again.
@@ -122,8 +123,16 @@ export class RecordedMoves {
   destinationOf({ dest }: Move): ClusterNode | null {
     const { nodes } = this.state.view;
     const shard = this.isOn ? this.record?.giving?.shard : undefined;
-    const primaries = nodes.all.filter((node) => node.isPrimary && node.shardId === shard);
+    const primaries = nodes.all
+      .filter((node) => node.isPrimary && node.shardId === shard)
+      .sort((a, b) => b.configEpoch - a.configEpoch);
     return primaries.find(({ isVoter }) => isVoter) ?? primaries[0] ?? nodes.find(dest);
+  }
+
+  /** An operator has had all nodes of the destination's shard forgotten, and its claim with them. */
+  get isDestinationForgotten(): boolean {
+    const shard = this.record?.giving?.shard;
+    return shard !== undefined && !this.state.view.nodes.all.some((one) => one.shardId === shard);
   }
 
   /** At the start of a term: makes the claim agree with the record. False if it had to change. */

@@ -214,6 +214,24 @@ export class Claims {
     return nodes.all.find((node) => node.shardId === myself.shardId && node.slotCount > 0);
   }
 
+  /**
+   * With `min-sync-replicas`, a shard may fail over before it has its first slot. No claim then
+   * tells its other nodes whom to follow, so they go by the epoch.
+   */
+  followSlotlessSuccessor(): void {
+    const { myself, nodes } = this.#view;
+    const mine = myself.speaksFor;
+    if (mine.slotCount > 0 || this.#view.syncRecordOf(myself) === null) return;
+    const successor = nodes.all.find(
+      (node) =>
+        node.isPrimary &&
+        node.isWorking &&
+        node.shardId === myself.shardId &&
+        node.configEpoch > mine.configEpoch,
+    );
+    if (successor !== undefined && mine.isPrimary) this.#role.follow(successor);
+  }
+
   /** A replica whose primary has become a replica follows that one's primary. */
   #leaveChain(): void {
     const { myself } = this.#view;

@@ -117,6 +117,7 @@ export class ClusterState {
     this.election.step();
     this.#openVotes.step();
     this.#migration.step();
+    this.#claims.followSlotlessSuccessor();
     this.sync?.tick();
     this.#health.evaluate();
     this.#settle();

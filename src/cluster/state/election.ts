@@ -113,6 +113,13 @@ export class Election {
     return this.#causeNow === "crash" && (this.#cause !== "crash" || this.#epoch === 0);
   }
 
+  /** How many other replicas of its primary have told of more data than this one has. */
+  get betterSiblings(): number {
+    const { myself, rank } = this.#view;
+    const siblings = myself.primary === null ? [] : this.#siblings(myself.primary);
+    return siblings.filter((one) => one.isWorking && compareRanks(one, rank) > 0).length;
+  }
+
   get #causeNow(): Cause {
     if (this.#manual.isStanding) return "operator";
     const { primary } = this.#view.myself;
@@ -191,7 +198,8 @@ export class Election {
     const isGone = this.#cause === "crash" ? this.#hasAllLeft(primary!) : primary?.is(NODE_FAIL);
     const isWanted = isManual || (isGone && !settings.replicaNoFailover);
     this.obstacle = primary?.isWorking === false && !isWanted ? this.#whyNotFailed() : "none";
-    if (primary === null || primary.slotCount === 0 || !isWanted) return null;
+    if (primary === null || !isWanted) return null;
+    if (primary.slotCount === 0 && !this.#sync?.isGettingSlots) return null;
     if (!isManual && this.#sync !== null && this.#view.syncRecordOf(myself) !== null) {
       if (this.#sync.mayStand()) return primary;
       this.obstacle = "witnesses";

@@ -27,6 +27,10 @@ export function infoText(state: ClusterState, overflows: number, migrations = 0)
   const { obstacle } = state.election;
   if (migrations > 0) lines.push(`cluster_slot_migration_active_tasks:${migrations}`);
   if (obstacle !== "none") lines.push(`cluster_failover_obstacle:${obstacle}`);
+  const better = myself.primary?.isWorking === false ? state.election.betterSiblings : 0;
+  if (better > 0) lines.push(`cluster_better_replicas:${better}`);
+  const awaited = state.sync?.term?.awaited ?? [];
+  if (awaited.length > 0) lines.push(`cluster_awaited_nodes:${awaited.join()}`);
   return lines.map((line) => `${line}\r\n`).join("");
 }
 

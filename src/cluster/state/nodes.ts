@@ -17,6 +17,9 @@ export class NodeTable {
   /** Ids with the time until which they stay forgotten. */
   readonly #forgotten = new Map<string, number>();
 
+  /** All that this process was ever told to forget. */
+  readonly removed: Set<string> = new Set();
+
   constructor(myself: ClusterNode) {
     this.myself = myself;
     this.add(myself);
@@ -79,6 +82,7 @@ export class NodeTable {
 
   forget(id: string, nowMs: number, forMs: number = CLUSTER_FORGET_MS): void {
     this.#forgotten.set(id, nowMs + forMs);
+    this.removed.add(id);
   }
 
   isForgotten(id: string, nowMs: number): boolean {
@@ -97,5 +101,6 @@ export class NodeTable {
 
   rememberAll(): void {
     this.#forgotten.clear();
+    this.removed.clear();
   }
 }

@@ -6,7 +6,7 @@ import { normalIp } from "../../base/ip-address.ts";
 import { PORT_MAX, SLOTS } from "../../limits.ts";
 import { INVALID_SLOT } from "../../protocol/errors.ts";
 import { NODE_FAIL, NODE_HANDSHAKE, NODE_MEET } from "../bus/packet.ts";
-import { NO_NEW_TERM, type ShardSync } from "../sync/shard-sync.ts";
+import { NO_COPY, NO_NEW_TERM, type ShardSync } from "../sync/shard-sync.ts";
 import type { FailureDetector } from "./failure.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import type { ClusterNode } from "./node.ts";
@@ -204,6 +204,7 @@ export class Operations {
     if (mode === "default" && this.#sync?.couldBeginTerm() === false) {
       return `ERR Too few primaries answer: ${NO_NEW_TERM}`;
     }
+    if (mode !== "default" && this.#sync?.wouldEmptyShard) return NO_COPY;
     if (mode !== "default") this.#sync?.force(mode);
     if (mode === "takeover") this.#role.takeOver(this.#view.greatestEpoch + 1);
     else this.#manual.begin(primary, mode === "force");

@@ -125,6 +125,17 @@ export class View {
     return record !== null && record.needed > 0 ? record : null;
   }
 
+  /**
+   * The nodes of a record that an operator has had the cluster forget, and so given up their
+   * copies. Only the record's primary is sure to have known every one that is missing.
+   */
+  forgottenOf({ members, primary }: ShardRecord): string[] {
+    const { myself, nodes } = this;
+    return [primary, ...members].filter(
+      (id) => nodes.find(id) === null && (primary === myself.id || nodes.removed.has(id)),
+    );
+  }
+
   release(slots: readonly number[]): void {
     for (const slot of slots) this.released.add(slot);
     this.changed();

@@ -40,6 +40,9 @@ const GIVING = `(?:${ID},${ID},${ID},${ID},${RANGES})?`;
 const RECORD = `${NUMBER}:${NUMBER}:${ID}:${NUMBER}:[a-z0-9+]*:${RANGES}:${RANGES}:${GIVING}`;
 const ENTRY = new RegExp(`^${ID}:${NUMBER}:(?:${ID})?(?::${RECORD})?$`);
 
+/** Stands for the report of a node that was forgotten: its copy counts as destroyed. */
+export const NO_DATA: DataReport = { term: 0, offset: 0, isIntact: false };
+
 export function isNewer(a: ShardRecord | null, b: ShardRecord | null): boolean {
   if (a === null || b === null) return a !== null;
   return (a.term - b.term || a.version - b.version) > 0;

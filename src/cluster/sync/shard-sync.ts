@@ -14,7 +14,7 @@ import type { View } from "../state/view.ts";
 import { Acceptor } from "./acceptor.ts";
 import type { SyncHost } from "./host.ts";
 import type { SyncMessage } from "./message.ts";
-import { isVouchedFor } from "./record.ts";
+import { isVouchedFor, NO_DATA } from "./record.ts";
 import { Term } from "./term.ts";
 
 /** Between two inquiries of a candidate, and the pause after which their answers are outdated. */
@@ -23,6 +23,9 @@ const OUTDATED_MS = 500;
 
 export const NO_NEW_TERM =
   "with min-sync-replicas, a new primary needs more than half of the primaries of the other shards";
+
+export const NO_COPY =
+  "ERR This replica has no copy of its primary's data. If the primary waits for nodes that are gone for good, send it CLUSTER FORGET for each";
 
 function isAnswering({ crashedMs, isWorking, outbound }: ClusterNode): boolean {
   return outbound !== null && isWorking && crashedMs === 0;
@@ -63,6 +66,23 @@ export class ShardSync {
   /** No other node can be the primary of this shard now. */
   get isServing(): boolean {
     return this.#view.nowMs < (this.term?.leaseEndMs ?? 0);
+  }
+
+  /** A slot move waits to hear from this shard's primary, even if that has no slot yet. */
+  get isGettingSlots(): boolean {
+    const { myself, shardEntries } = this.#view;
+    if ((this.#view.syncRecordOf(myself)?.gained.length ?? 0) > 0) return true;
+    return [...shardEntries.values()].some(
+      ({ record }) => record?.giving?.shard === myself.shardId,
+    );
+  }
+
+  /** This replica has never counted and has no link, while its primary is alive with the data. */
+  get wouldEmptyShard(): boolean {
+    const { host, myself } = this.#view;
+    const record = this.#view.syncRecordOf(myself);
+    if (record === null || [record.primary, ...record.members].includes(myself.id)) return false;
+    return myself.primary !== null && isAnswering(myself.primary) && !host.isReplicating();
   }
 
   get #isUnused(): boolean {
@@ -165,6 +185,7 @@ export class ShardSync {
     const holders = [record.primary, ...record.members];
     if (nowMs - this.#inquiredMs > OUTDATED_MS) this.#reports.clear();
     if (nowMs - this.#inquiredMs >= INQUIRE_MS) this.#inquire(holders);
+    for (const id of this.#view.forgottenOf(record)) this.#reports.set(id, NO_DATA);
     const own = this.#reports.get(myself.id);
     if (own === undefined || !holders.includes(myself.id)) return false;
     return isVouchedFor(own, record, this.#reports);

@@ -19,12 +19,12 @@ import type { ClusterNode } from "../state/node.ts";
 import type { View } from "../state/view.ts";
 import type { Acceptor } from "./acceptor.ts";
 import type { SyncHost } from "./host.ts";
-import { compareData, isVouchedFor, type ShardEntry, type ShardRecord } from "./record.ts";
+import { compareData, isVouchedFor, NO_DATA, type ShardEntry, type ShardRecord } from "./record.ts";
 
 /** Of the node timeout: the lease that is asked for, the part that is used, and the heartbeat. */
 const LEASE_SHARE = 0.9;
 const HEARTBEAT_SHARE = 0.25;
-/** How long a term may prepare before the log says what it waits for. */
+/** How long a term may wait before the log says what for. */
 const SILENT_MS = 1000;
 
 type Phase =
@@ -69,7 +69,8 @@ export class Term {
   #changes = 0;
   #asked = "";
   #isChangingSet = false;
-  #warnAtMs: number;
+  readonly #beganMs: number;
+  #loggedWait = "";
   /** The record that the data was checked against. */
   #inherited: ShardRecord | null = null;
 
@@ -80,7 +81,7 @@ export class Term {
     this.number = number;
     this.shard = view.myself.shardId;
     this.isOff = host.needed === 0;
-    this.#warnAtMs = view.nowMs + SILENT_MS;
+    this.#beganMs = view.nowMs;
     acceptor.keep({ ...this.#entry, promised: number, leader: view.myself.id });
     this.tick();
   }
@@ -103,6 +104,17 @@ export class Term {
   /** The record is in force, and may be amended. */
   get isRecorded(): boolean {
     return this.#phase === "settling" || this.#phase === "serving";
+  }
+
+  /** The IDs of silent nodes that this term, or the slot move that it has recorded, waits for. */
+  get awaited(): string[] {
+    if (this.#phase === "preparing")
+      return this.#hasAllWrites ? [] : this.#holders.filter((id) => !this.#reports.has(id));
+    const shard = this.#view.nodes.all.filter(
+      ({ shardId }) => shardId === this.record?.giving?.shard,
+    );
+    if (shard.some(({ isPrimary, isWorking }) => isPrimary && isWorking)) return [];
+    return shard.filter(({ isWorking }) => !isWorking).map(({ id }) => id);
   }
 
   /** 0 without a lease. */
@@ -138,7 +150,8 @@ export class Term {
         this.#prepare();
       });
     }
-    if (this.#phase === "preparing") this.#yieldOrWarn();
+    if (this.#phase === "preparing") this.#yieldIfBehind();
+    this.#logWait();
   }
 
   /** Goes on as far as it can. */
@@ -241,6 +254,8 @@ export class Term {
       if (isWanted && node !== myself) acceptor.send(node, { kind: "prepare", entry, hasBegun });
     }
     if (hasBegun) return;
+    for (const id of entry.record === null ? [] : this.#view.forgottenOf(entry.record))
+      this.#reports.set(id, NO_DATA);
     acceptor.whenSaved(this.shard, (saved) =>
       acceptor.inspect(saved, false, (report) => this.reported(myself, saved, report)),
     );
@@ -268,8 +283,8 @@ export class Term {
     return hasNoSlots || isVouchedFor(own, record, this.#reports);
   }
 
-  #yieldOrWarn(): void {
-    const { host, myself, nowMs } = this.#view;
+  #yieldIfBehind(): void {
+    const { myself } = this.#view;
     const entry = this.#entry;
     const reports = this.#reports;
     const own = reports.get(myself.id);
@@ -283,13 +298,26 @@ export class Term {
     if (better !== undefined && this.#isPromised) {
       this.#parts.acceptor.send(better, { kind: "yield", entry });
     }
-    if (nowMs < this.#warnAtMs) return;
-    this.#warnAtMs = Number.POSITIVE_INFINITY;
-    const unheard = this.#holders.filter((id) => !reports.has(id));
-    const awaited = this.#isPromised
-      ? `the nodes that may have acknowledged writes: ${unheard.join(" ") || "one must take over"}`
-      : "most primaries of the other shards";
-    host.log("warning", `For min-sync-replicas, this node waits for ${awaited}`);
+  }
+
+  /** What this node waits for, and how an operator can end that; empty for nothing. */
+  get #wait(): string {
+    const ids = this.awaited.join(" ");
+    const remedy = "Start them, or give up their data with: zerohop cluster fix --force";
+    if (this.#phase !== "preparing")
+      return ids && `the destination of a slot move: ${ids}. ${remedy}`;
+    if (!this.#reports.has(this.#view.myself.id)) return "";
+    if (!this.#isPromised) return "most primaries of the other shards";
+    if (ids !== "") return `the nodes that may have acknowledged writes: ${ids}. ${remedy}`;
+    return this.#hasAllWrites ? "" : "a replica that has more data to take over";
+  }
+
+  #logWait(): void {
+    const { host, nowMs } = this.#view;
+    const wait = nowMs - this.#beganMs < SILENT_MS ? "" : this.#wait;
+    if (wait !== "" && wait !== this.#loggedWait)
+      host.log("warning", `For min-sync-replicas, this node waits for ${wait}`);
+    this.#loggedWait = wait;
   }
 
   #begin(): void {
