@@ -12,6 +12,8 @@ export type NodeLine = {
   /** Null for a primary. */
   readonly primaryId: string | null;
   readonly epoch: number;
+  /** The Unix time at which it last answered, as the node that was asked knows; 0 for never. */
+  readonly pongMs: number;
   readonly ranges: readonly SlotRange[];
   /** Half-moved slots, each with the id of the other end. Only a node's own line has them. */
   readonly migrating: ReadonlyMap<number, string>;
@@ -19,7 +21,8 @@ export type NodeLine = {
 };
 
 function parseLine(line: string, asked: string): NodeLine {
-  const [id = "", place = "", flags = "", primary = "-", , , epoch, , ...slots] = line.split(" ");
+  const [id = "", place = "", flags = "", primary = "-", , pong, epoch, , ...slots] =
+    line.split(" ");
   const [ports = "", hostname = ""] = place.split(",");
   const [address = "", busPort = 0] = ports.split("@");
   const marked = (pattern: RegExp): Map<number, string> =>
@@ -32,6 +35,7 @@ function parseLine(line: string, asked: string): NodeLine {
     flags: flags.split(","),
     primaryId: primary === "-" ? null : primary,
     epoch: Number(epoch),
+    pongMs: Number(pong),
     ranges: slots.map(parseRange).filter((range) => range !== null),
     migrating: marked(/\[(\d+)->-(\w+)\]/g),
     importing: marked(/\[(\d+)-<-(\w+)\]/g),

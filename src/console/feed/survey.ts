@@ -28,6 +28,7 @@ function plainLine(address: string, primaryId: string | null): NodeLine {
     hostname: "",
     flags: [],
     epoch: -1,
+    pongMs: 0,
     ranges: [],
     migrating: none,
     importing: none,

@@ -261,7 +261,7 @@ export class Watcher {
     );
     await this.#panel("keys", this.hidesKeys ? [] : livePrimaries(view), (node) => {
       const replica = replicasOf(view, node).find(
-        (each) => isUp(each) && trailing(each, node) === null,
+        (each) => isUp(each) && trailing(view, each) === null,
       );
       const suspects = this.#heat.suspects.filter((key) => view.owners[slotOf(key)] === node);
       return this.#of(node).sample.step(peers, (replica ?? node).address, suspects);

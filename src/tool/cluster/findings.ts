@@ -16,6 +16,7 @@ import {
 import type { NodeLine } from "../../client/node-lines.ts";
 import { pairsOf } from "../../client/reply-values.ts";
 import { counted, size } from "../wording.ts";
+import { waiterFor } from "./last-copies.ts";
 import { hostOf } from "./placement.ts";
 import type { Finding } from "./plan.ts";
 import { syncFindings, syncState } from "./sync-findings.ts";
@@ -30,6 +31,8 @@ export type OpenSlots = {
 
 const NEARLY_FULL = 0.9;
 const LAG_SECONDS_MAX = 10;
+/** INFO has whole seconds, and a primary's links do not all end in the same instant. */
+const SAME_TIME_SECONDS = 2;
 
 const isAlive = (node: Member): boolean => isUp(node) || isLoading(node);
 
@@ -83,13 +86,30 @@ export function openSlots(view: View): OpenSlots[] {
   return [...groups.values()];
 }
 
-/** Says how a replica trails its primary, such as "is 41 s behind"; null if it is in step. */
-export function trailing(replica: Member, primary: Member | undefined): string | null {
+/** Seconds since any node has heard from a primary; Infinity if none says. */
+function silenceOf(view: View, primary: Member | undefined): number {
+  if (primary !== undefined && isUp(primary)) return 0;
+  const ages = view.members.flatMap((witness) =>
+    witness.sees
+      .filter(({ id, pongMs }) => id === primary?.id && pongMs > 0)
+      .map(({ pongMs }) => figure(witness, "server_time_usec") / 1000 - pongMs),
+  );
+  return Math.floor(Math.min(...ages) / 1000);
+}
+
+/**
+ * Says how a replica trails its primary, such as "is 41 s behind". Null if it is in step, or was
+ * until the primary fell silent.
+ */
+export function trailing(view: View, replica: Member): string | null {
+  const primary = memberById(view, replica.primaryId);
   if (replica.info["master_link_status"] === "down") {
     const seconds = figure(replica, "master_link_down_since_seconds");
     if (figure(replica, "master_sync_in_progress") > 0 || seconds < 0)
       return "has no complete copy yet";
-    return `is ${seconds} s behind`;
+    const behind = seconds - Math.max(0, silenceOf(view, primary));
+    const isGone = primary === undefined || !isUp(primary);
+    return isGone && behind <= SAME_TIME_SECONDS ? null : `is ${behind} s behind`;
   }
   const lines = Object.entries(primary?.info ?? {}).filter(([name]) => /^slave\d/.test(name));
   const own = lines
@@ -104,8 +124,10 @@ export function stateOf(view: View, node: Member): string {
   if (isLoading(node)) return "loading its data";
   if (!isUp(node)) return "does not answer";
   if (isPrimary(node)) return `primary${syncState(node)}`;
-  const lag = trailing(node, memberById(view, node.primaryId));
-  return `replica, ${lag?.replace(/^(is|has) /, "") ?? "in step"}`;
+  const lag = trailing(view, node);
+  if (lag !== null) return `replica, ${lag.replace(/^(is|has) /, "")}`;
+  if (node.info["master_link_status"] !== "down") return "replica, in step";
+  return `replica, no link for ${figure(node, "master_link_down_since_seconds")} s`;
 }
 
 const problem = (what: string, why: string, ...mend: string[]): Finding => ({
@@ -153,7 +175,7 @@ function* slotFindings(view: View): Generator<Finding> {
 /** The findings that hold with or without a cluster. */
 export function* nodeFindings(view: View, node: Member): Generator<Finding> {
   const { name, info } = node;
-  const lag = isPrimary(node) ? null : trailing(node, memberById(view, node.primaryId));
+  const lag = isPrimary(node) ? null : trailing(view, node);
   if (lag !== null) yield warning(`${name} ${lag}.`, "It cannot take over without losing writes.");
   const [used, most] = [figure(node, "used_memory"), figure(node, "maxmemory")];
   if (most > 0 && used > most * NEARLY_FULL && info["maxmemory_policy"] === "noeviction") {
@@ -178,8 +200,11 @@ function* shardFindings(view: View, node: Member): Generator<Finding> {
   }
   if (!isUp(node)) {
     const what = `${name} does not answer (${node.silence}).`;
+    const waiter = waiterFor(view, node);
     if (slots.length > 0)
       yield problem(what, `It owns ${counted(slots.length, "slot")}.`, "fix", view.seed);
+    else if (waiter !== undefined)
+      yield problem(what, `${waiter.name} waits for it. Start it if you can.`, "fix", view.seed);
     else
       yield problem(
         what,

@@ -51,7 +51,7 @@ Look after one. ADDRESS is any node of it, NODE a name, an address or the beginn
   reshard    ADDRESS --to NODE    move --slots 0-99,7000       or --count N [--from NODE]
   rebalance  ADDRESS              spread evenly    [--by slots|keys|memory|calls] [--weight NODE=2]
   failover   ADDRESS NODE         make this replica a primary  or all --away-from HOST
-  fix        ADDRESS ...          make a broken cluster whole  [--force: give up dead primaries]
+  fix        ADDRESS ...          make a broken cluster whole  [--force: give up dead nodes' data]
                                   keys outside their owner     [--strays gather|set-aside]
   backup     ADDRESS FOLDER       save all keys and functions in a new folder
   restore    ADDRESS FOLDER       load a backup into an empty cluster of any size

@@ -6,6 +6,7 @@
 
 import { rangesOf, type SlotRange, slotsIn } from "../../../base/slot-ranges.ts";
 import {
+  figure,
   isLoading,
   isUp,
   livePrimaries,
@@ -31,13 +32,15 @@ import {
   hasInheritedKeys,
   refuseDoubtful,
 } from "../doubtful-keys.ts";
-import { named, openSlots, strangers } from "../findings.ts";
+import { named, openSlots, strangers, trailing } from "../findings.ts";
 import { type Context, type Job, order, type Step, until } from "../job.ts";
 import { KeyMover, setSlots, TURNED_REPLICA } from "../key-moves.ts";
+import { waiterFor } from "../last-copies.ts";
 import { countKeys } from "../slot-loads.ts";
 import { straysOf } from "../strays.ts";
 import { askNew, meet, meetSteps } from "./join.ts";
 import { candidates, promoteStep } from "./promote.ts";
+import { farewellStep } from "./remove.ts";
 
 type Stage = (context: Context, view: View, flags: Flags) => Promise<Step[]>;
 
@@ -76,32 +79,84 @@ const repairLinks: Stage = async (context, view, flags) => {
   ];
 };
 
+/** Why a forced failover to this replica of a dead primary may lose writes, or null. */
+function doubtOf(view: View, replica: Member): string | null {
+  if (figure(replica, "min_sync_replicas") > 0) return "may lack acknowledged writes";
+  const isOld = replica.info["cluster_failover_obstacle"] === "old-data";
+  return trailing(view, replica) ?? (isOld ? "has old data" : null);
+}
+
+function awaitElection(context: Context, replicas: readonly Member[], dead: Member): Step {
+  const isElected = (view: View): boolean =>
+    replicas.some(({ id }) => memberById(view, id)?.primaryId === null);
+  return {
+    text: `Wait until a replica is elected instead of ${dead.name}`,
+    run: () => untilAgreed(context, (view) => (isElected(view) ? null : "no replica is elected")),
+  };
+}
+
+/** `how` is the word for CLUSTER FAILOVER. */
+function replaceStep(context: Context, view: View, flags: Flags, dead: Member, how: string): Step {
+  const replicas = candidates(view, dead);
+  const target = replicas[0]!;
+  const step = promoteStep(context, target, dead, how);
+  const doubt = doubtOf(view, target);
+  if (doubt === null) return step;
+  const isStanding = ({ info }: Member): boolean =>
+    ["delay", "votes"].includes(info["cluster_failover_obstacle"] ?? "");
+  if (flags.has("force"))
+    return { ...step, text: `${step.text}, giving up the writes that it lacks` };
+  if (replicas.some(isStanding)) return awaitElection(context, replicas, dead);
+  throw new Refusal(
+    `${dead.name} does not answer, and its replica ${target.name} ${doubt}.`,
+    `Start it. To give up the writes that only it has: zerohop cluster fix ${view.seed} --force`,
+  );
+}
+
 const replaceDead: Stage = async (context, view, flags) => {
   const voters = view.members.filter(({ slots }) => slots.length > 0);
   const dead = voters.filter((node) => !isUp(node));
   const hasMajority = dead.length * 2 < voters.length;
   const forced = `zerohop cluster fix ${view.seed} --force`;
-  return dead.flatMap((node) => {
+  // Without slots of its own, it may have been given some.
+  const importing = view.members.filter(
+    (node) => node.slots.length === 0 && !isUp(node) && waiterFor(view, node) !== undefined,
+  );
+  const replaceable = importing.filter((node) => candidates(view, node).length > 0);
+  return [...dead, ...replaceable].flatMap((node) => {
     if (!node.flags.some((flag) => flag.startsWith("fail"))) {
       throw new Refusal(
         `${node.name} does not answer here (${node.silence}), but its peers do not miss it.`,
         `Wait for the node timeout, or name its address from here: --map ${node.address}=HOST:PORT`,
       );
     }
-    const [target] = candidates(view, node);
     if (!hasMajority && !flags.has("force")) {
       throw new Refusal(
         `${dead.length} of ${voters.length} primaries do not answer; they may be serving clients elsewhere.`,
         `Start them. If they are gone for good: ${forced}`,
       );
     }
-    if (target) return [promoteStep(context, target, node, hasMajority ? "FORCE" : "TAKEOVER")];
+    if (candidates(view, node).length > 0)
+      return [replaceStep(context, view, flags, node, hasMajority ? "FORCE" : "TAKEOVER")];
     if (flags.has("force")) return [];
     throw new Refusal(
       `${node.name} does not answer, and no replica has its ${counted(node.slots.length, "slot")}.`,
       `Start it. To go on without its keys: ${forced}`,
     );
   });
+};
+
+const forgetAwaited: Stage = async (context, view, flags) => {
+  const awaited = view.members.filter((node) => !isUp(node) && waiterFor(view, node) !== undefined);
+  const [node] = awaited;
+  if (node === undefined) return [];
+  refuseLoading(awaited);
+  if (!flags.has("force"))
+    throw new Refusal(
+      `${waiterFor(view, node)!.name} waits for ${node.name}, which may have writes that it lacks.`,
+      `Start it. To give up those writes: zerohop cluster fix ${view.seed} --force`,
+    );
+  return [farewellStep(context, view, new Set(awaited))];
 };
 
 /** Gives each short run of ownerless slots to a neighbor, so that the ranges stay long. */
@@ -259,6 +314,7 @@ const gatherStrays: Stage = async (context, view, flags) => {
 const STAGES: readonly (readonly [string, Stage])[] = [
   ["Fix the links between the nodes", repairLinks],
   ["Replace dead primaries", replaceDead],
+  ["Give up dead nodes that others wait for", forgetAwaited],
   ["Give every slot one owner", settleOwners],
   ["End running moves", cancelMoves],
   ["Close half-moved slots", closeSlots],

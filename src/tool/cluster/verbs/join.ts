@@ -4,6 +4,7 @@ import { type SlotRange, slotsIn } from "../../../base/slot-ranges.ts";
 import { isLoopbackHost, normalAddress, parseAddress } from "../../../client/addresses.ts";
 import {
   askMember,
+  figure,
   isUp,
   keyCount,
   livePrimaries,
@@ -18,6 +19,7 @@ import { counted } from "../../wording.ts";
 import { busAdvice, notServing, untilAgreed } from "../agreement.ts";
 import { named } from "../findings.ts";
 import { type Context, type Job, order, type Step, until } from "../job.ts";
+import { refuseLastCopy } from "../last-copies.ts";
 import { hostOf, placeShards } from "../placement.ts";
 import { pickPrimary } from "./spread.ts";
 
@@ -203,7 +205,16 @@ async function functionSteps(
     text: `Copy the functions of ${from.name} to ${node.name}`,
     async run() {
       const [dump] = await order(context, from, [["FUNCTION", "DUMP"]]);
-      await order(context, node, [["FUNCTION", "RESTORE", bytesOf(dump), "REPLACE"]]);
+      // A node outside the cluster has no replica to confirm a write, and no key to lose.
+      const needed = figure(node, "min_sync_replicas");
+      const need = (count: number): Promise<unknown> =>
+        order(context, node, needed > 0 ? [["CONFIG", "SET", "min-sync-replicas", count]] : []);
+      await need(0);
+      try {
+        await order(context, node, [["FUNCTION", "RESTORE", bytesOf(dump), "REPLACE"]]);
+      } finally {
+        await need(needed);
+      }
     },
   }));
 }
@@ -237,6 +248,7 @@ export async function add(context: Context, flags: Flags): Promise<Job> {
         `${node.name} owns slots, so it cannot be a replica.`,
         `Empty it: zerohop cluster rebalance ${view.seed} --weight ${node.name}=0`,
       );
+    refuseLastCopy(view, node);
     steps.push(followStep(context, node, primary));
   }
   // A newcomer learns of a dead node's slots only from that node.

@@ -16,10 +16,13 @@ import { hostOf } from "../placement.ts";
 
 /** The live replicas of a primary, the one with the most data first. */
 export function candidates(view: View, primary: Member): Member[] {
+  // Offsets compare only within one history, which the servers know and Redis does not tell.
+  const better = (node: Member): number => figure(node, "cluster_better_replicas");
+  const lags = (node: Member): number => Number(trailing(view, node) !== null);
   const offset = (node: Member): number => figure(node, "slave_repl_offset");
   return replicasOf(view, primary)
     .filter(isUp)
-    .sort((a, b) => offset(b) - offset(a));
+    .sort((a, b) => better(a) - better(b) || lags(a) - lags(b) || offset(b) - offset(a));
 }
 
 export function promoteStep(
@@ -59,7 +62,7 @@ export function promoteStep(
 function swapStep(context: Context, view: View, replica: Member): Step {
   const primary = memberById(view, replica.primaryId)!;
   refuseSilent(view, [replica, primary]);
-  const lag = trailing(replica, primary);
+  const lag = trailing(view, replica);
   if (lag !== null)
     throw new Refusal(
       `${replica.name} ${lag}; as primary it would lose those writes.`,

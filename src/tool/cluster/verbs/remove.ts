@@ -11,6 +11,7 @@ import { stringOf } from "../../../client/reply-values.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { readyToMove } from "../agreement.ts";
 import { type Context, type Job, matching, order, pick, type Step, until } from "../job.ts";
+import { refuseLastCopy } from "../last-copies.ts";
 import { planMoves } from "../moving.ts";
 import { closeness } from "../placement.ts";
 import { readLoads } from "../slot-loads.ts";
@@ -38,7 +39,7 @@ function adoptionSteps(
   });
 }
 
-function farewellStep(context: Context, view: View, leaving: ReadonlySet<Member>): Step {
+export function farewellStep(context: Context, view: View, leaving: ReadonlySet<Member>): Step {
   const live = view.members.filter(isUp);
   const resets = live.filter((node) => leaving.has(node));
   const names = (nodes: Iterable<Member>): string => [...nodes].map(({ name }) => name).join(", ");
@@ -77,6 +78,7 @@ export async function remove(context: Context, flags: Flags): Promise<Job> {
     ? await readyToMove(context)
     : { view: first, steps: [] as Step[] };
   const leaving = new Set(words.map((word) => pick(context, view, word)));
+  for (const node of leaving) refuseLastCopy(view, node);
   const primaries = livePrimaries(view);
   const targets = primaries.filter((node) => !leaving.has(node));
   if (targets.length === 0)
