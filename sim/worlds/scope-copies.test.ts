@@ -148,8 +148,8 @@ test("a copy that begins while the first is being applied is held until it is wh
   const frames = Buffer.from(`${part("x:first")}+AT 0 id 1000000 0\r\n${part("x:second")}`);
   const { follow } = Copies.prototype;
   t.mock.method(Copies.prototype, "follow", function (this: Copies, plan: FollowPlan) {
-    const place = plan.name.startsWith("n3/1/") ? { host: "10.0.0.1", port: 1 } : plan.endpoint;
-    return follow.call(this, { ...plan, place });
+    const endpoint = plan.name.startsWith("n3/1/") ? { host: "10.0.0.1", port: 1 } : plan.endpoint;
+    return follow.call(this, { ...plan, endpoint });
   });
   const [owner, , follower] = [1, 2, 3].map(
     (n) => new SimServer(stage, n, { ...all, "quorum-node-id": `n${n}` }, 1),
