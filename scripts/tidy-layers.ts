@@ -21,12 +21,13 @@ const STEPS: readonly (readonly string[])[] = [
   ["server"],
   ["script", "journal"],
   ["replication"],
-  ["cluster", "quorum"],
+  ["cluster", "quorum", "http"],
   ["node"],
   ["embed", "admin"],
 ];
-/** Layers beside the server: they know only these. */
+/** Layers that know only these: those beside the server, and HTTP, which is a client of it. */
 const APART: Readonly<Record<string, readonly string[]>> = {
+  http: ["base", "env", "commands", "acl", "server", "client"],
   client: ["base", "env", "protocol", "api"],
   tool: ["base", "rdb", "env", "protocol", "client"],
   console: ["base", "env", "protocol", "client", "tool"],

@@ -177,6 +177,18 @@ export const CONSOLE_IDLE_MS: number = 5 * 60_000;
 /** The longest request of the console's page. */
 export const HTTP_BODY_BYTES_MAX: number = 256 * 1024;
 
+/** Of a request on `http-port`: its line and headers, its body, and all its replies in RESP. */
+export const REST_HEADER_BYTES_MAX: number = 64 * 1024;
+export const REST_BODY_BYTES_MAX: number = 16 * 1024 * 1024;
+export const REST_REPLY_BYTES_MAX: number = 64 * 1024 * 1024;
+/** How long its headers, and all of it, may take to arrive. */
+export const REST_HEADERS_MS = 10_000;
+export const REST_REQUEST_MS = 60_000;
+/** Requests of one connection that wait for their responses. */
+export const REST_PIPELINED_MAX = 1024;
+/** Connections of a thread beyond `maxclients` that get an error instead of being closed. */
+export const REST_REFUSED_MAX = 4;
+
 // Configuration.
 
 /** How deep `include` may nest. */

@@ -45,6 +45,8 @@ export type Session = {
   readonly isUnix: boolean;
   /** It came by TLS. */
   readonly isSecure?: boolean;
+  /** It came by `http-port`. */
+  readonly isHttp?: boolean;
   /** True if the peer is on a loopback address or a unix socket. */
   readonly isLocal: boolean;
   db: number;

@@ -43,6 +43,8 @@ export function listeners(config: Config): Listener[] {
   if (config.flag("cluster-enabled")) add("cluster-port", busPortOf(CLUSTER_BUS, config));
   add("tls-port", config.number("tls-port"));
   add("shard-owners-tls-port", config.number("shard-owners-tls-port"), config.owners);
+  add("http-port", config.httpPort);
+  add("http-tls-port", config.number("http-tls-port"));
   add("admin-port", config.adminPort);
   return list;
 }
@@ -139,7 +141,9 @@ function reachable(config: Config): string | null {
   if (config.bind.length === 0) {
     return "configured to not listen anywhere: bind is empty and there is no unixsocket";
   }
-  const chosen = config.port === AUTO_PORT || (config.owners > 0 && config.ownersPort !== 0);
+  const chosen =
+    [config.port, config.httpPort].includes(AUTO_PORT) ||
+    (config.owners > 0 && config.ownersPort !== 0);
   const forClients = listeners(config).some(({ directive }) => directive !== "admin-port");
   if (chosen || forClients) return null;
   return "configured to not listen anywhere: port is 0 and there is no unixsocket";

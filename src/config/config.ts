@@ -16,7 +16,7 @@ import type { DirectiveName } from "./directive-name.ts";
 import type { ConfigHost } from "./host.ts";
 import { DIRECTIVES, directiveNames, findDirective, type Named } from "./table.ts";
 
-/** `port`, `ownersPort` or `adminPort` when the system is to choose. */
+/** A port when the system is to choose. */
 export const AUTO_PORT = -1;
 
 /** One value of one directive, by its own name. Lists of these can be posted to other threads. */
@@ -51,6 +51,8 @@ export class Config {
   bind: readonly string[] = [];
   unixsocket = "";
   unixsocketPerm = 0;
+  /** 0: no HTTP port. */
+  httpPort = 0;
   /** 0: no admin port. */
   adminPort = 0;
   adminBind: readonly string[] = [];
@@ -265,6 +267,7 @@ export class Config {
     this.bind = splitAtBlanks(this.text("bind"));
     this.unixsocket = this.text("unixsocket");
     this.unixsocketPerm = Number.parseInt(this.text("unixsocketperm"), 8);
+    this.httpPort = this.#portNumber("http-port");
     this.adminPort = this.#portNumber("admin-port");
     this.adminBind = splitAtBlanks(this.text("admin-bind"));
     this.tcpBacklog = this.number("tcp-backlog");

@@ -104,6 +104,8 @@ export type DirectiveName =
   | "hash-seed"
   | "hide-user-data-from-log"
   | "hll-sparse-max-bytes"
+  | "http-port"
+  | "http-tls-port"
   | "hz"
   | "ignore-warnings"
   | "import-mode"

@@ -14,6 +14,7 @@ import type { DirectiveName } from "./directive-name.ts";
 type Log = (level: "warning", text: string) => void;
 type Offer = (link: Link) => LinkHandler | null;
 
+const FOR_CLIENTS = ["tls-port", "shard-owners-tls-port", "http-tls-port"] as const;
 const BETWEEN_SERVERS = ["tls-replication", "tls-cluster", "tls-quorum"] as const;
 export type TlsSwitch = (typeof BETWEEN_SERVERS)[number];
 
@@ -24,7 +25,7 @@ function load(config: Config, changes: readonly Change[]): TlsContexts | string 
   const path = (name: DirectiveName): string =>
     text(name) && config.host.resolvePath(config.dir, text(name));
   const isBetweenServers = BETWEEN_SERVERS.some((name) => text(name) === "yes");
-  const isForClients = text("tls-port") !== "0" || text("shard-owners-tls-port") !== "0";
+  const isForClients = FOR_CLIENTS.some((name) => text(name) !== "0");
   if (!isBetweenServers && !isForClients) return null;
   const missing = (["tls-cert-file", "tls-key-file"] as const).find((name) => text(name) === "");
   if (missing !== undefined) return `No ${missing} configured!`;

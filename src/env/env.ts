@@ -66,6 +66,8 @@ export type Link = {
    */
   giveAway?(): { close(): void; unref(): void } | string;
   readonly isSecure?: true;
+  /** It carries the commands of HTTP requests. */
+  readonly isHttp?: true;
   /** The common name of the certificate that the peer has proved, one character per byte. */
   peerName?(): string | undefined;
   /** Reads what has arrived without the event loop. Returns the number of bytes, -1 at the end. */

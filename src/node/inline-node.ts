@@ -21,6 +21,7 @@ import { LISTEN } from "../server/threads/rpc.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import type { SharedState } from "../server/threads/shared-state.ts";
 import { ThreadGroup } from "../server/threads/thread-group.ts";
+import type { HttpAcceptor } from "../server/threads/thread-parts.ts";
 import type { TopologyNode } from "../topology/slot-map.ts";
 import type { Bootstrapped } from "./bootstrap.ts";
 import { bootstrap } from "./bootstrap.ts";
@@ -57,6 +58,8 @@ export type NodeOptions = {
 
 export class InlineNode {
   readonly endpoint: ClusterEndpoint;
+  /** `http-port` as bound; 0 if there is none. */
+  httpPort = 0;
   readonly servers: readonly ServerThread[];
   readonly shared: SharedState;
   /** Pauses, resumes and kills the node. */
@@ -83,6 +86,8 @@ export class InlineNode {
     if (typeof plan === "string") throw new Error(plan);
     this.endpoint = this.bind(plan, (link) => coordinator.accept(link));
     config.apply([{ name: "port", text: String(this.endpoint.port), shownOnly: true }]);
+    if (this.httpPort > 0)
+      config.apply([{ name: "http-port", text: String(this.httpPort), shownOnly: true }]);
     config.clientsMax = config.maxclients;
     const { coordinator, servers } = this.makeThreads(node, random);
     this.servers = servers;
@@ -119,10 +124,17 @@ export class InlineNode {
     };
     // Only the first thread can serve a replica: nobody passes a connection on here.
     const toClients: typeof toBus = (link) => this.servers[0]!.connect(link, -1, false);
-    return {
-      port: listen(this.lives[0]!.world.network, Math.max(config.port, 0), toClients),
-      busPort: plan === null ? 0 : listen(plan.network, busPortOf(plan, config), toBus),
+    const { network } = this.lives[0]!.world;
+    const port = listen(network, Math.max(config.port, 0), toClients);
+    const busPort = plan === null ? 0 : listen(plan.network, busPortOf(plan, config), toBus);
+    let http: HttpAcceptor | null = null;
+    const toHttp: typeof toBus = (link) => {
+      http ??= SUBSYSTEMS.makeHttp(this.servers[0]!);
+      return http(link);
     };
+    if (config.httpPort !== 0)
+      this.httpPort = listen(network, Math.max(config.httpPort, 0), toHttp);
+    return { port, busPort };
   }
 
   private bootstrap(random: Random): Bootstrapped {
@@ -179,7 +191,8 @@ export class InlineNode {
 /** The ports that a node listens on, in the order in which it binds them; 0 for any free one. */
 export function portsOf(config: Config): number[] {
   const bus = busOf(config);
-  return [Math.max(config.port, 0), ...(bus === null ? [] : [busPortOf(bus, config)])];
+  const http = config.httpPort === 0 ? [] : [Math.max(config.httpPort, 0)];
+  return [Math.max(config.port, 0), ...(bus === null ? [] : [busPortOf(bus, config)]), ...http];
 }
 
 export function cannotListen(host: string, port: number, cause: unknown): Error {

@@ -89,27 +89,27 @@ class LuaEngine implements ScriptEngine {
     return this.registration;
   }
 
-  find({ name }: Command, args: Args): Script | string {
+  find({ name }: Command, args: Args, isHttp: boolean): Script | string {
     return name.startsWith("fcall")
       ? this.findFunction(args)
-      : this.findScript(args, name.startsWith("evalsha"));
+      : this.findScript(args, name.startsWith("evalsha"), isHttp);
   }
 
   flagsOf({ name }: Command, args: Args): Script["flags"] | undefined {
     if (name.startsWith("fcall")) return this.libraries.find(args.text(1))?.flags;
     const found = name.startsWith("evalsha")
       ? this.scripts.find(args.lower(1))
-      : parseShebang(args.head(1, 2) === "#!" ? args.text(1) : "");
+      : parseShebang(args.head(1, 2) === "#!" ? args.text(1) : "", true);
     return found === null || "error" in found ? undefined : found.flags;
   }
 
-  private findScript(args: Args, isBySha: boolean): Runnable | string {
+  private findScript(args: Args, isBySha: boolean, isHttp: boolean): Runnable | string {
     if (isBySha && args.length(1) !== SHA_LENGTH) return NOSCRIPT;
     const problem = problemOfKeys(args, NOT_AN_INTEGER);
     if (problem !== null) return problem;
     const found = isBySha
       ? (this.scripts.find(this.shaOf(args)) ?? this.scripts.find(args.lower(1)))
-      : this.scripts.add(args.text(1), false);
+      : this.scripts.add(args.text(1), false, isHttp);
     if (found === null) return NOSCRIPT;
     return "error" in found ? found.error : found;
   }
@@ -165,8 +165,8 @@ class LuaEngine implements ScriptEngine {
     }
   }
 
-  load(text: string): { sha: string } | Problem {
-    const script = this.scripts.add(text, true);
+  load(text: string, isHttp: boolean): { sha: string } | Problem {
+    const script = this.scripts.add(text, true, isHttp);
     return "error" in script ? script : { sha: script.name };
   }
 

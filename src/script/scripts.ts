@@ -24,7 +24,7 @@ import { OOM } from "../protocol/errors.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { Script } from "../server/scripts.ts";
 import { isConfined } from "./confinement.ts";
-import { parseShebang } from "./shebang.ts";
+import { KEY_LOCKING, parseShebang } from "./shebang.ts";
 
 /** Scripts of EVAL that are kept, as in Redis. */
 const SCRIPTS_MAX = 500;
@@ -69,20 +69,21 @@ export class SharedScripts {
     if (known !== undefined && known.seen === this.control[H_SCRIPTS]) return known;
     const text = this.use(sha, known?.text);
     if (text === null) return null;
-    return known ?? this.compile(text, sha);
+    return known ?? this.compile(text, sha, true);
   }
 
   /** The script with this text, which is there from now on. */
-  add(text: string, isKept: boolean): CompiledScript | Problem {
-    const known = this.byText.get(text);
+  add(text: string, isKept: boolean, isHttp: boolean): CompiledScript | Problem {
+    let known = this.byText.get(text);
+    if (!isHttp && known?.flags?.has(KEY_LOCKING)) known = undefined;
     if (!isKept && known !== undefined && known.seen === this.control[H_SCRIPTS]) return known;
-    const script = known ?? this.compile(text, sha1Hex(latin1Bytes(text)));
+    const script = known ?? this.compile(text, sha1Hex(latin1Bytes(text)), isHttp);
     if ("error" in script) return script;
     return this.share(script, isKept) ? script : { error: OOM };
   }
 
-  private compile(text: string, sha: string): CompiledScript | Problem {
-    const shebang = parseShebang(text);
+  private compile(text: string, sha: string, isHttp: boolean): CompiledScript | Problem {
+    const shebang = parseShebang(text, isHttp);
     if ("error" in shebang) return { error: `ERR ${shebang.error}` };
     const { flags, length } = shebang;
     try {

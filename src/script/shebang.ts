@@ -5,12 +5,16 @@ import { latin1Bytes } from "../base/bytes.ts";
 import { INLINE_MAX } from "../limits.ts";
 import { splitInline } from "../protocol/inline.ts";
 
+/** Upstash's own flag, which changes nothing here. Redis refuses it, so it is for HTTP only. */
+export const KEY_LOCKING = "allow-key-locking";
+
 export type ScriptFlag =
   | "no-writes"
   | "allow-oom"
   | "allow-stale"
   | "no-cluster"
-  | "allow-cross-slot-keys";
+  | "allow-cross-slot-keys"
+  | typeof KEY_LOCKING;
 
 /** In the order in which FUNCTION LIST shows them. */
 export const FLAGS: readonly ScriptFlag[] = [
@@ -27,7 +31,7 @@ export interface Shebang {
 const NONE: Shebang = { flags: null, length: 0 };
 
 /** The error is without a code. */
-export function parseShebang(script: string): Shebang | { readonly error: string } {
+export function parseShebang(script: string, isHttp = false): Shebang | { readonly error: string } {
   if (!script.startsWith("#!")) return NONE;
   const length = script.indexOf("\n");
   if (length < 0) return { error: "Invalid script shebang" };
@@ -40,7 +44,7 @@ export function parseShebang(script: string): Shebang | { readonly error: string
     if (!option.startsWith("flags=")) return { error: `Unknown lua shebang option: ${option}` };
     const names = option.slice("flags=".length);
     for (const name of names === "" ? [] : names.split(",")) {
-      const flag = FLAGS.find((known) => known === name);
+      const flag = isHttp && name === KEY_LOCKING ? name : FLAGS.find((known) => known === name);
       if (flag === undefined) return { error: `Unexpected flag in script shebang: ${name}` };
       flags.add(flag);
     }

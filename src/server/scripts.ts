@@ -32,7 +32,7 @@ export type ScriptCaller = {
 export type ScriptEngine = ScriptsHost & {
   readonly functions: FunctionsHost;
   /** What a call of EVAL, FCALL and their like is to run, or the error. */
-  find(command: Command, args: Args): Script | string;
+  find(command: Command, args: Args, isHttp: boolean): Script | string;
   /** The flags of what `find` would find; undefined if it would find nothing. */
   flagsOf(command: Command, args: Args): Script["flags"] | undefined;
   /** Runs what `find` has found, and writes its answer. */

@@ -11,7 +11,7 @@ export type ScriptCounts = {
 
 export type ScriptsHost = {
   /** Keeps a script for EVALSHA until SCRIPT FLUSH. Its SHA-1, or the error. */
-  load(text: string): { readonly sha: string } | { readonly error: string };
+  load(text: string, isHttp: boolean): { readonly sha: string } | { readonly error: string };
   has(sha: string): boolean;
   /** Null if there is no such script. */
   textOf(sha: string): string | null;

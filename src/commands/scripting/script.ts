@@ -103,8 +103,8 @@ export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
     tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
     args: [str("script")],
     locks: "none",
-    run({ server }, args, reply) {
-      const loaded = server.services.scripts.load(args.text(2));
+    run({ isHttp, server }, args, reply) {
+      const loaded = server.services.scripts.load(args.text(2), isHttp === true);
       if ("error" in loaded) reply.error(loaded.error);
       else reply.text(loaded.sha);
     },

@@ -201,6 +201,13 @@ export const CORES: readonly DirectiveSpec[] = [
     summary: "Size of the pieces in which memory is taken from the system; there are at most 32.",
   },
   {
+    name: "http-port",
+    type: integerOrAuto(0, PORT_MAX),
+    default: "0",
+    set: "fixed",
+    summary: "Port for Upstash's REST protocol, on the addresses of bind; 0 listens on none.",
+  },
+  {
     name: "admin-port",
     type: integerOrAuto(0, PORT_MAX),
     default: "0",

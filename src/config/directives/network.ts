@@ -159,6 +159,13 @@ export const NETWORK: readonly DirectiveSpec[] = [
 
 export const TLS: readonly DirectiveSpec[] = [
   {
+    name: "http-tls-port",
+    type: integer(0, PORT_MAX),
+    default: "0",
+    set: "fixed",
+    summary: "Like http-port, with TLS; 0 listens on none.",
+  },
+  {
     name: "tls-port",
     type: integer(0, PORT_MAX),
     default: "0",

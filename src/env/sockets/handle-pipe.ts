@@ -20,6 +20,8 @@ export const PASS_CONNECTION = 1;
 export const PASS_UNIX_CONNECTION = 2;
 export const PASS_LISTENER = 3;
 export const PASS_TLS_CONNECTION = 4;
+export const PASS_HTTP_CONNECTION = 5;
+export const PASS_HTTPS_CONNECTION = 6;
 
 const MESSAGE_BYTES = 3;
 const TOKEN_BYTES = 16;

@@ -15,6 +15,7 @@ import {
   HTTP_REQUEST_MS,
   HTTP_SEND_MS,
 } from "../../limits.ts";
+import { isLocalHost } from "./local-host.ts";
 
 export type HttpRequest = {
   readonly method: string;
@@ -45,20 +46,14 @@ const BODY_REFUSED: HttpAnswer = {
   text: "requests have no body here\n",
 };
 
-const LOCAL_HOST =
-  /^(?:(?:[\w-]+\.)*localhost|\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:.]+(?:%[\w.-]+)?\])?(?::\d*)?$/i;
 const FOREIGN_HOST =
   "the header Host is neither localhost nor an address; what is in front must send one of them\n";
 const PAGE_POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; " +
   "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-/**
- * A foreign site can resolve its own name to 127.0.0.1, and a browser would then let it read a
- * loopback port. That name shows in the header Host. Nobody can own localhost or an address.
- */
 export function refuseForeignHost(host: string): HttpAnswer | null {
-  return LOCAL_HOST.test(host) ? null : { ...BODY_REFUSED, status: 421, text: FOREIGN_HOST };
+  return isLocalHost(host) ? null : { ...BODY_REFUSED, status: 421, text: FOREIGN_HOST };
 }
 
 /** A server that does not listen yet. `failed` hears of what goes wrong while it does. */

@@ -4,11 +4,12 @@
  * come from a trusted authority, and its names are not looked at.
  */
 
-import { Duplex } from "node:stream";
+import type { Duplex } from "node:stream";
 import type { SecureContext, TLSSocket } from "node:tls";
 import { randomHex } from "../entropy.ts";
 import type { Link, LinkHandler } from "../env.ts";
 import { systemTimers } from "../system.ts";
+import { streamOf } from "./link-stream.ts";
 import { relayFrom } from "./relay.ts";
 
 const HANDSHAKE_MS = 30_000;
@@ -26,32 +27,12 @@ export function withTls(
   role: TlsRole,
   offer: (link: Link) => LinkHandler | null,
 ): LinkHandler {
-  let drained: (() => void) | null = null;
-  const wire = new Duplex({
-    read: () => below.resume(),
-    write(chunk: Buffer, _encoding, done) {
-      if (below.write(chunk, 0, chunk.length) || below.pending() === 0) done();
-      else drained = done;
-    },
-    destroy(_error, done) {
-      below.destroy();
-      done(null);
-    },
-  });
+  const { handler, stream: wire } = streamOf(below);
   const link = new TlsLink(below, wire, role);
   link.handler = offer(link);
   if (link.handler === null) link.end();
-  const onDrain = (): void => {
-    const done = drained;
-    drained = null;
-    done?.();
-  };
   return {
-    onData(chunk, length) {
-      if (!wire.push(Buffer.from(chunk.subarray(0, length)))) below.pause();
-    },
-    onDrain,
-    onEnd: () => wire.push(null),
+    ...handler,
     onClose() {
       if (role.clientCertificate !== null) {
         wire.destroy();
@@ -60,7 +41,7 @@ export function withTls(
       // A replica must get all that has come, also what is yet to be decrypted.
       wire.push(null);
       link.closeAfterInput();
-      onDrain();
+      handler.onDrain();
     },
   };
 }

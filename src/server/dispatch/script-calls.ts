@@ -96,7 +96,7 @@ export class ScriptCalls implements ScriptCaller {
       return DONE;
     }
     const libraries = context.store.control[H_LIBRARIES];
-    const script = engine.find(command, args);
+    const script = engine.find(command, args, session.isHttp === true);
     if (typeof script === "string") {
       // A transaction may have deleted the library, and be about to load it again.
       if (command.name.startsWith("fcall")) {
@@ -163,7 +163,7 @@ export class ScriptCalls implements ScriptCaller {
     const { host, nested, engine } = this.parts;
     nested.findKeys(command, args);
     const redirect = nested.redirect(session, command, args);
-    const script = redirect ?? engine.find(command, args);
+    const script = redirect ?? engine.find(command, args, session.isHttp === true);
     if (typeof script !== "string") {
       this.runLocked(session, command, script, args, reply, false);
       return;

@@ -22,6 +22,7 @@ export class SessionState {
   readonly isUnix: boolean;
   readonly isLocal: boolean;
   readonly isSecure: boolean;
+  readonly isHttp: boolean;
   protected mayHaveCertificate: boolean;
   db = 0;
   proto = 2;
@@ -59,6 +60,7 @@ export class SessionState {
     this.node = context.cluster === null ? start.ownerPort : 0;
     this.isUnix = start.isUnix;
     this.isSecure = link.isSecure === true;
+    this.isHttp = link.isHttp === true;
     this.mayHaveCertificate = this.isSecure;
     this.remote = link.remote;
     this.local = link.local;

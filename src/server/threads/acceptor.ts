@@ -15,6 +15,8 @@ import { writeLog } from "../../env/log.ts";
 import {
   type HandleSender,
   PASS_CONNECTION,
+  PASS_HTTP_CONNECTION,
+  PASS_HTTPS_CONNECTION,
   PASS_LISTENER,
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
@@ -27,7 +29,9 @@ import { MAX_CLIENTS } from "../../protocol/errors.ts";
 import { scriptRunOn } from "../dispatch/running-script.ts";
 import {
   BindError,
+  type BindPlan,
   type Bound,
+  bindHttp,
   bindPlain,
   bindTls,
   type Connected,
@@ -76,6 +80,8 @@ export type AcceptorParts = {
 export class Acceptor {
   /** Where it listens for the plain port now; main's directives learn of a change later. */
   plain: { port: number; bind: readonly string[] } = { port: 0, bind: [] };
+  /** `http-port` as bound; 0 if there is none. */
+  httpPort = 0;
   readonly connected: Connected = (purpose, handle) => this.admit(purpose, handle);
   private readonly parts: AcceptorParts;
   private readonly stats: Stats;
@@ -108,6 +114,7 @@ export class Acceptor {
   take(bound: Bound[]): void {
     this.bound = bound;
     this.plain = { port: bound.find(isPlain)?.listener.port ?? 0, bind: this.parts.config.bind };
+    this.httpPort = bound.find(({ isHttp, isTls }) => isHttp && !isTls)?.listener.port ?? 0;
   }
 
   /** The plain ones; without any, those for TLS. */
@@ -143,8 +150,9 @@ export class Acceptor {
     const { senders } = this;
     if (this.parts.relay !== null) return;
     const perAddress = new Map<string, number>();
-    for (const { isTls, isUnix, listener, owner } of listeners) {
-      if (isUnix || isTls || (owner < 0 && senders.length > 1 && !this.parts.reusePort)) continue;
+    for (const { isHttp, isTls, isUnix, listener, owner } of listeners) {
+      if (isUnix || isTls || isHttp) continue;
+      if (owner < 0 && senders.length > 1 && !this.parts.reusePort) continue;
       const thread = owner >= 0 ? owner % senders.length : (perAddress.get(listener.address) ?? 0);
       if (owner < 0) perAddress.set(listener.address, thread + 1);
       senders[thread]!.send(PASS_LISTENER, owner, listener.handle, () => {});
@@ -168,7 +176,7 @@ export class Acceptor {
     }
     stats.add(REJECTED, 1);
     const link = new SocketLink(handle, purpose.isUnix ? "" : null, 0);
-    if (!purpose.isTls) link.write(REFUSAL, 0, REFUSAL.length);
+    if (!purpose.isTls && !purpose.isHttp) link.write(REFUSAL, 0, REFUSAL.length);
     link.destroy();
   }
 
@@ -197,7 +205,7 @@ export class Acceptor {
       this.parts.relay(purpose, handle);
       return;
     }
-    const { isTls, isUnix, owner } = purpose;
+    const { isUnix, owner } = purpose;
     const isStuck = waits === SCRIPT_WAITS_MAX;
     const thread = owner >= 0 ? owner % senders.length : this.choose(handle, isUnix, isStuck);
     const run = scriptRunOn(control, thread);
@@ -212,7 +220,7 @@ export class Acceptor {
     }
     // Those of owners arrive in rows of their own, and nobody chooses where they go.
     if (owner < 0) this.passed[thread]!++;
-    const passed = isTls ? PASS_TLS_CONNECTION : isUnix ? PASS_UNIX_CONNECTION : PASS_CONNECTION;
+    const passed = passedAs(purpose);
     const descriptor = handle.fd ?? -1;
     if (isInScript && descriptor >= 0) {
       this.parts.adopt(thread, { passed, owner, descriptor });
@@ -280,10 +288,13 @@ export class Acceptor {
     const error = await this.movePlain(endpoint);
     if (error !== null || (endpoint.bind === null && endpoint.tlsPort === before.tlsPort))
       return error;
-    if ((await this.listenTls(endpoint.tlsPort)) === null) return null;
+    const hasTls = (await this.listenTls(endpoint.tlsPort)) === null;
+    if (hasTls && (endpoint.bind === null || (await this.listenHttp()) === null)) return null;
     await this.movePlain(before);
     await this.listenTls(before.tlsPort);
-    return { directive: "tls-port", reason: CANNOT_LISTEN };
+    if (!hasTls) return { directive: "tls-port", reason: CANNOT_LISTEN };
+    await this.listenHttp();
+    return BIND_ERROR;
   }
 
   /**
@@ -326,14 +337,28 @@ export class Acceptor {
   }
 
   private listenTls(port: number): Promise<string | null> {
+    return this.rebind(isTlsPort, (plan) => bindTls(plan, port));
+  }
+
+  private listenHttp(): Promise<string | null> {
+    return this.rebind(
+      ({ isHttp }) => isHttp,
+      (plan) => bindHttp(plan, this.httpPort),
+    );
+  }
+
+  private rebind(
+    isOld: (bound: Bound) => boolean,
+    bind: (plan: BindPlan) => Promise<Bound[]>,
+  ): Promise<string | null> {
     const plan = {
       config: this.parts.config,
       bind: this.plain.bind,
       reusePort: false,
       connected: this.connected,
     };
-    this.closeWhere(isTlsPort);
-    return this.attempt(async () => void this.bound.push(...(await bindTls(plan, port))));
+    this.closeWhere(isOld);
+    return this.attempt(async () => void this.bound.push(...(await bind(plan))));
   }
 
   /** Null, or what the log was told. */
@@ -359,10 +384,15 @@ export class Acceptor {
   }
 }
 
-function isTlsPort({ owner, isTls }: Bound): boolean {
-  return owner < 0 && isTls;
+function passedAs({ isHttp, isTls, isUnix }: Purpose): number {
+  if (isHttp) return isTls ? PASS_HTTPS_CONNECTION : PASS_HTTP_CONNECTION;
+  return isTls ? PASS_TLS_CONNECTION : isUnix ? PASS_UNIX_CONNECTION : PASS_CONNECTION;
 }
 
-function isPlain({ owner, isTls, isUnix }: Bound): boolean {
-  return owner < 0 && !isUnix && !isTls;
+function isTlsPort({ owner, isHttp, isTls }: Bound): boolean {
+  return owner < 0 && isTls && !isHttp;
+}
+
+function isPlain({ owner, isHttp, isTls, isUnix }: Bound): boolean {
+  return owner < 0 && !isUnix && !isTls && !isHttp;
 }

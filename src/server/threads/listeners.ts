@@ -18,7 +18,12 @@ import {
 import type { Member, MemberPlan } from "./coordinator.ts";
 
 /** What a listener is for: an owner's port, or -1. */
-export type Purpose = { readonly owner: number; readonly isUnix: boolean; readonly isTls: boolean };
+export type Purpose = {
+  readonly owner: number;
+  readonly isUnix: boolean;
+  readonly isTls: boolean;
+  readonly isHttp: boolean;
+};
 
 export type Bound = Purpose & { readonly listener: Listener };
 
@@ -97,7 +102,7 @@ async function bindPort<T extends Opened>(
   return opened;
 }
 
-type BindPlan = {
+export type BindPlan = {
   config: Config;
   reusePort: boolean;
   bind: readonly string[];
@@ -111,7 +116,12 @@ async function bindClientPort(
   port: number,
   owner: number,
 ): Promise<Bound[]> {
-  const purpose: Purpose = { owner, isUnix: false, isTls: directive.endsWith("tls-port") };
+  const purpose: Purpose = {
+    owner,
+    isUnix: false,
+    isTls: directive.endsWith("tls-port"),
+    isHttp: directive.startsWith("http-"),
+  };
   const { reusePort, connected } = plan;
   const backlog = plan.config.tcpBacklog;
   const listeners = await bindPort(directive, port, plan.bind, (host, chosen) => {
@@ -166,7 +176,7 @@ async function bindUnix(config: Config, connected: Connected): Promise<Bound> {
   if (text.length > UNIX_PATH_BYTES_MAX) {
     throw new BindError(`unixsocket ${text}: longer than ${UNIX_PATH_BYTES_MAX} bytes`);
   }
-  const purpose: Purpose = { owner: -1, isUnix: true, isTls: false };
+  const purpose: Purpose = { owner: -1, isUnix: true, isTls: false, isHttp: false };
   const { tcpBacklog: backlog, unixsocketPerm: permissions } = config;
   try {
     const endpoint = {
@@ -205,6 +215,20 @@ export async function bindTls(plan: BindPlan, port: number): Promise<Bound[]> {
   return port === 0 || plan.bind.length === 0 ? [] : bindClientPort(plan, "tls-port", port, -1);
 }
 
+/** Binds `http-tls-port`, and `port` as `http-port`. */
+export async function bindHttp(plan: BindPlan, port: number): Promise<Bound[]> {
+  if (plan.bind.length === 0) return [];
+  const plain = port === 0 ? [] : await bindClientPort(plan, "http-port", Math.max(port, 0), -1);
+  const tlsPort = plan.config.number("http-tls-port");
+  if (tlsPort === 0) return plain;
+  try {
+    return [...plain, ...(await bindClientPort(plan, "http-tls-port", tlsPort, -1))];
+  } catch (error) {
+    closeAll(plain);
+    throw error;
+  }
+}
+
 export type BindAll = {
   readonly config: Config;
   readonly threads: number;
@@ -238,6 +262,7 @@ async function bindClients(wanted: BindAll, bound: Bound[]): Promise<void> {
   if (firstTls !== 0)
     bound.push(...(await bindOwners(alone, firstTls, config.owners, "shard-owners-tls-port")));
   bound.push(...(await bindTls(alone, config.number("tls-port"))));
+  bound.push(...(await bindHttp(alone, config.httpPort)));
   if (config.unixsocket !== "") bound.push(await bindUnix(config, connected));
 }
 

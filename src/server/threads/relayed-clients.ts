@@ -23,15 +23,16 @@ export type RelayedClient = Purpose & {
 export function relayClient(
   config: Config,
   clients: ThreadPort,
-  { isTls, isUnix, owner }: Purpose,
+  { isHttp, isTls, isUnix, owner }: Purpose,
   handle: AcceptedHandle,
 ): void {
   const relay = (link: Link): LinkHandler => {
     const [own, port] = openPorts();
     const { local, remote } = link;
-    clients.postMessage({ isTls, isUnix, owner, local, remote, port } satisfies RelayedClient, [
-      port,
-    ]);
+    clients.postMessage(
+      { isHttp, isTls, isUnix, owner, local, remote, port } satisfies RelayedClient,
+      [port],
+    );
     return relayFrom(link, own, () => link.destroy());
   };
   const link = linkOf(handle, isUnix ? config.unixsocket : null, config.tcpKeepalive);

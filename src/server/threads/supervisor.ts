@@ -297,6 +297,7 @@ export class Supervisor {
     const changes: Change[] = plain === 0 ? [] : shownPort("port", plain);
     if (ownerPorts.length > 0 && this.config.ownersPort !== 0)
       changes.push(...shownPort("shard-owners-port", ownerPorts[0] ?? 0));
+    if (this.acceptor.httpPort > 0) changes.push(...shownPort("http-port", this.acceptor.httpPort));
     if (this.adminPort > 0) changes.push(...shownPort("admin-port", this.adminPort));
     this.nodes = plan.nodes(ownerPorts);
     const message: ThreadServe = {
@@ -334,6 +335,9 @@ export class Supervisor {
     if (ownerPorts.length > 0 && ownerPorts[0] !== ownersTls)
       parts.push(`owners=${block(ownerPorts[0]!)}`);
     if (ownersTls !== 0) parts.push(`tlsowners=${block(ownersTls)}`);
+    if (this.acceptor.httpPort > 0) parts.push(`http=${shown}:${this.acceptor.httpPort}`);
+    const httpsPort = this.config.number("http-tls-port");
+    if (httpsPort !== 0) parts.push(`https=${shown}:${httpsPort}`);
     if (this.config.unixsocket !== "") parts.push(`unix=${this.config.unixsocket}`);
     const admin = this.adminHost.includes(":") ? `[${this.adminHost}]` : this.adminHost;
     if (this.adminPort > 0) parts.push(`admin=${admin}:${this.adminPort}`);

@@ -1,5 +1,5 @@
 import type { ProcessHost } from "../../commands/server/host.ts";
-import type { LoopUse } from "../../env/env.ts";
+import type { Link, LinkHandler, LoopUse } from "../../env/env.ts";
 import type { OomScoreFile } from "../../env/oom-score.ts";
 import type { Devices } from "../../env/world.ts";
 import type { LockCounters, Waiting } from "../../memory/lock.ts";
@@ -48,6 +48,9 @@ export type Subsystems = {
   readonly makeScripts: MakeScripts;
   readonly makeStoreReader: MakeStoreReader;
 };
+
+/** Takes a connection of `http-port`. */
+export type HttpAcceptor = (link: Link) => LinkHandler;
 
 export type ThreadParts = Subsystems &
   Omit<ContextParts, "controlLog" | "log"> & {

@@ -24,13 +24,15 @@ import { type Change, Config } from "../../config/config.ts";
 import { acceptTls } from "../../config/tls.ts";
 import { openChannel, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
 import { errorText, systemConfigHost } from "../../env/config-host.ts";
-import type { Link, LoopUse } from "../../env/env.ts";
+import type { Link, LinkHandler, LoopUse } from "../../env/env.ts";
 import { writeLog } from "../../env/log.ts";
 import { type OomScoreFile, systemOomScore } from "../../env/oom-score.ts";
 import type { SideThread } from "../../env/side-thread.ts";
 import {
   adoptHandle,
   PASS_CONNECTION,
+  PASS_HTTP_CONNECTION,
+  PASS_HTTPS_CONNECTION,
   PASS_LISTENER,
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
@@ -68,7 +70,7 @@ import type { Answer, Question } from "./rpc.ts";
 import { ServerThread } from "./server-thread.ts";
 import { newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
 import { type ReaderStart, runStoreReader, startStoreReader } from "./store-reader.ts";
-import type { Subsystems, ThreadHost } from "./thread-parts.ts";
+import type { HttpAcceptor, Subsystems, ThreadHost } from "./thread-parts.ts";
 
 const LEAVE_MS = 5;
 
@@ -124,10 +126,12 @@ export type ToSupervisor =
 
 type OwnListener = { listener: ListeningHandle; isPlain: boolean };
 
+export type WorkerSubsystems = Subsystems & { makeHttp(server: ServerThread): HttpAcceptor };
+
 /** Runs the thread that this worker was started for. */
 export function runThread(
   commandsOf: (renames: Renames) => CommandTable,
-  subsystems: Subsystems,
+  subsystems: WorkerSubsystems,
   saveCache: () => void,
 ): void {
   const start = workerData as ThreadStart | ReaderStart;
@@ -158,7 +162,7 @@ class WorkerThread implements ThreadHost {
   private readonly start: ThreadStart;
   private readonly port: MessagePort;
   private readonly commands: CommandTable;
-  private readonly subsystems: Subsystems;
+  private readonly subsystems: WorkerSubsystems;
   private readonly channel: ThreadChannel<BusMessage>;
   private readonly relayed: ThreadChannel<RelayedClient> | null = null;
   private readonly bus: Bus;
@@ -170,13 +174,14 @@ class WorkerThread implements ThreadHost {
   private listeners: OwnListener[] = [];
   private isCollecting = false;
   private server: ServerThread | null = null;
+  private http: HttpAcceptor | null = null;
   private unixPath = "";
 
   constructor(
     start: ThreadStart,
     port: MessagePort,
     commands: CommandTable,
-    subsystems: Subsystems,
+    subsystems: WorkerSubsystems,
   ) {
     this.commands = commands;
     this.subsystems = subsystems;
@@ -317,8 +322,10 @@ class WorkerThread implements ThreadHost {
     const { server } = this;
     if (server === null) return;
     const link = new SocketLink(handle, isUnix ? this.unixPath : null, this.config.tcpKeepalive);
-    const offer = (offered: Link) => server.connect(offered, owner, isUnix);
-    if (kind === PASS_TLS_CONNECTION) {
+    const isHttp = kind === PASS_HTTP_CONNECTION || kind === PASS_HTTPS_CONNECTION;
+    const offer = (offered: Link) =>
+      isHttp ? this.connectHttp(server, offered) : server.connect(offered, owner, isUnix);
+    if (kind === PASS_TLS_CONNECTION || kind === PASS_HTTPS_CONNECTION) {
       const { controlLog, log } = server.context;
       if (controlLog.isBehind()) controlLog.take();
       link.handler = acceptTls(this.config, log, link, offer);
@@ -329,13 +336,20 @@ class WorkerThread implements ThreadHost {
     if (link.handler !== null) link.start();
   }
 
+  private connectHttp(server: ServerThread, link: Link): LinkHandler {
+    this.http ??= this.subsystems.makeHttp(server);
+    return this.http(link);
+  }
+
   private connectRelayed(client: RelayedClient): void {
     if (this.server === null) {
       this.early.push(() => this.connectRelayed(client));
       return;
     }
     const link = new RelayedLink(client.port, client.remote, client.local, client.isTls);
-    link.handler = this.server.connect(link, client.owner, client.isUnix);
+    link.handler = client.isHttp
+      ? this.connectHttp(this.server, link)
+      : this.server.connect(link, client.owner, client.isUnix);
     if (link.handler !== null) link.start();
   }
 

@@ -1,0 +1,10 @@
+const LOCAL_HOST =
+  /^(?:(?:[\w-]+\.)*localhost|\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:.]+(?:%[\w.-]+)?\])?(?::\d*)?$/i;
+
+/**
+ * A foreign site can resolve its own name to 127.0.0.1, and a browser would then let it read a
+ * loopback port. That name shows in the header Host. Nobody can own localhost or an address.
+ */
+export function isLocalHost(host: string): boolean {
+  return LOCAL_HOST.test(host);
+}

@@ -1,0 +1,122 @@
+/** One HTTP connection: its requests run one after another on one session. */
+
+import type { ServerReply } from "../client/reply-reader.ts";
+import type { Link } from "../env/env.ts";
+import type { HttpConnection, HttpResponse, HttpStream } from "../env/sockets/link-http.ts";
+import { REST_BODY_BYTES_MAX, REST_PIPELINED_MAX } from "../limits.ts";
+import type { ServerThread } from "../server/threads/server-thread.ts";
+import { admit } from "./access.ts";
+import { Exchange, refuse } from "./exchange.ts";
+import { Refusal } from "./refusal.ts";
+import { jobOf, type Target, targetOf } from "./request.ts";
+import { RestSession, type SessionEvents } from "./session.ts";
+
+const METHODS: readonly (string | undefined)[] = ["GET", "HEAD", "POST", "PUT"];
+const WRONG_METHOD = new Refusal(405, `ERR The method must be one of ${METHODS.join(", ")}`);
+const TOO_LONG = new Refusal(413, `ERR The body is longer than ${REST_BODY_BYTES_MAX} bytes`);
+
+export class RestConnection implements HttpConnection, SessionEvents {
+  private readonly stream: HttpStream;
+  private readonly session: RestSession;
+  /** The first is being answered. */
+  private readonly responses: HttpResponse[] = [];
+  private exchange: Exchange | null = null;
+
+  constructor(server: ServerThread, link: Link, stream: HttpStream) {
+    this.stream = stream;
+    this.session = new RestSession(server, link, this);
+  }
+
+  get isRefused(): boolean {
+    return this.session.client === null;
+  }
+
+  request(response: HttpResponse): void {
+    const count = this.responses.push(response);
+    if (count === 1) this.begin(response);
+    else if (count > REST_PIPELINED_MAX) this.stream.destroy();
+  }
+
+  /** The link has closed. */
+  closed(): void {
+    this.exchange = null;
+    this.responses.length = 0;
+    this.session.end();
+    this.session.client?.onClose();
+  }
+
+  private readonly finished = (): void => {
+    this.exchange = null;
+    this.responses.shift();
+    const [next] = this.responses;
+    if (next !== undefined) this.begin(next);
+    else if (this.session.ending !== null) this.stream.end();
+  };
+
+  private begin(response: HttpResponse): void {
+    const { session } = this;
+    const request = response.req;
+    const { headers, method, url = "/" } = request;
+    response.on("finish", this.finished);
+    const target = targetOf(url);
+    let refusal = session.ending ?? admit(session.client!, headers, target.token);
+    if (!METHODS.includes(method)) {
+      response.setHeader("Allow", METHODS.join(", "));
+      refusal ??= WRONG_METHOD;
+    }
+    if (Number(headers["content-length"]) > REST_BODY_BYTES_MAX) refusal ??= TOO_LONG;
+    if (refusal === null) readBody(request, (body) => this.run(response, target, body));
+    else this.refuse(response, refusal);
+  }
+
+  private run(response: HttpResponse, target: Target, body: Buffer | null): void {
+    if (response.headersSent) return;
+    const job = this.session.ending ?? (body === null ? TOO_LONG : jobOf(target, body));
+    if (job instanceof Refusal) {
+      this.refuse(response, job);
+      return;
+    }
+    this.exchange = new Exchange(this.session, job, response.req.headers, response);
+    this.exchange.start();
+  }
+
+  /** Node drops the rest of the body. Closing instead could keep the client from the response. */
+  private refuse(response: HttpResponse, refusal: Refusal): void {
+    if (this.session.ending !== null) response.setHeader("Connection", "close");
+    refuse(response, refusal);
+  }
+
+  reply(reply: ServerReply): void {
+    this.exchange?.take(reply);
+  }
+
+  ended(why: Refusal): void {
+    const [response] = this.responses;
+    this.exchange = null;
+    // A client that was dropped while it did not read must not keep what waits for it.
+    if (this.session.client?.phase === "closed" && this.unsent() > 0) this.stream.destroy();
+    else if (response === undefined) this.stream.end();
+    else if (!response.headersSent) this.refuse(response, why);
+    else response.end();
+  }
+
+  unsent(): number {
+    return this.responses[0]?.writableLength ?? 0;
+  }
+}
+
+/** Calls back with null as soon as the body is too long. */
+function readBody(request: HttpResponse["req"], done: (body: Buffer | null) => void): void {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  request.on("data", (chunk: Buffer) => {
+    length += chunk.length;
+    if (length <= REST_BODY_BYTES_MAX) {
+      chunks.push(chunk);
+      return;
+    }
+    request.removeAllListeners("data").removeAllListeners("end");
+    done(null);
+  });
+  request.on("end", () => done(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks)));
+}

@@ -1,0 +1,153 @@
+/** One request whose commands run: gathers their replies, and writes the response. */
+
+import type { ServerReply } from "../client/reply-reader.ts";
+import type { HttpHeaders, HttpResponse } from "../env/sockets/link-http.ts";
+import { errorJson, errorReply, eventText, respText, resultJson } from "./encoding.ts";
+import type { Refusal } from "./refusal.ts";
+import type { Job, Words } from "./request.ts";
+import type { RestSession } from "./session.ts";
+
+/** Commands whose effect would outlast the request, and reach the next one on its connection. */
+const NEED_A_CONNECTION: ReadonlySet<string> = new Set([
+  ...["auth", "hello", "quit", "reset", "select", "asking", "readonly", "readwrite"],
+  ...["multi", "exec", "discard", "watch", "unwatch", "monitor"],
+  ...["subscribe", "psubscribe", "ssubscribe", "unsubscribe", "punsubscribe", "sunsubscribe"],
+  ...["sync", "psync", "replconf", "cluster|syncslots"],
+  ...["client|reply", "client|tracking", "client|caching", "client|no-evict", "client|no-touch"],
+]);
+const JSON_TYPE = "application/json; charset=utf-8";
+
+let responses = 0;
+
+export function refuse(response: HttpResponse, { error, status }: Refusal): void {
+  if (status === 401) response.setHeader("WWW-Authenticate", "Bearer");
+  respond(response, status, errorJson(error));
+}
+
+function respond(response: HttpResponse, status: number, body: string | Buffer): void {
+  response.writeHead(status, [
+    ...["Content-Type", typeof body === "string" ? JSON_TYPE : "application/octet-stream"],
+    ...["Content-Length", String(Buffer.byteLength(body))],
+    ...["Cache-Control", "no-store"],
+    // Upstash's clients send it back to read their own writes, which one server gives them anyway.
+    ...["Upstash-Sync-Token", String(++responses)],
+  ]);
+  response.end(body);
+}
+
+export class Exchange {
+  private readonly session: RestSession;
+  private readonly job: Job;
+  private readonly response: HttpResponse;
+  private readonly format: "json" | "base64" | "resp2";
+  /** For each command, why it is not sent, or null. */
+  private refusals: (ServerReply | null)[] = [];
+  private readonly replies: ServerReply[] = [];
+
+  constructor(session: RestSession, job: Job, headers: HttpHeaders, response: HttpResponse) {
+    const says = (name: string, value: string): boolean =>
+      (headers[name] as string | undefined)?.toLowerCase() === value;
+    this.session = session;
+    this.job = job;
+    this.response = response;
+    const json = says("upstash-encoding", "base64") ? "base64" : "json";
+    this.format = says("upstash-response-format", "resp2") ? "resp2" : json;
+  }
+
+  start(): void {
+    const { job, session } = this;
+    if (job.kind === "events") {
+      session.send(job.commands, Number.POSITIVE_INFINITY);
+      return;
+    }
+    const refusals = job.commands.map((words) => this.refusalOf(words));
+    if (job.kind === "transaction") {
+      const refusal = refusals.find((each) => each !== null);
+      // MULTI goes alone: if it were refused, the commands would run one by one.
+      if (refusal === undefined) session.send([this.called("MULTI")]);
+      else this.answerOne(refusal);
+      return;
+    }
+    this.refusals = refusals;
+    session.send(job.commands.filter((_, at) => refusals[at] === null));
+    this.advance();
+  }
+
+  private called(name: string): Words {
+    return [this.session.client!.server.commands.calledName(name)];
+  }
+
+  private refusalOf(words: Words): ServerReply | null {
+    const name = this.session.commandName(words);
+    if (!NEED_A_CONNECTION.has(name)) return null;
+    const shown = name.replace("|", " ").toUpperCase();
+    return errorReply(`ERR ${shown} needs a lasting connection, which a request over HTTP is not`);
+  }
+
+  take(reply: ServerReply): void {
+    if (this.job.kind === "events") {
+      this.stream(reply);
+      return;
+    }
+    this.replies.push(reply);
+    if (this.job.kind === "transaction") this.advanceTransaction(reply);
+    else this.advance();
+  }
+
+  private advance(): void {
+    const { job, refusals, replies } = this;
+    while (refusals[replies.length]) replies.push(refusals[replies.length]!);
+    if (replies.length < job.commands.length) return;
+    if (job.kind === "command") this.answerOne(replies[0]!);
+    else this.answerAll(replies);
+  }
+
+  private advanceTransaction(last: ServerReply): void {
+    const { job, replies, session } = this;
+    if (replies.length === 1) {
+      if (last.mark === "-") this.answerOne(last);
+      else session.send([...job.commands, this.called("EXEC")]);
+    } else if (replies.length === job.commands.length + 2) {
+      // Only a server without EXEC leaves it open.
+      if (session.client!.transaction.isOpen) session.end();
+      // The first error says more than EXECABORT.
+      if ("items" in last) this.answerAll(last.items);
+      else this.answerOne(replies.find(({ mark }) => mark === "-") ?? last);
+    }
+  }
+
+  private stream(reply: ServerReply): void {
+    const { response } = this;
+    if (!response.headersSent) {
+      if (reply.mark === "-") {
+        this.answerOne(reply);
+        return;
+      }
+      response.writeHead(200, {
+        "Content-Type": "text/event-stream; charset=utf-8",
+        "Cache-Control": "no-store",
+        Connection: "close",
+      });
+      response.on("drain", () => this.session.client!.onDrain());
+    }
+    response.write(eventText(reply));
+  }
+
+  private answerOne(reply: ServerReply): void {
+    const { format } = this;
+    const body =
+      format === "resp2"
+        ? Buffer.from(respText(reply), "latin1")
+        : resultJson(reply, format === "base64");
+    respond(this.response, reply.mark === "-" ? 400 : 200, body);
+  }
+
+  private answerAll(replies: readonly ServerReply[]): void {
+    const { format } = this;
+    const body =
+      format === "resp2"
+        ? Buffer.from(replies.map(respText).join(""), "latin1")
+        : `[${replies.map((reply) => resultJson(reply, format === "base64")).join()}]`;
+    respond(this.response, 200, body);
+  }
+}

@@ -1,0 +1,137 @@
+/**
+ * The client that an HTTP connection is to the server: an ordinary session, on a link that ends
+ * here. A session writes in the middle of the server's work, so its replies are passed on later.
+ */
+import { latin1Bytes, lowerText } from "../base/bytes.ts";
+import { ReplyReader, type ServerReply } from "../client/reply-reader.ts";
+import type { Link } from "../env/env.ts";
+import { REST_REPLY_BYTES_MAX } from "../limits.ts";
+import type { ClientSession } from "../server/session/client-session.ts";
+import type { ServerThread } from "../server/threads/server-thread.ts";
+import { NOT_LOOPBACK } from "./access.ts";
+import { Refusal } from "./refusal.ts";
+import type { Words } from "./request.ts";
+
+export type SessionEvents = {
+  reply(reply: ServerReply): void;
+  /** No reply will follow. */
+  ended(why: Refusal): void;
+  /** Bytes of events that the peer has not taken yet. */
+  unsent(): number;
+};
+
+const CLOSED = new Refusal(
+  503,
+  "ERR The server closed the connection before it replied; the request may have run",
+);
+const TOO_LONG = new Refusal(
+  413,
+  `ERR The request ran, but its replies are longer than ${REST_REPLY_BYTES_MAX} bytes`,
+);
+
+export class RestSession implements Link {
+  readonly remote: string;
+  readonly local: string;
+  readonly descriptor: number;
+  readonly isHttp: true = true;
+  declare readonly isSecure?: true;
+  /** Null if the server has refused the connection. */
+  readonly client: ClientSession | null;
+  /** Why it takes no more requests; null while it does. */
+  ending: Refusal | null = null;
+  private readonly events: SessionEvents;
+  private readonly reader: ReplyReader = new ReplyReader();
+  /** Bytes that the replies to the current request may still have. */
+  private room: number = REST_REPLY_BYTES_MAX;
+  private isDeliveryDue = true;
+
+  constructor(server: ServerThread, link: Link, events: SessionEvents) {
+    this.remote = link.remote;
+    this.local = link.local;
+    this.descriptor = link.descriptor;
+    if (link.isSecure) this.isSecure = true;
+    this.events = events;
+    this.client = server.connect(this, -1, false);
+    this.isDeliveryDue = false;
+    if (this.client === null) {
+      this.ending = refusalOf(this.reader.next());
+    } else if (server.context.cluster === null) {
+      // A replica then serves reads, and names its primary for a write.
+      this.client.takesRedirects = true;
+      this.client.readonlyMode = true;
+    }
+  }
+
+  /** The name of the command that these words call, as its spec has it; empty if there is none. */
+  commandName([name = "", second = ""]: Words): string {
+    const command = this.client!.server.commands.lookup(latin1Bytes(name), 0, name.length);
+    if (command === null || command.subcommands.size === 0) return command?.name ?? "";
+    return command.subcommands.get(lowerText(second))?.name ?? "";
+  }
+
+  /** `room` is the most bytes that the replies may have. */
+  send(commands: readonly Words[], room: number = REST_REPLY_BYTES_MAX): void {
+    let text = "";
+    for (const words of commands) {
+      text += `*${words.length}\r\n`;
+      for (const word of words) text += `$${word.length}\r\n${word}\r\n`;
+    }
+    // A session reads plain arrays that begin at the start of their buffer.
+    const bytes = new Uint8Array(Buffer.from(text, "latin1"));
+    this.room = room;
+    if (this.ending === null) this.client!.onData(bytes, bytes.length);
+  }
+
+  private deliverSoon(): void {
+    if (this.isDeliveryDue) return;
+    this.isDeliveryDue = true;
+    void Promise.resolve().then(() => this.deliver());
+  }
+
+  private deliver(): void {
+    const { events, reader } = this;
+    for (let reply = reader.next(); reply !== null; reply = reader.next()) events.reply(reply);
+    this.isDeliveryDue = false;
+    if (this.ending !== null) events.ended(this.ending);
+  }
+
+  write(source: Uint8Array, start: number, end: number): boolean {
+    this.room -= end - start;
+    if (this.room < 0) this.ending ??= TOO_LONG;
+    if (this.ending === null) this.reader.push(Buffer.from(source.subarray(start, end)));
+    this.deliverSoon();
+    return true;
+  }
+
+  writeShared(chunk: Uint8Array, done: () => void): void {
+    this.write(chunk, 0, chunk.length);
+    done();
+  }
+
+  pending(): number {
+    return this.events.unsent();
+  }
+
+  unsent(): number {
+    return this.events.unsent();
+  }
+
+  pause(): void {}
+
+  resume(): void {}
+
+  end(): void {
+    this.destroy();
+  }
+
+  destroy(): void {
+    this.ending ??= CLOSED;
+    this.deliverSoon();
+  }
+}
+
+function refusalOf(reply: ServerReply | null): Refusal {
+  if (reply?.mark !== "-") return CLOSED;
+  const text = reply.bytes.toString();
+  return text.startsWith("DENIED") ? NOT_LOOPBACK : new Refusal(503, text);
+}
