@@ -1,8 +1,4 @@
-/**
- * A port or a unix socket on which a handle serves RESP from its own thread, with the sessions that
- * the server has. Nobody is there to catch what goes wrong in a callback of the system's: all of
- * them go through `guarded`, which breaks the store and not the application.
- */
+/** A port or a unix socket on which a handle serves RESP from its own thread. */
 
 import { StoreError } from "../api/errors.ts";
 import { errorText } from "../env/config-host.ts";
@@ -14,16 +10,10 @@ import {
 } from "../env/sockets/listen.ts";
 import { linkOf } from "../env/sockets/net-link.ts";
 import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
-import { systemTimers } from "../env/system.ts";
 import { UNIX_PATH_BYTES_MAX } from "../limits.ts";
-import type { ClientSession } from "../server/session/client-session.ts";
-import type { Ending } from "./call-host.ts";
-import { GuardedLink } from "./guarded-link.ts";
+import { Connections } from "./connections.ts";
 import { hearBell } from "./sessions/bell.ts";
 import type { StoreThread } from "./store-thread.ts";
-
-/** How long closing waits for replies that are on their way. */
-const DRAIN_MS = 1000;
 
 export type Endpoint = {
   /** A unix socket; empty for TCP. */
@@ -34,17 +24,12 @@ export type Endpoint = {
   readonly backlog: number;
 };
 
-export class Listener implements Ending {
-  readonly isListener: true = true;
+export class Listener extends Connections {
   listening: Listening | null = null;
-  private readonly thread: StoreThread;
   private readonly endpoint: Endpoint;
-  private readonly links: Set<GuardedLink> = new Set();
-  private allGone: () => void = () => {};
-  private closing: Promise<void> | null = null;
 
   constructor(thread: StoreThread, endpoint: Endpoint) {
-    this.thread = thread;
+    super(thread);
     this.endpoint = endpoint;
   }
 
@@ -103,74 +88,13 @@ export class Listener implements Ending {
   }
 
   private connected(handle: AcceptedHandle): void {
-    const { thread, endpoint } = this;
-    const { server } = thread;
-    const { config } = server.context;
-    const isUnix = endpoint.path !== "";
-    const socket = linkOf(handle, isUnix ? endpoint.path : null, config.tcpKeepalive);
-    const link = new GuardedLink(thread, socket, (gone) => this.gone(gone));
-    let session: ClientSession | null = null;
-    const isSound = thread.guarded(() => {
-      session = server.connect(link, -1, isUnix);
-    });
-    if (!isSound) socket.destroy();
-    if (session === null) return;
-    this.links.add(link);
-    link.start(session);
+    const { path } = this.endpoint;
+    const { tcpKeepalive } = this.thread.server.context.config;
+    this.serve(linkOf(handle, path === "" ? null : path, tcpKeepalive), path !== "");
   }
 
-  private gone(link: GuardedLink): void {
-    this.links.delete(link);
-    if (this.links.size === 0) this.allGone();
-  }
-
-  /** Takes no more connections, answers what was received and closes those there are. */
-  close(): Promise<void> {
-    this.closing ??= this.drain();
-    return this.closing;
-  }
-
-  private async drain(): Promise<void> {
-    const { thread } = this;
-    this.stopListening();
-    const drained = new Promise<void>((resolve) => {
-      this.allGone = resolve;
-    });
-    const isReplica = ({ session }: GuardedLink): boolean => session?.isStream === true;
-    if ([...this.links].some(isReplica)) {
-      this.endSessions((link) => !isReplica(link));
-      await Promise.race([drained, thread.node.links.awaitReplicas()]);
-    }
-    thread.node.feedReplicas();
-    this.endSessions(() => true);
-    if (this.links.size > 0) {
-      const cancel = systemTimers.after(DRAIN_MS, () => this.halt());
-      await drained;
-      cancel();
-    }
-    thread.endings.delete(this);
-  }
-
-  private endSessions(isChosen: (link: GuardedLink) => boolean): void {
-    this.thread.guarded(() => {
-      for (const link of this.links) if (isChosen(link)) link.session?.end();
-    });
-  }
-
-  private stopListening(): void {
+  protected override stopListening(): void {
     this.listening?.close();
     this.listening = null;
-  }
-
-  /** Closes all at once. Where the store is broken, sessions are left as they are. */
-  halt(): void {
-    this.stopListening();
-    const links = [...this.links];
-    this.thread.guarded(() => {
-      for (const { session } of links) session?.destroy();
-    });
-    for (const link of links) link.cut();
-    this.links.clear();
-    this.allGone();
   }
 }

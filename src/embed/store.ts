@@ -2,7 +2,7 @@
  * The embedded store as an application sees it: an open handle, and views of its databases.
  */
 
-import { StoreError } from "../api/errors.ts";
+import { CLOSED, StoreError } from "../api/errors.ts";
 import { defineMethods, type Methods } from "../api/methods.ts";
 import { checkOptions, kindOf, optionKinds } from "../api/options.ts";
 import { withText } from "../api/text.ts";
@@ -12,7 +12,9 @@ import { BLOCKING_METHODS, type BlockingMethods } from "./blocking.ts";
 import type { CallHost } from "./call-host.ts";
 import { Caller } from "./caller.ts";
 import { checkPlace, INSPECT } from "./checks.ts";
+import { Connections } from "./connections.ts";
 import type { WholeHandle } from "./handle.ts";
+import { ioredisOptions } from "./ioredis.ts";
 import { Listener } from "./listener.ts";
 import { commandName } from "./request.ts";
 import { beginMulti, beginWatch, type Multi, type Watch } from "./sessions/multi.ts";
@@ -20,7 +22,7 @@ import { Subscriber } from "./sessions/subscriber.ts";
 import { waitFor } from "./sessions/wait.ts";
 import type { StoreThread } from "./store-thread.ts";
 import { TYPED_METHODS } from "./typed-methods.ts";
-import type { ListenAddress, ListenOptions, StoreHandle } from "./types.ts";
+import type { IoredisOptions, ListenAddress, ListenOptions, StoreHandle } from "./types.ts";
 
 const PUBLISH = commandName("PUBLISH");
 const SPUBLISH = commandName("SPUBLISH");
@@ -189,6 +191,21 @@ export class Store extends Database {
     if (path !== "") return { host: "", port, path, url: unixUrl(path) };
     const shown = host.includes(":") ? `[${host}]` : host;
     return { host, port, url: `redis://${shown}:${port}` };
+  }
+
+  /**
+   * Connects ioredis to this store without a socket: `new Redis(store.ioredisOptions())`. Each
+   * client, also a `duplicate()`, is a connection of its own, and ends with the handle.
+   */
+  ioredisOptions(): IoredisOptions {
+    const { thread } = this;
+    thread.attend();
+    return ioredisOptions((link) => {
+      thread.attend();
+      if (this.closing !== null) throw new StoreError(CLOSED);
+      new Connections(thread).serveOne(link);
+      return true;
+    });
   }
 
   /**

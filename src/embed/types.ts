@@ -178,6 +178,14 @@ export type ListenOptions = {
   path?: string | undefined;
 };
 
+/** Options for ioredis, and for BullMQ's `connection`. Spread them to add others. */
+export type IoredisOptions = {
+  /** The result is typed so that it fits every version of ioredis. */
+  readonly Connector: new (
+    options: unknown,
+  ) => never;
+};
+
 export type ListenAddress = {
   /** Empty for a unix socket. */
   readonly host: string;

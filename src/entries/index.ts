@@ -71,6 +71,7 @@ import type { Multi, Watch } from "../embed/sessions/multi.ts";
 import type { Database, Store } from "../embed/store.ts";
 import type {
   EvictionPolicy,
+  IoredisOptions,
   ListenAddress,
   ListenOptions,
   OpenOptions,
@@ -125,6 +126,7 @@ export type {
   HsetexOptions,
   Incremented,
   IncrexOptions,
+  IoredisOptions,
   Keys,
   LengthUnit,
   ListEnd,

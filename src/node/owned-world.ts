@@ -112,7 +112,7 @@ export class OwnedWorld {
   }
 
   /** A paused node gets its new connections when it resumes, as from the system's backlog. */
-  private adopt(link: Link, handlerOf: (link: Link) => LinkHandler | null): LinkHandler {
+  adopt(link: Link, handlerOf: (link: Link) => LinkHandler | null): LinkHandler {
     let handler: LinkHandler | null = null;
     this.links.add(link);
     const close = this.own(() => {
