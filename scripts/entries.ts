@@ -51,6 +51,17 @@ const ENTRIES: readonly Entry[] = [
   { name: "testing", source: "src/entries/testing.ts", commonJs: "door", subpath: "./testing" },
   { name: "jest", source: "src/entries/jest.ts", commonJs: "door", setupPath: "./jest" },
   { name: "vitest", source: "src/entries/vitest.ts", setupPath: "./vitest" },
+  {
+    name: "jest-upstash",
+    source: "src/entries/jest-upstash.ts",
+    commonJs: "door",
+    setupPath: "./jest/upstash",
+  },
+  {
+    name: "vitest-upstash",
+    source: "src/entries/vitest-upstash.ts",
+    setupPath: "./vitest/upstash",
+  },
 ];
 
 /** The part of package.json that is looked at here. */

@@ -2,5 +2,5 @@
 import { startGlobalServer } from "../testing/global-server.ts";
 
 export async function setup(): Promise<void> {
-  await startGlobalServer({}, `${import.meta.dirname}/main.js`);
+  await startGlobalServer({});
 }

@@ -3,5 +3,5 @@ import { runLocalCluster } from "../testing/cluster-command.ts";
 
 /** `words` are those behind "cluster". */
 export function main(words: readonly string[]): Promise<void> {
-  return runLocalCluster(words);
+  return runLocalCluster(words, `${import.meta.dirname}/main.js`);
 }

@@ -11,6 +11,7 @@ import type {
   Address,
   ClusterOptions,
   Data,
+  HttpAddress,
   MoveStage,
   ServerOptions,
   Snapshot,
@@ -20,40 +21,53 @@ import type {
   TestStore,
 } from "../testing/types.ts";
 
+type WithStore = { readonly store: TestStore };
+type InThread = { process?: false | undefined };
+
+/** The executable, for `process: true`. A bundle that is an ES module has no such folder. */
+const PROGRAM = typeof import.meta.dirname === "string" ? `${import.meta.dirname}/main.js` : "";
+
 /**
  * Starts a server on a free port of 127.0.0.1: in this thread, or with `process: true` in a process
  * of its own. It ends with `stop()`, at the end of an `await using`, or with this process.
  */
-export function startServer(
-  options?: ServerOptions & { process?: false | undefined },
-): Promise<TestServer & { readonly store: TestStore }>;
+export function startServer(options?: ServerOptions & InThread): Promise<TestServer & WithStore>;
 export function startServer(options: ServerOptions | undefined): Promise<TestServer>;
 export function startServer(options: ServerOptions = {}): Promise<TestServer> {
-  return caching("server", start(options, `${import.meta.dirname}/main.js`));
+  return caching("server", start(options, PROGRAM));
 }
 
 /** Like `startServer`, for a cluster. It resolves when all nodes serve and replicas are in step. */
+export function startCluster(
+  options?: ClusterOptions & InThread,
+): Promise<TestCluster<TestNode & WithStore>>;
+export function startCluster(options: ClusterOptions | undefined): Promise<TestCluster>;
 export function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
-  return caching("cluster", startNodes(options, `${import.meta.dirname}/main.js`));
+  return caching("cluster", startNodes(options, PROGRAM));
 }
 
 /**
- * For a test runner's setup file: starts a server, in place of the last one that this started, and
- * sets `REDIS_URL`, `REDIS_HOST` and `REDIS_PORT`. `zerohop/jest` and `zerohop/vitest` call it.
+ * For a test runner's setup file: provides a clean server, and sets `REDIS_URL`, `REDIS_HOST` and
+ * `REDIS_PORT`; with `http`, also the variables of Upstash's clients. The presets call it.
  */
+export function startGlobalServer(
+  options?: ServerOptions & InThread,
+): Promise<TestServer & WithStore>;
+export function startGlobalServer(options: ServerOptions | undefined): Promise<TestServer>;
 export function startGlobalServer(options: ServerOptions = {}): Promise<TestServer> {
-  return caching("server", startGlobal(options, `${import.meta.dirname}/main.js`));
+  return caching("server", startGlobal(options, PROGRAM));
 }
 
-/** The server that the setup file has started for this test file. */
-export function globalServer(): TestServer {
-  return current();
+/** The server that the setup file has started for this test file. `process` leaves it no store. */
+export function globalServer(): TestServer & WithStore {
+  return current() as TestServer & WithStore;
 }
 
 export type {
   Address,
   ClusterOptions,
   Data,
+  HttpAddress,
   MoveStage,
   ServerOptions,
   Snapshot,

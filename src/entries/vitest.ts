@@ -1,4 +1,4 @@
 /** `zerohop/vitest`, for `setupFiles`. It also suits `node --import`. */
 import { startGlobalServer } from "../testing/global-server.ts";
 
-await startGlobalServer({}, `${import.meta.dirname}/main.js`);
+await startGlobalServer({});

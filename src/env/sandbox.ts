@@ -29,3 +29,18 @@ export function sandboxUnixMs(): number {
     Object.getOwnPropertyDescriptor(Date, "now")?.get !== undefined || Date.now === undefined;
   return isDeleted ? firstDateNow() : Date.now();
 }
+
+/** A deep copy. jsdom has no `structuredClone`. What cannot be copied is returned as it is. */
+export function copyOf<T>(value: T): T {
+  const { deserialize, serialize } = process.getBuiltinModule("node:v8");
+  try {
+    return deserialize(serialize(value));
+  } catch {
+    return value;
+  }
+}
+
+/** Compares two copies, since a copy has the prototypes of Node's own realm. */
+export function isCopyOf(copy: unknown, value: unknown): boolean {
+  return process.getBuiltinModule("node:util").isDeepStrictEqual(copy, copyOf(value));
+}

@@ -1,7 +1,7 @@
 /** A server in a process of its own, for as long as this process lives. */
 
 import type { ChildProcess } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { launch } from "./launch.ts";
@@ -60,6 +60,8 @@ export async function startServerProcess(
   words: readonly string[],
   onEnd: () => void,
 ): Promise<ServerProcess> {
+  if (!existsSync(program))
+    throw new Error("A server process needs the files of zerohop: leave it out of the bundle");
   const leash = ["--import", `data:text/javascript,${encodeURIComponent(LEASH)}`];
   const { child, ready } = launch(process.execPath, [...leash, program, ...words], {
     hasInput: true,

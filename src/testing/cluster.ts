@@ -5,7 +5,7 @@ import type { Text } from "../api/words.ts";
 import { binary, type Dataset, datasetOf, slotOf, writeDataset } from "./dataset.ts";
 import { found, founderOf } from "./founding.ts";
 import { readSettings, takeSnapshot } from "./moments.ts";
-import { ownLine } from "./own-line.ts";
+import { ownLine, savedNodes } from "./own-line.ts";
 import { HOST, type Runner, type Site } from "./runner.ts";
 import { type Origin, running, Server, siteOf } from "./server.ts";
 import { needsReplicas, unrest, until } from "./settling.ts";
@@ -18,7 +18,7 @@ import type {
   TestNode,
 } from "./types.ts";
 
-const NODES_MAX = 64;
+export const NODES_MAX = 64;
 const STAGES: readonly MoveStage[] = ["importing", "migrating", "half", "done"];
 const MIGRATE_MS = 30_000;
 
@@ -41,9 +41,10 @@ export async function startCluster(options: ClusterOptions = {}, program = ""): 
   const runners = Array.from({ length: count }, (_, index) =>
     site.newRunner(dir === undefined ? null : `${dir}/node-${index + 1}`, nodesFile),
   );
+  const wordsOf = (index: number): string[] => [...words, ...countedPorts(options, index)];
   try {
     const starts = runners.map((runner, index) =>
-      runner.start([...words, ...portWords(runner, port ? port + index : 0)]),
+      runner.start([...wordsOf(index), ...portWords(runner, port ? port + index : 0)]),
     );
     await Promise.allSettled(starts);
     await Promise.all(starts);
@@ -54,12 +55,12 @@ export async function startCluster(options: ClusterOptions = {}, program = ""): 
       throw new StoreError(`OPTION dir: ${dir} holds a cluster of fewer than ${count} nodes`);
     await until(site, () => unrest(runners));
     const settings = await readSettings(runners[0]!);
-    const origins = founders.map(({ runner, busPort }) => ({
+    const origins = founders.map(({ runner, busPort }, index) => ({
       site,
       runner,
       dataset,
       settings,
-      words: [...words, "--cluster-port", String(busPort)],
+      words: [...wordsOf(index), "--cluster-port", String(busPort)],
     }));
     const cluster = new Cluster(
       site,
@@ -85,10 +86,18 @@ function countNodes(primaries: number, replicas: number): number {
   return primaries * (1 + replicas);
 }
 
-/** A node that has run before goes back to its ports: the others look for it there. */
+/** The nodes count up from each of these ports. */
+function countedPorts({ adminPort, httpPort }: ClusterOptions, index: number): string[] {
+  return Object.entries({ "--admin-port": adminPort, "--http-port": httpPort }).flatMap(
+    ([name, first]) => (Number(first) > 0 ? [name, String(Number(first) + index)] : []),
+  );
+}
+
+/** A node that was in a cluster goes back to its ports: the others look for it there. */
 function portWords(runner: Runner, port: number): string[] {
   const line = ownLine(runner);
-  if (line === undefined) return ["--port", String(port || "auto")];
+  if (line === undefined || (line.slots.length === 0 && savedNodes(runner).length === 1))
+    return ["--port", String(port || "auto")];
   return ["--port", String(line.tcpPort), "--cluster-port", String(line.busPort)];
 }
 

@@ -56,6 +56,9 @@ export async function found(
   const isGathering = async (runner: Runner): Promise<boolean> =>
     gathersReplicas(await runner.send([["INFO", "replication"]]), replicas.length / primaries);
   await all(isGathering, nodes.slice(0, primaries), "lacks synchronous replicas");
-  // CLUSTER SLOTS lists a replica only once it has received something.
-  for (const { runner } of nodes.slice(0, primaries)) await runner.send([["FLUSHALL"]]);
+  // CLUSTER SLOTS lists a replica only once it has received something, and a WAIT for more
+  // replicas than there are sends each a request for its offset.
+  await Promise.all(
+    nodes.slice(0, primaries).map(({ runner }) => runner.send([["WAIT", nodes.length, 1]])),
+  );
 }

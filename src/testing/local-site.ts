@@ -16,13 +16,15 @@ import { type Disk, deferredDisk, waitingDisk } from "../env/disk.ts";
 import { entropy } from "../env/entropy.ts";
 import { writeLog } from "../env/log.ts";
 import { MemoryDisk } from "../env/memory-disk.ts";
-import { type Network, systemNetwork } from "../env/network.ts";
+import { type Listening, type Network, systemNetwork } from "../env/network.ts";
 import { isChecked, processInfo } from "../env/process-info.ts";
 import { realTime } from "../env/real-time.ts";
+import type { StartableLink } from "../env/sockets/net-link.ts";
 import { atExit, block, holdProcess } from "../env/system.ts";
 import type { World } from "../env/world.ts";
 import { LockedError, lockFilesSync } from "../node/bootstrap.ts";
 import { cannotListen, InlineNode, portsOf } from "../node/inline-node.ts";
+import type { ServerThread } from "../server/threads/server-thread.ts";
 import { exchange, type Request, type Value } from "./exchange.ts";
 import { LiveTime } from "./machine/live-time.ts";
 import { MemoryNetwork } from "./machine/memory-network.ts";
@@ -37,6 +39,7 @@ const LATE_MS = 10;
 /** Directives that need a process, with the value that turns them off. */
 const NEED_A_PROCESS: Partial<Record<DirectiveName, string>> = {
   "admin-port": "0",
+  "http-tls-port": "0",
   "shard-owners": "no",
   "tls-port": "0",
   bind: HOST,
@@ -87,12 +90,14 @@ export class LocalRunner implements Runner {
   readonly host: string = HOST;
   readonly nodesFile: string;
   port = 0;
+  httpPort = 0;
   phase: Phase = "down";
   private readonly site: LocalSite;
   private readonly dir: string;
   private readonly world: World;
   private readonly outer: Network = systemNetwork(0, false);
   private readonly hasFiles: boolean;
+  private readonly ports: Set<Listening> = new Set();
   private unlock: () => void = () => {};
   private node: InlineNode | null = null;
   private calls: CallHost | null = null;
@@ -126,23 +131,30 @@ export class LocalRunner implements Runner {
     const { outer } = this;
     return {
       connect: (place, opened) => (network.knows(place) ? inner : outer).connect(place, opened),
-      listen(place, accepted) {
+      listen: (place, accepted) => {
         if (place.host === BACK_DOOR) return inner.listen(place, accepted);
         const real = outer.listen(place, accepted);
         const twin = inner.listen({ ...place, port: real.port }, accepted);
         const close = (): void => {
+          if (!this.ports.delete(both)) return;
           real.close();
           twin.close();
         };
-        return { port: real.port, close };
+        const both = { port: real.port, close };
+        this.ports.add(both);
+        return both;
       },
     };
   }
 
+  get server(): ServerThread {
+    if (this.node === null) throw new StoreError("CLOSED The server is down: restart() it first");
+    return this.node.servers[0]!;
+  }
+
   get store(): NodeStore {
-    const { node, site } = this;
-    if (node === null) throw new StoreError("CLOSED The server is down: restart() it first");
-    this.calls ??= callHostOf(node.servers[0]!, site.time, () => this.node === node);
+    const { node, server, site } = this;
+    this.calls ??= callHostOf(server, site.time, () => this.node === node);
     this.nodeStore ??= new NodeStore(this.calls);
     return this.nodeStore;
   }
@@ -205,6 +217,7 @@ export class LocalRunner implements Runner {
     });
     this.node = node;
     this.port = node.endpoint.port;
+    this.httpPort = node.httpPort;
     this.phase = "running";
     node.life.world.network.listen({ host: BACK_DOOR, port: this.port }, (link) => {
       const session = node.servers[0]!.connect(link, -1, false);
@@ -216,6 +229,18 @@ export class LocalRunner implements Runner {
   send(requests: readonly Request[]): Promise<Value[]> {
     const { network } = this.site;
     return exchange(network.of(this), { host: BACK_DOOR, port: this.port }, requests);
+  }
+
+  accept(link: StartableLink): boolean {
+    const { node } = this;
+    if (node === null) return false;
+    link.handler = node.life.adopt(link, () => node.servers[0]!.connect(link, -1, false));
+    link.start();
+    return true;
+  }
+
+  stopListening(): void {
+    for (const port of this.ports) port.close();
   }
 
   keepWaiters(isKept: boolean): void {

@@ -6,10 +6,12 @@ import type { Runner } from "./runner.ts";
 
 /** Its line of its nodes.conf. A claim is there before it is announced; a loss may come later. */
 export function ownLine(runner: Runner): SavedNode | undefined {
+  return savedNodes(runner).find(({ flags }) => flags & NODE_MYSELF);
+}
+
+export function savedNodes(runner: Runner): readonly SavedNode[] {
   // In this order, a file that is replaced meanwhile is newer than the log.
   const log = runner.readFile(logOf(runner.nodesFile));
   const saved = parseNodesConf(lastSaved(runner.readFile(runner.nodesFile), log), false);
-  return typeof saved === "string"
-    ? undefined
-    : saved.nodes.find(({ flags }) => flags & NODE_MYSELF);
+  return typeof saved === "string" ? [] : saved.nodes;
 }

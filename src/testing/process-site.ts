@@ -25,6 +25,7 @@ class ProcessRunner implements Runner {
   readonly store = null;
   readonly nodesFile: string;
   port = 0;
+  httpPort = 0;
   phase: Phase = "down";
   private readonly program: string;
   private readonly folder: ServerFolder;
@@ -48,6 +49,7 @@ class ProcessRunner implements Runner {
       },
     );
     this.port = Number(/tcp=\S+?:(\d+)/.exec(this.server.listeners)?.[1]);
+    this.httpPort = Number(/http=\S+:(\d+)/.exec(this.server.listeners)?.[1] ?? 0);
     this.phase = "running";
   }
 

@@ -1,4 +1,5 @@
 /** What the kit needs of a server, wherever it runs. Everything else is done with commands. */
+import type { StartableLink } from "../env/sockets/net-link.ts";
 import type { Request, Value } from "./exchange.ts";
 import type { TestStore } from "./types.ts";
 
@@ -10,6 +11,8 @@ export type Phase = "running" | "paused" | "down";
 export type Runner = {
   /** Known after the first start. */
   readonly port: number;
+  /** 0 without `http-port`. */
+  readonly httpPort: number;
   readonly phase: Phase;
   readonly store: TestStore | null;
   /** Its `cluster-config-file`. */
@@ -19,6 +22,10 @@ export type Runner = {
   send(requests: readonly Request[]): Promise<Value[]>;
   /** A file of the server's folder; empty if it is missing. */
   readFile(name: string): string;
+  /** Serves a link in memory; false if the server is down. Missing for a process. */
+  accept?(link: StartableLink): boolean;
+  /** Gives up its ports, and goes on serving the clients that it has. Missing for a process. */
+  stopListening?(): void;
   pause(): void;
   resume(): void;
   kill(): Promise<void>;

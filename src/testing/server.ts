@@ -1,18 +1,22 @@
 /** One server for a test: in the test's own thread, or in a process of its own. */
 import { StoreError } from "../api/errors.ts";
+import { ioredisOptions } from "../embed/ioredis.ts";
 import { directiveOf, textOf } from "../embed/options.ts";
+import type { IoredisOptions } from "../embed/types.ts";
 import { realTime } from "../env/real-time.ts";
 import { type Dataset, datasetOf, readDataset, writeDataset } from "./dataset.ts";
 import { LocalSite } from "./local-site.ts";
 import { momentOf, readSettings, type Settings, takeSnapshot, writeSettings } from "./moments.ts";
 import { processSite } from "./process-site.ts";
 import { HOST, type Runner, type Site } from "./runner.ts";
-import type { ServerOptions, Snapshot, TestServer, TestStore } from "./types.ts";
+import type { HttpAddress, ServerOptions, Snapshot, TestServer, TestStore } from "./types.ts";
 
 const DEFAULTS = ["--bind", HOST, "--threads", "1", "--repl-diskless-sync-delay", "0"];
 /** While a server is down the system may lend its port to somebody's outgoing connection. */
 const REBIND_TRIES = 50;
 const REBIND_MS = 100;
+/** A server without a password takes any token, and Upstash's clients want one. */
+const ANY_TOKEN = "zerohop";
 
 /** What a server was started with. */
 export type Origin = {
@@ -26,7 +30,10 @@ export type Origin = {
 
 /** The site and the command line that the options ask for. `program` is the server's executable. */
 export function siteOf(options: ServerOptions, program: string): { site: Site; words: string[] } {
-  const { process: isApart, port: _port, data: _data, dir: _dir, ...directives } = options;
+  const { process: isApart, http, port: _port, data: _data, dir: _dir, ...directives } = options;
+  if (http !== undefined && typeof http !== "boolean")
+    throw new StoreError("OPTION http: true or false");
+  if (http) directives["httpPort"] ??= "auto";
   const site = isApart === true ? processSite(program) : new LocalSite();
   const words = [...DEFAULTS, ...site.defaults];
   for (const [option, value] of Object.entries(directives)) {
@@ -40,6 +47,10 @@ export function siteOf(options: ServerOptions, program: string): { site: Site; w
 }
 
 export async function startServer(options: ServerOptions = {}, program = ""): Promise<TestServer> {
+  return new Server(await startOrigin(options, program));
+}
+
+export async function startOrigin(options: ServerOptions, program: string): Promise<Origin> {
   const { data, dir, port } = options;
   const { site, words } = siteOf(options, program);
   let dataset = await datasetOf(data ?? {});
@@ -48,7 +59,7 @@ export async function startServer(options: ServerOptions = {}, program = ""): Pr
     await runner.start([...words, "--port", String(port || "auto")]);
     if (data !== undefined) await writeDataset(runner, dataset);
     else if (dir !== undefined) dataset = await readDataset([runner]);
-    return new Server({ site, runner, words, dataset, settings: await readSettings(runner) });
+    return { site, runner, words, dataset, settings: await readSettings(runner) };
   } catch (error) {
     await runner.stop();
     throw error;
@@ -70,6 +81,25 @@ export class Server implements TestServer {
 
   get store(): TestStore | null {
     return this.#origin.runner.store;
+  }
+
+  get http(): HttpAddress {
+    const { runner, settings } = this.#origin;
+    if (runner.httpPort === 0)
+      throw new StoreError("OPTION http: start the server with http: true");
+    return {
+      url: `http://${HOST}:${runner.httpPort}`,
+      token: settings.directives.get("requirepass") || ANY_TOKEN,
+    };
+  }
+
+  ioredisOptions(): IoredisOptions {
+    const { runner } = this.#origin;
+    if (runner.accept === undefined)
+      throw new StoreError(
+        "OPTION process: ioredisOptions() needs a server in the test's own process",
+      );
+    return ioredisOptions((link) => runner.accept!(link));
   }
 
   async snapshot(): Promise<Snapshot> {
@@ -116,10 +146,11 @@ export class Server implements TestServer {
 
   async restart(): Promise<void> {
     const { runner, words } = this.#origin;
+    const http = runner.httpPort === 0 ? [] : ["--http-port", String(runner.httpPort)];
     await runner.kill();
     for (let tries = 1; ; tries++) {
       try {
-        return await runner.start([...words, "--port", String(this.port)]);
+        return await runner.start([...words, "--port", String(this.port), ...http]);
       } catch (error) {
         if (tries === REBIND_TRIES || !/already in use/i.test(String(error))) throw error;
         await realTime.sleep(REBIND_MS);

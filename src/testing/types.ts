@@ -2,7 +2,7 @@
 
 import type { Text } from "../api/words.ts";
 import type { Database } from "../embed/store.ts";
-import type { OptionValue, StoreOptions } from "../embed/types.ts";
+import type { IoredisOptions, OptionValue, StoreOptions } from "../embed/types.ts";
 
 /**
  * Where a server listens. Constructors of clients take it as it is, so nothing here may have a name
@@ -13,6 +13,13 @@ export interface Address {
   readonly port: number;
   /** redis://host:port */
   readonly url: string;
+}
+
+/** What `@upstash/redis` and `@vercel/kv` connect with. */
+export interface HttpAddress {
+  /** http://host:port */
+  readonly url: string;
+  readonly token: string;
 }
 
 /** An RDB file; a real dump.rdb will do. */
@@ -28,6 +35,8 @@ export interface ServerOptions extends StoreOptions {
   /** The system chooses if this is missing. The nodes of a cluster count up from it. */
   port?: number | undefined;
   data?: Data | undefined;
+  /** Serves Upstash's REST protocol too, on a free port. */
+  http?: boolean | undefined;
   /** A process of its own for each server, instead of the test's thread. */
   process?: boolean | undefined;
   [directive: string]: OptionValue | Data | undefined;
@@ -50,6 +59,10 @@ export interface TestStore extends Database {
 export interface TestServer extends Address {
   /** The data without a client; null with `process`. */
   readonly store: TestStore | null;
+  /** Throws unless it was started with `http: true`. */
+  readonly http: HttpAddress;
+  /** Connects ioredis without a socket: `new Redis(server.ioredisOptions())`. Not with `process`. */
+  ioredisOptions(): IoredisOptions;
   snapshot(): Promise<Snapshot>;
   /** Data, functions, settings and users as in a snapshot, or as at the start. Clients stay. */
   restore(snapshot?: Snapshot): Promise<void>;
@@ -76,13 +89,13 @@ export interface TestNode extends TestServer {
 /** At "half" the named key has moved, and the other keys of its slot have not. */
 export type MoveStage = "importing" | "migrating" | "half" | "done";
 
-export interface TestCluster {
+export interface TestCluster<Node extends TestNode = TestNode> {
   /** What cluster clients start with: `new Cluster(seeds)`, `createCluster({ rootNodes: seeds })`. */
   readonly seeds: Address[];
   /** The first primaries, then their replicas. */
-  readonly nodes: readonly TestNode[];
-  primaryOf(key: Text): TestNode;
-  replicasOf(key: Text): TestNode[];
+  readonly nodes: readonly Node[];
+  primaryOf(key: Text): Node;
+  replicasOf(key: Text): Node[];
   /**
    * Resolves when the running nodes agree, serve every slot, and replicas have everything; in a
    * partition, those of the majority. Rejects with the reason if that cannot happen.

@@ -49,7 +49,16 @@ async function checkFace(folder: string, tarball: string): Promise<void> {
   for (const [tool = "", ...words] of [
     ["publint", "run", tarball, "--strict"],
     // A runner's configuration names the setup files; no program imports them.
-    ["attw", tarball, "--no-definitely-typed", "--exclude-entrypoints", "jest", "vitest"],
+    [
+      "attw",
+      tarball,
+      "--no-definitely-typed",
+      "--exclude-entrypoints",
+      "jest",
+      "vitest",
+      "jest/upstash",
+      "vitest/upstash",
+    ],
     ["tsc", ...strict, "--typeRoots", path.join(tools, "@types")],
   ]) {
     const run = await runProgram(path.join(tools, ".bin", tool), words, { folder });

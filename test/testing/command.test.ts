@@ -6,8 +6,15 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
+import { Redis } from "ioredis";
 import { executable } from "../support/build.ts";
-import { freeNodePorts } from "../support/ports.ts";
+import {
+  closeServer,
+  freeNodePorts,
+  holdPort,
+  removeFolder,
+  temporaryFolder,
+} from "../support/ports.ts";
 
 const program = await executable();
 
@@ -55,4 +62,54 @@ test("refuses wrong options by name", () => {
     assert.ok(text.startsWith(`zerohop cluster: ${words[0]}`), text);
     assert.equal(status, 2);
   }
+});
+
+/** Runs `use` once the cluster is ready, with what it has printed. */
+async function whileRunning(words: string[], use: (text: string) => unknown): Promise<void> {
+  const child = spawn(process.execPath, [program, "cluster", "--replicas", "0", ...words], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const exit = once(child, "exit");
+  try {
+    await use(String(await Promise.race([once(child.stdout, "data"), exit])));
+  } finally {
+    child.kill("SIGINT");
+    await exit;
+  }
+}
+
+test("a taken bus port is named, and a second try takes other ports", async (t) => {
+  const dir = temporaryFolder();
+  t.after(() => removeFolder(dir));
+  const first = await freeNodePorts(4);
+  const words = (port: number) => ["--primaries", "2", "--dir", dir, "--port", String(port)];
+  const held = await holdPort(first + 10_001, "127.0.0.1");
+  const { text } = zerohop("cluster", "--replicas", "0", ...words(first));
+  await closeServer(held);
+  assert.match(text, new RegExp(`the bus of port ${first + 1}, 10000 higher`));
+  await whileRunning(words(first + 2), (said) =>
+    assert.match(said, new RegExp(`:${first + 2} .*:${first + 3} `, "s")),
+  );
+  await whileRunning(words(first), (said) => assert.match(said, /keeps the ports/));
+});
+
+test("a mistyped option gets the name that was meant", () => {
+  assert.match(zerohop("cluster", "--primarys", "4").text, /did you mean --primaries/);
+  assert.match(zerohop("cluster", "--maxmemry", "4").text, /: unknown directive "maxmemry"/);
+});
+
+test("--bind and --admin-port apply to every node", {
+  skip: process.platform !== "linux",
+}, async () => {
+  const port = await freeNodePorts(4);
+  const words = ["--primaries", "2", "--port", `${port}`, "--admin-port", `${port + 2}`];
+  await whileRunning([...words, "--bind", "127.0.0.2"], async (text) => {
+    assert.match(text, new RegExp(`primary 127.0.0.2:${port + 1} `));
+    for (const node of [0, 1]) {
+      assert.equal((await fetch(`http://127.0.0.1:${port + 2 + node}/readyz`)).status, 200);
+      const redis = new Redis(port + node, "127.0.0.2");
+      const info = await redis.info("commandstats").finally(() => redis.disconnect());
+      assert.doesNotMatch(info, /flushall/);
+    }
+  });
 });

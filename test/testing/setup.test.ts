@@ -5,7 +5,7 @@ import path from "node:path";
 import { after, before, test } from "node:test";
 import { wholePackage } from "../support/build.ts";
 import { isCi, repositoryRoot } from "../support/environment.ts";
-import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram } from "../support/servers.ts";
 
 const folder = temporaryFolder();
@@ -24,7 +24,7 @@ before(async () => {
     const to = path.join(modules, "zerohop", name);
     cpSync(path.join(repositoryRoot, name), to, { recursive: true });
   }
-  for (const name of ["bullmq", "ioredis", "vitest", ...JSDOM])
+  for (const name of ["@upstash", "bullmq", "ioredis", "redis", "vitest", ...JSDOM])
     symlinkSync(path.join(MODULES, name), path.join(modules, name));
 });
 
@@ -147,4 +147,70 @@ test("one line of Vitest's configuration gives each file a clean server", NEEDS,
     `${MODULES}/vitest/vitest.mjs`,
     ...options,
   ]);
+});
+
+/** Runs the files `name`.1 to `name`.3, which all have this text, one after another. */
+async function runThree(name: string, text: string, words: readonly string[]): Promise<void> {
+  const end = words[0]!.includes("vitest") ? "mjs" : "cjs";
+  for (const n of [1, 2, 3]) writeFileSync(path.join(folder, `${name}.${n}.test.${end}`), text);
+  const options = { folder, environment: { NO_COLOR: "1", NODE_OPTIONS: "" }, limitMs: 400_000 };
+  const done = await runProgram(process.execPath, [...words, `${name}.`], options);
+  assert.equal(done.code, 0, done.stdout + done.stderr);
+  assert.match(done.stdout + done.stderr, /Tests:? +3 passed/);
+}
+
+function jestWith(setup: string): string[] {
+  const config = {
+    setupFiles: [setup],
+    transform: {},
+    cacheDirectory: "cache",
+    testTimeout: 60_000,
+  };
+  return [`${MODULES}/jest/bin/jest.js`, "-i", "--forceExit", `--config=${JSON.stringify(config)}`];
+}
+
+const LEFT_OPEN = `const { createClient } = require("redis");
+const connecting = createClient({ url: process.env.REDIS_URL }).connect();
+it("has a server of its own", async () => {
+  const redis = await connecting;
+  expect(await redis.incr("files")).toBe(1);
+  expect((await redis.clientList()).length).toBe(1);
+  expect(process.env.UPSTASH_REDIS_REST_URL).toBe(undefined);
+});`;
+
+test("a node-redis client that a file leaves open does not end Jest's run", () =>
+  runThree("open", LEFT_OPEN, jestWith("zerohop/jest")));
+
+test("nor does it if every file's server has the same port", async () => {
+  const start = `require("zerohop/testing").startGlobalServer({ port: ${await freePort()} })`;
+  writeFileSync(path.join(folder, "fixed.cjs"), `module.exports = () => ${start};`);
+  await runThree("fixed", LEFT_OPEN, jestWith("./fixed.cjs"));
+});
+
+test("Jest's preset for Upstash sets the variables of its clients", () => {
+  const text = `it("reaches a clean server", async () => {
+    expect(await require("@upstash/redis").Redis.fromEnv().incr("files")).toBe(1);
+    expect(process.env.KV_REST_API_URL).toBe(process.env.UPSTASH_REDIS_REST_URL);
+    expect(process.env.KV_REST_API_TOKEN).toBe(process.env.UPSTASH_REDIS_REST_TOKEN);
+  });`;
+  return runThree("rest", text, jestWith("zerohop/jest/upstash"));
+});
+
+test("where Vitest keeps modules, their clients keep a server that is clean for each file", () => {
+  const clients = `import { Redis as Upstash } from "@upstash/redis";
+    import { createClient } from "redis";
+    export const upstash = Upstash.fromEnv();
+    export const redis = await createClient({ url: process.env.REDIS_URL }).connect();`;
+  const text = `import { redis, upstash } from "./clients.mjs";
+    it("counts from 0", async () => {
+      expect([await redis.incr("files"), await upstash.incr("files")]).toEqual([1, 2]);
+    });`;
+  const settings = { setupFiles: ["zerohop/vitest/upstash"], globals: true, isolate: false };
+  writeFileSync(path.join(folder, "clients.mjs"), clients);
+  writeFileSync(
+    path.join(folder, "kept.mjs"),
+    `export default ${JSON.stringify({ test: settings })};`,
+  );
+  const options = ["run", "--config=kept.mjs", "--maxWorkers=1", "--testTimeout=60000"];
+  return runThree("shared", text, [`${MODULES}/vitest/vitest.mjs`, ...options]);
 });

@@ -1,0 +1,55 @@
+/** Upstash's client and its rate limiter, unchanged. */
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { Ratelimit } from "@upstash/ratelimit";
+import { Redis } from "@upstash/redis";
+import { startServer } from "../../src/entries/testing.ts";
+
+const server = await startServer({ http: true, requirepass: "secret" });
+const redis = new Redis(server.http);
+after(() => server.stop());
+
+test("commands, pipelines, transactions and scripts", async () => {
+  const user = { name: "Ada ✓", tags: ["OK"] };
+  assert.equal(await redis.set("user", user, { ex: 60 }), "OK");
+  assert.deepEqual(await Promise.all([redis.get("user"), redis.ttl("user")]), [user, 60]);
+  assert.deepEqual(await redis.pipeline().rpush("l", "OK", "2").lrange("l", 0, -1).exec(), [
+    2,
+    ["OK", 2],
+  ]);
+  assert.deepEqual(await redis.multi().incr("n").hset("h", { a: 1 }).hgetall("h").exec(), [
+    1,
+    1,
+    { a: 1 },
+  ]);
+  assert.equal(await redis.createScript("return ARGV[1]").exec([], ["echo"]), "echo");
+  await assert.rejects(redis.incr("user"), /not an integer/);
+  await assert.rejects(new Redis({ ...server.http, token: "wrong" }).get("user"), /WRONGPASS/);
+});
+
+test("a subscription", async () => {
+  const subscriber = redis.psubscribe("news.*");
+  await new Promise((resolve) => subscriber.on("psubscribe", resolve));
+  const received = new Promise((resolve) => subscriber.on("pmessage", resolve));
+  await redis.publish("news.tech", { a: "b,c" });
+  assert.deepEqual(await received, {
+    pattern: "news.*",
+    channel: "news.tech",
+    message: { a: "b,c" },
+  });
+  await subscriber.unsubscribe();
+});
+
+for (const [prefix, limiter] of Object.entries({
+  fixed: Ratelimit.fixedWindow(2, "1000 d"),
+  sliding: Ratelimit.slidingWindow(2, "1000 d"),
+  bucket: Ratelimit.tokenBucket(2, "1000 d", 2),
+})) {
+  test(`the ${prefix} rate limiter`, async () => {
+    const limit = new Ratelimit({ redis, limiter, prefix, ephemeralCache: false, timeout: 0 });
+    const passes = async (): Promise<boolean> => (await limit.limit("ada")).success;
+    assert.deepEqual([await passes(), await passes(), await passes()], [true, true, false]);
+    await limit.resetUsedTokens("ada");
+    assert.equal(await passes(), true);
+  });
+}
