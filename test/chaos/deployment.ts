@@ -1,7 +1,9 @@
 /** The nodes of a chaos run, and what all four modes have in common. */
+
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { testThreads } from "../support/environment.ts";
 import { removeFolder } from "../support/ports.ts";
 import type { Random } from "../support/random.ts";
 import { show } from "../support/resp-parser.ts";
@@ -60,7 +62,7 @@ export type Mode = {
 function commonDirectives({ name }: ChaosNode, random: Random): Directives {
   return {
     bind: "127.0.0.1",
-    threads: random.between(2, 3),
+    threads: testThreads(random.between(2, 3)),
     save: "",
     appendonly: "yes",
     appendfsync: random.pick(["always", "everysec", "no"]),

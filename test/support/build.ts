@@ -4,7 +4,15 @@
  * alone that would not change, so its age says nothing: a stamp file has the time of the build.
  */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, rmdirSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  rmdirSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { repositoryRoot } from "./environment.ts";
@@ -30,6 +38,15 @@ export async function withExecutable(main: string, run: () => Promise<void>): Pr
     if (before === undefined) delete process.env["ZEROHOP_TEST_MAIN"];
     else process.env["ZEROHOP_TEST_MAIN"] = before;
   }
+}
+
+/** Copies the package under test, without its code cache. Returns the copy's executable. */
+export async function copyPackage(folder: string): Promise<string> {
+  const dist = path.join(folder, "dist");
+  const filter = (file: string): boolean => ![".cache", "types"].includes(path.basename(file));
+  cpSync(path.dirname(await executable()), dist, { recursive: true, filter });
+  cpSync(path.join(repositoryRoot, "package.json"), path.join(folder, "package.json"));
+  return path.join(dist, "main.js");
 }
 
 /** All that is published, the declarations included. */

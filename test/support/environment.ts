@@ -7,8 +7,12 @@
  *   ZEROHOP_TEST_SUBJECT  a redis-server binary in our place: the suites judge themselves
  *   ZEROHOP_TEST_ORACLE   an older redis-server for interop, default the one on PATH
  *   REDIS8, VALKEY9       the folders with the programs of the references, Redis 8.8 and Valkey 9.1
+ *   NODE_20_19, NODE_20_20, NODE_NEWEST   the folders with other versions of Node
+ *   ZEROHOP_TEST_THREADS  what servers get in place of any number of threads above one
+ *   ZEROHOP_TEST_PART     one part of a file that the runner splits, such as a page or a world
  *   ZEROHOP_TEST_SEED     the seed of every seeded test, as printed by a failure
  */
+import { spawnSync } from "node:child_process";
 import { accessSync, constants, existsSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
@@ -23,9 +27,13 @@ export const subjectRedis: string | undefined = process.env["ZEROHOP_TEST_SUBJEC
 
 export type Tool =
   | "docker-compose"
+  | "go"
   | "hadolint"
   | "ip"
   | "kubernetes-validate"
+  | "node-20.19"
+  | "node-20.20"
+  | "node-newest"
   | "prometheus"
   | "systemd-analyze"
   | "prlimit"
@@ -38,6 +46,9 @@ export type Tool =
   | "chromium";
 
 const REFERENCES: { readonly [tool in Tool]?: readonly [variable: string, program: string] } = {
+  "node-20.19": ["NODE_20_19", "node"],
+  "node-20.20": ["NODE_20_20", "node"],
+  "node-newest": ["NODE_NEWEST", "node"],
   "redis-8": ["REDIS8", "redis-server"],
   "valkey-9": ["VALKEY9", "valkey-server"],
 };
@@ -77,6 +88,25 @@ export function needsOurs(): { skip?: string } {
 /** Options for a test that takes minutes or gigabytes. */
 export function needsLong(): { skip?: string } {
   return isLong ? {} : { skip: "takes minutes or gigabytes: set ZEROHOP_LONG=1" };
+}
+
+/** Options for a test that makes a PID namespace and changes its user, as root can on Linux. */
+export function needsNamespaces(): { skip?: string } {
+  const isAble = isCi || spawnSync("unshare", ["--pid", "--fork", "setpriv", "-d"]).status === 0;
+  return isAble ? {} : { skip: "needs root, unshare and setpriv" };
+}
+
+/** The `threads` of a server for which a test asks for so many. */
+export function testThreads<Asked>(asked: Asked): Asked | string {
+  return Number(asked) > 1 ? (process.env["ZEROHOP_TEST_THREADS"] ?? asked) : asked;
+}
+
+/** Of the parts of a test file, those that this process runs. */
+export function ownParts<Part extends string>(all: readonly Part[]): readonly Part[] {
+  const own = process.env["ZEROHOP_TEST_PART"];
+  if (own === undefined) return all;
+  if (!all.includes(own as Part)) throw new Error(`this file has no part ${own}`);
+  return [own as Part];
 }
 
 export function requireTool(tool: Tool): string {

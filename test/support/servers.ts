@@ -13,7 +13,7 @@ import { after } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { launch as launchServer } from "../../src/env/launch.ts";
 import { executable } from "./build.ts";
-import { requireTool, subjectRedis } from "./environment.ts";
+import { requireTool, subjectRedis, testThreads } from "./environment.ts";
 import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "./ports.ts";
 import { type Address, deferred, RespClient, within } from "./resp.ts";
 
@@ -145,6 +145,8 @@ export class Server {
 export type Launch = {
   /** The main file of another build. */
   entry?: string;
+  /** Another Node than the test's own. */
+  node?: string;
   environment?: NodeJS.ProcessEnv;
   /** A program and arguments that in turn start node, such as one that sets limits. */
   through?: readonly string[];
@@ -178,12 +180,14 @@ export async function startZeroHop(options: Options = {}, launch: Launch = {}): 
   const main = launch.entry ?? (await executable());
   const withPort = "port" in options ? options : { ...(await defaultPorts(options)), ...options };
   const [program, ...before] = launch.through ?? [];
-  const command = program === undefined ? [] : [...before, process.execPath];
+  const node = launch.node ?? process.execPath;
+  const command = program === undefined ? [] : [...before, node];
+  // With `auto`, a small machine may serve all of a test's clients on one thread.
+  const threads = testThreads(options["threads"] ?? availableParallelism());
   const started = await startProcess(
-    program ?? process.execPath,
+    program ?? node,
     [...command, main, ...(launch.configFile === undefined ? [] : [launch.configFile])],
-    // With `auto`, a small machine may serve all of a test's clients on one thread.
-    launch.configFile === undefined ? { threads: availableParallelism(), ...withPort } : withPort,
+    launch.configFile === undefined ? { ...withPort, threads } : withPort,
     launch.environment,
   );
   return new Server(started, addressOf(started, options));

@@ -1,0 +1,27 @@
+/** Models of the machines that users have. `machine-preload.ts` makes Node see them. */
+import path from "node:path";
+
+export type Machine = {
+  readonly processors?: number;
+  /** The files of control groups, by path. They replace all of this machine's. */
+  readonly files?: Readonly<Record<string, string>>;
+  /** Each turn of the main thread's event loop takes this long, as beside a heavy test. */
+  readonly stallMs?: number;
+};
+
+export const MIB: number = 2 ** 20;
+
+/** The environment in which Node, and every Node that it starts, sees that machine. */
+export function onMachine(machine: Machine): NodeJS.ProcessEnv {
+  const preload = JSON.stringify(path.join(import.meta.dirname, "machine-preload.js"));
+  return {
+    NODE_OPTIONS: `${process.env["NODE_OPTIONS"] ?? ""} --require ${preload}`,
+    ZEROHOP_TEST_MACHINE: JSON.stringify(machine),
+  };
+}
+
+/** As from `docker run -m`: a memory limit, and all processors of the host. */
+export function container(processors: number, memoryBytes: number): Machine {
+  const files = { "/proc/self/cgroup": "0::/", "/sys/fs/cgroup/memory.max": String(memoryBytes) };
+  return { processors, files };
+}
