@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { removeFolder, temporaryFolder } from "../../test/support/ports.ts";
@@ -11,11 +11,12 @@ function bundleIn(t: TestContext) {
   const path = join(folder, "bundle.cjs");
   const caches = join(folder, ".cache");
   return {
+    folder,
     caches,
     cache: () => join(caches, readdirSync(caches)[0]!),
     /** Loads a bundle whose function returns a digit, calls that, and saves the cache. */
     run(digit: number, stage = 0) {
-      writeFileSync(path, `exports.digit = () => ${digit};`);
+      writeFileSync(path, `exports.digit = () => ${digit};`, { mode: 0o644 });
       const bundle = loadCached<{ digit(): number }>(path);
       const result = bundle.exports.digit();
       bundle.save(stage);
@@ -52,6 +53,18 @@ test("a damaged cache is replaced", (t) => {
     assert.equal(run(4), 4);
     assert.notDeepEqual(readFileSync(cache()), damaged);
   }
+});
+
+test("the cache is no more writable than the package, whatever the umask", (t) => {
+  const { cache, caches, folder, run } = bundleIn(t);
+  chmodSync(folder, 0o755);
+  const umask = process.umask(0);
+  t.after(() => process.umask(umask));
+  run(6);
+  assert.deepEqual(
+    [caches, cache()].map((path) => statSync(path).mode & 0o777),
+    [0o755, 0o644],
+  );
 });
 
 test("a cache that cannot be written is done without", (t) => {

@@ -5,8 +5,8 @@
  * Where it cannot be read or written, the bundle is compiled each time. Node has its own cache only
  * from version 22, and keeps it in a folder that all users share.
  *
- * A cache file is the CRC-32 of the source and of the rest of the file, since V8 checks neither;
- * then a byte for the stage; then V8's data.
+ * A cache file is the CRC-32 of the build of Node, the source and the rest of the file, since V8
+ * checks none of them fully; then a byte for the stage; then V8's data.
  */
 import { isAscii } from "node:buffer";
 import {
@@ -17,6 +17,7 @@ import {
   readSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { createRequire } from "node:module";
@@ -45,7 +46,7 @@ export function loadCached<Exports>(path: string, purpose = ""): CachedBundle<Ex
   const require = createRequire(path);
   if (!isNode) return { exports: require(path) as Exports, save() {} };
   const bytes = readPadded(path, "(function (module, exports, require) {", "\n})");
-  const seed = crc32(bytes);
+  const seed = crc32(bytes, crc32(nodeBuild()));
   // Node keeps long Latin-1 strings outside the heap, where they cause no collection.
   const source = bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
   release(bytes);
@@ -62,9 +63,20 @@ export function loadCached<Exports>(path: string, purpose = ""): CachedBundle<Ex
     save(stage = 0) {
       if (stage <= savedStage) return;
       savedStage = stage;
-      writeCache(file, seed, stage, script);
+      writeCache(path, file, { seed, stage, script });
     },
   };
+}
+
+/** V8's own tag can stay the same in an update of Node that makes old caches crash it. */
+function nodeBuild(): string {
+  try {
+    const { mtimeMs, size } = statSync(process.execPath);
+    return `${process.version} ${size} ${mtimeMs}`;
+  } catch {
+    // Node's --permission may hide the executable.
+    return process.version;
+  }
 }
 
 /** A file between two ASCII texts, in memory that `release` can give back. */
@@ -101,12 +113,15 @@ function readCache(file: string, seed: number): Buffer<ArrayBuffer> | null {
   }
 }
 
-function writeCache(file: string, seed: number, stage: number, script: Script): void {
+type Contents = { readonly seed: number; readonly stage: number; readonly script: Script };
+
+function writeCache(bundle: string, file: string, { seed, stage, script }: Contents): void {
   const fresh = `${file}.${process.pid}.${threadId}`;
   try {
-    mkdirSync(dirname(file), { recursive: true });
+    // The cache is code, so it is no more writable than the bundle, whatever the umask.
+    mkdirSync(dirname(file), { recursive: true, mode: statSync(dirname(bundle)).mode & 0o777 });
     // Fails before the costly part if the folder is read-only.
-    writeFileSync(fresh, "");
+    writeFileSync(fresh, "", { mode: statSync(bundle).mode & 0o666 });
   } catch {
     return;
   }
