@@ -21,7 +21,7 @@ const STAR = 42;
 const OK = "+OK\r\n";
 const PIPELINE_MAX = 64;
 const TURN_BYTES_MAX: number = 1 << 20;
-const PLACE = { host: "127.0.0.1", port: 0, backlog: 511, ipv6Only: false, reusePort: false };
+const PLACE = { host: "127.0.0.1", port: 0, backlog: 511, ipv6Only: false };
 
 /** `descriptor` is -1 without a file or replica. */
 type Log = { readonly descriptor: number; readonly isSynced: boolean };

@@ -52,6 +52,6 @@ function serve(link: SocketLink): void {
 const idle = (): Worker => new Worker("setInterval(() => {}, 1e6)", { eval: true });
 await Promise.all(Array.from({ length: option("threads") }, () => once(idle(), "online")));
 const port = option("port");
-const place = { host: "127.0.0.1", port, backlog: 511, ipv6Only: false, reusePort: false };
+const place = { host: "127.0.0.1", port, backlog: 511, ipv6Only: false };
 listenAt(place, (handle) => serve(new SocketLink(handle, null, 0)));
 process.stdout.write(`Ready to accept connections tcp=127.0.0.1:${port}\n`);

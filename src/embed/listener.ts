@@ -45,7 +45,7 @@ export class Listener extends Connections {
       const accepted = (handle: AcceptedHandle): void => this.connected(handle);
       listening =
         endpoint.path === ""
-          ? await listenTcp({ ...endpoint, ipv6Only: false, reusePort: false }, accepted)
+          ? await listenTcp({ ...endpoint, ipv6Only: false }, accepted)
           : await listenUnix(endpoint, accepted);
     } catch (error) {
       throw this.failure(name, error);
@@ -57,11 +57,7 @@ export class Listener extends Connections {
   openNow(): void {
     const { endpoint } = this;
     try {
-      this.opened(
-        listenAt({ ...endpoint, ipv6Only: false, reusePort: false }, (handle) =>
-          this.connected(handle),
-        ),
-      );
+      this.opened(listenAt({ ...endpoint, ipv6Only: false }, (handle) => this.connected(handle)));
     } catch (error) {
       throw this.failure(`${endpoint.host}:${endpoint.port}`, error);
     }

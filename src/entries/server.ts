@@ -237,16 +237,6 @@ function nodeVersion(): number {
   return major * 100 + minor;
 }
 
-function sharedPort(): boolean {
-  return process.platform === "linux" && nodeVersion() >= 2212;
-}
-
-function spreading(config: Config): { reusePort: boolean; isShortOfProcessors: boolean } {
-  const isShort = isShortOfProcessors(config, machineProcessors);
-  // On a shared port the system would choose the thread.
-  return { reusePort: sharedPort() && !isShort, isShortOfProcessors: isShort };
-}
-
 /** What is odd about maxmemory, or nothing: Redis's words, and what the heap cannot have. */
 function maxmemoryWarning(config: Config): string {
   const { maxmemory, memoryChunk } = config;
@@ -405,7 +395,7 @@ export async function main(bundles: Bundles): Promise<void> {
     chunks,
     threadUrl: bundles.url("thread.cjs"),
     renames: names.renames(),
-    ...spreading(config),
+    isShortOfProcessors: isShortOfProcessors(config, machineProcessors),
     spareDescriptors: places.most - config.maxclients,
     isPortable: !hasFastPath(),
     status: (tcpPort, ownerPorts, acceptMode) =>

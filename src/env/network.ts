@@ -87,7 +87,7 @@ function starter(keepAliveSeconds: number, holds: boolean): Start {
 }
 
 function tcpEndpoint({ host, port }: Endpoint): TcpEndpoint {
-  return { host, port, backlog: BACKLOG, ipv6Only: host.includes(":"), reusePort: false };
+  return { host, port, backlog: BACKLOG, ipv6Only: host.includes(":") };
 }
 
 export function portableNetwork(keepAliveSeconds: number, holds = true): Network {

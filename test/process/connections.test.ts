@@ -18,21 +18,12 @@ async function acceptedPerThread(client: RespClient): Promise<number[]> {
   return found.map(([, count]) => Number(count));
 }
 
-/**
- * Where threads share the port, the kernel picks one by a random hash. Of 40 connections, one of
- * four threads then gets over half once in 1,400 runs; of 120, once in a billion.
- */
-async function enoughFor(client: RespClient, count: number): Promise<number> {
-  const text = textOf((await client.call("INFO", "threads")).reply);
-  return text.includes("accept_mode:reuseport") ? 3 * count : count;
-}
-
 describe("connections over threads", needsOurs(), () => {
   for (const threads of [2, 4]) {
     test(`many at once over ${threads} threads: none has over twice its share`, async () => {
       const server = await startZeroHop({ threads });
       const watcher = await server.connect();
-      const total = await enoughFor(watcher, 50);
+      const total = 50;
       const earlier = await acceptedPerThread(watcher);
       const clients = await Promise.all(
         Array.from({ length: total }, () => RespClient.connect(server.address)),
@@ -54,7 +45,7 @@ describe("connections over threads", needsOurs(), () => {
   test("connections that come one by one and stay are shared out too", async () => {
     const server = await startZeroHop({ threads: 4 });
     const clients = [await server.connect()];
-    const total = await enoughFor(clients[0]!, 40);
+    const total = 40;
     while (clients.length < total) {
       const client = await server.connect();
       // Its answer says that it has arrived at a thread.

@@ -13,7 +13,8 @@ import {
   removeFolder,
   temporaryFolder,
 } from "../support/ports.ts";
-import { runProgram, runZeroHop } from "../support/servers.ts";
+import { show } from "../support/resp-parser.ts";
+import { runProgram, runZeroHop, startZeroHop } from "../support/servers.ts";
 
 type Settings = { environment?: NodeJS.ProcessEnv; stdin?: string };
 
@@ -117,6 +118,18 @@ describe("a start that cannot be", needsOurs(), () => {
     assert.match(line, new RegExp(`${port}`));
     assert.match(line, /address already in use; set another, or auto for any free one$/);
     await closeServer(holder);
+  });
+
+  test("a port that another server with several threads has, also by CONFIG SET", async () => {
+    const [first, second] = [
+      await startZeroHop({ threads: 2 }),
+      await startZeroHop({ threads: 2 }),
+    ];
+    const line = await refusal(["--port", String(first.port), "--threads", "2"]);
+    assert.match(line, /address already in use/);
+    const { reply } = await (await second.connect()).call("CONFIG", "SET", "port", first.port);
+    assert.match(show(reply), /Unable to listen on this port/);
+    await Promise.all([first.stop(), second.stop()]);
   });
 
   test("a second server leaves the first one's pid file, and says why in its own log", async () => {

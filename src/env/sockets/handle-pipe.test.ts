@@ -32,7 +32,7 @@ function makePipe(arrived: (arrival: Arrival) => void): Promise<HandleSender> {
 
 /** Accepts `count` connections and calls `run` with their handles. */
 async function accept(count: number, run: (handles: AcceptedHandle[]) => void): Promise<Socket[]> {
-  const place = { host: "127.0.0.1", port: 0, backlog: 16, ipv6Only: false, reusePort: false };
+  const place = { host: "127.0.0.1", port: 0, backlog: 16, ipv6Only: false };
   const handles: AcceptedHandle[] = [];
   let allCame = (): void => {};
   const all = new Promise<void>((resolve) => {

@@ -12,7 +12,6 @@ const LOCAL: TcpEndpoint = {
   port: 0,
   backlog: 16,
   ipv6Only: false,
-  reusePort: false,
 };
 
 /** Resolves when a connection to the place was taken. */

@@ -42,8 +42,6 @@ export type TcpEndpoint = {
   readonly backlog: number;
   /** Of an address of IPv6: whether it is not one of IPv4 as well. */
   readonly ipv6Only: boolean;
-  /** Lets others listen on the same port: on Linux, since Node 22.12. */
-  readonly reusePort: boolean;
 };
 
 export type UnixEndpoint = {
@@ -66,7 +64,7 @@ type TcpHandle = ListeningHandle & {
 
 type TcpBinding = {
   TCP: new (type: number) => TcpHandle;
-  constants: { SERVER: number; UV_TCP_IPV6ONLY: number; UV_TCP_REUSEPORT?: number };
+  constants: { SERVER: number; UV_TCP_IPV6ONLY: number };
 };
 
 type PipeBinding = {
@@ -113,9 +111,8 @@ function listenOn(address: string, endpoint: TcpEndpoint, accepted: Accepted): L
   const { TCP, constants } = binding("tcp_wrap") as TcpBinding;
   const handle = new TCP(constants.SERVER);
   const { port } = endpoint;
-  const flags =
-    (endpoint.ipv6Only ? constants.UV_TCP_IPV6ONLY : 0) |
-    (endpoint.reusePort ? (constants.UV_TCP_REUSEPORT ?? 0) : 0);
+  // Never SO_REUSEPORT: any process of the same user could join the port and take its clients.
+  const flags = endpoint.ipv6Only ? constants.UV_TCP_IPV6ONLY : 0;
   const isSix = address.includes(":");
   const status = isSix ? handle.bind6(address, port, flags) : handle.bind(address, port, flags);
   if (status !== 0 && getSystemErrorName(status) === "EINVAL") {

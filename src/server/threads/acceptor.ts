@@ -3,9 +3,9 @@
  * they accept to the thread of the owner, or to the one with the fewest connections (but see
  * `placement.ts`).
  *
- * A listener that belongs to one thread (an owner's port, the only thread's, one of several on a
- * shared port) is given to that thread as well, as a descriptor of its own. Main goes on accepting
- * there, so that a client can still connect while the thread is stuck in a script.
+ * A listener that belongs to one thread (an owner's port, or the only thread's) is given to that
+ * thread as well, as a descriptor of its own. Main goes on accepting there, so that a client can
+ * still connect while the thread is stuck in a script.
  */
 
 import { latin1Bytes } from "../../base/bytes.ts";
@@ -65,7 +65,6 @@ export type Adoption = {
 export type AcceptorParts = {
   readonly config: Config;
   readonly shared: SharedState;
-  readonly reusePort: boolean;
   readonly isShortOfProcessors: boolean;
   hasJournal(): boolean;
   /** Those beyond `maxclients`. */
@@ -149,12 +148,10 @@ export class Acceptor {
   private share(listeners: readonly Bound[]): void {
     const { senders } = this;
     if (this.parts.relay !== null) return;
-    const perAddress = new Map<string, number>();
     for (const { isHttp, isTls, isUnix, listener, owner } of listeners) {
       if (isUnix || isTls || isHttp) continue;
-      if (owner < 0 && senders.length > 1 && !this.parts.reusePort) continue;
-      const thread = owner >= 0 ? owner % senders.length : (perAddress.get(listener.address) ?? 0);
-      if (owner < 0) perAddress.set(listener.address, thread + 1);
+      if (owner < 0 && senders.length > 1) continue;
+      const thread = owner >= 0 ? owner % senders.length : 0;
       senders[thread]!.send(PASS_LISTENER, owner, listener.handle, () => {});
     }
   }
@@ -318,17 +315,9 @@ export class Acceptor {
   }
 
   private listenPlain(port: number, bind: readonly string[]): Promise<string | null> {
-    const { config, reusePort, shared } = this.parts;
-    const wanted = {
-      config,
-      bind,
-      port,
-      threads: shared.threads,
-      reusePort,
-      connected: this.connected,
-    };
+    const plan = { config: this.parts.config, bind, connected: this.connected };
     return this.attempt(async () => {
-      const fresh = port !== 0 && bind.length > 0 ? await bindPlain(wanted) : [];
+      const fresh = port !== 0 && bind.length > 0 ? await bindPlain(plan, port) : [];
       await this.closePlain();
       this.bound.push(...fresh);
       this.share(fresh);
@@ -354,7 +343,6 @@ export class Acceptor {
     const plan = {
       config: this.parts.config,
       bind: this.plain.bind,
-      reusePort: false,
       connected: this.connected,
     };
     this.closeWhere(isOld);

@@ -104,7 +104,6 @@ async function bindPort<T extends Opened>(
 
 export type BindPlan = {
   config: Config;
-  reusePort: boolean;
   bind: readonly string[];
   connected: Connected;
 };
@@ -122,10 +121,10 @@ async function bindClientPort(
     isTls: directive.endsWith("tls-port"),
     isHttp: directive.startsWith("http-"),
   };
-  const { reusePort, connected } = plan;
+  const { connected } = plan;
   const backlog = plan.config.tcpBacklog;
   const listeners = await bindPort(directive, port, plan.bind, (host, chosen) => {
-    const endpoint = { host, port: chosen, backlog, ipv6Only: host.includes(":"), reusePort };
+    const endpoint = { host, port: chosen, backlog, ipv6Only: host.includes(":") };
     return listenTcp(endpoint, (handle) => connected(purpose, handle));
   });
   return listeners.map((listener) => ({ ...purpose, listener }));
@@ -192,23 +191,9 @@ async function bindUnix(config: Config, connected: Connected): Promise<Bound> {
   }
 }
 
-/** The plain port, 0 to have one chosen; several listeners of it where threads can share it. */
-export async function bindPlain(
-  wanted: BindPlan & { port: number; threads: number },
-): Promise<Bound[]> {
-  const { port, threads } = wanted;
-  const plan = { ...wanted, reusePort: wanted.reusePort && threads > 1 };
-  const bound = await bindClientPort(plan, "port", port, -1);
-  const chosen = bound[0]?.listener.port ?? port;
-  try {
-    for (let extra = 1; plan.reusePort && extra < threads; extra++) {
-      bound.push(...(await bindClientPort(plan, "port", chosen, -1)));
-    }
-  } catch (error) {
-    closeAll(bound);
-    throw error;
-  }
-  return bound;
+/** The plain port, 0 to have one chosen. */
+export function bindPlain(plan: BindPlan, port: number): Promise<Bound[]> {
+  return bindClientPort(plan, "port", port, -1);
 }
 
 export async function bindTls(plan: BindPlan, port: number): Promise<Bound[]> {
@@ -231,8 +216,6 @@ export async function bindHttp(plan: BindPlan, port: number): Promise<Bound[]> {
 
 export type BindAll = {
   readonly config: Config;
-  readonly threads: number;
-  readonly reusePort: boolean;
   readonly connected: Connected;
   /** Makes what listens on the admin port, null if there is none. */
   readonly makeAdmin: (() => Server) | null;
@@ -242,27 +225,27 @@ export type BindAll = {
 
 /** Binds all that the configuration names for clients. */
 async function bindClients(wanted: BindAll, bound: Bound[]): Promise<void> {
-  const { config, threads, reusePort, connected } = wanted;
+  const { config, connected } = wanted;
   const { bind } = config;
-  const alone = { config, reusePort: false, bind, connected };
+  const plan = { config, bind, connected };
   const ownersTakePort = config.owners > 0 && config.port === config.ownersPort && config.port > 0;
   if (config.port !== 0 && !ownersTakePort) {
     const port = config.port === AUTO_PORT ? 0 : config.port;
-    bound.push(...(await bindPlain({ ...alone, reusePort, port, threads })));
+    bound.push(...(await bindPlain(plan, port)));
   }
   if (config.owners > 0 && config.ownersPort !== 0) {
     const auto = config.ownersPort === AUTO_PORT;
     bound.push(
       ...(auto
-        ? await bindOwnersAnywhere(alone, config.owners)
-        : await bindOwners(alone, config.ownersPort, config.owners)),
+        ? await bindOwnersAnywhere(plan, config.owners)
+        : await bindOwners(plan, config.ownersPort, config.owners)),
     );
   }
   const firstTls = config.number("shard-owners-tls-port");
   if (firstTls !== 0)
-    bound.push(...(await bindOwners(alone, firstTls, config.owners, "shard-owners-tls-port")));
-  bound.push(...(await bindTls(alone, config.number("tls-port"))));
-  bound.push(...(await bindHttp(alone, config.httpPort)));
+    bound.push(...(await bindOwners(plan, firstTls, config.owners, "shard-owners-tls-port")));
+  bound.push(...(await bindTls(plan, config.number("tls-port"))));
+  bound.push(...(await bindHttp(plan, config.httpPort)));
   if (config.unixsocket !== "") bound.push(await bindUnix(config, connected));
 }
 

@@ -8,6 +8,7 @@ import { Worker } from "node:worker_threads";
 import type { Renames } from "../../commands/renames.ts";
 import type { ServerStatus } from "../../commands/session.ts";
 import type { Change, Config } from "../../config/config.ts";
+import { abortProcess } from "../../env/abort.ts";
 import { openChannel, openPorts, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
 import { errorText } from "../../env/config-host.ts";
 import { writeLog } from "../../env/log.ts";
@@ -68,8 +69,6 @@ export type Plan = {
   chunks: { version: number; chunks: ChunkMessage[] };
   threadUrl: URL;
   renames: Renames;
-  /** Node's own sharing of a port among threads. */
-  reusePort: boolean;
   isShortOfProcessors: boolean;
   /** Those beyond `maxclients`. */
   spareDescriptors: number;
@@ -200,8 +199,6 @@ export class Supervisor {
     if (plan.openAdmin !== null) this.admin = await plan.openAdmin(this.adminView());
     const bound = await bindAll({
       config,
-      threads: plan.shared.threads,
-      reusePort: plan.reusePort,
       connected: acceptor.connected,
       makeAdmin: this.admin?.makeServer ?? null,
       bus: plan.member && { ...plan.member, accept: (link) => this.coordinator.accept(link) },
@@ -280,8 +277,8 @@ export class Supervisor {
       }
     });
     worker.on("error", (error) => this.threadFailed(thread, errorText(error)));
-    worker.on("exit", () => {
-      if (!this.isEnding) this.threadFailed(thread, "it ended unexpectedly");
+    worker.on("exit", (status) => {
+      if (!this.isEnding || status !== 0) this.threadFailed(thread, "it ended unexpectedly");
       else if (++this.ended === this.threads.length) this.coordinator.whenSaved(() => this.exit());
     });
   }
@@ -292,7 +289,7 @@ export class Supervisor {
     const ownerPorts = this.acceptor.ownerPorts();
     const plain = this.acceptor.plain.port;
     const several = this.threads.length > 1;
-    const fastMode = several ? (plan.reusePort ? "reuseport" : "acceptor") : "single";
+    const fastMode = several ? "acceptor" : "single";
     const acceptMode = plan.isPortable ? "portable" : fastMode;
     const changes: Change[] = plain === 0 ? [] : shownPort("port", plain);
     if (ownerPorts.length > 0 && this.config.ownersPort !== 0)
@@ -459,7 +456,7 @@ export class Supervisor {
 
   private threadFailed(thread: number, text: string): void {
     this.logFailure(`thread ${thread} failed: ${text}`);
-    process.kill(process.pid, "SIGABRT");
+    abortProcess();
   }
 
   /** On standard error, and in the log where that is a file. */

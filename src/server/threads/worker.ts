@@ -22,6 +22,7 @@ import type { ServerStatus } from "../../commands/session.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { type Change, Config } from "../../config/config.ts";
 import { acceptTls } from "../../config/tls.ts";
+import { abortProcess } from "../../env/abort.ts";
 import { openChannel, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
 import { errorText, systemConfigHost } from "../../env/config-host.ts";
 import type { Link, LinkHandler, LoopUse } from "../../env/env.ts";
@@ -524,6 +525,6 @@ class WorkerThread implements ThreadHost {
       "=== end of report ===",
     ];
     if (this.config.flag("crash-log-enabled")) writeSync(2, `${lines.join("\n")}\n`);
-    process.kill(process.pid, "SIGABRT");
+    abortProcess();
   }
 }

@@ -145,7 +145,7 @@ export const THREADS: Section = {
     field("shards", "Locks over ranges of slots.", ({ server }) => server.shards),
     field(
       "accept_mode",
-      "How connections reach threads: `single`, `reuseport`, `acceptor`, `portable`.",
+      "How connections reach threads: `single`, `acceptor`, `portable`.",
       ({ server }) => server.status.acceptMode,
     ),
     total("keyed_commands_local", "Commands with keys run by the thread that received them."),
