@@ -26,6 +26,10 @@ export const CHUNKS_MAX = 32;
 export const HEAP_SHARE = 0.9;
 /** What it may take of a small one, however many threads there are. */
 export const HEAP_SHARE_LEAST = 0.1;
+/** Part of it within which `threads auto` keeps the server and its threads. */
+export const PROGRAM_SHARE = 0.25;
+/** Part of the heap that keys may fill before they are evicted, if nothing is fragmented. */
+export const EVICTION_SHARE = 0.9;
 /** Of a control group's memory, what a server needs for itself, and for each of its threads. */
 export const SERVER_BYTES: number = 80 * 1024 * 1024;
 export const THREAD_BYTES: number = 60 * 1024 * 1024;

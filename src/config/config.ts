@@ -14,6 +14,7 @@ import { SHARDS_AUTO_MIN, SHARDS_MAX, SHARDS_PER_THREAD, THREADS_MAX } from "../
 import { type Directive, type ParseContext, parseWords, refusal } from "./directive.ts";
 import type { DirectiveName } from "./directive-name.ts";
 import type { ConfigHost } from "./host.ts";
+import { affordableThreads } from "./memory-budget.ts";
 import { DIRECTIVES, directiveNames, findDirective, type Named } from "./table.ts";
 
 /** A port when the system is to choose. */
@@ -283,11 +284,16 @@ export class Config {
     this.bulkMax = this.number("proto-max-bulk-len");
   }
 
-  #refreshMemory(): void {
+  /** `most` bounds only `auto`. */
+  #threadsUpTo(most: number): number {
     const threads = this.text("threads");
+    const wanted = threads === "auto" ? Math.min(this.host.parallelism, most) : Number(threads);
+    return Math.max(1, Math.min(wanted, THREADS_MAX));
+  }
+
+  #refreshMemory(): void {
     const shards = this.text("shards");
-    const wanted = threads === "auto" ? this.host.parallelism : Number(threads);
-    this.threads = Math.max(1, Math.min(wanted, THREADS_MAX));
+    this.threads = this.#threadsUpTo(affordableThreads(this.host.memoryLimit));
     this.shards = shards === "auto" ? automaticShards(this.threads) : Number(shards);
     this.memoryChunk = this.number("memory-chunk");
     this.maxmemory = this.number("maxmemory");
@@ -302,7 +308,9 @@ export class Config {
 
   #refreshOwners(): void {
     const owners = this.text("shard-owners");
-    this.owners = owners === "no" ? 0 : owners === "yes" ? this.threads : Number(owners);
+    // Clients know the owners' ports, so a memory limit does not change their number.
+    const automatic = this.#threadsUpTo(THREADS_MAX);
+    this.owners = owners === "no" ? 0 : owners === "yes" ? automatic : Number(owners);
     const first = this.#portNumber("shard-owners-port");
     const follows = this.port > 0 ? this.port + 1 : this.port;
     this.ownersPort = first === 0 ? follows : first;

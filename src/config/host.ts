@@ -13,6 +13,8 @@ export type ConfigHost = {
   readonly cwd: string;
   /** Processors that this process may use. */
   readonly parallelism: number;
+  /** Bytes that its control group allows it; 0 for no limit. */
+  readonly memoryLimit: number;
   resolvePath(base: string, path: string): string;
   /** Null if the path is a directory. */
   directoryError(path: string): string | null;

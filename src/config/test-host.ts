@@ -5,6 +5,7 @@ export function testConfigHost(parallelism: number): ConfigHost {
   return {
     cwd: "/",
     parallelism,
+    memoryLimit: 0,
     resolvePath: (_base, path) => path,
     directoryError: () => null,
     readFile: () => ({ ok: false, error: "No such file or directory" }),

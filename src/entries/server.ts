@@ -11,8 +11,8 @@ import { CommandNames } from "../commands/renames.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigSource } from "../config/host.ts";
 import { load } from "../config/load.ts";
+import { evictionLimit, heapLimit } from "../config/memory-budget.ts";
 import { applyOomScore } from "../config/oom-score.ts";
-import { memoryLimit } from "../env/cgroup.ts";
 import { errorText, machineProcessors, systemConfigHost, toPath } from "../env/config-host.ts";
 import { entropy } from "../env/entropy.ts";
 import { writeLog, writeLogPicture } from "../env/log.ts";
@@ -35,14 +35,10 @@ import {
   CLIENT_ROWS,
   DESCRIPTORS_OWN,
   DESCRIPTORS_PER_THREAD,
-  HEAP_SHARE,
-  HEAP_SHARE_LEAST,
   HTTP_CONNECTIONS_MAX,
   MAXMEMORY_SENSIBLE_BYTES,
-  SERVER_BYTES,
   THREAD_ADDRESS_BYTES,
   THREAD_ADDRESS_BYTES_22,
-  THREAD_BYTES,
 } from "../limits.ts";
 import { type Bootstrapped, bootstrap, lockFiles, StartError } from "../node/bootstrap.ts";
 import { planMember } from "../node/member.ts";
@@ -174,13 +170,6 @@ function logWildcards(config: Config): void {
   writeLog(config, "notice", `Listening on ${addresses}, ${ports.join(", ")}${refused}`);
 }
 
-/** Bytes of a control group's memory that the heap may take; 0 when only the machine limits it. */
-function heapLimit(threads: number): number {
-  const limit = memoryLimit();
-  const rest = Math.min(limit * HEAP_SHARE, limit - SERVER_BYTES - threads * THREAD_BYTES);
-  return Math.floor(Math.max(rest, limit * HEAP_SHARE_LEAST));
-}
-
 function threadsOf(config: Config): number {
   return hasFastPath() ? config.threads : 1;
 }
@@ -200,7 +189,7 @@ async function startNode(config: Config, clientRows: number): Promise<Bootstrapp
         commands: COMMAND_NAMES.length,
         clientRows,
         owners: config.owners,
-        memoryLimit: heapLimit(threadsOf(config)),
+        memoryLimit: heapLimit(config.host.memoryLimit, threadsOf(config)),
         random: entropy,
         checked: isChecked(),
       },
@@ -246,10 +235,18 @@ function maxmemoryWarning(config: Config): string {
       `${maxmemory} bytes). Are you sure this is what you really want?`
     );
   }
-  if (maxmemory <= CHUNKS_MAX * memoryChunk) return "";
+  const ofChunks = CHUNKS_MAX * memoryChunk;
+  const ofGroup = heapLimit(config.host.memoryLimit, threadsOf(config)) || ofChunks;
+  const heap = Math.min(ofChunks, ofGroup);
+  const limit = evictionLimit(maxmemory, heap);
+  if (limit === maxmemory) return "";
+  const cause =
+    heap === ofChunks
+      ? `in ${CHUNKS_MAX} chunks of ${memoryChunk} bytes`
+      : `beside ${threadsOf(config)} threads under the memory limit`;
   return (
-    `WARNING: maxmemory (${maxmemory} bytes) is more than ${CHUNKS_MAX} chunks of ${memoryChunk} ` +
-    "bytes can hold: writes are answered with -OOM before anything is evicted."
+    `WARNING: maxmemory (${maxmemory} bytes) is near or above what the heap can hold ` +
+    `(${heap} bytes, ${cause}). Eviction begins at ${limit} bytes or sooner.`
   );
 }
 

@@ -1,6 +1,6 @@
 /**
  * The limits of the control group this process runs in, versions 1 and 2: what a container may
- * use, which the machine's own numbers do not say.
+ * use, which the machine's own numbers do not say. The limits of all its ancestors hold too.
  */
 import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
@@ -17,31 +17,37 @@ function read(path: string): string {
 /** Path of the own group by version: "" for version 2, a controller's name for version 1. */
 function ownGroup(controller: string): string {
   for (const line of read("/proc/self/cgroup").split("\n")) {
-    const [, controllers, path] = line.split(":");
-    if (path !== undefined && (controllers ?? "").split(",").includes(controller)) return path;
+    const [, controllers, path] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
+    if (path !== undefined && controllers!.split(",").includes(controller)) return path;
   }
   return "/";
 }
 
-/** The first file that exists, looking in the own group and then at the mount's root. */
-function groupFile(root: string, controller: string, name: string): string {
-  return read(`${root}${ownGroup(controller)}/${name}`) || read(`${root}/${name}`);
+/** The least limit from the mount's root down to the own group; infinite if none is positive. */
+function leastLimit(controller: string, limitOf: (folder: string) => number): number {
+  const folders = [controller === "" ? "/sys/fs/cgroup" : `/sys/fs/cgroup/${controller}`];
+  for (const name of ownGroup(controller).split("/")) {
+    if (name !== "") folders.push(`${folders.at(-1)}/${name}`);
+  }
+  return Math.min(...folders.map(limitOf).filter((limit) => limit > 0));
 }
 
 /** Processors' worth of time the group may use; infinite without a quota. */
 export function cpuQuota(): number {
-  const [max, period] = groupFile("/sys/fs/cgroup", "", "cpu.max").split(" ");
-  if (max !== undefined && max !== "" && max !== "max") return Number(max) / Number(period);
-  const quota = Number(groupFile("/sys/fs/cgroup/cpu", "cpu", "cpu.cfs_quota_us") || "-1");
-  const per = Number(groupFile("/sys/fs/cgroup/cpu", "cpu", "cpu.cfs_period_us") || "100000");
-  return quota > 0 ? quota / per : Number.POSITIVE_INFINITY;
+  const ratio = ([quota, period]: string[]): number => Number(quota) / Number(period);
+  return Math.min(
+    leastLimit("", (folder) => ratio(read(`${folder}/cpu.max`).split(" "))),
+    leastLimit("cpu", (folder) =>
+      ratio([read(`${folder}/cpu.cfs_quota_us`), read(`${folder}/cpu.cfs_period_us`)]),
+    ),
+  );
 }
 
 /** Bytes the group may use; 0 when only the machine limits it. */
 export function memoryLimit(): number {
-  const text =
-    groupFile("/sys/fs/cgroup", "", "memory.max") ||
-    groupFile("/sys/fs/cgroup/memory", "memory", "memory.limit_in_bytes");
-  const bytes = Number(text);
-  return text !== "" && Number.isFinite(bytes) && bytes < totalmem() ? bytes : 0;
+  const bytes = Math.min(
+    leastLimit("", (folder) => Number(read(`${folder}/memory.max`))),
+    leastLimit("memory", (folder) => Number(read(`${folder}/memory.limit_in_bytes`))),
+  );
+  return bytes < totalmem() ? bytes : 0;
 }

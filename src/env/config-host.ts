@@ -17,13 +17,14 @@ import {
 import { availableParallelism, cpus } from "node:os";
 import { dirname, resolve } from "node:path";
 import { getSystemErrorMap } from "node:util";
-import { cpuQuota } from "./cgroup.ts";
+import { cpuQuota, memoryLimit } from "./cgroup.ts";
 import { randomHex } from "./entropy.ts";
 import { syncFolder } from "./sync-folder.ts";
 
 export type SystemConfigHost = {
   readonly cwd: string;
   readonly parallelism: number;
+  readonly memoryLimit: number;
   resolvePath(base: string, path: string): string;
   directoryError(path: string): string | null;
   readFile(path: string): { ok: true; text: string } | { ok: false; error: string };
@@ -107,6 +108,7 @@ export function systemConfigHost(): SystemConfigHost {
   return {
     cwd: fromPath(process.cwd()),
     parallelism: Math.max(1, Math.min(availableParallelism(), Math.ceil(cpuQuota()))),
+    memoryLimit: memoryLimit(),
     resolvePath: (base, path) => fromPath(resolve(toPath(base), toPath(path))),
     directoryError(path) {
       const found = attempt(() => statSync(toPath(path)).isDirectory());

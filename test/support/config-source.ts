@@ -17,6 +17,7 @@ const CWD = "/srv";
 export class FakeSource implements ConfigSource {
   readonly cwd: string = CWD;
   readonly parallelism: number;
+  readonly memoryLimit = 0;
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly files: Map<string, string> = new Map();

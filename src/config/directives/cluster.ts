@@ -184,7 +184,7 @@ export const CORES: readonly DirectiveSpec[] = [
     default: "auto",
     set: "fixed",
     summary:
-      "Threads that serve clients, of which at most 127 run; auto is one for each usable processor.",
+      "Threads that serve clients, of which at most 127 run; auto is one for each usable processor, as far as a memory limit allows.",
   },
   {
     name: "shards",
@@ -236,7 +236,7 @@ export const OWNERS: readonly DirectiveSpec[] = [
     default: "no",
     set: "fixed",
     summary:
-      "Masters that the process shows as a cluster, each on its own port; yes is one a thread.",
+      "Masters that the process shows as a cluster, each on its own port; yes is one a thread, or with threads auto one a processor.",
   },
   {
     name: "shard-owners-port",

@@ -39,6 +39,21 @@ describe("where the heap has only so many spans", () => {
     assert.equal(client.say("DEBUG HEAP-CHECK"), "+OK\r\n");
   });
 
+  test("a cache evicts before they run out, although its values change their size", () => {
+    const server = newServer({});
+    server.host.servers[0]!.context.store.control[H_SPANS_LIMIT] = 1000;
+    const client = server.connect();
+    client.say("CONFIG SET maxmemory 1gb maxmemory-policy allkeys-random");
+    for (const size of [16_384, 3000, 100_000]) {
+      for (let n = 0; n * size < 100e6; n++) {
+        let reply = client.call("SET", `${size}:${n}`, "v".repeat(size));
+        for (; reply === ""; reply = client.link.sent) server.host.settle();
+        assert.equal(reply, "+OK\r\n", `value ${n} of ${size} bytes`);
+      }
+      assert.ok(used(client) > 20e6, `only ${used(client)} bytes are left`);
+    }
+  });
+
   test("who comes before all of it is freed waits for it", () => {
     const server = tickingServer({}, 0.01);
     limit(server);

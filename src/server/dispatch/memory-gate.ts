@@ -19,6 +19,7 @@
  */
 
 import type { Config } from "../../config/config.ts";
+import { evictionLimit, limitBesideFree } from "../../config/memory-budget.ts";
 import type { Clock } from "../../env/env.ts";
 import {
   Eviction,
@@ -31,8 +32,13 @@ import { ExpirySweep } from "../../keyspace/eviction/sweep.ts";
 import { freeGarbageSlice, hasGarbage, type ShardLocks } from "../../keyspace/flush.ts";
 import { usedBytes } from "../../keyspace/roots.ts";
 import type { Store } from "../../keyspace/store.ts";
-import { SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
-import { H_EXCEEDED_SINCE, H_RESERVED_UNITS, H_SPANS_USED } from "../../memory/layout.ts";
+import { CHUNKS_MAX, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
+import {
+  H_EXCEEDED_SINCE,
+  H_RESERVED_UNITS,
+  H_SPANS_LIMIT,
+  H_SPANS_USED,
+} from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
 
@@ -108,8 +114,10 @@ export class MemoryGate {
   private readonly host: MemoryHost;
   private readonly eviction: Eviction;
   private readonly sweep: ExpirySweep;
-  /** Bytes: maxmemory, or infinite. */
-  private limit = Number.POSITIVE_INFINITY;
+  /** In bytes, or infinite. With nothing to evict, commands are refused only above this. */
+  private maxmemory = Number.POSITIVE_INFINITY;
+  /** The most that the heap can grow to; infinite if no key may be evicted for its sake. */
+  private heapBytes = Number.POSITIVE_INFINITY;
   private band = 0;
   /** The largest request that is admitted unseen, and that needs no reservation. */
   private smallMax = 0;
@@ -159,7 +167,11 @@ export class MemoryGate {
 
   configure(config: Config): void {
     const policy = evictionPolicy(config.maxmemoryPolicy);
-    const { maxmemory } = config;
+    const ofChunks = CHUNKS_MAX * config.memoryChunk;
+    const heapBytes = Math.min(this.control[H_SPANS_LIMIT]! * SPAN_BYTES || ofChunks, ofChunks);
+    const evicts = config.maxmemory > 0 && config.maxmemoryPolicy !== "noeviction";
+    this.heapBytes = evicts ? heapBytes : Number.POSITIVE_INFINITY;
+    const limit = evictionLimit(config.maxmemory, this.heapBytes);
     this.eviction.configure(policy, config.number("maxmemory-samples"));
     this.store.setAccessMode(
       policy.by === "lfu",
@@ -168,11 +180,11 @@ export class MemoryGate {
     );
     this.store.readsTouch = !config.maxmemoryPolicy.endsWith("-lrm");
     this.timeLimitMs = evictionTimeMs(config.number("maxmemory-eviction-tenacity"));
-    this.limit = maxmemory === 0 ? Number.POSITIVE_INFINITY : maxmemory;
-    this.band = maxmemory / BAND;
-    this.smallMax = maxmemory / UNSEEN / this.threads;
+    this.maxmemory = config.maxmemory || Number.POSITIVE_INFINITY;
+    this.band = limit / BAND;
+    this.smallMax = limit / UNSEEN / this.threads;
     this.slack = Math.min(SLACK_BYTES_MAX, this.smallMax);
-    this.allowance = maxmemory === 0 ? Number.POSITIVE_INFINITY : 0;
+    this.allowance = limit === 0 ? Number.POSITIVE_INFINITY : 0;
     if (this.room() < 0) this.goOnSoon();
   }
 
@@ -180,8 +192,14 @@ export class MemoryGate {
     return usedBytes(this.store.heap);
   }
 
+  /** Where eviction begins: at most `maxmemory`. */
+  private get limit(): number {
+    const free = this.heapBytes - this.control[H_SPANS_USED]! * SPAN_BYTES;
+    return Math.min(this.maxmemory, limitBesideFree(Math.max(free, 0)));
+  }
+
   private room(): number {
-    if (this.limit === Number.POSITIVE_INFINITY) return this.limit;
+    if (this.maxmemory === Number.POSITIVE_INFINITY) return this.maxmemory;
     const reserved = Atomics.load(this.control, H_RESERVED_UNITS) * UNIT_BYTES;
     return this.limit - this.taken() - reserved;
   }
@@ -223,7 +241,7 @@ export class MemoryGate {
   }
 
   private admitBlock(bytes: number): number {
-    if (bytes > this.limit && !(this.exemptsApplied && this.store.isApplying)) return REFUSED;
+    if (bytes > this.maxmemory && !(this.exemptsApplied && this.store.isApplying)) return REFUSED;
     this.release();
     // Chunks for it are made with it, since its spans must be neighbours.
     const { pool } = this.store.heap;
@@ -231,7 +249,7 @@ export class MemoryGate {
     if (!pool.allows(most) && this.reserveOfGarbage(most, () => pool.allows(most)) === LATER) {
       return LATER;
     }
-    if (this.limit === Number.POSITIVE_INFINITY) return ADMITTED;
+    if (this.maxmemory === Number.POSITIVE_INFINITY) return ADMITTED;
     const verdict = this.admitSlowly(Math.ceil(bytes / SPAN_BYTES + 1) * SPAN_BYTES);
     return verdict === REFUSED ? ADMITTED : verdict;
   }
@@ -325,14 +343,14 @@ export class MemoryGate {
       return ADMITTED;
     }
     this.allowance = 0;
-    const isNear = room + this.band >= 0;
     if (outcome === NOTHING_TO_EVICT) {
       if (this.exemptsApplied && this.store.isApplying) return ADMITTED;
-      if (isNear && this.taken() <= this.limit) return ADMITTED;
+      const isNearMax = room + (this.maxmemory - this.limit) + this.band >= 0;
+      if (isNearMax && this.taken() <= this.maxmemory) return ADMITTED;
       this.release();
       return REFUSED;
     }
-    if (isNear) {
+    if (room + this.band >= 0) {
       this.goOnSoon();
       return ADMITTED;
     }
@@ -381,7 +399,7 @@ export class MemoryGate {
     stats.max(SLICE_VISITS, this.visited());
     stats.max(SLICE_MAX, ms * 1000);
     this.host.evicted(ms);
-    this.noteExceeded(outcome !== ENOUGH && this.taken() > this.limit);
+    this.noteExceeded(outcome !== ENOUGH && this.taken() > this.maxmemory);
     return outcome;
   }
 
@@ -480,7 +498,7 @@ export class MemoryGate {
     if (this.held !== 0 && !this.isHeldAgain) this.unhold();
     this.isHeldAgain = false;
     this.isSpent = false;
-    if (this.limit === Number.POSITIVE_INFINITY || this.room() >= 0) {
+    if (this.maxmemory === Number.POSITIVE_INFINITY || this.room() >= 0) {
       this.noteExceeded(false);
       return;
     }
