@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runWorld, WORLDS } from "./worlds/all.ts";
 
-// Those without `min-sync-replicas` that have its rule must fail; `sync-worlds.test.ts` shows that.
+// Those without `min-sync-replicas` that have its rule must fail; `planted.test.ts` shows that.
 for (const name of Object.keys(WORLDS).filter((one) => !one.startsWith("unsynced-"))) {
   for (const seed of [1, 2]) {
     test(`npm run sim -- --world ${name} --seed ${seed}`, () => {

@@ -1,6 +1,7 @@
 /**
  * The rule for elections: an acknowledged write may vanish only if faults destroyed every copy of
- * it, or kept every copy out of the election for a whole timeout.
+ * it, or kept every copy out of the election for a whole timeout: without a break, and counted from
+ * its last heartbeat.
  *
  * It records which servers hold which writes by reading them as a client would, which servers the
  * faults keep apart, and what each new writer began with.
@@ -86,7 +87,7 @@ export class Survival {
   /** Call before each fault: a server that it stops cannot be read afterwards. */
   readCopies(): void {
     for (const watched of this.watched) {
-      this.lookAtWriter(watched);
+      this.pollWriter(watched);
       this.readAll(watched);
     }
   }
@@ -98,6 +99,7 @@ export class Survival {
       const { writer } = takeovers.at(-1)!;
       const { numbers } = this.read(client, writer)!;
       for (const [number, write] of client.acknowledged) {
+        this.stage.count("judged writes");
         if (numbers.has(number)) continue;
         const what = `write ${number} of ${client.plan.prefix} on ${write.server.name} is lost`;
         assert(!this.rules.isLossless, `${what}, though processes only ended, one at a time`);
@@ -125,10 +127,10 @@ export class Survival {
       cut,
       blocked: cut.filter(([from, to]) => stage.isCut(from, to)),
     });
-    for (const watched of this.watched) this.lookAtWriter(watched);
+    for (const watched of this.watched) this.pollWriter(watched);
   }
 
-  private lookAtWriter(watched: Watched): void {
+  private pollWriter(watched: Watched): void {
     const { client, copies, takeovers } = watched;
     const { prefix } = client.plan;
     const writers = writersOf(this.servers, prefix);
@@ -217,7 +219,7 @@ export class Survival {
       absent.includes(holder) ||
       underWay.includes(atMs) ||
       cut.some(([a, b]) => a === holder && (b === writer || (b !== previous && !dead.includes(b))));
-    if (moments.filter(isKeptOut).length * POLL_MS >= timeoutMs * (1 - HEARTBEAT_SHARE))
+    if (longestRun(moments.map(isKeptOut)) * POLL_MS >= timeoutMs * (1 - HEARTBEAT_SHARE))
       return false;
     if (!skipsDead || !moments.some(({ dead }) => dead.includes(holder))) return true;
     // A dead primary must have passed on all but its last moment.
@@ -243,4 +245,14 @@ export class Survival {
 function loses({ own, writer }: Takeover, number: number, write: Acknowledged): boolean {
   const sinceMs = writer === write.server ? write.atMs : write.sentMs;
   return own.atMs > sinceMs && !own.numbers.has(number);
+}
+
+/** The most polls in a row that were true. */
+function longestRun(polls: readonly boolean[]): number {
+  let [longest, run] = [0, 0];
+  for (const isTrue of polls) {
+    run = isTrue ? run + 1 : 0;
+    longest = Math.max(longest, run);
+  }
+  return longest;
 }

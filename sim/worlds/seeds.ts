@@ -1,46 +1,43 @@
-/** The tests that every world has. Together the worlds run a thousand seeds. */
+/** Runs many seeds of a world, for a test. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { isLong } from "../../test/support/environment.ts";
+import type { TestContext } from "node:test";
 import { runWorld } from "./all.ts";
 
-/** `least`: how often things must happen in a seed, on average, or the runs show nothing. */
-export function testSeeds(name: string, seeds: number, least: Record<string, number>): void {
-  const last = isLong ? 25 * seeds : seeds;
+export type Totals = { readonly excusedShare: number; count(what: string): number };
 
-  test(`${name}: ${last} seeds break no invariant`, () => {
-    const sums = new Map<string, number>();
-    for (let seed = 1; seed <= last; seed++) {
-      const { counts, events, failure } = runWorld(name, seed);
-      if (failure !== null) {
-        assert.fail(
-          `npm run sim -- --world ${name} --seed ${seed}\n${events.slice(-50).join("\n")}\n${failure.stack}`,
-        );
-      }
-      for (const [what, count] of counts) sums.set(what, (sums.get(what) ?? 0) + count);
-    }
-    for (const [what, share] of Object.entries(least)) {
-      assert.ok((sums.get(what) ?? 0) >= share * last, `only ${sums.get(what)} ${what}`);
-    }
-  });
+export function seedsFrom(first: number, count: number): number[] {
+  return Array.from({ length: count }, (_, i) => first + i);
+}
 
-  test(`${name}: a seed runs the same way twice`, () => {
-    assert.deepEqual(runWorld(name, 3), runWorld(name, 3));
-  });
+/** Fails at the first violation, and prints how many lost writes the rule has excused. */
+export function runSeeds(t: TestContext, world: string, seeds: readonly number[]): Totals {
+  const sums = new Map<string, number>();
+  const count = (what: string): number => sums.get(what) ?? 0;
+  for (const seed of seeds) {
+    const { counts, events, failure } = runWorld(world, seed);
+    if (failure !== null) {
+      const command = `npm run sim -- --world ${world} --seed ${seed}`;
+      assert.fail([command, ...events.slice(-50), failure.stack].join("\n"));
+    }
+    for (const [what, more] of counts) sums.set(what, count(what) + more);
+  }
+  const [excused, judged] = [count("excused losses"), count("judged writes")];
+  const range = `${world}: ${seeds.length} seeds from ${seeds[0]}`;
+  t.diagnostic(judged === 0 ? range : `${range}; ${excused} of ${judged} writes lost and excused`);
+  return { count, excusedShare: judged === 0 ? 0 : excused / judged };
 }
 
 const SEARCHED_SEEDS = 200;
 
-type Search = { readonly symptom?: RegExp; readonly from?: number };
-
 /**
- * For a test that has planted a fault. One with several symptoms names the one that it wants.
- * `from` only saves time: the search begins at that seed, and wraps around.
+ * For a test that has planted a fault. A change to the code can make its pinned seed miss it; then
+ * the other seeds are searched, and the test prints the one to pin.
  */
-export function firstFailure(name: string, { symptom = /./, from = 1 }: Search = {}): string {
-  for (let n = 0; n < SEARCHED_SEEDS; n++) {
-    const { failure } = runWorld(name, 1 + ((from - 1 + n) % SEARCHED_SEEDS));
-    if (failure !== null && symptom.test(failure.message)) return failure.message;
-  }
-  return "no seed has found it";
+export function assertFound(t: TestContext, world: string, pinned: number, symptom: RegExp): void {
+  const others = seedsFrom(1, SEARCHED_SEEDS).filter((seed) => seed !== pinned);
+  const found = [pinned, ...others].find((seed) =>
+    symptom.test(runWorld(world, seed).failure?.message ?? ""),
+  );
+  assert.ok(found !== undefined, `no seed of ${world} fails with ${symptom}`);
+  if (found !== pinned) t.diagnostic(`${t.name}: pin seed ${found} in place of ${pinned}`);
 }

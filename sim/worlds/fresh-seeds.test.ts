@@ -1,0 +1,15 @@
+/** Seeds that no earlier code has met. One that fails joins the `regressions` of its world. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { codeHash } from "../../test/support/code-hash.ts";
+import { ownParts } from "../../test/support/environment.ts";
+import { testSeed } from "../../test/support/random.ts";
+import { SAMPLES } from "./samples.ts";
+import { runSeeds, seedsFrom } from "./seeds.ts";
+
+for (const world of ownParts(Object.keys(SAMPLES))) {
+  test(`${world}: fresh seeds break no invariant`, (t) => {
+    const seeds = seedsFrom(testSeed(codeHash()), SAMPLES[world]!.fresh);
+    assert.ok(runSeeds(t, world, seeds).count("writes") > 0);
+  });
+}

@@ -1,0 +1,113 @@
+/** The worlds can fail: each of these faults, planted in the product, is found. */
+import { type TestContext, test } from "node:test";
+import { ClusterMember } from "../../src/cluster/member.ts";
+import { Command } from "../../src/commands/command.ts";
+import { KEY_RO } from "../../src/commands/key-specs.ts";
+import { AppendFile } from "../../src/journal/append-file.ts";
+import { Journal } from "../../src/journal/journal.ts";
+import { JournalWriter } from "../../src/journal/journal-writer.ts";
+import { LogFiles } from "../../src/journal/log-files.ts";
+import { RingWriter } from "../../src/journal/ring.ts";
+import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/kept-values.ts";
+import { ElectionGroup } from "../../src/quorum/election-group.ts";
+import { StreamApplier } from "../../src/replication/stream-applier.ts";
+import { DispatchLocks } from "../../src/server/dispatch/shard-locks.ts";
+import { ClusterMap } from "../../src/topology/cluster-map.ts";
+import { assertFound } from "./seeds.ts";
+
+test("planted: a reply that does not wait for the disk", (t) => {
+  t.mock.getter(Journal.prototype as unknown as { needsSync: boolean }, "needsSync", () => false);
+  assertFound(t, "journal", 1, /is lost/);
+});
+
+test("planted: a shutdown that does not wait for the disk", (t) => {
+  t.mock.method(AppendFile.prototype, "whenSynced", (done: (error: null) => void) => done(null));
+  assertFound(t, "journal", 1, /is lost|has changed the data/);
+});
+
+test("planted: a rewrite whose new part is not in the manifest", (t) => {
+  t.mock.method(LogFiles.prototype, "addPart", (_part: unknown, done: (error: null) => void) =>
+    done(null),
+  );
+  assertFound(t, "journal", 1, /is lost/);
+});
+
+/** Replaces a method for one test. A mock would keep a record of every call. */
+function plant(t: TestContext, prototype: object, name: string, method: unknown): void {
+  const own = Object.getOwnPropertyDescriptor(prototype, name)!;
+  Object.defineProperty(prototype, name, { ...own, value: method });
+  t.after(() => Object.defineProperty(prototype, name, own));
+}
+
+test("planted: a reply that does not wait for the file", (t) => {
+  plant(t, RingWriter.prototype, "isCommitted", () => true);
+  assertFound(t, "journal", 1, /is lost/);
+});
+
+test("planted: an expiry that is logged in front of its transaction", (t) => {
+  const { open } = JournalWriter.prototype;
+  plant(t, JournalWriter.prototype, "open", function (this: JournalWriter) {
+    Object.assign(Reflect.get(this, "host"), { holds: () => false });
+    open.call(this);
+  });
+  assertFound(t, "replication", 111, /differ|lack data|propagation-error/);
+});
+
+test("planted: a replica that resumes in database 0", (t) => {
+  t.mock.getter(StreamApplier.prototype, "database", () => 0);
+  assertFound(t, "replication", 9, /differ|lack data/);
+});
+
+test("planted: a barrier that does not wait for scripts", (t) => {
+  t.mock.method(DispatchLocks.prototype, "wantAllScripts", () => {});
+  assertFound(t, "replication", 8, /differ|is lost/);
+});
+
+test("planted: a primary that writes without a lease", (t) => {
+  const { prototype } = ClusterMap;
+  const isUp = Object.getOwnPropertyDescriptor(prototype, "isUp")!;
+  // A mock would keep a record of every command.
+  Object.defineProperty(prototype, "isUp", { get: () => true });
+  t.after(() => Object.defineProperty(prototype, "isUp", isUp));
+  assertFound(t, "cluster", 9, /two writers/);
+});
+
+test("planted: a restarted primary that does not compare its data with its replicas'", (t) => {
+  t.mock.method(ClusterMember.prototype, "dataState", () => "unranked");
+  assertFound(t, "cluster-storm", 1, /is lost/);
+});
+
+test("planted: members that do not compare their data", (t) => {
+  t.mock.method(ElectionGroup.prototype, "position", () => ({ generation: 1, offset: 0 }));
+  assertFound(t, "quorum", 1, /is lost/);
+});
+
+test("planted: a replica that drops what a slow read has held up", (t) => {
+  t.mock.method(StreamApplier.prototype, "whenApplied", (done: () => void) => done());
+  assertFound(t, "cluster", 1, /is lost/);
+});
+
+test("planted: a flush that ends the snapshot under way", (t) => {
+  t.mock.method(KeptValues.prototype, "keepAll", function (this: KeptValues) {
+    this.abandon(SNAPSHOT_NO_MEMORY);
+  });
+  assertFound(t, "replication", 1, /snapshot|without a link/);
+});
+
+test("planted: a write command whose keys count as read", (t) => {
+  const { prototype } = Command;
+  const { keyPositions } = prototype;
+  prototype.keyPositions = function (args, keys) {
+    const result = keyPositions.call(this, args, keys);
+    if (this.name === "sadd") keys.flags.fill(KEY_RO);
+    return result;
+  };
+  t.after(() => (prototype.keyPositions = keyPositions));
+  assertFound(t, "scopes", 1, /differ/);
+});
+
+for (const [mode, seed] of Object.entries({ replication: 1, cluster: 1, quorum: 1, scopes: 1 })) {
+  test(`${mode}: the rule of min-sync-replicas fails without the directive`, (t) => {
+    assertFound(t, `unsynced-${mode}`, seed, /is lost/);
+  });
+}

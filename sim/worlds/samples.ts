@@ -1,0 +1,78 @@
+/** Which seeds of each world the tests run, and what they expect of them. */
+
+export type Sample = {
+  /** Seeds 1 to this are a fixed sample, which `least` and `excusedMax` describe. */
+  readonly fixed: number;
+  /** How many more begin at the hash of the code: about 20 seconds for each world. */
+  readonly fresh: number;
+  /** Seeds that have failed once. */
+  readonly regressions?: readonly number[];
+  /** How often things must happen in a seed, on average, or the runs show nothing. */
+  readonly least: Readonly<Record<string, number>>;
+  /** The share of acknowledged writes whose loss `Survival` may excuse; none by default. */
+  readonly excusedMax?: number;
+};
+
+export const SAMPLES: Readonly<Record<string, Sample>> = {
+  journal: {
+    fixed: 920,
+    fresh: 150,
+    least: { writes: 15, "power cut": 0.5, "full disk": 0.1, repairs: 0.01 },
+  },
+  replication: {
+    fixed: 40,
+    fresh: 10,
+    regressions: [8654017],
+    least: {
+      writes: 40,
+      "partial resyncs": 0.5,
+      evictions: 0.1,
+      "stalled scripts": 0.3,
+      "slow reads": 0.5,
+    },
+  },
+  cluster: {
+    fixed: 25,
+    fresh: 10,
+    regressions: [9443007],
+    least: { writes: 80, "new writers": 0.2, "slow reads": 1 },
+    excusedMax: 0.02,
+  },
+  quorum: {
+    fixed: 10,
+    fresh: 25,
+    regressions: [400038],
+    least: { writes: 20, "new writers": 0.2, "slow reads": 0.5 },
+    excusedMax: 0.02,
+  },
+  scopes: {
+    fixed: 5,
+    fresh: 10,
+    regressions: [8622005],
+    least: { writes: 60, "new writers": 0.2, "slow reads": 0.5 },
+    excusedMax: 0.03,
+  },
+  "cluster-storm": {
+    fixed: 12,
+    fresh: 22,
+    regressions: [5020],
+    least: { writes: 20, "new writers": 0.3 },
+    excusedMax: 0.2,
+  },
+  "quorum-storm": {
+    fixed: 8,
+    fresh: 28,
+    regressions: [10394],
+    least: { writes: 10, "new writers": 0.3 },
+    excusedMax: 0.05,
+  },
+  "sync-replication": {
+    fixed: 10,
+    fresh: 100,
+    least: { writes: 3, reads: 3, "unequal offsets": 0.1 },
+  },
+  "sync-cluster": { fixed: 1, fresh: 6, least: { writes: 10, reads: 10 } },
+  "sync-failovers": { fixed: 1, fresh: 17, least: { writes: 5, "new writers": 2 } },
+  "sync-quorum": { fixed: 1, fresh: 28, least: { writes: 3, reads: 3 } },
+  "sync-scopes": { fixed: 1, fresh: 7, least: { writes: 10, reads: 10 } },
+};
