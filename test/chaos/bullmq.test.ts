@@ -4,14 +4,14 @@ import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Queue, Worker } from "bullmq";
 import { Cluster } from "ioredis";
-import { needsLong } from "../support/environment.ts";
+import { isLong, needsOurs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { Deployment } from "./deployment.ts";
 import type { ChaosNode } from "./node.ts";
 import { syncMode } from "./sync-modes.ts";
 
 const seed = testSeed(1);
-const FAILOVERS = Number(process.env["ZEROHOP_ROUNDS"] ?? 50);
+const FAILOVERS = Number(process.env["ZEROHOP_ROUNDS"] ?? (isLong ? 50 : 3));
 const LANE = "{b}";
 const PRODUCERS = 4;
 const PAUSE_MS = 100;
@@ -35,7 +35,7 @@ async function failOver(deployment: Deployment, old: ChaosNode, random: Random):
   if (isKilled) await old.start();
 }
 
-test(`every job whose add returned is completed (${seedText(seed)})`, needsLong(), async (t) => {
+test(`every job whose add returned is completed (${seedText(seed)})`, needsOurs(), async (t) => {
   const random = new Random(seed);
   const mode = { ...syncMode("cluster", 1, [[0, 3, 4], [1], [2]]), lanes: [LANE] };
   const deployment = new Deployment(mode, (line) => t.diagnostic(line));

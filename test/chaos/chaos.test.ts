@@ -4,7 +4,7 @@ import { describe, test } from "node:test";
 import { isLong, needsOurs } from "../support/environment.ts";
 import { seedText, testSeed } from "../support/random.ts";
 import { MODES } from "./modes.ts";
-import { runChaos } from "./run.ts";
+import { judgeExcuses, runChaos } from "./run.ts";
 
 const seed = testSeed(1);
 /** A kill of an owner under load is what lost writes most often. */
@@ -17,9 +17,11 @@ describe(
     for (const mode of Object.keys(MODES)) {
       test(mode, async (t) => {
         const plan = isLong ? { rounds: 20 } : SHORT;
-        const { confirmed, excuses } = await runChaos({ ...plan, mode, seed, say: () => {} });
-        for (const { reason, writes } of excuses) t.diagnostic(`${writes} lost in ${reason}`);
-        assert.ok(confirmed > 0, "no write was confirmed");
+        const outcome = await runChaos({ ...plan, mode, seed, say: () => {} });
+        for (const { reason, writes } of outcome.excuses)
+          t.diagnostic(`${writes} lost in ${reason}`);
+        t.diagnostic(judgeExcuses([outcome], plan.rounds));
+        assert.ok(outcome.confirmed > 0, "no write was confirmed");
       });
     }
   },

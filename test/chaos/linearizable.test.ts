@@ -2,14 +2,14 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { needsLong } from "../support/environment.ts";
+import { isLong, needs, needsLong } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { Deployment } from "./deployment.ts";
 import { ownerTerm, Registers } from "./registers.ts";
 import { newRound, PARTITION, syncFaults, syncMode } from "./sync-modes.ts";
 
 const seed = testSeed(1);
-const ROUNDS = Number(process.env["ZEROHOP_ROUNDS"] ?? 20);
+const ROUNDS = Number(process.env["ZEROHOP_ROUNDS"] ?? (isLong ? 20 : 2));
 const CLIENTS = 4;
 const CALM_MS = 700;
 const GROUPS = {
@@ -91,12 +91,12 @@ async function verdicts(
 }
 
 for (const mode of ["cluster", "quorum", "scopes"] as const) {
-  describe(`${mode} (${seedText(seed)})`, needsLong(), () => {
+  describe(`${mode} (${seedText(seed)})`, needs("go"), () => {
     test(`${mode} with min-sync-replicas: every history is linearizable`, async (t) => {
       assert.deepEqual(await verdicts(t, mode, 1), []);
     });
 
-    test(`${mode} without it: the same run finds a violation`, async (t) => {
+    test(`${mode} without it: the same run finds a violation`, needsLong(), async (t) => {
       assert.match(String(await verdicts(t, mode, 0)), /Illegal/);
     });
   });

@@ -1,7 +1,7 @@
 /** `npm run chaos`: runs one seed after another in every mode, until time is up or one fails. */
 import { parseArgs } from "node:util";
 import { MODES } from "./modes.ts";
-import { runChaos } from "./run.ts";
+import { judgeExcuses, type Outcome, runChaos } from "./run.ts";
 
 const USAGE = `npm run chaos -- [options]
 
@@ -52,11 +52,13 @@ const say = options.verbose ? (line: string) => console.log(`  ${line}`) : () =>
 // The nodes are ended when this process exits.
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
 
+const outcomes: Outcome[] = [];
 let seed = wholeNumber("seed", options.seed, Date.now() % 1_000_000);
 do {
   for (const mode of modes) {
     try {
       const { confirmed, excuses } = await runChaos({ mode, seed, rounds, say });
+      outcomes.push({ confirmed, excuses });
       const excused = excuses.reduce((sum, { writes }) => sum + writes, 0);
       const counts = `${confirmed} writes confirmed, ${excused} lost within the rule`;
       console.log(`ok ${mode}, seed ${seed}: ${counts}`);
@@ -68,3 +70,9 @@ do {
   }
   seed++;
 } while (performance.now() < endMs && process.exitCode !== 1);
+try {
+  console.log(judgeExcuses(outcomes, outcomes.length * rounds));
+} catch (error) {
+  console.log(`FAILED: ${(error as Error).message}`);
+  process.exitCode = 1;
+}

@@ -34,6 +34,21 @@ export type Excuse = { readonly writes: number; readonly reason: string };
 
 export type Outcome = { readonly confirmed: number; readonly excuses: readonly Excuse[] };
 
+/** Thirty minutes of chaos excuse about 0.5% of the confirmed writes. */
+const EXCUSED_SHARE_MAX = 0.02;
+
+/** Sums up what the rule has excused in so many rounds, and throws if that is too much. */
+export function judgeExcuses(outcomes: readonly Outcome[], rounds: number): string {
+  const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+  const confirmed = sum(outcomes.map((outcome) => outcome.confirmed));
+  const excused = sum(outcomes.flatMap(({ excuses }) => excuses.map(({ writes }) => writes)));
+  const text = `${excused} of ${confirmed} confirmed writes lost and excused`;
+  // In a short run, one isolated owner can take half of a round's writes.
+  const share = Math.max(EXCUSED_SHARE_MAX, 0.5 / rounds);
+  if (excused > share * confirmed) throw new Error(`${text}, which is over ${100 * share}%`);
+  return text;
+}
+
 /** Rejects at the first violation, and then keeps the nodes' folders with their logs. */
 export async function runChaos(plan: Plan): Promise<Outcome> {
   const run = new Run(plan);

@@ -1,15 +1,14 @@
-/** A cluster and a quorum of the last release are upgraded node by node, under load. */
+/** A cluster and a quorum of an earlier release are upgraded node by node, under load. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { withBase } from "../../bench/gate-base.ts";
 import { Ledger } from "../cluster/ledger.ts";
 import { agreed, ask, joinCluster, replicate, untilAll, untilLinked } from "../cluster/nodes.ts";
 import { planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
-import { needsLong, repositoryRoot } from "../support/environment.ts";
+import { needsLong, ownParts, repositoryRoot } from "../support/environment.ts";
 import { freePort, HIGHEST_WITH_BUS, removeFolder, temporaryFolder } from "../support/ports.ts";
+import { needsHistory, RELEASES_WITH_CLUSTERS } from "../support/releases.ts";
 import { type Options, startZeroHop } from "../support/servers.ts";
-
-const RELEASE = "f5a33ab";
 
 /** Replicas first. A primary hands its role over before it stops. */
 async function upgradeCluster(t: TestContext, entry: string): Promise<void> {
@@ -83,13 +82,18 @@ async function flushScopes(t: TestContext, entry: string, old: string): Promise<
   }
 }
 
-test(`a rolling upgrade from ${RELEASE} loses no write`, needsLong(), (t) =>
-  withBase(repositoryRoot, RELEASE, async (base) => {
-    if (base.kind === "none") assert.fail(base.reason);
-    await t.test("of a cluster", (t) => upgradeCluster(t, base.entry));
-    await t.test("of a quorum", (t) => upgradeQuorum(t, base.entry, ""));
-    await t.test("of scopes", (t) => upgradeQuorum(t, base.entry, "x:=a|b"));
-    await t.test("with flushes by an old owner", (t) => flushScopes(t, base.entry, "a"));
-    await t.test("with flushes for an old follower", (t) => flushScopes(t, base.entry, "b"));
-  }),
-);
+for (const release of ownParts(RELEASES_WITH_CLUSTERS)) {
+  test(`a rolling upgrade from ${release} loses no write`, needsHistory(), (t) =>
+    withBase(repositoryRoot, release, async (base) => {
+      if (base.kind === "none") assert.fail(base.reason);
+      const { entry } = base;
+      await t.test("of a cluster", (t) => upgradeCluster(t, entry));
+      await t.test("of a quorum", (t) => upgradeQuorum(t, entry, ""));
+      await t.test("of scopes", needsLong(), (t) => upgradeQuorum(t, entry, "x:=a|b"));
+      await t.test("with flushes by an old owner", needsLong(), (t) => flushScopes(t, entry, "a"));
+      await t.test("with flushes for an old follower", needsLong(), (t) =>
+        flushScopes(t, entry, "b"),
+      );
+    }),
+  );
+}
