@@ -47,6 +47,15 @@ export function pages(): string[] {
   return ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", ...docs];
 }
 
+export function pagesWithCode(): string[] {
+  return pages().filter((page) => blocksOf(page).length > 0);
+}
+
+/** Those whose programs use the test kit. */
+export function pagesOfKit(): string[] {
+  return pages().filter((page) => blocksOf(page).some(({ text }) => /zerohop\/testing/.test(text)));
+}
+
 /** The blocks of a page but for outputs, which are with the blocks that print them. */
 export function blocksOf(page: string): Block[] {
   return parseBlocks(page, readFileSync(path.join(repositoryRoot, page), "utf8"));

@@ -59,9 +59,11 @@ export class Workshop {
   readonly #bin: string;
   readonly #main: string;
   readonly #firstPort: number;
+  readonly #programEnvironment: NodeJS.ProcessEnv;
   #blocks = 0;
 
-  private constructor(main: string, firstPort: number) {
+  private constructor(main: string, firstPort: number, programEnvironment: NodeJS.ProcessEnv) {
+    this.#programEnvironment = programEnvironment;
     this.#main = main;
     this.#firstPort = firstPort;
     const root = temporaryFolder();
@@ -73,11 +75,11 @@ export class Workshop {
     this.#makeProject();
   }
 
-  static async open(): Promise<Workshop> {
+  static async open(programEnvironment: NodeJS.ProcessEnv = {}): Promise<Workshop> {
     const main = await executable();
     const ports = await reservePortBlock(SHOWN_PORTS + 1, HIGHEST_WITH_BUS);
     await ports.release();
-    return new Workshop(main, ports.first);
+    return new Workshop(main, ports.first, programEnvironment);
   }
 
   #makeShims(): void {
@@ -139,19 +141,21 @@ export class Workshop {
     }
     const name = fileName(block) ?? `block-${++this.#blocks}.${block.language}`;
     const file = this.write(block, name);
-    if (/\.test\.[cm]?[jt]s$/.test(name)) {
-      return this.#spawn(process.execPath, ["--test", await runnable(file)]);
-    }
-    return this.#spawn(process.execPath, [await runnable(file)]);
+    const flags = /\.test\.[cm]?[jt]s$/.test(name) ? ["--test"] : [];
+    return this.#spawn(
+      process.execPath,
+      [...flags, await runnable(file)],
+      this.#programEnvironment,
+    );
   }
 
   /** What is printed goes to a file, so that servers in the background hold no pipe of ours. */
-  async #spawn(program: string, words: readonly string[]): Promise<Outcome> {
+  async #spawn(program: string, words: readonly string[], more = {}): Promise<Outcome> {
     const outputPath = path.join(this.#state, `output-${++this.#blocks}.txt`);
     const output = openSync(outputPath, "w");
     const child = spawn(program, words, {
       cwd: this.folder,
-      env: this.#environment(),
+      env: { ...this.#environment(), ...more },
       stdio: ["ignore", output, output],
     });
     closeSync(output);
