@@ -45,16 +45,25 @@ function findMergeBase(root: string, revision: string): { commit: string } | str
   return { commit };
 }
 
-/** The base's dependencies: ours where the lock file is the same, else installed anew. */
+function lockedPackages(folder: string): string[] {
+  const { packages = {} } = JSON.parse(readFileSync(join(folder, "package-lock.json"), "utf8")) as {
+    packages?: Record<string, { version?: string }>;
+  };
+  return Object.entries(packages)
+    .filter(([path]) => path !== "")
+    .map(([path, { version }]) => `${path} ${version}`);
+}
+
+/** The base's dependencies: ours if we have all of them, else installed anew. */
 function provideModules(root: string, worktree: string): string | undefined {
-  const lock = "package-lock.json";
-  if (!existsSync(join(worktree, lock))) return "it has no package-lock.json";
-  if (readFileSync(join(root, lock)).equals(readFileSync(join(worktree, lock)))) {
+  if (!existsSync(join(worktree, "package-lock.json"))) return "it has no package-lock.json";
+  const ours = new Set(lockedPackages(root));
+  if (lockedPackages(worktree).every((locked) => ours.has(locked))) {
     symlinkSync(join(root, "node_modules"), join(worktree, "node_modules"));
     return undefined;
   }
   progress("gate: npm ci for the base");
-  const installed = runTool(worktree, "npm", "ci", "--no-audit", "--no-fund");
+  const installed = runTool(worktree, "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund");
   return installed.ok ? undefined : `npm ci failed there: ${installed.stderr.slice(-500)}`;
 }
 

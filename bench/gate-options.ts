@@ -7,6 +7,8 @@ export interface GateOptions {
   readonly seconds: number;
   readonly keys: number;
   readonly node: string;
+  /** Without a base to compare with, the gate fails instead of warning. */
+  readonly needsBase: boolean;
   /** The checkout to measure; undefined is the one this code belongs to. */
   readonly repository: string | undefined;
 }
@@ -18,6 +20,7 @@ const KNOWN: readonly string[] = [
   "--keys",
   "--node",
   "--repository",
+  "--without-base",
 ];
 
 export function parseGateOptions(args: readonly string[]): GateOptions {
@@ -33,8 +36,11 @@ export function parseGateOptions(args: readonly string[]): GateOptions {
   const base = given.get("--base");
   if (base === undefined) throw new UsageError("--base <revision> is needed");
   if (base.startsWith("-")) throw new UsageError(`--base: '${base}' is no revision`);
+  const withoutBase = given.get("--without-base") ?? "warn";
+  if (!["warn", "fail"].includes(withoutBase)) throw new UsageError("--without-base: warn or fail");
   return {
     base,
+    needsBase: withoutBase === "fail",
     repetitions: parseCount("--repetitions", given.get("--repetitions") ?? "5", 1, 50),
     seconds: parseSeconds("--seconds", given.get("--seconds") ?? "2"),
     keys: parseCount("--keys", given.get("--keys") ?? "100k", 1000, 10_000_000),

@@ -91,11 +91,17 @@ export async function repeat(
   }));
 }
 
+/** By build. Every repetition would count the same bytes. */
+const countedBytes = new Map<string, number[]>();
+
 async function bytesOfModels(plan: ServerPlan, keys: number): Promise<number[]> {
+  const counted = countedBytes.get(plan.entry);
+  if (counted !== undefined) return counted;
   const bytes: number[] = [];
   for (const model of MODELS) {
     bytes.push((await measureBytesPerKey({ ...plan, cores: undefined }, model, keys)).used);
   }
+  countedBytes.set(plan.entry, bytes);
   return bytes;
 }
 
@@ -206,6 +212,8 @@ export async function runGate(
     }
     const entry = buildHead(root);
     const base = await startable(built, options);
+    if (base.kind === "none" && options.needsBase)
+      return { text: `Overall: FAIL\nNo base: ${base.reason}\n`, isFail: true };
     const measured = await measureBoth(base, entry, options, measure);
     for (let batches = 1; measured.base !== undefined && batches < BATCHES_MAX; batches++) {
       if (!isCloseCall(figuresOf(measured.base), figuresOf(measured.head), budgets)) break;

@@ -171,6 +171,19 @@ test("without a base that can be measured everything is WARN", () => {
   assert.match(itself.out, /Overall: WARN\nNo base: the merge-base is HEAD itself/);
 });
 
+test("with --without-base fail, a base that does not build or start fails the gate", () => {
+  const breaks = { build: "build.mjs", start: "src/main.ts" };
+  for (const [what, file] of Object.entries(breaks)) {
+    const repository = makeRepository(`no-${what}`, PLAIN);
+    writeFileSync(join(repository, file), "process.exit(1);");
+    commit(repository, "broken");
+    git(repository, "revert", "--no-edit", "HEAD");
+    const ran = spawnGate(repository, "--base", "HEAD~1", "--without-base", "fail");
+    assert.equal(ran.code, 1, `${ran.out}\n${ran.err}`);
+    assert.match(ran.out, new RegExp(`Overall: FAIL\nNo base: it does not ${what}`));
+  }
+});
+
 test("a head that lacks a figure is exit code 3, whatever the rest says", () => {
   const repository = makeRepository("missing", PLAIN);
   writeServer(repository, { ...PLAIN, bytesPerKey: undefined });
