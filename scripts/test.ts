@@ -1,132 +1,145 @@
-/**
- * Runs the compiled tests with node:test, by the Node that runs this script.
- *
- *   npm test                            the quick set: see `isQuick`
- *   npm run test:all                    everything
- *   npm run test:all -- --simulations   the simulations, which no real clock can upset
- *   npm run test:all -- --rest          everything but those and the quick set
- *   npm test -- src/memory test/clients only files whose path starts so
- *   npm test -- --verbose src/memory    every test by name
- *
- * The list comes from the sources, so the compiled form of a deleted test never runs. node:test
- * runs the files in the order of their names.
- */
+/** Runs the compiled tests: the command behind `npm test`. */
 
-import { spawn } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import { isLong } from "../test/support/environment.ts";
-import { filesBelow } from "./files.ts";
-import { FILE_TIMEOUT_MS } from "./test-limits.ts";
+import { execFileSync } from "node:child_process";
+import { parseArgs } from "node:util";
+import { codeHash } from "../test/support/code-hash.ts";
+import { repositoryRoot } from "../test/support/environment.ts";
+import { readDurations, recordDurations } from "./tests/durations.ts";
+import { allJobs, isQuick, type Job, jobsOf, startsWithAny, testFiles } from "./tests/jobs.ts";
+import { runAll } from "./tests/pool.ts";
+import { type Result, runJob } from "./tests/run-job.ts";
+import { costOf, select } from "./tests/selection.ts";
+import { SETTINGS, type SettingName } from "./tests/settings.ts";
 
-/**
- * The last resort, for a file in an endless loop. A line is printed when a file ends, and none may
- * take longer than this, however many there are.
- */
-const SILENCE_MAX_MS = FILE_TIMEOUT_MS + 60_000;
-/** Long forms take gigabytes and measure: one after another. */
-const CONCURRENCY_MAX = isLong ? 1 : 4;
-const OPTIONS: readonly string[] = ["--all", "--simulations", "--rest", "--verbose"];
-const FOLDERS: readonly string[] = ["test", "src", "sim", "bench", "scripts"];
+const USAGE = `npm test -- [options] [paths]
 
-const root = join(import.meta.dirname, "../..");
+Without arguments, the quick set. With paths, the test files whose paths start with one of them.
+
+  --all           every file
+  --since COMMIT  what CI runs after the quick set, for the changes since that commit
+  --full          what .ci/run --full runs after the quick set: every file in each of its settings
+  --setting NAME  one of ${Object.keys(SETTINGS).join(", ")}
+  --part TEXT     of a file that is split by page or world, the parts with this in their name
+  --list          print the jobs, and run none
+  --record        save how long the jobs take
+  --verbose       print every test by name
+`;
+
+const NOTES_MAX = 8;
+const SLOWEST = 20;
 
 function fail(message: string): never {
-  process.stderr.write(`test: ${message}\n`);
+  process.stderr.write(`test: ${message}\n\n${USAGE}`);
   process.exit(1);
 }
 
-/** Smoke tests, and the unit tests that neither start a server nor run on random input. */
-function isQuick(path: string): boolean {
-  if (path.endsWith("/smoke.test.ts")) return true;
-  if (!path.startsWith("src/")) return false;
-  return !/support\/(?:servers|random)\.ts"|"fast-check"/.test(
-    readFileSync(join(root, path), "utf8"),
+function readArguments() {
+  const [text, flag] = [{ type: "string" }, { type: "boolean" }] as const;
+  const options = {
+    ...{ all: flag, full: flag, help: flag, list: flag, record: flag, verbose: flag },
+    ...{ since: text, setting: text, part: text },
+  };
+  try {
+    return parseArgs({ options, allowPositionals: true });
+  } catch (error) {
+    return fail((error as Error).message);
+  }
+}
+
+const { positionals, values: options } = readArguments();
+if (options.help) {
+  process.stdout.write(USAGE);
+  process.exit(0);
+}
+const durations = readDurations();
+
+function printList(title: string, lines: readonly string[]): void {
+  if (lines.length > 0) console.log(`\n${title}:\n${lines.map((line) => `  ${line}`).join("\n")}`);
+}
+
+/** The changed paths of each commit, newest first. What is not committed counts as the newest. */
+function changesSince(commit: string): string[][] {
+  const git = (...words: string[]): string =>
+    execFileSync("git", words, { cwd: repositoryRoot, encoding: "utf8" });
+  const log = git("log", "--format=%x00", "--name-only", `${commit}..HEAD`).split("\0");
+  return [git("diff", "--name-only", "HEAD"), ...log].map((paths) => paths.match(/.+/g) ?? []);
+}
+
+function selectedJobs(jobs: readonly Job[], since: string): Job[] {
+  const hash = codeHash();
+  const { overBudget, ...chosen } = select(jobs, changesSince(since), hash, durations);
+  console.log(`The hash of the code is ${hash}.`);
+  for (const [reason, list] of Object.entries(chosen)) {
+    const seconds = list.reduce((sum, job) => sum + costOf(durations, job), 0);
+    console.log(`${reason}: ${list.length} jobs, about ${Math.round(seconds)} s`);
+  }
+  const selected = Object.values(chosen).flat();
+  console.log(`left to .ci/run --full: ${jobs.length - selected.length} jobs`);
+  printList(
+    "among them, although a change calls for them",
+    overBudget.map(({ name }) => name),
   );
+  return selected;
 }
 
-function isSimulation(path: string): boolean {
-  return path.startsWith("sim/") && !isQuick(path);
+function chosenJobs(): Job[] {
+  const files = testFiles();
+  const paths = positionals.map((path) => path.replace(/^\.\//, ""));
+  const unknown = paths.find((path) => !files.some((file) => file.startsWith(path)));
+  if (unknown !== undefined) fail(`no test file starts with ${unknown}`);
+  const isNamed = (file: string): boolean => paths.length === 0 || startsWithAny(file, paths);
+  const { all, full, setting = "default", since } = options;
+  if (full || since !== undefined) {
+    const jobs = allJobs().filter((job) => !(job.isQuick && job.setting === "default"));
+    return (since === undefined ? jobs : selectedJobs(jobs, since)).filter(({ file }) =>
+      isNamed(file),
+    );
+  }
+  if (!Object.hasOwn(SETTINGS, setting)) fail(`there is no setting ${setting}`);
+  const named = files.filter(all || paths.length > 0 ? isNamed : isQuick);
+  return named.flatMap((file) => jobsOf(file, setting as SettingName));
 }
 
-function findTests(prefixes: readonly string[], options: readonly string[]): string[] {
-  const tests: string[] = [];
-  for (const folder of FOLDERS) {
-    if (existsSync(join(root, folder))) {
-      tests.push(...filesBelow(root, folder).filter((path) => path.endsWith(".test.ts")));
-    }
-  }
-  for (const prefix of prefixes) {
-    if (!tests.some((path) => path.startsWith(prefix))) {
-      fail(`no test file starts with ${prefix}`);
-    }
-  }
-  const named = tests.filter(
-    (path) => prefixes.length === 0 || prefixes.some((prefix) => path.startsWith(prefix)),
+function printResult({ name }: Job, { failed, notes, seconds, text }: Result): void {
+  const shown = options.verbose ? [] : notes.slice(-NOTES_MAX).map((note) => `    ${note}\n`);
+  const mark = failed.length > 0 ? "✖" : "✔";
+  process.stdout.write(`${mark} ${name} (${seconds.toFixed(1)} s)\n${shown.join("")}${text}`);
+}
+
+function printSummary(results: ReadonlyMap<string, Result>): void {
+  const all = [...results];
+  const titles = (kind: "failed" | "skipped"): string[] =>
+    all.flatMap(([name, result]) => result[kind].map((title) => `${name} > ${title}`));
+  const [failed, skipped] = [titles("failed"), titles("skipped")];
+  const slowest = all.toSorted(([, a], [, b]) => b.seconds - a.seconds).slice(0, SLOWEST);
+  if (all.length > SLOWEST)
+    printList(
+      "slowest",
+      slowest.map(([name, { seconds }]) => `${seconds.toFixed(1)} s ${name}`),
+    );
+  printList("skipped", skipped);
+  printList("failed", failed);
+  const passed = all.reduce((sum, [, result]) => sum + result.passed, 0);
+  console.log(`\n${passed} passed, ${failed.length} failed, ${skipped.length} skipped`);
+  if (failed.length > 0) process.exitCode = 1;
+}
+
+const jobs = chosenJobs().filter(({ part }) => part.includes(options.part ?? ""));
+if (jobs.length === 0) fail("no test is chosen");
+if (options.list) {
+  printList(
+    "jobs",
+    jobs.map(({ name }) => name),
   );
-  if (options.includes("--rest"))
-    return named.filter((path) => !isQuick(path) && !isSimulation(path));
-  if (options.includes("--simulations")) return named.filter(isSimulation);
-  return options.includes("--all") || prefixes.length > 0 ? named : named.filter(isQuick);
+} else {
+  const results = new Map<string, Result>();
+  const hasBackground = options.full === true || options.since !== undefined;
+  await runAll(jobs, { durations, hasBackground }, async (job, isBackground) => {
+    const result = await runJob(job, { isBackground, isVerbose: options.verbose ?? false });
+    results.set(job.name, result);
+    printResult(job, result);
+  });
+  const sound = [...results].filter(([, { failed }]) => failed.length === 0);
+  if (options.record) recordDurations(allJobs(), new Map(sound));
+  printSummary(results);
 }
-
-function compiled(path: string): string {
-  const target = join(root, "build", path.replace(/\.ts$/, ".js"));
-  return existsSync(target) ? target : fail(`${path} is not compiled; run npx tsc`);
-}
-
-const options = process.argv.slice(2).filter((argument) => argument.startsWith("--"));
-const prefixes = process.argv.slice(2).filter((argument) => !argument.startsWith("--"));
-const unknown = options.find((option) => !OPTIONS.includes(option));
-if (unknown !== undefined) {
-  fail(`unknown option ${unknown}; there are ${OPTIONS.join(", ")}`);
-}
-const files = findTests(
-  prefixes.map((prefix) => prefix.replace(/^\.\//, "")),
-  options,
-).map(compiled);
-if (files.length === 0) {
-  fail("there are no test files");
-}
-const reporter = pathToFileURL(join(import.meta.dirname, "test-reporter.js")).href;
-const fileWatchdog = pathToFileURL(join(import.meta.dirname, "test-watchdog.js")).href;
-// With it Node reads all root certificates at every start, and the tests start thousands of
-// processes. Only long forms reach a registry.
-const { NODE_EXTRA_CA_CERTS: _, ...withoutCertificates } = process.env;
-const runner = spawn(
-  process.execPath,
-  [
-    // Our reporter maps the positions of a failure itself.
-    ...(options.includes("--verbose") ? ["--enable-source-maps"] : []),
-    "--expose-gc",
-    `--import=${fileWatchdog}`,
-    "--test",
-    `--test-concurrency=${Math.min(availableParallelism(), CONCURRENCY_MAX)}`,
-    `--test-timeout=${FILE_TIMEOUT_MS}`,
-    `--test-reporter=${options.includes("--verbose") ? "spec" : reporter}`,
-    "--test-reporter-destination=stdout",
-    ...files,
-  ],
-  {
-    cwd: root,
-    env: isLong ? process.env : withoutCertificates,
-    stdio: ["inherit", "pipe", "inherit"],
-  },
-);
-const watchdog = setTimeout(() => {
-  process.stderr.write(`test: no file has ended for ${SILENCE_MAX_MS / 1000} s\n`);
-  runner.kill("SIGTERM");
-}, SILENCE_MAX_MS);
-runner.stdout.on("data", (chunk: Buffer) => {
-  watchdog.refresh();
-  process.stdout.write(chunk);
-});
-runner.on("close", (code, signal) => {
-  clearTimeout(watchdog);
-  if (signal !== null) {
-    process.stderr.write(`test: the runner was ended by ${signal}\n`);
-  }
-  process.exitCode = code ?? 1;
-});

@@ -1,0 +1,36 @@
+/** How long each job took on two cores. The order of a run and the selection go by it. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { repositoryRoot } from "../../test/support/environment.ts";
+import type { Job } from "./jobs.ts";
+
+export type Duration = { readonly seconds: number; readonly cpuSeconds: number };
+export type Durations = ReadonlyMap<string, Duration>;
+
+const FILE: string = join(repositoryRoot, "scripts/tests/durations.txt");
+const HEADER = "# seconds, seconds of CPU, job. Written by `.ci/run --full --record`.";
+const UNRECORDED: Duration = { seconds: 10, cpuSeconds: 5 };
+
+export function readDurations(): Map<string, Duration> {
+  const rows = readFileSync(FILE, "utf8").matchAll(/^([\d.]+) ([\d.]+) (.+)$/gm);
+  return new Map(
+    [...rows].map(([, seconds, cpu, name]) => [
+      name!,
+      { seconds: Number(seconds), cpuSeconds: Number(cpu) },
+    ]),
+  );
+}
+
+export function durationOf(durations: Durations, job: Job): Duration {
+  return durations.get(job.name) ?? UNRECORDED;
+}
+
+/** Updates the rows of `measured`, and drops those of jobs that do not exist. */
+export function recordDurations(all: readonly Job[], measured: Durations): void {
+  const recorded = readDurations();
+  const rows = all.flatMap(({ name }) => {
+    const found = measured.get(name) ?? recorded.get(name);
+    return found ? [`${found.seconds.toFixed(1)} ${found.cpuSeconds.toFixed(1)} ${name}`] : [];
+  });
+  writeFileSync(FILE, `${[HEADER, ...rows].join("\n")}\n`);
+}

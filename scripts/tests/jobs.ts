@@ -1,0 +1,72 @@
+/** A job is one process of node:test: a test file or a part of one, in one setting. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { SAMPLES } from "../../sim/worlds/samples.ts";
+import { pagesOfKit, pagesWithCode } from "../../test/docs/pages.ts";
+import { repositoryRoot } from "../../test/support/environment.ts";
+import { RELEASES_WITH_CLUSTERS, releasedPages } from "../../test/support/releases.ts";
+import { filesBelow } from "../files.ts";
+import { SETTINGS, type SettingName } from "./settings.ts";
+
+export type Job = {
+  /** Unique, and the key of its recorded duration. */
+  readonly name: string;
+  readonly file: string;
+  /** Empty for the whole file. The test reads it through `ownParts`. */
+  readonly part: string;
+  readonly setting: SettingName;
+  /** Whether the file is among those of a bare `npm test`. */
+  readonly isQuick: boolean;
+};
+
+const FOLDERS: readonly string[] = ["test", "src", "sim", "bench", "scripts"];
+
+const PARTS: Readonly<Record<string, () => readonly string[]>> = {
+  "sim/worlds/fresh-seeds.test.ts": () => Object.keys(SAMPLES),
+  "sim/worlds/worlds.test.ts": () => Object.keys(SAMPLES),
+  "test/docs/blocks.test.ts": pagesWithCode,
+  "test/docs/busy-thread.test.ts": pagesOfKit,
+  "test/docs/releases.test.ts": releasedPages,
+  "test/upgrade/rolling.test.ts": () => RELEASES_WITH_CLUSTERS,
+};
+
+/** The list comes from the sources, so the compiled form of a deleted test never runs. */
+export function testFiles(): string[] {
+  const files = FOLDERS.flatMap((folder) => filesBelow(repositoryRoot, folder));
+  return files.filter((file) => file.endsWith(".test.ts"));
+}
+
+/** Smoke tests, and the unit tests that neither start a server nor run on random input. */
+export function isQuick(file: string): boolean {
+  if (file.endsWith("/smoke.test.ts")) return true;
+  if (!file.startsWith("src/")) return false;
+  const source = readFileSync(join(repositoryRoot, file), "utf8");
+  return !/support\/(?:servers|random)\.ts"|"fast-check"/.test(source);
+}
+
+export function startsWithAny(path: string, prefixes: readonly string[]): boolean {
+  return prefixes.some((prefix) => path.startsWith(prefix));
+}
+
+export function jobsOf(file: string, setting: SettingName): Job[] {
+  return (PARTS[file]?.() ?? [""]).map((part) => ({
+    name: [file, part && `[${part}]`, setting !== "default" && `(${setting})`]
+      .filter(Boolean)
+      .join(" "),
+    ...{ file, part, setting, isQuick: isQuick(file) },
+  }));
+}
+
+/** Every file in every setting that names it. */
+export function allJobs(): Job[] {
+  const files = testFiles();
+  return (Object.keys(SETTINGS) as SettingName[]).flatMap((setting) => {
+    const { paths, hasQuickSet = false } = SETTINGS[setting];
+    for (const path of paths)
+      if (!files.some((file) => file.startsWith(path))) throw new Error(`no test is at ${path}`);
+    const own = files.filter(
+      (file) => startsWithAny(file, paths) || (hasQuickSet && isQuick(file)),
+    );
+    return own.flatMap((file) => jobsOf(file, setting));
+  });
+}

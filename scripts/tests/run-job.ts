@@ -1,0 +1,78 @@
+/** Runs one job in a process of node:test, and reads what `reporter.ts` has written. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { constants, setPriority, tmpdir } from "node:os";
+import { join } from "node:path";
+import { repositoryRoot } from "../../test/support/environment.ts";
+import type { Duration } from "./durations.ts";
+import type { Job } from "./jobs.ts";
+import type { Report } from "./reporter.ts";
+import { launchOf } from "./settings.ts";
+
+export type Result = Report & Duration;
+
+/** A file that takes longer hangs, or ought to be two files. */
+const LIMIT_MS = 600_000;
+/** A job in the background gets only the time that other jobs leave. */
+const BACKGROUND_LIMIT_MS = 2_400_000;
+const LONG_LIMIT_MS = 5_400_000;
+/** node:test reports a late test first; then the watchdog ends its file; last we end node:test. */
+const GRACE_MS = 30_000;
+
+const NO_REPORT: Report = {
+  passed: 0,
+  failed: [],
+  skipped: [],
+  notes: [],
+  text: "",
+  cpuSeconds: 0,
+};
+
+export async function runJob(
+  job: Job,
+  { isBackground, isVerbose }: { isBackground: boolean; isVerbose: boolean },
+): Promise<Result> {
+  const { env, node } = launchOf(job.setting);
+  const ownLimitMs = isBackground ? BACKGROUND_LIMIT_MS : LIMIT_MS;
+  const limitMs = env["ZEROHOP_LONG"] === "1" ? LONG_LIMIT_MS : ownLimitMs;
+  const folder = mkdtempSync(join(tmpdir(), "zerohop-report-"));
+  const reportFile = join(folder, "report.json");
+  const verbose = [
+    "--enable-source-maps",
+    "--test-reporter=spec",
+    "--test-reporter-destination=stdout",
+  ];
+  const words = [
+    ...(isVerbose ? verbose : []),
+    "--expose-gc",
+    `--import=${import.meta.resolve("./watchdog.js")}`,
+    "--test",
+    `--test-timeout=${limitMs}`,
+    `--test-reporter=${import.meta.resolve("./reporter.js")}`,
+    `--test-reporter-destination=${reportFile}`,
+    join(repositoryRoot, "build", job.file.replace(/\.ts$/, ".js")),
+  ];
+  const beganMs = performance.now();
+  const child = spawn(node, words, {
+    cwd: repositoryRoot,
+    env: {
+      ...env,
+      ...(job.part !== "" && { ZEROHOP_TEST_PART: job.part }),
+      ZEROHOP_TEST_LIFETIME_MS: String(limitMs + GRACE_MS),
+    },
+    stdio: ["ignore", "inherit", "inherit"],
+    timeout: limitMs + 2 * GRACE_MS,
+  });
+  if (isBackground) setPriority(child.pid!, constants.priority.PRIORITY_LOW);
+  const [code, signal] = await once(child, "exit");
+  const seconds = (performance.now() - beganMs) / 1000;
+  const written = existsSync(reportFile) ? readFileSync(reportFile, "utf8") : "";
+  rmSync(folder, { recursive: true });
+  const report = written === "" ? NO_REPORT : (JSON.parse(written) as Report);
+  const isSound = written !== "" && (code === 0 || report.failed.length > 0);
+  const failed = isSound ? report.failed : [`node:test ended with ${signal ?? `status ${code}`}`];
+  // The time that it waits for a core says nothing of its length.
+  const own = isBackground && report.cpuSeconds > 0 ? report.cpuSeconds : seconds;
+  return { ...report, failed, seconds: own };
+}

@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { readDurations } from "./durations.ts";
+import { allJobs, type Job } from "./jobs.ts";
+import { costOf, select } from "./selection.ts";
+
+const jobs = allJobs();
+const durations = readDurations();
+const names = (list: readonly Job[]) => list.map(({ name }) => name);
+
+function calledFor(path: string): string[] {
+  const { changed, overBudget } = select(jobs, [[path]], 1, durations);
+  return names([...changed, ...overBudget]);
+}
+
+test("a page calls for its own blocks, and a test for itself", () => {
+  const page = "docs/guide/start.md";
+  assert.deepEqual(calledFor(page), [`test/docs/blocks.test.ts [${page}]`]);
+  assert.deepEqual(calledFor("test/cluster/kills.test.ts"), ["test/cluster/kills.test.ts"]);
+});
+
+test("a layer calls for its simulations, its folder of tests and its settings", () => {
+  const ofCluster = calledFor("src/cluster/member.ts");
+  assert.ok(ofCluster.includes("sim/worlds/elections.test.ts"));
+  assert.ok(ofCluster.includes("test/cluster/failover.test.ts"));
+  assert.ok(!ofCluster.includes("test/process/crash.test.ts"));
+  assert.ok(calledFor("src/env/disk.ts").includes("test/process/crash.test.ts (node-newest)"));
+  assert.ok(calledFor("src/embed/open.ts").includes("test/embed/shared.test.ts"));
+});
+
+test("when everything has changed the run takes no longer, and the newest change goes first", () => {
+  const commits = [["test/tool/refusals.test.ts"], jobs.map(({ file }) => file)];
+  const seconds = [[], commits].map((some) => {
+    const { changed, rotation } = select(jobs, some, 1, durations);
+    return [...changed, ...rotation].reduce((sum, job) => sum + costOf(durations, job), 0);
+  });
+  assert.ok(Math.abs(seconds[0]! - seconds[1]!) < 10, `${seconds}`);
+  const { changed, overBudget } = select(jobs, commits, 1, durations);
+  assert.equal(changed[0]!.file, "test/tool/refusals.test.ts");
+  assert.ok(overBudget.length > 0);
+});
+
+test("the same code gets the same jobs, and other code reaches every short job in time", () => {
+  assert.deepEqual(select(jobs, [], 7, durations), select(jobs, [], 7, durations));
+  const unseen = new Set(names(jobs.filter(({ setting }) => setting !== "long")));
+  for (let hash = 0; hash < 200 && unseen.size > 0; hash++) {
+    const { always, rotation } = select(jobs, [], hash, durations);
+    for (const name of names([...always, ...rotation])) unseen.delete(name);
+  }
+  assert.deepEqual([...unseen], []);
+});

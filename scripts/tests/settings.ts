@@ -1,0 +1,67 @@
+/** The settings in which tests run: what differs between the machines of users. */
+import { delimiter, dirname } from "node:path";
+import { requireTool, type Tool } from "../../test/support/environment.ts";
+import { onMachine } from "../../test/support/machine.ts";
+
+export type SettingName =
+  | "default"
+  | "node-20"
+  | "node-newest"
+  | "portable"
+  | "16-processors"
+  | "long";
+
+export type Setting = {
+  /** The tests that run in it, by the start of their paths. */
+  readonly paths: readonly string[];
+  readonly hasQuickSet?: boolean;
+  /** Another Node than the runner's own. */
+  readonly node?: Tool;
+  readonly environment?: NodeJS.ProcessEnv;
+};
+
+const DEPEND_ON_NODE: readonly string[] = [
+  ...["base", "embed", "env", "lua", "memory", "protocol", "rdb"].map((layer) => `src/${layer}`),
+  ...["bullmq", "ioredis", "node-redis"].map((client) => `test/clients/${client}`),
+  ...["connections", "crash", "descriptors", "package.", "portable"].map(
+    (name) => `test/process/${name}`,
+  ),
+  "test/owners/routing",
+];
+
+export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
+  default: { paths: [""] },
+  "node-20": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-20.19" },
+  "node-newest": { paths: DEPEND_ON_NODE, node: "node-newest" },
+  portable: {
+    paths: [
+      ...["test/client/", "test/clients/ioredis", "test/clients/node-redis"],
+      ...["test/cluster/failover", "test/cluster/pubsub", "test/persistence/commit"],
+    ],
+    environment: { ZEROHOP_IO: "portable" },
+  },
+  "16-processors": {
+    paths: [
+      ...["test/smoke", "test/chaos/chaos", "test/differential/commands"],
+      ...["test/differential/blocked", "test/differential/pubsub", "test/differential/tracking"],
+    ],
+    environment: { ...onMachine({ processors: 16 }), ZEROHOP_TEST_THREADS: "auto" },
+  },
+  // The long forms that guard a promise of durability.
+  long: {
+    paths: ["test/chaos/bullmq", "test/chaos/linearizable", "test/cluster/kills", "test/upgrade"],
+    environment: { ZEROHOP_LONG: "1" },
+  },
+};
+
+/** What to start a test with. Programs that the test starts by name get the same Node. */
+export function launchOf(name: SettingName): { node: string; env: NodeJS.ProcessEnv } {
+  const setting = SETTINGS[name];
+  const node = setting.node === undefined ? process.execPath : requireTool(setting.node);
+  const env = { ...process.env, ...setting.environment };
+  if (setting.node !== undefined) env["PATH"] = `${dirname(node)}${delimiter}${env["PATH"]}`;
+  // With it Node reads all root certificates at every start, and the tests start thousands of
+  // processes. Only long forms reach a registry.
+  if (env["ZEROHOP_LONG"] !== "1") delete env["NODE_EXTRA_CA_CERTS"];
+  return { node, env };
+}
