@@ -11,6 +11,8 @@ import { agreed, ask, joinCluster, replicate, startNode, untilLinked } from "./n
 
 const WRITERS = 12;
 const KILLS = 20;
+/** Each node has the threads of a machine with eight processors. */
+const NODE = { threads: 8, "cluster-ping-interval": 200 };
 /** One in the slots of each primary, and outside those that move. */
 const PROBES = ["{b}probe", "{c}probe", "{a}probe"];
 
@@ -43,7 +45,7 @@ test("a reshard and twenty kills lose no acknowledged write", needsLong(), async
   for (let i = 0; i < 6; i++) {
     const dir = temporaryFolder();
     t.after(() => removeFolder(dir));
-    plans.push({ dir, port: await freePort(HIGHEST_WITH_BUS), "cluster-ping-interval": 200 });
+    plans.push({ ...NODE, dir, port: await freePort(HIGHEST_WITH_BUS) });
   }
   const nodes = await Promise.all(plans.map((plan) => startNode("ours", plan)));
   await joinCluster(nodes, ["0 5460", "5461 10922", "10923 16383"]);

@@ -3,7 +3,15 @@ import { VERSION } from "../../src/version.ts";
 import { ownParts } from "../support/environment.ts";
 import { releasedPages, releasedText } from "../support/releases.ts";
 import { testPage } from "./page-tests.ts";
-import { parseBlocks } from "./pages.ts";
+import { type Block, parseBlocks } from "./pages.ts";
 
-for (const page of ownParts(releasedPages()))
-  testPage(page, parseBlocks(page, releasedText(page).replaceAll("0.1.0", VERSION)));
+/** It shows that a feature was missing, which is no promise. */
+const isOutgrown = ({ fails, output }: Block) => fails && /is not supported yet/.test(output ?? "");
+
+for (const page of ownParts(releasedPages())) {
+  const blocks = parseBlocks(page, releasedText(page).replaceAll("0.1.0", VERSION));
+  testPage(
+    page,
+    blocks.filter((block) => !isOutgrown(block)),
+  );
+}
