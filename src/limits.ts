@@ -132,8 +132,8 @@ export const ARGUMENT_SHOWN_BYTES_MAX: number = 64 * 1024;
 
 // Threads among themselves, clients.
 
-/** Bytes of mail of one kind that a thread keeps for another, if the kind may be lost. */
-export const MAILBOX_WAITING_MAX: number = 256 * 1024 * 1024;
+/** Bytes of events that may wait for the clients of one thread. */
+export const EVENT_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Longest line of MONITOR; whoever would see a longer one is disconnected. */
 export const MONITOR_LINE_MAX: number = 1024 * 1024 * 1024;
 /** `maxmemory-clients` below this counts as this, as in Redis. */

@@ -5,7 +5,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BELL_WORDS, ringBell, takeBellBack } from "../../src/memory/doorbell.ts";
-import { mayBeLost } from "../../src/memory/mail-kinds.ts";
 import { Mailboxes, mailboxBytes } from "../../src/memory/mailbox.ts";
 import { newLockCounters } from "../../src/server/threads/shared-state.ts";
 import { type Body, type Fault, Machine, type Scheduler, type StepThread } from "./machine.ts";
@@ -59,7 +58,6 @@ function runMailboxes({ writers, messages, ringBytes, scheduler, fault }: Visit)
           next[sender] = kind + 1;
           left--;
         },
-        ...(mayBeLost(kind) && { lost: () => assert.fail("a message was lost") }),
       });
     }
     for (;;) {

@@ -90,6 +90,8 @@ export class Command {
    * others one in many is.
    */
   readonly isAlwaysTimed: boolean;
+  /** SUBSCRIBE, UNSUBSCRIBE and their forms for patterns and shard channels. */
+  readonly changesSubscriptions: boolean;
   /** Some argument is, or may be, a key. */
   readonly hasKeys: boolean;
   readonly keySpecs: readonly KeySpec[];
@@ -138,6 +140,7 @@ export class Command {
     this.isAlwaysTimed =
       (this.flagBits & (FLAG_SLOW_CLOCK | FLAG_BLOCKING)) !== 0 ||
       (this.locks !== LOCKS_KEYS && (this.flagBits & FLAG_FAST) === 0);
+    this.changesSubscriptions = spec.name.endsWith("SUBSCRIBE");
     this.keySpecs = keySpecs;
     this.hasKeys =
       spec.findKeys !== undefined || keySpecs.some(({ flags }) => !flags.includes("not_key"));

@@ -83,6 +83,8 @@ export type Session = {
    * what writes the reply.
    */
   hold(): (write: (reply: Reply) => void) => void;
+  /** Adds the pushes that have come for a listening client to its replies. */
+  writeEvents?(reply: Reply): void;
   /** What REPLCONF has said; null before that. */
   replica: ReplicaOptions | null;
   readonly user: SessionUser;

@@ -388,6 +388,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   private giveBack(row: number): boolean {
     const { server } = this;
     server.context.clients.freeAllOf(row);
+    server.events.forget(row);
     for (const gauge of SESSION_GAUGES) server.context.stats.clear(row, statIndex(gauge));
     Atomics.sub(this.control, H_RESERVED_UNITS, this.members.takeReserved(row));
     const { heap } = server.context.store;

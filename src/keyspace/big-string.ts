@@ -23,10 +23,10 @@ export const BIG_BLOCK_ORPHAN: number = 1 << 30;
 export const BIG_BLOCK_PINS: number = BIG_BLOCK_ORPHAN - 1;
 
 /** A block for a string, with no pins and in no record; 0 when memory is out. Needs no lock. */
-export function makeBigBlock(heap: Heap, bytes: number): number {
+export function makeBigBlock(heap: Heap, bytes: number, owner: number = heap.thread): number {
   // No shift: a length beyond 2^32 must stay what it is, so that it is refused.
   const units = Math.ceil((bytes + BIG_HEADER_BYTES) / UNIT_BYTES);
-  return heap.allocLarge(Math.max(units, UNITS_MIN), looseBy(heap.thread));
+  return heap.allocLarge(Math.max(units, UNITS_MIN), looseBy(owner));
 }
 
 function looseBy(thread: number): number {

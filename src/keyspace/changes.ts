@@ -88,10 +88,8 @@ export abstract class Changes extends RecordStorage {
         store.ready.push({ database: this.index, args: args.keep(i) });
       }
     }
-    const tracked = store.control[shardRow(shard) + S_TRACKED]!;
-    if (tracked !== 0) {
-      store.tracker?.changed(tracked, args.source(i), args.start[i]!, args.end[i]!, true);
-    }
+    if (store.control[shardRow(shard) + S_TRACKED] !== 0)
+      store.tracker?.changed(shard, args.range(i), true);
     const { listener } = store;
     if (listener === null || event === "") return;
     if (OVERWRITES_FIRST.test(event)) this.tellOverwrite(args, i);
@@ -114,7 +112,8 @@ export abstract class Changes extends RecordStorage {
     const last = store.shardOf(this.scopeLast);
     const tracked = store.control[shardRow(last) + S_TRACKED]!;
     // The names stay when databases are exchanged: Redis tells nobody.
-    if (tracked !== 0 && other === null) store.tracker?.changedAll(tracked);
+    if (tracked !== 0 && other === null)
+      store.tracker?.changedAll(store.shardOf(this.scopeFirst), last);
     for (let shard = store.shardOf(this.scopeFirst); shard <= last; shard++) {
       if ((store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) === 0) continue;
       store.interest.eachKey(shard, this.index, (row, key) => {
@@ -163,7 +162,7 @@ export abstract class Changes extends RecordStorage {
     key.view = this.viewOf(p);
     key.start = this.keyAt(p);
     key.end = key.start + this.keyLength(p);
-    if (tracked !== 0) store.tracker?.changed(tracked, key.source, key.start, key.end, false);
+    if (tracked !== 0) store.tracker?.changed(shard, key, false);
     store.effects?.removed(this.index, slot, key.source, key.start, key.end);
     if (hasInterest) store.interest.changed(shard, this.index, key);
     if (event !== "")

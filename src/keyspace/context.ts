@@ -6,6 +6,7 @@
  */
 
 import type { Args } from "../base/args.ts";
+import type { ViewedRange } from "../base/byte-range.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
 import { CHUNK_BYTES_MAX, RDB_VERSION_DEFAULT, SLOTS } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
@@ -77,14 +78,10 @@ export type Keeping = {
 /** Tells threads of this mask (modulo 32), whose clients keep values, of changes. */
 export type ChangeTracker = {
   /** A key that expires or is evicted is not changed by the command under way. */
-  changed(
-    threads: number,
-    source: Uint8Array,
-    start: number,
-    end: number,
-    isByCommand: boolean,
-  ): void;
-  changedAll(threads: number): void;
+  changed(shard: number, key: ViewedRange, isByCommand: boolean): void;
+  /** Any key of these shards may have changed. */
+  changedAll(firstShard: number, lastShard: number): void;
+  forgetViews(): void;
 };
 
 export type StoreOptions = {

@@ -18,6 +18,7 @@ import { SLOTS, UNIT_BYTES } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
 import {
   CHUNK_SHIFT,
+  H_EVENT_UNITS,
   H_KEPT_UNITS,
   H_RETAINED_UNITS,
   H_ROOT_UNITS,
@@ -51,15 +52,15 @@ export function makeRoots(heap: Heap, shards: number): number {
 }
 
 /**
- * Bytes in blocks of the heap without the roots of databases and what is kept for a snapshot: what
- * `maxmemory` bounds.
+ * Bytes in blocks of the heap without the roots of databases, what is kept for a snapshot, and
+ * events on their way to another thread: what `maxmemory` bounds.
  */
 export function usedBytes(heap: Heap): number {
   const { control } = heap;
   const roots = Atomics.load(control, H_ROOT_UNITS) >>> 0;
   const kept =
     (Atomics.load(control, H_KEPT_UNITS) + Atomics.load(control, H_RETAINED_UNITS)) >>> 0;
-  return Math.max(0, heap.usedUnits() - roots - kept) * UNIT_BYTES;
+  return Math.max(0, heap.usedUnits() - roots - kept - control[H_EVENT_UNITS]!) * UNIT_BYTES;
 }
 
 export function freeRoots(heap: Heap, block: number): void {

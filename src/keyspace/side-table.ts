@@ -41,6 +41,8 @@ export class SideTables {
   private readonly line: number;
   private readonly waiting: Waiting;
   private readonly counters: LockCounters;
+  /** Calls of `lock` without their `unlock`. */
+  private depth = 0;
 
   constructor(store: StoreContext, threads: number, waiting: Waiting, counters: LockCounters) {
     this.store = store;
@@ -52,7 +54,9 @@ export class SideTables {
     this.line = shardRow(this.shard);
   }
 
+  /** This thread may hold the lock already. */
   lock(): void {
+    if (this.depth++ > 0) return;
     const { control, heap, thread } = this.store;
     while (!acquire(control, this.line, thread, this.waiting, PATIENCE_MS, this.counters)) {
       // Nobody keeps it: the watchdog ends a process whose thread does.
@@ -62,7 +66,7 @@ export class SideTables {
 
   unlock(): void {
     // Nobody parks behind it.
-    release(this.store.control, this.line);
+    if (--this.depth === 0) release(this.store.control, this.line);
   }
 
   private root(table: number): number {

@@ -27,6 +27,7 @@ export class Store extends StoreContext {
     this.elements.forgetViews();
     this.interest.forgetViews();
     this.kept.forgetViews();
+    this.tracker?.forgetViews();
     for (const db of this.databases) db.forgetViews();
   }
 }

@@ -127,6 +127,13 @@ export const H_KEPT_MAX = 153;
 export const H_KEPT_WAITING = 154;
 /** Units of flushed keys that the snapshot still needs: see `keyspace/snapshot-tables.ts`. */
 export const H_RETAINED_UNITS = 155;
+/** Units of the blocks of `pubsub/event-queues.ts`, which `maxmemory` does not count. */
+export const H_EVENT_UNITS = 156;
+/** Threads (modulo 32) with clients that track prefixes, a bit each. */
+export const H_BROADCAST_THREADS = 157;
+/** Keys in the tables of `pubsub/key-readers.ts`, and their readers. */
+export const H_TRACKED_KEYS = 192;
+export const H_TRACKED_ITEMS = 193;
 
 export const DATABASE_ROW_WORDS = 5;
 /** Pointer to the block of slot roots, 0 while the database never had a key. */
@@ -191,6 +198,8 @@ export const S_INTEREST_ROOT = 19;
 export const S_TRACKED = 20;
 /** 1 while one thread of the snapshot has large values of the shard to write: others keep out. */
 export const S_SAVED_CLAIM = 21;
+/** Root of the table of keys that tracking clients have read. */
+export const S_READERS = 31;
 /** Slot, database and hash up to which the snapshot under way has been in the shard. */
 export const S_SAVED_SLOT = 40;
 export const S_SAVED_DATABASE = 41;

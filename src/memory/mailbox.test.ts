@@ -1,16 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { Random } from "../base/random.ts";
-import { MAILBOX_WAITING_MAX } from "../limits.ts";
 import { newLockCounters } from "../server/threads/shared-state.ts";
 import { LOCK_LINE_WORDS } from "./layout.ts";
-import {
-  MAIL_INVALIDATION,
-  MAIL_KINDS,
-  MAIL_MONITOR,
-  MAIL_SERVED,
-  mayBeLost,
-} from "./mail-kinds.ts";
+import { MAIL_KINDS } from "./mail-kinds.ts";
 import { Mailboxes, mailboxBytes } from "./mailbox.ts";
 
 type Post = { threads: Mailboxes[]; rung: number[] };
@@ -38,18 +31,13 @@ function post(threads: number, ringBytes?: number, passed = 0): Post {
     handed.set(box, list);
     for (let kind = 1; kind < MAIL_KINDS; kind++) {
       box.register(kind, {
-        message: (sender, bytes) => void list.push(`${sender}:${kind}:${shown(bytes)}`),
-        ...(mayBeLost(kind) && { lost: (sender) => void list.push(`${sender}:${kind} lost`) }),
+        message: (sender, bytes) =>
+          void list.push(`${sender}:${kind}:${Buffer.from(bytes).toString("latin1")}`),
       });
     }
     return box;
   });
   return { threads: boxes, rung };
-}
-
-/** Of a message that fills the mailbox, its length. */
-function shown(bytes: Uint8Array): string {
-  return bytes.length > 2 ** 20 ? `${bytes.length} bytes` : Buffer.from(bytes).toString("latin1");
 }
 
 function taken(box: Mailboxes): string[] {
@@ -66,10 +54,10 @@ test("messages come in order, and only the first of those unread rings", () => {
   const { threads, rung } = post(3);
   const [a, b, c] = threads as [Mailboxes, Mailboxes, Mailboxes];
   send(b, 0, "one");
-  send(c, 0, "", 7);
+  send(c, 0, "", 4);
   send(b, 0, "two");
   assert.deepEqual(rung, [0]);
-  assert.deepEqual(taken(a), ["1:1:one", "2:7:", "1:1:two"]);
+  assert.deepEqual(taken(a), ["1:1:one", "2:4:", "1:1:two"]);
   assert.deepEqual(taken(a), []);
   send(b, 0, "three");
   assert.deepEqual(rung, [0, 0]);
@@ -140,103 +128,6 @@ describe("what does not fit the ring", () => {
       b.flush();
     }
     assert.deepEqual(got, ["2:1:short 0", "2:1:short 1", "2:1:short 2", `1:1:${long}`]);
-  });
-
-  test("is lost beyond a bound, which the receiver is told in its place", () => {
-    const { threads } = post(2, 256);
-    const [a, b] = threads as [Mailboxes, Mailboxes];
-    send(b, 0, "x".repeat(1000));
-    const big = new Uint8Array(MAILBOX_WAITING_MAX / 4);
-    for (let i = 0; i < 4; i++) b.post(0, 1, big, big.length);
-    const got: string[] = [];
-    for (let n = 0; n < 20; n++) {
-      got.push(...taken(a));
-      b.flush();
-    }
-    assert.deepEqual(got, ["1:1 lost"]);
-    send(b, 0, "after");
-    assert.deepEqual(taken(a), ["1:1:after"]);
-  });
-
-  test("is lost once, and what comes after that is not", () => {
-    const { threads } = post(2, 256);
-    const [a, b] = threads as [Mailboxes, Mailboxes];
-    send(b, 0, "x".repeat(300));
-    const big = new Uint8Array(MAILBOX_WAITING_MAX + 1);
-    b.post(0, 1, big, big.length);
-    send(b, 0, "next");
-    const got: string[] = [];
-    for (let n = 0; n < 20; n++) {
-      got.push(...taken(a));
-      b.flush();
-    }
-    assert.deepEqual(got, ["1:1 lost", "1:1:next"]);
-  });
-
-  test("waits up to the bound, however much has waited before", () => {
-    const { threads } = post(2, 1 << 16);
-    const [a, b] = threads as [Mailboxes, Mailboxes];
-    const big = new Uint8Array(Math.floor(MAILBOX_WAITING_MAX * 0.4));
-    const lengths: string[] = [];
-    const goOnUntil = (count: number): void => {
-      while (lengths.length < count) {
-        lengths.push(...taken(a));
-        b.flush();
-      }
-    };
-    b.post(0, 1, big, big.length);
-    b.post(0, 1, big, big.length);
-    goOnUntil(1);
-    assert.ok(b.isWaiting);
-    b.post(0, 1, big, big.length);
-    goOnUntil(3);
-    assert.deepEqual(lengths, new Array(3).fill(`1:1:${big.length} bytes`));
-  });
-
-  test("is there before what the sender tells to be lost", () => {
-    const { threads } = post(2, 64);
-    const [a, b] = threads as [Mailboxes, Mailboxes];
-    for (const word of ["one", "two", "three", "four", "five", "six"]) send(b, 0, word);
-    b.postLoss(0, MAIL_MONITOR);
-    const got: string[] = [];
-    for (let n = 0; n < 20; n++) {
-      got.push(...taken(a));
-      b.flush();
-    }
-    const words = ["one", "two", "three", "four", "five", "six"].map((word) => `1:1:${word}`);
-    assert.deepEqual(got, [...words, "1:1 lost"]);
-  });
-
-  test("is lost for its kind alone, and never if nobody could do without it", () => {
-    const { threads } = post(2, 64);
-    const [a, b] = threads as [Mailboxes, Mailboxes];
-    const big = new Uint8Array(MAILBOX_WAITING_MAX / 2 + 1);
-    send(b, 0, "a reply of which a part has come already, when others are lost", MAIL_SERVED);
-    send(b, 0, "key", MAIL_INVALIDATION);
-    for (let i = 0; i < 2; i++) b.post(0, MAIL_MONITOR, big, big.length);
-    send(b, 0, "another reply", MAIL_SERVED);
-    send(b, 0, "line", MAIL_MONITOR);
-    const got: string[] = [];
-    for (let n = 0; n < 20; n++) {
-      got.push(...taken(a));
-      b.flush();
-    }
-    assert.deepEqual(got, [
-      "1:4:a reply of which a part has come already, when others are lost",
-      "1:3:key",
-      "1:1 lost",
-      "1:4:another reply",
-      "1:1:line",
-    ]);
-  });
-
-  test("may be told to be lost by the sender", () => {
-    const { threads } = post(2);
-    const [a, b] = threads as [Mailboxes, Mailboxes];
-    send(b, 0, "before");
-    b.postLoss(0, MAIL_MONITOR);
-    send(b, 0, "after");
-    assert.deepEqual(taken(a), ["1:1:before", "1:1 lost", "1:1:after"]);
   });
 });
 

@@ -8,18 +8,17 @@
  *   96  bit per thread (modulo 32) that waits for room  128 the ring, a power of two of bytes
  *
  * In the ring a message is one or more pieces: i32 length; i32 sender, from bit 8 on the kind, bit
- * 16 if the message ends here, bit 17 if it says that mail of this kind was lost; then the bytes,
- * padded to 8. Pieces of several senders may come in turns.
+ * 16 if the message ends here; then the bytes, padded to 8. Pieces of several senders may
+ * come in turns.
  *
  * Whoever writes raises `written` and then reads `read`; whoever reads does it the other way about.
  * So either the writer finds that its piece is the first unread one, and rings, or the reader finds
  * the piece.
  */
 import { assert } from "../base/assert.ts";
-import { MAILBOX_WAITING_MAX } from "../limits.ts";
 import { LOCK_LINE_WORDS } from "./layout.ts";
 import { acquire, type LockCounters, release, type Waiting } from "./lock.ts";
-import { MAIL_KINDS, mayBeLost } from "./mail-kinds.ts";
+import { MAIL_KINDS } from "./mail-kinds.ts";
 
 const WRITTEN = LOCK_LINE_WORDS;
 const READ = 2 * LOCK_LINE_WORDS;
@@ -28,50 +27,15 @@ const RING_AT = 4 * LOCK_LINE_WORDS;
 const RING_BYTES = 1 << 17;
 const HEADER_BYTES = 8;
 const LAST: number = 1 << 16;
-const LOSS: number = 1 << 17;
 
 /** What a thread does with the mail of one kind. */
 export type MailReceiver = {
   /** The bytes are the receiver's to keep. */
   message(sender: number, bytes: Uint8Array): void;
-  /** Some of what this sender has sent before did not come. For the kinds that may be lost. */
-  lost?(sender: number): void;
 };
 
-const NO_BYTES = new Uint8Array(0);
-
-type Outgoing = { kind: number; bytes: Uint8Array; sent: number; isLoss: boolean };
-
 /** What waits in this thread for one receiver. */
-class Queue {
-  list: Outgoing[] = [];
-  /** Bytes of each kind. */
-  private readonly bytes: Float64Array = new Float64Array(MAIL_KINDS);
-
-  add(kind: number, bytes: Uint8Array): void {
-    this.list.push({ kind, bytes, sent: 0, isLoss: false });
-    this.bytes[kind]! += bytes.length;
-    if (mayBeLost(kind) && this.bytes[kind]! > MAILBOX_WAITING_MAX) this.drop(kind);
-  }
-
-  addLoss(kind: number): void {
-    this.list.push({ kind, bytes: NO_BYTES, sent: 0, isLoss: true });
-  }
-
-  /** Puts one notice of loss in the place of all that waits of a kind. */
-  private drop(kind: number): void {
-    const place = this.list.findIndex((message) => message.kind === kind);
-    const rest = this.list.filter((message) => message.kind !== kind);
-    rest.splice(place, 0, { kind, bytes: NO_BYTES, sent: 0, isLoss: true });
-    this.list = rest;
-    this.bytes[kind] = 0;
-  }
-
-  removeFirst(): void {
-    const { kind, bytes } = this.list.shift()!;
-    this.bytes[kind]! -= bytes.length;
-  }
-}
+type Queue = { kind: number; bytes: Uint8Array; sent: number }[];
 
 export function mailboxBytes(threads: number, ringBytes: number = RING_BYTES): number {
   return threads * (RING_AT * 4 + ringBytes);
@@ -110,7 +74,6 @@ export class Mailboxes {
   /** From now on mail of a kind goes there. */
   register(kind: number, receiver: MailReceiver): void {
     assert(this.receivers[kind] === undefined, "a kind of mail has two receivers");
-    assert(mayBeLost(kind) === (receiver.lost !== undefined), "who is told of a loss?");
     this.receivers[kind] = receiver;
   }
 
@@ -118,24 +81,15 @@ export class Mailboxes {
   post(to: number, kind: number, bytes: Uint8Array, length: number): void {
     const queue = this.queues.get(to);
     if (queue !== undefined) {
-      queue.add(kind, bytes.slice(0, length));
+      queue.push({ kind, bytes: bytes.slice(0, length), sent: 0 });
       this.flushTo(to, queue);
       return;
     }
     const sent = this.write(to, kind << 8, bytes, 0, length);
     if (sent < 0) return;
-    const fresh = new Queue();
+    const fresh = [{ kind, bytes: bytes.slice(sent, length), sent: 0 }];
     this.queues.set(to, fresh);
-    fresh.add(kind, bytes.slice(sent, length));
     this.flushTo(to, fresh);
-  }
-
-  /** Tells the receiver that mail of a kind could not be sent. */
-  postLoss(to: number, kind: number): void {
-    const queue = this.queues.get(to) ?? new Queue();
-    this.queues.set(to, queue);
-    queue.addLoss(kind);
-    this.flushTo(to, queue);
   }
 
   /** Some of what was posted is still here. */
@@ -161,16 +115,15 @@ export class Mailboxes {
 
   private sendAll(to: number, queue: Queue): boolean {
     for (;;) {
-      const message = queue.list[0];
+      const message = queue[0];
       if (message === undefined) return true;
-      const { bytes, isLoss, kind } = message;
-      const about = (kind << 8) | (isLoss ? LOSS : 0);
-      const sent = this.write(to, about, bytes, message.sent, bytes.length);
+      const { bytes, kind } = message;
+      const sent = this.write(to, kind << 8, bytes, message.sent, bytes.length);
       if (sent >= 0) {
         message.sent = sent;
         return false;
       }
-      queue.removeFirst();
+      queue.shift();
     }
   }
 
@@ -261,11 +214,7 @@ export class Mailboxes {
     const receiver = this.receivers[(about >> 8) & 0xff];
     assert(receiver !== undefined, "mail of a kind that nobody receives");
     const earlier = this.partial.get(sender);
-    if ((about & LOSS) !== 0) {
-      // It may have come in part.
-      this.partial.delete(sender);
-      receiver.lost?.(sender);
-    } else if ((about & LAST) === 0) {
+    if ((about & LAST) === 0) {
       if (earlier === undefined) this.partial.set(sender, [bytes]);
       else earlier.push(bytes);
     } else if (earlier === undefined) {

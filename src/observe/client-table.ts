@@ -14,6 +14,7 @@
  *   852 i32 the last ticket given in this row
  *   856 text: name of the user
  *   992 7 i32: see `ClientCounts`   1024 3 f64: see `ClientTotals`
+ *   1048 i32 index in TRACKING      1052 u32 id and i32 row of its redirect target; id 0 none
  *
  * A reader may see a row in the middle of a change; it checks the id before and after.
  */
@@ -65,6 +66,9 @@ const COUNTS_AT = 992;
 const COUNTS = 7;
 const TOTALS_AT = 1024;
 const TOTALS = 3;
+const TRACKING_AT = 1048;
+/** What a client tracks: nothing, the keys it reads, those except for its own changes, prefixes. */
+const TRACKING = [null, "keys", "noloop", "prefixes"] as const;
 /** What counts more than this is shown as this. */
 const COUNT_MAX = 0x7fffffff;
 /** Longest text that fits each place. */
@@ -108,6 +112,12 @@ export type ClientCounts = [
   queuedBytes: number,
   redirect: number,
 ];
+
+type RowTracking = {
+  readonly mode: string;
+  readonly isSilentOnOwn: boolean;
+  readonly redirect: { readonly id: number; readonly row: number } | null;
+};
 
 export type ClientTotals = [bytesIn: number, bytesOut: number, commands: number];
 
@@ -286,6 +296,41 @@ export class ClientTable {
   counts(row: number): ClientCounts {
     const at = this.word(row) + (COUNTS_AT >> 2);
     return this.i32.subarray(at, at + COUNTS) as unknown as ClientCounts;
+  }
+
+  setTracking(row: number, options: RowTracking | null): void {
+    const at = this.word(row) + (TRACKING_AT >> 2);
+    const ofKeys = options?.isSilentOnOwn ? "noloop" : "keys";
+    const tracking = options?.mode === "broadcast" ? "prefixes" : ofKeys;
+    this.i32[at] = options === null ? 0 : TRACKING.indexOf(tracking);
+    this.i32[at + 1] = options?.redirect?.id ?? 0;
+    this.i32[at + 2] = options?.redirect?.row ?? 0;
+  }
+
+  /** Null if the client does not track, or has left. */
+  trackingOf(row: number, id: number): (typeof TRACKING)[number] {
+    const at = this.word(row);
+    return this.f64[(at >> 1) + 1] === id ? TRACKING[this.i32[at + (TRACKING_AT >> 2)]!]! : null;
+  }
+
+  /** The client that gets the invalidations of this one; its thread is -1 if it has left. */
+  redirectOf(row: number): { id: number; thread: number } | null {
+    const at = this.word(row) + (TRACKING_AT >> 2);
+    const id = this.i32[at + 1]! >>> 0;
+    const target = this.i32[at + 2]!;
+    return id === 0 ? null : { id, thread: this.isOpen(target, id) ? this.threadOf(target) : -1 };
+  }
+
+  eachTracking(visit: (id: number, row: number) => void): void {
+    for (let row = 0; row < this.rows; row++) {
+      const at = this.word(row);
+      if (this.i32[at + (TRACKING_AT >> 2)] !== 0) visit(this.f64[(at >> 1) + 1]!, row);
+    }
+  }
+
+  /** -1 for a free row. */
+  threadOf(row: number): number {
+    return this.i32[this.word(row)]! - 1;
   }
 
   /** A view of the row's totals. */

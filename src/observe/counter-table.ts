@@ -238,7 +238,7 @@ const TABLE = {
   },
   tracking_keys: {
     gauge: "tracking_keys",
-    help: "Keys that tracking clients have read, counted by each thread.",
+    help: "Keys that tracking clients have read.",
     kind: "sessions",
   },
   tracking_items: {

@@ -2,8 +2,9 @@
  * Publish and subscribe over all threads. A table in the side shard says how many clients of each
  * thread subscribe to a channel or pattern; who they are is known to their thread alone.
  *
- * PUBLISH finds the threads and puts the message into the mailbox of each, its own included, while
- * it holds the side shard's lock. So all subscribers see all messages in one order.
+ * PUBLISH counts the receivers and commits an event for each of their threads under one hold of the
+ * side shard's lock. A thread takes its events under that lock before it changes a subscription. So
+ * exactly the counted clients get the message.
  */
 import type { Args } from "../base/args.ts";
 import type { ByteRange, ViewedRange } from "../base/byte-range.ts";
@@ -20,6 +21,7 @@ import {
 } from "../commands/pubsub/host.ts";
 import { rangeOf, type SideTables } from "../keyspace/side-table.ts";
 import { H_LISTENERS } from "../memory/layout.ts";
+import { type ClientEvents, EVENT_MESSAGE } from "./client-events.ts";
 import { messageOf, packMessage, pushOf, unpackMessage } from "./messages.ts";
 
 export type ChannelParts = {
@@ -27,8 +29,7 @@ export type ChannelParts = {
   readonly threads: number;
   readonly control: Int32Array;
   readonly tables: SideTables;
-  /** Sends a message to a thread, which may be this one. */
-  post(thread: number, bytes: Uint8Array): void;
+  readonly events: ClientEvents;
 };
 
 export class Channels implements ChannelsHost {
@@ -47,13 +48,13 @@ export class Channels implements ChannelsHost {
   }
 
   subscribe(client: Subscriber, kind: ChannelKind, name: string): boolean {
-    const { control, tables, thread } = this.parts;
-    const isFirst = client.subscriptions.isEmpty;
+    const { control, events, tables, thread } = this.parts;
     tables.lock();
+    events.take();
     const isAdded = tables.add(kind, named(name), thread);
+    if (isAdded && client.subscriptions.isEmpty) Atomics.add(control, H_LISTENERS, 1);
     tables.unlock();
     if (!isAdded) return false;
-    if (isFirst) Atomics.add(control, H_LISTENERS, 1);
     const map = this.clients[kind]!;
     const there = map.get(name);
     if (there === undefined) map.set(name, new Set([client]));
@@ -63,11 +64,13 @@ export class Channels implements ChannelsHost {
   }
 
   unsubscribe(client: Subscriber, kind: ChannelKind, name: string): void {
-    if (!client.subscriptions.names[kind].delete(name)) return;
-    const { control, tables, thread } = this.parts;
+    if (!client.subscriptions.names[kind].has(name)) return;
+    const { control, events, tables, thread } = this.parts;
     tables.lock();
+    events.take();
     tables.subtract(kind, named(name), thread);
     tables.unlock();
+    client.subscriptions.names[kind].delete(name);
     const map = this.clients[kind]!;
     const there = map.get(name)!;
     there.delete(client);
@@ -86,26 +89,28 @@ export class Channels implements ChannelsHost {
     return Atomics.load(this.parts.control, H_LISTENERS) !== 0;
   }
 
-  publish(kind: ChannelKind, args: Args, channel: number, message: number): number {
-    if (!this.hasListeners) return 0;
-    return this.post(kind, args.range(channel), args.range(message), -1);
+  publish(kind: ChannelKind, args: Args, isNested: boolean): number {
+    if (!isNested && !this.hasListeners) return 0;
+    const { events, tables } = this.parts;
+    tables.lock();
+    const receivers = this.post(kind, args.range(1), args.range(2), -1);
+    if (isNested) events.beginPublishing();
+    else events.commit();
+    tables.unlock();
+    return receivers;
   }
 
-  /**
-   * Sends a message to all who want it. Returns how many clients those are. A key event has the
-   * `slot` of its key.
-   */
-  send(kind: ChannelKind, channel: Uint8Array, message: Uint8Array, slot = -1): number {
-    return this.post(
-      kind,
-      rangeOf(channel),
-      { source: message, start: 0, end: message.length },
-      slot,
-    );
+  /** Sends a message to all who want it. A key event has the `slot` of its key. */
+  send(kind: ChannelKind, channel: Uint8Array, message: Uint8Array, slot = -1): void {
+    const { tables } = this.parts;
+    tables.lock();
+    this.post(kind, rangeOf(channel), { source: message, start: 0, end: message.length }, slot);
+    tables.unlock();
   }
 
+  /** Adds an event for each thread with receivers, and counts those. The side shard is locked. */
   private post(kind: ChannelKind, channel: ViewedRange, message: ByteRange, slot: number): number {
-    const { post, tables, threads } = this.parts;
+    const { events, tables, threads } = this.parts;
     const { receivers } = this;
     receivers.fill(0);
     let total = 0;
@@ -116,7 +121,6 @@ export class Channels implements ChannelsHost {
         total += clients;
       }
     };
-    tables.lock();
     const p = tables.find(kind, channel);
     if (p !== 0) count(p);
     if (kind === CHANNEL) {
@@ -128,9 +132,8 @@ export class Channels implements ChannelsHost {
     if (total > 0) {
       const bytes = packMessage(kind, channel, message, slot);
       for (let thread = 0; thread < threads; thread++)
-        if (receivers[thread] !== 0) post(thread, bytes);
+        if (receivers[thread] !== 0) events.add(thread, EVENT_MESSAGE, 0, bytes);
     }
-    tables.unlock();
     return total;
   }
 
@@ -189,10 +192,10 @@ export class Channels implements ChannelsHost {
     return names;
   }
 
-  patterns(): number {
+  count(kind: ChannelKind): number {
     const { tables } = this.parts;
     tables.lock();
-    const count = tables.count(PATTERN);
+    const count = tables.count(kind);
     tables.unlock();
     return count;
   }

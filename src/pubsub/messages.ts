@@ -6,7 +6,7 @@
  */
 
 import type { ByteRange } from "../base/byte-range.ts";
-import { latin1Bytes, writeLatin1 } from "../base/bytes.ts";
+import { latin1, latin1Bytes, writeLatin1 } from "../base/bytes.ts";
 import { type ChannelKind, SHARD_CHANNEL } from "../commands/pubsub/host.ts";
 
 const HEADER_BYTES = 3;
@@ -94,13 +94,18 @@ export function pushOf(
 
 const CHANNEL_OF_CACHES = "__redis__:invalidate";
 
-/** Says that keys have changed, null for all: a push, or a message of a channel of its own. */
-export function invalidationOf(keys: readonly string[] | null, proto: 2 | 3): Uint8Array {
-  const head =
-    proto === 3
-      ? ">2\r\n$10\r\ninvalidate\r\n"
-      : `*3\r\n$7\r\nmessage\r\n$${CHANNEL_OF_CACHES.length}\r\n${CHANNEL_OF_CACHES}\r\n`;
-  if (keys === null) return latin1Bytes(head + (proto === 3 ? "_\r\n" : "$-1\r\n"));
+const PUSH_HEAD = ">2\r\n$10\r\ninvalidate\r\n";
+const MESSAGE_HEAD = `*3\r\n$7\r\nmessage\r\n$${CHANNEL_OF_CACHES.length}\r\n${CHANNEL_OF_CACHES}\r\n`;
+
+/** The push that says that keys have changed, null for all. */
+export function invalidationOf(keys: readonly string[] | null): Uint8Array {
+  if (keys === null) return latin1Bytes(`${PUSH_HEAD}_\r\n`);
   const bulks = keys.map((key) => `$${key.length}\r\n${key}\r\n`);
-  return latin1Bytes(`${head}*${keys.length}\r\n${bulks.join("")}`);
+  return latin1Bytes(`${PUSH_HEAD}*${keys.length}\r\n${bulks.join("")}`);
+}
+
+/** The same in RESP2: a message of a channel of its own. */
+export function invalidationMessageOf(push: Uint8Array): Uint8Array {
+  const keys = latin1(push, PUSH_HEAD.length, push.length);
+  return latin1Bytes(MESSAGE_HEAD + (keys === "_\r\n" ? "$-1\r\n" : keys));
 }

@@ -1,93 +1,116 @@
 /**
- * Client-side caches: a client that tracks is told when a key that it has read changes. Only its
- * own thread knows what it has read. S_TRACKED of a shard names the threads that have such clients,
- * and a thread that changes keys mails their names to those, once a turn and before its replies.
+ * Client-side caches: a client that tracks is told when a key that it has read changes.
  *
- * A read is remembered before it runs, and mail is taken between turns. So the message about a
- * change that came in between goes out after the reply, and no client keeps an old value.
+ * A read is remembered under the lock of its key, and the writer sends the invalidation under the
+ * same lock. The client's row says where the invalidation goes, also if it is redirected.
+ *
+ * Clients that track prefixes are known to their own thread alone. As in Redis, they hear of
+ * changes in batches: a writer sends the keys to their threads once a turn, before its replies.
  */
 import type { Args } from "../base/args.ts";
+import type { ViewedRange } from "../base/byte-range.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";
-import type { TrackingClient, TrackingHost, TrackingOptions } from "../commands/connection/host.ts";
+import type { TrackingClient, TrackingHost } from "../commands/connection/host.ts";
 import type { KeyList } from "../commands/key-specs.ts";
-import type { ChangeTracker } from "../keyspace/context.ts";
-import { S_TRACKED, shardRow } from "../memory/layout.ts";
+import type { ChangeTracker, StoreContext } from "../keyspace/context.ts";
+import { H_BROADCAST_THREADS, S_TRACKED, shardRow } from "../memory/layout.ts";
+import type { ClientTable } from "../observe/client-table.ts";
 import { type Stats, statIndex } from "../observe/counters.ts";
+import {
+  type ClientEvents,
+  EVENT_CHANGES,
+  EVENT_INVALIDATION,
+  EVENT_REDIRECTED,
+} from "./client-events.ts";
+import { KeyReaders } from "./key-readers.ts";
 import { invalidationOf, pushOf } from "./messages.ts";
+import { type Change, TrackedPrefixes } from "./tracked-prefixes.ts";
 
-const KEYS = statIndex("tracking_keys");
-const ITEMS = statIndex("tracking_items");
 const PREFIXES = statIndex("tracking_prefixes");
-/** Changes in one piece of mail. */
+/** Changes in one event. */
 const BATCH_MAX = 1024;
-const MAILED_KEY_BYTES_MAX = 16 * 1024 * 1024;
-
-/** A key, null for all, and the id of the client that changed it if that one tracks. */
-type Change = readonly [key: string | null, writer: number];
+const BATCH_KEY_BYTES_MAX = 16 * 1024 * 1024;
+/** Keys that are evicted under one lock. */
+const SLICE_KEYS = 64;
+const EVICTION_MS = 2;
 
 export type TrackingParts = {
   readonly thread: number;
   readonly threads: number;
-  readonly shards: number;
-  readonly control: Int32Array;
+  readonly store: StoreContext;
+  readonly clients: ClientTable;
+  readonly events: ClientEvents;
+  /** The side shard's lock, which guards where invalidations go. */
+  readonly side: { lock(): void; unlock(): void };
   /** The thread's own row. */
   readonly stats: Stats;
-  /** Most keys that are remembered. */
+  /** Most keys that are remembered; 0 for any number. */
   keysMax(): number;
+  /** Runs something under a shard's lock, unless that is taken. */
+  tryShard(shard: number, run: () => void): void;
   soon(run: () => void): void;
-  /** Sends mail to another thread. */
-  post(thread: number, bytes: Uint8Array): void;
-  /** Sends a client of any thread what its protocol takes; false if it is gone. */
-  push(
-    client: NonNullable<TrackingOptions["redirect"]>,
-    resp3: Uint8Array,
-    resp2: Uint8Array,
-  ): boolean;
 };
 
 export class Tracking implements TrackingHost, ChangeTracker {
   writer = 0;
   private readonly parts: TrackingParts;
-  /** The keys that each client has read. */
-  private readonly clients: Map<TrackingClient, Set<string>> = new Map();
-  private readonly broadcastClients: Set<TrackingClient> = new Set();
-  /** The clients that have read a key since it last changed, oldest key first. */
-  private readonly readers: Map<string, Set<TrackingClient>> = new Map();
+  private readonly clients: Set<TrackingClient> = new Set();
+  private readonly readers: KeyReaders;
+  private readonly prefixes: TrackedPrefixes = new TrackedPrefixes();
   private readonly changes: Change[] = [];
-  /** Mask of the threads that `changes` go to. */
-  private receivers = 0;
+  /** The client whose change is being announced, or 0. */
+  private changer = 0;
+  /** The last invalidation of all keys. */
+  private flushed: Uint8Array | null = null;
+  private evictionShard = 0;
 
   constructor(parts: TrackingParts) {
     this.parts = parts;
+    this.readers = new KeyReaders(parts.store, {
+      isTracking: (id, row) => parts.clients.trackingOf(row, id) !== null,
+      invalidate: (key, p) => this.tellReaders(key, p),
+    });
   }
 
   begin(client: TrackingClient): void {
-    const { control, shards, thread } = this.parts;
+    // Earlier changes are not for it.
     this.flush();
-    if (!this.clients.has(client)) this.clients.set(client, new Set());
-    if (client.tracking!.mode === "broadcast") this.broadcastClients.add(client);
-    this.countPrefixes();
-    for (let shard = 0; shard < shards; shard++) {
-      Atomics.or(control, shardRow(shard) + S_TRACKED, 1 << (thread & 31));
-    }
+    this.parts.events.take();
+    if (this.clients.size === 0) this.markShards(true);
+    this.clients.add(client);
+    this.publish(client);
   }
 
   end(client: TrackingClient): void {
-    const keys = this.clients.get(client);
-    if (keys === undefined) return;
-    for (const key of keys) this.forget(key, client);
-    this.clients.delete(client);
-    if (this.broadcastClients.delete(client)) this.countPrefixes();
-    const { control, shards, thread, threads } = this.parts;
-    // Beyond 32 threads, several share a bit.
-    if (this.clients.size > 0 || threads > 32) return;
-    for (let shard = 0; shard < shards; shard++) {
-      Atomics.and(control, shardRow(shard) + S_TRACKED, ~(1 << thread));
-    }
+    if (!this.clients.delete(client)) return;
+    this.publish(client);
+    if (this.clients.size > 0) return;
+    this.markShards(false);
+    this.parts.soon(() => this.evictExcess());
   }
 
-  private countPrefixes(): void {
-    this.parts.stats.set(PREFIXES, new Set([...this.broadcastClients].flatMap(prefixesOf)).size);
+  private publish(client: TrackingClient): void {
+    const { clients, side, stats } = this.parts;
+    const options = this.clients.has(client) ? client.tracking : null;
+    side.lock();
+    clients.setTracking(client.row, options);
+    side.unlock();
+    this.prefixes.set(client, options?.prefixes ?? []);
+    stats.set(PREFIXES, this.prefixes.count);
+    this.mark(H_BROADCAST_THREADS, this.prefixes.count > 0);
+  }
+
+  private markShards(isOn: boolean): void {
+    const { shards } = this.parts.store;
+    for (let shard = 0; shard < shards; shard++) this.mark(shardRow(shard) + S_TRACKED, isOn);
+  }
+
+  /** Sets or clears this thread's bit. Beyond 32 threads, several share a bit and it stays set. */
+  private mark(word: number, isOn: boolean): void {
+    const { store, thread, threads } = this.parts;
+    if (isOn) Atomics.or(store.control, word, 1 << (thread & 31));
+    else if (thread + 32 >= threads && thread < 32)
+      Atomics.and(store.control, word, ~(1 << thread));
   }
 
   remember(client: TrackingClient, args: Args, keys: KeyList): void {
@@ -96,133 +119,133 @@ export class Tracking implements TrackingHost, ChangeTracker {
       mode === "all" ||
       (mode === "optin" && client.caching === true) ||
       (mode === "optout" && client.caching !== false);
-    const own = this.clients.get(client);
-    if (!isMeant || own === undefined) return;
+    if (!isMeant) return;
+    const { readers } = this;
+    const { keysMax, store } = this.parts;
     for (let k = 0; k < keys.count; k++) {
-      const key = args.text(keys.at[k]!);
-      if (own.has(key)) continue;
-      own.add(key);
-      this.readers.set(key, (this.readers.get(key) ?? new Set()).add(client));
-      this.parts.stats.add(ITEMS, 1);
-    }
-    this.parts.stats.set(KEYS, this.readers.size);
-  }
-
-  trim(): void {
-    const most = this.readers.size === 0 ? 0 : this.parts.keysMax();
-    if (most === 0) return;
-    for (const key of this.readers.keys()) {
-      if (this.readers.size <= most) return;
-      this.tellReaders([key, 0]);
+      const at = keys.at[k]!;
+      const shard = store.shardOf(args.slot[at]!);
+      const before = readers.count;
+      if (!readers.add(shard, args.range(at), client.id, client.row))
+        this.tell(client.id, client.row, invalidationOf([args.text(at)]));
+      else if (readers.count > before && before >= (keysMax() || Number.POSITIVE_INFINITY))
+        readers.evict(shard);
     }
   }
 
-  private forget(key: string, client: TrackingClient): void {
-    const readers = this.readers.get(key)!;
-    readers.delete(client);
-    if (readers.size === 0) this.readers.delete(key);
-    this.clients.get(client)!.delete(key);
-    this.parts.stats.add(ITEMS, -1);
-    this.parts.stats.set(KEYS, this.readers.size);
+  evictExcess(): void {
+    const { store, tryShard } = this.parts;
+    const began = store.clock.monotonicMs();
+    let idle = 0;
+    while (idle < store.shards && this.hasExcess) {
+      const shard = (this.evictionShard = (this.evictionShard + 1) % store.shards);
+      idle++;
+      if (!this.readers.hasKeys(shard)) continue;
+      tryShard(shard, () => {
+        for (let n = 0; n < SLICE_KEYS && this.hasExcess && this.readers.evict(shard); n++)
+          idle = 0;
+      });
+      if (store.clock.monotonicMs() - began > EVICTION_MS) return;
+    }
   }
 
-  changed(
-    threads: number,
-    source: Uint8Array,
-    start: number,
-    end: number,
-    isByCommand: boolean,
-  ): void {
-    this.note(threads, [latin1(source, start, end), isByCommand ? this.writer : 0]);
+  /** There are more keys than allowed, or keys without any client that tracks. */
+  private get hasExcess(): boolean {
+    const { count } = this.readers;
+    if (count === 0) return false;
+    if (this.parts.store.control[shardRow(0) + S_TRACKED] === 0) return true;
+    return count > (this.parts.keysMax() || Number.POSITIVE_INFINITY);
   }
 
-  changedAll(threads: number): void {
-    // FLUSHALL comes here for each database.
-    if (this.changes.at(-1)?.[0] === null && this.readers.size === 0) return;
-    this.note(threads, [null, 0]);
+  forgetViews(): void {
+    this.readers.forgetViews();
   }
 
-  private note(threads: number, change: Change): void {
-    this.tellReaders(change);
-    this.receivers |= threads;
-    const count = this.changes.push(change);
+  changed(shard: number, key: ViewedRange, isByCommand: boolean): void {
+    const writer = isByCommand ? this.writer : 0;
+    this.changer = writer;
+    this.readers.invalidate(shard, key);
+    this.changer = 0;
+    if (this.parts.store.control[H_BROADCAST_THREADS] === 0) return;
+    const count = this.changes.push([latin1(key.source, key.start, key.end), writer]);
     if (count === 1) this.parts.soon(() => this.flush());
     else if (count === BATCH_MAX) this.flush();
   }
 
+  changedAll(firstShard: number, lastShard: number): void {
+    for (let shard = firstShard; shard <= lastShard; shard++) this.readers.clear(shard);
+    // FLUSHALL comes here for each database.
+    if (this.parts.events.pending.at(-1)?.bytes !== this.flushed) this.invalidateAll();
+  }
+
+  /** Tells the clients of all threads that whatever they hold may be old. */
+  invalidateAll(): void {
+    const { clients, side } = this.parts;
+    const bytes = invalidationOf(null);
+    this.flushed = bytes;
+    side.lock();
+    clients.eachTracking((id, row) => this.tell(id, row, bytes));
+    side.unlock();
+  }
+
+  private tellReaders({ source, start, end }: ViewedRange, p: number): void {
+    const { side } = this.parts;
+    const bytes = invalidationOf([latin1(source, start, end)]);
+    side.lock();
+    this.readers.eachReader(p, (id, row) => {
+      const tracking = this.parts.clients.trackingOf(row, id);
+      const isSilent = tracking === "prefixes" || (tracking === "noloop" && id === this.changer);
+      if (!isSilent) this.tell(id, row, bytes);
+    });
+    side.unlock();
+  }
+
+  /** Sends an invalidation where the client wants it, if it still tracks. */
+  private tell(id: number, row: number, bytes: Uint8Array): void {
+    const { clients, events } = this.parts;
+    const thread = clients.threadOf(row);
+    if (thread < 0 || clients.trackingOf(row, id) === null) return;
+    const redirect = clients.redirectOf(row);
+    if (redirect === null) events.add(thread, EVENT_INVALIDATION, id, bytes);
+    else if (redirect.thread >= 0)
+      events.add(redirect.thread, EVENT_REDIRECTED, redirect.id, bytes);
+    else
+      events.add(thread, EVENT_INVALIDATION, id, pushOf(["tracking-redir-broken", redirect.id], 3));
+  }
+
   flush(): void {
     if (this.changes.length === 0) return;
-    const { post, thread, threads } = this.parts;
+    const { events, store, threads } = this.parts;
     const changes = this.changes.splice(0);
-    let mail: Uint8Array | undefined;
-    for (let other = 0; other < threads; other++) {
-      if (other === thread || (this.receivers & (1 << (other & 31))) === 0) continue;
-      mail ??= mailOf(changes);
-      post(other, mail);
-    }
-    this.receivers = 0;
-    this.broadcast(changes);
-  }
-
-  receive(mail: Uint8Array): void {
-    const changes = JSON.parse(latin1(mail, 0, mail.length)) as Change[];
-    for (const change of changes) this.tellReaders(change);
-    this.broadcast(changes);
-  }
-
-  /** Whatever clients hold may be old. */
-  lost(): void {
-    for (const [client, keys] of this.clients) {
-      for (const key of keys) this.forget(key, client);
-      this.tell(client, null);
-    }
-  }
-
-  private tellReaders([key, writer]: Change): void {
-    if (key === null) {
-      this.lost();
-      return;
-    }
-    for (const client of this.readers.get(key) ?? []) {
-      this.forget(key, client);
-      if (wantsToHear(client, writer)) this.tell(client, [key]);
+    const mask = store.control[H_BROADCAST_THREADS]!;
+    if (changes.reduce((sum, [key]) => sum + key.length, 0) > BATCH_KEY_BYTES_MAX) {
+      this.invalidateAll();
+    } else {
+      const bytes = latin1Bytes(JSON.stringify(changes));
+      for (let thread = 0; thread < threads; thread++)
+        if ((mask & (1 << (thread & 31))) !== 0) events.add(thread, EVENT_CHANGES, 0, bytes);
     }
   }
 
   /** Redis: one message for each prefix, with its keys in order. */
-  private broadcast(changes: readonly Change[]): void {
-    for (const client of this.broadcastClients) {
-      for (const prefix of prefixesOf(client)) {
-        const keys = new Set<string>();
-        for (const [key, writer] of changes) {
-          if (key?.startsWith(prefix) && wantsToHear(client, writer)) keys.add(key);
-        }
-        if (keys.size > 0) this.tell(client, [...keys].sort());
+  receiveChanges(bytes: Uint8Array): void {
+    const changes = JSON.parse(latin1(bytes, 0, bytes.length)) as Change[];
+    this.prefixes.match(changes, (clients, matching) => {
+      const ofAll = invalidationOfChanges(matching);
+      for (const client of clients) {
+        const { isSilentOnOwn, redirect } = client.tracking!;
+        const push = isSilentOnOwn
+          ? invalidationOfChanges(matching.filter(([, writer]) => writer !== client.id))
+          : ofAll;
+        if (push === null) continue;
+        if (redirect !== null) this.tell(client.id, client.row, push);
+        else if (client.proto === 3) client.queuePush(push);
       }
-    }
-  }
-
-  private tell(client: TrackingClient, keys: readonly string[] | null): void {
-    const { redirect } = client.tracking!;
-    let bytes = invalidationOf(keys, 3);
-    if (redirect !== null) {
-      if (this.parts.push(redirect, bytes, invalidationOf(keys, 2))) return;
-      bytes = pushOf(["tracking-redir-broken", redirect.id], 3);
-    }
-    if (client.proto === 3) client.queuePush(bytes);
+    });
   }
 }
 
-/** Keys that are too long to be sent as JSON invalidate everything instead. */
-function mailOf(changes: readonly Change[]): Uint8Array {
-  const bytes = changes.reduce((sum, [key]) => sum + (key?.length ?? 0), 0);
-  return latin1Bytes(JSON.stringify(bytes > MAILED_KEY_BYTES_MAX ? [[null, 0]] : changes));
-}
-
-function wantsToHear({ id, tracking }: TrackingClient, writer: number): boolean {
-  return id !== writer || !tracking!.isSilentOnOwn;
-}
-
-function prefixesOf({ tracking }: TrackingClient): readonly string[] {
-  return tracking!.prefixes;
+function invalidationOfChanges(changes: readonly Change[]): Uint8Array | null {
+  if (changes.length === 0) return null;
+  return invalidationOf([...new Set(changes.map(([key]) => key))].sort());
 }

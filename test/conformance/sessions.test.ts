@@ -53,6 +53,7 @@ test("CLIENT LIST and INFO show subscriptions, transactions and tracking of othe
   const figures = (): string => names.map((name) => asker.info().get(name)).join("");
   assert.equal(figures(), "11111");
   other.link.destroy();
+  server.host.settle();
   assert.equal(figures(), "00000");
 });
 

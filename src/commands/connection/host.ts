@@ -18,6 +18,7 @@ export type TrackingOptions = {
 
 export type TrackingClient = {
   readonly id: number;
+  readonly row: number;
   readonly proto: number;
   readonly tracking: TrackingOptions | null;
   /** What CLIENT CACHING has said of the next request. */
@@ -28,15 +29,15 @@ export type TrackingClient = {
 export type TrackingHost = {
   /** Id of the client whose command runs, if it tracks keys; else 0. */
   writer: number;
-  /** The client is about to read these keys. */
+  /** The client is about to read these keys, whose shards are locked. */
   remember(client: TrackingClient, args: Args, keys: KeyList): void;
   /** The client's options are set. */
   begin(client: TrackingClient): void;
   end(client: TrackingClient): void;
   /** Passes the changes of this turn on. */
   flush(): void;
-  /** Invalidates the oldest keys beyond `tracking-table-max-keys`. */
-  trim(): void;
+  /** Invalidates some of the keys beyond `tracking-table-max-keys`. */
+  evictExcess(): void;
 };
 
 /** What the commands of this group ask of the connections of all threads. */
@@ -56,16 +57,10 @@ export type ClientsHost = {
   closeKilled(client: ClientPlace): void;
   /** Has the client answered by its thread. That is asked for in the table of clients. */
   endBlock(client: ClientPlace): void;
-  /** Answers a client whose command waits, with a finished reply. */
-  serve(client: ClientPlace, reply: Uint8Array, popped?: Popped): void;
+  /** Sends a blocked client its finished reply, at `position` among the pending events. */
+  serve(client: ClientPlace, reply: Uint8Array, popped?: Popped, position?: number): void;
   /** True if a blocked client of this thread has closed its connection. */
   hasLeft(id: number): boolean;
-  /** Sends a client what answers no request, in the form of its protocol; false if it is gone. */
-  push(
-    client: ClientPlace & { readonly row: number },
-    resp3: Uint8Array,
-    resp2: Uint8Array,
-  ): boolean;
   /** Somebody gave the wrong password, or no user's name. */
   loginFailed(id: number, user: string): void;
   /** Bytes that clients take, of all threads. */

@@ -46,12 +46,15 @@ export type ChannelsHost = {
   unsubscribe(client: Subscriber, kind: ChannelKind, name: string): void;
   /** Ends all subscriptions of a client. */
   leave(client: Subscriber): void;
-  /** Sends argument `message` to the channel in argument `channel`. Returns how many get it. */
-  publish(kind: ChannelKind, args: Args, channel: number, message: number): number;
+  /**
+   * Sends argument 2 to the channel in argument 1. Returns how many get it. A nested call's message
+   * leaves when its transaction or script ends.
+   */
+  publish(kind: ChannelKind, args: Args, isNested: boolean): number;
   /** Clients that subscribe to one. */
   subscribers(kind: ChannelKind, name: string): number;
   /** Those with subscribers, of channels and shard channels. */
   active(kind: ChannelKind): string[];
-  /** How many patterns have subscribers. */
-  patterns(): number;
+  /** How many of a kind have subscribers. */
+  count(kind: ChannelKind): number;
 };

@@ -8,7 +8,7 @@ import { multiple, opt, pattern, str } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
-import { CHANNEL, type ChannelKind, SHARD_CHANNEL } from "./host.ts";
+import { CHANNEL, type ChannelKind, PATTERN, SHARD_CHANNEL } from "./host.ts";
 import { redirectOfChannels } from "./subscribe.ts";
 
 const FLAGS: readonly CommandFlag[] = ["pubsub", "loading", "stale"];
@@ -17,7 +17,7 @@ const FLAGS: readonly CommandFlag[] = ["pubsub", "loading", "stale"];
  * Here, on replicas and on the other nodes of a cluster; returns how many clients of this one get
  * it.
  */
-function publish({ db, server }: Session, args: Args, kind: ChannelKind): number {
+function publish({ db, isNested, server }: Session, args: Args, kind: ChannelKind): number {
   const isSharded = kind === SHARD_CHANNEL;
   if (server.cluster?.hasOthers(isSharded) === true) {
     server.services.cluster.publish(args.take(1), args.take(2), isSharded);
@@ -25,7 +25,7 @@ function publish({ db, server }: Session, args: Args, kind: ChannelKind): number
   if (server.cluster === null && server.replication.hasBacklog) {
     server.store.effects?.published(isSharded ? "SPUBLISH" : "PUBLISH", db, args);
   }
-  return server.services.channels.publish(kind, args, 1, 2);
+  return server.services.channels.publish(kind, args, isNested);
 }
 
 export const PUBLISH: CommandSpec = {
@@ -141,7 +141,7 @@ export const PUBSUB_NUMPAT: CommandSpec = {
   summary: "Counts the distinct patterns that have subscribers.",
   flags: FLAGS,
   locks: "none",
-  run: (session, _args, reply) => reply.integer(session.server.services.channels.patterns()),
+  run: (session, _args, reply) => reply.integer(session.server.services.channels.count(PATTERN)),
 };
 
 export const PUBSUB_HELP: CommandSpec = helpCommand("PUBSUB", { since: "6.2.0" }, [

@@ -148,7 +148,7 @@ export const MEMORY: readonly DirectiveSpec[] = [
     name: "tracking-table-max-keys",
     type: integer(0, INT64_MAX),
     default: "1000000",
-    summary: "Keys remembered for client-side caches.",
+    summary: "Keys remembered for client-side caches. They count towards `maxmemory`.",
   },
   {
     name: "notify-keyspace-events",

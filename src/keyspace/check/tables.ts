@@ -9,6 +9,7 @@ import {
   CHUNK_SHIFT,
   S_INTEREST_ROOT,
   S_KEPT,
+  S_READERS,
   S_REMOVED,
   S_SIDE_TABLES,
   shardRow,
@@ -213,6 +214,8 @@ export function checkHidden(check: HeapCheck, db: Database): void {
     });
   };
   for (let shard = 0; shard < shards; shard++) {
+    const readers = `shard ${shard}: tracked keys`;
+    attempt(check, readers, () => reachAll(heap.control[shardRow(shard) + S_READERS]!, readers));
     const what = `shard ${shard}: rows of interest`;
     attempt(check, what, () => {
       const root = heap.control[shardRow(shard) + S_INTEREST_ROOT]!;

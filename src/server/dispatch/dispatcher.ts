@@ -31,7 +31,7 @@ import { HotKeyCalls } from "./hot-key-calls.ts";
 import { LockedCalls, type LockedParts } from "./locked-calls.ts";
 import { Naming } from "./naming.ts";
 import { lockSetOf } from "./nested-calls.ts";
-import { DONE } from "./outcome.ts";
+import { DONE, PARKED } from "./outcome.ts";
 import { refusalInExec } from "./permissions.ts";
 import { ScriptCalls } from "./script-calls.ts";
 import type { MonitorTap, PauseGate } from "./slow-path.ts";
@@ -57,8 +57,6 @@ export type DispatcherParts = LockedParts & {
 };
 
 export class Dispatcher extends LockedCalls {
-  /** Commands take the longer path: for one of the next two reasons. */
-  isSlowPath = false;
   /** Clients are paused, somebody monitors, or hot keys are tracked. */
   private isWatching = false;
   /** There is something about the session that runs: see `Session.careChanged`. */
@@ -72,6 +70,8 @@ export class Dispatcher extends LockedCalls {
   private readonly naming: Naming;
   private readonly admission: Admission;
   private readonly scripts: ScriptCalls;
+  /** The request under way, until monitors have its line. */
+  private unshown: { readonly command: Command; readonly args: Args } | null = null;
   private sinceClock = 0;
   /** Calls until the next timed one, by command. */
   private readonly samples: Int32Array;
@@ -245,13 +245,13 @@ export class Dispatcher extends LockedCalls {
     const { flagBits } = command;
     this.chooseHiding(command);
     const isShown = monitors.isOn && (flagBits & FLAGS_NOT_SHOWN) === 0;
-    if (isShown) monitors.prepare(command, args);
+    if (isShown) {
+      monitors.prepare(command, args);
+      this.unshown = { command, args };
+    }
     const before = this.commandsRun;
     const { tracking } = context.services;
-    if (session.tracking !== null) {
-      tracking.writer = session.id;
-      this.nested.remember(session, command, args);
-    }
+    if (session.tracking !== null) tracking.writer = session.id;
     const mustTime = isLong || this.hotKeys.active !== null;
     const isGuarded = context.syncGuard.isOn && !session.isApplying && usesData(command);
     const slot =
@@ -264,11 +264,38 @@ export class Dispatcher extends LockedCalls {
     if (isGuarded) context.syncGuard.afterRead(slot);
     if (outcome === DONE && !session.transaction.isOpen && command.name !== "client|caching")
       session.caching = null;
-    const hasRun = this.commandsRun !== before || session.isBlocked;
-    // The commands of a transaction have taken the place of what was prepared for EXEC.
-    if (isShown && command.locks === LOCKS_QUEUED) monitors.prepare(command, args);
-    if (isShown && hasRun) monitors.ran(session);
+    if (this.commandsRun !== before || session.isBlocked) this.afterLockedRun(session);
+    this.unshown = null;
+    this.events.commit();
     return outcome;
+  }
+
+  override beforeLockedRun(session: Session, command: Command, args: Args, reply: Reply): void {
+    session.writeEvents?.(reply);
+    if (session.tracking !== null) this.nested.remember(session, command, args);
+  }
+
+  override afterLockedRun(session: Session): void {
+    const { monitors, unshown } = this;
+    if (unshown === null) return;
+    this.unshown = null;
+    // The commands of a transaction have taken the place of what was prepared for EXEC.
+    if (unshown.command.locks === LOCKS_QUEUED) monitors.prepare(unshown.command, unshown.args);
+    monitors.ran(session);
+  }
+
+  /** Earlier messages precede the reply, and no thread publishes until the change is complete. */
+  private changeSubscriptions(
+    session: Session,
+    command: Command,
+    args: Args,
+    reply: Reply,
+  ): number {
+    if (!this.events.tryLockSubscriptions()) return PARKED;
+    session.writeEvents?.(reply);
+    command.runSession(session, args, reply);
+    this.events.unlockSubscriptions();
+    return DONE;
   }
 
   /** During a pause and on a replica, a read hides expired keys and leaves them in place. */
@@ -350,6 +377,8 @@ export class Dispatcher extends LockedCalls {
   private run(session: Session, command: Command, args: Args, reply: Reply): number {
     const locks = command.locks;
     if (locks === LOCKS_NONE) {
+      if (command.changesSubscriptions)
+        return this.changeSubscriptions(session, command, args, reply);
       command.runSession(session, args, reply);
       return DONE;
     }

@@ -51,6 +51,7 @@ const FLAGS_OF_ALL: number = FLAG_STALE | FLAG_LOADING;
 
 /** What the dispatcher does around each command of a transaction. */
 export type ExecHost = {
+  afterLockedRun(session: Session): void;
   /** Runs one of the queued commands, with statistics, slow log and MONITOR. */
   runNested(session: Session, command: Command, args: Args, reply: Reply): void;
   /** The session waits for a lock: an outcome. */
@@ -145,10 +146,12 @@ export class Exec {
       locks.release();
       return PARKED;
     }
+    session.writeEvents?.(reply);
     const mark = reply.length;
     const redirect = this.redirect(session, transaction);
     if (redirect === null) this.runLocked(session, transaction, reply);
     else reply.error(redirect);
+    host.afterLockedRun(session);
     if (context.store.ready.length > 0) {
       locks.renewTime();
       serving.run(-1);

@@ -33,6 +33,7 @@ import { statIndex } from "../../observe/counters.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import type { ClientEvents } from "../../pubsub/client-events.ts";
 import { redirectOf } from "../../topology/redirect.ts";
 import { ROUTE_MIGRATE } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
@@ -59,6 +60,7 @@ const ELEMENTS_VISITED_MAX = statIndex("work_elements_visited_max");
 
 export type LockedParts = {
   readonly context: ThreadContext;
+  readonly events: ClientEvents;
   readonly locks: DispatchLocks;
   readonly memory: MemoryGate;
   readonly pause: PauseGate;
@@ -66,9 +68,12 @@ export type LockedParts = {
   readonly running: RunningScript;
 };
 
-export class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
+export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
   /** Last command that was run or refused; -1 for an unknown one. */
   lastCommand = -1;
+  /** Commands take the longer path, because of the server's state or of the session that runs. */
+  isSlowPath = false;
+  protected readonly events: ClientEvents;
   protected readonly context: ThreadContext;
   private readonly control: Int32Array;
   protected readonly waiting: Waiting;
@@ -86,7 +91,8 @@ export class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
   /** The request under way was refused before it ran. */
   private wasRefused = false;
 
-  constructor({ context, locks, memory, pause, running, waiting }: LockedParts) {
+  constructor({ context, events, locks, memory, pause, running, waiting }: LockedParts) {
+    this.events = events;
     this.context = context;
     this.locks = locks;
     this.memory = memory;
@@ -97,8 +103,14 @@ export class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     this.copy = context.store.blockCopy;
     this.each = new EachShard(context, locks);
     this.nested = new NestedCalls(context, this.each);
-    this.serving = new Serving(context, locks, pause);
+    this.serving = new Serving(context, locks, pause, events);
   }
+
+  /** On the slow path: the command has its locks, and is about to run. */
+  abstract beforeLockedRun(session: Session, command: Command, args: Args, reply: Reply): void;
+
+  /** On the slow path: the command has run, and still has its locks. */
+  abstract afterLockedRun(session: Session): void;
 
   protected runOneKey(session: Session, command: Command, args: Args, reply: Reply): number {
     const { context, control, locks } = this;
@@ -155,7 +167,8 @@ export class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     if ((control[line + S_INTEREST]! & KEEPING) !== 0 && (command.flagBits & FLAG_WRITE) !== 0) {
       context.store.kept.keep(db.index, args, 1);
     }
-    command.runData(db, args, reply, session);
+    if (this.isSlowPath) this.runObserved(session, command, db, args, reply);
+    else command.runData(db, args, reply, session);
     const { effects, ready } = context.store;
     if (effects !== null) effects.commit(command.id, db.index, slot, args);
     if (ready.length > 0) this.serving.run(shard);
@@ -164,6 +177,18 @@ export class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     this.keyedRun++;
     locks.taken++;
     return this.copy.isDue ? this.runWithCopy(session, command, args, reply) : DONE;
+  }
+
+  private runObserved(
+    session: Session,
+    command: Command,
+    db: Database,
+    args: Args,
+    reply: Reply,
+  ): void {
+    this.beforeLockedRun(session, command, args, reply);
+    command.runData(db, args, reply, session);
+    if (!this.copy.isWanted) this.afterLockedRun(session);
   }
 
   /**
@@ -304,7 +329,8 @@ export class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     if (redirect === null) {
       const began = lockSet === LOCKS_ALL ? this.waiting.now() : 0;
       if (command.hasKeys) this.nested.keepKeys(command, db, args);
-      command.runData(db, args, reply, session);
+      if (this.isSlowPath) this.runObserved(session, command, db, args, reply);
+      else command.runData(db, args, reply, session);
       context.store.effects?.commit(command.id, db.index, this.nested.slotOf(lockSet, args), args);
       if (context.store.ready.length > 0) this.serving.run(-1);
       if (began !== 0) context.stats.max(HOLD_MAX, (this.waiting.now() - began) * 1000);
@@ -374,6 +400,7 @@ export class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     this.locks.taken = 0;
     this.memory.release();
     this.context.services.tracking.flush();
+    this.events.commit();
     return commandsRun;
   }
 

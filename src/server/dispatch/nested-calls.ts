@@ -98,11 +98,11 @@ export class NestedCalls {
     return cluster === null || keys.count === 0 || cluster.isOpen(args.slot[keys.at[0]!]!);
   }
 
-  /** A client that keeps values is about to run this command. */
+  /** A client that keeps values is about to run this command, and holds its locks. */
   remember(session: Session, command: Command, args: Args): void {
     if ((command.flagBits & FLAG_READONLY) === 0 || !command.hasKeys) return;
     // Of a script, the commands that it calls count.
-    if (command.locks === LOCKS_SCRIPT) return;
+    if (command.locks === LOCKS_SCRIPT || lockSetOf(command, args) === LOCKS_NONE) return;
     this.findKeys(command, args);
     this.context.services.tracking.remember(session, args, this.keys);
   }

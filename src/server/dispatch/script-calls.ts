@@ -138,6 +138,7 @@ export class ScriptCalls implements ScriptCaller {
       host.refuseNested(command, reply, moved);
       return DONE;
     }
+    session.writeEvents?.(reply);
     const { effects } = context.store;
     effects?.open();
     this.runLocked(session, command, script, args, reply, verdict !== ADMITTED);

@@ -14,6 +14,7 @@ import { I_FIRST } from "../../keyspace/interest.ts";
 import type { ReadyKey } from "../../keyspace/waiters.ts";
 import { DEMOTED } from "../../protocol/errors.ts";
 import { Reply } from "../../protocol/reply.ts";
+import type { ClientEvents } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
 import { READONLY } from "./gate.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
@@ -32,12 +33,19 @@ export class Serving {
   private readonly context: ThreadContext;
   private readonly locks: DispatchLocks;
   private readonly pause: PauseGate;
+  private readonly events: ClientEvents;
   private readonly args: Args = new Args();
   private readonly reply: Reply = new Reply();
   /** A shard that was locked for a key that was changed by serving another, or -1. */
   private alsoHeld = -1;
 
-  constructor(context: ThreadContext, locks: DispatchLocks, pause: PauseGate) {
+  constructor(
+    context: ThreadContext,
+    locks: DispatchLocks,
+    pause: PauseGate,
+    events: ClientEvents,
+  ) {
+    this.events = events;
     this.pause = pause;
     this.context = context;
     this.locks = locks;
@@ -180,13 +188,15 @@ export class Serving {
       reply.proto = waiters.protoOf(p);
       const refusal = isWrite ? (this.refusal(at) ?? this.refusal(destination ?? at)) : null;
       if (refusal !== null) reply.error(refusal);
+      // Redis: the client gets its reply before the messages that its command causes.
+      const position = this.events.pending.length;
       const isServed = refusal !== null || take(db, args, at, 1, reply);
       clients.settleClaim(row, ticket, isServed);
       if (isServed) {
         const slot = destination === undefined ? key.args.slot[1]! : NO_SLOT;
         store.effects?.commit(NO_COMMAND, db.index, slot, args);
         const popped = putBack && { database: db.index, putBack: putBack(args, reply) };
-        services.clients.serve({ thread, id }, reply.copy(), popped);
+        services.clients.serve({ thread, id }, reply.copy(), popped, position);
       } else {
         outcome = PASSED_OVER;
       }

@@ -51,6 +51,8 @@ const WAIT_USEC = statIndex("lock_wait_usec");
 const HOLD_MAX = statIndex("lock_hold_max_usec");
 
 export type LockHost = {
+  /** They are committed before a lock is released: the next holder's events must follow them. */
+  readonly events: { readonly hasPending: boolean; commit(): void };
   /** A lock was released that threads of this mask (modulo 32) have sessions parked behind. */
   ringParked(mask: number): void;
 };
@@ -195,6 +197,7 @@ export class DispatchLocks implements ShardLocks {
   }
 
   release(): void {
+    this.host.events.commit();
     this.isHolding = false;
     this.releaseFirst(this.count);
     this.releaseScriptLines(this.scriptLines.length);
@@ -233,6 +236,8 @@ export class DispatchLocks implements ShardLocks {
   }
 
   private releaseLine(line: number): void {
+    const { events } = this.host;
+    if (events.hasPending) events.commit();
     const parked = release(this.control, line);
     if (parked !== 0) this.host.ringParked(parked);
   }

@@ -124,6 +124,7 @@ export class ClientSession
     server.store.touches = !this.noTouch;
     server.store.needsCommit = false;
     dispatcher.lastCommand = this.lastCommand;
+    this.writePushes(reply);
     const at = host.requests.run(this, chunk, start, end, reply);
     if (this.isSpecial) {
       dispatcher.careFor(false);
@@ -140,6 +141,7 @@ export class ClientSession
     host.isInTurn = false;
     this.turnDone();
     if (host.hasTurnHooks) host.afterTurn();
+    host.events.take();
     if (host.hasDue) host.sendDue();
   }
 
@@ -168,13 +170,21 @@ export class ClientSession
     if (this.waitsFor !== "nothing") return false;
     const { replies } = this;
     if (replies.isMuted && !this.hasPushed) reply.truncate(mark);
-    if (this.isMonitoring) {
-      this.host.monitors.deliver(this, replies.isMuted || this.isClosing ? null : reply);
-    }
+    if (this.isListening) this.writePushes(reply);
     replies.requestDone();
     this.output.limitReply();
     this.findAfterRequestWork();
     return true;
+  }
+
+  writeEvents(reply: Reply): void {
+    // The reply to a muted request is dropped, with all that it contains.
+    if (this.isListening && (!this.isMuted || this.hasPushed)) this.writePushes(reply);
+  }
+
+  private writePushes(reply: Reply): void {
+    this.host.events.take();
+    if (!this.isClosing && !this.isStream) this.pushes.writeTo(reply, this);
   }
 
   /** Its user may not go on. The reply under way is still sent. */
@@ -226,6 +236,12 @@ export class ClientSession
 
   /** Ends a block; `write` writes the answer. Not within a turn, whose replies are written then. */
   unblock(write: (reply: Reply) => void): void {
+    this.host.events.take();
+    this.sendDue();
+    this.endBlock(write);
+  }
+
+  endBlock(write: (reply: Reply) => void): void {
     if (!this.isBlocked || this.isClosing) return;
     this.server.countFor(this.ownerPort);
     this.server.store.needsCommit = false;
@@ -245,7 +261,7 @@ export class ClientSession
   serve(reply: Uint8Array): boolean {
     if (!this.isBlocked || this.isClosing || this.pushes.served !== null) return false;
     if (!this.host.blocked.claim(this)) return false;
-    this.pushes.served = reply;
+    this.pushes.serve(reply);
     this.host.due(this);
     return true;
   }
@@ -273,9 +289,13 @@ export class ClientSession
   queuePush(bytes: Uint8Array): void {
     if (this.isClosing || this.phase === "linkGone") return;
     if (this.pushes.messages.push(bytes) > 1) return;
-    // After this turn it may subscribe to nothing, and then takes no mail before the next one.
-    if (this.isRunning) this.host.due(this);
+    if (this.isRunning || this.isMonitoring) this.host.due(this);
     else this.host.pushed(this);
+  }
+
+  closeForLoss(): void {
+    this.pushes.isLost = true;
+    this.host.due(this);
   }
 
   carriesMessages(): void {
@@ -506,6 +526,7 @@ export class ClientSession
   reset(): void {
     endTransaction(this);
     this.server.services.channels.leave(this);
+    if (this.isRunning && !this.isMuted) this.writePushes(this.server.reply);
     this.track(null);
     this.resetState();
     this.careChanged();

@@ -1,24 +1,15 @@
 /**
- * MONITOR: every session that asked for it is sent each command that any thread runs, in the order
- * in which each connection ran its own.
- *
- * A thread collects the lines of a turn, sends them to its own sessions when the turn is over, and
- * posts them to the threads that have such sessions. How many each has, all are told by the control
- * log; so what is sent after MONITOR was answered is shown, on whatever connection it comes. A
- * session that is one itself sees its own commands after their replies.
+ * MONITOR: every session that asked for it is sent each command that any thread runs. A line is an
+ * event of its command, for each thread with such sessions. The control log says which those are,
+ * so a command that is sent after MONITOR was answered is shown, whatever its connection.
  */
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
 import type { Session } from "../../commands/session.ts";
-import { MAIL_MONITOR } from "../../memory/mail-kinds.ts";
-import type { Mailboxes } from "../../memory/mailbox.ts";
 import { statIndex } from "../../observe/counters.ts";
-import type { Reply } from "../../protocol/reply.ts";
+import { type ClientEvents, EVENT_MONITOR } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
 import { MonitorLine } from "./monitor-line.ts";
-
-/** What is collected is sent in the middle of a turn when it is this much. */
-const SEND_BYTES = 65536;
 
 const NONE: readonly number[] = [];
 const MESSAGES = statIndex("mailbox_messages");
@@ -26,8 +17,8 @@ const MESSAGES = statIndex("mailbox_messages");
 /** A session that monitors. */
 export type MonitorClient = {
   readonly ownerPort: number;
-  /** Sends lines that answer no request. True if the bytes may be used again at once. */
-  push(bytes: Uint8Array, start: number, end: number): boolean;
+  readonly isMuted: boolean;
+  queuePush(bytes: Uint8Array): void;
   /** Closes it, because it has missed lines. */
   closeForLoss(): void;
 };
@@ -36,24 +27,26 @@ export class Monitors {
   /** Somebody monitors, on whatever thread. */
   isOn = false;
   private readonly context: ThreadContext;
-  private readonly mailboxes: Mailboxes;
+  private readonly events: ClientEvents;
   /** Sessions of this thread. */
   private readonly sessions: Set<MonitorClient> = new Set();
   /** Sessions of each thread. */
   private readonly counts: Int32Array;
   private readonly line: MonitorLine = new MonitorLine();
-  private buffer: Uint8Array = new Uint8Array(SEND_BYTES);
-  private length = 0;
   /** The line of the command that runs is too long. */
   private isTooLong = false;
 
-  constructor(context: ThreadContext, mailboxes: Mailboxes) {
+  constructor(context: ThreadContext, events: ClientEvents) {
     this.context = context;
-    this.mailboxes = mailboxes;
+    this.events = events;
     this.counts = new Int32Array(context.threads);
-    mailboxes.register(MAIL_MONITOR, {
-      message: (_sender, bytes) => void this.show(null, bytes, bytes.length),
-      lost: () => this.closeAll(),
+    events.register(EVENT_MONITOR, {
+      receive: (line) => {
+        for (const session of this.sessions) if (!session.isMuted) session.queuePush(line);
+      },
+      lost: () => {
+        for (const session of this.sessions) session.closeForLoss();
+      },
     });
   }
 
@@ -64,77 +57,30 @@ export class Monitors {
 
   /** The command that was prepared has run; `caller` is shown where there would be an address. */
   ran(session: Session, caller?: string): void {
-    const { line } = this;
     // RESET may have ended the last one.
     if (!this.isOn) return;
-    if (this.isTooLong) {
-      this.deliver(null, null);
-      this.lose();
-    } else {
-      const client = session.isUnix ? `unix:${session.server.config.unixsocket}` : session.remote;
-      line.prefix(this.context.store.clock.unixUsec(), session.db, caller ?? client);
-      this.append(line.bytes.subarray(line.start, line.end));
-      line.shrink();
-      if (this.length >= SEND_BYTES && !session.isMonitoring) this.deliver(null, null);
+    const { context, counts, events } = this;
+    const line = this.isTooLong ? null : this.finishLine(session, caller);
+    for (let thread = 0; thread < counts.length; thread++) {
+      if (counts[thread] === 0) continue;
+      if (thread !== context.thread) context.stats.add(MESSAGES, 1);
+      if (line === null) events.lose(thread, EVENT_MONITOR);
+      else events.add(thread, EVENT_MONITOR, 0, line);
     }
-    this.context.countFor(session.ownerPort);
   }
 
-  private append(bytes: Uint8Array): void {
-    const needed = this.length + bytes.length;
-    if (needed > this.buffer.length) {
-      const bigger = new Uint8Array(Math.max(needed, SEND_BYTES));
-      bigger.set(this.buffer.subarray(0, this.length));
-      this.buffer = bigger;
-    }
-    this.buffer.set(bytes, this.length);
-    this.length = needed;
-  }
-
-  /**
-   * Sends what was collected. A session whose turn it is sees it after its reply, or not at all if
-   * it is to see no replies.
-   */
-  deliver(runner: MonitorClient | null, reply: Reply | null): void {
-    const { context, buffer, length } = this;
-    if (length === 0) return;
-    this.length = 0;
-    for (let thread = 0; thread < this.counts.length; thread++) {
-      if (thread === context.thread || this.counts[thread] === 0) continue;
-      context.stats.add(MESSAGES, 1);
-      this.mailboxes.post(thread, MAIL_MONITOR, buffer, length);
-    }
-    if (reply !== null) reply.raw(buffer.subarray(0, length));
-    if (!this.show(runner, buffer, length)) this.buffer = new Uint8Array(SEND_BYTES);
-    if (this.buffer.length > SEND_BYTES) this.buffer = new Uint8Array(SEND_BYTES);
-    if (runner !== null) context.countFor(runner.ownerPort);
-  }
-
-  /** Shows lines to the sessions here. True if the buffer may be used again. */
-  private show(runner: MonitorClient | null, bytes: Uint8Array, length: number): boolean {
-    let isFree = true;
-    for (const session of this.sessions) {
-      if (session !== runner && !session.push(bytes, 0, length)) isFree = false;
-    }
-    return isFree;
-  }
-
-  /** Lines are missing: nobody here may go on as if they were not. */
-  private closeAll(): void {
-    for (const session of [...this.sessions]) session.closeForLoss();
-  }
-
-  private lose(): void {
-    for (let thread = 0; thread < this.counts.length; thread++) {
-      if (thread === this.context.thread || this.counts[thread] === 0) continue;
-      this.mailboxes.postLoss(thread, MAIL_MONITOR);
-    }
-    this.closeAll();
+  private finishLine(session: Session, caller: string | undefined): Uint8Array {
+    const { line } = this;
+    const client = session.isUnix ? `unix:${session.server.config.unixsocket}` : session.remote;
+    line.prefix(this.context.store.clock.unixUsec(), session.db, caller ?? client);
+    const bytes = line.bytes.slice(line.start, line.end);
+    line.shrink();
+    return bytes;
   }
 
   join(session: MonitorClient): void {
     // What ran before is not for it.
-    this.deliver(null, null);
+    this.events.take();
     this.sessions.add(session);
     this.publish(this.context.thread, this.sessions.size);
     this.context.countFor(session.ownerPort);
@@ -167,6 +113,5 @@ export class Monitors {
   count(thread: number, sessions: number): void {
     this.counts[thread] = sessions;
     this.isOn = this.counts.some((count) => count > 0);
-    if (!this.isOn) this.length = 0;
   }
 }

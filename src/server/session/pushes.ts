@@ -12,33 +12,47 @@ export type PushTarget = {
   readonly outputBytes: number;
   /** True if the bytes may be used again at once. */
   send(bytes: Uint8Array, start: number, end: number): boolean;
-  unblock(write: (reply: Reply) => void): void;
+  /** Ends the block with the reply that `write` writes. */
+  endBlock(write: (reply: Reply) => void): void;
   /** The reply that is being written has messages in it. */
   carriesMessages(): void;
+  closeOverLimit(): void;
 };
 
 export class Pushes {
   /** They answer no request. All who get a message share its bytes, which never change. */
-  messages: Uint8Array[] = [];
-  /** The finished reply to the command that waited. It goes before the messages that it caused. */
-  served: Uint8Array | null = null;
+  readonly messages: Uint8Array[] = [];
+  /** The finished reply to the command that waited, and the messages that came before it. */
+  served: { readonly reply: Uint8Array; readonly earlier: readonly Uint8Array[] } | null = null;
+  /** Messages are missing, so the client gets no later ones and is closed. */
+  isLost = false;
+
+  serve(reply: Uint8Array): void {
+    this.served = { reply, earlier: this.messages.splice(0) };
+  }
+
+  /** Within the session's turn. */
+  writeTo(reply: Reply, target: PushTarget): void {
+    if (this.messages.length === 0 || this.isLost) return;
+    target.carriesMessages();
+    for (const message of this.messages) reply.raw(message);
+    this.messages.length = 0;
+  }
 
   sendTo(target: PushTarget): void {
-    const { messages, served } = this;
-    const hasMessages = messages.length > 0;
-    if (hasMessages) this.messages = [];
-    if (served === null) {
-      if (hasMessages) sendAll(messages, target);
-      return;
-    }
+    const { served } = this;
     this.served = null;
-    target.unblock((reply) => {
-      if (served[0] === MINUS) reply.error(latin1(served, 1, served.length - 2));
-      else reply.raw(served);
-      if (!hasMessages) return;
-      target.carriesMessages();
-      for (const message of messages) reply.raw(message);
-    });
+    if (this.isLost) {
+      target.closeOverLimit();
+    } else if (served !== null) {
+      sendAll(served.earlier, target);
+      const bytes = served.reply;
+      target.endBlock((reply) => {
+        if (bytes[0] === MINUS) reply.error(latin1(bytes, 1, bytes.length - 2));
+        else reply.raw(bytes);
+      });
+    }
+    if (this.messages.length > 0) sendAll(this.messages.splice(0), target);
   }
 }
 

@@ -153,7 +153,7 @@ describe("pushed bytes", () => {
     assert.equal(taken(w.b), ">1 >2");
   });
 
-  test("follow the reply to a command that waited, which may have caused them", () => {
+  test("keep their order with the reply to a command that waited", () => {
     const w = world();
     w.b.say("WAIT 1 0");
     during(w, w.a, () => {
@@ -161,7 +161,7 @@ describe("pushed bytes", () => {
       serve(w, 0, w.b, ":7\r\n");
       push(w.b, ">behind\r\n");
     });
-    assert.equal(taken(w.b), ":7 >before >behind");
+    assert.equal(taken(w.b), ">before :7 >behind");
   });
 
   test("come to a client that sees no replies, as in Redis", () => {

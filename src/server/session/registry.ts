@@ -13,13 +13,14 @@ import {
   PUT_BACK,
 } from "../../commands/connection/host.ts";
 import type { Link } from "../../env/env.ts";
-import { MAIL_KILL, MAIL_PUSH, MAIL_SERVED, MAIL_UNBLOCK } from "../../memory/mail-kinds.ts";
+import { MAIL_KILL, MAIL_SERVED, MAIL_UNBLOCK } from "../../memory/mail-kinds.ts";
 import type { Mailboxes } from "../../memory/mailbox.ts";
 import { CLASS_NORMAL } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { threadRows } from "../../observe/rows.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
 import type { ParserLimits } from "../../protocol/parser.ts";
+import { type ClientEvents, EVENT_SERVED } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
 import { Ahead } from "../dispatch/ahead.ts";
 import { barrier } from "../dispatch/barrier.ts";
@@ -43,7 +44,7 @@ const REJECTED = statIndex("connections_rejected");
 const CURRENT = statIndex("connections_current");
 const PARKED = statIndex("parked_sessions");
 const ID_BYTES = 8;
-/** Mail with a reply: the id, the database, the place in `PUT_BACK` or -1, and the reply. */
+/** A served reply: the id, the database, the place in `PUT_BACK` or -1, and the reply. */
 const SERVED_AT = ID_BYTES + 8;
 /** After so many failed logins, each further one delays the next command of its connection. */
 const FREE_LOGINS = 10;
@@ -67,6 +68,7 @@ export type RegistryHost = {
 export type RegistryParts = {
   readonly context: ThreadContext;
   readonly dispatcher: Dispatcher;
+  readonly events: ClientEvents;
   readonly mailboxes: Mailboxes;
   readonly monitors: Monitors;
   readonly pause: Pause;
@@ -77,6 +79,7 @@ export type RegistryParts = {
 export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost {
   readonly context: ThreadContext;
   readonly dispatcher: Dispatcher;
+  readonly events: ClientEvents;
   readonly requests: RequestRunner;
   readonly parserLimits: ParserLimits;
   readonly clientMemory: ClientMemory;
@@ -106,6 +109,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.context = context;
     this.host = host;
     this.pause = parts.pause;
+    this.events = parts.events;
     this.dispatcher = dispatcher;
     this.parserLimits = {
       bulkMax: 0,
@@ -244,18 +248,17 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   /** Answers a client whose command waits, of whatever thread, with a finished reply. */
-  serve({ thread, id }: ClientPlace, reply: Uint8Array, popped?: Popped): void {
-    if (thread === this.context.thread) {
-      this.sessions.get(id)?.serve(reply);
-      return;
-    }
+  serve({ thread, id }: ClientPlace, reply: Uint8Array, popped?: Popped, position?: number): void {
+    const isOwn = thread === this.context.thread;
     const bytes = new Uint8Array(SERVED_AT + reply.length);
     const view = new DataView(bytes.buffer);
     bytes.set(bytesOf(id));
     view.setInt32(ID_BYTES, popped?.database ?? 0, true);
-    view.setInt32(ID_BYTES + 4, popped ? PUT_BACK.indexOf(popped.putBack) : -1, true);
+    view.setInt32(ID_BYTES + 4, popped && !isOwn ? PUT_BACK.indexOf(popped.putBack) : -1, true);
     bytes.set(reply, SERVED_AT);
-    this.mailboxes.post(thread, MAIL_SERVED, bytes, bytes.length);
+    this.events.add(thread, EVENT_SERVED, id, bytes, position);
+    // The caller has just seen that a client of this thread is still connected.
+    if (isOwn) this.events.take();
   }
 
   private receiveServed(bytes: Uint8Array): void {
@@ -266,7 +269,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     if (putBack === undefined) {
       session?.serve(reply);
     } else if (session === undefined || session.hasLeft() || !session.serve(reply)) {
-      session?.destroy();
+      this.host.soon(() => session?.destroy());
       this.unclaimed.add({ database: view.getInt32(ID_BYTES, true), putBack }, reply);
     }
   }
@@ -286,39 +289,12 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
         if (session !== undefined) this.blocked.poll(session);
       },
     });
-    mailboxes.register(MAIL_PUSH, {
-      message: (_, bytes) => {
-        const session = sessions.get(idIn(bytes));
-        const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(ID_BYTES, true);
-        const middle = ID_BYTES + 4 + length;
-        if (session === undefined) return;
-        pushTo(session, bytes.subarray(ID_BYTES + 4, middle), bytes.subarray(middle));
-      },
+    mailboxes.register(MAIL_SERVED, { message: (_, bytes) => this.receiveServed(bytes) });
+    this.events.register(EVENT_SERVED, {
+      receive: (bytes) => this.receiveServed(bytes),
+      sendOtherwise: ({ thread, bytes }) =>
+        mailboxes.post(thread, MAIL_SERVED, bytes, bytes.length),
     });
-    mailboxes.register(MAIL_SERVED, {
-      message: (_, bytes) => this.receiveServed(bytes),
-    });
-  }
-
-  push(
-    { id, row, thread }: ClientPlace & { readonly row: number },
-    resp3: Uint8Array,
-    resp2: Uint8Array,
-  ): boolean {
-    const { context, mailboxes, sessions } = this;
-    if (!context.clients.isOpen(row, id)) return false;
-    if (thread === context.thread) {
-      const session = sessions.get(id);
-      if (session !== undefined) pushTo(session, resp3, resp2);
-      return session !== undefined;
-    }
-    const bytes = new Uint8Array(ID_BYTES + 4 + resp3.length + resp2.length);
-    bytes.set(bytesOf(id));
-    new DataView(bytes.buffer).setUint32(ID_BYTES, resp3.length, true);
-    bytes.set(resp3, ID_BYTES + 4);
-    bytes.set(resp2, ID_BYTES + 4 + resp3.length);
-    mailboxes.post(thread, MAIL_PUSH, bytes, bytes.length);
-    return true;
   }
 
   loginFailed(id: number, user: string): void {
@@ -371,6 +347,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     if (this.isInTurn) return;
     const { controlLog } = this.context;
     if (controlLog.isBehind()) controlLog.take();
+    this.events.take();
     this.mailboxes.take();
     this.sendPushed();
   }
@@ -393,7 +370,6 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   afterTurn(): void {
-    this.monitors.deliver(null, null);
     this.clientMemory.evict();
   }
 
@@ -471,12 +447,6 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.warnedOfHttpMs = now;
     this.context.log("warning", `${HTTP_WARNING} Connection from ${remote} aborted.`);
   }
-}
-
-/** In RESP2 only who subscribes to something takes what it has not asked for. */
-function pushTo(session: ClientSession, resp3: Uint8Array, resp2: Uint8Array): void {
-  if (session.proto === 3) session.queuePush(resp3);
-  else if (!session.subscriptions.isEmpty) session.queuePush(resp2);
 }
 
 const idBytes = new Float64Array(1);

@@ -1,5 +1,6 @@
 /** What a session gets: from its thread, and of its own connection. */
 import type { ParserLimits } from "../../protocol/parser.ts";
+import type { ClientEvents } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import type { BlockedSessions } from "./blocked.ts";
@@ -12,6 +13,7 @@ import type { RequestRunner } from "./requests.ts";
 export type SessionHost<S> = {
   readonly context: ThreadContext;
   readonly dispatcher: Dispatcher;
+  readonly events: ClientEvents;
   readonly held: HeldReplies;
   readonly requests: RequestRunner;
   readonly parserLimits: ParserLimits;
@@ -20,7 +22,7 @@ export type SessionHost<S> = {
   readonly blocked: BlockedSessions;
   /** A turn of some session is under way. */
   isInTurn: boolean;
-  /** There is something to do before and after each turn: MONITOR, maxmemory-clients. */
+  /** There is something to do before and after each turn: maxmemory-clients. */
   readonly hasTurnHooks: boolean;
   /** A session is about to run what it has received; it may be closed instead. */
   beforeTurn(session: S): void;

@@ -31,8 +31,10 @@ export abstract class SessionStatus extends SessionState {
   waitsFor: WaitsFor = "nothing";
   /** The client has sent much that could not be run yet, and is not read from. */
   isReadingPaused = false;
-  /** It waits, is muted, or sees what is run. */
+  /** It waits, is muted, or listens. */
   hasAfterRequestWork = false;
+  /** It subscribes, tracks or monitors: pushes take their place among its replies. */
+  protected isListening = false;
   readonly input: SessionInput;
   /** The dispatcher must look closer at its commands. */
   protected isSpecial = false;
@@ -107,7 +109,7 @@ export abstract class SessionStatus extends SessionState {
   /** Redis: the answers of SUBSCRIBE and its like are pushes, which CLIENT REPLY does not mute. */
   protected get hasPushed(): boolean {
     const command = this.server.commands.list[this.host.dispatcher.lastCommand];
-    return this.isRunning && command?.name.endsWith("subscribe") === true;
+    return this.isRunning && command?.changesSubscriptions === true;
   }
 
   /** Its next request can be read and answered outside of a turn: see busy-responder.ts. */
@@ -118,7 +120,8 @@ export abstract class SessionStatus extends SessionState {
     return (
       isFree &&
       this.phase === "open" &&
-      !this.hasAfterRequestWork &&
+      !this.isMonitoring &&
+      !this.replies.isUnusual &&
       this.streamEvents === null &&
       input.parser.idle &&
       !input.hasRequest
@@ -161,6 +164,7 @@ export abstract class SessionStatus extends SessionState {
       transaction.isOpen ||
       !subscriptions.isEmpty ||
       this.isStream;
+    this.findAfterRequestWork();
     this.shown.publishCounts();
     if (!this.isRunning) return;
     this.host.dispatcher.careFor(this.isSpecial);
@@ -190,9 +194,10 @@ export abstract class SessionStatus extends SessionState {
   }
 
   protected findAfterRequestWork(): void {
-    const { isMonitoring, replies, waitsFor } = this;
+    const { isMonitoring, replies, subscriptions, tracking, waitsFor } = this;
+    this.isListening = isMonitoring || tracking !== null || !subscriptions.isEmpty;
     this.hasAfterRequestWork =
-      waitsFor !== "nothing" || isMonitoring || replies.isUnusual || this.isStream;
+      waitsFor !== "nothing" || this.isListening || replies.isUnusual || this.isStream;
   }
 
   publish(): void {
@@ -223,10 +228,6 @@ export abstract class SessionStatus extends SessionState {
   }
 
   /** Sends lines that answer no request. True if the bytes may be used again at once. */
-  push(bytes: Uint8Array, start: number, end: number): boolean {
-    return this.isMuted || this.send(bytes, start, end);
-  }
-
   send(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.isClosing || this.phase === "linkGone" || this.isStream) return true;
     this.server.countFor(this.ownerPort);
@@ -236,8 +237,7 @@ export abstract class SessionStatus extends SessionState {
     return isFree;
   }
 
-  /** It was not told of all that it should see. */
-  closeForLoss(): void {
+  closeOverLimit(): void {
     if (this.phase === "closed") return;
     this.server.countFor(this.ownerPort);
     this.output.closeOverLimit();

@@ -5,7 +5,13 @@
  */
 import { expireSlice, isExpiryDue } from "../../keyspace/expiry.ts";
 import { freeGarbageSlice, hasGarbage } from "../../keyspace/flush.ts";
-import { H_SPANS_PEAK, S_SPANS, shardRow } from "../../memory/layout.ts";
+import {
+  H_SPANS_PEAK,
+  H_TRACKED_ITEMS,
+  H_TRACKED_KEYS,
+  S_SPANS,
+  shardRow,
+} from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
@@ -18,6 +24,8 @@ const LONG_BUDGET_MS = 5;
 
 const EXPIRE_USEC = statIndex("expire_cycle_usec");
 const PEAK_SECONDS = statIndex("memory_peak_seconds");
+const TRACKED_KEYS = statIndex("tracking_keys");
+const TRACKED_ITEMS = statIndex("tracking_items");
 const TIME_CAP = statIndex("expired_time_cap_reached");
 
 export class Housekeeping {
@@ -120,6 +128,13 @@ export class Housekeeping {
     const spans = store.control[H_SPANS_PEAK]!;
     if (spans !== this.peakSpans) stats.set(PEAK_SECONDS, Math.floor(store.clock.unixMs / 1000));
     this.peakSpans = spans;
+  }
+
+  /** The sizes of the tracking tables are the server's, so one thread's gauges show them. */
+  noteTracking(): void {
+    const { stats, store } = this.context;
+    stats.set(TRACKED_KEYS, this.isFirst ? store.control[H_TRACKED_KEYS]! : 0);
+    stats.set(TRACKED_ITEMS, this.isFirst ? store.control[H_TRACKED_ITEMS]! : 0);
   }
 
   /** Gives back what is empty; of shards with many remote frees, what there is time for. */

@@ -1,56 +1,69 @@
+/** Connects channels and client tracking to the events and sessions of a thread. */
 import type { SideTables } from "../../keyspace/side-table.ts";
-import { MAIL_INVALIDATION, MAIL_PUBLISHED } from "../../memory/mail-kinds.ts";
-import type { Mailboxes } from "../../memory/mailbox.ts";
 import { Channels } from "../../pubsub/channels.ts";
+import {
+  type ClientEvents,
+  EVENT_CHANGES,
+  EVENT_INVALIDATION,
+  EVENT_MESSAGE,
+  EVENT_REDIRECTED,
+} from "../../pubsub/client-events.ts";
+import { invalidationMessageOf } from "../../pubsub/messages.ts";
 import { Tracking } from "../../pubsub/tracking.ts";
 import type { ThreadContext } from "../context.ts";
 import type { SessionRegistry } from "../session/registry.ts";
 
 export function openChannels(
   context: ThreadContext,
-  mailboxes: Mailboxes,
+  events: ClientEvents,
   tables: SideTables,
 ): Channels {
   const { store, thread, threads } = context;
-  const channels = new Channels({
-    thread,
-    threads,
-    control: store.control,
-    tables,
-    post: (to, bytes) => {
-      if (threads === 1) channels.receive(bytes);
-      else mailboxes.post(to, MAIL_PUBLISHED, bytes, bytes.length);
-    },
-  });
-  mailboxes.register(MAIL_PUBLISHED, {
-    message: (_sender, bytes) => channels.receive(bytes),
+  const channels = new Channels({ thread, threads, control: store.control, tables, events });
+  events.register(EVENT_MESSAGE, {
+    receive: (bytes) => channels.receive(bytes),
     lost: () => channels.lost(),
   });
   return channels;
 }
 
 export function openTracking(
-  context: ThreadContext,
-  mailboxes: Mailboxes,
-  registry: SessionRegistry,
+  { context, dispatcher, events, sessions }: SessionRegistry,
+  tables: SideTables,
   host: { soon(run: () => void): void },
 ): Tracking {
-  const { config, shards, store, thread, threads } = context;
+  const { clients, config, stats, store, thread, threads } = context;
   const tracking = new Tracking({
     thread,
     threads,
-    shards,
-    control: store.control,
+    store,
+    clients,
+    events,
+    side: tables,
+    stats,
     keysMax: () => config.number("tracking-table-max-keys"),
-    stats: context.stats,
+    tryShard: (shard, run) => dispatcher.locks.tryShard(shard, run),
     soon: (run) => host.soon(run),
-    post: (to, bytes) => mailboxes.post(to, MAIL_INVALIDATION, bytes, bytes.length),
-    push: (client, resp3, resp2) => registry.push(client, resp3, resp2),
   });
   store.tracker = tracking;
-  mailboxes.register(MAIL_INVALIDATION, {
-    message: (_sender, bytes) => tracking.receive(bytes),
-    lost: () => tracking.lost(),
+  const lost = (): void => tracking.invalidateAll();
+  events.register(EVENT_CHANGES, { receive: (bytes) => tracking.receiveChanges(bytes), lost });
+  events.register(EVENT_INVALIDATION, {
+    receive(bytes, id) {
+      const session = sessions.get(id);
+      if (session?.proto === 3 && session.tracking !== null) session.queuePush(bytes);
+    },
+    lost,
+  });
+  events.register(EVENT_REDIRECTED, {
+    receive(bytes, id) {
+      const session = sessions.get(id);
+      if (session?.proto === 3) session.queuePush(bytes);
+      // In RESP2 only a subscriber expects what it has not asked for.
+      else if (session?.subscriptions.isEmpty === false)
+        session.queuePush(invalidationMessageOf(bytes));
+    },
+    lost,
   });
   return tracking;
 }

@@ -15,6 +15,8 @@ import { Mailboxes } from "../../memory/mailbox.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { threadRows } from "../../observe/rows.ts";
 import type { Channels } from "../../pubsub/channels.ts";
+import { ClientEvents } from "../../pubsub/client-events.ts";
+import { EventQueues } from "../../pubsub/event-queues.ts";
 import { ThreadContext } from "../context.ts";
 import { barrier } from "../dispatch/barrier.ts";
 import { CallTimes } from "../dispatch/call-times.ts";
@@ -54,6 +56,7 @@ const RECENT_OUTPUT = statIndex("recent_output_buffer_max");
 export class ServerThread {
   readonly context: ThreadContext;
   readonly dispatcher: Dispatcher;
+  readonly events: ClientEvents;
   readonly registry: SessionRegistry;
   readonly settings: ThreadSettings;
   readonly persistence: Persistence;
@@ -86,11 +89,12 @@ export class ServerThread {
     this.mailboxes = this.openMailboxes(parts);
     this.main = new RpcClient((question) => host.askMain(question));
     this.journal = askByMail(this.mailboxes, JOURNAL_THREAD, this.rpcServer);
-    const monitors = new Monitors(context, this.mailboxes);
     const { clock } = context.store;
     const pause = new Pause({ nowMs: () => clock.monotonicMs(), ended: () => this.pauseEnded() });
     const tables = new SideTables(context.store, context.threads, waiting, counters);
     this.sideTables = tables;
+    const events = (this.events = this.openEvents(parts, tables));
+    const monitors = new Monitors(context, events);
     const scripts = parts.makeScripts({ context, tables });
     const running = this.openRunningScript(tables);
     this.dispatcher = this.openDispatcher(parts, { monitors, pause, running, scripts });
@@ -99,6 +103,7 @@ export class ServerThread {
     this.registry = new SessionRegistry({
       context,
       dispatcher,
+      events,
       mailboxes: this.mailboxes,
       monitors,
       pause,
@@ -107,9 +112,9 @@ export class ServerThread {
     });
     const { registry } = this;
     this.house = new Housekeeping(context, dispatcher);
-    const channels = openChannels(context, this.mailboxes, tables);
+    const channels = openChannels(context, events, tables);
     this.openJobs(channels, locks);
-    const tracking = openTracking(context, this.mailboxes, registry, host);
+    const tracking = openTracking(registry, tables, host);
     const users = this.openUsers();
     this.settings = new ThreadSettings({
       users,
@@ -151,6 +156,19 @@ export class ServerThread {
     });
   }
 
+  private openEvents(
+    { eventQueues, store, thread, threads }: ThreadParts,
+    side: SideTables,
+  ): ClientEvents {
+    return new ClientEvents({
+      thread,
+      queues: new EventQueues(eventQueues, threads, store.heap),
+      side,
+      ring: (other) => this.ring(other),
+      soon: (run) => this.host.soon(run),
+    });
+  }
+
   private openRunningScript(tables: SideTables): RunningScript {
     return new RunningScript({
       context: this.context,
@@ -166,7 +184,7 @@ export class ServerThread {
     { counters, waiting }: ThreadParts,
     parts: Pick<DispatcherParts, "monitors" | "pause" | "running" | "scripts">,
   ): Dispatcher {
-    const { context } = this;
+    const { context, events } = this;
     const locks = new DispatchLocks(context, this, waiting, counters);
     const times = new CallTimes(context);
     const memory = new MemoryGate(
@@ -176,7 +194,7 @@ export class ServerThread {
       context.threads,
       this.memoryHost(times),
     );
-    return new Dispatcher({ ...parts, context, locks, times, memory, waiting, counters });
+    return new Dispatcher({ ...parts, context, events, locks, times, memory, waiting, counters });
   }
 
   private openHousekeeper(): Housekeeper {
@@ -226,6 +244,7 @@ export class ServerThread {
       for (const { channel, message, isSharded } of messages) {
         channels.send(isSharded ? SHARD_CHANNEL : CHANNEL, channel, message);
       }
+      this.events.commit();
       done(null);
     });
   }
@@ -291,6 +310,7 @@ export class ServerThread {
   }
 
   private serveWhileBusy(busy: string): void {
+    this.events.commit();
     this.context.keepingRows(() => {
       this.host.acceptNow?.();
       this.registry.serveWhileBusy(busy);
@@ -388,6 +408,7 @@ export class ServerThread {
   }
 
   private takeMail(): void {
+    this.events.take();
     this.mailboxes.take();
     this.mailboxes.flush();
   }
@@ -414,13 +435,13 @@ export class ServerThread {
     this.takeMail();
     registry.pollAll();
     registry.held.tick();
-    this.context.services.tracking.trim();
     registry.clientMemory.evict();
     store.blockCopy.tick();
     if (this.context.leftOvers.length > 0) runLeftOvers(this.context);
     this.replication.tick();
     if (!this.keepsHouse) return false;
     if (this.keepsFiles) this.persistence.tick();
+    this.context.services.tracking.evictExcess();
     dispatcher.memory.tick();
     const hasGarbage = this.house.freeGarbage(true);
     const isBehind = this.expireDue();
@@ -483,6 +504,7 @@ export class ServerThread {
     const { stats } = context;
     stats.set(HEAP_USED, host.heapUsed());
     stats.set(ACTIVE_CLIENTS, activeClients);
+    this.house.noteTracking();
     recent.poll(registry.sessions.values());
     stats.set(RECENT_INPUT, recent.inputBytes);
     stats.set(RECENT_OUTPUT, recent.outputBytes);

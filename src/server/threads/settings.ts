@@ -319,7 +319,7 @@ export class ThreadSettings implements SettingsHost {
       pause.isFailingOver ||
       isLoading ||
       (isReplica && context.config.flag("replica-ignore-maxmemory"));
-    registry.hasTurnHooks = monitors.isOn || clientMemory.isLimited;
+    registry.hasTurnHooks = clientMemory.isLimited;
   }
 
   /** Those that follow from the configuration and from what is known of replication. */

@@ -35,6 +35,7 @@ import { EVENT_RING, KEY_SAMPLE_RING, NoteRing, noteRingBytes } from "../../obse
 import { REPLICATION_STATUS_BYTES, ReplicationStatus } from "../../observe/replication-status.ts";
 import { allRows, threadRows } from "../../observe/rows.ts";
 import { SlowLog, slowLogBytes } from "../../observe/slow-log.ts";
+import { eventQueueBytes } from "../../pubsub/event-queues.ts";
 import { clientMemoryBytes } from "../session/client-memory.ts";
 
 /** From this size on, malloc maps pages lazily and returns them; less is cleared, and kept. */
@@ -56,6 +57,7 @@ export type SharedState = {
   clients: SharedArrayBuffer;
   clientMemory: SharedArrayBuffer;
   mailboxes: SharedArrayBuffer;
+  eventQueues: SharedArrayBuffer;
   files: SharedArrayBuffer;
   replication: SharedArrayBuffer;
   slots: SharedArrayBuffer;
@@ -114,6 +116,7 @@ export function makeSharedState(options: SharedOptions): SharedState {
     clients: new SharedArrayBuffer(clientTableBytes(options.clientRows)),
     clientMemory: new SharedArrayBuffer(clientMemoryBytes(threads)),
     mailboxes: new SharedArrayBuffer(mailboxBytes(threads, options.ringBytes)),
+    eventQueues: new SharedArrayBuffer(eventQueueBytes(options.threads, options.ringBytes)),
     files: fileStatus(options.unixMs),
     replication: new SharedArrayBuffer(REPLICATION_STATUS_BYTES),
     slots: new SharedArrayBuffer(SLOTS * 4),
@@ -172,6 +175,7 @@ export type ThreadView = {
   clients: ClientTable;
   clientMemory: SharedArrayBuffer;
   mailboxes: SharedArrayBuffer;
+  eventQueues: SharedArrayBuffer;
   files: FileStatus;
   replicationStatus: ReplicationStatus;
   slots: Int32Array;
@@ -215,6 +219,7 @@ export function viewShared(
     clients: new ClientTable(shared.clients, thread, shared.threads),
     clientMemory: shared.clientMemory,
     mailboxes: shared.mailboxes,
+    eventQueues: shared.eventQueues,
     files: new FileStatus(shared.files),
     replicationStatus: new ReplicationStatus(shared.replication),
     slots: new Int32Array(shared.slots),

@@ -57,6 +57,7 @@ export type ThreadParts = Subsystems &
     readonly host: ThreadHost;
     readonly clientMemory: SharedArrayBuffer;
     readonly mailboxes: SharedArrayBuffer;
+    readonly eventQueues: SharedArrayBuffer;
     readonly waiting: Waiting;
     readonly counters: LockCounters;
   };

@@ -1,6 +1,7 @@
 /** The section Stats: what was done since the start or the last CONFIG RESETSTAT. */
+import { H_TRACKED_ITEMS, H_TRACKED_KEYS } from "../../../memory/layout.ts";
 import { errorStat, type StatName } from "../../../observe/counters.ts";
-import { CHANNEL, SHARD_CHANNEL } from "../../pubsub/host.ts";
+import { CHANNEL, PATTERN, SHARD_CHANNEL } from "../../pubsub/host.ts";
 import { type Field, field, idle, type Section } from "./section.ts";
 
 function counter(name: string, about: string, stat: StatName): Field {
@@ -84,18 +85,14 @@ export const STATS: Section = {
     ),
     counter("keyspace_hits", "Reads that found their key.", "keyspace_hits"),
     counter("keyspace_misses", "Reads that did not.", "keyspace_misses"),
-    field(
-      "pubsub_channels",
-      "Channels with subscribers.",
-      ({ server }) => server.services.channels.active(CHANNEL).length,
+    field("pubsub_channels", "Channels with subscribers.", ({ server }) =>
+      server.services.channels.count(CHANNEL),
     ),
     field("pubsub_patterns", "Patterns with subscribers.", ({ server }) =>
-      server.services.channels.patterns(),
+      server.services.channels.count(PATTERN),
     ),
-    field(
-      "pubsubshard_channels",
-      "Shard channels with subscribers.",
-      ({ server }) => server.services.channels.active(SHARD_CHANNEL).length,
+    field("pubsubshard_channels", "Shard channels with subscribers.", ({ server }) =>
+      server.services.channels.count(SHARD_CHANNEL),
     ),
     ...idle("Nothing of it exists.", {
       latest_fork_usec: 0,
@@ -109,15 +106,13 @@ export const STATS: Section = {
       total_active_defrag_time: 0,
       current_active_defrag_time: 0,
     }),
-    whole(
-      "tracking_total_keys",
-      "Keys that tracking clients have read, counted by each thread.",
-      "tracking_keys",
+    field("tracking_total_keys", "Keys that tracking clients have read.", ({ server }) =>
+      Atomics.load(server.store.control, H_TRACKED_KEYS),
     ),
-    whole(
+    field(
       "tracking_total_items",
       "Pairs of a tracking client and a key that it has read.",
-      "tracking_items",
+      ({ server }) => Atomics.load(server.store.control, H_TRACKED_ITEMS),
     ),
     whole(
       "tracking_total_prefixes",
