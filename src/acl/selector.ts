@@ -24,7 +24,8 @@ const USELESS_CHANNEL =
 const READ = 1;
 const WRITE = 2;
 
-type KeyPattern = { readonly text: string; readonly glob: Uint8Array; readonly use: number };
+/** The glob is made on first use: every change of a user builds its selectors again. */
+type KeyPattern = { readonly text: string; readonly use: number; glob: Uint8Array | null };
 
 /** What is not allowed, from the least to the most that went well before. */
 export type Denial = { kind: "command" | "key" | "channel"; object: string; at: number };
@@ -45,9 +46,11 @@ export class Selector {
   /** Rules about commands as they are shown, in the order in which they count. */
   private rules: string[] = ["-@all"];
   private hasAllKeys = false;
-  private keys: KeyPattern[] = [];
+  /** By their texts. */
+  private readonly keys: Map<string, KeyPattern> = new Map();
   hasAllChannels: boolean;
-  private channels: string[] = [];
+  /** Globs by their texts. */
+  private readonly channels: Map<string, Uint8Array> = new Map();
 
   constructor(catalog: CommandCatalog, hasAllChannels: boolean) {
     this.catalog = catalog;
@@ -66,16 +69,16 @@ export class Selector {
     if (hasWhitespaceOrNul(rule)) return SYNTAX;
     if (lower === "allkeys" || rule === "~*") {
       this.hasAllKeys = true;
-      this.keys = [];
+      this.keys.clear();
     } else if (lower === "resetkeys") {
       this.hasAllKeys = false;
-      this.keys = [];
+      this.keys.clear();
     } else if (lower === "allchannels" || rule === "&*") {
       this.hasAllChannels = true;
-      this.channels = [];
+      this.channels.clear();
     } else if (lower === "resetchannels") {
       this.hasAllChannels = false;
-      this.channels = [];
+      this.channels.clear();
     } else if (lower === "alldbs") {
       // Valkey's word for what every user here may do. Rules that restrict databases are refused.
     } else if (lower === "allcommands" || lower === "+@all") {
@@ -87,7 +90,7 @@ export class Selector {
     } else if (rule[0] === "&") {
       if (this.hasAllChannels) return USELESS_CHANNEL;
       const channel = rule.slice(1);
-      if (!this.channels.includes(channel)) this.channels.push(channel);
+      this.channels.set(channel, latin1Bytes(channel));
     } else if (rule[0] === "+" || rule[0] === "-") {
       return this.setCommand(lower.slice(1), rule[0] === "+");
     } else {
@@ -107,10 +110,7 @@ export class Selector {
     }
     if (this.hasAllKeys) return USELESS_PATTERN;
     if (use === (READ | WRITE) && text === "*") return this.apply("~*");
-    const same = this.keys.findIndex((key) => key.text === text);
-    const pattern = { text, glob: latin1Bytes(text), use };
-    if (same < 0) this.keys.push(pattern);
-    else this.keys[same] = { ...pattern, use: use | this.keys[same]!.use };
+    this.keys.set(text, { text, glob: null, use: use | (this.keys.get(text)?.use ?? 0) });
     return null;
   }
 
@@ -193,26 +193,27 @@ export class Selector {
 
   private isKeyAllowed(args: Args, i: number, flags: number): boolean {
     const use = (flags & KEY_ACCESS ? READ : 0) | (flags & KEY_CHANGES ? WRITE : 0);
-    return this.keys.some(
-      (key) =>
-        (key.use & use) === use &&
-        globMatch(key.glob, args.source(i), args.start[i]!, args.end[i]!, false),
-    );
+    for (const key of this.keys.values()) {
+      if ((key.use & use) !== use) continue;
+      key.glob ??= latin1Bytes(key.text);
+      if (globMatch(key.glob, args.source(i), args.start[i]!, args.end[i]!, false)) return true;
+    }
+    return false;
   }
 
   mayReadAllKeys(command: string): boolean {
     if (this.allowed[this.catalog.declared(command)!.id] !== 1) return false;
-    return this.hasAllKeys || this.keys.some(({ text, use }) => text === "*" && (use & READ) !== 0);
+    return this.hasAllKeys || ((this.keys.get("*")?.use ?? 0) & READ) !== 0;
   }
 
   /** Whether a channel may be used. A pattern must be one of the rules itself. */
   mayUse(channel: string, isPattern: boolean): boolean {
     if (this.hasAllChannels) return true;
-    if (isPattern) return this.channels.includes(channel);
+    if (isPattern) return this.channels.has(channel);
     const bytes = latin1Bytes(channel);
-    return this.channels.some((rule) =>
-      globMatch(latin1Bytes(rule), bytes, 0, bytes.length, false),
-    );
+    for (const glob of this.channels.values())
+      if (globMatch(glob, bytes, 0, bytes.length, false)) return true;
+    return false;
   }
 
   get commandRules(): string {
@@ -222,12 +223,12 @@ export class Selector {
   get keyRules(): string {
     if (this.hasAllKeys) return "~*";
     const prefixes = ["", "%R~", "%W~", "~"];
-    return this.keys.map(({ text, use }) => `${prefixes[use]}${text}`).join(" ");
+    return [...this.keys.values()].map(({ text, use }) => `${prefixes[use]}${text}`).join(" ");
   }
 
   get channelRules(): string {
     if (this.hasAllChannels) return "&*";
-    return this.channels.map((channel) => `&${channel}`).join(" ");
+    return [...this.channels.keys()].map((channel) => `&${channel}`).join(" ");
   }
 
   /** All rules on one line, from which the same permissions come. */

@@ -17,7 +17,7 @@ export class User {
   isOn = false;
   needsPassword = true;
   /** SHA-256 sums. */
-  passwords: string[] = [];
+  readonly passwords: Set<string> = new Set();
   private isSanitized = true;
   private own: Selector;
   private more: Selector[] = [];
@@ -74,11 +74,11 @@ export class User {
         return null;
       case "nopass":
         this.needsPassword = false;
-        this.passwords = [];
+        this.passwords.clear();
         return null;
       case "resetpass":
         this.needsPassword = true;
-        this.passwords = [];
+        this.passwords.clear();
         return null;
       case "sanitize-payload":
         this.isSanitized = true;
@@ -100,7 +100,7 @@ export class User {
   private reset(): void {
     this.isOn = false;
     this.needsPassword = true;
-    this.passwords = [];
+    this.passwords.clear();
     this.isSanitized = true;
     this.more = [];
     this.own = new Selector(this.catalog, this.hasAllChannels());
@@ -118,20 +118,18 @@ export class User {
   }
 
   private addPassword(sum: string): null {
-    if (!this.passwords.includes(sum)) this.passwords.push(sum);
+    this.passwords.add(sum);
     this.needsPassword = true;
     return null;
   }
 
   private removePassword(sum: string): string | null {
-    if (!this.passwords.includes(sum)) return NO_SUCH_PASSWORD;
-    this.passwords = this.passwords.filter((other) => other !== sum);
-    return null;
+    return this.passwords.delete(sum) ? null : NO_SUCH_PASSWORD;
   }
 
   accepts(password: string): boolean {
     if (!this.isOn) return false;
-    return !this.needsPassword || this.passwords.includes(sha256Hex(latin1Bytes(password)));
+    return !this.needsPassword || this.passwords.has(sha256Hex(latin1Bytes(password)));
   }
 
   /** What of a request no selector allows: of the one that allows most of it. */
@@ -165,7 +163,7 @@ export class User {
   rules(): string[] {
     return [
       ...this.flags,
-      ...this.passwords.map((sum) => `#${sum}`),
+      ...[...this.passwords].map((sum) => `#${sum}`),
       ...this.own.describe().split(" "),
       ...this.more.map((selector) => `(${selector.describe()})`),
     ];

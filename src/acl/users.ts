@@ -119,7 +119,7 @@ export class Users implements UsersHost {
       keys: keyRules,
       channels: channelRules,
     }));
-    return { flags: user.flags, passwords: user.passwords, selectors };
+    return { flags: user.flags, passwords: [...user.passwords], selectors };
   }
 
   login(name: string, password: string): User | null {

@@ -383,29 +383,29 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   /**
-   * Users have come, gone or changed: closes sessions whose user is no more, and those that listen
-   * to channels that they may not use any more.
+   * A user has come, gone or changed: closes its sessions if it is gone, and those that listen to
+   * channels that it may not use.
    */
-  usersChanged(): void {
+  userChanged(name: string): void {
     const users = this.context.services.users as Users;
     for (const session of this.sessions.values()) {
-      if (session.user === APPLICATION) continue;
-      const user = users.find(session.user.name);
+      if (session.user.name !== name || session.user === APPLICATION) continue;
+      const user = users.find(name);
       const [channels, patterns, shardChannels] = session.subscriptions.names;
       const isHeard =
         user === session.user &&
-        [...channels, ...shardChannels].every((name) => user.mayUseChannel(name, false)) &&
-        [...patterns].every((name) => user.mayUseChannel(name, true));
+        [...channels, ...shardChannels].every((one) => user.mayUseChannel(one, false)) &&
+        [...patterns].every((one) => user.mayUseChannel(one, true));
       if (isHeard) session.careChanged();
       else session.closeForUser();
     }
     // Not from here: the turn of ACL SETUSER may be under way.
-    this.host.soon(() => this.recheckBlocked());
+    this.host.soon(() => this.recheckBlocked(name));
   }
 
-  private recheckBlocked(): void {
+  private recheckBlocked(name: string): void {
     for (const session of this.sessions.values()) {
-      if (session.user.isFree) continue;
+      if (session.user.name !== name || session.user.isFree) continue;
       this.blocked.recheck(session, (request) => {
         const command = this.context.commands.resolve(request, 0);
         return command === null ? null : refusalFor(session, command, request);

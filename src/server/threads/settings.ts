@@ -197,7 +197,7 @@ export class ThreadSettings implements SettingsHost {
     const { registry, users } = this.parts;
     if (entry.kind === "user") users.apply(entry.name, entry.rules);
     else users.remove(entry.name);
-    registry.usersChanged();
+    registry.userChanged(entry.name);
   }
 
   trackHotKeys(tracking: HotKeyTracking | null): void {
@@ -258,7 +258,7 @@ export class ThreadSettings implements SettingsHost {
   private passwordChanged(): void {
     const { context, registry, users } = this.parts;
     users.setDefaultPassword(context.config.text("requirepass"));
-    registry.usersChanged();
+    registry.userChanged(users.initial.name);
   }
 
   private configChanged(): void {
