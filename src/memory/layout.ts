@@ -110,6 +110,8 @@ export const H_FLUSHES = 158;
 export const H_REMOVED = 147;
 /** Raised with every change of the shared scripts. */
 export const H_SCRIPTS = 148;
+/** Bytes of the texts of those scripts. */
+export const H_SCRIPT_BYTES = 159;
 /** Raised with every change of the libraries of functions. */
 export const H_LIBRARIES = 149;
 /** How many scripts are past their time: see server/dispatch/running-script. */

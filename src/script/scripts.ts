@@ -18,7 +18,7 @@ import {
 } from "../keyspace/side-table.ts";
 import { LuaError } from "../lua/errors.ts";
 import type { LuaFunction } from "../lua/table.ts";
-import { H_SCRIPTS } from "../memory/layout.ts";
+import { H_SCRIPT_BYTES, H_SCRIPTS } from "../memory/layout.ts";
 import { statIndex } from "../observe/counters.ts";
 import { OOM } from "../protocol/errors.ts";
 import type { ThreadContext } from "../server/context.ts";
@@ -28,8 +28,10 @@ import { KEY_LOCKING, parseShebang } from "./shebang.ts";
 
 /** Scripts of EVAL that are kept, as in Redis. */
 const SCRIPTS_MAX = 500;
-/** What a thread has compiled is forgotten when it is so many times more. */
-const COMPILED_MAX: number = 4 * SCRIPTS_MAX;
+/** JavaScript heap that a thread spends on compiled scripts, by the estimate of `weightOf`. */
+const COMPILED_BYTES_MAX = 48 << 20;
+/** A thread looks for scripts to forget each time it has compiled this much more. */
+const SWEEP_BYTES = 4 << 20;
 const USED_MASK = 0x7fffffff;
 
 const EVICTED = statIndex("evicted_scripts");
@@ -51,6 +53,7 @@ export class SharedScripts {
   /** What this thread has compiled, by SHA-1 and by text. */
   private readonly bySha: Map<string, CompiledScript> = new Map();
   private readonly byText: Map<string, CompiledScript> = new Map();
+  private bytesSinceSweep = 0;
 
   constructor(
     context: ThreadContext,
@@ -98,7 +101,8 @@ export class SharedScripts {
         main,
         seen: this.serial(),
       };
-      if (this.bySha.size >= COMPILED_MAX) this.forget();
+      if (this.bytesSinceSweep > SWEEP_BYTES) this.sweep();
+      this.bytesSinceSweep += weightOf(script);
       this.bySha.set(sha, script);
       this.byText.set(text, script);
       return script;
@@ -108,9 +112,28 @@ export class SharedScripts {
     }
   }
 
-  private forget(): void {
-    this.bySha.clear();
-    this.byText.clear();
+  /**
+   * Forgets the scripts that are gone, and random ones beyond the budget: forgetting the oldest
+   * would miss every time if clients call more scripts than fit in turn.
+   */
+  private sweep(): void {
+    this.bytesSinceSweep = 0;
+    const kept: CompiledScript[] = [];
+    for (const script of this.bySha.values()) {
+      if (this.has(script.name)) kept.push(script);
+      else this.forget(script);
+    }
+    let bytes = kept.reduce((sum, script) => sum + weightOf(script), 0);
+    while (bytes > COMPILED_BYTES_MAX) {
+      const script = kept.splice(this.context.store.below(kept.length), 1)[0]!;
+      bytes -= weightOf(script);
+      this.forget(script);
+    }
+  }
+
+  private forget(script: CompiledScript): void {
+    this.bySha.delete(script.name);
+    this.byText.delete(script.text);
   }
 
   private serial(): number {
@@ -152,7 +175,8 @@ export class SharedScripts {
       const table = isKept ? SIDE_SCRIPTS : SIDE_EVAL_SCRIPTS;
       isThere = tables.addText(table, name, serial, latin1Bytes(script.text));
       const duplicate = isKept && isThere ? tables.find(SIDE_EVAL_SCRIPTS, name) : 0;
-      if (duplicate !== 0) tables.remove(SIDE_EVAL_SCRIPTS, duplicate);
+      if (isThere) control[H_SCRIPT_BYTES]! += script.text.length;
+      if (duplicate !== 0) this.removeEvalScript(duplicate);
       if (tables.count(SIDE_EVAL_SCRIPTS) > SCRIPTS_MAX) this.evict();
     } else {
       tables.setNumber(p, this.serial() & USED_MASK);
@@ -174,9 +198,14 @@ export class SharedScripts {
       age = own;
       oldest = latin1(source, start, end);
     });
-    tables.remove(SIDE_EVAL_SCRIPTS, tables.find(SIDE_EVAL_SCRIPTS, nameOf(oldest)));
+    this.removeEvalScript(tables.find(SIDE_EVAL_SCRIPTS, nameOf(oldest)));
     Atomics.add(this.control, H_SCRIPTS, 1);
     context.stats.add(EVICTED, 1);
+  }
+
+  private removeEvalScript(p: number): void {
+    this.control[H_SCRIPT_BYTES]! -= this.tables.textLength(p);
+    this.tables.remove(SIDE_EVAL_SCRIPTS, p);
   }
 
   textOf(sha: string): string | null {
@@ -197,23 +226,24 @@ export class SharedScripts {
     tables.clear(SIDE_SCRIPTS);
     tables.clear(SIDE_EVAL_SCRIPTS);
     Atomics.add(this.control, H_SCRIPTS, 1);
+    this.control[H_SCRIPT_BYTES] = 0;
     tables.unlock();
-    this.forget();
+    this.bySha.clear();
+    this.byText.clear();
   }
 
   counts(): ScriptCounts {
     const { tables } = this;
-    let scriptBytes = 0;
     tables.lock();
-    for (const table of [SIDE_SCRIPTS, SIDE_EVAL_SCRIPTS]) {
-      tables.each(table, (p) => {
-        scriptBytes += tables.textLength(p);
-      });
-    }
+    const scriptBytes = this.control[H_SCRIPT_BYTES]! >>> 0;
     const scripts = tables.count(SIDE_SCRIPTS) + tables.count(SIDE_EVAL_SCRIPTS);
     tables.unlock();
     return { scripts, scriptBytes };
   }
+}
+
+function weightOf({ text }: CompiledScript): number {
+  return 2048 + 12 * text.length;
 }
 
 function nameOf(sha: string): ViewedRange {
