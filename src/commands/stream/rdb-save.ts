@@ -133,6 +133,11 @@ class Step {
     return taken > 0;
   }
 
+  /** The step must walk a table to find its place. As many extra parts keep the save linear. */
+  walks(elements: number): void {
+    if (!this.isOver) this.left += elements;
+  }
+
   get isOver(): boolean {
     return this.left === 0;
   }
@@ -143,6 +148,7 @@ export function saveStream(db: Database, p: number, to: RdbWriter, from: number)
   const head = db.blockOf(p);
   const type = streamRdbType(db, p);
   const step = new Step(from);
+  step.walks(countNamed(db, head));
   const blocks = countBlocks(db, head);
   if (from === 0) to.count(blocks);
   if (step.take(blocks, BLOCK_WEIGHT)) {
@@ -247,6 +253,8 @@ function saveGroup(db: Database, element: number, type: number, step: Step, to: 
   }
   if (step.take(count)) savePending(db, root, step, true, to);
   if (step.take(1)) to.count(countNamed(db, group));
+  if (step.isOver) return;
+  step.walks(countNamed(db, group));
   eachNamed(db, group, (consumer) => {
     const own = consumerTree(db, consumer);
     const ownCount = idTree.total(own);
@@ -271,6 +279,8 @@ function saveProducers(db: Database, head: number, step: Step, to: RdbWriter): v
     to.count(figureOf(db, head, MAX_SIZE));
     to.count(state === 0 ? 0 : countNamed(db, state));
   }
+  if (step.isOver) return;
+  if (state !== 0) step.walks(countNamed(db, state));
   eachProducer(db, head, (producer) => {
     if (!step.take(1)) return;
     saveName(db, producer, to);
