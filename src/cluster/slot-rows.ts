@@ -29,6 +29,8 @@ export class SlotRows {
   #ready = "";
   /** 1 for the slots of this shard. */
   readonly #own = new Uint8Array(SLOTS);
+  /** The primary and the shard that `#own` is for. */
+  #ownOf = "";
   /** What the threads were told last. */
   #told = "";
   /** Callbacks that wait for the newest change of rows; null once the threads have it. */
@@ -62,6 +64,7 @@ export class SlotRows {
       this.#told = told;
       this.#threads.publish({ kind: "cluster", nodes });
     }
+    this.#followShard();
     if (slots.length === 0) return;
     const rows = this.#runsOf(slots);
     const left = rows.flatMap((run) => this.#leaving(run));
@@ -101,10 +104,24 @@ export class SlotRows {
     return runs;
   }
 
-  /** Notes whose a run is, and returns the slots of it that this shard has just lost. */
-  #leaving({ first, end }: RowRun): number[] {
+  /** A node that joins another shard gains and loses slots whose owners stay the same. */
+  #followShard(): void {
     const { slots, myself } = this.#view;
-    const isOwn = slots.ownerOf(first) === myself.speaksFor;
+    const ownOf = `${myself.speaksFor.id} ${myself.shardId}`;
+    if (ownOf === this.#ownOf) return;
+    this.#ownOf = ownOf;
+    const runs: { first: number; end: number }[] = [];
+    for (let first = 0; first < SLOTS; first = runs.at(-1)!.end)
+      runs.push({ first, end: slots.endOfRun(first) });
+    const left = runs.flatMap((run) => this.#leaving(run));
+    if (left.length > 0) this.#threads.publish({ kind: "slots-left", slots: left });
+  }
+
+  /** Notes whose a run is, and returns the slots of it that this shard has just lost. */
+  #leaving({ first, end }: Pick<RowRun, "first" | "end">): number[] {
+    const { slots, myself } = this.#view;
+    const owner = slots.ownerOf(first);
+    const isOwn = owner === myself.speaksFor || owner?.shardId === myself.shardId;
     const marks = this.#own.subarray(first, end);
     const left: number[] = [];
     if (!isOwn) {

@@ -1,12 +1,12 @@
 /** Messages go to the clients of all nodes, those of shard channels to the owner of their slot. */
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { needs } from "../support/environment.ts";
+import { needs, needsOurs } from "../support/environment.ts";
 import { keySlot } from "../support/owners.ts";
 import type { RespClient } from "../support/resp.ts";
 import { show } from "../support/resp-parser.ts";
 import type { Server } from "../support/servers.ts";
-import { addressOf, ask, createCluster, startNode } from "./nodes.ts";
+import { addressOf, ask, createCluster, joinCluster, replicate, startNode } from "./nodes.ts";
 
 const SLOT = keySlot("foo");
 
@@ -63,8 +63,27 @@ describe("two of ours and one redis-server", needs("redis-server", "redis-cli"),
     assert.equal(show((await listener.next()).reply), '*[$"sunsubscribe" $"foo" :1]');
     assert.equal(show((await listener.next()).reply), '*[$"sunsubscribe" $"{foo}2" :0]');
     assert.match(await say(publisher, "SPUBLISH foo x"), /^-MOVED/);
-    assert.equal(await say(listener, "PING"), "+PONG");
+    assert.equal(await say(listener, "SUNSUBSCRIBE foo"), '*[$"sunsubscribe" $"foo" :0]');
     listener.close();
     publisher.close();
   });
+});
+
+test("a replica tells its subscribers when its shard loses a channel", needsOurs(), async (t) => {
+  const nodes = await Promise.all([0, 1, 2].map(() => startNode("ours")));
+  t.after(() => Promise.all(nodes.map((node) => node.stop())));
+  const [first, second, replica] = nodes as [Server, Server, Server];
+  await joinCluster(nodes, ["0 99", "100 16383"]);
+  await replicate(replica, second, nodes);
+  const listener = await replica.connect();
+  await listener.pipeline([
+    ["SSUBSCRIBE", "foo"],
+    ["SSUBSCRIBE", "bar"],
+  ]);
+  const id = await ask(first, "CLUSTER MYID");
+  await ask(first, `CLUSTER SETSLOT ${SLOT} IMPORTING ${await ask(second, "CLUSTER MYID")}`);
+  for (const node of [first, second]) await ask(node, `CLUSTER SETSLOT ${SLOT} NODE ${id}`);
+  assert.equal(show((await listener.next()).reply), '*[$"sunsubscribe" $"foo" :1]');
+  await ask(replica, `CLUSTER REPLICATE ${id}`);
+  assert.equal(show((await listener.next()).reply), '*[$"sunsubscribe" $"bar" :0]');
 });

@@ -92,7 +92,7 @@ export const STORIES: Readonly<Record<string, string>> = {
     c2> PING => +PONG
     c3> => -MOVED 12182
     c4> => *[$"sunsubscribe" $"foo" :0]
-    c4> SUNSUBSCRIBE foo => -MOVED 12182 ${move("a", "c")}`,
+    c4> SSUBSCRIBE foo => -MOVED 12182 ${move("a", "c")}`,
   "two slots are refused even on one node (redis#4075, #3147, bullmq#906, node-redis#2902)": `
     c> MGET foo a => -CROSSSLOT
     c> BRPOP foo a 0.1 => -CROSSSLOT

@@ -142,9 +142,5 @@ export const SUNSUBSCRIBE: CommandSpec = {
   args: [opt(multiple(str("shardchannel")))],
   keys: [CHANNELS_FROM_1],
   locks: "none",
-  run(session, args, reply) {
-    const redirect = redirectOfChannels(session, args, args.count - 1);
-    if (redirect === null) unsubscribe(session, args, reply, SHARD_CHANNEL);
-    else reply.error(redirect);
-  },
+  run: (session, args, reply) => unsubscribe(session, args, reply, SHARD_CHANNEL),
 };
