@@ -34,7 +34,13 @@ export function formatDouble(x: number): string {
     const isPlain = places < 7 || (size >= 1e-3 && size < 1e4);
     if (isPlain && isInner(size, places)) return x < 0 ? `-${text}` : text;
   }
-  const { digits, exponent } = shortestDigits(size);
+  return formatShortest(x);
+}
+
+/** Like `formatDouble`, but a whole number with many zeros gets an exponent too. */
+export function formatShortest(x: number): string {
+  if (x === 0 || !Number.isFinite(x)) return formatDouble(x);
+  const { digits, exponent } = shortestDigits(Math.abs(x));
   return (x < 0 ? "-" : "") + place(digits, exponent, x < 0 ? 17 : 18);
 }
 

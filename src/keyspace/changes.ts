@@ -29,6 +29,11 @@ export abstract class Changes extends RecordStorage {
     this.changedToo(event, args, i, also);
   }
 
+  /** Redis: a value that arrives whole is a new key, even where it takes the place of `old`. */
+  replacedWhole(args: Args, i: number, old: number): void {
+    if (old !== 0) this.tellOf("new", args, i);
+  }
+
   /** Something changed that belongs to no key: a library of functions. */
   changedNoKey(): void {
     this.store.stats.add(DIRTY, 1);
@@ -92,7 +97,7 @@ export abstract class Changes extends RecordStorage {
       store.tracker?.changed(shard, args.range(i), true);
     const { listener } = store;
     if (listener === null || event === "") return;
-    if (OVERWRITES_FIRST.test(event)) this.tellOverwrite(args, i);
+    if (OVERWRITES_FIRST.test(event) || OVERWRITES_FIRST.test(also)) this.tellOverwrite(args, i);
     listener.changed(this.index, event, args.source(i), args.start[i]!, args.end[i]!, also);
     if (OVERWRITES_LAST.has(event)) this.tellOverwrite(args, i);
   }

@@ -166,6 +166,11 @@ describe("features of Redis 8", needs("redis-8"), () => {
     for (const classes of ["AKESTIV", "Ih", "Sg"]) await compareEvents(classes, calls);
   });
 
+  test("key events of values that replace others", async () => {
+    const calls = ["MSET a 1 b 2", "RPUSH l x", "COPY a l REPLACE", "RENAME a b"];
+    await compareEvents("AEnoc", [...calls, "MSETEX 2 b 3 c 4 EX 100"]);
+  });
+
   async function compareEvents(classes: string, calls: readonly string[]): Promise<void> {
     const found: string[][] = [];
     for (const server of servers) {

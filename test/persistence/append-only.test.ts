@@ -28,7 +28,7 @@ function write(random: Random): string[] {
     ["RPOP", `l${n}`],
     ["SADD", `e${n}`, String(random.below(50))],
     ["SPOP", `e${n}`],
-    ["ZADD", `z${n}`, String(random.below(100) / 7), `m${random.below(20)}`],
+    ["ZADD", `z${n}`, String(random.below(100) / 8), `m${random.below(20)}`],
     ["ZPOPMIN", `z${n}`],
     ["RENAME", `n${n}`, `n${random.below(200)}`],
     ["MSET", `{${n}}a`, "1", `b${n}`, "2"],

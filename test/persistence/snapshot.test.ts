@@ -22,7 +22,7 @@ async function fill(client: RespClient): Promise<void> {
     await client.call("SET", `key:${n}`, `value ${n}`);
     await client.call("RPUSH", "list", String(n));
     await client.call("SADD", "set", `member:${n}`);
-    await client.call("ZADD", "zset", String(n / 3), `member:${n}`);
+    await client.call("ZADD", "zset", String(n / 8), `member:${n}`);
   }
   await client.call("SET", "expires", "later", "PX", "100000000");
   await client.call("SET", "big", "x".repeat(200_000));

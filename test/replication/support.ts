@@ -95,7 +95,7 @@ export function anyWrite(random: Random): Argument[] {
     () => ["HINCRBYFLOAT", `h${n}`, "float", "0.1"],
     () => ["HDEL", `h${n}`, `f${m}`],
     () => ["ZADD", `z${n}`, m, `m${m}`, 1.5, "n"],
-    () => ["ZINCRBY", `z${n}`, "0.1", `m${m}`],
+    () => ["ZINCRBY", `z${n}`, "0.25", `m${m}`],
     () => ["ZPOPMIN", `z${n}`],
     () => ["MSET", `s${n}`, 1, `s${n + 1}`, 2],
     () => ["COPY", `l${n}`, `l${m}`, "REPLACE"],

@@ -203,6 +203,7 @@ function restore(db: Database, args: Args, reply: Reply): void {
   if (expiry !== NO_EXPIRY_MS && !options.isAbsolute) {
     tellRequest(db, args, "RESTORE", args.count, ["ABSTTL"], new Map([[TTL, expiry]]));
   }
+  db.replacedWhole(args, 1, old);
   db.changed("restore", args, 1);
   reply.ok();
 }

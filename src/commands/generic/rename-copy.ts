@@ -164,6 +164,7 @@ function renameOrReply(db: Database, args: Args, isOnlyNew: boolean, reply: Repl
     reply.error(OOM);
     return false;
   }
+  db.replacedWhole(args, 2, old);
   db.changed("rename_from", args, 1);
   db.changedToo("rename_to", args, 2);
   return true;
@@ -314,6 +315,7 @@ export const COPY: CommandSpec = {
       reply.error(OOM);
       return;
     }
+    to.replacedWhole(args, 2, old);
     to.changed("copy_to", args, 2);
     reply.integer(1);
   },

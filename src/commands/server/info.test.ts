@@ -167,6 +167,20 @@ describe("commandstats", () => {
 });
 
 describe("the keyspace", () => {
+  test("counts the hashes with fields that expire, and estimates them among many keys", () => {
+    const client = new TestServer().connect();
+    const timed = (): number => Number(client.info("keyspace").get("db0")!.split("=").at(-1));
+    for (let n = 0; n < 8000; n++) {
+      client.say(`HSETEX h${n} ${n % 2 === 0 ? "EX 100 " : ""}FIELDS 1 f v`);
+      if (n !== 5) continue;
+      assert.equal(timed(), 3);
+      client.say("HPERSIST h0 FIELDS 1 f");
+      client.say("DEL h2");
+      assert.equal(timed(), 1);
+    }
+    assert.ok(Math.abs(timed() - 4000) < 500, `${timed()} hashes`);
+  });
+
   test("has a line for each database with keys", () => {
     const server = new TestServer();
     const client = server.connect();

@@ -1,5 +1,5 @@
 import { latin1Bytes } from "../../base/bytes.ts";
-import { formatPrecise } from "../../base/double.ts";
+import { formatShortest } from "../../base/double.ts";
 import type { ValueType } from "../../keyspace/database.ts";
 import { Digest } from "../../keyspace/digest.ts";
 import { eachElementBlock, freeElements } from "../../keyspace/elements.ts";
@@ -38,7 +38,7 @@ export const SORTED_SET_TYPE: ValueType = {
       const one = new Digest();
       member.toText();
       one.mix(member.source.slice(member.start, member.end));
-      one.mix(latin1Bytes(formatPrecise(members.score())));
+      one.mix(latin1Bytes(formatShortest(members.score())));
       into.add(one.bytes);
     }
   },

@@ -290,7 +290,9 @@ function setPairsWithOptions(db: Database, args: Args, reply: Reply): void {
     // As SETs, which older replicas know too.
     if (timeAt !== 0) tellTimedString(db, args, i, i + 1, expiryMs);
     else tellString(db, args, i, i + 1, expiryMs === KEEP_EXPIRY);
-    db.changed("set", args, i, timeAt === 0 ? "" : "expire");
+    // Redis: unlike SET, it announces the expiry first.
+    if (timeAt === 0) db.changed("set", args, i);
+    else db.changed("expire", args, i, "set");
   }
   reply.integer(1);
 }

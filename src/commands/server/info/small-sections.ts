@@ -1,4 +1,5 @@
 /** The short sections: CPU, modules, cluster and the keyspace. */
+import { TIMED_SAMPLE_KEYS } from "../../../keyspace/timed-values.ts";
 import type { StatName } from "../../../observe/counters.ts";
 import { type Field, family, field, idle, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
@@ -92,8 +93,8 @@ function databaseLines(view: InfoView): string[] {
   return view
     .keyspace()
     .map(
-      ({ index, keys, expires, averageMs }) =>
-        `db${index}:keys=${keys},expires=${expires},avg_ttl=${averageMs},subexpiry=0`,
+      ({ index, keys, expires, averageMs, timedHashes }) =>
+        `db${index}:keys=${keys},expires=${expires},avg_ttl=${averageMs},subexpiry=${timedHashes}`,
     );
 }
 
@@ -105,7 +106,8 @@ export const KEYSPACE: Section = {
   entries: [
     family(
       "db<i>",
-      "Keys, those that expire, their average milliseconds to live; 0 before it is known.",
+      "Keys, those that expire, their average milliseconds to live (0 before it is known), and " +
+        `hashes with fields that expire (estimated in shards of over ${TIMED_SAMPLE_KEYS} keys).`,
       databaseLines,
     ),
   ],

@@ -11,6 +11,8 @@
 import type { Usage } from "../../../env/usage.ts";
 import type { Database } from "../../../keyspace/database.ts";
 import { averageTimeToLive } from "../../../keyspace/expiry.ts";
+import { NONE_EXPIRE } from "../../../keyspace/roots.ts";
+import { countTimedValues } from "../../../keyspace/timed-values.ts";
 import { firstSlotOf, keysOfSlot, lastSlotOf } from "../../../keyspace/walk.ts";
 import { SLOTS, UNIT_BYTES } from "../../../limits.ts";
 import type { CommandUse } from "../../../observe/command-stats.ts";
@@ -18,7 +20,13 @@ import type { StatName } from "../../../observe/counters.ts";
 import { ownerRow, threadOfRow } from "../../../observe/rows.ts";
 import type { Server, Session } from "../../session.ts";
 
-export type Keyspace = { index: number; keys: number; expires: number; averageMs: number };
+export type Keyspace = {
+  index: number;
+  keys: number;
+  expires: number;
+  averageMs: number;
+  timedHashes: number;
+};
 
 export type MemoryFigures = {
   /** Bytes in blocks without roots: of the process, or the owner's part. */
@@ -125,10 +133,14 @@ export class InfoView {
   #keyspaceOf(db: Database): Keyspace {
     db.scopeFirst = this.firstSlot;
     db.scopeLast = this.lastSlot;
-    const found: Keyspace = { index: db.index, keys: 0, expires: 0, averageMs: 0 };
+    const found: Keyspace = { index: db.index, keys: 0, expires: 0, averageMs: 0, timedHashes: 0 };
     const last = db.store.shardOf(this.lastSlot);
     for (let shard = db.store.shardOf(this.firstSlot); shard <= last; shard++) {
       this.#addShard(db, shard, found);
+      if (db.elementExpiry(shard) === NONE_EXPIRE) continue;
+      this.server.services.shards.withShard(shard, () => {
+        found.timedHashes += countTimedValues(db, shard);
+      });
     }
     if (found.expires > 0) found.averageMs = averageTimeToLive(db);
     return found;
