@@ -110,6 +110,8 @@ export class SimServer {
   node: InlineNode | null = null;
   private readonly stage: Stage;
   private readonly machine: CustomMachine | undefined;
+  /** How long its monotonic clock has stood still. */
+  private sleptMs = 0;
   private console: Console | null = null;
   private powerOn: () => void = () => {};
   /** What happens when a script logs `STALL`. */
@@ -151,7 +153,7 @@ export class SimServer {
       refresh() {
         clock.unixMs = unixMs();
       },
-      monotonicMs: this.machine?.monotonicMs ?? (() => time.nowMs),
+      monotonicMs: this.machine?.monotonicMs ?? (() => time.nowMs - this.sleptMs),
       unixUsec: () => unixMs() * 1000,
     };
     return {
@@ -249,6 +251,17 @@ export class SimServer {
   resume(): void {
     this.phase = "running";
     this.node!.life.resume();
+  }
+
+  /** Like `pause`, but the monotonic clock stands still too, until the result is called. */
+  sleep(): () => void {
+    const { time } = this.stage;
+    const sinceMs = time.nowMs;
+    this.pause();
+    return () => {
+      this.sleptMs += time.nowMs - sinceMs;
+      this.resume();
+    };
   }
 
   /** As in a real server, a new connection avoids a thread that is within a script. */

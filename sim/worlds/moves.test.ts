@@ -405,11 +405,27 @@ for (const then of ["is elected", "is linked again", "loses its power"]) {
     if (then === "is elected") dest.kill();
     else if (then === "is linked again") heal();
     else destReplica.cutPower();
-    stage.time.run(10_000);
+    // The replica is silent, so it may stand until its data is too old.
+    stage.time.run(then === "loses its power" ? 20_000 : 10_000);
     assert.equal(writer(KEY).name, (then === "is elected" ? source : dest).name);
     assert.equal(writer(KEY).ask("GET", KEY), "old");
   });
 }
+
+test("a move waits for a failed replica of the destination that may yet be elected", () => {
+  const { dest, destReplica, source, stage, writer } = cluster();
+  source.ask("SET", KEY, "old");
+  destReplica.pause();
+  stage.until(() => (/slave,fail /.test(String(dest.ask("CLUSTER", "NODES"))) ? null : "no FAIL"));
+  dest.ask("CLIENT", "KILL", "TYPE", "replica");
+  importSlot(dest);
+  stage.time.run(2000);
+  dest.kill();
+  destReplica.resume();
+  stage.until(() => (destReplica.replication("role") === "master" ? null : "no election"));
+  stage.time.run(2000);
+  assert.equal(writer(KEY).ask("GET", KEY), "old");
+});
 
 test("an online replica that cannot be elected does not count in place of a cut-off one", () => {
   const { dest, destReplica, source, stage, writer } = cluster();

@@ -23,6 +23,19 @@ function linked(ofPrimary: Directives = {}, ofReplicas: readonly Directives[] = 
   return { stage, primary, replica: replicas[0]!, replicas, isolate };
 }
 
+test("an unconfirmed library is in no list or dump of the functions", () => {
+  const { isolate, primary, replica, stage } = linked();
+  const heal = isolate(replica);
+  const library = "#!lua name=lib\nredis.register_function('one', function() return 1 end)";
+  primary.open(0).send([["FUNCTION", "LOAD", library]]);
+  const readers = ["FUNCTION LIST", "FUNCTION DUMP"].map((line) => send(primary.open(1), line));
+  stage.time.run(100);
+  for (const { values } of readers) assert.deepEqual(values, []);
+  heal();
+  stage.time.run(100);
+  for (const { values } of readers) assert.match(String(values), /lib/);
+});
+
 const OBSERVERS = {
   GET: "GET k",
   MGET: "MGET other k",

@@ -1,6 +1,6 @@
 /** Metrics that say whether the data is safe: files, replicas, the cluster and the quorum. */
 import { rosterOf } from "../config/roster.ts";
-import { H_SERVED_UNTIL } from "../memory/layout.ts";
+import { leaseLeftMs, nodeLeases, SERVING_LEASE } from "../topology/lease.ts";
 import type { Standing } from "../server/threads/standing.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";
 import type { Figures } from "./figures.ts";
@@ -24,7 +24,8 @@ function readReplicas({ replicationStatus, source }: Figures, emit: Emit): void 
 }
 
 function isClusterUp({ control, source }: Figures): boolean {
-  return source.clock.monotonicMs() < new Float64Array(control.buffer)[H_SERVED_UNTIL / 2]!;
+  const [leases, { clock }] = [nodeLeases(control.buffer), source];
+  return leaseLeftMs(leases, SERVING_LEASE, clock.monotonicMs(), clock.unixUsec() / 1000) > 0;
 }
 
 /** "syncing" on a replica that has never had the data of its primary, else null. */

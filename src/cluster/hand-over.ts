@@ -1,5 +1,5 @@
 /**
- * A primary that is about to shut down has a replica run CLUSTER FAILOVER. It asks by sending that
+ * A primary that cannot go on has a replica run CLUSTER FAILOVER. It asks by sending that
  * replica MFSTART, which nodes of Redis and of earlier releases ignore in this direction.
  */
 import type { Timers } from "../env/env.ts";
@@ -69,7 +69,7 @@ export function takeOver(state: ClusterState, primary: ClusterNode): void {
   const { host, myself, settings } = state.view;
   const isFit = host.isReplicating() && host.dataState() !== "loading" && !host.data?.isFlushed;
   if (!isFit || settings.replicaNoFailover || myself.primary !== primary) return;
-  host.log("notice", "The primary is shutting down, and asks this node to take over");
+  host.log("notice", "The primary asks this node to take over");
   state.order(
     (operations) => {
       const refusal = operations.failover("default");

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { Config } from "../config/config.ts";
 import { systemConfigHost } from "../env/config-host.ts";
 import { SystemClock, systemRandom } from "../env/system.ts";
+import { LEASE_DOUBLES } from "../topology/lease.ts";
 import { ClusterMember, type MemberParts } from "./member.ts";
 
 /** A member whose timers and jobs run only in `work`. */
@@ -19,7 +20,8 @@ function stage() {
         done(0);
       }),
     ask() {},
-    serveUntil() {},
+    leases: new Float64Array(3 * LEASE_DOUBLES),
+    killLateReads() {},
     tenure: { countLoss() {}, setEnd() {} },
   };
   const member = new ClusterMember({

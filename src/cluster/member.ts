@@ -25,6 +25,7 @@ import {
   type Spread,
 } from "../server/threads/cluster-port.ts";
 import { clientPort } from "../topology/cluster-map.ts";
+import { type LeaseEnd, NO_LEASE, SERVING_LEASE, storeLease } from "../topology/lease.ts";
 import { Tenure } from "../topology/tenure.ts";
 import { answerTo } from "./answers.ts";
 import { ClusterBus } from "./bus/bus.ts";
@@ -93,8 +94,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private followed: ClusterNode | null = null;
   /** The Unix time of its last link to an earlier primary of this shard; 0 for none. */
   private earlierLinkMs = 0;
-  /** By the monotonic clock: until then nobody can have taken the place of this primary. */
-  private leaseMs = 0;
+  /** Until then nobody can have taken the place of this primary. */
+  private lease: LeaseEnd = NO_LEASE;
   private readonly tenure: Tenure;
   /** All keys go, whatever a record says. */
   private isEmptying = false;
@@ -294,6 +295,15 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     return this.clock.unixMs - this.parts.status.get(since);
   }
 
+  linkEndedMs(): number {
+    const { status } = this.parts;
+    return status.get("primary_down_since") === 0 ? 0 : status.get("link_ended_at");
+  }
+
+  killLateReads(): void {
+    this.parts.threads.killLateReads();
+  }
+
   dataAgeMs(): number {
     // A full sync that broke off has left nothing of the earlier primary's data.
     const linkMs = this.replicationOffset() > 0 ? this.earlierLinkMs : 0;
@@ -328,7 +338,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.followed = primary;
     this.tellShard();
     this.data.roleChanges++;
-    this.sync.leaseUntil(0);
+    this.sync.leaseUntil(NO_LEASE);
     const hasPeer = this.view.shardPeers.some((peer) => peer.isWorking && peer.crashedMs === 0);
     const waits = hasPeer && !dropsData && this.sync.needed === 0;
     const awaitFollower = waits ? this.pause.untilFollowed(this.clock.monotonicMs()) : null;
@@ -348,7 +358,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   leaseUntil(endMs: number): void {
-    this.leaseMs = endMs;
+    this.lease = this.view.sleeps.endAt(endMs);
     this.rows.poll();
     this.serve();
   }
@@ -394,13 +404,13 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   /** Threads stop by themselves at the end of the lease, should this one be held up. */
   private serve(): void {
-    const { leaseMs, tenure } = this;
+    const { lease, tenure } = this;
     const { isOk, myself } = this.view;
     // The cluster may be down for the slots of others, which does not end the lease.
     if (!myself.isVoter) tenure.end(this, true);
-    else if (isOk || tenure.holds(this)) tenure.renew(this, leaseMs);
+    else if (isOk || tenure.holds(this)) tenure.renew(this, lease);
     tenure.tick();
-    this.parts.threads.serveUntil(isOk ? leaseMs : 0);
+    storeLease(this.parts.threads.leases, SERVING_LEASE, isOk ? lease : NO_LEASE);
   }
 
   drop(slots: readonly number[]): void {

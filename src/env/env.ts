@@ -12,6 +12,8 @@ export type Clock = {
   monotonicMs(): number;
   /** Unix time in microseconds, read now. */
   unixUsec(): number;
+  /** A test may set the wall clock, so a jump of it does not mean that time has passed. */
+  readonly hasFakeWallClock?: boolean;
 };
 
 /** What an event loop has done since it began. */

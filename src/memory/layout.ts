@@ -86,18 +86,13 @@ export const H_CLOSED = 131;
 /** Handle that keeps house, plus 1, and the low 32 bits of the unix milliseconds it last did. */
 export const H_LEASE = 132;
 export const H_LEASE_TIME = 133;
-/** Two doubles and a count: see `topology/tenure.ts`. */
-export const H_TENURE = 134;
-export const H_TENURE_UNIX = 136;
-export const H_LOST_LEASES = 138;
 /** Handles of an embedded store that are within `close`. */
 export const H_CLOSING = 139;
 
-/**
- * As two halves of a double: the monotonic time until which a node of a cluster serves keys, unless
- * its main thread says more.
- */
-export const H_SERVED_UNTIL = 140;
+/** Six doubles: see `topology/lease.ts`. */
+export const H_LEASES = 192;
+/** See `topology/tenure.ts`. Each commit writes it, so it has a cache line of its own. */
+export const H_LOST_LEASES = 224;
 /** Raised after every change of the rows of slots. */
 export const H_SLOT_ROWS = 142;
 /** Clients that subscribe to something, in all threads. */

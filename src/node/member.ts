@@ -18,7 +18,8 @@ import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
 import { CLUSTER, HAND_OVER, QUORUM, SPREAD } from "../server/threads/cluster-port.ts";
 import type { MemberPlan } from "../server/threads/coordinator.ts";
-import { handOverBeforeShutdown } from "./hand-over.ts";
+import { FileStatus } from "../observe/file-status.ts";
+import { handOverBeforeShutdown, handOverOnLogFailure } from "./hand-over.ts";
 
 type Log = (level: string, text: string) => void;
 
@@ -72,6 +73,8 @@ function planQuorum(
       rpcServer.on(HAND_OVER, (_, done) =>
         handOverBeforeShutdown(member, config, world.timers, log, () => done(null)),
       );
+      // The calls of an embedded store cannot be redirected to another member.
+      if (!isEmbedded) handOverOnLogFailure(member, new FileStatus(shared.files), world.timers, log);
       rpcServer.on(QUORUM, (order, done) => member.ask(order, done));
       return member;
     },
@@ -122,6 +125,7 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
       rpcServer.on(HAND_OVER, (_, done) =>
         handOverBeforeShutdown(member, config, world.timers, log, () => done(null)),
       );
+      handOverOnLogFailure(member, new FileStatus(shared.files), world.timers, log);
       rpcServer.on(CLUSTER, (order, done) => member.ask(order, done));
       rpcServer.on(SPREAD, (messages, done) => {
         member.publish(messages);

@@ -26,6 +26,8 @@ const NAMES = [
   /** Unix milliseconds: the primary was last heard of, the link to it went down (0: it is up). */
   "primary_heard_at",
   "primary_down_since",
+  /** The last such moment, by the monotonic clock. */
+  "link_ended_at",
   /** 1 while the stream of the primary comes. */
   "primary_is_up",
   /** 1 if the data was replicated from the current primary, perhaps before a restart. */
@@ -54,9 +56,7 @@ const NAMES = [
   "sync_replicas",
   /** Monotonic milliseconds at which they last became too few. */
   "sync_lost_at",
-  /** Monotonic milliseconds until which an elected primary with `min-sync-replicas` serves. */
-  "sync_lease_until",
-  /** The term of such a primary, 0 if it has none, and the offset at which it began. */
+  /** The term of an elected primary with `min-sync-replicas` or 0, and the offset it began at. */
   "sync_term",
   "sync_term_start",
 ] as const;

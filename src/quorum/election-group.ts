@@ -16,7 +16,7 @@ import type { Tenure } from "../topology/tenure.ts";
 import type { Assignment } from "./assignment.ts";
 import { Election, type ElectionHost, type ElectionSettings, type Vote } from "./election.ts";
 import type { GroupFile } from "./group-file.ts";
-import type { LeaseEnd } from "./lease.ts";
+import { type LeaseEnd, storeLease } from "../topology/lease.ts";
 import { LoadingMembers } from "./loading-members.ts";
 import type { GroupMessage, Position } from "./message.ts";
 import { formatParts, parseParts, ScopeChange } from "./scope-change.ts";
@@ -53,6 +53,7 @@ export type GroupParts = {
   silentlyLoading(): string[];
   /** How long the others should wait for a slow command on this member. */
   delayLimitMs(): number;
+  killLateReads(): void;
   send(to: string, message: GroupMessage): void;
   order(order: DataOrder, done: (report: Report) => void): void;
   /**
@@ -157,6 +158,8 @@ export class ElectionGroup implements ElectionHost {
     if (this.isRanked || this.election.phase !== "follower") this.election.tick();
     else if (this.data === "loading" || this.delayMs < this.parts.delayLimitMs())
       this.broadcast(this.loading.heartbeat(this.election.epoch));
+    // An election waits for the data, and the data perhaps for a script.
+    if (!this.isRanked && !this.election.hasPrimary) this.parts.killLateReads();
     this.delayMs += this.parts.settings.heartbeatMs;
     this.spreadOrigin();
     const scopeChange = this.election.hasPrimary ? null : this.scopeChange;
@@ -426,17 +429,16 @@ export class ElectionGroup implements ElectionHost {
     if (wasOwner) this.order({ kind: "close" });
   }
 
-  leaseUntil({ monotonicMs, unixMs }: LeaseEnd): void {
+  leaseUntil(end: LeaseEnd): void {
     const { promises, roster, settings } = this.parts;
     // The promises of a new epoch must not count for followers of the history before it.
     const isLeading = this.stage === "promoted" || this.stage === "open";
     const { lease } = this.election;
     if (settings.syncReplicas)
       promises.set(roster.members.map(({ id }) => (isLeading ? lease.promiseEnd(id) : 0)));
-    if (isLeading) this.parts.tenure.renew(this, monotonicMs, unixMs);
-    this.parts.lease[0] = monotonicMs;
-    this.parts.lease[1] = unixMs;
-    if (this.stage === "promoted" && monotonicMs > 0) this.stage = "open";
+    if (isLeading) this.parts.tenure.renew(this, end);
+    storeLease(this.parts.lease, 0, end);
+    if (this.stage === "promoted" && end.monotonicMs > 0) this.stage = "open";
   }
 
   private noteOwner(): void {

@@ -24,7 +24,8 @@
 import { assert } from "../base/assert.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
 import { comparePositions } from "../replication/groups/position.ts";
-import { Lease, type LeaseEnd, type LeaseTimes } from "./lease.ts";
+import type { LeaseEnd } from "../topology/lease.ts";
+import { Lease, type LeaseTimes } from "./lease.ts";
 import { type ElectionMessage, NO_ANSWER, type Position, WOULD_STAND_IN } from "./message.ts";
 
 /** What must outlive the process: the last epoch this member voted in, and for whom. */

@@ -1,4 +1,4 @@
-/** A primary that is about to shut down runs FAILOVER to a member that is in step. */
+/** A primary that cannot go on runs FAILOVER to a member that is in step. */
 
 import { comparePositions } from "../replication/groups/position.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";

@@ -11,7 +11,8 @@ import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.
 import type { Network } from "../env/network.ts";
 import { GROUP_DATA } from "../replication/groups/group-data.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
-import { type ElectionStatus, LEASE_DOUBLES, PRIMARY_GROUP } from "../topology/group-map.ts";
+import { type ElectionStatus, PRIMARY_GROUP } from "../topology/group-map.ts";
+import { LEASE_DOUBLES } from "../topology/lease.ts";
 import { Tenure } from "../topology/tenure.ts";
 import { Assignment, contradiction, type SavedMove } from "./assignment.ts";
 import type { ElectionSettings } from "./election.ts";
@@ -31,7 +32,7 @@ export type QuorumFiles = {
 
 export type QuorumParts = {
   readonly config: Config;
-  readonly threads: Pick<ClusterThreads, "publish" | "ask" | "deliver" | "tenure">;
+  readonly threads: Pick<ClusterThreads, "publish" | "ask" | "deliver" | "tenure" | "killLateReads">;
   readonly files: QuorumFiles;
   readonly isEmbedded: boolean;
   readonly network: Network;
@@ -227,6 +228,7 @@ export class QuorumMember {
       mayBePrimary: () => config.number("replica-priority") > 0,
       silentlyLoading: () => [...this.probes].filter(([, one]) => one.isLoading).map(([id]) => id),
       delayLimitMs: () => config.number("repl-timeout") * 1000,
+      killLateReads: () => threads.killLateReads(),
       send: (to, message) => this.mesh.send(to, group, message),
       order: (order, done) => {
         if (this.isStopped) return;

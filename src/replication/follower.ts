@@ -220,7 +220,10 @@ export class Follower implements UpstreamHost {
     this.state = state;
     status.set("primary_is_up", state === "connected" ? 1 : 0);
     if (state === "connected") status.set("primary_down_since", 0);
-    else if (wasUp) status.set("primary_down_since", store.clock.unixMs);
+    else if (wasUp) {
+      status.set("link_ended_at", store.clock.monotonicMs());
+      status.set("primary_down_since", store.clock.unixMs);
+    }
     const shown = {
       ...this.endpoint!,
       state,

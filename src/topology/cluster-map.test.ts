@@ -3,8 +3,9 @@ import { describe, test } from "node:test";
 import { Config } from "../config/config.ts";
 import { testConfigHost } from "../config/test-host.ts";
 import { SLOTS } from "../limits.ts";
-import { controlWords, H_SERVED_UNTIL } from "../memory/layout.ts";
+import { controlWords } from "../memory/layout.ts";
 import { ClusterMap, type ClusterRow } from "./cluster-map.ts";
+import { nodeLeases, SERVING_LEASE, storeLease } from "./lease.ts";
 import { redirectOf } from "./redirect.ts";
 import { ROUTE_ASKING, ROUTE_CHANNEL, ROUTE_MIGRATE, ROUTE_WRITES } from "./route-bits.ts";
 import { SLOT_IMPORTING, SLOT_MIGRATING, SLOT_STABLE, slotRow } from "./slot-map.ts";
@@ -30,8 +31,9 @@ function cluster(settings: Record<string, string> = {}, own: ClusterRow = row(0)
   slots[3] = slotRow(SLOT_MIGRATING, 0, 1);
   slots[4] = slotRow(SLOT_IMPORTING, 1, 1);
   const control = new Int32Array(new SharedArrayBuffer(controlWords(1) * 4));
-  const times = new Float64Array(control.buffer);
-  times[H_SERVED_UNTIL / 2] = NOW + 1000;
+  const serveUntil = (monotonicMs: number): void =>
+    storeLease(nodeLeases(control.buffer), SERVING_LEASE, { monotonicMs, unixMs: Infinity });
+  serveUntil(NOW + 1000);
   const clock = { unixMs: 2 * NOW, monotonicMs: () => NOW } as never;
   const map = new ClusterMap(slots, control, {
     config,
@@ -43,7 +45,7 @@ function cluster(settings: Record<string, string> = {}, own: ClusterRow = row(0)
   const viewer = { node: 0, isUnix: false, local: "", readonlyMode: false };
   const decide = (slot: number, routing = 0, readonlyMode = false): string | null =>
     redirectOf(map, { ...viewer, readonlyMode }, slot, routing);
-  return { map, decide, times };
+  return { map, decide, serveUntil };
 }
 
 describe("before the locks", () => {
@@ -72,7 +74,7 @@ describe("before the locks", () => {
 
   test("a cluster that is down serves what the directives allow", () => {
     const strict = cluster();
-    strict.times[H_SERVED_UNTIL / 2] = NOW;
+    strict.serveUntil(NOW);
     assert.equal(strict.decide(1), DOWN);
     assert.equal(strict.decide(2), DOWN);
     assert.equal(strict.decide(1, ROUTE_CHANNEL), null);
@@ -80,7 +82,7 @@ describe("before the locks", () => {
       "cluster-allow-reads-when-down": "yes",
       "cluster-allow-pubsubshard-when-down": "no",
     });
-    reading.times[H_SERVED_UNTIL / 2] = 0;
+    reading.serveUntil(0);
     assert.equal(reading.decide(1), null);
     assert.equal(reading.decide(1, ROUTE_WRITES), `${DOWN} and only accepts read commands`);
     assert.equal(reading.decide(1, ROUTE_CHANNEL), DOWN);

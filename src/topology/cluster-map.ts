@@ -5,7 +5,8 @@
 import { assert } from "../base/assert.ts";
 import type { Config, EndpointType } from "../config/config.ts";
 import type { Clock } from "../env/env.ts";
-import { H_SERVED_UNTIL, H_SLOT_ROWS } from "../memory/layout.ts";
+import { H_SLOT_ROWS } from "../memory/layout.ts";
+import { leaseLeftMs, nodeLeases, SERVING_LEASE } from "./lease.ts";
 import {
   ask,
   CLUSTERDOWN,
@@ -64,8 +65,7 @@ export class ClusterMap implements Router {
   readonly #catchUp: () => void;
   readonly #config: Config;
   readonly #clock: Clock;
-  /** At H_SERVED_UNTIL: until when this node serves keys, by the monotonic clock. */
-  readonly #times: Float64Array;
+  readonly #leases: Float64Array;
   /** The monotonic clock is read only when the wall clock, which is at hand, has moved. */
   #seenUnixMs = 0;
   #monotonicMs = 0;
@@ -78,7 +78,7 @@ export class ClusterMap implements Router {
   ) {
     this.slots = slots;
     this.#control = control;
-    this.#times = new Float64Array(control.buffer);
+    this.#leases = nodeLeases(control.buffer);
     this.#config = parts.config;
     this.#clock = parts.clock;
     this.#catchUp = parts.catchUp;
@@ -115,7 +115,7 @@ export class ClusterMap implements Router {
       this.#seenUnixMs = clock.unixMs;
       this.#monotonicMs = clock.monotonicMs();
     }
-    return this.#monotonicMs < this.#times[H_SERVED_UNTIL / 2]!;
+    return leaseLeftMs(this.#leases, SERVING_LEASE, this.#monotonicMs, clock.unixMs) > 0;
   }
 
   /** A row may name a node that this thread has not heard of yet. */

@@ -9,11 +9,10 @@ import { sha1Hex } from "../base/sha1.ts";
 import { hostAndPort, type Roster } from "../config/roster.ts";
 import type { Clock } from "../env/env.ts";
 import { SCOPES_MAX } from "../limits.ts";
+import { LEASE_DOUBLES, leaseLeftMs } from "./lease.ts";
 
 /** The group of the keys outside all scopes. Its owner is the primary. */
 export const PRIMARY_GROUP = 0;
-/** Doubles per group: the end of its lease by the monotonic clock, then by the wall clock. */
-export const LEASE_DOUBLES = 2;
 
 export type GroupRow = {
   /** Empty while none is known. */
@@ -62,8 +61,7 @@ export class GroupMap {
   readonly prefixes: readonly Uint8Array[];
   /** For writes whose replies have not left yet: the lease that ends first, and its group or -1. */
   private admittedGroup = -1;
-  private admittedUntilMs = 0;
-  private admittedUntilUnixMs = 0;
+  private readonly admittedLease = new Float64Array(LEASE_DOUBLES);
   /** By session: epoch * GROUPS_MAX + group of its last write. */
   private readonly lastWrites = new WeakMap<object, number>();
 
@@ -101,14 +99,11 @@ export class GroupMap {
   }
 
   leaseLeftMs(group: number): number {
-    const { leases } = this.view;
-    const at = group * LEASE_DOUBLES;
-    return this.leftMs(leases[at]!, leases[at + 1]!);
+    return this.leftMs(this.view.leases, group);
   }
 
-  private leftMs(monotonicMs: number, unixMs: number): number {
-    const { clock } = this;
-    return Math.max(0, Math.min(monotonicMs - clock.monotonicMs(), unixMs - clock.unixMs));
+  private leftMs(leases: Float64Array, index: number): number {
+    return leaseLeftMs(leases, index, this.clock.monotonicMs(), this.clock.unixMs);
   }
 
   /** On a group's owner with `min-sync-replicas`: the member votes for nobody else now. */
@@ -136,12 +131,12 @@ export class GroupMap {
     const { leases, rows } = this.view;
     const untilMs = leases[group * LEASE_DOUBLES]!;
     const untilUnixMs = leases[group * LEASE_DOUBLES + 1]!;
-    const hasEnded = !mustFinish && this.leftMs(untilMs, untilUnixMs) === 0;
+    const hasEnded = !mustFinish && this.leaseLeftMs(group) === 0;
     if (!rows[group]!.isOpen || hasEnded) return this.refusal(group);
-    if (this.admittedGroup < 0 || untilMs < this.admittedUntilMs) {
+    if (this.admittedGroup < 0 || untilMs < this.admittedLease[0]!) {
       this.admittedGroup = group;
-      this.admittedUntilMs = untilMs;
-      this.admittedUntilUnixMs = untilUnixMs;
+      this.admittedLease[0] = untilMs;
+      this.admittedLease[1] = untilUnixMs;
     }
     return null;
   }
@@ -180,7 +175,6 @@ export class GroupMap {
     if (group < 0) return false;
     this.admittedGroup = -1;
     this.clock.refresh();
-    const leftMs = this.leftMs(this.admittedUntilMs, this.admittedUntilUnixMs);
-    return leftMs === 0 && this.leaseLeftMs(group) === 0;
+    return this.leftMs(this.admittedLease, 0) === 0 && this.leaseLeftMs(group) === 0;
   }
 }

@@ -7,7 +7,17 @@
  * that have waited for it are never sent.
  */
 import type { Clock } from "../env/env.ts";
-import { H_LOST_LEASES, H_TENURE, H_TENURE_UNIX } from "../memory/layout.ts";
+import { H_LOST_LEASES } from "../memory/layout.ts";
+import {
+  COMMIT_LEASE,
+  hasEnded,
+  LEASE_DOUBLES,
+  type LeaseEnd,
+  leaseLeftMs,
+  NO_LEASE,
+  nodeLeases,
+  storeLease,
+} from "./lease.ts";
 
 /** How long replies wait for a renewal, from when the main thread sees that one is needed. */
 const RENEWAL_MS = 2000;
@@ -17,39 +27,39 @@ const CLOSING_MS = 500;
 /** The words in shared memory. */
 export class SharedTenure {
   private readonly control: Int32Array;
-  private readonly times: Float64Array;
+  private readonly leases: Float64Array;
 
   constructor(control: Int32Array) {
     this.control = control;
-    this.times = new Float64Array(control.buffer);
+    this.leases = nodeLeases(control.buffer);
   }
 
-  /** Read it after `hasLapsed`: a loss is counted before its lease leaves the tenure. */
+  /**
+   * Read it after `hasLapsed`: a loss is counted before its lease leaves the tenure. An atomic load
+   * could overtake that plain read on Arm. An addition cannot: if it comes before the one in
+   * `countLoss`, the two synchronize, and the read has not seen the end that is stored afterwards.
+   */
   get losses(): number {
-    return Atomics.load(this.control, H_LOST_LEASES);
+    return Atomics.add(this.control, H_LOST_LEASES, 0);
   }
 
   hasLapsed(clock: Clock): boolean {
-    const endMs = this.times[H_TENURE / 2]!;
-    return endMs !== 0 && isPast(clock, endMs, this.times[H_TENURE_UNIX / 2]!);
+    const { leases } = this;
+    if (leases[COMMIT_LEASE * LEASE_DOUBLES] === 0) return false;
+    return leaseLeftMs(leases, COMMIT_LEASE, clock.monotonicMs(), clock.unixUsec() / 1000) === 0;
   }
 
   countLoss(): void {
     Atomics.add(this.control, H_LOST_LEASES, 1);
   }
 
-  /** With 0 there is no lease to wait for. */
-  setEnd(monotonicMs: number, unixMs: number): void {
-    this.times[H_TENURE_UNIX / 2] = unixMs;
-    this.times[H_TENURE / 2] = monotonicMs;
+  /** With `NO_LEASE` there is none to wait for. */
+  setEnd(end: LeaseEnd): void {
+    storeLease(this.leases, COMMIT_LEASE, end);
   }
 }
 
-function isPast(clock: Clock, monotonicMs: number, unixMs: number): boolean {
-  return clock.monotonicMs() >= monotonicMs || clock.unixUsec() / 1000 >= unixMs;
-}
-
-type Held = { readonly monotonicMs: number; readonly unixMs: number; lapseSeenMs: number | null };
+type Held = LeaseEnd & { lapseSeenMs: number | null };
 
 /**
  * The main thread's side. Each lease is named by its holder: an election group, or a cluster node.
@@ -72,13 +82,13 @@ export class Tenure {
 
   holds(holder: object): boolean {
     const held = this.leases.get(holder);
-    return held !== undefined && !isPast(this.clock, held.monotonicMs, held.unixMs);
+    return held !== undefined && !hasEnded(held, this.clock);
   }
 
   /** Call it before any write is admitted under the new end. */
-  renew(holder: object, monotonicMs: number, unixMs: number = Number.POSITIVE_INFINITY): void {
-    if (isPast(this.clock, monotonicMs, unixMs)) return;
-    this.leases.set(holder, { monotonicMs, unixMs, lapseSeenMs: null });
+  renew(holder: object, end: LeaseEnd): void {
+    if (hasEnded(end, this.clock)) return;
+    this.leases.set(holder, { ...end, lapseSeenMs: null });
     this.show();
   }
 
@@ -113,6 +123,6 @@ export class Tenure {
       monotonicMs = Math.min(monotonicMs, held.monotonicMs);
       unixMs = Math.min(unixMs, held.unixMs);
     }
-    this.shared.setEnd(this.leases.size === 0 ? 0 : monotonicMs, unixMs);
+    this.shared.setEnd(this.leases.size === 0 ? NO_LEASE : { monotonicMs, unixMs });
   }
 }

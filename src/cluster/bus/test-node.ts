@@ -93,6 +93,10 @@ export class TestNode implements ClusterHost {
     return this.follows?.crashedMs === 0;
   }
 
+  linkEndedMs(): number {
+    return this.clock.monotonicMs();
+  }
+
   primarySilenceMs(): number {
     return 0;
   }

@@ -161,9 +161,13 @@ export class ImportTask extends Task {
     const { recorded, state } = this.host;
     // With `min-sync-replicas`, such a replica cannot win.
     if (recorded.isOn) return [];
+    const { view } = state;
+    // One that has failed may come back and stand, unless it has restarted or its data is too old.
+    const mayReturn = (one: ClusterNode): boolean =>
+      !one.is(NODE_FAIL) || view.isRecent(view.nowMs - one.heardMs);
     const isEligible = (one: ClusterNode): boolean =>
-      one.says(MESSAGE_RECENT) && one.crashedMs === 0 && !one.is(NODE_FAIL | NODE_NOFAILOVER);
-    return state.view.myself.replicas.filter(isEligible).map(({ id }) => id);
+      one.says(MESSAGE_RECENT) && one.crashedMs === 0 && !one.is(NODE_NOFAILOVER) && mayReturn(one);
+    return view.myself.replicas.filter(isEligible).map(({ id }) => id);
   }
 
   private copy(): void {

@@ -132,16 +132,20 @@ export class Election {
     if (crashedMs === 0 || primary.is(NODE_FAIL)) return false;
     if (nowMs - crashedMs > Math.max(settings.nodeTimeoutMs, TIMEOUT_MS_MIN)) return false;
     const voters = nodes.all.filter((node) => node.isVoter && node.isZeroHop && node !== primary);
-    const wasLinked = host.primarySilenceMs() <= nowMs - lostMs + LINKS_APART_MS;
+    const wasLinked = host.linkEndedMs() >= lostMs - LINKS_APART_MS;
     return voters.length >= quorum && lostMs !== 0 && (wasLinked || host.isReplicating());
   }
 
   /** Goes on with the election as far as it can. */
   step(): void {
+    const { host, myself } = this.#view;
+    const isGone = myself.primary?.is(NODE_FAIL) || Boolean(myself.primary?.crashedMs);
+    // Every election in this shard waits until this replica has applied what it has received.
+    if (isGone && host.isReplicating()) host.killLateReads?.();
     const before = this.obstacle;
     this.#advance();
     const why = this.obstacle === before ? undefined : EXPLANATIONS[this.obstacle];
-    if (why !== undefined) this.#view.host.log("warning", `This replica cannot take over: ${why}`);
+    if (why !== undefined) host.log("warning", `This replica cannot take over: ${why}`);
   }
 
   #advance(): void {

@@ -46,6 +46,7 @@ export class Health {
   evaluate(): void {
     const view = this.#view;
     const { settings, nowMs, myself, nodes, host } = view;
+    view.sleeps.poll();
     const voters = nodes.all.filter((node) => node.isVoter);
     view.voters = voters.length;
     const grants = (node: ClusterNode): boolean =>
@@ -83,8 +84,10 @@ export class Health {
   }
 
   #leaseEnd(voters: readonly ClusterNode[]): number {
-    const { myself, quorum, settings, nowMs } = this.#view;
-    const confirmed = voters.map((node) => (node === myself ? nowMs : node.confirmedMs));
+    const { myself, quorum, settings, sleeps, nowMs } = this.#view;
+    const confirmed = voters.map((node) =>
+      node === myself ? nowMs : sleeps.backdate(node.confirmedMs),
+    );
     const byMajority = confirmed.sort((a, b) => b - a)[quorum - 1];
     return byMajority === undefined ? 0 : byMajority + settings.nodeTimeoutMs;
   }

@@ -72,6 +72,10 @@ export type ClusterHost = {
   primarySilenceMs(): number;
   /** The same, but a link to an earlier primary of the shard counts too. */
   dataAgeMs?(): number;
+  /** When the link to the primary ended, by the monotonic clock; 0 if there has been none. */
+  linkEndedMs(): number;
+  /** Ends the read-only scripts that are past their time, and may hold up the primary's stream. */
+  killLateReads?(): void;
   /** False once the link to the primary has ended and all that came by it is applied. */
   isReplicating(): boolean;
   /** The data is "loading" until all that has come from the primary is applied. Then calls back. */
@@ -104,7 +108,7 @@ export type ClusterHost = {
    * over without waiting for the last of them.
    */
   losesSlots?(isDeposed: boolean): void;
-  /** This node's primary is about to shut down. */
+  /** This node's primary is about to shut down, or cannot write its log. */
   askedToTakeOver?(primary: ClusterNode): void;
   /** A message that was published on another node. The views are valid during the call. */
   deliver(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void;

@@ -63,7 +63,7 @@ export class Pings {
   }
 
   #pingIfDue(node: ClusterNode): void {
-    const { nowMs, settings } = this.#view;
+    const { nowMs, settings, sleeps } = this.#view;
     const { outbound, pingSentMs } = node;
     if (outbound === null) {
       // Without a connection its silence begins now.
@@ -73,7 +73,7 @@ export class Pings {
     const halfMs = settings.nodeTimeoutMs / 2;
     if (pingSentMs === 0) {
       // Of voters every node needs their own word: see `Health`.
-      const lastMs = node.isVoter ? node.confirmedMs : node.pongMs;
+      const lastMs = node.isVoter ? sleeps.backdate(node.confirmedMs) : node.pongMs;
       const isDue = nowMs - lastMs > (settings.pingIntervalMs || halfMs);
       if (isDue) this.#busSender.ping(outbound, "ping");
     } else if (

@@ -328,6 +328,10 @@ export class SimNode implements ClusterHost {
     return node?.state.view.recovery === "done";
   }
 
+  linkEndedMs(): number {
+    return this.clock.monotonicMs() - this.silenceMs;
+  }
+
   primarySilenceMs(): number {
     return this.silenceMs;
   }

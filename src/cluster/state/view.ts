@@ -5,6 +5,7 @@
  */
 import { assert } from "../../base/assert.ts";
 import type { SlotRange } from "../../base/slot-ranges.ts";
+import { SleepWatch } from "../../topology/lease.ts";
 import { NODE_MIGRATE_TO, NODE_PRIMARY, NODE_REPLICA } from "../bus/packet.ts";
 import type { ShardEntry, ShardRecord } from "../sync/record.ts";
 import type { ClusterHost, ClusterSettings } from "./host.ts";
@@ -13,9 +14,13 @@ import { NodeTable } from "./nodes.ts";
 import type { Rank } from "./rank.ts";
 import { SlotTable } from "./slots.ts";
 
+/** A lease may outlast a sleep by this much. No replica stands so soon after the node timeout. */
+const SLEEP_TOLERANCE_MS = 100;
+
 export class View {
   readonly host: ClusterHost;
   readonly nodes: NodeTable;
+  readonly sleeps: SleepWatch;
   readonly slots: SlotTable = new SlotTable();
   /**
    * Slots whose keys here are outdated copies, which a restart may find in the files. Keys of any
@@ -49,6 +54,7 @@ export class View {
   constructor(host: ClusterHost, myself: ClusterNode) {
     this.host = host;
     this.nodes = new NodeTable(myself);
+    this.sleeps = new SleepWatch(host.clock, SLEEP_TOLERANCE_MS);
   }
 
   /** The greatest epoch that anybody has spoken of. */
@@ -96,13 +102,17 @@ export class View {
 
   /** Of a replica: its link was up as recently as `cluster-replica-validity-factor` demands. */
   get hasRecentData(): boolean {
-    const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = this.settings;
-    // No replica has heard anything while the failure was found, or the election put off.
+    // No replica has heard anything while the election was put off.
     const deferredMs = this.myself.primary?.deferredMs ?? 0;
     const ageMs = this.host.dataAgeMs?.() ?? this.host.primarySilenceMs();
-    const silenceMs = ageMs - nodeTimeoutMs - deferredMs;
+    return this.isRecent(ageMs - deferredMs);
+  }
+
+  /** Whether a replica may stand with data of this age. It takes a timeout to find a failure. */
+  isRecent(ageMs: number): boolean {
+    const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = this.settings;
     const mostMs = replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
-    return replicaValidityFactor === 0 || silenceMs <= mostMs;
+    return replicaValidityFactor === 0 || ageMs - nodeTimeoutMs <= mostMs;
   }
 
   get rank(): Rank {

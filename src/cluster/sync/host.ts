@@ -5,6 +5,7 @@ import type {
   SyncSet,
   TermPromise,
 } from "../../replication/sync/topics.ts";
+import type { LeaseEnd } from "../../topology/lease.ts";
 
 export type SyncHost = {
   /** The directive. */
@@ -12,8 +13,8 @@ export type SyncHost = {
   promise(promise: TermPromise, done: (report: DataReport | null) => void): void;
   begin(term: number, done: (hasBegun: boolean) => void): void;
   nextSet(question: SetQuestion, done: (set: SyncSet | null) => void): void;
-  /** This primary may serve until this moment of the monotonic clock. */
-  leaseUntil(endMs: number): void;
+  /** This primary may serve until then. */
+  leaseUntil(end: LeaseEnd): void;
   /** Brings slots and keys in line with the record. False until the threads go by it. */
   settleMoves(): boolean;
   /** At each tick. */

@@ -6,6 +6,7 @@
  * While no shard has the directive, nothing here sends or saves anything.
  */
 import type { DataReport } from "../../replication/sync/topics.ts";
+import { ENDLESS, NO_LEASE } from "../../topology/lease.ts";
 import type { BusSender } from "../state/bus-sender.ts";
 import type { ConfigFile } from "../state/config-file.ts";
 import type { ManualFailover } from "../state/manual-failover.ts";
@@ -114,7 +115,7 @@ export class ShardSync {
     if (this.term?.record) this.#isForced = false;
     // A primary without slots shows no keys to clients.
     const isEmpty = myself.isPrimary && myself.slotCount === 0 && !this.term?.isRecorded;
-    host.leaseUntil(isEmpty ? Number.MAX_SAFE_INTEGER : (this.term?.leaseEndMs ?? 0));
+    host.leaseUntil(isEmpty ? ENDLESS : this.#view.sleeps.endAt(this.term?.leaseEndMs ?? 0));
     this.term?.askForSet();
   }
 
@@ -128,7 +129,7 @@ export class ShardSync {
     this.term = null;
     this.#rival = term.rival;
     this.#mayBegin = term.rival < term.number;
-    this.#parts.host.leaseUntil(0);
+    this.#parts.host.leaseUntil(NO_LEASE);
     this.#parts.host.begin(0, () => {});
     term.end();
   }

@@ -35,7 +35,7 @@ type Phase =
   | "settling"
   | "serving"
   | "over";
-type Confirmation = { readonly version: number; readonly untilMs: number };
+type Confirmation = { readonly version: number; readonly sentMs: number };
 type Amendment = { readonly version: number; readonly done: (isRecorded: boolean) => void };
 
 export type TermParts = {
@@ -120,7 +120,10 @@ export class Term {
   /** 0 without a lease. */
   get leaseEndMs(): number {
     if (this.#phase !== "serving") return 0;
-    return this.#byHalf(({ untilMs }) => untilMs);
+    const { settings, sleeps } = this.#view;
+    return this.#byHalf(
+      ({ sentMs }) => sleeps.backdate(sentMs) + settings.nodeTimeoutMs * LEASE_SHARE,
+    );
   }
 
   /** The greatest value that half of the voters have reached. */
@@ -216,13 +219,13 @@ export class Term {
   }
 
   confirmed(sender: ClusterNode, entry: ShardEntry, sentMs: number): void {
-    const { nowMs, settings } = this.#view;
+    const { nowMs } = this.#view;
     if (!this.#isPromisedIn(entry) || entry.record?.term !== this.number) return;
     if (sentMs === 0 || sentMs > nowMs) return;
     const before = this.#confirmations.get(sender.id);
     this.#confirmations.set(sender.id, {
       version: Math.max(entry.record.version, before?.version ?? 0),
-      untilMs: Math.max(sentMs + settings.nodeTimeoutMs * LEASE_SHARE, before?.untilMs ?? 0),
+      sentMs: Math.max(sentMs, before?.sentMs ?? 0),
     });
   }
 

@@ -138,8 +138,9 @@ export class SlotImport {
     const online = this.parts.context.replication.replicas.filter(
       ({ state }) => state === "online",
     );
-    const isMissing = this.neededReplicas.some((id) => !online.some(({ nodeId }) => nodeId === id));
-    return isMissing ? "a replica that could replace this node is not online" : null;
+    const missing = this.neededReplicas.find((id) => !online.some(({ nodeId }) => nodeId === id));
+    if (missing === undefined) return null;
+    return `a replica that could replace this node is not online: start or remove ${missing}`;
   }
 
   private problemOfCopy(replica: FilteredReplica, id: string): string | null {

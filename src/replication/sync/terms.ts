@@ -7,6 +7,7 @@ import { type GroupNote, isFlushedReplica } from "../../journal/position-notes.t
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { RpcServer } from "../../server/threads/rpc.ts";
 import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
+import { ENDLESS, type LeaseEnd, NO_LEASE, nodeLeases, SYNC_LEASE, storeLease } from "../../topology/lease.ts";
 import type { Follower, FollowerTerms } from "../follower.ts";
 import type { SyncOffer } from "../handshake.ts";
 import type { Primary } from "../primary.ts";
@@ -66,7 +67,7 @@ export class Terms implements FollowerTerms {
 
   /** For a member of a quorum, whose set is all other members. */
   serveQuorum(groups: GroupMap): void {
-    const { replicationStatus: status, syncGuard } = this.parts.context;
+    const { syncGuard } = this.parts.context;
     const { primary } = this.host;
     const { syncReplicas } = primary;
     const { members, self } = groups.roster;
@@ -78,9 +79,14 @@ export class Terms implements FollowerTerms {
       if (syncReplicas.term === 0 || syncReplicas.sets.length > 0) return;
       const set = { needed: syncGuard.needed, members: others };
       if (!syncReplicas.isSatisfied(set)) return;
-      status.set("sync_lease_until", Number.MAX_SAFE_INTEGER);
+      this.serveUntil(ENDLESS);
       primary.useSets([set]);
     };
+  }
+
+  /** In a quorum, the lease of the election group bounds this one. */
+  private serveUntil(end: LeaseEnd): void {
+    storeLease(nodeLeases(this.parts.context.store.control.buffer), SYNC_LEASE, end);
   }
 
   restore(notes: ReadonlyMap<string, GroupNote>): void {
@@ -131,7 +137,7 @@ export class Terms implements FollowerTerms {
   elected(term: number, start: number, isSelf: boolean): void {
     if (this.parts.context.syncGuard.needed === 0) return;
     this.promised = term;
-    this.parts.context.replicationStatus.set("sync_lease_until", 0);
+    this.serveUntil(NO_LEASE);
     if (isSelf) this.begin(term, start);
   }
 

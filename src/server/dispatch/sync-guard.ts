@@ -12,6 +12,7 @@ import type { Store } from "../../keyspace/store.ts";
 import type { ReplicationStatus } from "../../observe/replication-status.ts";
 import type { ClusterMap } from "../../topology/cluster-map.ts";
 import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
+import { leaseLeftMs, nodeLeases, SYNC_LEASE } from "../../topology/lease.ts";
 import type { CommitPoint } from "../commit-point.ts";
 
 type GuardContext = {
@@ -34,10 +35,15 @@ const CHANGING_OWNER = "NOREPLICAS The scope is changing its owner.";
 /** In place of a slot: the command reads only scopes that this member follows. */
 export const FOLLOWED_KEYS = -2;
 
-/** Whether the reply of a command may depend on keys. */
-export function usesData({ flagBits, locks }: Command): boolean {
+function showsFunctions({ name }: Command): boolean {
+  return name === "function|list" || name === "function|dump";
+}
+
+/** Whether the reply of a command may depend on keys or functions. */
+export function usesData(command: Command): boolean {
+  const { flagBits, locks } = command;
   const isGroup = locks === LOCKS_SCRIPT || locks === LOCKS_QUEUED;
-  return isGroup || (flagBits & (FLAG_READONLY | FLAG_WRITE)) !== 0;
+  return isGroup || (flagBits & (FLAG_READONLY | FLAG_WRITE)) !== 0 || showsFunctions(command);
 }
 
 export class SyncGuard {
@@ -52,6 +58,7 @@ export class SyncGuard {
   private onSinceMs = 0;
   private scopeStates: readonly ScopeState[] = [];
   private servesScope = false;
+  private leases: Float64Array | null = null;
 
   constructor(context: GuardContext) {
     this.context = context;
@@ -81,9 +88,11 @@ export class SyncGuard {
 
   /** No other node can have acknowledged a write that this one lacks. See also `scopeRefusal`. */
   get holdsLease(): boolean {
-    const { cluster, replicationStatus: status, groups, store } = this.context;
+    const { cluster, groups, store } = this.context;
     if ((cluster === null && groups === null) || this.hasScopes) return true;
-    if (store.clock.monotonicMs() >= status.get("sync_lease_until")) return false;
+    const { clock } = store;
+    this.leases ??= nodeLeases(store.control.buffer);
+    if (leaseLeftMs(this.leases, SYNC_LEASE, clock.monotonicMs(), clock.unixMs) === 0) return false;
     return groups === null || groups.mayWrite(PRIMARY_GROUP);
   }
 
@@ -153,8 +162,8 @@ export class SyncGuard {
   readRefusal(command: Command, slot: number): string | null {
     const { commitPoint } = this.context;
     if (slot === FOLLOWED_KEYS) return null;
-    // Tools count the keys of every node, and INFO tells that number anyway.
-    if (!this.holdsLease && command.name !== "dbsize") return UNCONFIRMED;
+    // Tools ask every node for these, and INFO tells their numbers anyway.
+    if (!this.holdsLease && command.name !== "dbsize" && !showsFunctions(command)) return UNCONFIRMED;
     const mustWait = commitPoint !== null && !commitPoint.isSlotCommitted(slot);
     return mustWait && this.lacksReplicas ? UNCONFIRMED : null;
   }

@@ -50,8 +50,10 @@ export type ClusterThreads = {
     question: Question,
     done: (answer: Answer) => void,
   ): void;
-  /** Keys are served until this time of the monotonic clock. */
-  serveUntil(endMs: number): void;
+  /** Ends the scripts that are past `busy-reply-threshold` and have written nothing. */
+  killLateReads(): void;
+  /** See `nodeLeases`. */
+  readonly leases: Float64Array;
   /** Until when writes are acknowledged. */
   readonly tenure: Pick<SharedTenure, "countLoss" | "setEnd">;
 };

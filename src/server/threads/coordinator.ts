@@ -7,7 +7,9 @@
 import type { BusPort } from "../../config/bus-port.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
-import { H_SERVED_UNTIL } from "../../memory/layout.ts";
+import { THREADS_MAX } from "../../limits.ts";
+import { nodeLeases } from "../../topology/lease.ts";
+import { killLateReads } from "../dispatch/running-script.ts";
 import { SharedTenure } from "../../topology/tenure.ts";
 import {
   type ClusterEndpoint,
@@ -91,16 +93,15 @@ export class Coordinator {
   /** All ports are bound and all threads serve. */
   open(plan: MemberPlan | null, endpoint: ClusterEndpoint): void {
     const { rpcServer, early, first, host, shared } = this;
-    const times = new Float64Array(shared.control);
+    const control = new Int32Array(shared.control);
     const threads: ClusterThreads = {
       publish: (entry) => host.publish(entry),
       run: (job, done) => first.ask(JOB, job, done),
       ask: (topic, question, done) => first.ask(topic, question, done),
       deliver: (message) => first.ask(SPREAD, [message], () => {}),
-      serveUntil: (endMs) => {
-        times[H_SERVED_UNTIL / 2] = endMs;
-      },
-      tenure: new SharedTenure(new Int32Array(shared.control)),
+      killLateReads: () => killLateReads(control, THREADS_MAX),
+      leases: nodeLeases(shared.control),
+      tenure: new SharedTenure(control),
     };
     this.member = plan?.open({ endpoint, shared, threads, rpcServer }) ?? null;
     this.early = null;

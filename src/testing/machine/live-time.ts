@@ -32,6 +32,7 @@ export class LiveTime extends Scheduler {
         wall.refresh();
         this.clock.unixMs = wall.unixMs + Math.round(this.advancedMs);
       },
+      hasFakeWallClock: true,
       monotonicMs: () => this.read(),
       unixUsec: () => wall.unixUsec() + Math.round(this.advancedMs) * 1000,
     };

@@ -42,6 +42,8 @@ async function functionFindings({ peers }: Context, view: View): Promise<Finding
       .sort()
       .join(),
   );
+  // A primary with unconfirmed writes and no replicas refuses, and has a finding for that.
+  if (lists.some(({ mark }) => mark === "-")) return [];
   const odd = nodes.find((_, i) => codes[i] !== codes[0]);
   if (odd === undefined) return [];
   const what = `${nodes[0]!.name} and ${odd.name} have different functions.`;

@@ -200,7 +200,8 @@ async function functionSteps(
   from: Member,
   nodes: readonly Member[],
 ): Promise<Step[]> {
-  if (itemsOf(await context.peers.ask(from.address, "FUNCTION", "LIST")).length === 0) return [];
+  const [list] = await order(context, from, [["FUNCTION", "LIST"]], /^(?!NOREPLICAS)/);
+  if (itemsOf(list).length === 0) return [];
   return nodes.map((node) => ({
     text: `Copy the functions of ${from.name} to ${node.name}`,
     async run() {

@@ -1,0 +1,43 @@
+/** A primary whose machine has slept through its own replacement wakes without a lease. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { writersOf } from "../nodes/checks.ts";
+import { quorum } from "./members.ts";
+import { cluster } from "./shard.ts";
+
+const QUICK = { "cluster-node-timeout": 1000 };
+const MODES = {
+  cluster: () => cluster(6, QUICK, 1),
+  "cluster with min-sync-replicas": () =>
+    cluster(7, { ...QUICK, "min-sync-replicas": 1, "cluster-allow-reads-when-down": "yes" }, 1),
+  quorum: () => quorum(),
+};
+
+for (const [mode, start] of Object.entries(MODES)) {
+  test(`${mode}: a primary that has slept serves nothing`, () => {
+    const { primary, servers, stage } = start();
+    const heal = stage.cut((from, to) => from === primary || to === primary);
+    const wake = primary.sleep();
+    stage.until(() => (writersOf(servers, "{b}").length > 0 ? null : "nobody takes over"));
+    wake();
+    for (const afterMs of [0, 150]) {
+      stage.time.run(afterMs);
+      assert.equal(primary.takesWrite("{b}x"), false, `${afterMs} ms after waking`);
+      if (mode.includes("sync")) assert.match(String(primary.ask("GET", "{b}")), /^-/);
+    }
+    heal();
+    while (primary.replication("role") === "master") {
+      assert.equal(primary.takesWrite("{b}x"), false);
+      stage.time.run(0.1);
+    }
+  });
+}
+
+test("cluster: a wall clock that is set ahead by less than the lease stops no write", () => {
+  const { primary, stage } = cluster(6, {}, 1);
+  primary.skewMs = 1000;
+  for (let ms = 0; ms < 3000; ms += 50) {
+    assert.equal(primary.takesWrite("{b}x"), true, `after ${ms} ms`);
+    stage.time.run(50);
+  }
+});
