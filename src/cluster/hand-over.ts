@@ -6,7 +6,6 @@ import type { Timers } from "../env/env.ts";
 import { MESSAGE_FINAL, MESSAGE_LOADING } from "./bus/packet.ts";
 import type { ClusterState } from "./state/cluster-state.ts";
 import type { ClusterNode } from "./state/node.ts";
-import { compareRanks } from "./state/rank.ts";
 import type { View } from "./state/view.ts";
 import { NO_NEW_TERM } from "./sync/shard-sync.ts";
 
@@ -19,12 +18,13 @@ function isReachable(node: ClusterNode): boolean {
 }
 
 /** The best first. What a replica said last may be old, so it decides itself whether it is fit. */
-function candidates({ myself }: View): ClusterNode[] {
+function candidates(view: View): ClusterNode[] {
+  const compare = view.rankOrder();
   const isBehind = (node: ClusterNode): number =>
     Number(node.says(MESSAGE_FINAL | MESSAGE_LOADING));
-  return myself.replicas
+  return view.myself.replicas
     .filter((node) => node.isContender && node.isZeroHop)
-    .sort((a, b) => isBehind(a) - isBehind(b) || compareRanks(b, a));
+    .sort((a, b) => isBehind(a) - isBehind(b) || compare(b, a));
 }
 
 function hasMajority({ myself, nodes, quorum }: View): boolean {

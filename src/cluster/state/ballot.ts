@@ -11,7 +11,6 @@ import type { ShardSync } from "../sync/shard-sync.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import { type ClusterNode, hasBit } from "./node.ts";
-import { compareRanks } from "./rank.ts";
 import type { View } from "./view.ts";
 
 /** In node timeouts: how long votes are waited for, and between votes for two siblings. */
@@ -113,13 +112,14 @@ export class Ballot {
     }
     const { nodeTimeoutMs } = this.#view.settings;
     const isBack = primary.crashedMs === 0 && nowMs - primary.confirmedMs < nodeTimeoutMs;
-    const isBehind = compareRanks(primary === myself ? this.#view.rank : primary, header) > 0;
+    const compare = this.#view.rankOrder(primary);
+    const isBehind = compare(primary === myself ? this.#view.rank : primary, header) > 0;
     if (
       isBehind &&
       (primary === myself || (isBack && primary.isZeroHop && primary.confirmedMs > 0))
     )
       return "its primary answers, and has more of the data";
-    const better = primary.replicas.find((one) => one !== candidate && one.outranks(header));
+    const better = primary.replicas.find((one) => one !== candidate && one.willStand && compare(one, header) > 0);
     return better === undefined ? null : `replica ${better.id} has more of the data`;
   }
 

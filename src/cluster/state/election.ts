@@ -25,7 +25,6 @@ import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import type { ClusterNode } from "./node.ts";
-import { compareRanks } from "./rank.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
 
@@ -115,9 +114,9 @@ export class Election {
 
   /** How many other replicas of its primary have told of more data than this one has. */
   get betterSiblings(): number {
-    const { myself, rank } = this.#view;
+    const { myself } = this.#view;
     const siblings = myself.primary === null ? [] : this.#siblings(myself.primary);
-    return siblings.filter((one) => one.isWorking && compareRanks(one, rank) > 0).length;
+    return siblings.filter((one) => one.isWorking && this.#view.leadOf(one) > 0).length;
   }
 
   get #causeNow(): Cause {
@@ -221,15 +220,16 @@ export class Election {
    */
   #isBestOfRecent(primary: ClusterNode): boolean {
     const { rank } = this.#view;
-    if (primary.says(MESSAGE_YIELDING) && compareRanks(rank, primary) > 0) return true;
+    const compare = this.#view.rankOrder();
+    if (primary.says(MESSAGE_YIELDING) && compare(rank, primary) > 0) return true;
     const mayStand = (one: ClusterNode): boolean =>
       one.isContender && (one.isZeroHop ? one.says(MESSAGE_RECENT) : one.offset > 0);
     let least = primary.eligibleRank;
     for (const one of this.#siblings(primary).filter(mayStand))
-      if (least === null || compareRanks(one, least) < 0)
+      if (least === null || compare(one, least) < 0)
         least = { generation: one.generation, offset: one.offset };
     if (primary.is(NODE_FAIL)) primary.eligibleRank = least;
-    return rank.offset > 0 && least !== null && compareRanks(rank, least) >= 0;
+    return rank.offset > 0 && least !== null && compare(rank, least) >= 0;
   }
 
   #siblings(primary: ClusterNode): ClusterNode[] {
@@ -254,19 +254,19 @@ export class Election {
 
   /** After a crash: no node that is left has more data than this one, or can get more. */
   #hasAllLeft(primary: ClusterNode): boolean {
-    const { host, rank } = this.#view;
+    const { host } = this.#view;
     const living = this.#siblings(primary).filter(({ crashedMs }) => crashedMs === 0);
     const unknown = living.filter(
       (one) => one.heardMs < primary.crashedMs || !one.says(MESSAGE_FINAL),
     );
     this.#askSiblings(unknown.filter(({ isZeroHop }) => isZeroHop));
     if (unknown.length > 0 || host.isReplicating()) return false;
-    return [primary, ...living].every((one) => compareRanks(rank, one) >= 0);
+    return [primary, ...living].every((one) => this.#view.leadOf(one) <= 0);
   }
 
   /** After the timeout: a sibling that can be reached has more data, or has not said how much. */
   #awaitsSibling(primary: ClusterNode): boolean {
-    const { nowMs, rank, settings } = this.#view;
+    const { nowMs, settings } = this.#view;
     const waitedMs = nowMs - primary.failedMs;
     const contenders = this.#siblings(primary).filter(({ isContender }) => isContender);
     const isLate = waitedMs > settings.nodeTimeoutMs * VOTE_TIMEOUTS;
@@ -277,17 +277,17 @@ export class Election {
         : one.heardMs < primary.failedMs || one.says(MESSAGE_LOADING),
     );
     this.#askSiblings(unknown);
-    const isWaiting = unknown.length > 0 || contenders.some((one) => one.outranks(rank));
+    const isWaiting = unknown.length > 0 || contenders.some((one) => one.willStand && this.#view.leadOf(one) > 0);
     if (isWaiting) primary.deferredMs = waitedMs;
     return isWaiting;
   }
 
   /** It is loading, and this node has not seen itself level with the primary since that began. */
   #mayLoadMore(sibling: ClusterNode, primary: ClusterNode): boolean {
-    const { host, nowMs, rank } = this.#view;
+    const { host, nowMs } = this.#view;
     if (!sibling.says(MESSAGE_LOADING)) return false;
     const linkedMs = Math.min(primary.confirmedMs, nowMs - host.primarySilenceMs());
-    return linkedMs <= sibling.loadingMs || compareRanks(rank, primary) < 0;
+    return linkedMs <= sibling.loadingMs || this.#view.leadOf(primary) > 0;
   }
 
   #schedule(primary: ClusterNode): void {
@@ -313,19 +313,19 @@ export class Election {
   }
 
   #rankAmongSiblings(primary: ClusterNode): number {
-    const { myself, rank } = this.#view;
+    const { myself } = this.#view;
     // Without a random delay, equal siblings would stand at once and split the votes.
     const winsTie = (one: ClusterNode): boolean =>
       this.#cause === "crash" &&
       one.says(MESSAGE_RECENT) &&
-      compareRanks(one, rank) === 0 &&
+      this.#view.leadOf(one) === 0 &&
       one.id < myself.id;
     return primary.replicas.filter(
       (replica) =>
         replica !== myself &&
         replica.crashedMs === 0 &&
         !replica.is(NODE_NOFAILOVER) &&
-        (compareRanks(replica, rank) > 0 || winsTie(replica)),
+        (this.#view.leadOf(replica) > 0 || winsTie(replica)),
     ).length;
   }
 

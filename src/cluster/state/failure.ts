@@ -7,7 +7,6 @@ import { MESSAGE_LOADING, MESSAGE_YIELDING, NODE_FAIL, NODE_PFAIL } from "../bus
 import { VOTE_FRESH_MS } from "./ballot.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
-import { compareRanks } from "./rank.ts";
 import type { View } from "./view.ts";
 
 /** In node timeouts: how long a voter's word counts, and how long a failed primary stays failed. */
@@ -101,9 +100,10 @@ export class FailureDetector {
   #hasBestCopy(node: ClusterNode): boolean {
     const { replicas } = node;
     if (!this.#view.myself.isVoter || !node.isZeroHop || replicas.length === 0) return false;
+    const compare = this.#view.rankOrder(node);
     // One that has as much, but cannot stand, is no reason to wait.
     const isBeaten = (one: ClusterNode): boolean =>
-      one.isContender ? compareRanks(node, one) > 0 : compareRanks(node, one) >= 0;
+      one.isContender ? compare(node, one) > 0 : compare(node, one) >= 0;
     return !node.says(MESSAGE_LOADING | MESSAGE_YIELDING) && replicas.every(isBeaten);
   }
 

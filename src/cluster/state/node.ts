@@ -8,7 +8,7 @@ import {
   NODE_PRIMARY,
   NODE_REPLICA,
 } from "../bus/packet.ts";
-import { compareRanks, type Rank } from "./rank.ts";
+import type { Rank } from "./rank.ts";
 
 /**
  * A connection of the bus. Each node opens one to every other and sends its pings there; the
@@ -124,9 +124,9 @@ export class ClusterNode {
     return this.isWorking && this.crashedMs === 0 && !this.is(NODE_NOFAILOVER);
   }
 
-  /** True for a contender with more data, which will stand. One of Redis might never do so. */
-  outranks(rank: Rank): boolean {
-    return this.isContender && this.isZeroHop && compareRanks(this, rank) > 0;
+  /** A contender that stands if it has the most data. One of Redis might never do so. */
+  get willStand(): boolean {
+    return this.isContender && this.isZeroHop;
   }
 
   /** A primary that has failed, with a replica that may stand for election. */

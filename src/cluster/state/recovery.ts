@@ -13,7 +13,6 @@ import {
 } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
-import { compareRanks } from "./rank.ts";
 import type { View } from "./view.ts";
 
 /** In node timeouts: how long a replica of Redis, which may refuse to stand, is waited for. */
@@ -67,14 +66,14 @@ export class Recovery {
 
   #mayHaveMore(replica: ClusterNode): boolean {
     const isUnranked = replica.heardMs === 0 || replica.says(MESSAGE_LOADING);
-    return isUnranked ? this.#hasLostWrites : compareRanks(replica, this.#view.rank) > 0;
+    return isUnranked ? this.#hasLostWrites : this.#view.leadOf(replica) > 0;
   }
 
   #hasMore(replica: ClusterNode): boolean {
-    const { nowMs, rank, settings } = this.#view;
+    const { nowMs, settings } = this.#view;
     const isLate = nowMs - this.#startedMs > settings.nodeTimeoutMs * FOREIGN_TIMEOUTS;
     const isAlive = nowMs - replica.heardMs < settings.nodeTimeoutMs || replica.isWorking;
-    return isAlive && compareRanks(replica, rank) > 0 && (replica.isZeroHop || !isLate);
+    return isAlive && this.#view.leadOf(replica) > 0 && (replica.isZeroHop || !isLate);
   }
 
   #isAwaited(replica: ClusterNode): boolean {
@@ -106,17 +105,17 @@ export class Recovery {
 
   /** A replica that may have more data is silent here, but no majority calls it failed. */
   #isReachedByOthers(replica: ClusterNode): boolean {
-    const { nowMs, rank, settings } = this.#view;
+    const { nowMs, settings } = this.#view;
     if (!replica.isReplica || replica.is(NODE_FAIL)) return false;
     if (nowMs - this.#startedMs > settings.replicaTimeoutMs) return false;
     if (replica.heardMs === 0 || replica.says(MESSAGE_LOADING)) return this.#hasLostWrites;
-    return replica.isZeroHop && compareRanks(replica, rank) > 0;
+    return replica.isZeroHop && this.#view.leadOf(replica) > 0;
   }
 
   /** A replica with more data has fallen silent, but it may be this node that is cut off. */
   #mayBeOutOfReach(replica: ClusterNode): boolean {
-    const { myself, nodes, nowMs, quorum, rank, settings } = this.#view;
-    if (!replica.isReplica || !replica.isZeroHop || compareRanks(replica, rank) <= 0) return false;
+    const { myself, nodes, nowMs, quorum, settings } = this.#view;
+    if (!replica.isReplica || !replica.isZeroHop || this.#view.leadOf(replica) <= 0) return false;
     const sinceMs = replica.heardMs + settings.nodeTimeoutMs;
     const answering = nodes.all.filter(
       (node) => node.isVoter && (node === myself || node.confirmedMs > sinceMs),

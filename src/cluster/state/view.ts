@@ -11,7 +11,7 @@ import type { ShardEntry, ShardRecord } from "../sync/record.ts";
 import type { ClusterHost, ClusterSettings } from "./host.ts";
 import { ClusterNode } from "./node.ts";
 import { NodeTable } from "./nodes.ts";
-import type { Rank } from "./rank.ts";
+import { type Rank, type RankOrder, rankOrder } from "./rank.ts";
 import { SlotTable } from "./slots.ts";
 
 /** A lease may outlast a sleep by this much. No replica stands so soon after the node timeout. */
@@ -118,6 +118,18 @@ export class View {
   get rank(): Rank {
     const { host } = this;
     return host.data?.rank ?? { generation: null, offset: host.replicationOffset() };
+  }
+
+  /** Compares copies of a node's shard, by default of this one's. */
+  rankOrder({ shardId }: ClusterNode = this.myself): RankOrder {
+    const { myself, nodes } = this;
+    const shard = nodes.all.filter((node) => node.shardId === shardId);
+    return rankOrder(shard.map((node) => (node === myself ? this.rank : node)));
+  }
+
+  /** Positive if that copy of this shard is better than this node's, negative if it is worse. */
+  leadOf(node: Rank): number {
+    return this.rankOrder()(node, this.rank);
   }
 
   /** Its replicas, the primary that it has replaced, and the replicas still listed under that. */

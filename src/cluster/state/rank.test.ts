@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { type Rank, rankOrder } from "./rank.ts";
+
+const ours = (epoch: number, offset: number): Rank => ({ generation: [epoch, 1, 0], offset });
+const ofRedis = (offset: number): Rank => ({ generation: null, offset });
+/** A replica of Redis, which has dated that history by its own first link. */
+const copied = (epoch: number, offset: number): Rank => ({ generation: [epoch, 1, 7], offset });
+
+const small = fc.nat(3);
+const RANK: fc.Arbitrary<Rank> = fc.record({
+  generation: fc.option(fc.tuple(small, small, small), { freq: 4 }),
+  offset: small,
+});
+
+test("the copies of any shard are in a total order", () => {
+  fc.assert(
+    fc.property(fc.array(RANK, { minLength: 3, maxLength: 6 }), (copies) => {
+      const compare = rankOrder(copies);
+      for (const a of copies) {
+        for (const b of copies) {
+          assert.equal(Math.sign(compare(a, b)) + Math.sign(compare(b, a)), 0);
+          for (const c of copies)
+            if (compare(a, b) >= 0 && compare(b, c) >= 0) assert.ok(compare(a, c) >= 0);
+        }
+      }
+    }),
+    { numRuns: 2000 },
+  );
+});
+
+const BEST_FIRST: Record<string, readonly Rank[]> = {
+  "a later generation beats a greater offset": [ours(2, 10), ours(2, 9), ours(1, 100)],
+  "Redis counts as in the latest generation": [ofRedis(50), ours(2, 10), ofRedis(5), ours(1, 100)],
+  "an empty Redis is the least": [ours(2, 10), ours(1, 100), ofRedis(0)],
+  "copies of one history of Redis go by offset": [copied(1, 100), copied(3, 50), ours(2, 200)],
+};
+
+for (const [name, copies] of Object.entries(BEST_FIRST)) {
+  test(name, () => {
+    const compare = rankOrder(copies);
+    for (const [i, better] of copies.entries())
+      for (const worse of copies.slice(i + 1)) assert.ok(compare(better, worse) > 0);
+  });
+}
