@@ -45,6 +45,8 @@ function stage() {
 
 test("after a manual failover, writes resume only when the threads have the new owners", () => {
   const { member, work } = stage();
+  member.pauseWrites(1000, () => {});
+  work();
   member.resumeWrites();
   member.changed([5]);
   assert.deepEqual(work(), ["rows", "unpause"]);
@@ -52,6 +54,7 @@ test("after a manual failover, writes resume only when the threads have the new 
 
 test("the end of one pause does not end the next", () => {
   const { member, work } = stage();
+  member.pauseWrites(1000, () => {});
   member.resumeWrites();
   member.pauseWrites(1000, () => {});
   assert.equal(work().at(-1), "pause");

@@ -10,6 +10,7 @@ import type { Disk } from "../env/disk.ts";
 import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
 import { GROUP_DATA } from "../replication/groups/group-data.ts";
+import { WritePauses } from "../replication/write-pauses.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
 import { type ElectionStatus, PRIMARY_GROUP } from "../topology/group-map.ts";
 import { LEASE_DOUBLES } from "../topology/lease.ts";
@@ -85,8 +86,7 @@ export class QuorumMember {
   private readonly probes: Map<string, LoadProbe> = new Map();
   private readonly transfers: Transfers;
   private readonly sentinel: Sentinel;
-  /** Election groups that wait for their first follower. */
-  private pauses = 0;
+  private readonly pauses: WritePauses;
   private readonly leases: Float64Array;
   private readonly tenure: Tenure;
   private readonly stopTicks: () => void;
@@ -104,6 +104,7 @@ export class QuorumMember {
     const doubles = roster.groups.length * (LEASE_DOUBLES + roster.members.length);
     this.leases = new Float64Array(new SharedArrayBuffer(doubles * 8));
     this.tenure = new Tenure(threads.tenure, parts.clock);
+    this.pauses = new WritePauses(threads);
     this.mesh = new Mesh({
       ...parts,
       roster,
@@ -195,15 +196,6 @@ export class QuorumMember {
       this.probes.set(member.id, new LoadProbe(member, { clock, downAfterMs, limitMs, network }));
   }
 
-  private pauseWrites(limitMs: number): () => void {
-    const { clock, threads } = this.parts;
-    this.pauses++;
-    threads.publish({ kind: "failover-pause", endMs: clock.monotonicMs() + limitMs });
-    return () => {
-      if (--this.pauses === 0) threads.publish({ kind: "failover-pause", endMs: 0 });
-    };
-  }
-
   private openGroup(group: number): ElectionGroup {
     const { clock, config, files, log, random, threads } = this.parts;
     const listed = this.roster.groups[group]!;
@@ -238,7 +230,7 @@ export class QuorumMember {
           done(holding);
         });
       },
-      pauseWrites: this.parts.isEmbedded ? null : (limitMs) => this.pauseWrites(limitMs),
+      pauseWrites: this.parts.isEmbedded ? null : (limitMs) => this.pauses.add(clock.monotonicMs() + limitMs),
       show: () => this.show(group),
       log: (text) => log("notice", `${name}: ${text}`),
     });

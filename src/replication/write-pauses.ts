@@ -1,0 +1,29 @@
+/**
+ * The pauses in which a member's main thread makes clients' writes wait, such as for a failover or
+ * for a first follower. They may overlap: the threads are told the latest deadline among them.
+ */
+import type { ClusterThreads } from "../server/threads/cluster-port.ts";
+
+export class WritePauses {
+  private readonly threads: Pick<ClusterThreads, "publish">;
+  private readonly pauses: Set<{ readonly endMs: number }> = new Set();
+
+  constructor(threads: Pick<ClusterThreads, "publish">) {
+    this.threads = threads;
+  }
+
+  /** Writes wait until the result is called, at most until this moment of the monotonic clock. */
+  add(endMs: number = Number.MAX_SAFE_INTEGER): () => void {
+    const pause = { endMs };
+    this.pauses.add(pause);
+    this.publish();
+    return () => {
+      if (this.pauses.delete(pause)) this.publish();
+    };
+  }
+
+  private publish(): void {
+    const endMs = Math.max(0, ...Array.from(this.pauses, (pause) => pause.endMs));
+    this.threads.publish({ kind: "failover-pause", endMs });
+  }
+}
