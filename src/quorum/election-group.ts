@@ -72,6 +72,17 @@ const LINK_MS = 1000;
 const PAUSE_MS = 500;
 const NEW_GROUP: SavedGroup = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
 
+type Stage = "closed" | "promoting" | "linking" | "promoted" | "open";
+
+/** A lost election leads from any stage to "closed", and a won one to "promoting". */
+const NEXT_STAGES: Readonly<Record<Stage, readonly Stage[]>> = {
+  closed: [],
+  promoting: ["linking", "promoted"],
+  linking: ["promoted"],
+  promoted: ["open"],
+  open: [],
+};
+
 export class ElectionGroup implements ElectionHost {
   readonly parts: GroupParts;
   readonly clock: Clock;
@@ -79,7 +90,7 @@ export class ElectionGroup implements ElectionHost {
   readonly election: Election;
   /** The last planned hand-over from this member, running or not. */
   transfer: Transfer | null = null;
-  private stage: "closed" | "promoting" | "linking" | "promoted" | "open" = "closed";
+  private stage: Stage = "closed";
   private promotions = 0;
   private saved: SavedGroup;
   private known: Position = NOTHING;
@@ -384,7 +395,7 @@ export class ElectionGroup implements ElectionHost {
     // must outrank whoever was elected in between.
     if (this.stage !== "closed" && !this.parts.settings.syncReplicas) return;
     const promotion = ++this.promotions;
-    this.stage = "promoting";
+    this.advance("promoting");
     this.hasOwned = true;
     this.wasElectedToStandIn = !this.isCandidate();
     this.noteOwner();
@@ -396,7 +407,7 @@ export class ElectionGroup implements ElectionHost {
       (this.stage === "promoting" || this.stage === "linking") && promotion === this.promotions;
     const promoted = (): void => {
       if (!isCurrent()) return;
-      this.stage = "promoted";
+      this.advance("promoted");
       this.leaseUntil(this.election.lease.end);
     };
     this.order({ kind: "lead", epoch, final: this.final }, ({ origin }) => {
@@ -409,7 +420,7 @@ export class ElectionGroup implements ElectionHost {
       if (syncReplicas || others.length === 0) promoted();
       else if (isHandOver) this.order(link, promoted);
       else if (pauseWrites === null) {
-        this.stage = "linking";
+        this.advance("linking");
         this.order(link, promoted);
       } else {
         // Clients see the new role at once, so their writes wait instead of being refused.
@@ -422,7 +433,7 @@ export class ElectionGroup implements ElectionHost {
   follow(primary: string | null): void {
     if (primary !== null) this.noteOwner();
     const wasOwner = this.stage !== "closed";
-    this.stage = "closed";
+    this.advance("closed");
     this.leaderTerm = null;
     this.parts.show();
     this.parts.tenure.end(this, this.transfer?.state === "resigned");
@@ -438,7 +449,14 @@ export class ElectionGroup implements ElectionHost {
       promises.set(roster.members.map(({ id }) => (isLeading ? lease.promiseEnd(id) : 0)));
     if (isLeading) this.parts.tenure.renew(this, end);
     storeLease(this.parts.lease, 0, end);
-    if (this.stage === "promoted" && end.monotonicMs > 0) this.stage = "open";
+    if (this.stage === "promoted" && end.monotonicMs > 0) this.advance("open");
+  }
+
+  private advance(next: Stage): void {
+    const isListed = next === "promoting" || NEXT_STAGES[this.stage].includes(next);
+    assert(next === "closed" || isListed, `an election group goes from ${this.stage} to ${next}`);
+    assert(next !== "open" || this.leaderTerm !== null, "a group opens before its data leads");
+    this.stage = next;
   }
 
   private noteOwner(): void {

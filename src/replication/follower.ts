@@ -4,6 +4,7 @@
  * is missing.
  */
 
+import { assert } from "../base/assert.ts";
 import type { Position, ShownPrimary, UpstreamState } from "../commands/server/replication-host.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import { keyOf, type Source } from "../journal/position-notes.ts";
@@ -27,6 +28,15 @@ const BACK_OFF_MIN_MS = 10_000;
 const BACK_OFF_MAX_MS = 600_000;
 /** Bytes that wait to be run, beyond which the primary has to keep them. */
 const WAITING_MOST: number = 32 << 20;
+
+/** A link that ends leads from any state to "connect". */
+const NEXT_STATES: Readonly<Record<UpstreamState, readonly UpstreamState[]>> = {
+  connect: ["connecting"],
+  connecting: ["handshake"],
+  handshake: ["sync", "connected"],
+  sync: ["connected"],
+  connected: [],
+};
 
 /** What `min-sync-replicas` demands of a link. */
 export type FollowerTerms = {
@@ -217,6 +227,8 @@ export class Follower implements UpstreamHost {
     const { context, settings } = this.parts;
     const { replicationStatus: status, store } = context;
     const wasUp = this.state === "connected";
+    const isListed = state === "connect" || NEXT_STATES[this.state].includes(state);
+    assert(isListed, `the link to the primary goes from ${this.state} to ${state}`);
     this.state = state;
     status.set("primary_is_up", state === "connected" ? 1 : 0);
     if (state === "connected") status.set("primary_down_since", 0);

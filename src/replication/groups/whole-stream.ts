@@ -4,6 +4,7 @@
  * with. The id alone is not enough: a partial resync renames the history before it brings the
  * missing bytes, and such a member must not outvote one that has them.
  */
+import { assert } from "../../base/assert.ts";
 import type { Endpoint } from "../../env/network.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
@@ -96,6 +97,7 @@ export class WholeStream implements GroupStream {
       this.host.beginHistory();
       const start = { generation: order.epoch, offset: this.host.logEnd() };
       this.origin = { id: this.parts.context.replication.id, start, base: own, isFinal: false };
+      assert(this.host.rankedOffset() === start.offset, "a member leads with a frozen rank");
       this.host.terms.elected(start.generation, start.offset, true);
     }
     this.linked();
