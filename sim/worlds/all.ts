@@ -6,6 +6,8 @@ import { failoversWorld } from "./failovers.ts";
 import { journalWorld } from "./journal.ts";
 import { quorumWorld, scopesWorld } from "./quorum.ts";
 import { replicationWorld } from "./replication.ts";
+import { OF_RESTARTS } from "./restarts.ts";
+import { slowBasesWorld } from "./slow-bases.ts";
 import { clusterStormWorld, quorumStormWorld } from "./storms.ts";
 import { syncReplicationWorld } from "./sync-replication.ts";
 
@@ -17,11 +19,14 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
   scopes: scopesWorld,
   "cluster-storm": clusterStormWorld,
   "quorum-storm": quorumStormWorld,
+  "cluster-restarts": (stage) => clusterStormWorld(stage, OF_RESTARTS),
+  "quorum-restarts": (stage) => quorumStormWorld(stage, OF_RESTARTS),
   "sync-replication": (stage) => syncReplicationWorld(stage, { isOn: true }),
   "sync-cluster": (stage) => clusterWorld(stage, { isOn: true }),
   "sync-quorum": (stage) => quorumWorld(stage, { isOn: true }),
   "sync-scopes": (stage) => scopesWorld(stage, { isOn: true }),
   "sync-failovers": failoversWorld,
+  "sync-slow-bases": slowBasesWorld,
   // The same rule without the directive, which must fail.
   "unsynced-replication": (stage) => syncReplicationWorld(stage, { isOn: false }),
   "unsynced-cluster": (stage) => clusterWorld(stage, { isOn: false }),

@@ -9,10 +9,12 @@ import { JournalWriter } from "../../src/journal/journal-writer.ts";
 import { LogFiles } from "../../src/journal/log-files.ts";
 import { RingWriter } from "../../src/journal/ring.ts";
 import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/kept-values.ts";
+import { ReplicationStatus } from "../../src/observe/replication-status.ts";
 import { ElectionGroup } from "../../src/quorum/election-group.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
 import { DispatchLocks } from "../../src/server/dispatch/shard-locks.ts";
 import { ClusterMap } from "../../src/topology/cluster-map.ts";
+import { SleepWatch } from "../../src/topology/lease.ts";
 import { assertFound } from "./seeds.ts";
 
 test("planted: a reply that does not wait for the disk", (t) => {
@@ -111,3 +113,20 @@ for (const [mode, seed] of Object.entries({ replication: 1, cluster: 1, quorum: 
     assertFound(t, `unsynced-${mode}`, seed, /is lost/);
   });
 }
+
+test("planted: a member without a role that ranks by the end of its log", (t) => {
+  plant(t, ReplicationStatus.prototype, "rankedOffset", (logEnd: number) => logEnd);
+  assertFound(t, "quorum-restarts", 10, /is lost/);
+});
+
+test("planted: a copy that counts before it is in the files", (t) => {
+  t.mock.getter(Journal.prototype, "filedOffset", function (this: Journal) {
+    return this.log.end;
+  });
+  assertFound(t, "sync-slow-bases", 1, /is lost/);
+});
+
+test("planted: a lease that outlasts a sleep", (t) => {
+  plant(t, SleepWatch.prototype, "measureApart", () => 1e15);
+  assertFound(t, "cluster-restarts", 7, /two writers/);
+});

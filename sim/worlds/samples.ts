@@ -66,6 +66,14 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     least: { writes: 10, "new writers": 0.3 },
     excusedMax: 0.05,
   },
+  "cluster-restarts": { fixed: 4, fresh: 10, least: { writes: 20, sleep: 0.5 }, excusedMax: 0.3 },
+  "quorum-restarts": {
+    fixed: 6,
+    fresh: 20,
+    least: { writes: 10, "busy start": 0.5 },
+    excusedMax: 0.3,
+  },
+  "sync-slow-bases": { fixed: 2, fresh: 10, least: { writes: 10, reads: 10 } },
   "sync-replication": {
     fixed: 10,
     fresh: 100,

@@ -49,7 +49,7 @@ type Storm = {
   unrest(): string | null;
 };
 
-export function clusterStormWorld(stage: Stage): void {
+export function clusterStormWorld(stage: Stage, faults: Faults = FAULTS): void {
   const { random } = stage;
   const timeoutMs = random.pick([1000, 1000, 3000, 7000]);
   const directives = {
@@ -73,14 +73,14 @@ export function clusterStormWorld(stage: Stage): void {
   run(stage, {
     servers,
     victims: [servers[0]!, ...servers.slice(3)],
-    faults: { ...FAULTS, failover },
+    faults: { ...faults, failover },
     timeoutMs,
     skipsDead: true,
     unrest: () => unlinked(servers) ?? unequalReplica(servers) ?? discord(servers),
   });
 }
 
-export function quorumStormWorld(stage: Stage): void {
+export function quorumStormWorld(stage: Stage, faults: Faults = FAULTS): void {
   const numbers = stage.random.chance(0.4) ? [1, 2, 3, 4, 5] : [1, 2, 3];
   const directives = {
     ...QUORUM,
@@ -95,7 +95,7 @@ export function quorumStormWorld(stage: Stage): void {
   run(stage, {
     servers,
     victims: servers,
-    faults: FAULTS,
+    faults,
     timeoutMs: Number(QUORUM["quorum-down-after-ms"]),
     skipsDead: false,
     unrest: () =>
