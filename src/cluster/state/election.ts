@@ -165,7 +165,7 @@ export class Election {
       this.#epoch === 0 &&
       this.#cause === "silence" &&
       (this.#awaitsSibling(primary) || host.dataState() === "loading");
-    if (isWaiting && nowMs > this.#startMs) this.#startMs = nowMs;
+    if (isWaiting) this.#startMs = Math.max(this.#startMs, nowMs + this.#courtesyMs(primary));
     if (isWaiting || nowMs < this.#startMs) this.obstacle = "delay";
     else if (nowMs - this.#startMs > timeoutMs) this.obstacle = "expired";
     else if (this.#epoch === 0 || this.#isCorrected(primary)) this.#ask();
@@ -178,6 +178,12 @@ export class Election {
       this.#role.takeOver(this.#epoch);
       this.#epoch = 0;
     }
+  }
+
+  /** Siblings stand as soon as this node's data is ranked. To join them would split the votes. */
+  #courtesyMs(primary: ClusterNode): number {
+    const isAwaited = this.#siblings(primary).some(({ willStand }) => willStand);
+    return isAwaited && this.#view.host.dataState() === "loading" ? DELAY_MS : 0;
   }
 
   /** A voter has refused, and said that the primary's epoch is later than this node knew. */
