@@ -1,8 +1,8 @@
 /** Metrics that say whether the data is safe: files, replicas, the cluster and the quorum. */
 import { rosterOf } from "../config/roster.ts";
-import { leaseLeftMs, nodeLeases, SERVING_LEASE } from "../topology/lease.ts";
 import type { Standing } from "../server/threads/standing.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";
+import { leaseLeftMs, nodeLeases, SERVING_LEASE } from "../topology/lease.ts";
 import type { Figures } from "./figures.ts";
 import { type Emit, type Metric, many } from "./metric.ts";
 

@@ -12,13 +12,13 @@ import type { Config } from "../config/config.ts";
 import type { DirectiveName } from "../config/directive-name.ts";
 import { secured, type TlsSwitch } from "../config/tls.ts";
 import type { World } from "../env/world.ts";
+import { FileStatus } from "../observe/file-status.ts";
 import { EVENT_RING, keepingEvents, NoteRing } from "../observe/note-ring.ts";
 import { ReplicationStatus } from "../observe/replication-status.ts";
 import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
 import { CLUSTER, HAND_OVER, QUORUM, SPREAD } from "../server/threads/cluster-port.ts";
 import type { MemberPlan } from "../server/threads/coordinator.ts";
-import { FileStatus } from "../observe/file-status.ts";
 import { handOverBeforeShutdown, handOverOnLogFailure } from "./hand-over.ts";
 
 type Log = (level: string, text: string) => void;
@@ -74,7 +74,8 @@ function planQuorum(
         handOverBeforeShutdown(member, config, world.timers, log, () => done(null)),
       );
       // The calls of an embedded store cannot be redirected to another member.
-      if (!isEmbedded) handOverOnLogFailure(member, new FileStatus(shared.files), world.timers, log);
+      if (!isEmbedded)
+        handOverOnLogFailure(member, new FileStatus(shared.files), world.timers, log);
       rpcServer.on(QUORUM, (order, done) => member.ask(order, done));
       return member;
     },

@@ -33,7 +33,10 @@ export type QuorumFiles = {
 
 export type QuorumParts = {
   readonly config: Config;
-  readonly threads: Pick<ClusterThreads, "publish" | "ask" | "deliver" | "tenure" | "killLateReads">;
+  readonly threads: Pick<
+    ClusterThreads,
+    "publish" | "ask" | "deliver" | "tenure" | "killLateReads"
+  >;
   readonly files: QuorumFiles;
   readonly isEmbedded: boolean;
   readonly network: Network;
@@ -230,7 +233,9 @@ export class QuorumMember {
           done(holding);
         });
       },
-      pauseWrites: this.parts.isEmbedded ? null : (limitMs) => this.pauses.add(clock.monotonicMs() + limitMs),
+      pauseWrites: this.parts.isEmbedded
+        ? null
+        : (limitMs) => this.pauses.add(clock.monotonicMs() + limitMs),
       show: () => this.show(group),
       log: (text) => log("notice", `${name}: ${text}`),
     });

@@ -3,15 +3,14 @@ import { assert } from "../base/assert.ts";
 import { Random } from "../base/random.ts";
 import type { Clock } from "../env/env.ts";
 import { comparePositions } from "../replication/groups/position.ts";
-import { Election, type ElectionSettings, type Vote } from "./election.ts";
 import { type LeaseEnd, NO_LEASE } from "../topology/lease.ts";
+import { Election, type ElectionSettings, type Vote } from "./election.ts";
 import type { LeaseTimes } from "./lease.ts";
 import type { ElectionMessage, Position } from "./message.ts";
 
 export type Times = LeaseTimes & { readonly electionTimeoutMs: number };
 
 type Event = { atMs: number; order: number; run: () => void };
-
 
 export class Member {
   readonly id: string;

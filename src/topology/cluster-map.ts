@@ -6,7 +6,6 @@ import { assert } from "../base/assert.ts";
 import type { Config, EndpointType } from "../config/config.ts";
 import type { Clock } from "../env/env.ts";
 import { H_SLOT_ROWS } from "../memory/layout.ts";
-import { leaseLeftMs, nodeLeases, SERVING_LEASE } from "./lease.ts";
 import {
   ask,
   CLUSTERDOWN,
@@ -16,6 +15,7 @@ import {
   TRYAGAIN,
 } from "../protocol/errors.ts";
 import { EncodedReplies } from "./encoded-replies.ts";
+import { leaseLeftMs, nodeLeases, SERVING_LEASE } from "./lease.ts";
 import type { Router } from "./redirect.ts";
 import {
   ROUTE_ASKING,

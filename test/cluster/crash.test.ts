@@ -41,23 +41,27 @@ async function successorOf(replicas: readonly Server[]): Promise<Server> {
 }
 
 for (const threads of [1, 2]) {
-  test(`an endless read on a replica with ${threads} threads does not hold up a failover`, NEEDS, async () => {
-    const options = { ...NEVER, threads, "busy-reply-threshold": 200 };
-    const nodes = await Promise.all([0, 1, 2, 3].map(() => startNode("ours", options)));
-    const [primary, replica] = [nodes[0]!, nodes[3]!];
-    await joinCluster(nodes, ["2 16383", "0 0", "1 1"]);
-    await replicate(replica, primary, nodes);
-    const reader = await replica.connect();
-    await reader.call("READONLY");
-    const read = reader.call("EVAL_RO", "while true do end", 1, "ledger");
-    await untilAll([replica], async () => /Slow script detected/.test(replica.output()));
-    assert.equal(await ask(primary, "RPUSH ledger 1"), "1");
-    await primary.end("SIGKILL");
-    assert.equal(await ask(await successorOf([replica]), "LLEN ledger"), "1");
-    assert.match((await read).raw.toString(), /Script killed/);
-    reader.close();
-    for (const node of nodes.slice(1)) await node.end("SIGKILL");
-  });
+  test(
+    `an endless read on a replica with ${threads} threads does not hold up a failover`,
+    NEEDS,
+    async () => {
+      const options = { ...NEVER, threads, "busy-reply-threshold": 200 };
+      const nodes = await Promise.all([0, 1, 2, 3].map(() => startNode("ours", options)));
+      const [primary, replica] = [nodes[0]!, nodes[3]!];
+      await joinCluster(nodes, ["2 16383", "0 0", "1 1"]);
+      await replicate(replica, primary, nodes);
+      const reader = await replica.connect();
+      await reader.call("READONLY");
+      const read = reader.call("EVAL_RO", "while true do end", 1, "ledger");
+      await untilAll([replica], async () => /Slow script detected/.test(replica.output()));
+      assert.equal(await ask(primary, "RPUSH ledger 1"), "1");
+      await primary.end("SIGKILL");
+      assert.equal(await ask(await successorOf([replica]), "LLEN ledger"), "1");
+      assert.match((await read).raw.toString(), /Script killed/);
+      reader.close();
+      for (const node of nodes.slice(1)) await node.end("SIGKILL");
+    },
+  );
 }
 
 /** Redis cannot prove a crash, so where it has a say the node timeout applies. */

@@ -119,7 +119,9 @@ export class Ballot {
       (primary === myself || (isBack && primary.isZeroHop && primary.confirmedMs > 0))
     )
       return "its primary answers, and has more of the data";
-    const better = primary.replicas.find((one) => one !== candidate && one.willStand && compare(one, header) > 0);
+    const better = primary.replicas.find(
+      (one) => one !== candidate && one.willStand && compare(one, header) > 0,
+    );
     return better === undefined ? null : `replica ${better.id} has more of the data`;
   }
 

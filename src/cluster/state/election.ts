@@ -283,7 +283,8 @@ export class Election {
         : one.heardMs < primary.failedMs || one.says(MESSAGE_LOADING),
     );
     this.#askSiblings(unknown);
-    const isWaiting = unknown.length > 0 || contenders.some((one) => one.willStand && this.#view.leadOf(one) > 0);
+    const isWaiting =
+      unknown.length > 0 || contenders.some((one) => one.willStand && this.#view.leadOf(one) > 0);
     if (isWaiting) primary.deferredMs = waitedMs;
     return isWaiting;
   }

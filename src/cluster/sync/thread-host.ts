@@ -1,8 +1,8 @@
 /** Carries the orders of `min-sync-replicas` from the main thread to the others. */
 import type { Config } from "../../config/config.ts";
-import { SYNC_LEASE, storeLease } from "../../topology/lease.ts";
 import { SYNC_BEGIN, SYNC_NEXT_SET, SYNC_PROMISE } from "../../replication/sync/topics.ts";
 import type { ClusterThreads } from "../../server/threads/cluster-port.ts";
+import { SYNC_LEASE, storeLease } from "../../topology/lease.ts";
 import type { SyncHost } from "./host.ts";
 
 export type ThreadHostParts = Pick<SyncHost, "settleMoves" | "tidyMoves"> & {

@@ -7,7 +7,14 @@ import { type GroupNote, isFlushedReplica } from "../../journal/position-notes.t
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { RpcServer } from "../../server/threads/rpc.ts";
 import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
-import { ENDLESS, type LeaseEnd, NO_LEASE, nodeLeases, SYNC_LEASE, storeLease } from "../../topology/lease.ts";
+import {
+  ENDLESS,
+  type LeaseEnd,
+  NO_LEASE,
+  nodeLeases,
+  SYNC_LEASE,
+  storeLease,
+} from "../../topology/lease.ts";
 import type { Follower, FollowerTerms } from "../follower.ts";
 import type { SyncOffer } from "../handshake.ts";
 import type { Primary } from "../primary.ts";

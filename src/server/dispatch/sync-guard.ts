@@ -163,7 +163,8 @@ export class SyncGuard {
     const { commitPoint } = this.context;
     if (slot === FOLLOWED_KEYS) return null;
     // Tools ask every node for these, and INFO tells their numbers anyway.
-    if (!this.holdsLease && command.name !== "dbsize" && !showsFunctions(command)) return UNCONFIRMED;
+    if (!this.holdsLease && command.name !== "dbsize" && !showsFunctions(command))
+      return UNCONFIRMED;
     const mustWait = commitPoint !== null && !commitPoint.isSlotCommitted(slot);
     return mustWait && this.lacksReplicas ? UNCONFIRMED : null;
   }

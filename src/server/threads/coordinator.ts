@@ -9,8 +9,8 @@ import type { Link, LinkHandler } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
 import { THREADS_MAX } from "../../limits.ts";
 import { nodeLeases } from "../../topology/lease.ts";
-import { killLateReads } from "../dispatch/running-script.ts";
 import { SharedTenure } from "../../topology/tenure.ts";
+import { killLateReads } from "../dispatch/running-script.ts";
 import {
   type ClusterEndpoint,
   type ClusterThreads,
