@@ -41,3 +41,13 @@ test("cluster: a wall clock that is set ahead by less than the lease stops no wr
     stage.time.run(50);
   }
 });
+
+test("cluster: a wall clock that runs ahead during a crash does not delay the election", () => {
+  const { primary, replica, stage, writer } = cluster(6, {}, 1);
+  const killedMs = stage.time.nowMs;
+  primary.kill();
+  stage.time.run(10);
+  replica.skewMs = 1000;
+  assert.equal(writer(), replica);
+  assert.ok(stage.time.nowMs - killedMs < 500, `${stage.time.nowMs - killedMs} ms`);
+});
