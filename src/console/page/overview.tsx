@@ -67,7 +67,8 @@ function Totals({ nodes, areCopies }: { nodes: readonly NodeCard[]; areCopies: b
         <div key={name}>
           <dt>{name}</dt>
           <dd>
-            {value} <small>{more}</small>
+            {primaries.length === 0 ? "unknown" : value}{" "}
+            <small>{primaries.length === 0 ? "no primary answers" : more}</small>
           </dd>
         </div>
       ))}
@@ -186,9 +187,10 @@ function TopKeys({ seen, showKeys }: Panel) {
     lasting: "No expiry",
   });
   const lines = seen.keys[list];
+  const isAsked = seen.nodes.some(({ isPrimary, isUp }) => isPrimary && isUp);
+  const none = isAsked ? "None found." : "Unknown: no primary answers.";
   const missing =
-    seen.missing[list === "hottest" ? list : "keys"] ??
-    (lines.length === 0 ? "None found." : undefined);
+    seen.missing[list === "hottest" ? list : "keys"] ?? (lines.length === 0 ? none : undefined);
   const hint = list === "hottest" ? "" : seenShare(seen);
   return (
     <Card title="Keys" hint={hint} tools={tools} missing={missing}>
