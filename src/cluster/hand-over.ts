@@ -20,8 +20,10 @@ function isReachable(node: ClusterNode): boolean {
 /** The best first. What a replica said last may be old, so it decides itself whether it is fit. */
 function candidates(view: View): ClusterNode[] {
   const compare = view.rankOrder();
+  const members = view.syncRecordOf(view.myself)?.members;
+  // One that does not count for `min-sync-replicas` may have to write a base before it can serve.
   const isBehind = (node: ClusterNode): number =>
-    Number(node.says(MESSAGE_FINAL | MESSAGE_LOADING));
+    Number(node.says(MESSAGE_FINAL | MESSAGE_LOADING) || members?.includes(node.id) === false);
   return view.myself.replicas
     .filter((node) => node.isContender && node.isZeroHop)
     .sort((a, b) => isBehind(a) - isBehind(b) || compare(b, a));

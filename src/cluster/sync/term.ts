@@ -307,6 +307,8 @@ export class Term {
   get #wait(): string {
     const ids = this.awaited.join(" ");
     const remedy = "Start them, or give up their data with: zerohop cluster fix --force";
+    if (this.#phase === "gathering" && !this.isOff)
+      return "enough replicas to catch up, and for a base of their logs and of its own";
     if (this.#phase !== "preparing")
       return ids && `the destination of a slot move: ${ids}. ${remedy}`;
     if (!this.#reports.has(this.#view.myself.id)) return "";
