@@ -25,9 +25,8 @@ const STEPS: readonly (readonly string[])[] = [
   ["node"],
   ["embed", "admin"],
 ];
-/** Layers that know only these: those beside the server, and HTTP, which is a client of it. */
+/** Layers beside the server: they know only these. */
 const APART: Readonly<Record<string, readonly string[]>> = {
-  http: ["base", "env", "commands", "acl", "server", "client"],
   client: ["base", "env", "protocol", "api"],
   tool: ["base", "rdb", "env", "protocol", "client"],
   console: ["base", "env", "protocol", "client", "tool"],

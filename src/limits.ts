@@ -185,6 +185,8 @@ export const HTTP_BODY_BYTES_MAX: number = 256 * 1024;
 export const REST_HEADER_BYTES_MAX: number = 64 * 1024;
 export const REST_BODY_BYTES_MAX: number = 16 * 1024 * 1024;
 export const REST_REPLY_BYTES_MAX: number = 64 * 1024 * 1024;
+/** JSON values in its body: commands and their words. */
+export const REST_VALUES_MAX = 1_000_000;
 /** How long its headers, and all of it, may take to arrive. */
 export const REST_HEADERS_MS = 10_000;
 export const REST_REQUEST_MS = 60_000;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TakingLink } from "../env/test-link.ts";
 import { LocalSite } from "../testing/local-site.ts";
-import { admit, NOT_LOOPBACK } from "./access.ts";
+import { Access, NOT_LOOPBACK } from "./access.ts";
 
 class SilentLink extends TakingLink {
   write(): boolean {
@@ -17,8 +17,9 @@ test("another host needs a password, whatever protected-mode says", async (t) =>
   await runner.start([...site.defaults, ...words, "--protected-mode", "no"]);
   t.after(() => runner.kill());
   const session = runner.server.connect(new SilentLink("192.0.2.1:5000"), -1, false)!;
+  const access = new Access();
   const tried = (token: string): unknown =>
-    admit(session, { authorization: `Bearer ${token}` }, null);
+    access.admit(session, { authorization: `Bearer ${token}` }, null);
   assert.equal(tried("secret"), NOT_LOOPBACK);
   await runner.send([
     ["CONFIG", "SET", "requirepass", "secret"],

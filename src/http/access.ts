@@ -28,33 +28,44 @@ const WRONG_TOKEN = new Refusal(
   "WRONGPASS The token is neither the default user's password nor user:password",
 );
 
-/** Logs the session in as the user of the request. `queryToken` is the parameter `_token`. */
-export function admit(
-  session: ClientSession,
-  headers: HttpHeaders,
-  queryToken: string | null,
-): Refusal | null {
-  const { controlLog, services } = session.server;
-  if (controlLog.isBehind()) controlLog.take();
-  const { users } = services;
-  const { authorization, host = "", origin } = headers;
-  if (origin !== undefined || (headers["sec-fetch-site"] ?? "none") !== "none") return FROM_A_PAGE;
-  const token = authorization === undefined ? queryToken : bearerOf(authorization);
-  if (token === null && !users.initial.isOpen) return NO_TOKEN;
-  const { name, user } = userOf(users, token ?? "");
-  if (user === null) {
-    services.clients.loginFailed(session.id, name);
-    return WRONG_TOKEN;
+type Login = { readonly name: string; readonly user: User | null };
+
+/** Of one connection. */
+export class Access {
+  /** Spares hashing the same password again, for as long as no user or setting has changed. */
+  private last: { token: string; serial: number; login: Login } | null = null;
+
+  /** Logs the session in as the user of the request. `queryToken` is the parameter `_token`. */
+  admit(session: ClientSession, headers: HttpHeaders, queryToken: string | null): Refusal | null {
+    const { controlLog, services } = session.server;
+    if (controlLog.isBehind()) controlLog.take();
+    const { users } = services;
+    const { authorization, host = "", origin } = headers;
+    const site = headers["sec-fetch-site"] ?? "none";
+    if (origin !== undefined || site !== "none") return FROM_A_PAGE;
+    const token = authorization === undefined ? queryToken : bearerOf(authorization);
+    if (token === null && !users.initial.isOpen) return NO_TOKEN;
+    const { name, user } = this.login(users, token ?? "", controlLog.serial);
+    if (user === null) {
+      services.clients.loginFailed(session.id, name);
+      return WRONG_TOKEN;
+    }
+    if (user.isOpen || users.initial.isOpen) {
+      if (!isLocalAddress(session.remote)) return NOT_LOOPBACK;
+      if (!isLocalHost(host)) return FOREIGN_HOST;
+      // An image or a link sends no Origin, and Sec-Fetch-Site only to some addresses.
+      const isBrowser = headers["user-agent"]?.startsWith("Mozilla/") === true;
+      if (isBrowser && authorization === undefined) return FROM_A_PAGE;
+    }
+    if (session.user !== user || !session.isAuthenticated) session.login(user);
+    return null;
   }
-  if (user.isOpen || users.initial.isOpen) {
-    if (!isLocalAddress(session.remote)) return NOT_LOOPBACK;
-    if (!isLocalHost(host)) return FOREIGN_HOST;
-    // An image or a link sends no Origin, and Sec-Fetch-Site only to some addresses.
-    const isBrowser = headers["user-agent"]?.startsWith("Mozilla/") === true;
-    if (isBrowser && authorization === undefined) return FROM_A_PAGE;
+
+  private login(users: UsersHost, token: string, serial: number): Login {
+    if (this.last?.token !== token || this.last.serial !== serial)
+      this.last = { token, serial, login: userOf(users, token) };
+    return this.last.login;
   }
-  if (session.user !== user || !session.isAuthenticated) session.login(user);
-  return null;
 }
 
 function bearerOf(authorization: string): string | null {
@@ -62,7 +73,7 @@ function bearerOf(authorization: string): string | null {
 }
 
 /** Names and passwords may both contain colons, so each colon is tried. */
-function userOf(users: UsersHost, token: string): { name: string; user: User | null } {
+function userOf(users: UsersHost, token: string): Login {
   let name: string | null = null;
   for (let at = token.indexOf(":"); at >= 0; at = token.indexOf(":", at + 1)) {
     if (users.find(token.slice(0, at)) === null) continue;

@@ -1,11 +1,10 @@
 /** One HTTP connection: its requests run one after another on one session. */
 
-import type { ServerReply } from "../client/reply-reader.ts";
 import type { Link } from "../env/env.ts";
 import type { HttpConnection, HttpResponse, HttpStream } from "../env/sockets/link-http.ts";
 import { REST_BODY_BYTES_MAX, REST_PIPELINED_MAX } from "../limits.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
-import { admit } from "./access.ts";
+import { Access } from "./access.ts";
 import { Exchange, refuse } from "./exchange.ts";
 import { Refusal } from "./refusal.ts";
 import { jobOf, type Target, targetOf } from "./request.ts";
@@ -18,6 +17,7 @@ const TOO_LONG = new Refusal(413, `ERR The body is longer than ${REST_BODY_BYTES
 export class RestConnection implements HttpConnection, SessionEvents {
   private readonly stream: HttpStream;
   private readonly session: RestSession;
+  private readonly access: Access = new Access();
   /** The first is being answered. */
   private readonly responses: HttpResponse[] = [];
   private exchange: Exchange | null = null;
@@ -48,6 +48,8 @@ export class RestConnection implements HttpConnection, SessionEvents {
   private readonly finished = (): void => {
     this.exchange = null;
     this.responses.shift();
+    // The session may have stopped while a long response was on its way.
+    this.session.client?.onDrain();
     const [next] = this.responses;
     if (next !== undefined) this.begin(next);
     else if (this.session.ending !== null) this.stream.end();
@@ -59,7 +61,7 @@ export class RestConnection implements HttpConnection, SessionEvents {
     const { headers, method, url = "/" } = request;
     response.on("finish", this.finished);
     const target = targetOf(url);
-    let refusal = session.ending ?? admit(session.client!, headers, target.token);
+    let refusal = session.ending ?? this.access.admit(session.client!, headers, target.token);
     if (!METHODS.includes(method)) {
       response.setHeader("Allow", METHODS.join(", "));
       refusal ??= WRONG_METHOD;
@@ -86,7 +88,7 @@ export class RestConnection implements HttpConnection, SessionEvents {
     refuse(response, refusal);
   }
 
-  reply(reply: ServerReply): void {
+  reply(reply: Buffer): void {
     this.exchange?.take(reply);
   }
 

@@ -1,9 +1,9 @@
 /** One request whose commands run: gathers their replies, and writes the response. */
 
-import type { ServerReply } from "../client/reply-reader.ts";
 import type { HttpHeaders, HttpResponse } from "../env/sockets/link-http.ts";
-import { errorJson, errorReply, eventText, respText, resultJson } from "./encoding.ts";
+import { errorJson, eventText, resultJson } from "./encoding.ts";
 import type { Refusal } from "./refusal.ts";
+import { ARRAY, ERROR, itemsOf } from "./replies.ts";
 import type { Job, Words } from "./request.ts";
 import type { RestSession } from "./session.ts";
 
@@ -25,13 +25,13 @@ export function refuse(response: HttpResponse, { error, status }: Refusal): void
 }
 
 function respond(response: HttpResponse, status: number, body: string | Buffer): void {
-  response.writeHead(status, [
-    ...["Content-Type", typeof body === "string" ? JSON_TYPE : "application/octet-stream"],
-    ...["Content-Length", String(Buffer.byteLength(body))],
-    ...["Cache-Control", "no-store"],
+  response.writeHead(status, {
+    "Content-Type": typeof body === "string" ? JSON_TYPE : "application/octet-stream",
+    "Content-Length": Buffer.byteLength(body),
+    "Cache-Control": "no-store",
     // Upstash's clients send it back to read their own writes, which one server gives them anyway.
-    ...["Upstash-Sync-Token", String(++responses)],
-  ]);
+    "Upstash-Sync-Token": ++responses,
+  });
   response.end(body);
 }
 
@@ -41,8 +41,8 @@ export class Exchange {
   private readonly response: HttpResponse;
   private readonly format: "json" | "base64" | "resp2";
   /** For each command, why it is not sent, or null. */
-  private refusals: (ServerReply | null)[] = [];
-  private readonly replies: ServerReply[] = [];
+  private refusals: (Buffer | null)[] = [];
+  private readonly replies: Buffer[] = [];
 
   constructor(session: RestSession, job: Job, headers: HttpHeaders, response: HttpResponse) {
     const says = (name: string, value: string): boolean =>
@@ -57,7 +57,7 @@ export class Exchange {
   start(): void {
     const { job, session } = this;
     if (job.kind === "events") {
-      session.send(job.commands, Number.POSITIVE_INFINITY);
+      session.send(job.commands, true);
       return;
     }
     const refusals = job.commands.map((words) => this.refusalOf(words));
@@ -77,14 +77,15 @@ export class Exchange {
     return [this.session.client!.server.commands.calledName(name)];
   }
 
-  private refusalOf(words: Words): ServerReply | null {
+  private refusalOf(words: Words): Buffer | null {
     const name = this.session.commandName(words);
     if (!NEED_A_CONNECTION.has(name)) return null;
     const shown = name.replace("|", " ").toUpperCase();
-    return errorReply(`ERR ${shown} needs a lasting connection, which a request over HTTP is not`);
+    return Buffer.from(`-ERR ${shown} needs a lasting connection, which HTTP does not offer\r\n`);
   }
 
-  take(reply: ServerReply): void {
+  take(reply: Buffer): void {
+    if (this.response.writableEnded) return;
     if (this.job.kind === "events") {
       this.stream(reply);
       return;
@@ -102,24 +103,24 @@ export class Exchange {
     else this.answerAll(replies);
   }
 
-  private advanceTransaction(last: ServerReply): void {
+  private advanceTransaction(last: Buffer): void {
     const { job, replies, session } = this;
     if (replies.length === 1) {
-      if (last.mark === "-") this.answerOne(last);
+      if (last[0] === ERROR) this.answerOne(last);
       else session.send([...job.commands, this.called("EXEC")]);
     } else if (replies.length === job.commands.length + 2) {
       // Only a server without EXEC leaves it open.
       if (session.client!.transaction.isOpen) session.end();
       // The first error says more than EXECABORT.
-      if ("items" in last) this.answerAll(last.items);
-      else this.answerOne(replies.find(({ mark }) => mark === "-") ?? last);
+      if (last[0] === ARRAY) this.answerAll(itemsOf(last));
+      else this.answerOne(replies.find(([mark]) => mark === ERROR) ?? last);
     }
   }
 
-  private stream(reply: ServerReply): void {
+  private stream(reply: Buffer): void {
     const { response } = this;
     if (!response.headersSent) {
-      if (reply.mark === "-") {
+      if (reply[0] === ERROR) {
         this.answerOne(reply);
         return;
       }
@@ -133,20 +134,17 @@ export class Exchange {
     response.write(eventText(reply));
   }
 
-  private answerOne(reply: ServerReply): void {
+  private answerOne(reply: Buffer): void {
     const { format } = this;
-    const body =
-      format === "resp2"
-        ? Buffer.from(respText(reply), "latin1")
-        : resultJson(reply, format === "base64");
-    respond(this.response, reply.mark === "-" ? 400 : 200, body);
+    const body = format === "resp2" ? reply : resultJson(reply, format === "base64");
+    respond(this.response, reply[0] === ERROR ? 400 : 200, body);
   }
 
-  private answerAll(replies: readonly ServerReply[]): void {
+  private answerAll(replies: readonly Buffer[]): void {
     const { format } = this;
     const body =
       format === "resp2"
-        ? Buffer.from(replies.map(respText).join(""), "latin1")
+        ? Buffer.concat(replies)
         : `[${replies.map((reply) => resultJson(reply, format === "base64")).join()}]`;
     respond(this.response, 200, body);
   }

@@ -1,4 +1,5 @@
 /** Turns the path and the body of a request into commands. */
+import { REST_VALUES_MAX } from "../limits.ts";
 import { Refusal } from "./refusal.ts";
 
 /** One character for each byte. */
@@ -16,6 +17,7 @@ export type Job = {
   readonly commands: readonly Words[];
 };
 
+const TOO_MANY = new Refusal(413, `ERR The body has more than ${REST_VALUES_MAX} values`);
 const ROOT: Target = { segments: [], parameters: [], token: null };
 const BATCHES: ReadonlyMap<string, Job["kind"]> = new Map([
   ["pipeline", "pipeline"],
@@ -53,6 +55,7 @@ export function jobOf({ parameters, segments }: Target, body: Buffer): Job | Ref
   const [first] = segments;
   const kind = first === undefined ? "command" : BATCHES.get(first);
   if (kind !== undefined) {
+    if (hasTooManyValues(body)) return TOO_MANY;
     const commands = commandsOf(body, kind !== "command");
     return typeof commands === "string" ? new Refusal(400, `ERR ${commands}`) : { kind, commands };
   }
@@ -60,6 +63,19 @@ export function jobOf({ parameters, segments }: Target, body: Buffer): Job | Ref
   if (EVENTS.test(first!)) return { kind: "events", commands: [segments] };
   const value = body.length > 0 ? [body.toString("latin1")] : [];
   return { kind: "command", commands: [[...segments, ...value, ...parameters]] };
+}
+
+/** Parsed, tiny values take many times the memory of their text. */
+function hasTooManyValues(body: Buffer): boolean {
+  if (body.length <= REST_VALUES_MAX) return false;
+  const text = body.toString("latin1");
+  let count = 0;
+  for (let at = 0; at < text.length; at++) {
+    const char = text[at];
+    if (char === '"') at = endOfString(text, at);
+    else if (char === "," || char === "[" || char === "{") count++;
+  }
+  return count > REST_VALUES_MAX;
 }
 
 /** The commands, or what is wrong. */
@@ -114,6 +130,6 @@ function* literalsOf(text: string, depth: number): Generator<string> {
 
 function endOfString(text: string, quote: number): number {
   let at = quote + 1;
-  while (text[at] !== '"') at += text[at] === "\\" ? 2 : 1;
+  while (at < text.length && text[at] !== '"') at += text[at] === "\\" ? 2 : 1;
   return at;
 }

@@ -3,17 +3,17 @@
  * here. A session writes in the middle of the server's work, so its replies are passed on later.
  */
 import { latin1Bytes, lowerText } from "../base/bytes.ts";
-import { ReplyReader, type ServerReply } from "../client/reply-reader.ts";
 import type { Link } from "../env/env.ts";
 import { REST_REPLY_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { NOT_LOOPBACK } from "./access.ts";
 import { Refusal } from "./refusal.ts";
+import { ReplySplitter, textOf } from "./replies.ts";
 import type { Words } from "./request.ts";
 
 export type SessionEvents = {
-  reply(reply: ServerReply): void;
+  reply(reply: Buffer): void;
   /** No reply will follow. */
   ended(why: Refusal): void;
   /** Bytes of events that the peer has not taken yet. */
@@ -40,9 +40,10 @@ export class RestSession implements Link {
   /** Why it takes no more requests; null while it does. */
   ending: Refusal | null = null;
   private readonly events: SessionEvents;
-  private readonly reader: ReplyReader = new ReplyReader();
+  private readonly replies: ReplySplitter = new ReplySplitter();
   /** Bytes that the replies to the current request may still have. */
   private room: number = REST_REPLY_BYTES_MAX;
+  private isStreaming = false;
   private isDeliveryDue = true;
 
   constructor(server: ServerThread, link: Link, events: SessionEvents) {
@@ -54,7 +55,7 @@ export class RestSession implements Link {
     this.client = server.connect(this, -1, false);
     this.isDeliveryDue = false;
     if (this.client === null) {
-      this.ending = refusalOf(this.reader.next());
+      this.ending = refusalOf(this.replies.next());
     } else if (server.context.cluster === null) {
       // A replica then serves reads, and names its primary for a write.
       this.client.takesRedirects = true;
@@ -69,8 +70,7 @@ export class RestSession implements Link {
     return command.subcommands.get(lowerText(second))?.name ?? "";
   }
 
-  /** `room` is the most bytes that the replies may have. */
-  send(commands: readonly Words[], room: number = REST_REPLY_BYTES_MAX): void {
+  send(commands: readonly Words[], isStreaming = false): void {
     let text = "";
     for (const words of commands) {
       text += `*${words.length}\r\n`;
@@ -78,7 +78,8 @@ export class RestSession implements Link {
     }
     // A session reads plain arrays that begin at the start of their buffer.
     const bytes = new Uint8Array(Buffer.from(text, "latin1"));
-    this.room = room;
+    this.room = REST_REPLY_BYTES_MAX;
+    this.isStreaming = isStreaming;
     if (this.ending === null) this.client!.onData(bytes, bytes.length);
   }
 
@@ -89,8 +90,10 @@ export class RestSession implements Link {
   }
 
   private deliver(): void {
-    const { events, reader } = this;
-    for (let reply = reader.next(); reply !== null; reply = reader.next()) events.reply(reply);
+    const { events, replies } = this;
+    // A stream has no end to count to, so each of its turns has the whole room.
+    if (this.isStreaming) this.room = REST_REPLY_BYTES_MAX;
+    for (let reply = replies.next(); reply !== null; reply = replies.next()) events.reply(reply);
     this.isDeliveryDue = false;
     if (this.ending !== null) events.ended(this.ending);
   }
@@ -98,7 +101,7 @@ export class RestSession implements Link {
   write(source: Uint8Array, start: number, end: number): boolean {
     this.room -= end - start;
     if (this.room < 0) this.ending ??= TOO_LONG;
-    if (this.ending === null) this.reader.push(Buffer.from(source.subarray(start, end)));
+    if (this.ending === null) this.replies.push(Buffer.from(source.subarray(start, end)));
     this.deliverSoon();
     return true;
   }
@@ -130,8 +133,8 @@ export class RestSession implements Link {
   }
 }
 
-function refusalOf(reply: ServerReply | null): Refusal {
-  if (reply?.mark !== "-") return CLOSED;
-  const text = reply.bytes.toString();
+function refusalOf(reply: Buffer | null): Refusal {
+  if (reply === null) return CLOSED;
+  const text = textOf(reply);
   return text.startsWith("DENIED") ? NOT_LOOPBACK : new Refusal(503, text);
 }

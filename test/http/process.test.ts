@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { Agent } from "node:https";
 import { join } from "node:path";
 import { test } from "node:test";
+import { startTrio, writerFirst } from "../quorum/members.ts";
 import { needs, requireTool } from "../support/environment.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { type Server, startZeroHop } from "../support/servers.ts";
@@ -75,3 +76,20 @@ test("the port follows a change of bind", { skip: process.platform !== "linux" }
   assert.equal(await said(url.replace("0.1:", "0.2:"), ["PING"]), '200 {"result":"PONG"}');
   await server.stop();
 });
+
+for (const [mode, options, keys] of [
+  ["a quorum", {}, ["k"]],
+  ["a quorum with scopes", { scopes: "a:=a,b:=b" }, ["k", "a:k", "b:k"]],
+] as const) {
+  test(`in ${mode}, one member takes a write, and the others name it`, async (t) => {
+    const trio = await startTrio(t, { ...OPTIONS, ...options, threads: 1 });
+    for (const key of keys) {
+      const [writer, ...others] = await writerFirst(trio, key);
+      assert.equal(await said(urlOf(writer.server), ["DEL", key]), '200 {"result":0}');
+      for (const { server } of others) {
+        const named = new RegExp(`^400 .*${writer.address}"}`);
+        await until(async () => named.test(await said(urlOf(server), ["DEL", key])));
+      }
+    }
+  });
+}

@@ -96,6 +96,8 @@ test("a bad request gets an error that says what is wrong, and runs nothing", as
     ["", Buffer.from('["SET","k","\xff"]', "latin1"), /^400 .*not UTF-8/],
     ["/pipeline", [["SET", "k", "v"], "GET"], /^400 .*Not a command/],
     ["/multi-exec", [], /^400 .*No commands/],
+    ["/pipeline", "[".repeat(2_000_000), /^413 .*values/],
+    ["", `["${"[".repeat(2_000_000)}`, /^400 .*not JSON/],
   ];
   for (const [path, body, expected] of cases) assert.match(await said(url + path, body), expected);
   assert.match(await said(`${url}/flushall`, undefined, { method: "DELETE" }), /^405 /);
@@ -111,6 +113,18 @@ test("a body over the limit is refused before it has all arrived", async () => {
     asking.destroy();
   }
   assert.equal(store.dbsize(), 0);
+});
+
+test("a long reply arrives whole, and one over the limit is an error", async () => {
+  store.set("long", "x".repeat(17 << 20));
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  const [response] = await once(get(`${url}/get/long`, { agent }), "response");
+  // The server notices meanwhile that the client does not read.
+  await server.advance(2000);
+  assert.equal(Buffer.concat(await response.toArray()).length, (17 << 20) + '{"result":""}'.length);
+  const four = ["MGET", "long", "long", "long", "long"];
+  assert.match(await said(url, four, { agent }), /^413 .*request ran/);
+  assert.equal(await said(url, ["EXISTS", "long"]), '200 {"result":1}');
 });
 
 test("each request logs in, also on a connection that has before", async () => {

@@ -22,7 +22,7 @@ export class ControlLog<Entry> {
   private readonly channel: ControlChannel<Entry>;
   private readonly apply: (entry: Entry) => void;
   /** From the first on: a thread that starts late finds what it has missed in its channel. */
-  private serial = 0;
+  serial = 0;
 
   constructor(control: Int32Array, channel: ControlChannel<Entry>, apply: (entry: Entry) => void) {
     this.control = control;
