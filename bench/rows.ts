@@ -9,11 +9,13 @@ import { cpu } from "./rows/cpu.ts";
 import { embedded } from "./rows/embedded.ts";
 import { eviction } from "./rows/eviction.ts";
 import { floor } from "./rows/floor.ts";
+import { http } from "./rows/http.ts";
 import { memory } from "./rows/memory.ts";
 import { owners } from "./rows/owners.ts";
 import { rest } from "./rows/rest.ts";
 import { scripts } from "./rows/scripts.ts";
 import { sessions } from "./rows/sessions.ts";
+import { socketless } from "./rows/socketless.ts";
 import { start } from "./rows/start.ts";
 import { sweep } from "./rows/sweep.ts";
 
@@ -24,6 +26,8 @@ export const ROWS: readonly Row[] = [
   scripts,
   sessions,
   bullmq,
+  socketless,
+  http,
   memory,
   floor,
   start,
