@@ -3,6 +3,8 @@
  * code; errors of the store itself have codes of their own.
  */
 
+import { brand } from "../base/error-brand.ts";
+
 /** An error of a command or of the store; `code` is the first word of the message. */
 export class StoreError extends Error {
   readonly code: string;
@@ -26,5 +28,8 @@ export class StoreBroken extends StoreError {
     this.name = "StoreBroken";
   }
 }
+
+brand(StoreError, "StoreError");
+brand(StoreBroken, "StoreBroken");
 
 export const CLOSED = "CLOSED The store is closed";

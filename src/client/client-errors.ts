@@ -1,5 +1,7 @@
 /** The errors that the client throws. */
 
+import { brand } from "../base/error-brand.ts";
+
 /** A server's error reply. `code` is its first word, as in the embedded store's `StoreError`. */
 export class ReplyError extends Error {
   readonly code: string;
@@ -24,6 +26,9 @@ export class ConnectionError extends Error {
     this.code = code;
   }
 }
+
+brand(ReplyError, "ReplyError");
+brand(ConnectionError, "ConnectionError");
 
 /** EXEC wraps a refusal that came only after the commands were queued. Returns that refusal. */
 export function refusalIn(message: string): string {

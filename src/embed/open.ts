@@ -19,6 +19,7 @@ import { isWholeHandle, type WholeHandle } from "./handle.ts";
 import { Listener } from "./listener.ts";
 import { membersBytes } from "./members.ts";
 import { configOf } from "./options.ts";
+import { loadSnapshot } from "./snapshot.ts";
 import { Store } from "./store.ts";
 import { asOfNow, StoreThread } from "./store-thread.ts";
 import type { OpenOptions, StoreOptions } from "./types.ts";
@@ -37,7 +38,17 @@ export function openStore(options: OpenOptions, commands: CommandTable): Store {
     thread.node.lockDir(true);
     return new Store(thread);
   }
-  return new Store(startThread(options, commands));
+  const { data, ...directives } = options;
+  if (data !== undefined && !ArrayBuffer.isView(data))
+    throw new StoreError(`OPTION data: is ${kindOf(data)}, not the bytes of a snapshot`);
+  const thread = startThread(directives, commands);
+  try {
+    if (data !== undefined) loadSnapshot(thread, data);
+  } catch (error) {
+    thread.close(false);
+    throw error;
+  }
+  return new Store(thread);
 }
 
 /** The first handle of a new store, with its data loaded. Throws with nothing left open. */

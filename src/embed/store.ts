@@ -20,6 +20,7 @@ import { commandName } from "./request.ts";
 import { beginMulti, beginWatch, type Multi, type Watch } from "./sessions/multi.ts";
 import { Subscriber } from "./sessions/subscriber.ts";
 import { waitFor } from "./sessions/wait.ts";
+import { takeSnapshot } from "./snapshot.ts";
 import type { StoreThread } from "./store-thread.ts";
 import { TYPED_METHODS } from "./typed-methods.ts";
 import type { IoredisOptions, ListenAddress, ListenOptions, StoreHandle } from "./types.ts";
@@ -72,6 +73,13 @@ export class Database {
   /** Like `call`, for a command that waits for others: WAIT, REPL WAIT, MOVE-SCOPE, FAILOVER. */
   async callAsync(command: string, ...words: Word[]): Promise<unknown> {
     return withText(await waitFor(this.caller, [command, ...words]));
+  }
+
+  /** Runs a Lua script atomically; it is compiled once. Its result is as for `call`. */
+  runScript(source: string, keys: readonly Text[] = [], args: readonly Word[] = []): unknown {
+    if (!Array.isArray(keys) || !Array.isArray(args))
+      throw new TypeError('keys and args are arrays: runScript(source, ["key"], [1])');
+    return this.caller.call("EVAL", [source, keys.length, ...keys, ...args], false);
   }
 
   /** Begins a transaction: `multi().incr("a").get("b").exec()`. */
@@ -156,6 +164,14 @@ export class Store extends Database {
   /** A view of another database. It is a part of this handle and closed with it. */
   db(index: number): Database {
     return databaseOf(this.thread, index);
+  }
+
+  /**
+   * All databases and functions as of now, as the bytes of a dump.rdb. `open({ data })` makes a
+   * store of them. Other threads wait meanwhile.
+   */
+  snapshot(): Buffer {
+    return takeSnapshot(this.thread);
   }
 
   /**

@@ -166,7 +166,12 @@ export type StoreHandle = {
   readonly zerohop: string;
 };
 
-export type OpenOptions = StoreOptions | { handle: StoreHandle };
+export type OpenOptions =
+  | (StoreOptions & {
+      /** What the store begins with: the result of `snapshot()`, or the bytes of a dump.rdb. */
+      data?: Uint8Array | undefined;
+    })
+  | { handle: StoreHandle };
 
 /** Where `listen` is to listen: on `path` if it is given, else on `host` and `port`. */
 export type ListenOptions = {
