@@ -60,7 +60,8 @@ export class Connection {
       return new Connection(place, await openSocket(place, tls, timeoutMs));
     } catch (cause) {
       const reason = (cause as Error).message;
-      throw new Error(`Could not connect to Redis at ${place.host}:${place.port}: ${reason}`, {
+      const port = place.host.includes("/") ? "" : `:${place.port}`;
+      throw new Error(`Could not connect to Redis at ${place.host}${port}: ${reason}`, {
         cause,
       });
     }
@@ -96,6 +97,12 @@ export class Connection {
       }
     }
     this.socket.write(text);
+  }
+
+  /** Like `send`, for requests that are encoded already. Resolves when there is room for more. */
+  sendBytes(bytes: Uint8Array): Promise<void> {
+    this.socket.write(bytes);
+    return this.socket.drained();
   }
 
   private tick(): void {

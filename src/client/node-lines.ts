@@ -49,3 +49,21 @@ export function parseNodeLines(text: string, asked: string): NodeLine[] {
     .map((line) => parseLine(line, asked))
     .filter(({ flags }) => !flags.includes("handshake"));
 }
+
+/** Outside a cluster a node's address is its id, and it has no epoch. */
+export function plainLine(address: string, primaryId: string | null): NodeLine {
+  const none = new Map<number, string>();
+  return {
+    id: address,
+    address,
+    primaryId,
+    busPort: 0,
+    hostname: "",
+    flags: [],
+    epoch: -1,
+    pongMs: 0,
+    ranges: [],
+    migrating: none,
+    importing: none,
+  };
+}

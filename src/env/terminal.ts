@@ -12,6 +12,8 @@ export type Terminal = {
   complain(text: string): void;
   /** All of standard input. */
   input(): Promise<Buffer>;
+  /** Standard input as it comes. */
+  chunks(): AsyncIterable<Buffer>;
   /** Lines of standard input as binary strings, as they come. */
   lines(): AsyncIterable<string>;
   /** Asks a person for lines until `answer` says that it is over, or the input ends. */
@@ -132,6 +134,7 @@ export function systemTerminal(words: readonly string[]): Terminal {
       for await (const chunk of process.stdin as AsyncIterable<Buffer>) parts.push(chunk);
       return Buffer.concat(parts);
     },
+    chunks: () => process.stdin,
     lines: inputLines,
     converse,
     question,

@@ -9,30 +9,12 @@ import {
   silentMember,
   type View,
 } from "../../client/cluster-view.ts";
-import type { NodeLine } from "../../client/node-lines.ts";
+import { type NodeLine, plainLine } from "../../client/node-lines.ts";
 import type { Peers } from "../../client/peers.ts";
 import { fieldsOf, infoOf, itemsOf, pairsOf } from "../../client/reply-values.ts";
 
 export function isCluster(view: View): boolean {
   return view.members.some(({ epoch }) => epoch >= 0);
-}
-
-/** Outside a cluster a node's address is its id, and it has no epoch. */
-function plainLine(address: string, primaryId: string | null): NodeLine {
-  const none = new Map<number, string>();
-  return {
-    id: address,
-    address,
-    primaryId,
-    busPort: 0,
-    hostname: "",
-    flags: [],
-    epoch: -1,
-    pongMs: 0,
-    ranges: [],
-    migrating: none,
-    importing: none,
-  };
 }
 
 async function askPlain(

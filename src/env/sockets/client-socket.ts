@@ -3,12 +3,14 @@ import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 
 export type TlsOptions = ConnectionOptions;
-/** A host that begins with "/" is the path of a unix socket. */
+/** A host that contains "/" is the path of a unix socket. */
 export type Endpoint = { readonly host: string; readonly port: number };
 
 export type ClientSocket = {
   /** Writes of one turn of the event loop leave together. */
   write(data: string | Uint8Array): void;
+  /** Resolves when there is room for more writes, or the connection has ended. */
+  drained(): Promise<void>;
   listen(onData: (chunk: Buffer) => void, onClose: () => void): void;
   destroy(): void;
 };
@@ -17,7 +19,7 @@ const KEEP_ALIVE_MS = 15_000;
 
 function dial({ host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
   const { connect, isIP } = process.getBuiltinModule("node:net");
-  if (host.startsWith("/")) return connect(host);
+  if (host.includes("/")) return connect(host);
   if (tls === undefined) return connect({ host, port });
   const name = isIP(host) === 0 ? { servername: host } : {};
   return process.getBuiltinModule("node:tls").connect({ ...name, ...tls, host, port });
@@ -33,6 +35,15 @@ function wrap(socket: Socket): ClientSocket {
       }
       socket.write(data);
     },
+    drained: () =>
+      new Promise((resolve) => {
+        const done = (): void => {
+          socket.off("drain", done).off("close", done);
+          resolve();
+        };
+        if (socket.writableNeedDrain) socket.on("drain", done).on("close", done);
+        else resolve();
+      }),
     listen: (onData, onClose) => void socket.on("data", onData).on("close", onClose),
     destroy: () => void socket.destroy(),
   };

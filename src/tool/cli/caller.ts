@@ -2,12 +2,13 @@
  * A connection as a person wants it: logged in, opened again when it was lost, led by redirects.
  */
 import { Connection, errorOf, type Word } from "../../client/connection.ts";
+import type { Access } from "../../client/peers.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
 import type { Endpoint } from "../../env/network.ts";
-import type { TlsOptions } from "../../env/sockets/client-socket.ts";
 import type { Terminal } from "../../env/terminal.ts";
 import type { CliOptions } from "./options.ts";
 
+const NO_PASSWORD = /without any password configured|no password is set/;
 const REDIRECTS_MAX = 16;
 const REDIRECT = /^(MOVED|ASK|MISDIRECTED) (?:(\d+)|writer is) \[?(.*?)\]?:(\d+)$/;
 
@@ -15,21 +16,23 @@ export class Caller {
   endpoint: Endpoint;
   db: number;
   isInMulti = false;
+  /** Without the password, once the server has said that it has none. */
+  access: Access;
   /** Told of every redirect that is followed. */
   onRedirect: (what: string, endpoint: Endpoint) => void = () => {};
   /** Told of what answers no request. */
   onPush: (message: ServerReply) => void = () => {};
   private readonly options: CliOptions;
   private readonly complain: (text: string) => void;
-  private readonly tls: TlsOptions | undefined;
   private connection: Connection | null = null;
 
   constructor(options: CliOptions, { complain, readFile }: Terminal) {
     const files = Object.entries(options.tlsFiles).map(([name, path]) => [name, readFile(path)]);
-    this.tls = options.isTls ? Object.fromEntries(files) : undefined;
+    const tls = options.isTls ? Object.fromEntries(files) : undefined;
+    this.access = { username: options.user, password: options.password, tls };
     this.options = options;
     this.complain = complain;
-    this.endpoint = { host: options.host, port: options.port };
+    this.endpoint = { host: options.socket || options.host, port: options.port };
     this.db = options.db;
   }
 
@@ -40,16 +43,12 @@ export class Caller {
   /** Rejects if nobody listens. */
   async open(): Promise<Connection> {
     if (this.connection?.isOpen === true) return this.connection;
-    const connection = await Connection.open(this.endpoint, this.tls);
+    const connection = await Connection.open(this.endpoint, this.access.tls);
     this.connection = connection;
     this.isInMulti = false;
     connection.onPush = (message) => this.onPush(message);
-    const { user, password, proto } = this.options;
-    if (password !== "") {
-      const login = user === "" ? [password] : [user, password];
-      await this.prepare(connection, "AUTH failed", "AUTH", ...login);
-    }
-    if (proto === 3) await this.prepare(connection, "HELLO 3 failed", "HELLO", "3");
+    if (this.options.password !== "") await this.logIn(connection);
+    if (this.options.proto === 3) await this.prepare(connection, "HELLO 3 failed", "HELLO", "3");
     if (this.db !== 0) {
       const isDone = await this.prepare(
         connection,
@@ -60,6 +59,15 @@ export class Caller {
       if (!isDone) this.db = 0;
     }
     return connection;
+  }
+
+  private async logIn(connection: Connection): Promise<void> {
+    const { password, passwordFrom, user } = this.options;
+    const error = errorOf(await connection.call("AUTH", ...(user === "" ? [] : [user]), password));
+    const isNeedless = error !== null && NO_PASSWORD.test(error);
+    this.access = { ...this.access, password: isNeedless ? "" : password };
+    if (error === null || (isNeedless && passwordFrom === "ZEROHOP_PASSWORD")) return;
+    this.complain(`AUTH failed: ${error}\n`);
   }
 
   private async prepare(

@@ -8,7 +8,10 @@ import { commandHelp } from "./command-help.ts";
 import { type Format, type Quote, show, textOf } from "./format.ts";
 import { HELP } from "./help.ts";
 import { bigKeys, scan } from "./keys.ts";
+import { latency } from "./latency.ts";
 import { type CliOptions, readOptions, UsageError } from "./options.ts";
+import { pipe } from "./pipe.ts";
+import { saveRdb } from "./rdb.ts";
 
 /** The word syntax of redis.conf, for binary strings. */
 export type Words = { readonly split: (line: string) => string[] | null; readonly quote: Quote };
@@ -26,8 +29,7 @@ function bytes(text: string): Buffer {
 
 export async function runCli(terminal: Terminal, words: Words): Promise<void> {
   try {
-    const password = terminal.variable("REDISCLI_AUTH") ?? terminal.variable("ZEROHOP_PASSWORD");
-    const options = readOptions(terminal.words, password ?? "");
+    const options = readOptions(terminal);
     terminal.exit(await new Cli(terminal, words, options).run());
   } catch (error) {
     const hint = error instanceof UsageError ? "; see zerohop cli --help" : "";
@@ -60,7 +62,7 @@ class Cli {
       terminal.print(options.mode === "help" ? HELP : `zerohop cli ${VERSION}\n`);
       return 0;
     }
-    if (options.isPasswordSeen && options.warns) terminal.complain(SEEN_PASSWORD);
+    if (options.passwordFrom === "command line" && options.warns) terminal.complain(SEEN_PASSWORD);
     try {
       return await this.work();
     } finally {
@@ -82,8 +84,12 @@ class Cli {
       terminal.print(await bigKeys(caller, options, words.quote));
       return 0;
     }
-    if (options.command.length > 0) {
-      const command: Buffer[] = options.command.map((word) => Buffer.from(word, "utf8"));
+    if (options.mode === "pipe") return pipe(caller, terminal, options.pipeTimeoutSeconds);
+    if (options.mode === "rdb") return saveRdb(caller, terminal, options.file).then(() => 0);
+    if (options.mode === "latency")
+      return latency(caller, terminal, this.format, options.intervalMs).then(() => 0);
+    const command = this.command();
+    if (command.length > 0) {
       if (options.takesInput) command.push(await terminal.input());
       return this.repeat(command);
     }
@@ -94,6 +100,16 @@ class Cli {
     let code = 0;
     for await (const line of terminal.lines()) code = Math.max(code, await this.line(line));
     return code;
+  }
+
+  /** With `--eval`, the words are keys, then a comma, then arguments. */
+  private command(): Buffer[] {
+    const { command, file, mode } = this.options;
+    const words = command.map((word): Buffer => Buffer.from(word, "utf8"));
+    if (mode !== "eval") return words;
+    const keys = command.includes(",") ? command.indexOf(",") : command.length;
+    const script = this.terminal.readFile(file);
+    return [bytes("EVAL"), script, bytes(String(keys)), ...words.toSpliced(keys, 1)];
   }
 
   private async repeat(command: readonly Buffer[]): Promise<number> {
@@ -198,6 +214,7 @@ class Cli {
     const { endpoint, db, isOpen, isInMulti } = this.caller;
     if (!isOpen) return "not connected> ";
     const host = endpoint.host.includes(":") ? `[${endpoint.host}]` : endpoint.host;
-    return `${host}:${endpoint.port}${db === 0 ? "" : `[${db}]`}${isInMulti ? "(TX)" : ""}> `;
+    const address = endpoint.host.includes("/") ? endpoint.host : `${host}:${endpoint.port}`;
+    return `${address}${db === 0 ? "" : `[${db}]`}${isInMulti ? "(TX)" : ""}> `;
   }
 }

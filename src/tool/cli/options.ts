@@ -1,9 +1,12 @@
 /** The command line of `zerohop cli`: redis-cli's, as far as it goes. */
+import type { Terminal } from "../../env/terminal.ts";
 import type { Format } from "./format.ts";
 
 export type CliOptions = {
   host: string;
   port: number;
+  /** The path of a unix socket, which overrides both; or empty. */
+  socket: string;
   user: string;
   password: string;
   db: number;
@@ -20,10 +23,13 @@ export type CliOptions = {
   /** The last word of the command is what standard input has. */
   takesInput: boolean;
   failsOnError: boolean;
-  /** The password was written on the command line, where others may see it. */
-  isPasswordSeen: boolean;
+  /** Others may see the command line. The cluster tool's variable may be for another server. */
+  passwordFrom: "command line" | "REDISCLI_AUTH" | "ZEROHOP_PASSWORD";
   warns: boolean;
-  mode: "commands" | "scan" | "bigkeys" | "help" | "version";
+  mode: "commands" | "scan" | "bigkeys" | "pipe" | "eval" | "rdb" | "latency" | "help" | "version";
+  /** Of `--eval` or `--rdb`. */
+  file: string;
+  pipeTimeoutSeconds: number;
   pattern: string;
   count: number;
   command: string[];
@@ -41,12 +47,13 @@ function number(value: string): number {
 
 function setPassword(options: CliOptions, value: string): void {
   options.password = value;
-  options.isPasswordSeen = true;
+  options.passwordFrom = "command line";
 }
 
 const WITH_VALUE: Readonly<Record<string, Setter>> = {
   "-h": (options, value) => (options.host = value),
   "-p": (options, value) => (options.port = number(value)),
+  "-s": (options, value) => (options.socket = value.includes("/") ? value : `./${value}`),
   "-a": setPassword,
   "--pass": setPassword,
   "--user": (options, value) => (options.user = value),
@@ -58,6 +65,9 @@ const WITH_VALUE: Readonly<Record<string, Setter>> = {
   "-n": (options, value) => (options.db = number(value)),
   "-r": (options, value) => (options.repeat = number(value)),
   "-i": (options, value) => (options.intervalMs = number(value) * 1000),
+  "--eval": (options, file) => Object.assign(options, { mode: "eval", file }),
+  "--rdb": (options, file) => Object.assign(options, { mode: "rdb", file }),
+  "--pipe-timeout": (options, value) => (options.pipeTimeoutSeconds = number(value)),
   "--pattern": (options, value) => (options.pattern = value),
   "--count": (options, value) => (options.count = number(value)),
 };
@@ -75,6 +85,8 @@ const ALONE: Readonly<Record<string, (options: CliOptions) => void>> = {
   "--json": (options) => (options.format = "json"),
   "--scan": (options) => (options.mode = "scan"),
   "--bigkeys": (options) => (options.mode = "bigkeys"),
+  "--pipe": (options) => (options.mode = "pipe"),
+  "--latency": (options) => (options.mode = "latency"),
   "--no-auth-warning": (options) => (options.warns = false),
   "--help": (options) => (options.mode = "help"),
   "--version": (options) => (options.mode = "version"),
@@ -99,13 +111,16 @@ function takeUrl(options: CliOptions, value: string): void {
   if (db !== "") options.db = Number(db);
 }
 
-/** Options end where the command begins. `password` is that of the environment. */
-export function readOptions(words: readonly string[], password: string): CliOptions {
+/** Options end where the command begins. */
+export function readOptions({ variable, words }: Terminal): CliOptions {
+  const passwordFrom =
+    variable("REDISCLI_AUTH") === undefined ? "ZEROHOP_PASSWORD" : "REDISCLI_AUTH";
   const options: CliOptions = {
     host: "127.0.0.1",
     port: 6379,
+    socket: "",
     user: "",
-    password,
+    password: variable(passwordFrom) ?? "",
     db: 0,
     isTls: false,
     tlsFiles: {},
@@ -116,9 +131,11 @@ export function readOptions(words: readonly string[], password: string): CliOpti
     intervalMs: 0,
     takesInput: false,
     failsOnError: false,
-    isPasswordSeen: false,
+    passwordFrom,
     warns: true,
     mode: "commands",
+    file: "",
+    pipeTimeoutSeconds: 30,
     pattern: "",
     count: 0,
     command: [],
@@ -138,6 +155,8 @@ export function readOptions(words: readonly string[], password: string): CliOpti
     }
   }
   options.command = words.slice(at);
+  if (["pipe", "rdb", "latency"].includes(options.mode) && at < words.length)
+    throw new UsageError(`--${options.mode} takes no command`);
   if (options.proto === 0) options.proto = options.format === "json" ? 3 : 2;
   return options;
 }

@@ -3,7 +3,9 @@ import { parseMemory } from "../../base/memory-text.ts";
 import { nearest } from "../../base/nearest.ts";
 import { normalAddress } from "../../client/addresses.ts";
 import { ReplyError } from "../../client/client-errors.ts";
+import { errorOf } from "../../client/connection.ts";
 import { Peers } from "../../client/peers.ts";
+import { checked } from "../../client/reply-values.ts";
 import { nowMs } from "../../env/client-time.ts";
 import type { Terminal } from "../../env/terminal.ts";
 import { ACCESS_FLAGS, accessOf, Flags, Refusal } from "../flags.ts";
@@ -20,6 +22,7 @@ import { check } from "./verbs/check.ts";
 const EXIT = { done: 0, failed: 1, refused: 2, stopped: 3 };
 const PATIENCE_MS = 10_000;
 const FIX_ROUNDS_MAX = 12;
+const NO_CLUSTER = /cluster support/;
 const ALL_VERBS = new Map<string, Verb<FileContext>>([...VERBS, ...FILE_VERBS]);
 
 function readFlags([name = "", ...words]: readonly string[]): Flags {
@@ -57,11 +60,13 @@ async function logIn(
   flags: Flags,
   seed: string,
   password: string | undefined,
-): Promise<Peers> {
+): Promise<{ peers: Peers; isSingle: boolean }> {
   const peers = new Peers({ ...accessOf(flags, terminal), password }, PATIENCE_MS);
   try {
-    await peers.call(seed, "CLUSTER", "INFO");
-    return peers;
+    const reply = await peers.ask(seed, "CLUSTER", "INFO");
+    const isSingle = NO_CLUSTER.test(errorOf(reply) ?? "") && FILE_VERBS.has(terminal.words[0]!);
+    if (!isSingle) checked(reply);
+    return { peers, isSingle };
   } catch (error) {
     peers.close();
     const { message } = error as Error;
@@ -79,7 +84,7 @@ async function logIn(
     if (wantsLogin && password === undefined && terminal.isTyped) {
       return logIn(terminal, flags, seed, await terminal.question(`Password for ${seed}: `, true));
     }
-    const advice = /cluster support/.test(error.message)
+    const advice = NO_CLUSTER.test(error.message)
       ? "Start it with: --cluster-enabled yes"
       : "Give the password in ZEROHOP_PASSWORD, and the user with --user.";
     throw new Refusal(`${seed} answers: ${error.message}`, advice);
@@ -123,7 +128,7 @@ class ClusterCommand {
     const note = (text: string): void => this.#printer.print({ type: "note", text });
     return {
       bytesPerSecond: rateLimit(flags),
-      peers: await logIn(terminal, flags, seed, terminal.variable("ZEROHOP_PASSWORD")),
+      ...(await logIn(terminal, flags, seed, terminal.variable("ZEROHOP_PASSWORD"))),
       seed,
       isUnattended: flags.has("yes"),
       isStopping: false,

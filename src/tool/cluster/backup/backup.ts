@@ -4,6 +4,7 @@
  */
 
 import { slotsText } from "../../../base/slot-ranges.ts";
+import { parseAddress } from "../../../client/addresses.ts";
 import { isUp, keyCount, type Member, type View } from "../../../client/cluster-view.ts";
 import { slotOf } from "../../../client/routing/directory.ts";
 import { BackupFolder } from "../../../env/backup-folder.ts";
@@ -11,7 +12,7 @@ import { unixMs } from "../../../env/client-time.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { counted, size, sum } from "../../wording.ts";
 import { type Job, type Step, stopIfAsked } from "../job.ts";
-import { type FileContext, Meter, steadyView } from "./common.ts";
+import { checkDatabases, type FileContext, Meter, steadyView } from "./common.ts";
 import { download } from "./download.ts";
 import { FORMAT, MANIFEST, UNFINISHED } from "./manifest.ts";
 import { BadSnapshot, readSnapshot } from "./snapshot-file.ts";
@@ -66,7 +67,11 @@ async function fetchAll(
       writer.write(bytes);
       meter.add(bytes.length, 0);
     };
-    await download(context.peers, node, write, isCancelled).finally(writer.close);
+    const { peers } = context;
+    const endpoint = parseAddress(peers.mapped(node.address));
+    await download({ access: peers.access, endpoint, info: node.info }, write, isCancelled).finally(
+      writer.close,
+    );
   };
   await Promise.all(
     sources.map((source) =>
@@ -103,6 +108,7 @@ async function finish(
     const before = meter.keys;
     const sha256 = await readSnapshot(folder, file, ({ keys, bytes }) => {
       stopIfAsked(context);
+      checkDatabases(context, keys);
       meter.add(bytes, keys.filter(({ key }) => owned.has(slotOf(key))).length);
     }).catch((error: Error) => {
       if (!(error instanceof BadSnapshot)) throw error;
@@ -137,6 +143,8 @@ export async function backup(context: FileContext, flags: Flags): Promise<Job> {
   ];
   const notes = view.members.flatMap((node) => {
     if (!isUp(node)) return `${node.name} does not answer, but it owns no slots.`;
+    if (context.isSingle && node.info["role"] === "slave")
+      return `${node.name} is a replica, so it may lack the latest writes.`;
     const hasStrays = node.primaryId === null && node.slots.length === 0 && keyCount(node) > 0;
     return hasStrays ? `${node.name} owns no slots, so its keys are left out.` : [];
   });

@@ -1,14 +1,35 @@
 /** What `backup` and `restore` share: their progress, and a cluster whose slots stand still. */
-import { livePrimaries, type View } from "../../../client/cluster-view.ts";
+import { livePrimaries, mergeView, type View } from "../../../client/cluster-view.ts";
+import { plainLine } from "../../../client/node-lines.ts";
+import { infoOf } from "../../../client/reply-values.ts";
 import { nowMs } from "../../../env/client-time.ts";
+import { SLOTS } from "../../../limits.ts";
 import { Refusal } from "../../flags.ts";
 import { calmView, refuseOtherMover, refuseSilent } from "../agreement.ts";
 import { runningTasks } from "../atomic-moves.ts";
 import { disputeText, named, openSlots, unowned } from "../findings.ts";
 import type { Context } from "../job.ts";
 import type { CopyProgress } from "../plan.ts";
+import { BadSnapshot, type SavedKey } from "./snapshot-file.ts";
 
-export type FileContext = Context & { copied(progress: CopyProgress): void };
+export type FileContext = Context & {
+  /** The seed is no node of a cluster. */
+  readonly isSingle: boolean;
+  copied(progress: CopyProgress): void;
+};
+
+/** A cluster has only database 0. */
+export function checkDatabases({ isSingle }: FileContext, keys: readonly SavedKey[]): void {
+  const other = isSingle ? undefined : keys.find(({ database }) => database !== 0);
+  if (other !== undefined) throw new BadSnapshot(`it has keys in database ${other.database}`);
+}
+
+/** A single server, as a cluster of one node that owns every slot. */
+async function singleView({ peers, seed }: Context): Promise<View> {
+  const info = infoOf(await peers.call(seed, "INFO"));
+  const line = { ...plainLine(seed, null), ranges: [[0, SLOTS - 1] as const] };
+  return mergeView(seed, [{ ...line, name: seed, silence: null, info, sees: [], slots: [] }]);
+}
 
 /** Adds up the bytes and keys of one step, and reports them. */
 export class Meter {
@@ -41,7 +62,8 @@ export class Meter {
 }
 
 /** Refuses unless every slot has one owner that answers, and none is moving. */
-export async function steadyView(context: Context): Promise<View> {
+export async function steadyView(context: FileContext): Promise<View> {
+  if (context.isSingle) return singleView(context);
   const view = await calmView(context);
   const fix = `zerohop cluster fix ${context.seed}`;
   refuseSilent(

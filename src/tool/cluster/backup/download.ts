@@ -1,9 +1,8 @@
 /** Fetches a snapshot from a server, as a replica does. */
-import { parseAddress } from "../../../client/addresses.ts";
-import type { Member } from "../../../client/cluster-view.ts";
-import type { Peers } from "../../../client/peers.ts";
+import type { Access } from "../../../client/peers.ts";
+import type { Fields } from "../../../client/reply-values.ts";
 import { repeat } from "../../../env/client-time.ts";
-import { openSocket } from "../../../env/sockets/client-socket.ts";
+import { type Endpoint, openSocket } from "../../../env/sockets/client-socket.ts";
 import { ORDER_PATIENCE_MS } from "../job.ts";
 
 const CONNECT_MS = 5000;
@@ -60,13 +59,12 @@ function encode(words: readonly string[]): string {
 
 /** Resolves when `write` has had all of it, or as soon as `isCancelled`. */
 export async function download(
-  peers: Peers,
-  { address, info }: Member,
+  { access, endpoint, info }: { access: Access; endpoint: Endpoint; info: Fields },
   write: (bytes: Buffer) => void,
   isCancelled: () => boolean,
 ): Promise<void> {
-  const { username, password, tls } = peers.access;
-  const socket = await openSocket(parseAddress(peers.mapped(address)), tls, CONNECT_MS);
+  const { username, password, tls } = access;
+  const socket = await openSocket(endpoint, tls, CONNECT_MS);
   const login = username ? [username, password ?? ""] : password ? [password] : [];
   const requests = [["REPLCONF", "capa", "eof"], ["REPLCONF", "rdb-only", "1"], ["SYNC"]];
   // Without a version, Valkey writes an old format, and fails if it has hash fields with a TTL.

@@ -4,7 +4,6 @@
  * from a cluster that is in use.
  */
 import {
-  askMember,
   figure,
   keyCount,
   livePrimaries,
@@ -15,6 +14,7 @@ import type { Request } from "../../../client/peers.ts";
 import {
   bytesOf,
   fieldsOf,
+  infoOf,
   itemsOf,
   mapOf,
   numberOf,
@@ -23,22 +23,22 @@ import {
 import { slotOf } from "../../../client/routing/directory.ts";
 import { BackupFolder } from "../../../env/backup-folder.ts";
 import { sleep } from "../../../env/client-time.ts";
+import { absoluteExpiry, payloadOf } from "../../../rdb/payload.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { counted, size } from "../../wording.ts";
 import { notServing } from "../agreement.ts";
 import { type Job, order, type Step, stopIfAsked, until } from "../job.ts";
 import { type FileContext, Meter, steadyView } from "./common.ts";
 import { type Part, readParts } from "./manifest.ts";
-import { payloadOf, readSnapshot, type SavedKey } from "./snapshot-file.ts";
+import { readSnapshot, type SavedKey } from "./snapshot-file.ts";
 import { type Survey, surveyOf } from "./survey.ts";
 
 const EXISTS = /^BUSYKEY/;
-const EXPIRY_MAX = 2n ** 63n - 1n;
 const PAUSE_MS_MAX = 100;
 
 function restoreRequest(saved: SavedKey, expiryMs: number = saved.expiryMs): Request {
-  const expiry = expiryMs < 2 ** 63 ? BigInt(expiryMs) : EXPIRY_MAX;
-  return ["RESTORE", saved.key, expiry, payloadOf(saved), "ABSTTL"];
+  const { key, rdbType, value } = saved;
+  return ["RESTORE", key, absoluteExpiry(expiryMs), payloadOf(rdbType, value), "ABSTTL"];
 }
 
 function markerOf({ digests }: Survey): string {
@@ -48,6 +48,18 @@ function markerOf({ digests }: Survey): string {
 
 /** Tries a value of each type. With an expiry in the past, RESTORE parses it and stores nothing. */
 async function refuseUnfit({ peers }: FileContext, view: View, survey: Survey): Promise<void> {
+  if (survey.lastDatabase > 0) {
+    const [reply] = await peers.send(view.seed, [
+      ["SELECT", survey.lastDatabase],
+      ["SELECT", 0],
+    ]);
+    if (reply!.mark === "-") {
+      throw new Refusal(
+        `the backup has keys in database ${survey.lastDatabase}: ${stringOf(reply)}`,
+        "The server must have that many databases, and let this user run SELECT.",
+      );
+    }
+  }
   for (const sample of survey.samples.values()) {
     const node = view.owners[slotOf(sample.key)]!;
     const reply = await peers.ask(node.address, ...restoreRequest(sample, 1));
@@ -96,7 +108,9 @@ async function sendKeys(context: FileContext, view: View, keys: SavedKey[]): Pro
   for (const saved of keys) {
     const owner = view.owners[slotOf(saved.key)]!;
     if (!requests.has(owner)) requests.set(owner, []);
-    requests.get(owner)!.push(restoreRequest(saved));
+    const request = restoreRequest(saved);
+    const inItsDatabase = [["SELECT", saved.database], request, ["SELECT", 0]];
+    requests.get(owner)!.push(...(saved.database === 0 ? [request] : inItsDatabase));
   }
   await Promise.all([...requests].map(([node, each]) => order(context, node, each, EXISTS)));
 }
@@ -122,8 +136,8 @@ async function copyKeys(
     if (digest !== survey.digests[i]) throw new Error(`${file} changed during the restore.`);
   }
   for (const node of livePrimaries(view)) {
-    const now = await askMember(context.peers, node.address);
-    if (figure(now, "evicted_keys") > figure(node, "evicted_keys"))
+    const now = infoOf(await context.peers.call(node.address, "INFO", "stats"));
+    if (Number(now["evicted_keys"]) > figure(node, "evicted_keys"))
       throw new Error(`${node.name} has evicted keys to make room. Raise its maxmemory.`);
   }
 }
@@ -153,9 +167,10 @@ export async function restore(context: FileContext, flags: Flags): Promise<Job> 
   const isResumed = numberOf((await mark("EXISTS"))[0]) === 1;
   const used = primaries.find((node) => keyCount(node) > 0);
   if (used !== undefined && !isResumed) {
+    const target = context.isSingle ? "server" : "cluster";
     throw new Refusal(
-      `the cluster is not empty: ${used.name} has ${counted(keyCount(used), "key")}.`,
-      "Restore into a new cluster.",
+      `the ${target} is not empty: ${used.name} has ${counted(keyCount(used), "key")}.`,
+      `Restore into a new ${target}.`,
     );
   }
   await refuseUnfit(context, view, survey);

@@ -1,12 +1,10 @@
 /** Reads the keys and functions of an RDB file of any size, and checks the file. */
 import type { BackupFolder, FileReader } from "../../../env/backup-folder.ts";
-import { RDB_VERSION_DEFAULT } from "../../../limits.ts";
-import { type Crc64, crc64, writeCrc64 } from "../../../rdb/crc64.ts";
-import { RdbFileReader, versionOfType } from "../../../rdb/file.ts";
-import { VALKEY_TYPES, VALKEY_VERSION } from "../../../rdb/reader.ts";
+import { RdbFileReader } from "../../../rdb/file.ts";
 import { skipValue } from "../../../rdb/value-extent.ts";
 
 export type SavedKey = {
+  readonly database: number;
   readonly key: Uint8Array;
   /** 0 for none. */
   readonly expiryMs: number;
@@ -22,22 +20,6 @@ export class BadSnapshot extends Error {}
 
 const PIECE_BYTES = 256 * 1024;
 const VALUE_BYTES_MAX = 2 ** 30;
-
-/** What DUMP would answer, with the oldest version that fits, so that most servers take it. */
-export function payloadOf({ rdbType, value }: SavedKey): Buffer {
-  const version =
-    rdbType >= VALKEY_TYPES
-      ? VALKEY_VERSION
-      : Math.max(RDB_VERSION_DEFAULT, versionOfType(rdbType));
-  const payload = Buffer.allocUnsafe(1 + value.length + 2 + 8);
-  payload[0] = rdbType % VALKEY_TYPES;
-  payload.set(value, 1);
-  const end = payload.writeUInt16LE(version, 1 + value.length);
-  const sum: Crc64 = { hi: 0, lo: 0 };
-  crc64(payload, 0, end, sum);
-  writeCrc64(sum, payload, end);
-  return payload;
-}
 
 class SnapshotParser {
   readonly #file = new RdbFileReader();
@@ -77,13 +59,18 @@ class SnapshotParser {
     const file = this.#file;
     const { reader, taken } = file;
     const { expiryMs, rdbType, database } = file.head;
-    if (database !== 0) throw new BadSnapshot(`it has keys in database ${database}`);
     if (!skipValue(reader, rdbType))
       throw new BadSnapshot(`it has a value of the unknown type ${rdbType}`);
     if (reader.problem === "short") return false;
     if (reader.problem !== "none") throw new BadSnapshot("it has a damaged value");
     const key = file.keyBuffer.slice(0, file.keyLength);
-    batch.keys.push({ key, expiryMs, rdbType, value: this.#bytes.subarray(taken, reader.at) });
+    batch.keys.push({
+      database,
+      key,
+      expiryMs,
+      rdbType,
+      value: this.#bytes.subarray(taken, reader.at),
+    });
     file.took(reader.at);
     file.forgetKey();
     this.#expects = "item";

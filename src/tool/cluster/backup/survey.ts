@@ -3,7 +3,7 @@ import { slotOf } from "../../../client/routing/directory.ts";
 import type { BackupFolder } from "../../../env/backup-folder.ts";
 import { unixMs } from "../../../env/client-time.ts";
 import { sum } from "../../wording.ts";
-import { type FileContext, Meter } from "./common.ts";
+import { checkDatabases, type FileContext, Meter } from "./common.ts";
 import { type Part, unusable } from "./manifest.ts";
 import { BadSnapshot, readSnapshot, type SavedKey } from "./snapshot-file.ts";
 
@@ -16,6 +16,7 @@ export type Survey = {
   /** Keys in slots that their node did not own. No client could read them. */
   strays: number;
   longestValue: number;
+  lastDatabase: number;
   /** A short key of each RDB type. */
   readonly samples: Map<number, SavedKey>;
   /** Code by name; of several versions, the first. */
@@ -28,6 +29,7 @@ function addKey(survey: Survey, saved: SavedKey, nowMs: number): void {
   const { expiryMs, rdbType, value } = saved;
   if (expiryMs !== 0 && expiryMs <= nowMs) survey.expired++;
   else survey.keys++;
+  survey.lastDatabase = Math.max(survey.lastDatabase, saved.database);
   survey.longestValue = Math.max(survey.longestValue, value.length);
   if (value.length < (survey.samples.get(rdbType)?.value.length ?? Infinity))
     survey.samples.set(rdbType, saved);
@@ -52,6 +54,7 @@ export async function surveyOf(
     expired: 0,
     strays: 0,
     longestValue: 0,
+    lastDatabase: 0,
     samples: new Map(),
     libraries: new Map(),
     divergent: new Set(),
@@ -61,6 +64,7 @@ export async function surveyOf(
   for (const { file, slots, sha256 } of parts) {
     const owned = new Set(slots);
     const digest = await readSnapshot(folder, file, ({ keys, libraries, bytes }) => {
+      checkDatabases(context, keys);
       const own = keys.filter(({ key }) => owned.has(slotOf(key)));
       survey.strays += keys.length - own.length;
       for (const saved of own) addKey(survey, saved, nowMs);

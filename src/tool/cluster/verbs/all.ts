@@ -42,6 +42,7 @@ export const FILE_VERBS: ReadonlyMap<string, Verb<FileContext>> = new Map<
 export const HELP = `Start one here:
   zerohop cluster [--primaries 3] [--replicas 1] [--port 7001] [--dir PATH] [--NAME VALUE ...]
   With --min-sync-replicas 1 a failover loses no write; each primary then gets 2 replicas.
+  With --bind ADDRESS or --admin-port PORT (counting up), each node is a process of its own.
 
 Look after one. ADDRESS is any node of it, NODE a name, an address or the beginning of an id:
   check      ADDRESS              what is wrong, why, and which command mends it
@@ -53,8 +54,8 @@ Look after one. ADDRESS is any node of it, NODE a name, an address or the beginn
   failover   ADDRESS NODE         make this replica a primary  or all --away-from HOST
   fix        ADDRESS ...          make a broken cluster whole  [--force: give up dead nodes' data]
                                   keys outside their owner     [--strays gather|set-aside]
-  backup     ADDRESS FOLDER       save all keys and functions in a new folder
-  restore    ADDRESS FOLDER       load a backup into an empty cluster of any size
+  backup     ADDRESS FOLDER       save all keys and functions, also of a single server
+  restore    ADDRESS FOLDER       load a backup into an empty cluster or server
 
   --dry-run   show the plan and stop    --json         one object a line
   --yes       do not ask                --limit 40mb   copy at most this much a second
