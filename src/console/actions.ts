@@ -2,6 +2,7 @@
 import { livePrimaries, type Member, memberById, type View } from "../client/cluster-view.ts";
 import { blocks, CommandInfo, type Info, keysOf, STATEFUL } from "../client/command-info.ts";
 import type { Peers } from "../client/peers.ts";
+import { itemsOf, stringOf } from "../client/reply-values.ts";
 import { slotOf } from "../client/routing/directory.ts";
 import type { Words } from "../tool/cli/cli.ts";
 import { show } from "../tool/cli/format.ts";
@@ -45,6 +46,11 @@ export function memberNamed(view: View, id: string): Member {
   const node = memberById(view, id);
   if (node === undefined) throw new Denial(STATUS.missing, "There is no such node.");
   return node;
+}
+
+export async function commandNames(peers: Peers, view: View): Promise<string[]> {
+  const names = itemsOf(await peers.call(view.seed, "COMMAND", "LIST")).map(stringOf);
+  return names.map((name) => name.replace("|", " ").toUpperCase()).sort();
 }
 
 export async function runCommand(

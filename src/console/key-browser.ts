@@ -3,8 +3,17 @@ import { livePrimaries, type Member, type View } from "../client/cluster-view.ts
 import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
+import { slotOf } from "../client/routing/directory.ts";
 import { counted } from "../tool/wording.ts";
-import type { KeyInfo, KeyPage, Picture, ValuePage } from "./picture.ts";
+import {
+  type Api,
+  Denial,
+  type KeyInfo,
+  type KeyPage,
+  type Picture,
+  STATUS,
+  type ValuePage,
+} from "./picture.ts";
 
 const PAGE = 100;
 const SCANS_PER_PAGE = 100;
@@ -97,6 +106,14 @@ export function keySources(view: View, scopes: Picture["scopes"]): KeySource[] {
   }));
 }
 
+/** The node that takes writes to a key. */
+export function writerOf(view: View, scopes: Picture["scopes"], key: Buffer): Member {
+  const writer =
+    view.owners[slotOf(key)] ?? keySources(view, scopes).find(({ lists }) => lists(key));
+  if (writer === undefined) throw new Denial(STATUS.failed, "No primary answers.");
+  return writer;
+}
+
 /** The cursor is the number of a node and that node's own cursor. */
 export async function keyPage(
   peers: Peers,
@@ -154,10 +171,24 @@ export async function valuePage(
   address: string,
   key: Buffer,
   cursor: string,
+): Promise<Api["value"][1]> {
+  const [typeReply, ttl] = await peers.send(address, [
+    ["TYPE", key],
+    ["PTTL", key],
+  ]);
+  const type = stringOf(checked(typeReply!));
+  return { ...(await rowsPage(peers, address, key, type, cursor)), type, ttlMs: numberOf(ttl) };
+}
+
+async function rowsPage(
+  peers: Peers,
+  address: string,
+  key: Buffer,
+  type: string,
+  cursor: string,
 ): Promise<ValuePage> {
   const ask = (command: string, ...words: (string | number)[]) =>
     peers.call(address, command, key, ...words);
-  const type = stringOf(await ask("TYPE"));
   const what = type === "none" ? "This key is gone." : await describeKey(peers, address, key, type);
   const at = Number(cursor);
   const page = (rows: Buffer[][]): ValuePage => ({

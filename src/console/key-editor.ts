@@ -1,8 +1,9 @@
-/** The changes that the key browser offers: edit one value, expire a key, delete a key. */
+/** The changes that the key browser offers: add or edit a value; make, expire, delete a key. */
 import type { Word } from "../client/connection.ts";
 import type { Peers } from "../client/peers.ts";
+import type { ServerReply } from "../client/reply-reader.ts";
 import { checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
-import { Denial, type KeyChange, STATUS } from "./picture.ts";
+import { Denial, type KeyChange, type NewPart, STATUS } from "./picture.ts";
 
 const CHANGED = "Somebody else has changed this key. Nothing was written.";
 
@@ -51,9 +52,42 @@ async function edit(
     if (expiry !== undefined && numberOf(expiry) > 0)
       writes.push(["HPEXPIREAT", key, numberOf(expiry), ...field]);
   }
+  await commit(peers, address, writes);
+}
+
+/** Returns the first reply. Throws if a watched key has changed. */
+async function commit(peers: Peers, address: string, writes: Word[][]): Promise<ServerReply> {
   const replies = await peers.send(address, [["MULTI"], ...writes, ["EXEC"]]);
-  const results = itemsOf(replies.map(checked).at(-1)).map(checked);
-  if (results.length === 0) throw new Denial(STATUS.refused, CHANGED);
+  const [first] = itemsOf(replies.map(checked).at(-1)).map(checked);
+  if (first === undefined) throw new Denial(STATUS.refused, CHANGED);
+  return first;
+}
+
+/** Overwrites nothing. With `isNew` the key must not exist, and otherwise it must. */
+export async function add(
+  peers: Peers,
+  address: string,
+  key: Buffer,
+  { part, text, type }: NewPart,
+  isNew: boolean,
+): Promise<void> {
+  const write = new Map<string, Word[]>([
+    ["string", ["SETNX", key, text]],
+    ["hash", ["HSETNX", key, part, text]],
+    ["list", ["RPUSH", key, text]],
+    ["set", ["SADD", key, text]],
+    ["zset", ["ZADD", key, "NX", text, part]],
+    ["stream", ["XADD", key, "*", part, text]],
+  ]).get(type);
+  if (write === undefined) throw new Denial(STATUS.bad, "The request is malformed.");
+  await peers.call(address, "WATCH", key);
+  if (stringOf(await peers.call(address, "TYPE", key)) !== (isNew ? "none" : type))
+    throw new Denial(
+      STATUS.refused,
+      isNew ? "This key exists already. Nothing was written." : CHANGED,
+    );
+  if (stringOf(await commit(peers, address, [write])) === "0")
+    throw new Denial(STATUS.refused, "The key has that already. Nothing was written.");
 }
 
 export async function changeKey(
@@ -63,6 +97,7 @@ export async function changeKey(
   change: KeyChange,
 ): Promise<void> {
   if (change.kind === "edit") await edit(peers, address, key, change);
+  else if (change.kind === "add") await add(peers, address, key, change, false);
   else if (change.kind === "delete") await peers.call(address, "UNLINK", key);
   else if (change.seconds === "") await peers.call(address, "PERSIST", key);
   else if (/^[1-9]\d*$/.test(change.seconds))
@@ -74,7 +109,12 @@ export async function changeKey(
 export function changeOf(text: (field: string) => string): KeyChange {
   const kind = text("kind");
   if (kind === "delete") return { kind };
+  if (kind === "add") return { kind, ...newPartOf(text) };
   if (kind === "expire") return { kind, seconds: text("seconds") };
   if (kind === "edit") return { kind, part: text("part"), old: text("old"), text: text("text") };
   throw new Denial(STATUS.bad, "The request is malformed.");
+}
+
+export function newPartOf(text: (field: string) => string): NewPart {
+  return { type: text("type"), part: text("part"), text: text("text") };
 }

@@ -114,8 +114,12 @@ export type ValuePage = {
 };
 
 /** An edit replaces the last text of a row, which must still be `old`. */
+/** `part` names a field, or a member that has a score; `text` is its value. */
+export type NewPart = { readonly type: string; readonly part: string; readonly text: string };
+
 export type KeyChange =
   | { readonly kind: "edit"; readonly part: string; readonly old: string; readonly text: string }
+  | ({ readonly kind: "add" } & NewPart)
   | { readonly kind: "expire"; readonly seconds: string }
   | { readonly kind: "delete" };
 
@@ -124,8 +128,14 @@ export type Api = {
   /** With `after`, the answer waits for another round than that one. */
   view: [{ after?: number }, Picture & { mayWrite: boolean; running: Running | null }];
   keys: [{ pattern: string; cursor: string }, KeyPage];
-  value: [{ node: string; id: string; cursor: string }, ValuePage];
+  value: [
+    { node: string; id: string; cursor: string },
+    ValuePage & { type: string; ttlMs: number },
+  ];
   change: [{ node: string; id: string } & KeyChange, null];
+  create: [{ name: string } & NewPart, Pick<KeyPage["keys"][number], "id" | "name" | "node">];
+  /** Names for completion, sorted: "GET", "CLIENT LIST". */
+  commands: [object, string[]];
   /** `node` is an id, "key" for the node of the first key, or "all" for all primaries. */
   command: [{ node: string; line: string; confirmed: string }, { node: string; text: string }[]];
   /** `words` are those of `zerohop cluster`. */

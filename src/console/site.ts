@@ -16,12 +16,19 @@ import { CONSOLE_IDLE_MS } from "../limits.ts";
 import type { Words } from "../tool/cli/cli.ts";
 import { planOf } from "../tool/cluster/job.ts";
 import { Refusal } from "../tool/flags.ts";
-import { checkWrite, memberNamed, Operation, type Rights, runCommand } from "./actions.ts";
+import {
+  checkWrite,
+  commandNames,
+  memberNamed,
+  Operation,
+  type Rights,
+  runCommand,
+} from "./actions.ts";
 import { CLIENT_NAME } from "./feed/chronicle.ts";
 import { entrances } from "./feed/survey.ts";
 import { KEYS_HIDDEN, reasonOf, Watcher } from "./feed/watcher.ts";
-import { keyPage, keySources, valuePage } from "./key-browser.ts";
-import { changeKey, changeOf } from "./key-editor.ts";
+import { keyPage, keySources, shown, valuePage, writerOf } from "./key-browser.ts";
+import { add, changeKey, changeOf, newPartOf } from "./key-editor.ts";
 import { Denial, STATUS } from "./picture.ts";
 
 type Visit = Rights & { readonly request: HttpRequest };
@@ -191,6 +198,15 @@ export class Site {
       case "change":
         checkWrite(visit, null);
         return changeKey(peers, memberNamed(view, text("node")).address, key, changeOf(text));
+      case "create": {
+        checkWrite(visit, null);
+        const fresh = Buffer.from(text("name"));
+        const node = writerOf(view, picture.scopes, fresh);
+        await add(peers, node.address, fresh, newPartOf(text), true);
+        return { id: fresh.toString("base64"), name: shown(fresh), node: node.id };
+      }
+      case "commands":
+        return commandNames(peers, view);
       case "command":
         return runCommand(peers, view, visit, this.#syntax, {
           node: text("node"),

@@ -140,10 +140,86 @@ describe("the console", needs("chromium"), () => {
     await page.getByLabel("Seconds to live").fill("7000");
     await button(page, "Set expiry").click();
     await panel(page, "Keys").getByText(/^in /).waitFor();
+    await eventually(async () =>
+      /^(69\d\d|7000)$/.test(await page.getByLabel("Seconds to live").inputValue()),
+    );
+    const width = async (selector: string) => (await page.locator(selector).boundingBox())!.width;
+    assert.ok((await width(".value pre")) > 0.8 * (await width(".value")));
     await button(page, "Delete").click();
     await button(page, "Delete for good").click();
     await page.getByText("Choose a key.").waitFor();
     assert.equal(store.get("doc"), null);
+  });
+
+  test("keys and fields are added on their node, and nothing is overwritten", async (t) => {
+    const writable = await startConsole(cluster.seeds[0]!.port, "--allow-writes");
+    t.after(writable.stop);
+    const page = await visit(t, writable.url);
+    const name = `new ${MARKUP}`;
+    const add = async (what: string, fields: Record<string, string>, type = ""): Promise<void> => {
+      await button(page, what).click();
+      if (type !== "") await page.getByLabel("Type", { exact: true }).selectOption(type);
+      for (const [label, text] of Object.entries(fields))
+        await page.getByLabel(label, { exact: true }).fill(text);
+      await button(page, "Add").click();
+    };
+    await button(page, "Keys").click();
+    await add("Add key", { "Key name": name, Field: "a b", "Field value": "one" }, "hash");
+    await page.getByText("hash, 1 field").waitFor();
+    await add("Add field", { Field: "c", "Field value": MARKUP });
+    await page.getByText("hash, 2 fields").waitFor();
+    await add("Add field", { Field: "c", "Field value": "other" });
+    await page.getByRole("alert").getByText("has that already").waitFor();
+    await button(page, "Cancel").click();
+    await add("Add key", { "Key name": name, Text: "other" }, "string");
+    await page.getByRole("alert").getByText("exists already").waitFor();
+    await button(page, "Cancel").click();
+    await add("Add key", { "Key name": "scores", Member: "ada", Score: "high" }, "zset");
+    await page.getByRole("alert").getByText("not a valid float").waitFor();
+    assert.deepEqual(
+      { ...cluster.primaryOf(name).store!.hgetall(name) },
+      { "a b": "one", c: MARKUP },
+    );
+    assert.equal(await page.locator("img").count(), 0);
+  });
+
+  test("a read-only console adds no key", async () => {
+    const body = JSON.stringify({ name: "refused", type: "string", text: "v" });
+    const request = { method: "POST", headers: { "X-ZeroHop-Login": ":" }, body };
+    assert.equal((await fetch(new URL("/console/create", served.url), request)).status, 403);
+  });
+
+  test("the command line completes names and recalls earlier lines", async (t) => {
+    const page = await visit(t);
+    await button(page, "Command").click();
+    const line = page.getByLabel("Command line");
+    const after = async (key: string, text: string): Promise<void> => {
+      await line.press(key);
+      await eventually(async () => (await line.inputValue()) === text);
+    };
+    await line.fill("cluster keys");
+    await button(page, "CLUSTER KEYSLOT").waitFor();
+    await after("Tab", "CLUSTER KEYSLOT ");
+    for (const text of ["ECHO first", "ECHO second"]) {
+      await line.fill(text);
+      await line.press("Enter");
+      await page.getByRole("log").getByText(text).waitFor();
+    }
+    await line.fill("draft");
+    await after("ArrowUp", "ECHO second");
+    await after("ArrowUp", "ECHO first");
+    await after("ArrowDown", "ECHO second");
+    await after("ArrowDown", "draft");
+  });
+
+  test("a phone shows the address, the mode and the chosen value", async (t) => {
+    const page = await visit(t, served.url, { viewport: { width: 390, height: 700 } });
+    await page.locator("header").getByText("read-only").waitFor();
+    await page.locator(".place b").waitFor();
+    await button(page, "Keys").click();
+    await page.locator(".keys button").first().click();
+    const value = page.locator(".value").first();
+    await eventually(async () => (await value.boundingBox())!.y < 650);
   });
 
   test("a moved slot changes its colour, and a rebalance from the page evens it out", async (t) => {

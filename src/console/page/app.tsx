@@ -86,7 +86,7 @@ function Health({ seen: { findings, mayWrite }, isStale }: { seen: Seen; isStale
         <i class={`dot ${isStale ? "problem" : (findings[0]?.level ?? "")}`} />
         {isStale ? "no answer" : text}
       </span>
-      <span class="wide">{mayWrite ? "writes allowed" : "read-only"}</span>
+      <span>{mayWrite ? "writes allowed" : "read-only"}</span>
     </>
   );
 }
@@ -128,7 +128,7 @@ function App() {
           ZeroHop
         </h1>
         {seen && (
-          <p class="place wide">
+          <p class="place">
             <b>{seen.name}</b> <span class="soft">{seen.kind}</span>
           </p>
         )}

@@ -1,16 +1,21 @@
 /** One command, for one node or all primaries. The program decides what is allowed. */
 import { useState } from "preact/hooks";
 import { type Denial, STATUS } from "../picture.ts";
+import { CommandLine } from "./command-line.tsx";
 import { Card, Form } from "./parts.tsx";
 import { post, type Seen } from "./requests.ts";
 
 const ANSWERS_MAX = 50;
+const HISTORY_MAX = 200;
 
 export function CommandTab({ seen, isShown }: { seen: Seen; isShown: boolean }) {
   const [answers, setAnswers] = useState<{ node: string; line: string; text: string }[]>([]);
+  // In memory only: a line may hold a password.
+  const [history, setHistory] = useState<readonly string[]>([]);
   const [denial, setDenial] = useState<Denial | null>(null);
   const send = async (field: (name: string) => string): Promise<void> => {
     const line = field("line");
+    setHistory((old) => [line, ...old.filter((other) => other !== line)].slice(0, HISTORY_MAX));
     try {
       const replies = await post("command", {
         node: field("node"),
@@ -42,14 +47,7 @@ export function CommandTab({ seen, isShown }: { seen: Seen; isShown: boolean }) 
               </option>
             ))}
           </select>
-          <input
-            name="line"
-            aria-label="Command line"
-            placeholder="GET user:1"
-            autocomplete="off"
-            spellcheck={false}
-            required
-          />
+          <CommandLine history={history} isShown={isShown} />
           {denial?.status === STATUS.confirm && (
             <input name="confirmed" aria-label="Confirmation" autocomplete="off" />
           )}

@@ -1,6 +1,7 @@
 /** Prefixes, keys and one value, each a page at a time. */
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { counted, duration, size } from "../../tool/wording.ts";
+import { AddForm, type Addition } from "./add-form.tsx";
 import { Button, Card, Form, type Panel, seenShare, Table, tint } from "./parts.tsx";
 import { post, type Seen, usePages } from "./requests.ts";
 import { type Key, Value } from "./value-card.tsx";
@@ -69,8 +70,19 @@ export function KeysTab({ seen, showKeys, pattern }: Panel & { pattern: string }
     if (isGone) choose(null);
     setSearches(searches + 1);
   };
+  const create = async (addition: Addition): Promise<void> => {
+    choose(await post("create", addition));
+    changed(false);
+  };
+  const main = useRef<HTMLElement>(null);
+  // On a narrow screen the value is below the list.
+  useEffect(() => {
+    const card = main.current!.lastElementChild!;
+    if (chosen !== null && card.getBoundingClientRect().top > innerHeight / 2)
+      card.scrollIntoView();
+  }, [chosen]);
   return (
-    <main class="browser">
+    <main class="browser" ref={main}>
       <Card title="Prefixes" hint={seenShare(seen)} missing={seen.missing.keys}>
         {[{ name: "all keys", pattern: "*", figure: "" }, ...seen.keys.prefixes].map((line) => (
           <button
@@ -98,6 +110,7 @@ export function KeysTab({ seen, showKeys, pattern }: Panel & { pattern: string }
             Find
           </button>
         </Form>
+        {seen.mayWrite && <AddForm type={null} add={create} />}
         <KeyList
           key={`${searches} ${pattern}`}
           seen={seen}

@@ -1,11 +1,12 @@
 /** One key's value, a page at a time, and the changes that a console which may write offers. */
 import { useState } from "preact/hooks";
-import type { KeyChange, KeyPage } from "../picture.ts";
+import type { Api, KeyChange } from "../picture.ts";
+import { AddForm } from "./add-form.tsx";
 import { indented } from "./json-text.ts";
 import { Button, Form } from "./parts.tsx";
 import { post, type Seen, usePages } from "./requests.ts";
 
-export type Key = KeyPage["keys"][number];
+export type Key = Api["create"][1];
 type Change = (change: KeyChange) => void;
 
 /** `part` is null for a row that cannot be edited. */
@@ -37,11 +38,16 @@ function Row(props: { row: readonly string[]; part: string | null; change: Chang
   );
 }
 
-function KeyTools({ change }: { change: Change }) {
+function KeyTools({ change, ttlMs }: { change: Change; ttlMs: number }) {
   const [isAsking, setAsking] = useState(false);
   return (
     <Form class="ask" onSend={(field) => change({ kind: "expire", seconds: field("seconds") })}>
-      <input name="seconds" aria-label="Seconds to live" placeholder="Seconds; empty for never" />
+      <input
+        name="seconds"
+        aria-label="Seconds to live"
+        placeholder="Seconds; empty for never"
+        defaultValue={ttlMs > 0 ? String(Math.ceil(ttlMs / 1000)) : ""}
+      />
       <button type="submit" class="button">
         Set expiry
       </button>
@@ -64,14 +70,25 @@ export function Value(props: { seen: Seen; of: Key; changed(isGone: boolean): vo
       () => changed(what.kind === "delete"),
       ({ message }) => setRefusal(message),
     );
+  const [first] = pages;
   const parts = pages.flatMap((page) => page.parts);
   return (
     <>
       <pre class="sunk">{name}</pre>
       <p class="missing">
-        {error || pages[0]?.what} · {seen.nodes.find((each) => each.id === node)?.name}
+        {error || first?.what} · {seen.nodes.find((each) => each.id === node)?.name}
       </p>
-      {seen.mayWrite && <KeyTools change={change} />}
+      {seen.mayWrite && first && (
+        <>
+          <KeyTools change={change} ttlMs={first.ttlMs} />
+          <AddForm
+            type={first.type}
+            add={(part) =>
+              post("change", { node, id, kind: "add", ...part }).then(() => changed(false))
+            }
+          />
+        </>
+      )}
       {refusal && <p role="alert">{refusal}</p>}
       {pages
         .flatMap(({ rows }) => rows)
