@@ -60,7 +60,8 @@ function nodeCheck(entry: Entry): string {
     entry.bin === undefined
       ? `throw new Error(${text});`
       : `console.error(${text}); process.exit(1);`;
-  return `if (process.getBuiltinModule === undefined) { ${refusal} }`;
+  const browser = "throw new Error('zerohop needs Node: it cannot run in a browser');";
+  return `if (typeof process === 'undefined') { ${browser} } if (process.getBuiltinModule === undefined) { ${refusal} }`;
 }
 
 /** What goes before a bundle: CommonJS packages inside one ask for Node's modules by `require`. */

@@ -7,7 +7,8 @@ function pages(reason: string | null): AdminPages {
   return {
     notReady: () => reason,
     lacksData: () => null,
-    console: () => null,
+    hasConsole: () => false,
+    console: () => assert.fail("the console is off"),
     metrics: async (format) => ({ contentType: `type/${format}`, text: format }),
   };
 }
@@ -87,7 +88,7 @@ test("a name that somebody may own is not answered, whatever is asked", async ()
 
 test("off loopback any name is answered, and the console is not served", async () => {
   const page = { status: 200, contentType: "text/html", text: "console" };
-  const all = { ...pages(null), console: async () => page };
+  const all = { ...pages(null), hasConsole: () => true, console: async () => page };
   const status = async (address: string, path: string, host: string): Promise<number> =>
     (await answer(all, { method: "GET", path, host, accept: "" }, address)).status;
   for (const address of ["0.0.0.0", "::", "192.0.2.1", "::1:2", "::ffff:192.0.2.1"]) {
@@ -100,4 +101,15 @@ test("off loopback any name is answered, and the console is not served", async (
     assert.equal(await status(address, "/console/", "localhost"), 200, address);
     assert.equal(await status(address, "/metrics", "cache.example"), 421, address);
   }
+});
+
+test("the index lists the console only where it is served", async () => {
+  const request = { method: "GET", path: "/", host: "localhost", accept: "" };
+  const isListed = async (isOn: boolean, address: string): Promise<boolean> => {
+    const all = { ...pages(null), hasConsole: () => isOn };
+    return (await answer(all, request, address)).text.includes("/console/");
+  };
+  assert.equal(await isListed(true, "127.0.0.1"), true);
+  assert.equal(await isListed(true, "0.0.0.0"), false);
+  assert.equal(await isListed(false, "127.0.0.1"), false);
 });

@@ -16,27 +16,37 @@ export type AdminPages = {
   /** Null when there is current data to serve, else why there is none. */
   lacksData(): string | null;
   metrics(format: Format): Promise<{ contentType: string; text: string }>;
-  /** Null while the console is switched off. */
-  console(request: HttpRequest): Promise<HttpAnswer> | null;
+  /** False while the console is switched off. */
+  hasConsole(): boolean;
+  console(request: HttpRequest): Promise<HttpAnswer>;
 };
 
 const PLAIN = "text/plain; charset=utf-8";
 const INDEX =
-  "/metrics  Prometheus and OpenMetrics\n/livez    alive\n/readyz   serving clients\n/readyz/data  serving current data\n/console/ the console\n";
+  "/metrics  Prometheus and OpenMetrics\n/livez    alive\n/readyz   serving clients\n/readyz/data  serving current data\n";
+const CONSOLE_LINE = "/console/ the console\n";
 
 function plain(status: number, text: string): HttpAnswer {
   return { status, contentType: PLAIN, text };
 }
 
-type Route = (pages: AdminPages, accept: string) => HttpAnswer | Promise<HttpAnswer>;
+type Route = (
+  pages: AdminPages,
+  accept: string,
+  isLoopback: boolean,
+) => HttpAnswer | Promise<HttpAnswer>;
 
 const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
-  ["/", () => plain(200, INDEX)],
+  ["/", index],
   ["/livez", () => plain(200, "ok\n")],
   ["/readyz", (pages) => readiness(pages.notReady())],
   ["/readyz/data", (pages) => readiness(pages.notReady() ?? pages.lacksData())],
   ["/metrics", metrics],
 ]);
+
+function index(pages: AdminPages, _accept: string, isLoopback: boolean): HttpAnswer {
+  return plain(200, isLoopback && pages.hasConsole() ? INDEX + CONSOLE_LINE : INDEX);
+}
 
 function readiness(reason: string | null): HttpAnswer {
   return reason === null ? plain(200, "ok\n") : plain(503, `${reason}\n`);
@@ -59,13 +69,18 @@ export function answer(
   const refusal = isLoopback ? refuseForeignHost(host) : null;
   if (refusal !== null) return refusal;
   if (/^\/console(\/|$)/.test(path)) {
-    if (!isLoopback) return plain(404, "the console is served on loopback only: see admin-bind\n");
-    return pages.console(request) ?? plain(404, "the console is off: see admin-console\n");
+    if (!isLoopback)
+      return plain(
+        404,
+        "the console is served on loopback only: see admin-bind, or run zerohop console\n",
+      );
+    if (!pages.hasConsole()) return plain(404, "the console is off: see admin-console\n");
+    return pages.console(request);
   }
   const route = ROUTES.get(path);
   if (route === undefined) return plain(404, "not found\n");
   if (method !== "GET" && method !== "HEAD") {
     return { ...plain(405, "method not allowed\n"), allow: "GET, HEAD" };
   }
-  return route(pages, accept);
+  return route(pages, accept, isLoopback);
 }

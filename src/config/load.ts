@@ -21,7 +21,7 @@ import { splitWords, trimLine } from "./quoting.ts";
 import { directiveNames, findDirective, IGNORED_DIRECTIVES, type Named } from "./table.ts";
 
 export type Loaded =
-  | { kind: "start"; config: Config; warnings: readonly string[] }
+  | { kind: "start"; config: Config; warnings: readonly string[]; hasDefaultSave: boolean }
   | { kind: "error"; message: string };
 
 /** Null, or why the start is refused: one line without its place. */
@@ -68,11 +68,11 @@ export function load(source: ConfigSource, renameCommand: RenameCommand = () => 
     warnings: [],
   };
   readLayers(state, line);
-  if (line.file !== null || line.stdin) addSavePoints(state);
+  const hasDefaultSave = (line.file !== null || line.stdin) && addSavePoints(state);
   finish(state);
   const { errors, warnings } = state;
   return errors.length === 0
-    ? { kind: "start", config, warnings }
+    ? { kind: "start", config, warnings, hasDefaultSave }
     : { kind: "error", message: `zerohop: ${errors.join("; ")}` };
 }
 
@@ -106,11 +106,13 @@ function unknownVariable(state: State, place: Origin, variable: string): void {
   list.push(`${place}: unknown directive${hint}`);
 }
 
-function addSavePoints(state: State): void {
-  if (state.texts.has("save")) return;
+/** False if it adds none. */
+function addSavePoints(state: State): boolean {
+  if (state.texts.has("save")) return false;
   const dir = currentDir(state);
   if (state.source.isWritable(dir)) state.texts.set("save", SAVE_POINTS);
   else state.warnings.push(`dir ${dir} is not writable, so no snapshots are saved`);
+  return state.texts.has("save");
 }
 
 /** The rules between directives, then all that is not supported, in the order it was set. */

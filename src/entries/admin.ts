@@ -55,14 +55,11 @@ export function openAdmin(world: AdminWorld): AdminPort {
     new URL("console.js", import.meta.url),
     CONSOLE_IDLE_MS,
   );
+  const { config } = world.figures;
   const parts = {
-    console(request: HttpRequest): Promise<HttpAnswer> | null {
-      const { config } = world.figures;
-      const mode = config.text("admin-console");
-      return mode === "no"
-        ? null
-        : askConsole({ request, ...wayIn(config), mayWrite: mode === "write" });
-    },
+    hasConsole: () => config.text("admin-console") !== "no",
+    console: (request: HttpRequest) =>
+      askConsole({ request, ...wayIn(config), mayWrite: config.text("admin-console") === "write" }),
     notReady: () => world.notReady() ?? lacksFirstSync(figures),
     lacksData: () => lacksData(figures),
     async metrics(format: Format): Promise<{ contentType: string; text: string }> {

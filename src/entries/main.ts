@@ -2,11 +2,12 @@
 /** The `zerohop` executable: picks a bundle by the first word, and loads only that one. */
 import { fileURLToPath } from "node:url";
 import { loadCached } from "../env/code-cache.ts";
-import { REDIS_VERSION, VERSION } from "../version.ts";
+import { COMMANDS_VERSION, REDIS_VERSION, VERSION } from "../version.ts";
 
 type Program = { main(words: readonly string[]): Promise<void> };
 
-const HELP = `ZeroHop, a server for Redis clients. Speaks Redis 7.4.
+const SPEAKS = `the commands of Redis ${COMMANDS_VERSION}, reported as ${REDIS_VERSION}`;
+const HELP = `ZeroHop, a server with ${SPEAKS}.
 
   zerohop [FILE] [--NAME VALUE ...]     start a server; FILE is a redis.conf, NAME a directive
   zerohop cluster                       start a whole cluster on this machine
@@ -15,13 +16,13 @@ const HELP = `ZeroHop, a server for Redis clients. Speaks Redis 7.4.
   zerohop cli [-c] [-p PORT] [COMMAND]  send commands
 
   --port 6379     --bind 127.0.0.1     --maxmemory 100mb     --threads 4     --shard-owners 4
-  --appendonly yes     --replicaof "HOST PORT"     --admin-port 7090
+  --appendonly yes     --replicaof "HOST PORT"     --admin-port 7090     --http-port 8079
 
 In the environment: ZEROHOP_PORT=6379. From standard input: zerohop -
 The command line overrides the environment, which overrides files.
 More: zerohop cluster --help, zerohop console --help, zerohop cli --help, zerohop --version
 `;
-const HELP_WORDS = ["-h", "--help"];
+const HELP_WORDS = ["-h", "--help", "help"];
 
 function load(bundle: string): Promise<Program> {
   const file = bundle.includes(".") ? bundle : `${bundle}.js`;
@@ -35,7 +36,9 @@ function clusterBundle([first]: readonly string[]): string {
 }
 
 const [first = "", ...rest] = process.argv.slice(2);
-if (HELP_WORDS.includes(first)) {
+if (first === "help" && ["cli", "console", "cluster"].includes(rest[0] ?? "")) {
+  await (await load(rest[0] === "cluster" ? "cluster-tool" : rest[0]!)).main(["--help"]);
+} else if (HELP_WORDS.includes(first)) {
   process.stdout.write(HELP);
 } else if (first === "-v" || first === "--version") {
   const { node } = process.versions;

@@ -48,7 +48,7 @@ import { isShortOfProcessors } from "../server/threads/placement.ts";
 import { type Chunks, firstChunk, type SharedState } from "../server/threads/shared-state.ts";
 import { type AdminPort, type AdminView, Supervisor } from "../server/threads/supervisor.ts";
 import { fillSlots, ownerNodes } from "../topology/shard-owners.ts";
-import { REDIS_VERSION, VERSION } from "../version.ts";
+import { COMMANDS_VERSION, REDIS_VERSION, VERSION } from "../version.ts";
 
 /** The other bundles of the package, by file name. */
 export type Bundles = {
@@ -74,7 +74,7 @@ function failStarting(config: Config, reason: string): never {
 /** With `daemonize`, it starts the server in the background and ends this process. */
 async function loadConfig(
   names: CommandNames,
-): Promise<{ config: Config; warnings: readonly string[] }> {
+): Promise<{ config: Config; warnings: readonly string[]; hasDefaultSave: boolean }> {
   const host = systemConfigHost();
   let stdin = "";
   const source: ConfigSource = {
@@ -340,11 +340,19 @@ const V8_FLAGS = [
   "--max-inlined-bytecode-size=1000",
 ];
 
+function defaultSaveNotice(config: Config): string {
+  return (
+    `The configuration has no save line, so the default save points apply (${config.text("save")}). ` +
+    'For a cache that keeps nothing, add: save ""'
+  );
+}
+
 /** What the log begins with. */
 function logStart(supervisor: Supervisor, config: Config, warnings: readonly string[]): void {
   supervisor.log(
     "notice",
-    `ZeroHop ${VERSION} (Redis ${REDIS_VERSION}), ${threadsOf(config)} threads, ${config.shards} shards`,
+    `ZeroHop ${VERSION} (commands of Redis ${COMMANDS_VERSION}, reported as ${REDIS_VERSION}), ` +
+      `${threadsOf(config)} threads, ${config.shards} shards`,
   );
   for (const warning of warnings) if (warning !== "") supervisor.log("warning", warning);
   if (config.text("requirepass") !== "" && config.text("aclfile") !== "") {
@@ -377,7 +385,7 @@ async function serve(supervisor: Supervisor, config: Config): Promise<void> {
 
 export async function main(bundles: Bundles): Promise<void> {
   const names = new CommandNames(COMMAND_NAMES.filter((name) => !name.includes("|")));
-  const { config, warnings } = await loadConfig(names);
+  const { config, hasDefaultSave, warnings } = await loadConfig(names);
   prepareFiles(config);
   const places = clientPlaces(config);
   const clientRows = Math.min(Math.max(config.maxclients, CLIENT_ROWS), places.most);
@@ -420,5 +428,6 @@ export async function main(bundles: Bundles): Promise<void> {
   });
   takeSignals(supervisor);
   logStart(supervisor, config, [...warnings, places.warning]);
+  if (hasDefaultSave) supervisor.log("notice", defaultSaveNotice(config));
   await serve(supervisor, config);
 }

@@ -28,6 +28,14 @@ export function flightRecord(
   return lines;
 }
 
+/** The id of the shard's last command, if this thread has run it; else -1. */
+export function recordedCommand(control: Int32Array, shard: number, thread: number): number {
+  const row = shardRow(shard);
+  const word =
+    control[row + S_RECORDER + ((control[row + S_RECORDER_AT]! - 1) & (RECORDER_ENTRIES - 1))]!;
+  return ((word >>> 15) & 0x7f) === thread ? (word >>> 22) - 1 : -1;
+}
+
 function entries(control: Int32Array, row: number, commands: CommandTable): string[] {
   const { list } = commands;
   const lines: string[] = [];

@@ -40,12 +40,11 @@ import { relayClient } from "./relayed-clients.ts";
 import { LISTEN } from "./rpc.ts";
 import { newLockCounters, type SharedState } from "./shared-state.ts";
 import { Standing } from "./standing.ts";
-import { Watchdog } from "./watchdog.ts";
+import { WATCH_MS, Watchdog } from "./watchdog.ts";
 import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker.ts";
 
 /** How long a shutdown waits for replies under way. */
 const DRAIN_MS = 5000;
-const WATCH_MS = 100;
 
 /** What answers on the admin port. */
 export type AdminPort = {

@@ -1,19 +1,22 @@
 /**
  * Names locks that are held for long: their shards, the thread that holds them, how long. It only
- * reads: a lock with the same owner at two looks in a row, between which its shard recorded no
+ * reads: a lock with the same owner at two polls in a row, between which its shard recorded no
  * command, has been held all the while. What a thread holds is one line, however many shards it is.
  */
+import { COMMAND_NAMES } from "../../commands/names.ts";
 import { H_SHARDS, LOCK_OWNER, S_RECORDER_AT, shardRow } from "../../memory/layout.ts";
+import { recordedCommand } from "./flight-recorder.ts";
 
-/** Looks in a row before a line is written: a long but lawful command fills no log. */
-const LOOKS = 10;
+export const WATCH_MS = 100;
+/** Polls in a row before a line is written: a long but lawful command fills no log. */
+const POLLS = 10;
 
 export class Watchdog {
   private readonly control: Int32Array;
   private readonly report: (text: string) => void;
   private readonly owners: Int32Array;
   private readonly places: Int32Array;
-  private readonly looks: Int32Array;
+  private readonly polls: Int32Array;
 
   constructor(control: Int32Array, report: (text: string) => void) {
     const shards = control[H_SHARDS]!;
@@ -21,10 +24,10 @@ export class Watchdog {
     this.report = report;
     this.owners = new Int32Array(shards);
     this.places = new Int32Array(shards);
-    this.looks = new Int32Array(shards);
+    this.polls = new Int32Array(shards);
   }
 
-  /** Called at a fixed interval. */
+  /** Called every `WATCH_MS`. */
   poll(): void {
     const late = new Map<number, number[]>();
     for (let shard = 0; shard < this.owners.length; shard++) {
@@ -32,12 +35,16 @@ export class Watchdog {
       const owner = this.control[row + LOCK_OWNER]!;
       const place = this.control[row + S_RECORDER_AT]!;
       const same = owner !== 0 && owner === this.owners[shard] && place === this.places[shard];
-      this.looks[shard] = same ? this.looks[shard]! + 1 : 0;
+      this.polls[shard] = same ? this.polls[shard]! + 1 : 0;
       this.owners[shard] = owner;
       this.places[shard] = place;
-      if (this.looks[shard] === LOOKS) late.set(owner, [...(late.get(owner) ?? []), shard]);
+      if (this.polls[shard] === POLLS) late.set(owner, [...(late.get(owner) ?? []), shard]);
     }
-    for (const [owner, shards] of late) this.report(lineOf(owner - 1, shards));
+    for (const [owner, shards] of late) {
+      const command = COMMAND_NAMES[recordedCommand(this.control, shards[0]!, owner - 1)];
+      const last = command === undefined ? "" : `; its last command there: ${command}`;
+      this.report(lineOf(owner - 1, shards) + last);
+    }
   }
 }
 
@@ -45,7 +52,7 @@ function lineOf(thread: number, shards: readonly number[]): string {
   const first = shards[0]!;
   const which =
     shards.length === 1 ? `lock of shard ${first} has` : `locks of ${rangeOf(shards)} have`;
-  return `The ${which} been held by thread ${thread} for ${LOOKS} looks`;
+  return `The ${which} been held by thread ${thread} for ${POLLS * WATCH_MS} ms`;
 }
 
 function rangeOf(shards: readonly number[]): string {
