@@ -166,6 +166,13 @@ export class GroupMap {
     return `MISDIRECTED writer is ${this.addressOf(current)}`;
   }
 
+  /** For a client that cannot ask who the primary is: names it in place of a READONLY. */
+  namingPrimary(refusal: string): string {
+    const { owner } = this.view.rows[PRIMARY_GROUP]!;
+    const isKnown = owner !== "" && owner !== this.roster.self.id;
+    return refusal === READONLY && isKnown ? `REDIRECT ${this.addressOf(owner)}` : refusal;
+  }
+
   /**
    * True if a lease ran out between `admit` and now, as when the process was stopped in between.
    * Another member may be the writer already, so the caller must not acknowledge those writes.

@@ -52,6 +52,7 @@ function refusalOfOne(
   args: Args,
 ): string | null {
   const refusal = refusalOfOwners(context.groups!, session, command, args);
+  if (refusal !== null && session.isHttp) return context.groups!.namingPrimary(refusal);
   const isGuarded = refusal === null && context.syncGuard.hasScopes && usesData(command);
   return isGuarded ? refusalOfSync(context, command, args) : refusal;
 }
