@@ -27,11 +27,19 @@ export function infoText(state: ClusterState, overflows: number, migrations = 0)
   const { obstacle } = state.election;
   if (migrations > 0) lines.push(`cluster_slot_migration_active_tasks:${migrations}`);
   if (obstacle !== "none") lines.push(`cluster_failover_obstacle:${obstacle}`);
-  const better = myself.primary?.isWorking === false ? state.election.betterSiblings : 0;
-  if (better > 0) lines.push(`cluster_better_replicas:${better}`);
+  if (myself.primary?.isWorking === false) lines.push(...orphanLines(state));
   const awaited = state.sync?.term?.awaited ?? [];
   if (awaited.length > 0) lines.push(`cluster_awaited_nodes:${awaited.join()}`);
   return lines.map((line) => `${line}\r\n`).join("");
+}
+
+/** For a tool that must choose among the replicas of a failed primary. */
+function orphanLines({ election, view }: ClusterState): string[] {
+  const lines = [`cluster_better_replicas:${election.betterSiblings}`];
+  const endedMs = view.host.isReplicating() ? 0 : view.host.linkEndedMs();
+  // By the monotonic clock, like the ages of pongs and unlike the field of INFO.
+  const seconds = Math.floor((view.nowMs - endedMs) / 1000);
+  return endedMs === 0 ? lines : [...lines, `cluster_link_down_seconds:${seconds}`];
 }
 
 /** Kinds that never came are left out. */

@@ -107,7 +107,8 @@ export function trailing(view: View, replica: Member): string | null {
     const seconds = figure(replica, "master_link_down_since_seconds");
     if (figure(replica, "master_sync_in_progress") > 0 || seconds < 0)
       return "has no complete copy yet";
-    const behind = seconds - Math.max(0, silenceOf(view, primary));
+    const downSeconds = Number(replica.info["cluster_link_down_seconds"] ?? seconds);
+    const behind = downSeconds - Math.max(0, silenceOf(view, primary));
     const isGone = primary === undefined || !isUp(primary);
     return isGone && behind <= SAME_TIME_SECONDS ? null : `is ${behind} s behind`;
   }
