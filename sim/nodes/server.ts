@@ -259,7 +259,8 @@ export class SimServer {
     const sinceMs = time.nowMs;
     this.pause();
     return () => {
-      this.sleptMs += time.nowMs - sinceMs;
+      // No real clock shows the same time before a sleep and after it.
+      this.sleptMs += Math.max(0, time.nowMs - sinceMs - 0.001);
       this.resume();
     };
   }

@@ -42,6 +42,13 @@ test("cluster: a wall clock that is set ahead by less than the lease stops no wr
   }
 });
 
+test("cluster: a wall clock that is set an hour ahead stops writes only for a moment", () => {
+  const { primary, stage } = cluster(6, {}, 1);
+  primary.skewMs = 3_600_000;
+  stage.time.run(150);
+  assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+});
+
 test("cluster: a wall clock that runs ahead during a crash does not delay the election", () => {
   const { primary, replica, stage, writer } = cluster(6, {}, 1);
   const killedMs = stage.time.nowMs;

@@ -77,7 +77,7 @@ export class SleepWatch {
   /** A moment of the monotonic clock, moved back by the sleeps that may have come after it. */
   backdate(monotonicMs: number): number {
     let ms = monotonicMs;
-    for (const { lengthMs, wokeMs } of this.sleeps) if (monotonicMs <= wokeMs) ms -= lengthMs;
+    for (const { lengthMs, wokeMs } of this.sleeps) if (monotonicMs < wokeMs) ms -= lengthMs;
     return ms;
   }
 

@@ -111,6 +111,7 @@ export class ClusterState {
     const silenceMs = nowMs - this.#lastTickMs;
     this.#lastTickMs = nowMs;
     this.#introduceMyself();
+    this.#health.pollClock();
     this.#pings.tick(silenceMs > settings.nodeTimeoutMs / 2);
     this.#recovery.step();
     this.manual.step();

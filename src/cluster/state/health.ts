@@ -10,6 +10,9 @@
  *
  * A primary that comes back, or out of a minority, waits before it serves: somebody may have its
  * slots, and must have time to say so. A new node has nothing to wait for.
+ *
+ * A wall clock that is set ahead looks like a sleep, which ends the lease. That costs only a round
+ * trip if a majority answers in the epoch from before: any winner would have raised it on one.
  */
 import {
   CLUSTER_REJOIN_MS_MAX,
@@ -21,6 +24,8 @@ import { type Header, MESSAGE_NO_LEASE, MESSAGE_OPEN_VOTE, NODE_FAIL } from "../
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
+const isVoter = (node: ClusterNode): boolean => node.isVoter;
+
 export class Health {
   readonly #view: View;
   /** When this node came back from its file. */
@@ -28,8 +33,13 @@ export class Health {
   /** When it last knew no other node. Nobody can call it failed for a node timeout from then. */
   #aloneMs = Number.NEGATIVE_INFINITY;
 
+  /** The current epoch before the last sleep, until a majority has answered again; else null. */
+  #epochBeforeSleep: number | null = null;
+  #polledEpoch: number;
+
   constructor(view: View) {
     this.#view = view;
+    this.#polledEpoch = view.currentEpoch;
     const isNew = view.nodes.all.length === 1 && view.myself.slotCount === 0;
     this.#restartedMs = isNew ? Number.NEGATIVE_INFINITY : view.nowMs;
   }
@@ -38,22 +48,30 @@ export class Health {
   heard(sender: ClusterNode, { messageFlags, replicaOf }: Header): void {
     const deniesLease = (messageFlags & MESSAGE_NO_LEASE) !== 0;
     const hasOpenVote = replicaOf === "" && (messageFlags & MESSAGE_OPEN_VOTE) !== 0;
-    if (deniesLease !== sender.deniesLease || hasOpenVote !== sender.hasOpenVote)
-      this.#view.changed();
+    const hasChanged = deniesLease !== sender.deniesLease || hasOpenVote !== sender.hasOpenVote;
+    if (hasChanged || this.#epochBeforeSleep !== null) this.#view.changed();
     Object.assign(sender, { deniesLease, hasOpenVote });
+  }
+
+  /** Notices a sleep, which makes pings to all voters due. */
+  pollClock(): void {
+    const { currentEpoch, nodes, nowMs, sleeps } = this.#view;
+    const hasLostLease = sleeps.poll() && nowMs >= this.#leaseEnd(nodes.all.filter(isVoter));
+    if (hasLostLease && this.#view.isOk) this.#epochBeforeSleep ??= this.#polledEpoch;
+    this.#polledEpoch = currentEpoch;
   }
 
   evaluate(): void {
     const view = this.#view;
     const { settings, nowMs, myself, nodes, host } = view;
-    view.sleeps.poll();
-    const voters = nodes.all.filter((node) => node.isVoter);
+    this.pollClock();
+    const voters = nodes.all.filter(isVoter);
     view.voters = voters.length;
     const grants = (node: ClusterNode): boolean =>
       node === myself ? !node.mayBeReplaced : !(node.deniesLease || node.hasOpenVote);
     const endMs = this.#leaseEnd(myself.isVoter ? voters.filter(grants) : voters);
     host.leaseUntil(endMs);
-    const hasMajority = nowMs < this.#leaseEnd(voters);
+    const hasMajority = this.#hasMajority(voters);
     if (nodes.all.length === 1) this.#aloneMs = nowMs;
     const isJoining = nowMs - this.#aloneMs < settings.nodeTimeoutMs;
     // Where nobody has had a slot yet, nobody can have taken one over.
@@ -77,17 +95,31 @@ export class Health {
     host.log(isOk ? "notice" : "warning", `The cluster is ${isOk ? "up" : "down"}`);
   }
 
+  /** False if this node may have been replaced meanwhile. */
+  #hasMajority(voters: readonly ClusterNode[]): boolean {
+    const { currentEpoch, myself, nowMs } = this.#view;
+    const isConfirmed = nowMs < this.#leaseEnd(voters);
+    const epoch = this.#epochBeforeSleep;
+    if (epoch === null) return isConfirmed;
+    if (isConfirmed) this.#epochBeforeSleep = null;
+    // Redis answers pings even while it would vote for a successor.
+    const isQuiet =
+      epoch === currentEpoch && voters.every((one) => one === myself || one.isZeroHop);
+    return isQuiet && nowMs < this.#leaseEnd(voters, (ms) => ms);
+  }
+
   #delayRejoin(): void {
     const view = this.#view;
     const delayMs = Math.max(view.settings.nodeTimeoutMs, CLUSTER_REJOIN_MS_MIN);
     view.rejoinEndMs = view.nowMs + Math.min(delayMs, CLUSTER_REJOIN_MS_MAX);
   }
 
-  #leaseEnd(voters: readonly ClusterNode[]): number {
-    const { myself, quorum, settings, sleeps, nowMs } = this.#view;
-    const confirmed = voters.map((node) =>
-      node === myself ? nowMs : sleeps.backdate(node.confirmedMs),
-    );
+  #leaseEnd(
+    voters: readonly ClusterNode[],
+    date = (ms: number): number => this.#view.sleeps.backdate(ms),
+  ): number {
+    const { myself, quorum, settings, nowMs } = this.#view;
+    const confirmed = voters.map((node) => (node === myself ? nowMs : date(node.confirmedMs)));
     const byMajority = confirmed.sort((a, b) => b - a)[quorum - 1];
     return byMajority === undefined ? 0 : byMajority + settings.nodeTimeoutMs;
   }
