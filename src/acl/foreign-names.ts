@@ -11,7 +11,7 @@ const NAMES = `
   vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
   @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
   client|import-source cluster|cancelslotmigrations cluster|flushslot cluster|getslotmigrations
-  cluster|migrateslots trimslots
+  cluster|migrateslots
 `;
 
 export const FOREIGN_NAMES: ReadonlySet<string> = new Set(splitOnWhitespace(NAMES));

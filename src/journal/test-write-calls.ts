@@ -123,6 +123,8 @@ export class WriteCalls {
     this.random = random;
     for (const { flagBits, name, spec } of TABLE.list) {
       if ((flagBits & FLAG_WRITE) === 0 || name === "restore-asking") continue;
+      // Only a primary may send it.
+      if (name === "trimslots") continue;
       // These need a whole server.
       if (name === "migrate" || spec.group === "scripting") continue;
       this.groups.set(name, spec.group);

@@ -14,11 +14,11 @@ import { slotAt } from "./orders.ts";
 const ARITY: string = wrongArity("cluster|migration");
 const UNKNOWN = "ERR unknown argument";
 
-function readImport(args: Args): MigrationOrder | string {
-  if (args.count % 2 === 0) return ARITY;
+/** The pairs of slots from argument `from` on, merged; or what is wrong with them. */
+export function readRanges(args: Args, from: number): SlotRange[] | string {
   const ranges: SlotRange[] = [];
   const named = new Uint8Array(SLOTS);
-  for (let i = 3; i < args.count; i += 2) {
+  for (let i = from; i < args.count; i += 2) {
     const [first, last] = [slotAt(args, i), slotAt(args, i + 1)];
     if (first === null || last === null) return INVALID_SLOT;
     if (first > last)
@@ -28,7 +28,12 @@ function readImport(args: Args): MigrationOrder | string {
     named.fill(1, first, last + 1);
     ranges.push([first, last]);
   }
-  return { kind: "migration", verb: "import", ranges: mergeRanges(ranges) };
+  return mergeRanges(ranges);
+}
+
+function readImport(args: Args): MigrationOrder | string {
+  const ranges = args.count % 2 === 0 ? ARITY : readRanges(args, 3);
+  return typeof ranges === "string" ? ranges : { kind: "migration", verb: "import", ranges };
 }
 
 function readMigration(args: Args): MigrationOrder | string {
@@ -69,6 +74,8 @@ export const CLUSTER_MIGRATION: CommandSpec = {
   ...change(readMigration, anyCount),
 };
 
+const SYNC_STEP = change(readStep, anyCount);
+
 export const CLUSTER_SYNCSLOTS: CommandSpec = {
   name: "CLUSTER SYNCSLOTS",
   since: "8.4.0",
@@ -80,5 +87,10 @@ export const CLUSTER_SYNCSLOTS: CommandSpec = {
   tips: ["nondeterministic_output"],
   differs: "Its words are ZeroHop's own.",
   locks: "none",
-  ...change(readStep, anyCount),
+  ...SYNC_STEP,
+  run(session, args, reply) {
+    // Redis and Valkey tell their replicas about their own migrations, which changes no data.
+    if (session.isApplying) reply.ok();
+    else SYNC_STEP.run(session, args, reply);
+  },
 };

@@ -22,6 +22,7 @@ import { RESTORE_ASKING } from "./restore-asking.ts";
 import { ROLE } from "./role.ts";
 import { SHUTDOWN } from "./shutdown.ts";
 import { SLOWLOG_COMMANDS } from "./slowlog.ts";
+import { TRIMSLOTS } from "./trim-slots.ts";
 
 export const SERVER_COMMANDS: readonly GroupedCommand[] = group("server", [
   ...ACL_COMMANDS,
@@ -34,6 +35,7 @@ export const SERVER_COMMANDS: readonly GroupedCommand[] = group("server", [
   FAILOVER,
   FLUSHALL,
   FLUSHDB,
+  TRIMSLOTS,
   INFO,
   LASTSAVE,
   ...LATENCY_COMMANDS,
