@@ -23,24 +23,9 @@ function readReplicas({ replicationStatus, source }: Figures, emit: Emit): void 
   }
 }
 
-function isClusterUp({ control, source }: Figures): boolean {
+export function isClusterUp({ control, source }: Figures): boolean {
   const [leases, { clock }] = [nodeLeases(control.buffer), source];
   return leaseLeftMs(leases, SERVING_LEASE, clock.monotonicMs(), clock.unixUsec() / 1000) > 0;
-}
-
-/** "syncing" on a replica that has never had the data of its primary, else null. */
-export function lacksFirstSync({ replicationStatus, source }: Figures): string | null {
-  const { primary } = source.standing.replication;
-  const hasCopy = primary === null || primary.state === "connected";
-  return hasCopy || replicationStatus.get("has_primary_data") !== 0 ? null : "syncing";
-}
-
-/** Why the server has no current data to serve, or null. */
-export function lacksData(figures: Figures): string | null {
-  const { nodes, replication } = figures.source.standing;
-  if (replication.primary !== null && replication.primary.state !== "connected") return "syncing";
-  if (figures.files.get("loading_since") !== 0) return "loading";
-  return nodes !== null && !isClusterUp(figures) ? "clusterdown" : null;
 }
 
 /** A member with scopes follows no primary, even if it owns none of them. */

@@ -6,7 +6,7 @@
 import { type FigureSource, Figures } from "../admin/figures.ts";
 import { type Format, MetricsPage } from "../admin/metrics-page.ts";
 import { answer } from "../admin/routes.ts";
-import { lacksData, lacksFirstSync } from "../admin/standing-metrics.ts";
+import { Readiness } from "../admin/readiness.ts";
 import type { Config } from "../config/config.ts";
 import type { AdminVisit } from "../console/site.ts";
 import { errorText, toPath } from "../env/config-host.ts";
@@ -51,6 +51,7 @@ export function openAdmin(world: AdminWorld): AdminPort {
     pages.set(format, page);
     return page;
   };
+  const readiness = new Readiness(figures);
   const askConsole = onDemand<AdminVisit, HttpAnswer>(
     new URL("console.js", import.meta.url),
     CONSOLE_IDLE_MS,
@@ -60,8 +61,8 @@ export function openAdmin(world: AdminWorld): AdminPort {
     hasConsole: () => config.text("admin-console") !== "no",
     console: (request: HttpRequest) =>
       askConsole({ request, ...wayIn(config), mayWrite: config.text("admin-console") === "write" }),
-    notReady: () => world.notReady() ?? lacksFirstSync(figures),
-    lacksData: () => lacksData(figures),
+    notReady: () => world.notReady() ?? readiness.lacksFirstSync(),
+    lacksData: () => readiness.lacksData(),
     async metrics(format: Format): Promise<{ contentType: string; text: string }> {
       const page = pageOf(format);
       return { contentType: page.contentType, text: await page.text() };

@@ -15,11 +15,19 @@ export class Standing {
   groups: GroupsView | null = null;
   /** The replies to writes wait for a file or for replicas. */
   hasJournal = false;
+  /** The link to a primary has been up since the start. */
+  hasLinked = false;
+  /** Its files say that it belonged to a cluster or quorum before this start. */
+  wasMember = false;
 
   note(entry: ControlEntry): void {
+    if (entry.kind === "cluster" && this.nodes === null) this.wasMember = entry.nodes.length > 1;
+    if (entry.kind === "groups" && this.groups === null)
+      this.wasMember = entry.view.rows.some(({ epoch }) => epoch > 0);
     if (entry.kind === "replication") this.replication = { ...this.replication, ...entry.changes };
     else if (entry.kind === "cluster") this.nodes = entry.nodes;
     else if (entry.kind === "groups") this.groups = entry.view;
     else if (entry.kind === "journal") this.hasJournal = entry.ring !== null;
+    this.hasLinked ||= this.replication.primary?.state === "connected";
   }
 }
