@@ -22,6 +22,7 @@ import { GroupFile } from "./group-file.ts";
 import { handOver } from "./hand-over.ts";
 import { LoadProbe } from "./load-probe.ts";
 import { Mesh } from "./mesh.ts";
+import { admitsToQuorum } from "./protected-port.ts";
 import { Sentinel } from "./sentinel.ts";
 import { electionSettingsOf, sharedSettingsOf } from "./settings.ts";
 import { Transfers } from "./transfers.ts";
@@ -96,6 +97,7 @@ export class QuorumMember {
   /** What the threads were told last, for each group. */
   private readonly shown: string[] = [];
   private isStopped = false;
+  private hasRefused = false;
 
   constructor(parts: QuorumParts) {
     const { config, log, threads, timers } = parts;
@@ -142,8 +144,13 @@ export class QuorumMember {
   }
 
   /** Another member has connected to the quorum port. */
-  accept(link: Link): LinkHandler {
-    return this.mesh.accept(link);
+  accept(link: Link): LinkHandler | null {
+    const { config, log } = this.parts;
+    if (admitsToQuorum(config, this.roster, link.remote)) return this.mesh.accept(link);
+    if (!this.hasRefused)
+      log("warning", `Quorum: protected mode refuses ${link.remote}; members need quorum-secret`);
+    this.hasRefused = true;
+    return null;
   }
 
   ask(order: QuorumOrder, done: (answer: QuorumAnswer) => void): void {

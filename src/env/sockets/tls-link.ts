@@ -68,8 +68,9 @@ function openSocket(wire: Duplex, { clientCertificate, context }: TlsRole): TLSS
 /** Node checks a client's certificate only in its own servers. */
 function distrustOf(socket: TLSSocket, { clientCertificate }: TlsRole): Error | null {
   if (clientCertificate === "no") return null;
-  if (clientCertificate === "optional" && socket.getPeerX509Certificate() === undefined)
-    return null;
+  // A session that resumes without a certificate has no error of verification.
+  if (clientCertificate !== null && socket.getPeerX509Certificate() === undefined)
+    return clientCertificate === "optional" ? null : new Error("peer did not return a certificate");
   return (socket as unknown as { ssl: { verifyError(): Error | null } }).ssl.verifyError() ?? null;
 }
 
