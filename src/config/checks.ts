@@ -22,6 +22,7 @@ export function checkConfig(config: Config): string | null {
     collisions,
     reachable,
     quorum,
+    syncs,
     tlsProblem,
   ]) {
     const broken = rule(config);
@@ -79,6 +80,14 @@ function needs(config: Config): string | null {
     return "tls-cluster needs tls-port";
   if (config.text("scopes") !== "" && !peers) return "scopes needs quorum-peers";
   return null;
+}
+
+function syncs(config: Config): string | null {
+  if (config.host.isSyncDenied !== true) return null;
+  const keeper =
+    (["appendonly", "cluster-enabled"] as const).find((name) => config.flag(name)) ??
+    (["save", "quorum-peers"] as const).find((name) => config.text(name) !== "");
+  return keeper === undefined ? null : `Node's --permission denies fsync, which ${keeper} needs`;
 }
 
 function quorum(config: Config): string | null {

@@ -15,6 +15,8 @@ export type ConfigHost = {
   readonly parallelism: number;
   /** Bytes that its control group allows it; 0 for no limit. */
   readonly memoryLimit: number;
+  /** The runtime refuses to sync files. */
+  readonly isSyncDenied?: boolean;
   resolvePath(base: string, path: string): string;
   /** Null if the path is a directory. */
   directoryError(path: string): string | null;

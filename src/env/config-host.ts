@@ -19,12 +19,14 @@ import { dirname, resolve } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { cpuQuota, memoryLimit } from "./cgroup.ts";
 import { randomHex } from "./entropy.ts";
+import { isSyncDenied } from "./sync-denial.ts";
 import { syncFolder } from "./sync-folder.ts";
 
 export type SystemConfigHost = {
   readonly cwd: string;
   readonly parallelism: number;
   readonly memoryLimit: number;
+  readonly isSyncDenied: boolean;
   resolvePath(base: string, path: string): string;
   directoryError(path: string): string | null;
   readFile(path: string): { ok: true; text: string } | { ok: false; error: string };
@@ -109,6 +111,7 @@ export function systemConfigHost(): SystemConfigHost {
     cwd: fromPath(process.cwd()),
     parallelism: Math.max(1, Math.min(availableParallelism(), Math.ceil(cpuQuota()))),
     memoryLimit: memoryLimit(),
+    isSyncDenied: isSyncDenied(),
     resolvePath: (base, path) => fromPath(resolve(toPath(base), toPath(path))),
     directoryError(path) {
       const found = attempt(() => statSync(toPath(path)).isDirectory());
