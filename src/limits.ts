@@ -217,8 +217,8 @@ export const EXPIRY_MS_MAX: number = 2 ** 63 - 1024;
 export const RDB_VERSION_DEFAULT = 10;
 /** The latest version that is written: Redis 7.4's. */
 export const RDB_VERSION_MAX = 12;
-/** The latest that is read: Redis 8.8's, without the kinds of value that Redis 7.4 lacks. */
-export const RDB_VERSION_READ_MAX = 14;
+/** Redis's numbers end where Valkey's begin. What cannot be read is refused by its type. */
+export const RDB_VERSION_READ_MAX = 79;
 /** For how long a stream may keep an idempotent ID, and how many of one producer. */
 export const STREAM_TOKEN_SECONDS_MAX = 86_400;
 export const STREAM_TOKENS_MAX = 10_000;

@@ -85,6 +85,8 @@ export type Session = {
   hold(): (write: (reply: Reply) => void) => void;
   /** Adds the pushes that have come for a listening client to its replies. */
   writeEvents?(reply: Reply): void;
+  /** It came by `sentinel-port`. */
+  readonly isSentinel?: boolean;
   /** What REPLCONF has said; null before that. */
   replica: ReplicaOptions | null;
   readonly user: SessionUser;

@@ -119,7 +119,7 @@ test("damaged files are refused with a reason", () => {
     loader.take(bytes, view, 0, bytes.length);
     return loader.isDone ? "done" : loader.problem;
   };
-  assert.equal(problemOf(Buffer.from("REDIS0099\xff")), "it has version 99, 14 is the last known");
+  assert.equal(problemOf(Buffer.from("REDIS0099\xff")), "it has version 99, 79 is the last known");
   assert.equal(problemOf(Buffer.from("NOTREDIS99")), "it does not begin as an RDB file");
   assert.equal(problemOf(file.subarray(0, file.length - 9)), "");
   const damaged = file.slice();

@@ -40,6 +40,8 @@ export function compile(
     return make(HELPERS, chunk, ...code.constants);
   } catch (thrown) {
     if (thrown instanceof LuaError) throw thrown;
+    if (thrown instanceof EvalError)
+      throw new LuaError(`${name}: Node's --disallow-code-generation-from-strings forbids it`, 0);
     // JavaScript limits arguments, nesting and length. Compiling changes no shared state.
     throw new LuaError(`${name}: function or expression too complex`, 0);
   }

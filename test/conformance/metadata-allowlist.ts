@@ -22,29 +22,12 @@ export const ALLOWED: readonly Allowed[] = [
   },
   { commands: ["delex", "set"], path: "docs.arguments*.type", reason: "a digest is no integer" },
   {
-    commands: ["hexpire", "hexpireat", "hpexpire", "hpexpireat"],
-    path: "info.flags",
-    reason: "the time of a field takes memory, which is counted before it is used",
-  },
-  {
-    commands: ["psubscribe", "ssubscribe", "subscribe"],
-    path: "info.flags",
-    reason: "subscriptions do not count towards maxmemory",
-  },
-  {
     commands: ["hsetex", "zscan"],
     path: "docs.arguments*",
     reason: "it has the options of Valkey too",
   },
   { commands: ["cluster|replicate"], path: "info.arity", reason: "NO ONE of Valkey" },
   { commands: ["module|loadex"], path: "docs.arguments[2]*", reason: "no module can be loaded" },
-  {
-    commands: "count-failure-reports info keyslot links myid myshardid nodes replicas slaves"
-      .split(" ")
-      .map((name) => `cluster|${name}`),
-    path: "info.flags",
-    reason: "refused while data loads, so that a tool that waits for a node can ask them",
-  },
   {
     commands: ["cluster|migration"],
     path: "docs.arguments*.flags",

@@ -36,7 +36,8 @@ function takeOption(session: Session, args: Args, i: number, about: ReplicaOptio
       if (args.length(value) > ADDRESS_BYTES_MAX) {
         return `ERR REPLCONF ip-address provided by replica instance is too long: ${args.length(value)} bytes`;
       }
-      about.address = args.text(value);
+      // It is shown in a line of INFO.
+      about.address = args.text(value).replace(/[\r\n]/g, " ");
       return null;
     case "zerohop-owners":
       about.owners = args.text(value).slice(0, ADDRESS_BYTES_MAX);

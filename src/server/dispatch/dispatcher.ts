@@ -13,6 +13,7 @@ import {
 } from "../../commands/command.ts";
 import {
   FLAG_ADMIN,
+  FLAG_DENYOOM,
   FLAG_SKIP_MONITOR,
   FLAG_SLOW_CLOCK,
   FLAG_WRITE,
@@ -21,6 +22,8 @@ import type { Session } from "../../commands/session.ts";
 import type { Config } from "../../config/config.ts";
 import type { LockCounters } from "../../memory/lock.ts";
 import { headsOfBigs, slowLogWords } from "../../observe/slow-log.ts";
+import { OOM } from "../../protocol/errors.ts";
+import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ScriptEngine } from "../scripts.ts";
 import { Admission, breakTransaction, endAsking, PASSED } from "./admission.ts";
@@ -291,6 +294,14 @@ export class Dispatcher extends LockedCalls {
     args: Args,
     reply: Reply,
   ): number {
+    if ((command.flagBits & FLAG_DENYOOM) !== 0 && session.isSentinel !== true) {
+      const verdict = this.memory.admit(args.plainBytes());
+      if (verdict === LATER) return PARKED;
+      if (verdict !== ADMITTED) {
+        this.refuse(command, reply, OOM);
+        return DONE;
+      }
+    }
     if (!this.events.tryLockSubscriptions()) return PARKED;
     session.writeEvents?.(reply);
     command.runSession(session, args, reply);

@@ -350,7 +350,7 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     return this.locks.withShard(shard, this.lastCommand, run);
   }
 
-  private refuse(command: Command | null, reply: Reply, text: string): void {
+  protected refuse(command: Command | null, reply: Reply, text: string): void {
     reply.error(text);
     this.countErrors(1, reply);
     this.wasRefused = true;

@@ -68,8 +68,8 @@ export async function download(
   const login = username ? [username, password ?? ""] : password ? [password] : [];
   const requests = [["REPLCONF", "capa", "eof"], ["REPLCONF", "rdb-only", "1"], ["SYNC"]];
   // Without a version, Valkey writes an old format, and fails if it has hash fields with a TTL.
-  const valkey = info["valkey_version"];
-  if (Number.parseInt(valkey ?? "", 10) >= 9) requests.unshift(["REPLCONF", "version", valkey!]);
+  if (Number.parseInt(info["valkey_version"] ?? "", 10) >= 9)
+    requests.unshift(["REPLCONF", "version", "9.0.0"]);
   if (login.length > 0) requests.unshift(["AUTH", ...login]);
   const reply = new SyncReply(write);
   let stopTicks = (): void => {};
