@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FakeSource } from "../../test/support/config-source.ts";
-import { listeners } from "./checks.ts";
+import { checkConfig, listeners } from "./checks.ts";
+import { Config } from "./config.ts";
 import { load } from "./load.ts";
+import { testConfigHost } from "./test-host.ts";
 
 /** What a start with these options is refused for, or null. */
 function broken(options: string): string | null {
@@ -106,4 +108,15 @@ test("min-sync-replicas is refused where it cannot be kept", () => {
   const scopes = `--min-sync-replicas 1 ${PEERS} --scopes x:=b`;
   assert.equal(broken(scopes), null);
   assert.match(broken(`${scopes} --scope-follow b`)!, /min-sync-replicas needs scope-follow all/);
+});
+
+test("where the runtime denies fsync, only a server without files may start", () => {
+  const problemWith = (name: string, text: string): string | null => {
+    const config = new Config({ ...testConfigHost(1), isSyncDenied: true });
+    config.apply([{ name, text }]);
+    return checkConfig(config);
+  };
+  assert.equal(problemWith("save", ""), null);
+  assert.equal(problemWith("save", "60 1"), "Node's --permission denies fsync, which save needs");
+  assert.match(problemWith("appendonly", "yes")!, /which appendonly needs/);
 });

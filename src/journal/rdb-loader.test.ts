@@ -120,6 +120,10 @@ test("damaged files are refused with a reason", () => {
     return loader.isDone ? "done" : loader.problem;
   };
   assert.equal(problemOf(Buffer.from("REDIS0099\xff")), "it has version 99, 79 is the last known");
+  const later = Buffer.from(file).fill(0, file.length - 8);
+  later.write("REDIS0015");
+  assert.equal(problemOf(later), "done");
+  assert.match(problemOf(Buffer.from("REDIS0015\x63\x01k\x01v", "latin1")), /type/);
   assert.equal(problemOf(Buffer.from("NOTREDIS99")), "it does not begin as an RDB file");
   assert.equal(problemOf(file.subarray(0, file.length - 9)), "");
   const damaged = file.slice();

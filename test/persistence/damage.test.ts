@@ -1,10 +1,12 @@
-/** A start never destroys bytes of an append-only log that it could not load. */
+/** Logs that this server did not write as they are: a start loads them, or destroys nothing. */
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { needsOurs } from "../support/environment.ts";
+import { keySlot } from "../support/owners.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { encodeCommand } from "../support/resp.ts";
 import { say, start } from "./support.ts";
 
 const LOG = { appendonly: "yes" };
@@ -48,6 +50,21 @@ test("each end that is cut off is kept in a file of its own", needsOurs(), async
   }
   const kept = [1, 2].map((n) => textIn(folder, "discarded", `${PART}.torn-${n}`));
   assert.deepEqual(kept, ends);
+});
+
+test("the commands of a Redis primary's slot migration are replayed", needsOurs(), async (t) => {
+  const slot = keySlot("k");
+  const migration = [
+    ["SET", "other", "v"],
+    ["CLUSTER", "SYNCSLOTS", "CONF", "ASM-TASK", "id"],
+    ["TRIMSLOTS", "RANGES", 2, 0, 5, slot, slot],
+  ];
+  const server = await start(folderWithLog(t, SET + migration.map(encodeCommand).join("")), LOG);
+  t.after(() => server.stop());
+  const client = await server.connect();
+  assert.equal(await say(client, "KEYS", "*"), '*[$"other"]');
+  assert.doesNotMatch(server.output(), /has failed/);
+  assert.match(await say(client, "TRIMSLOTS", "RANGES", "1", "0", "16383"), /only from a primary/);
 });
 
 test("a part that the manifest has lost is not overwritten", needsOurs(), async (t) => {

@@ -287,6 +287,25 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
     await server.stop();
   });
 
+  test("a session of the clients' port without a certificate does not resume on the bus", async (t) => {
+    const options = { ...(await directives()), "cluster-port": await freePort() };
+    const cluster = { "cluster-enabled": "yes", "tls-cluster": "yes", "tls-auth-clients": "no" };
+    const environment = { ZEROHOP_IO: "portable" };
+    const server = await startZeroHop({ ...options, ...cluster }, { environment });
+    t.after(() => server.stop());
+    const connect = (port: number, more: tls.ConnectionOptions = {}): tls.TLSSocket =>
+      tls
+        .connect({ host: "127.0.0.1", port, ...clientOptions(null), ...more })
+        .on("error", () => {})
+        .resume();
+    const client = connect(options["tls-port"]);
+    const session = await new Promise<Buffer>((resolve) => client.once("session", resolve));
+    client.destroy();
+    const intruder = connect(options["cluster-port"], { session });
+    t.after(() => intruder.destroy());
+    await untilAll([server], async () => server.output().includes("did not return a certificate"));
+  });
+
   test("joins redis-server in a cluster, and leads each client to its kind of port", async () => {
     const nodes: Server[] = [];
     const ports: number[] = [];
