@@ -46,6 +46,7 @@ export function listeners(config: Config): Listener[] {
   add("shard-owners-tls-port", config.number("shard-owners-tls-port"), config.owners);
   add("http-port", config.httpPort);
   add("http-tls-port", config.number("http-tls-port"));
+  add("sentinel-port", config.number("sentinel-port"));
   add("admin-port", config.adminPort);
   return list;
 }
@@ -79,6 +80,7 @@ function needs(config: Config): string | null {
   )
     return "tls-cluster needs tls-port";
   if (config.text("scopes") !== "" && !peers) return "scopes needs quorum-peers";
+  if (config.number("sentinel-port") !== 0 && !peers) return "sentinel-port needs quorum-peers";
   return null;
 }
 

@@ -229,6 +229,11 @@ describe("what is refused, with its place", () => {
     started({ argv: ["--slaveof", "no", "one"] });
     refused(withFile("loadmodule x.so"), "r.conf line 1: loadmodule: not supported yet");
     refused(
+      withFile("sentinel monitor mymaster 127.0.0.1 6379 2"),
+      "r.conf line 1: sentinel: ZeroHop does not run as a Sentinel: the members of a quorum " +
+        "elect their primary and answer Sentinel clients (see quorum-peers and sentinel-port)",
+    );
+    refused(
       withFile("prot 1\ncluster-databases 16\nhz x"),
       'r.conf line 1: unknown directive "prot"; did you mean port?; ' +
         "r.conf line 3: hz: argument couldn't be parsed into an integer; " +

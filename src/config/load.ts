@@ -115,6 +115,10 @@ function addSavePoints(state: State): boolean {
   return state.texts.has("save");
 }
 
+const NO_SENTINEL =
+  "ZeroHop does not run as a Sentinel: the members of a quorum elect their primary and answer " +
+  "Sentinel clients (see quorum-peers and sentinel-port)";
+
 /** The rules between directives, then all that is not supported, in the order it was set. */
 function finish(state: State): void {
   const { config, texts, places } = state;
@@ -124,7 +128,8 @@ function finish(state: State): void {
   const ignored: string[] = [];
   for (const [name, place] of places) {
     const row = findDirective(name)?.row;
-    const reason = row === undefined ? NOT_YET : refusal(row, config.text(row.name));
+    const missing = name === "sentinel" ? NO_SENTINEL : NOT_YET;
+    const reason = row === undefined ? missing : refusal(row, config.text(row.name));
     if (reason !== null) note(state, `${place}: ${name}: ${reason}`);
     if (row?.support === "accepted" && config.text(row.name) !== row.default) ignored.push(name);
   }

@@ -6,6 +6,7 @@
  * side shard's lock. A thread takes its events under that lock before it changes a subscription. So
  * exactly the counted clients get the message.
  */
+
 import type { Args } from "../base/args.ts";
 import type { ByteRange, ViewedRange } from "../base/byte-range.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";
@@ -19,6 +20,7 @@ import {
   SHARD_CHANNEL,
   type Subscriber,
 } from "../commands/pubsub/host.ts";
+import { isSentinelChannel } from "../commands/quorum/sentinel-port.ts";
 import { rangeOf, type SideTables } from "../keyspace/side-table.ts";
 import { H_LISTENERS } from "../memory/layout.ts";
 import { type ClientEvents, EVENT_MESSAGE } from "./client-events.ts";
@@ -140,12 +142,13 @@ export class Channels implements ChannelsHost {
   /** A message for clients of this thread has come. */
   receive(bytes: Uint8Array): void {
     const { kind, slot, start, end } = unpackMessage(bytes);
-    const clients = this.clients[kind]!.get(latin1(bytes, start, end));
-    if (clients !== undefined) push(clients, slot, bytes, null);
+    const name = latin1(bytes, start, end);
+    const clients = this.clients[kind]!.get(name);
+    if (clients !== undefined) push(clients, name, slot, bytes, null);
     if (kind !== CHANNEL) return;
     for (const [pattern, matching] of this.clients[PATTERN]!) {
       if (globMatch(latin1Bytes(pattern), bytes, start, end, false))
-        push(matching, slot, bytes, pattern);
+        push(matching, name, slot, bytes, pattern);
     }
   }
 
@@ -208,6 +211,7 @@ function named(name: string): ViewedRange {
 /** Sends a message to many; both forms are written at most once. */
 function push(
   clients: ReadonlySet<Subscriber>,
+  channel: string,
   slot: number,
   packed: Uint8Array,
   pattern: string | null,
@@ -215,6 +219,7 @@ function push(
   const forms: (Uint8Array | undefined)[] = [];
   for (const client of clients) {
     if (slot >= 0 && client.seesSlot?.(slot) === false) continue;
+    if (client.isSentinel === true && !isSentinelChannel(channel)) continue;
     const bytes = (forms[client.proto] ??= messageOf(packed, pattern, client.proto));
     client.queuePush(bytes);
   }

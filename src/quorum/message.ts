@@ -14,6 +14,8 @@ export const SENTINEL_CLIENT = -3;
  * counts these heartbeats since its start. Older members take it for one that cannot be elected.
  */
 export const LOADING = -4;
+/** No answer, and a client asks the receiver to hand over. Older members take it for none. */
+export const SENTINEL_FAILOVER = -5;
 
 export type ElectionMessage =
   /** Each heartbeat interval, from who is not the primary; and at once in answer to an ANNOUNCE. */

@@ -118,15 +118,21 @@ export class QuorumMember {
       silenceMs: this.settings.downAfterMs,
       heard: (from, group, message) => {
         this.probes.get(from)?.reset();
-        this.sentinel.heard(message);
         this.groups[group]!.heard(from, message);
+        this.sentinel.heard(message);
         this.show(group);
       },
     });
     this.openProbes();
     this.groups = roster.groups.map((_, group) => this.openGroup(group));
     const absence = (id: string): string | null => this.absence(id);
-    this.sentinel = new Sentinel({ ...parts, roster, group: this.groups[PRIMARY_GROUP]!, absence });
+    this.sentinel = new Sentinel({
+      ...parts,
+      roster,
+      group: this.groups[PRIMARY_GROUP]!,
+      absence,
+      failOver: (order) => this.transfers.failOver(order),
+    });
     this.transfers = new Transfers({
       ...parts,
       roster,
@@ -160,6 +166,7 @@ export class QuorumMember {
     else if (order.kind === "abort") done(transfers.abort(order.prefix));
     else if (order.kind === "moves") done({ maps: transfers.list() });
     else if (order.kind === "sentinel") done({ maps: this.sentinel.describe(order.about) });
+    else if (order.kind === "sentinel-failover") done(this.sentinel.failOver());
     else if (order.kind === "members")
       done({ maps: roster.members.map((one) => this.describe(one)) });
     else {
@@ -258,6 +265,7 @@ export class QuorumMember {
       this.show(index);
     }
     this.transfers.tick();
+    this.sentinel.announce();
     this.tenure.tick();
   }
 

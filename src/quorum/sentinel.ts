@@ -1,12 +1,13 @@
 /** What a member does for clients that take it for a Redis Sentinel. */
 import { latin1Bytes } from "../base/bytes.ts";
-import type { Shown } from "../commands/quorum/host.ts";
+import type { QuorumAnswer, SentinelTopic, Shown } from "../commands/quorum/host.ts";
+import type { FailoverOrder } from "../commands/server/replication-host.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster } from "../config/roster.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
 import { sentinelId } from "../topology/group-map.ts";
 import type { ElectionGroup } from "./election-group.ts";
-import { type GroupMessage, SENTINEL_CLIENT } from "./message.ts";
+import { type GroupMessage, SENTINEL_CLIENT, SENTINEL_FAILOVER } from "./message.ts";
 
 export type SentinelParts = {
   readonly config: Config;
@@ -15,23 +16,50 @@ export type SentinelParts = {
   readonly group: ElectionGroup;
   readonly threads: Pick<ClusterThreads, "publish" | "deliver">;
   absence(id: string): string | null;
+  /** Begins a hand-over. Returns why it cannot, or null. */
+  failOver(order: FailoverOrder): string | null;
 };
 
 const DOWN = ",s_down,disconnected";
+/** Writes wait for the replica to catch up, so they must not wait without a limit. */
+const HAND_OVER: FailoverOrder = { to: null, timeoutMs: 10_000, isForced: false };
+const NO_REPLICA = "NOGOODSLAVE No suitable replica to promote";
 
 export class Sentinel {
   private readonly parts: SentinelParts;
-  /** The last one that was known. */
+  /** The last one that was known, or that a client was told. */
   private primary: ListedMember | null = null;
   /** Clients were told that this member is the primary, since it last followed another. */
   private hasClients = false;
+  /** Subscribers were told that these are down: a role and a member's id. */
+  private readonly down: Set<string> = new Set();
 
   constructor(parts: SentinelParts) {
     this.parts = parts;
   }
 
   heard(message: GroupMessage): void {
-    if (message.verb === "HB" && message.answers === SENTINEL_CLIENT) this.hasClients = true;
+    if (message.verb !== "HB") return;
+    if (message.answers === SENTINEL_CLIENT) this.hasClients = true;
+    if (message.answers === SENTINEL_FAILOVER) this.parts.failOver(HAND_OVER);
+  }
+
+  /** Like a Sentinel, it answers at once, and reports the outcome by events. */
+  failOver(): QuorumAnswer {
+    const { failOver, group, roster } = this.parts;
+    const { primary } = this;
+    if (group.isMoving) return { error: "INPROG Failover already in progress" };
+    if (primary === null || !this.isPrimaryUp(primary)) return { error: NO_REPLICA };
+    if (primary === roster.self || group.parts.listed.writer !== "")
+      return failOver(HAND_OVER) === null ? null : { error: NO_REPLICA };
+    const isHeir = (member: ListedMember): boolean =>
+      member === roster.self
+        ? group.isEligible()
+        : group.election.peers.get(member.id)?.isEligible === true;
+    if (!roster.members.some((one) => one !== primary && this.isUp(one) && isHeir(one)))
+      return { error: NO_REPLICA };
+    this.tell(primary, SENTINEL_FAILOVER);
+    return null;
   }
 
   /** After a FAILOVER, the writes that have waited would be refused here. */
@@ -50,38 +78,49 @@ export class Sentinel {
     if (this.hasClients) this.parts.threads.publish({ kind: "close-clients" });
   }
 
-  /** Publishes Sentinel's events to this member's subscribers if the primary has changed. */
+  /** Publishes Sentinel's events to this member's subscribers: all that `describe` has changed in. */
   announce(): void {
-    const { config, roster, group, threads } = this.parts;
+    const { config, roster, group } = this.parts;
     const old = this.primary;
-    const now = roster.members.find(({ id }) => id === group.election.primary) ?? old;
-    this.primary = now;
-    if (old === null || now === null || now === old) return;
-    const publish = (channel: string, ...words: (string | number)[]): void =>
-      threads.deliver({
-        channel: latin1Bytes(channel),
-        message: latin1Bytes(words.join(" ")),
-        isSharded: false,
-      });
+    const primary = roster.members.find(({ id }) => id === group.election.primary) ?? old;
+    this.primary = primary;
+    if (primary === null) return;
     const name = config.text("quorum-name");
-    publish("+switch-master", name, old.host, old.port, now.host, now.port);
-    for (const { host, port } of roster.members.filter((member) => member !== now))
-      publish(
-        "+slave",
-        "slave",
-        hostAndPort(host, port),
-        host,
-        port,
-        "@",
-        name,
-        now.host,
-        now.port,
-      );
+    const address = `${primary.host} ${primary.port}`;
+    const isSwitched = old !== null && primary !== old;
+    if (isSwitched) this.publish("+switch-master", `${name} ${old.host} ${old.port} ${address}`);
+    this.report(`master ${primary.id}`, `master ${name} ${address}`, this.isPrimaryUp(primary));
+    for (const member of roster.members) {
+      const { host, id, port } = member;
+      const sentinel = `sentinel ${sentinelId(id)} ${host} ${this.sentinelPortOf(member)}`;
+      this.report(`sentinel ${id}`, `${sentinel} @ ${name} ${address}`, this.isUp(member));
+      this.down.delete(`${member === primary ? "slave" : "master"} ${id}`);
+      if (member === primary) continue;
+      const replica = `slave ${hostAndPort(host, port)} ${host} ${port} @ ${name} ${address}`;
+      if (isSwitched) this.publish("+slave", replica);
+      this.report(`slave ${id}`, replica, this.isReplicaUp(member));
+    }
   }
 
-  describe(about: "primary" | "replicas" | "sentinels"): Shown[] {
+  private report(instance: string, text: string, isUp: boolean): void {
+    if (isUp !== this.down.has(instance)) return;
+    if (isUp) this.down.delete(instance);
+    else this.down.add(instance);
+    this.publish(isUp ? "-sdown" : "+sdown", text);
+  }
+
+  private publish(channel: string, message: string): void {
+    this.parts.threads.deliver({
+      channel: latin1Bytes(channel),
+      message: latin1Bytes(message),
+      isSharded: false,
+    });
+  }
+
+  describe(about: SentinelTopic): Shown[] {
     const { members, self } = this.parts.roster;
-    const primary = this.primary ?? self;
+    // A guess is remembered, so that the client hears of the switch to the elected primary.
+    const primary = (this.primary ??= self);
     if (about === "primary") return [this.describePrimary(primary)];
     if (about === "replicas")
       return members
@@ -89,15 +128,42 @@ export class Sentinel {
         .map((one) => this.describeReplica(one, primary));
     return members
       .filter((one) => one !== self)
+      .map((one) => (about === "sentinels" ? one : { ...one, port: this.sentinelPortOf(one) }))
       .map((one) => this.instance(one, sentinelId(one.id), "sentinel", this.isUp(one)));
+  }
+
+  /** On every member, `sentinel-port` is at the same distance from the port for clients. */
+  private sentinelPortOf({ port }: ListedMember): number {
+    const { config, roster } = this.parts;
+    const own = config.number("sentinel-port");
+    return own === 0 ? port : port + own - roster.self.port;
+  }
+
+  private isPrimaryUp(primary: ListedMember): boolean {
+    const { group, roster } = this.parts;
+    if (primary === roster.self) return group.isHeld;
+    const { election } = group;
+    return election.hasPrimary && election.primary === primary.id && this.isUp(primary);
+  }
+
+  /** One that does not have the primary's data yet counts as down, so that nobody reads from it. */
+  private isReplicaUp(replica: ListedMember): boolean {
+    return this.isUp(replica) && (this.positionOf(replica)?.generation ?? 0) > 0;
+  }
+
+  private positionOf(member: ListedMember): { generation: number; offset: number } | undefined {
+    const { roster, group } = this.parts;
+    return member === roster.self
+      ? group.position()
+      : group.election.peers.get(member.id)?.position;
   }
 
   private describePrimary(primary: ListedMember): Shown {
     const { config, roster, group } = this.parts;
     const { election } = group;
-    const isLive = election.hasPrimary && election.primary === primary.id && this.isUp(primary);
-    const isUp = primary === roster.self ? group.isHeld : isLive;
-    if (isUp) this.sendClientTo(primary);
+    const isUp = this.isPrimaryUp(primary);
+    if (primary === roster.self) this.hasClients = true;
+    else if (isUp) this.tell(primary, SENTINEL_CLIENT);
     const others = String(roster.members.length - 1);
     return {
       ...this.instance(primary, config.text("quorum-name"), "master", isUp),
@@ -109,29 +175,21 @@ export class Sentinel {
     };
   }
 
-  private sendClientTo(primary: ListedMember): void {
-    const { roster, group } = this.parts;
-    if (primary === roster.self) {
-      this.hasClients = true;
-      return;
-    }
+  private tell(primary: ListedMember, answers: number): void {
+    const { group } = this.parts;
     const about = { position: group.position(), isEligible: group.isEligible() };
     group.send(primary.id, {
       verb: "HB",
       epoch: group.election.epoch,
-      answers: SENTINEL_CLIENT,
+      answers,
       ...about,
     });
   }
 
-  /** One that does not have the primary's data yet counts as down, so that nobody reads from it. */
   private describeReplica(replica: ListedMember, primary: ListedMember): Shown {
-    const { roster, group } = this.parts;
-    const positionOf = (member: ListedMember) =>
-      member === roster.self ? group.position() : group.election.peers.get(member.id)?.position;
-    const { generation = 0, offset = 0 } = positionOf(replica) ?? {};
-    const isUp = this.isUp(replica) && generation > 0;
-    const isLinked = isUp && generation === positionOf(primary)?.generation;
+    const { generation = 0, offset = 0 } = this.positionOf(replica) ?? {};
+    const isUp = this.isReplicaUp(replica);
+    const isLinked = isUp && generation === this.positionOf(primary)?.generation;
     return {
       ...this.instance(replica, hostAndPort(replica.host, replica.port), "slave", isUp),
       "role-reported": "slave",

@@ -37,10 +37,10 @@ export const OURS: readonly string[] = [
     "snapshot-copy-limit",
   ],
   ...["replica-max-staleness-ms", "replica-name", "min-sync-replicas"],
-  ...["repl-reconnect-min-ms", "repl-reconnect-max-ms"],
+  ...["repl-reconnect-min-ms", "repl-reconnect-max-ms", "http-port", "http-tls-port"],
   ...["quorum-node-id", "quorum-peers", "quorum-port", "quorum-bind", "quorum-secret"],
   ...["quorum-heartbeat-ms", "quorum-down-after-ms", "quorum-election-timeout-ms", "tls-quorum"],
-  ...["quorum-name", "scopes", "scope-quiesce-ms", "scope-follow"],
+  ...["quorum-name", "sentinel-port", "scopes", "scope-quiesce-ms", "scope-follow"],
 ];
 
 /** Directives whose value is another one without anything said, with the reason. */

@@ -168,7 +168,8 @@ export const HELLO: CommandSpec = {
     reply.text("id");
     reply.integer(session.id);
     reply.text("mode");
-    reply.text(session.node >= 0 ? "cluster" : "standalone");
+    const mode = session.node >= 0 ? "cluster" : "standalone";
+    reply.text(session.isSentinel === true ? "sentinel" : mode);
     reply.text("role");
     reply.text(session.server.replication.primary === null ? "master" : "replica");
     reply.text("modules");

@@ -29,6 +29,8 @@ export class Subscriptions {
 export type Subscriber = {
   readonly proto: number;
   readonly subscriptions: Subscriptions;
+  /** It gets only Sentinel's events. */
+  readonly isSentinel?: boolean;
   /** Sends bytes that answer no request. They must stay as they are. */
   queuePush(bytes: Uint8Array): void;
   /** Whether it is shown the key events of a slot; without this, of all. */

@@ -1,4 +1,5 @@
 /** PUBLISH, SPUBLISH, and PUBSUB, which tells of channels and patterns. */
+
 import type { Args } from "../../base/args.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { globMatch } from "../../base/glob.ts";
@@ -6,6 +7,7 @@ import type { Reply } from "../../protocol/reply.ts";
 import type { CommandFlag } from "../flags.ts";
 import { multiple, opt, pattern, str } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
+import { namesSentinelChannel } from "../quorum/sentinel-port.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import { CHANNEL, type ChannelKind, PATTERN, SHARD_CHANNEL } from "./host.ts";
@@ -37,7 +39,11 @@ export const PUBLISH: CommandSpec = {
   args: [str("channel"), str("message")],
   locks: "none",
   run(session, args, reply) {
-    reply.integer(publish(session, args, CHANNEL));
+    const isReserved = session.server.groups !== null && namesSentinelChannel(args, 1);
+    if (!isReserved) reply.integer(publish(session, args, CHANNEL));
+    // An older primary passes such a message on.
+    else if (session.isApplying) reply.integer(0);
+    else reply.error("ERR this channel is reserved for the events of the quorum");
   },
 };
 

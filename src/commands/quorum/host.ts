@@ -11,12 +11,17 @@ export type MoveOrder = {
   readonly isAsync: boolean;
 };
 
+/** "sentinel-ports" is "sentinels" with the ports of `sentinel-port`. */
+export type SentinelTopic = "primary" | "replicas" | "sentinels" | "sentinel-ports";
+
 export type QuorumOrder =
   | MoveOrder
   | { readonly kind: "members" }
   | { readonly kind: "moves" }
   /** Answered with one map for each. A query for the primary announces a Sentinel client. */
-  | { readonly kind: "sentinel"; readonly about: "primary" | "replicas" | "sentinels" }
+  | { readonly kind: "sentinel"; readonly about: SentinelTopic }
+  /** SENTINEL FAILOVER, on any member. */
+  | { readonly kind: "sentinel-failover" }
   | { readonly kind: "abort"; readonly prefix: string }
   | { readonly kind: "forget"; readonly prefix: string }
   /** A null order aborts. */

@@ -1,10 +1,10 @@
 /** SENTINEL: the queries by which clients find the primary of a quorum. */
 import type { Reply } from "../../protocol/reply.ts";
-import { sentinelId } from "../../topology/group-map.ts";
+import { type GroupMap, sentinelId } from "../../topology/group-map.ts";
 import { str } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { CommandSpec } from "../spec.ts";
-import { inQuorum, replyAnswer, replyShown, SINCE } from "./ask-member.ts";
+import { askMember, inQuorum, replyAnswer, replyShown, SINCE } from "./ask-member.ts";
 import type { Shown } from "./host.ts";
 
 type Query = {
@@ -14,21 +14,31 @@ type Query = {
   readonly about: "primary" | "replicas" | "sentinels";
   /** The answer to a name other than `quorum-name`; null if the query takes no name. */
   readonly unknown: ((reply: Reply) => void) | null;
-  write(reply: Reply, maps: readonly Shown[]): void;
+  write(reply: Reply, maps: readonly Shown[], groups: GroupMap): void;
 };
 
 const noSuchName = (reply: Reply): void => reply.error("ERR No such master with that name");
 const writeAll: Query["write"] = (reply, maps) => replyAnswer(reply, { maps });
 
+function hasMajority({ roster, view }: GroupMap): boolean {
+  return 2 * view.election.alive > roster.members.length;
+}
+
+function noQuorum({ view }: GroupMap): string {
+  return `NOQUORUM ${view.election.alive} usable Sentinels. The majority cannot be reached`;
+}
+
 const QUERIES: readonly Query[] = [
   {
     names: ["GET-MASTER-ADDR-BY-NAME", "GET-PRIMARY-ADDR-BY-NAME"],
-    summary: "Returns the host and port of the primary, or null while this member knows none.",
+    summary: "Returns the host and port of the primary; during an election, of the last one.",
     about: "primary",
     unknown: (reply) => reply.nilArray(),
-    write(reply, [primary]) {
-      if (primary!["flags"] !== "master") {
-        reply.nilArray();
+    write(reply, [primary], groups) {
+      // A client that is refused asks another member, which may know the new primary.
+      const isSelf = primary!["runid"] === sentinelId(groups.roster.self.id);
+      if (isSelf && !hasMajority(groups)) {
+        reply.error(noQuorum(groups));
         return;
       }
       reply.array(2);
@@ -67,15 +77,16 @@ const QUERIES: readonly Query[] = [
 ];
 
 function subcommands({ about, names, summary, unknown, write }: Query): CommandSpec[] {
-  const run = inQuorum((_groups, reply, args, session) => {
+  const run = inQuorum((groups, reply, args, session) => {
     const { config, services } = session.server;
     if (unknown !== null && args.text(2) !== config.text("quorum-name")) {
       unknown(reply);
       return;
     }
     const resume = session.hold();
-    services.quorum.ask({ kind: "sentinel", about }, (answer) =>
-      resume((late) => write(late, (answer as { maps: readonly Shown[] }).maps)),
+    const topic = about === "sentinels" && session.isSentinel === true ? "sentinel-ports" : about;
+    services.quorum.ask({ kind: "sentinel", about: topic }, (answer) =>
+      resume((late) => write(late, (answer as { maps: readonly Shown[] }).maps, groups)),
     );
   });
   return names.map((name) => ({
@@ -91,6 +102,9 @@ function subcommands({ about, names, summary, unknown, write }: Query): CommandS
   }));
 }
 
+const CKQUORUM = "Checks that this member reaches enough others to elect a primary.";
+const FAILOVER = "Has the primary hand over to the replica with the most data.";
+const askFailover = askMember(() => ({ kind: "sentinel-failover" }));
 const MYID = "Returns the id under which the others list this member.";
 
 export const SENTINEL_SUBCOMMANDS: readonly CommandSpec[] = [
@@ -103,6 +117,35 @@ export const SENTINEL_SUBCOMMANDS: readonly CommandSpec[] = [
     locks: "container",
   },
   ...QUERIES.flatMap(subcommands),
+  {
+    name: "SENTINEL CKQUORUM",
+    since: SINCE,
+    complexity: "O(1)",
+    summary: CKQUORUM,
+    flags: ["loading", "stale"],
+    args: [str("name")],
+    tips: ["nondeterministic_output"],
+    locks: "none",
+    run: inQuorum((groups, reply, args, { server }) => {
+      const usable = `OK ${groups.view.election.alive} usable Sentinels.`;
+      if (args.text(2) !== server.config.text("quorum-name")) noSuchName(reply);
+      else if (!hasMajority(groups)) reply.error(noQuorum(groups));
+      else reply.simple(`${usable} Quorum and failover authorization can be reached`);
+    }),
+  },
+  {
+    name: "SENTINEL FAILOVER",
+    since: SINCE,
+    complexity: "O(1)",
+    summary: FAILOVER,
+    flags: ["admin", "noscript", "loading", "stale", "no_multi"],
+    args: [str("name")],
+    locks: "none",
+    run: inQuorum((_groups, reply, args, session) => {
+      if (args.text(2) !== session.server.config.text("quorum-name")) noSuchName(reply);
+      else askFailover(session, args, reply);
+    }),
+  },
   {
     name: "SENTINEL MYID",
     since: SINCE,
@@ -117,6 +160,10 @@ export const SENTINEL_SUBCOMMANDS: readonly CommandSpec[] = [
       `${names.join(" | ")}${unknown === null ? "" : " <name>"}`,
       `    ${summary}`,
     ]),
+    "CKQUORUM <name>",
+    `    ${CKQUORUM}`,
+    "FAILOVER <name>",
+    `    ${FAILOVER}`,
     "MYID",
     `    ${MYID}`,
   ]),

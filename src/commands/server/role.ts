@@ -23,7 +23,14 @@ export const ROLE: CommandSpec = {
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
   locks: "none",
-  run({ server }, _args, reply) {
+  run({ isSentinel, server }, _args, reply) {
+    if (isSentinel === true) {
+      reply.array(2);
+      reply.text("sentinel");
+      reply.array(1);
+      reply.text(server.config.text("quorum-name"));
+      return;
+    }
     const { replication, replicationStatus: status } = server;
     if (replication.primary !== null) {
       replyAsReplica(server, replication.primary, reply);

@@ -303,6 +303,13 @@ export const QUORUM: readonly DirectiveSpec[] = [
     summary: "Port for the other members; 0 is 200 above port, or else above tls-port.",
   },
   {
+    name: "sentinel-port",
+    type: integer(0, PORT_MAX),
+    default: "0",
+    set: "fixed",
+    summary: "Port on which a member presents itself as a Sentinel; 0 for none.",
+  },
+  {
     name: "quorum-bind",
     type: bindAddresses,
     default: "",

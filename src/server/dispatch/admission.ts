@@ -13,10 +13,11 @@ import {
   FLAG_READONLY,
   FLAG_WRITE,
 } from "../../commands/flags.ts";
+import { isSentinelCommand } from "../../commands/quorum/sentinel-port.ts";
 import type { Session } from "../../commands/session.ts";
 import type { Transaction } from "../../commands/transactions/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
-import { CLUSTERDOWN, OOM } from "../../protocol/errors.ts";
+import { CLUSTERDOWN, OOM, unknownCommand } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ROUTE_WRITES } from "../../topology/route-bits.ts";
@@ -86,6 +87,10 @@ export class Admission {
   /** `PASSED`, or what became of a command that does not run now. */
   decide(session: Session, command: Command, args: Args, reply: Reply): number {
     const { context, exec, host, pause } = this.parts;
+    if (session.isSentinel === true && !isSentinelCommand((command.container ?? command).name)) {
+      host.refuseNested(command, reply, unknownCommand(args));
+      return DONE;
+    }
     const flagBits = exec.flagBitsOfCall(command, args);
     const forbidden = session.progress === null ? refusalFor(session, command, args) : null;
     if (forbidden !== null) {
@@ -102,6 +107,8 @@ export class Admission {
       breakTransaction(session);
       return DONE;
     }
+    // A Sentinel answers whatever the state of the data.
+    if (session.isSentinel === true) return PASSED;
     // What visits one shard after another and has begun goes on.
     const isNew = session.progress === null;
     const refusal =

@@ -434,10 +434,11 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     if (!this.isInTurn) this.held.commit();
   }
 
-  /** As `end`, but subscribers, replication links and the embedding program stay. */
+  /** As `end`, but subscribers, Sentinel clients, replicas and the embedding program stay. */
   closeOrdinary(): void {
     for (const session of this.sessions.values())
-      if (session.kind === CLASS_NORMAL && session.user !== APPLICATION) session.end();
+      if (session.kind === CLASS_NORMAL && !session.isSentinel && session.user !== APPLICATION)
+        session.end();
   }
 
   /** Once a minute, so that it fills no log. */

@@ -23,6 +23,7 @@ export class SessionState {
   readonly isLocal: boolean;
   readonly isSecure: boolean;
   readonly isHttp: boolean;
+  readonly isSentinel: boolean;
   protected mayHaveCertificate: boolean;
   db = 0;
   proto = 2;
@@ -61,6 +62,8 @@ export class SessionState {
     this.isUnix = start.isUnix;
     this.isSecure = link.isSecure === true;
     this.isHttp = link.isHttp === true;
+    const sentinelPort = context.groups === null ? 0 : context.config.number("sentinel-port");
+    this.isSentinel = sentinelPort !== 0 && link.local.endsWith(`:${sentinelPort}`);
     this.mayHaveCertificate = this.isSecure;
     this.remote = link.remote;
     this.local = link.local;

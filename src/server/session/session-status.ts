@@ -158,6 +158,7 @@ export abstract class SessionStatus extends SessionState {
     const isTracking = this.tracking !== null;
     this.isSpecial =
       !mayAll ||
+      this.isSentinel ||
       isTracking ||
       this.takesRedirects ||
       this.isAsking ||

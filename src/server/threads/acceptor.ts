@@ -33,6 +33,7 @@ import {
   type Bound,
   bindHttp,
   bindPlain,
+  bindSentinel,
   bindTls,
   type Connected,
   closeAll,
@@ -148,8 +149,8 @@ export class Acceptor {
   private share(listeners: readonly Bound[]): void {
     const { senders } = this;
     if (this.parts.relay !== null) return;
-    for (const { isHttp, isTls, isUnix, listener, owner } of listeners) {
-      if (isUnix || isTls || isHttp) continue;
+    for (const { isHttp, isSentinel, isTls, isUnix, listener, owner } of listeners) {
+      if (isUnix || isTls || isHttp || isSentinel) continue;
       if (owner < 0 && senders.length > 1) continue;
       const thread = owner >= 0 ? owner % senders.length : 0;
       senders[thread]!.send(PASS_LISTENER, owner, listener.handle, () => {});
@@ -286,11 +287,11 @@ export class Acceptor {
     if (error !== null || (endpoint.bind === null && endpoint.tlsPort === before.tlsPort))
       return error;
     const hasTls = (await this.listenTls(endpoint.tlsPort)) === null;
-    if (hasTls && (endpoint.bind === null || (await this.listenHttp()) === null)) return null;
+    if (hasTls && (endpoint.bind === null || (await this.listenFixed()) === null)) return null;
     await this.movePlain(before);
     await this.listenTls(before.tlsPort);
     if (!hasTls) return { directive: "tls-port", reason: CANNOT_LISTEN };
-    await this.listenHttp();
+    await this.listenFixed();
     return BIND_ERROR;
   }
 
@@ -329,11 +330,13 @@ export class Acceptor {
     return this.rebind(isTlsPort, (plan) => bindTls(plan, port));
   }
 
-  private listenHttp(): Promise<string | null> {
-    return this.rebind(
+  /** The ports whose numbers cannot change. */
+  private async listenFixed(): Promise<string | null> {
+    const error = await this.rebind(
       ({ isHttp }) => isHttp,
       (plan) => bindHttp(plan, this.httpPort),
     );
+    return error ?? this.rebind(({ isSentinel }) => isSentinel === true, bindSentinel);
   }
 
   private rebind(
@@ -377,10 +380,10 @@ function passedAs({ isHttp, isTls, isUnix }: Purpose): number {
   return isTls ? PASS_TLS_CONNECTION : isUnix ? PASS_UNIX_CONNECTION : PASS_CONNECTION;
 }
 
-function isTlsPort({ owner, isHttp, isTls }: Bound): boolean {
-  return owner < 0 && isTls && !isHttp;
+function isTlsPort({ owner, isHttp, isSentinel, isTls }: Bound): boolean {
+  return owner < 0 && isTls && !isHttp && !isSentinel;
 }
 
-function isPlain({ owner, isHttp, isTls, isUnix }: Bound): boolean {
-  return owner < 0 && !isUnix && !isTls && !isHttp;
+function isPlain({ owner, isHttp, isSentinel, isTls, isUnix }: Bound): boolean {
+  return owner < 0 && !isUnix && !isTls && !isHttp && !isSentinel;
 }

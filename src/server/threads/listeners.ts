@@ -23,6 +23,7 @@ export type Purpose = {
   readonly isUnix: boolean;
   readonly isTls: boolean;
   readonly isHttp: boolean;
+  readonly isSentinel?: boolean;
 };
 
 export type Bound = Purpose & { readonly listener: Listener };
@@ -115,10 +116,12 @@ async function bindClientPort(
   port: number,
   owner: number,
 ): Promise<Bound[]> {
+  const isSentinel = directive === "sentinel-port";
   const purpose: Purpose = {
     owner,
     isUnix: false,
-    isTls: directive.endsWith("tls-port"),
+    isSentinel,
+    isTls: isSentinel ? plan.config.flag("tls-replication") : directive.endsWith("tls-port"),
     isHttp: directive.startsWith("http-"),
   };
   const { connected } = plan;
@@ -214,6 +217,13 @@ export async function bindHttp(plan: BindPlan, port: number): Promise<Bound[]> {
   }
 }
 
+export async function bindSentinel(plan: BindPlan): Promise<Bound[]> {
+  const port = plan.config.number("sentinel-port");
+  return port === 0 || plan.bind.length === 0
+    ? []
+    : bindClientPort(plan, "sentinel-port", port, -1);
+}
+
 export type BindAll = {
   readonly config: Config;
   readonly connected: Connected;
@@ -246,6 +256,7 @@ async function bindClients(wanted: BindAll, bound: Bound[]): Promise<void> {
     bound.push(...(await bindOwners(plan, firstTls, config.owners, "shard-owners-tls-port")));
   bound.push(...(await bindTls(plan, config.number("tls-port"))));
   bound.push(...(await bindHttp(plan, config.httpPort)));
+  bound.push(...(await bindSentinel(plan)));
   if (config.unixsocket !== "") bound.push(await bindUnix(config, connected));
 }
 

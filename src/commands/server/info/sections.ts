@@ -1,10 +1,12 @@
 /** All sections of INFO in the order in which they are shown, and which of them a call asks for. */
+
 import { QUORUM_SECTION } from "../../quorum/quorum.ts";
 import { CLIENTS } from "./clients.ts";
 import { MEMORY } from "./memory.ts";
 import { PERSISTENCE } from "./persistence.ts";
 import { REPLICATION } from "./replication.ts";
 import { type Section, writeSection } from "./section.ts";
+import { SENTINEL_SECTION } from "./sentinel-section.ts";
 import { SERVER } from "./server.ts";
 import { CLUSTER, CPU, DEBUG, KEYSPACE, MODULES } from "./small-sections.ts";
 import { STATS } from "./stats.ts";
@@ -26,9 +28,12 @@ export const SECTIONS: readonly Section[] = [
   THREADS,
   CLUSTER,
   QUORUM_SECTION,
+  SENTINEL_SECTION,
   KEYSPACE,
   DEBUG,
 ];
+
+const OF_SENTINEL: ReadonlySet<string> = new Set(["Server", "Clients", "Stats", "CPU", "Sentinel"]);
 
 /** Sections by the words of a call in lower case, in the order of the table, none twice. */
 function sectionsFor(words: readonly string[]): Section[] {
@@ -45,6 +50,7 @@ function sectionsFor(words: readonly string[]): Section[] {
 
 export function writeInfo(view: InfoView, words: readonly string[]): string {
   return sectionsFor(words)
+    .filter((section) => !view.isSentinel || OF_SENTINEL.has(section.title))
     .filter((section) => section.isShown?.(view) ?? true)
     .map((section) => writeSection(section, view))
     .join("\r\n");

@@ -10,7 +10,8 @@ function seconds(view: InfoView): number {
 }
 
 function port(view: InfoView): number {
-  const { status, tcpPort } = view.server;
+  const { config, status, tcpPort } = view.server;
+  if (view.isSentinel) return config.number("sentinel-port");
   return view.isOwner ? (status.ownerPorts[view.owner] ?? 0) : tcpPort;
 }
 
@@ -52,8 +53,8 @@ export const SERVER: Section = {
     }),
     field(
       "redis_mode",
-      "`cluster` with cluster-enabled and on the port of a shard owner, else `standalone`.",
-      (view) => (view.isInCluster ? "cluster" : "standalone"),
+      "`cluster` with cluster-enabled and on the port of a shard owner, `sentinel` on sentinel-port, else `standalone`.",
+      (view) => (view.isSentinel ? "sentinel" : view.isInCluster ? "cluster" : "standalone"),
     ),
     field("os", "System, release and processor.", ({ server }) => server.status.os),
     field("arch_bits", "64.", ({ server }) => server.status.archBits),

@@ -43,6 +43,7 @@ export class InfoView {
   readonly owner: number;
   readonly firstSlot: number;
   readonly lastSlot: number;
+  readonly isSentinel: boolean;
   #memory: MemoryFigures | null = null;
   #usage: Usage | null = null;
 
@@ -51,6 +52,7 @@ export class InfoView {
     const node = owner < 0 ? undefined : server.topology?.nodes[owner];
     this.server = server;
     this.owner = owner;
+    this.isSentinel = session.isSentinel === true;
     this.firstSlot = node === undefined ? 0 : node.firstSlot;
     this.lastSlot = node === undefined ? SLOTS - 1 : node.lastSlot;
   }
