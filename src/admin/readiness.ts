@@ -1,5 +1,6 @@
 /** What the probes say. Data counts as current only once the server knows that it is. */
 import { rosterOf } from "../config/roster.ts";
+import { hasElectedData } from "../journal/position-notes.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";
 import type { Figures } from "./figures.ts";
 import { isClusterUp } from "./standing-metrics.ts";
@@ -22,7 +23,9 @@ export class Readiness {
     const { hasLinked, replication, wasMember } = source.standing;
     const lack = this.lacksData();
     this.hasRejoined ||= lack === null;
-    if (replication.primary === null) return wasMember && !this.hasRejoined ? lack : null;
+    // A member that has never voted has saved no epoch.
+    const mustRejoin = !this.hasRejoined && (wasMember || hasElectedData(replication.notes));
+    if (replication.primary === null) return mustRejoin ? lack : null;
     if (replication.primary.state === "connected") return null;
     return hasLinked && replicationStatus.get("has_primary_data") !== 0 ? null : "syncing";
   }

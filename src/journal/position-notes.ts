@@ -92,6 +92,11 @@ export function flushedNote(context: ThreadContext): string {
   return isFlushedReplica(context) ? FLUSHED_LINE : "";
 }
 
+/** The data comes from an elected owner of some election group. */
+export function hasElectedData(notes: string): boolean {
+  return /^#ZH-SEAT \w+ [1-9]/m.test(notes);
+}
+
 /** The same notes, as of another offset of the log. */
 export function notesAt(notes: string, offset: number): string {
   return notes.replace(/(?<=#ZH-LOG )\d+/, String(offset));

@@ -28,7 +28,7 @@ function filled(): TestStore {
     t.call("HSET", "hash", `field:${n}`, `value:${n}`);
     t.call("RPUSH", "list", `element:${n}`);
     t.call("SADD", "set", `member:${n}`);
-    t.call("ZADD", "zset", String(n / 7), `member:${n}`);
+    t.call("ZADD", "zset", String(n / 8), `member:${n}`);
     t.call("SET", `key:${n}`, String(n));
   }
   t.call("HSET", "small hash", "a", "1", "b", "2");
