@@ -12,6 +12,7 @@ import { floor } from "./rows/floor.ts";
 import { http } from "./rows/http.ts";
 import { memory } from "./rows/memory.ts";
 import { owners } from "./rows/owners.ts";
+import { populations } from "./rows/populations.ts";
 import { rest } from "./rows/rest.ts";
 import { scripts } from "./rows/scripts.ts";
 import { sessions } from "./rows/sessions.ts";
@@ -23,6 +24,7 @@ export const ROWS: readonly Row[] = [
   cpu,
   commands,
   sweep,
+  populations,
   scripts,
   sessions,
   bullmq,

@@ -1,116 +1,13 @@
 /** Row `sweep`: CPU per call of every command, with small and large values, the worst first. */
-import { once } from "node:events";
-import { connect, type Socket } from "node:net";
-import { encode } from "../control.ts";
-import { cpuUsOf, type Target } from "../measure.ts";
-import { type Options, UsageError } from "../options.ts";
 import { besideRedis } from "../peers.ts";
 import { progress, type Row } from "../row.ts";
 import { geometricMean } from "../stats.ts";
-import { CASES, fixture, placeholders, SCRIPT, SIZES, type Size } from "../sweep-cases.ts";
+import { SIZES } from "../sweep-cases.ts";
+import { casesOf, costs, Side } from "../sweep-side.ts";
 import { formatNumber } from "../table.ts";
 
-type Calls = readonly (readonly string[])[];
-
-const END = "end-of-batch";
-const END_REPLY = `${END}\r\n`;
-/** Runs before the measured ones, in which V8 compiles. */
-const WARM_UP_RUNS = 3;
-const BATCH_BYTES = 1 << 16;
-const BATCH_US = 4000;
 /** A smoke run takes one case of so many. */
 const SMOKE_STEP = 4;
-
-/** One server with the keys of one size. */
-class Side {
-  readonly #target: Target;
-  readonly #socket: Socket;
-  readonly #words: Map<string, string[]>;
-
-  private constructor(target: Target, socket: Socket, words: Map<string, string[]>) {
-    this.#target = target;
-    this.#socket = socket;
-    this.#words = words;
-  }
-
-  static async open(target: Target, size: Size): Promise<Side> {
-    const { control, server } = target;
-    await Promise.all(fixture(size).map((words) => control.call(...words)));
-    const words = placeholders(size);
-    words.set("$dump", [String(await control.call("DUMP", "hash"))]);
-    words.set("$sha", [String(await control.call("SCRIPT", "LOAD", SCRIPT))]);
-    const socket = connect({ port: server.port, host: "127.0.0.1", noDelay: true });
-    await once(socket, "connect");
-    return new Side(target, socket, words);
-  }
-
-  /** The bytes of a case, after it has run without an error; null if the server lacks a command. */
-  async prepare(calls: Calls): Promise<Buffer | null> {
-    const { control } = this.#target;
-    const filled = calls.map((call) => call.flatMap((word) => this.#words.get(word) ?? [word]));
-    const known = await control.call("COMMAND", "INFO", ...calls.map(([name]) => name!));
-    if (!Array.isArray(known) || known.includes(null)) return null;
-    await control.call("DEL", "tmp");
-    for (const words of filled) await control.call(...words);
-    return Buffer.concat(filled.map(encode));
-  }
-
-  /** Microseconds of CPU for each repetition of a case, over about `us` in all. */
-  async measure(request: Buffer, us: number): Promise<number> {
-    let used = 0;
-    let done = 0;
-    let repeats = 1;
-    do {
-      const batch = Buffer.concat([...Array(repeats).fill(request), encode(["ECHO", END])]);
-      const batchUs = await cpuUsOf(this.#target, () => this.#send(batch));
-      used += batchUs;
-      done += repeats;
-      if (batchUs < BATCH_US && (batch.length < BATCH_BYTES || repeats < 64)) repeats *= 4;
-    } while (used < us);
-    return used / done;
-  }
-
-  #send(batch: Buffer): Promise<void> {
-    const socket = this.#socket;
-    return new Promise((resolve, reject) => {
-      let tail = "";
-      const closed = (): void => reject(new Error("the server closed the connection"));
-      const received = (bytes: Buffer): void => {
-        tail = (tail + bytes.subarray(-END_REPLY.length).toString()).slice(-END_REPLY.length);
-        if (tail !== END_REPLY) return;
-        socket.off("data", received).off("close", closed);
-        resolve();
-      };
-      socket.on("data", received).once("close", closed).write(batch);
-    });
-  }
-
-  close(): void {
-    this.#socket.destroy();
-  }
-}
-
-/** The least of several runs on each side; NaN for a side that lacks a command. */
-async function costs(sides: readonly Side[], calls: Calls, options: Options): Promise<number[]> {
-  const requests = await Promise.all(sides.map((side) => side.prepare(calls)));
-  const least = requests.map((request) => (request === null ? Number.NaN : Infinity));
-  const us = options.smoke ? 0 : (options.seconds * 1e6) / options.pairs;
-  for (let run = options.smoke ? 0 : -WARM_UP_RUNS; run < options.pairs; run++) {
-    for (const [i, request] of requests.entries()) {
-      if (request === null || (run < 0 && i > 0)) continue;
-      const cost = await sides[i]!.measure(request, us);
-      if (run >= 0) least[i] = Math.min(least[i]!, cost);
-    }
-  }
-  return least;
-}
-
-function casesOf(names: readonly string[]): readonly Calls[] {
-  const has = (calls: Calls, name: string): boolean => calls.some((call) => call[0] === name);
-  const unknown = names.find((name) => !CASES.some((calls) => has(calls, name)));
-  if (unknown !== undefined) throw new UsageError(`--calls: the sweep has no ${unknown}`);
-  return names.length === 0 ? CASES : CASES.filter((calls) => names.some((n) => has(calls, n)));
-}
 
 export const sweep: Row = {
   name: "sweep",

@@ -402,10 +402,13 @@ export class ClientTable {
     return (block & BLOCK_BITS) > BLOCKED ? (flags & ~FLAG_BLOCKED) | FLAG_UNBLOCKED : flags;
   }
 
-  /** All clients, by ascending id. */
-  list(): ClientRow[] {
+  /** All clients, or those with these ids, by ascending id. */
+  list(ids: readonly number[] | null = null): ClientRow[] {
     const clients: ClientRow[] = [];
+    const wanted = ids && new Set(ids);
     for (let row = 0; row < this.rows; row++) {
+      // Reading a row makes six strings.
+      if (wanted?.has(this.f64[(this.word(row) >> 1) + 1]!) === false) continue;
       const client = this.read(row);
       if (client !== null) clients.push(client);
     }

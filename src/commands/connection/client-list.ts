@@ -25,9 +25,9 @@ import { clientLine } from "./client-line.ts";
 const REST = 2;
 
 /** Clients that are connected and that nobody has told to go, by ascending id. */
-function livingClients(session: Session): ClientRow[] {
+function livingClients(session: Session, { ids }: ClientFilter): ClientRow[] {
   const { clients } = session.server;
-  return clients.list().filter(({ row, id }) => !clients.isKilled(row, id));
+  return clients.list(ids).filter(({ row, id }) => !clients.isKilled(row, id));
 }
 
 /** Rows are written at the end of a turn; of the caller, what this turn did is known here. */
@@ -106,7 +106,9 @@ function clientsAskedFor(session: Session, args: Args, reply: Reply): ClientRow[
     reply.error(filter);
     return null;
   }
-  const clients = livingClients(session).filter((client) => isMeant(filter, client, session.id));
+  const clients = livingClients(session, filter).filter((client) =>
+    isMeant(filter, client, session.id),
+  );
   if (filter.ids === null) return clients;
   const byId = new Map(clients.map((client) => [client.id, client]));
   return filter.ids.map((id) => byId.get(id)).filter((client) => client !== undefined);
@@ -181,7 +183,7 @@ export const CLIENT_KILL: CommandSpec = {
 function kill(session: Session, filter: ClientFilter): number {
   const { server } = session;
   let killed = 0;
-  for (const client of livingClients(session)) {
+  for (const client of livingClients(session, filter)) {
     if (!isMeant(filter, client, session.id)) continue;
     if (client.id === session.id) {
       session.closeAfterReply();

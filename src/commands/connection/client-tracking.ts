@@ -49,7 +49,7 @@ function readRedirect(session: Session, args: Args, i: number, options: Options)
   if (options.redirect !== null) return "ERR A client can only redirect to a single other client";
   const id = args.integer(i);
   if (id === null) return NOT_AN_INTEGER;
-  const client = session.server.clients.list().find((one) => one.id === id);
+  const [client] = session.server.clients.list([id]);
   if (client === undefined) return "ERR The client ID you want redirect to does not exist";
   options.redirect = { id, thread: client.thread, row: client.row };
   return null;

@@ -1,0 +1,95 @@
+/** Row `populations`: which costs grow with things that a command has nothing to do with. */
+import { setTimeout as delay } from "node:timers/promises";
+import { cpuUsOf, type Target, withTargets } from "../measure.ts";
+import type { Options } from "../options.ts";
+import { Crowd, POPULATIONS } from "../populations.ts";
+import { progress, type Row } from "../row.ts";
+import { planServer } from "../server.ts";
+import { SIZES } from "../sweep-cases.ts";
+import { type Calls, casesOf, costs, Side } from "../sweep-side.ts";
+import { formatNumber } from "../table.ts";
+
+const COUNTS = [1000, 10_000] as const;
+const SMOKE_COUNTS = [2, 20] as const;
+/** A smoke run takes one case of so many. */
+const SMOKE_STEP = 100;
+/** Lines of the table for each population. */
+const SHOWN = 5;
+const IDLE = "idling";
+const DIRECTIVES = ["--maxclients", "11000", "--enable-debug-command", "local"];
+
+/** Calls that the sweep lacks, and that look at clients, users or the whole dataset. */
+const MORE_CASES: readonly Calls[] = [
+  "CLIENT LIST ID 4000000000",
+  "CLIENT KILL ID 4000000000",
+  "CLIENT UNBLOCK 4000000000",
+  "CLIENT TRACKING ON | CLIENT TRACKING OFF",
+  "ACL SETUSER other on | ACL DELUSER other",
+  "ACL SETUSER crowd on",
+  "PUBSUB NUMPAT",
+  "SAVE",
+  "DEBUG RELOAD",
+].map((line) => line.split(" | ").map((call) => call.split(" ")));
+
+/** Microseconds of each case on each server, by the name of the case. */
+type Costs = Map<string, number[]>;
+
+async function measure(
+  targets: readonly Target[],
+  sides: Side[],
+  options: Options,
+): Promise<Costs> {
+  const swept = casesOf(options.calls).filter((_, i) => !options.smoke || i % SMOKE_STEP === 0);
+  const found: Costs = new Map();
+  for (const calls of [...swept, ...(options.calls.length === 0 ? MORE_CASES : [])])
+    found.set(calls.map((call) => call.join(" ")).join(" | "), await costs(sides, calls, options));
+  const idleMs = options.smoke ? 100 : 3000;
+  found.set(IDLE, await Promise.all(targets.map((one) => cpuUsOf(one, () => delay(idleMs)))));
+  return found;
+}
+
+/** The costs with the smaller population, and with the larger. */
+function measureBoth(name: string, options: Options): Promise<Costs[]> {
+  const plans = ([options.subject, "redis-server"] as const).map((kind) => ({
+    ...planServer(options, kind, 1, undefined),
+    extra: () => DIRECTIVES,
+  }));
+  return withTargets(plans, async (targets) => {
+    const sides = await Promise.all(targets.map((target) => Side.open(target, SIZES[0]!)));
+    const crowds = targets.map((target) => new Crowd(target));
+    const all: Costs[] = [];
+    let n = 0;
+    for (const count of options.smoke ? SMOKE_COUNTS : COUNTS) {
+      if (!options.smoke) progress(`${count} ${name}`);
+      for (; n < count; n++) await Promise.all(crowds.map((crowd) => POPULATIONS[name]!(crowd, n)));
+      all.push(await measure(targets, sides, options));
+    }
+    for (const one of [...sides, ...crowds]) one.close();
+    return all;
+  });
+}
+
+export const populations: Row = {
+  name: "populations",
+  summary: "growth of every command's CPU from 1,000 to 10,000 clients, channels, users and more",
+  defaults: { pairs: 3, seconds: 0.03 },
+  async run(options) {
+    const rows: string[][] = [];
+    for (const name of Object.keys(POPULATIONS)) {
+      const [few, many] = (await measureBoth(name, options)) as [Costs, Costs];
+      const lines = [...many].map(([calls, us]) => {
+        const [ours = 0, theirs = 0] = us.map((cost, side) => cost / few.get(calls)![side]!);
+        const figures = [us[0]!, ours, theirs].map((x) => (x < Infinity ? formatNumber(x) : "-"));
+        return { cells: [name, calls.slice(0, 48), ...figures], excess: ours / theirs || 0 };
+      });
+      lines.sort((a, b) => b.excess - a.excess);
+      rows.push(...lines.slice(0, SHOWN).map(({ cells }) => cells));
+    }
+    return {
+      title: "populations: the costs that grow most beside Redis's, with ten times the population",
+      columns: ["population", "calls", "us", "growth", "redis growth"],
+      rows,
+      notes: [],
+    };
+  },
+};
