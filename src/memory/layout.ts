@@ -39,6 +39,8 @@ export const CHUNK_FIRST_SPAN = 3;
 export const CHUNK_SERIAL = 4;
 /** Most spans that were in use at once: about what the chunk takes of the RAM. */
 export const CHUNK_PEAK = 5;
+/** No span from this one on was ever handed out, so the system has given no RAM for it. */
+export const CHUNK_TOP = 6;
 
 const HEADER_WORDS = 256;
 export const H_CHUNK_VERSION = 0;

@@ -1,10 +1,10 @@
 /**
  * The pool of spans of all chunks, shared by all shards: a bitmap of free spans per chunk.
  *
- * Single spans are taken from the lowest free place and runs from the highest, so that chunks at
- * the end empty first. An empty chunk is dropped (all threads let go of its buffer, which returns
- * the memory to the system) when the others have enough left. The last one is exchanged for an
- * untouched one by `renew`.
+ * Single spans are taken from the lowest free place, and runs from the highest that was in use
+ * before, since a span that was touched once stays in RAM. Chunks at the end empty first.
+ * An empty chunk is dropped (all threads release its buffer, which returns the memory to the
+ * system) when the others have enough left. `renew` exchanges the last one for an untouched one.
  *
  * Its lock is the last in the order: whoever holds it takes no other. Making or dropping a chunk
  * happens under it; the other threads learn of it by `host.publish` before the version is raised,
@@ -24,6 +24,7 @@ import {
   CHUNK_SHIFT,
   CHUNK_SPANS,
   CHUNK_STATE,
+  CHUNK_TOP,
   H_CHUNK_BYTES,
   H_CHUNK_VERSION,
   H_FREE_SPANS,
@@ -286,8 +287,10 @@ export class ChunkPool {
       const row = CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS;
       if (control[row + CHUNK_FREE]! < spans) continue;
       const bits = BITMAPS_AT + chunk * BITMAP_WORDS;
-      const first = spans === 1 ? firstFree(control, bits) : lastRun(control, bits, spans);
+      const top = control[row + CHUNK_TOP]!;
+      const first = spans === 1 ? firstFree(control, bits) : findRun(control, bits, spans, top);
       if (first < 0) continue;
+      control[row + CHUNK_TOP] = Math.max(top, first + spans);
       for (let i = first; i < first + spans; i++) {
         control[bits + (i >>> 5)] = control[bits + (i >>> 5)]! & ~(1 << (i & 31));
       }
@@ -298,6 +301,16 @@ export class ChunkPool {
       return (chunk << CHUNK_SHIFT) | (first << SPAN_UNIT_SHIFT);
     }
     return 0;
+  }
+
+  /** Spans that were ever handed out, of the chunks that exist. Needs no lock. */
+  touchedSpans(): number {
+    let spans = 0;
+    for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) {
+      const row = CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS;
+      spans += Math.max(0, this.control[row + CHUNK_TOP]! - this.control[row + CHUNK_FIRST_SPAN]!);
+    }
+    return spans;
   }
 
   /** True if a chunk holds much RAM, and no more than `spans` spans are in use. Needs no lock. */
@@ -385,6 +398,7 @@ export class ChunkPool {
     const row = CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS;
     control[row + CHUNK_STATE] = 1;
     control[row + CHUNK_FIRST_SPAN] = first;
+    control[row + CHUNK_TOP] = first;
     control[row + CHUNK_SPANS] = total - first;
     control[row + CHUNK_FREE] = total - first;
     control[H_FREE_SPANS] = control[H_FREE_SPANS]! + total - first;
@@ -403,6 +417,7 @@ export class ChunkPool {
     const free = control[row + CHUNK_FREE]!;
     this.sync();
     control[row + CHUNK_PEAK] = 0;
+    control[row + CHUNK_TOP] = 0;
     control[row + CHUNK_STATE] = 0;
     control[row + CHUNK_FREE] = 0;
     control[row + CHUNK_SPANS] = 0;
@@ -484,10 +499,23 @@ function firstFree(control: Int32Array, bits: number): number {
   return -1;
 }
 
-/** Start of the highest run of `spans` free spans, -1 if there is none. */
-function lastRun(control: Int32Array, bits: number, spans: number): number {
+function isFree(control: Int32Array, bits: number, span: number): boolean {
+  return span < BITMAP_WORDS * 32 && (control[bits + (span >>> 5)]! & (1 << (span & 31))) !== 0;
+}
+
+/** Start of a run of free spans that passes `top` as little as possible; -1 if there is none. */
+function findRun(control: Int32Array, bits: number, spans: number, top: number): number {
+  const below = lastRun(control, bits, spans, top);
+  if (below >= 0) return below;
+  let first = top;
+  while (isFree(control, bits, first - 1)) first--;
+  return isFree(control, bits, first + spans - 1) ? first : -1;
+}
+
+/** Start of the highest run of `spans` free spans below `top`, -1 if there is none. */
+function lastRun(control: Int32Array, bits: number, spans: number, top: number): number {
   let run = 0;
-  for (let i = BITMAP_WORDS * 32 - 1; i >= 0; i--) {
+  for (let i = top - 1; i >= 0; i--) {
     const value = control[bits + (i >>> 5)]!;
     if (value === 0) {
       run = 0;

@@ -1,7 +1,7 @@
 /**
  * The share of one thread in the work that no command asks for: expiry, freeing what was flushed,
- * giving back empty pages. Each shard has one thread that looks after it; each slice of work runs
- * under one shard's lock, and what is behind a taken lock waits for the next time.
+ * compaction, giving back empty pages. Each shard has one thread that looks after it; each slice of
+ * work runs under one shard's lock, and what is behind a taken lock waits for the next time.
  */
 import { expireSlice, isExpiryDue } from "../../keyspace/expiry.ts";
 import { freeGarbageSlice, hasGarbage } from "../../keyspace/flush.ts";
@@ -15,6 +15,7 @@ import {
 import { statIndex } from "../../observe/counters.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
+import { Compactor } from "./compactor.ts";
 
 /** Records freed or expired under one lock, and locks taken in one tick. */
 const SLICE_RECORDS = 512;
@@ -33,6 +34,7 @@ export class Housekeeping {
   isExpiring = true;
   private readonly context: ThreadContext;
   private readonly dispatcher: Dispatcher;
+  private readonly compactor: Compactor;
   private expiryShard: number;
   /** Shards that this thread looks after: this one and every so many on. */
   private shareFirst: number;
@@ -42,6 +44,11 @@ export class Housekeeping {
   constructor(context: ThreadContext, dispatcher: Dispatcher) {
     this.context = context;
     this.dispatcher = dispatcher;
+    this.compactor = new Compactor(
+      context.store,
+      dispatcher.locks,
+      (shard) => shard % this.shareStep === this.shareFirst,
+    );
     this.expiryShard = context.thread;
     this.shareFirst = context.thread;
     this.shareStep = context.threads;
@@ -120,6 +127,13 @@ export class Housekeeping {
       if (clock.monotonicMs() - began > budgetMs) return true;
     }
     return false;
+  }
+
+  /** Closes gaps in a heap whose size is planned by `maxmemory`. True if there is more to do. */
+  compact(isLong: boolean): boolean {
+    const { config, store } = this.context;
+    if (config.maxmemory === 0 || !this.isKeeper || hasGarbage(store)) return false;
+    return this.compactor.run(isLong ? LONG_BUDGET_MS : BUDGET_MS);
   }
 
   /** Notes the time if the heap's peak has changed since the last call. */

@@ -444,9 +444,10 @@ export class ServerThread {
     this.context.services.tracking.evictExcess();
     dispatcher.memory.tick();
     const hasGarbage = this.house.freeGarbage(true);
+    const hasGaps = this.house.compact(true);
     const isBehind = this.expireDue();
     this.loopMeter.sample(host.loopUse(), clock.monotonicMs() - began);
-    return isBehind || hasGarbage;
+    return isBehind || hasGarbage || hasGaps;
   }
 
   /** The part of a tick that may be behind. True if it still is. */
@@ -454,7 +455,8 @@ export class ServerThread {
     if (this.registry.isEnding || !this.keepsHouse) return false;
     this.enterTick();
     const hasGarbage = this.house.freeGarbage(false);
-    return this.expireDue() || hasGarbage;
+    const hasGaps = this.house.compact(false);
+    return this.expireDue() || hasGarbage || hasGaps;
   }
 
   /** Keys stay as they are while the dataset is loaded. */

@@ -8,7 +8,6 @@
 import { humanBytes } from "../../../base/memory-text.ts";
 import { SPAN_BYTES, UNIT_BYTES } from "../../../limits.ts";
 import {
-  H_FREE_SPANS,
   H_GARBAGE_COUNT,
   H_ROOT_UNITS,
   H_SPANS_PEAK,
@@ -32,8 +31,7 @@ const allocated: Bytes = (view) => view.memory().allocated;
 const resident: Bytes = (view) => view.usage().residentBytes;
 const active: Bytes = (view) => spans(view, H_SPANS_USED);
 /** Spans that were ever handed out stay with the process until their chunk is dropped. */
-const touched: Bytes = (view) =>
-  Math.min(spans(view, H_SPANS_PEAK), active(view) + spans(view, H_FREE_SPANS));
+const touched: Bytes = ({ server }) => server.store.heap.pool.touchedSpans() * SPAN_BYTES;
 const peak: Bytes = (view) => Math.max(used(view), spans(view, H_SPANS_PEAK));
 const limit: Bytes = ({ server }) => server.config.maxmemory;
 const system: Bytes = (view) => view.usage().systemMemoryBytes;

@@ -1,0 +1,105 @@
+/**
+ * Moves the records of keys out of a sparse span, so that the span goes back to the pool. Eviction
+ * leaves a few records in nearly every slab; without this, values of another size need new memory.
+ *
+ * A block does not say what it holds. It is read as a record, and is one if a database has that
+ * very block under the key in it. Tables, and the elements of large values, stay where they are.
+ */
+import { keySlot } from "../base/crc16.ts";
+import {
+  CHUNK_SHIFT,
+  H_SNAPSHOT,
+  KIND_SLAB,
+  P_BUMP,
+  P_KIND,
+  P_USED,
+  PAGE_UNIT_SHIFT,
+  PAGES_PER_SPAN,
+  pageRow,
+  SPAN_UNIT_SHIFT,
+  UNIT_MASK,
+  USED_MASK,
+} from "../memory/layout.ts";
+import { CLASS_UNITS } from "../memory/size-classes.ts";
+import type { Database } from "./database.ts";
+import type { Store } from "./store.ts";
+
+/** A span is sparse if at most this many of its units are in use: four fifths. */
+const SPARSE_UNITS = 0.8 * (1 << SPAN_UNIT_SHIFT);
+
+/** Calls `visit` with the first block, the page row and the P_KIND of each slab of a span. */
+function eachSlab(
+  { heap }: Store,
+  span: number,
+  visit: (first: number, row: number, kind: number) => void,
+): void {
+  const words = heap.i32[span >>> CHUNK_SHIFT]!;
+  for (let n = 0; n < PAGES_PER_SPAN; n++) {
+    const first = (span + (n << PAGE_UNIT_SHIFT)) | 0;
+    const row = pageRow(first >>> PAGE_UNIT_SHIFT);
+    // The view of a chunk that was dropped is empty.
+    const kind = words[row + P_KIND] ?? 0;
+    if ((kind & 0xff) === KIND_SLAB) visit(first, row, kind);
+  }
+}
+
+function unitsOf(kind: number): number {
+  return CLASS_UNITS[(kind >>> 8) & 0xff]!;
+}
+
+/** The shard whose slabs are in a sparse span, else -1. Only a hint without that shard's lock. */
+export function ownerIfSparse(store: Store, span: number): number {
+  const words = store.heap.i32[span >>> CHUNK_SHIFT]!;
+  let owner = -1;
+  let used = 0;
+  eachSlab(store, span, (_, row, kind) => {
+    owner = kind >>> 16;
+    used += (words[row + P_USED]! & USED_MASK) * unitsOf(kind);
+  });
+  return used <= SPARSE_UNITS ? owner : -1;
+}
+
+/** `span` points to the span's first unit. The shard is locked. */
+export function vacateSpan(store: Store, shard: number, span: number): void {
+  // A snapshot keeps pointers to records between its steps.
+  if (store.control[H_SNAPSHOT] !== 0 || ownerIfSparse(store, span) !== shard) return;
+  const { heap, table } = store;
+  const words = heap.i32[span >>> CHUNK_SHIFT]!;
+  const databases = store.databases.filter((db) => db.isMade());
+  const blocks: number[] = [];
+  eachSlab(store, span, (first, row, kind) => {
+    for (let unit = 0; unit < words[row + P_BUMP]!; unit += unitsOf(kind))
+      blocks.push((first + unit) | 0);
+  });
+  // Blocks of the span are freed last, or the allocator would hand them out again.
+  const freed: number[] = [];
+  for (const p of blocks) {
+    const units = heap.blockUnits(p);
+    if (!databases.some((db) => findsRecord(db, shard, p, units))) continue;
+    let q = heap.alloc(shard, units);
+    for (; q >>> SPAN_UNIT_SHIFT === span >>> SPAN_UNIT_SHIFT; q = heap.alloc(shard, units))
+      freed.push(q);
+    if (q === 0) break;
+    const from = (p & UNIT_MASK) << 1;
+    heap.i32[q >>> CHUNK_SHIFT]!.set(words.subarray(from, from + 2 * units), (q & UNIT_MASK) << 1);
+    table.replaceFound(q);
+    freed.push(p);
+  }
+  for (const p of freed) heap.free(shard, p);
+  heap.trim(shard, 0);
+}
+
+/** True if block `p` is a record of the database, which is then the one found last. */
+function findsRecord(db: Database, shard: number, p: number, units: number): boolean {
+  const { store } = db;
+  const blockEnd = ((p & UNIT_MASK) + units) * 8;
+  const start = db.keyAt(p);
+  const end = start > blockEnd ? start : start + db.keyLength(p);
+  if (end > blockEnd) return false;
+  const slot = keySlot(db.bytesOf(p), start, end);
+  if (store.shardOf(slot) !== shard) return false;
+  const view = db.viewOf(p);
+  return (
+    store.table.find(db.rootOf(slot), store.table.hash(view, start, end), view, start, end) === p
+  );
+}

@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type TestClient, TestServer } from "../test-server.ts";
+
+const MIB = 1 << 20;
+
+function open(): { server: TestServer; client: TestClient; figure(name: string): number } {
+  const settings = { maxmemory: String(200 * MIB), "memory-chunk": String(128 * MIB) };
+  const server = new TestServer({ settings });
+  const client = server.connect();
+  return { server, client, figure: (name) => Number(client.info("memory").get(name)) / MIB };
+}
+
+test("records leave sparse spans, with their values, times and databases", () => {
+  const { server, client, figure } = open();
+  const value = "v".repeat(2000);
+  for (let n = 0; n < 12_000; n++) {
+    client.say(`SELECT ${n % 3}`);
+    client.say(
+      n % 7 === 0 ? `RPUSH {${n % 500}}${n} ${value}` : `SET {${n % 500}}${n} ${n}${value} EX 1000`,
+    );
+  }
+  for (let n = 0; n < 12_000; n++) {
+    client.say(`SELECT ${n % 3}`);
+    if (n % 101 > 20) client.say(`DEL {${n % 500}}${n}`);
+  }
+  const [digest, active] = [client.say("DEBUG DIGEST"), figure("allocator_active")];
+  for (const thread of server.host.servers) thread.tick();
+  assert.ok(
+    figure("allocator_active") < active - 6,
+    `${figure("allocator_active")} of ${active} MiB`,
+  );
+  assert.equal(client.say("DEBUG DIGEST"), digest);
+  assert.equal(client.say("DEBUG HEAP-CHECK"), "+OK\r\n");
+});
+
+test("long values take the spans that short ones have left, not untouched ones", () => {
+  const { server } = open();
+  const { heap } = server.host.servers[0]!.context.store;
+  const spans = Array.from({ length: 40 }, () => heap.pool.take(1));
+  for (const p of spans) heap.pool.give(p, 1);
+  for (let n = 0; n < 10; n++) assert.ok(spans.includes(heap.pool.take(4)), `run ${n}`);
+});

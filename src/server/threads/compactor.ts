@@ -1,0 +1,90 @@
+/**
+ * When a thread compacts its shards. A pass goes through all spans from the highest to the lowest.
+ * New slabs take the lowest free spans, so the freed ones are neighbours and can hold long values.
+ */
+import { ownerIfSparse, vacateSpan } from "../../keyspace/compaction.ts";
+import type { ShardLocks } from "../../keyspace/flush.ts";
+import type { Store } from "../../keyspace/store.ts";
+import { CHUNKS_MAX, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
+import {
+  CHUNK_ROW_WORDS,
+  CHUNK_ROWS_AT,
+  CHUNK_SHIFT,
+  CHUNK_TOP,
+  H_SPANS_USED,
+  S_SPANS,
+  SPAN_UNIT_SHIFT,
+  shardRow,
+} from "../../memory/layout.ts";
+
+/** A pass begins once the gaps have grown by a 16th of what is in use, and by this much. */
+const GROWTH_BYTES_MIN = 8 << 20;
+const GROWTH_SHARE = 16;
+/** A pass that frees fewer spans has met gaps that it cannot close. */
+const USEFUL_SPANS = 16;
+const SPANS_BETWEEN_CLOCKS = 256;
+
+export class Compactor {
+  private readonly store: Store;
+  private readonly locks: ShardLocks;
+  private readonly isOwn: (shard: number) => boolean;
+  /** The pass goes on below this span of this chunk; -1 between passes. */
+  private chunk = -1;
+  private span = 0;
+  private freedSpans = 0;
+  /** Bytes of gaps that a pass could not close. */
+  private lastingGaps = 0;
+
+  constructor(store: Store, locks: ShardLocks, isOwn: (shard: number) => boolean) {
+    this.store = store;
+    this.locks = locks;
+    this.isOwn = isOwn;
+  }
+
+  /** Works for about this long. True if a pass is under way. */
+  run(budgetMs: number): boolean {
+    if (this.chunk < 0 && !this.begin()) return false;
+    const { clock, control } = this.store;
+    const endMs = clock.monotonicMs() + budgetMs;
+    while (this.span > 0 || this.chunk > 0) {
+      if (this.span === 0) {
+        this.span = control[CHUNK_ROWS_AT + --this.chunk * CHUNK_ROW_WORDS + CHUNK_TOP]!;
+        continue;
+      }
+      const isVisited = this.visit((this.chunk << CHUNK_SHIFT) | (--this.span << SPAN_UNIT_SHIFT));
+      const readsClock = isVisited || this.span % SPANS_BETWEEN_CLOCKS === 0;
+      if (readsClock && clock.monotonicMs() > endMs) return true;
+    }
+    this.chunk = -1;
+    if (this.freedSpans < USEFUL_SPANS) this.lastingGaps = this.gaps;
+    return this.begin();
+  }
+
+  private get gaps(): number {
+    const { control, heap } = this.store;
+    return control[H_SPANS_USED]! * SPAN_BYTES - heap.usedUnits() * UNIT_BYTES;
+  }
+
+  private begin(): boolean {
+    const { gaps } = this;
+    const used = this.store.heap.usedUnits() * UNIT_BYTES;
+    this.lastingGaps = Math.min(this.lastingGaps, gaps);
+    if (gaps - this.lastingGaps < Math.max(GROWTH_BYTES_MIN, used / GROWTH_SHARE)) return false;
+    this.chunk = CHUNKS_MAX;
+    this.freedSpans = 0;
+    return true;
+  }
+
+  /** False if the span is none of this thread's sparse ones. */
+  private visit(span: number): boolean {
+    const { store } = this;
+    const shard = ownerIfSparse(store, span);
+    if (shard < 0 || shard >= store.shards || !this.isOwn(shard)) return false;
+    this.locks.tryShard(shard, () => {
+      const before = store.control[shardRow(shard) + S_SPANS]!;
+      vacateSpan(store, shard, span);
+      this.freedSpans += before - store.control[shardRow(shard) + S_SPANS]!;
+    });
+    return true;
+  }
+}
