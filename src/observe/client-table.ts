@@ -13,7 +13,7 @@
  *   848 i32 block word: the ticket of its wait, then 2 bits; 0 if it is not blocked
  *   852 i32 the last ticket given in this row
  *   856 text: name of the user
- *   992 7 i32: see `ClientCounts`   1024 3 f64: see `ClientTotals`
+ *   992 8 i32: see `ClientCounts`   1024 3 f64: see `ClientTotals`
  *   1048 i32 index in TRACKING      1052 u32 id and i32 row of its redirect target; id 0 none
  *
  * A reader may see a row in the middle of a change; it checks the id before and after.
@@ -63,7 +63,7 @@ const BLOCK_AT = 848;
 const TICKET_AT = 852;
 const USER_AT = 856;
 const COUNTS_AT = 992;
-const COUNTS = 7;
+const COUNTS = 8;
 const TOTALS_AT = 1024;
 const TOTALS = 3;
 const TRACKING_AT = 1048;
@@ -111,6 +111,7 @@ export type ClientCounts = [
   watches: number,
   queuedBytes: number,
   redirect: number,
+  subscriptionBytes: number,
 ];
 
 type RowTracking = {
@@ -434,6 +435,7 @@ export class ClientTable {
           this.i32[at + 13]! +
           this.i32[at + 15]! +
           this.counts(row)[5] +
+          this.counts(row)[7] +
           this.i32[at + (QUERY_FREE_AT >> 2)]!,
         isEvictable:
           (flags & FLAG_NO_EVICT) === 0 && (kind === CLASS_NORMAL || kind === CLASS_PUBSUB),

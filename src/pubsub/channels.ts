@@ -16,6 +16,7 @@ import {
   CHANNEL,
   type ChannelKind,
   type ChannelsHost,
+  listeningBytes,
   PATTERN,
   SHARD_CHANNEL,
   type Subscriber,
@@ -62,6 +63,7 @@ export class Channels implements ChannelsHost {
     if (there === undefined) map.set(name, new Set([client]));
     else there.add(client);
     client.subscriptions.names[kind].add(name);
+    client.subscriptions.bytes += listeningBytes(name);
     return true;
   }
 
@@ -73,6 +75,7 @@ export class Channels implements ChannelsHost {
     tables.subtract(kind, named(name), thread);
     tables.unlock();
     client.subscriptions.names[kind].delete(name);
+    client.subscriptions.bytes -= listeningBytes(name);
     const map = this.clients[kind]!;
     const there = map.get(name)!;
     there.delete(client);

@@ -5,6 +5,11 @@ export const PATTERN = 1;
 export const SHARD_CHANNEL = 2;
 export type ChannelKind = typeof CHANNEL | typeof PATTERN | typeof SHARD_CHANNEL;
 
+/** About what a thread's sets and maps take for a name that a client listens to. */
+export function listeningBytes(name: string): number {
+  return 256 + name.length;
+}
+
 /** What a client subscribes to, by kind: names with one character per byte. */
 export class Subscriptions {
   readonly names: readonly [Set<string>, Set<string>, Set<string>] = [
@@ -12,6 +17,8 @@ export class Subscriptions {
     new Set(),
     new Set(),
   ];
+  /** JavaScript heap for these names, and for the prefixes that the client tracks. */
+  bytes = 0;
 
   /** Channels and patterns, as replies count them; shard channels are counted apart. */
   count(kind: ChannelKind): number {

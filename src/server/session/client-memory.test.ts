@@ -269,3 +269,19 @@ describe("maxmemory-clients", () => {
     assert.equal(a.info("stats").get("evicted_clients"), "0");
   });
 });
+
+test("subscriptions and tracked prefixes count for their client, and towards maxmemory", () => {
+  const server = new TestServer({ settings: { maxmemory: String(2 * MB) } });
+  const [watcher, listener] = [control(server), server.connect({ thread: 1 })];
+  const names = (word: string): string[] =>
+    Array.from({ length: 500 }, (_, n) => `${word}${n}:`.split(" ")).flat();
+  const before = memory(watcher, listener);
+  listener.call("CLIENT", "TRACKING", "ON", "BCAST", ...names("PREFIX p"));
+  assert.ok(memory(watcher, listener) > before + 100 * KB);
+  listener.say("CLIENT TRACKING OFF");
+  assert.ok(memory(watcher, listener) < before + 50 * KB);
+  // The channels are the same, so the shared table does not grow.
+  const replies = Array.from({ length: 30 }, () => server.connect().call("SUBSCRIBE", ...names("c")));
+  assert.match(replies[0]!, /^\*3/);
+  assert.match(replies.at(-1)!, /^-OOM/);
+});

@@ -16,7 +16,7 @@ const CLASS_BITS_MAX = 33;
 
 /** Doubles of a thread's row: a cache line, of which two are used. */
 const ROW_DOUBLES = 16;
-/** Of all that clients take, bytes of unfinished requests that have no block of the heap. */
+/** Of all that clients take, the bytes that `maxmemory` counts: requests and subscriptions. */
 const REQUESTS = 1;
 
 /** What this knows of a session. */
@@ -65,7 +65,7 @@ export class ClientMemory {
     return bytes;
   }
 
-  /** Of those, bytes of unfinished requests, beside what the heap holds of them. */
+  /** Of those, bytes of unfinished requests and subscriptions, beside what the heap holds of them. */
   requests(): number {
     let bytes = 0;
     for (let t = 0; t < this.host.threads; t++) bytes += this.f64[rowAt(t) + REQUESTS]!;

@@ -102,6 +102,7 @@ export class SessionRow {
     counts[4] = transaction.watches.length;
     counts[5] = transaction.size;
     counts[6] = tracking === null ? 0 : (tracking.redirect?.id ?? 0) + 1;
+    counts[7] = subscriptions.bytes;
     this.countAmongAll(1);
     this.publishFlags();
   }
@@ -153,8 +154,8 @@ export class SessionRow {
     const { parser } = input;
     const { server, row, lastUseMs, lastCommand } = session;
     const outputBytes = link.pending();
-    const queued = session.transaction.size;
-    const isBare = input.capacity === 0 && outputBytes === 0 && queued === 0;
+    const held = session.transaction.size + session.subscriptions.bytes;
+    const isBare = input.capacity === 0 && outputBytes === 0 && held === 0;
     if (isBare && this.isBare) {
       server.clients.setLast(row, lastUseMs, lastCommand);
       return;
@@ -173,7 +174,7 @@ export class SessionRow {
       outputBytes,
       argumentBytes,
     );
-    const bytes = queryBytes + free + argumentBytes + outputBytes + queued;
-    this.memory.update(session, bytes, parser.buffered + queued);
+    const bytes = queryBytes + free + argumentBytes + outputBytes + held;
+    this.memory.update(session, bytes, parser.buffered + held);
   }
 }

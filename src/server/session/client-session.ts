@@ -10,6 +10,7 @@
 
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import type { TrackingOptions } from "../../commands/connection/host.ts";
+import { listeningBytes } from "../../commands/pubsub/host.ts";
 import type { Block, Session } from "../../commands/session.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import { quote } from "../../config/quoting.ts";
@@ -76,6 +77,9 @@ export class ClientSession
 
   track(options: TrackingOptions | null): void {
     const { tracking } = this.server.services;
+    for (const prefix of this.tracking?.prefixes ?? [])
+      this.subscriptions.bytes -= listeningBytes(prefix);
+    for (const prefix of options?.prefixes ?? []) this.subscriptions.bytes += listeningBytes(prefix);
     this.caching = null;
     this.tracking = options;
     if (options === null) tracking.end(this);
