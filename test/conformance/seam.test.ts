@@ -74,7 +74,7 @@ const CASES: Cases = {
   msetex: [
     {
       call: "MSETEX 2 a 1 n 2 EX 100",
-      events: ["set a", "expire a", "set n", "expire n"],
+      events: ["expire a", "set a", "expire n", "set n"],
       dirty: 2,
     },
     nothing("MSETEX 2 n 1 a 2 NX"),
@@ -166,9 +166,10 @@ describe("the seam of changes", () => {
   test("has a case for every write command, and no other", () => {
     assert.ok(writeCommands.length > 20);
     // Functions are no keys, and MIGRATE needs a second server: test/cluster has its cases.
+    // Only a primary may send TRIMSLOTS: see test/persistence/damage.test.ts.
     const names = writeCommands
       .map(({ name }) => name)
-      .filter((name) => !/^(function|migrate)/.test(name));
+      .filter((name) => !/^(function|migrate|trimslots)/.test(name));
     assert.deepEqual(Object.keys(CASES).sort(), names.sort());
   });
 
@@ -267,8 +268,6 @@ test(
     assert.deepEqual(differences, [
       // Here fields whose time has passed are never set.
       "HSETEX h PXAT 1 FIELDS 2 x 3 a 4: hset h,hdel h; 2",
-      // Here the events come in the order that SET has.
-      "MSETEX 2 a 1 n 2 EX 100: expire a,set a,expire n,set n; 2",
     ]);
   },
 );

@@ -55,6 +55,7 @@ const LEFT_OUT: readonly (readonly [string, string])[] = [
   ["brpoplpush", "waits"],
   ["blmove", "waits"],
   ["blmpop", "waits"],
+  ["trimslots", "only a primary may send it here"],
   ["shutdown", "ends the server"],
 ];
 

@@ -12,6 +12,7 @@ import { line, startTrio, writerFirst } from "./members.ts";
 const CALLS_PER_COMMAND = 3;
 /** The generator leaves these out. */
 const BY_HAND = [
+  "TRIMSLOTS RANGES 1 0 0",
   "MIGRATE 127.0.0.1 0 k 0 10",
   "RESTORE-ASKING k 0 payload",
   "FUNCTION LOAD code",
