@@ -349,3 +349,17 @@ test("threads 128 starts 127, with a warning", () => {
   assert.equal(loaded.config.threads, 127);
   assert.deepEqual(loaded.warnings, ["threads is 128, but at most 127 can run: starting 127"]);
 });
+
+test("it tells when the default save points apply", () => {
+  const applies = (text: string | null): boolean => {
+    const files = { "a.conf": text ?? "" };
+    const loaded = load(new FakeSource({ argv: text === null ? [] : ["a.conf"], files }));
+    return loaded.kind === "start" && loaded.hasDefaultSave;
+  };
+  assert.deepEqual(["port 7000", 'save ""', "save 1 1", null].map(applies), [
+    true,
+    false,
+    false,
+    false,
+  ]);
+});

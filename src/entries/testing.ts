@@ -1,6 +1,6 @@
 /** `zerohop/testing`: servers and clusters for tests. */
 /// <reference types="node" preserve="true" />
-import { caching } from "../env/preload-engine.ts";
+import { caching, PROGRAM } from "../env/preload-engine.ts";
 import { startCluster as startNodes } from "../testing/cluster.ts";
 import {
   globalServer as current,
@@ -23,9 +23,6 @@ import type {
 
 type WithStore = { readonly store: TestStore };
 type InThread = { process?: false | undefined };
-
-/** The executable, for `process: true`. A bundle that is an ES module has no such folder. */
-const PROGRAM = typeof import.meta.dirname === "string" ? `${import.meta.dirname}/main.js` : "";
 
 /**
  * Starts a server on a free port of 127.0.0.1: in this thread, or with `process: true` in a process

@@ -9,12 +9,24 @@ import { runInThisContext } from "node:vm";
 import { type CachedBundle, loadCached } from "./code-cache.ts";
 import { isNode } from "./runtime.ts";
 
+/** Of the package's bundles. It is `__dirname` there, which a user's own bundle may lack. */
+function ownFolder(): string {
+  try {
+    return import.meta.dirname ?? "";
+  } catch {
+    return "";
+  }
+}
+
+/** The executable, for `process: true`. */
+export const PROGRAM: string = ownFolder() && join(ownFolder(), "main.js");
+
 function preload(): CachedBundle<unknown> | null {
   // A test runner with a sandbox has its own modules, and the engine must get its globals.
   if (!isNode || runInThisContext("globalThis") !== globalThis) return null;
   // A bundler may have left no such file, and no folder either.
-  if (typeof import.meta.dirname !== "string") return null;
-  const path = join(import.meta.dirname, "engine.cjs");
+  if (ownFolder() === "") return null;
+  const path = join(ownFolder(), "engine.cjs");
   if (!existsSync(path)) return null;
   const { cache } = createRequire(path);
   if (cache[path] !== undefined) return null;

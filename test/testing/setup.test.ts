@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, test } from "node:test";
+import { build } from "esbuild";
 import { wholePackage } from "../support/build.ts";
 import { isCi, repositoryRoot } from "../support/environment.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
@@ -213,4 +214,15 @@ test("where Vitest keeps modules, their clients keep a server that is clean for 
   );
   const options = ["run", "--config=kept.mjs", "--maxWorkers=1", "--testTimeout=60000"];
   return runThree("shared", text, [`${MODULES}/vitest/vitest.mjs`, ...options]);
+});
+
+test("the kit runs from an ES module bundle, and says what process: true lacks there", async () => {
+  const contents = `import { startServer } from "zerohop/testing";
+    console.log((await startServer()).store.set("k", "v"));
+    await startServer({ process: true }).catch(({ message }) => console.log(message));`;
+  const outfile = path.join(folder, "bundle.mjs");
+  const stdin = { contents, resolveDir: folder };
+  await build({ stdin, outfile, bundle: true, platform: "node", format: "esm", logLevel: "error" });
+  const { stdout, stderr } = await runProgram(process.execPath, [outfile]);
+  assert.match(stdout + stderr, /^OK\n.*leave it out of the bundle\n$/);
 });
