@@ -160,6 +160,12 @@ const FOR_BROWSERS = {
   target: "es2023",
 } as const;
 
+/**
+ * The tools and the admin port go without layout, which keeps the package small. Their names stay,
+ * and so do the lines of the server and the engine, which bug reports show.
+ */
+const COMPACT = { lineLimit: 200, minifyWhitespace: true } as const;
+
 async function bundle(entry: Entry): Promise<void> {
   const executable = entry.bin !== undefined;
   const isCommonJs = entry.commonJs !== undefined;
@@ -176,6 +182,7 @@ async function bundle(entry: Entry): Promise<void> {
     legalComments: "none",
     logLevel: "warning",
     metafile: true,
+    ...(isCommonJs || executable || isSetup ? {} : COMPACT),
     outfile: join(dist, `${entry.name}.${isCommonJs ? "cjs" : "js"}`),
     packages: entry.bundles === true ? "bundle" : "external",
     platform: "node",
