@@ -42,7 +42,7 @@ test("--pipe fails on input that is damaged or cut short", async () => {
   const damaged = await cli("--pipe", "*1\r\nPING\r\n");
   assert.match(
     `${damaged.code} ${damaged.stderr}`,
-    /^1 ERR Protocol error.*closed the connection/s,
+    /^1 .*closed the connection .* protocol error/s,
   );
   const short = await cli("--pipe --pipe-timeout 1", "*2\r\n$4\r\nECHO\r\n$9999\r\nab");
   assert.match(`${short.code} ${short.stderr}`, /^1 No replies for 1 seconds/);

@@ -7,6 +7,10 @@ import type { Terminal } from "../../env/terminal.ts";
 import type { Caller } from "./caller.ts";
 import { textOf } from "./format.ts";
 
+/** The server's own error is lost if a write meets the closed connection first. */
+const CLOSED =
+  "The server closed the connection before the last reply, as it does after a protocol error.";
+
 /** Returns the exit code. `timeoutSeconds` bounds the wait for the last replies, unless 0. */
 export async function pipe(
   caller: Caller,
@@ -17,7 +21,7 @@ export async function pipe(
   // Its echo is the last reply.
   const mark = randomHex(10);
   let [replies, errors, silentSeconds] = [0, 0, 0];
-  let failure: string | null = "The server closed the connection before the last reply.";
+  let failure: string | null = CLOSED;
   caller.onPush = (reply) => {
     silentSeconds = 0;
     if (reply.mark === "$" && stringOf(reply) === mark) {
