@@ -3,6 +3,7 @@
  * speaks for itself; for one that does not, its peers speak. The higher epoch wins a slot.
  */
 import { SLOTS } from "../limits.ts";
+import { ReplyError } from "./client-errors.ts";
 import { type NodeLine, parseNodeLines } from "./node-lines.ts";
 import type { Peers } from "./peers.ts";
 import { checked, type Fields, fieldsOf, infoOf, pairsOf, stringOf } from "./reply-values.ts";
@@ -83,6 +84,8 @@ export async function askMember(peers: Peers, address: string): Promise<Member> 
   if (own === undefined) throw new Error(`${address} does not list itself in CLUSTER NODES`);
   const name = fieldsOf(config)[NAME_DIRECTIVE] || own.hostname || address;
   const figures = { ...infoOf(info), ...infoOf(state) };
+  // Some servers describe the cluster while they load, but their keys and offsets are not final.
+  if (figures["loading"] === "1") throw new ReplyError("LOADING the node is loading its data");
   return { ...own, address, name, silence: null, info: figures, sees, slots: [] };
 }
 

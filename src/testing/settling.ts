@@ -47,9 +47,10 @@ export async function unrest(runners: readonly Runner[]): Promise<string | null>
     const [state, slots, info] = await runner.send([
       ["CLUSTER", "INFO"],
       ["CLUSTER", "SLOTS"],
-      ["INFO", "replication"],
+      ["INFO", "replication", "persistence"],
     ]);
     const { port } = runner;
+    if (fieldOf(info, "loading") === "1") return `${port} is loading its data`;
     if (fieldOf(state, "cluster_state") !== "ok") return `${port} says that it is down`;
     const ranges = (slots as Range[]).map(([first, last, primary, ...replicas]) => ({
       slots: `${first}-${last}`,

@@ -215,6 +215,12 @@ test("a node that loads is not taken for dead", async (t) => {
   assert.equal(fix, "2 Refused: cache-2 is loading its data.\n  Wait for it.\n");
 });
 
+test("a node that describes the cluster while it loads is waited for too", async (t) => {
+  const loading: Fake = { ...HALVES[1], says: { INFO: "loading:1" } };
+  const fix = await run(t, [HALVES[0], loading], "fix @1 --force --yes");
+  assert.equal(fix, "2 Refused: cache-2 is loading its data.\n  Wait for it.\n");
+});
+
 test("a second Ctrl-C stops in the middle of a batch, and names the open slot", async (t) => {
   const stuck: Fake = { ...HALVES[1], says: { "CLUSTER SETSLOT": SILENCE } };
   const { servers, changes } = await startFakes(t, [HALVES[0], stuck]);
