@@ -28,11 +28,11 @@ function sumOf(base: string, text: string): string {
 /** The text that was saved last, from those of the file and its log. */
 export function lastSaved(base: string, log: string): string {
   let last = base;
-  const head = /(\d+) ([0-9a-f]{40})\n/y;
+  const head = /(\d+) ([0-9a-f]{40})\n/g;
   for (let found = head.exec(log); found !== null; found = head.exec(log)) {
     const text = log.slice(head.lastIndex, head.lastIndex + Number(found[1]));
-    // A power cut may tear what was not synced.
-    if (sumOf(base, text) !== found[2]) break;
+    // It is torn or damaged. Each record is a whole text, so a later one still counts.
+    if (sumOf(base, text) !== found[2]) continue;
     head.lastIndex += text.length;
     last = text;
   }
@@ -68,7 +68,7 @@ export class NodesFile {
 
   private append(log: Log, text: string, mustSync: boolean, done: Done): void {
     const end: Done = (error) => {
-      // Nothing after a torn record can be read.
+      // Earlier releases read nothing after a torn record.
       if (error !== null) this.closeLog();
       done(error);
     };

@@ -30,6 +30,8 @@ export class LogFiles {
   private readonly perhapsNamed: Map<string, LogPart> = new Map();
   /** Files with data that a lost or damaged manifest may have named. They are left alone. */
   private unknown: readonly string[] = [];
+  /** The manifest on the disk cannot be parsed, and gets a second name before it is replaced. */
+  private isDamaged = false;
   private readonly disk: Disk;
   private readonly config: Config;
   private readonly warn: (text: string) => void;
@@ -65,6 +67,7 @@ export class LogFiles {
     let manifest: Manifest | string = this.manifest;
     if (read.ok) manifest = readManifest(read.file);
     else if (!read.isMissing) manifest = read.error;
+    this.isDamaged = read.ok && typeof manifest === "string";
     if (typeof manifest === "string") {
       this.unknown = this.disk.list(this.folder);
       return `${name}: ${manifest}`;
@@ -219,6 +222,8 @@ export class LogFiles {
 
   private write(manifest: Manifest, done: Done): void {
     const path = this.pathOf(manifestName(this.fileName));
+    if (this.isDamaged) this.disk.link(path, `${path}.damaged`);
+    this.isDamaged = false;
     const rename: Disk["rename"] = (from, to, renamed) =>
       this.disk.rename(from, to, (error) => {
         const isInPlace = error !== null && (this.disk.sizeOf(from) ?? 0) === 0;

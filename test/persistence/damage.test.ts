@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
+import { until } from "../replication/support.ts";
 import { needsOurs } from "../support/environment.ts";
 import { keySlot } from "../support/owners.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
@@ -65,6 +66,20 @@ test("the commands of a Redis primary's slot migration are replayed", needsOurs(
   assert.equal(await say(client, "KEYS", "*"), '*[$"other"]');
   assert.doesNotMatch(server.output(), /has failed/);
   assert.match(await say(client, "TRIMSLOTS", "RANGES", "1", "0", "16383"), /only from a primary/);
+});
+
+test("a damaged manifest is kept when a new log is begun", needsOurs(), async (t) => {
+  const folder = folderWith(t, { [PART]: SET, [MANIFEST]: "damaged" });
+  const server = await start(folder);
+  t.after(() => server.stop());
+  const client = await server.connect();
+  await client.call("CONFIG", "SET", "appendonly", "yes");
+  await until(
+    "a new manifest",
+    async () => textIn(folder, "appendonlydir", MANIFEST) !== "damaged",
+  );
+  assert.equal(textIn(folder, "appendonlydir", `${MANIFEST}.damaged`), "damaged");
+  assert.equal(textIn(folder, "appendonlydir", PART), SET);
 });
 
 test("a part that the manifest has lost is not overwritten", needsOurs(), async (t) => {
