@@ -5,8 +5,8 @@
 
 import { type FigureSource, Figures } from "../admin/figures.ts";
 import { type Format, MetricsPage } from "../admin/metrics-page.ts";
-import { answer } from "../admin/routes.ts";
 import { Readiness } from "../admin/readiness.ts";
+import { answer } from "../admin/routes.ts";
 import type { Config } from "../config/config.ts";
 import type { AdminVisit } from "../console/site.ts";
 import { errorText, toPath } from "../env/config-host.ts";

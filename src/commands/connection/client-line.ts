@@ -65,9 +65,8 @@ export function clientLine(server: Server, client: ClientRow): string {
   const now = server.store.clock.unixMs;
   const command = server.commands.list[client.command];
   const { queryBytes, queryFreeBytes, outputBytes, argumentBytes } = client;
-  const [sub, psub, ssub, queued, watches, queuedBytes, redirect, subscriptionBytes] = server.clients.counts(
-    client.row,
-  );
+  const [sub, psub, ssub, queued, watches, queuedBytes, redirect, subscriptionBytes] =
+    server.clients.counts(client.row);
   const [bytesIn, bytesOut, commands] = server.clients.totals(client.row);
   return [
     `id=${client.id}`,

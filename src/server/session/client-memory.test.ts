@@ -281,7 +281,9 @@ test("subscriptions and tracked prefixes count for their client, and towards max
   listener.say("CLIENT TRACKING OFF");
   assert.ok(memory(watcher, listener) < before + 50 * KB);
   // The channels are the same, so the shared table does not grow.
-  const replies = Array.from({ length: 30 }, () => server.connect().call("SUBSCRIBE", ...names("c")));
+  const replies = Array.from({ length: 30 }, () =>
+    server.connect().call("SUBSCRIBE", ...names("c")),
+  );
   assert.match(replies[0]!, /^\*3/);
   assert.match(replies.at(-1)!, /^-OOM/);
 });

@@ -79,7 +79,8 @@ export class ClientSession
     const { tracking } = this.server.services;
     for (const prefix of this.tracking?.prefixes ?? [])
       this.subscriptions.bytes -= listeningBytes(prefix);
-    for (const prefix of options?.prefixes ?? []) this.subscriptions.bytes += listeningBytes(prefix);
+    for (const prefix of options?.prefixes ?? [])
+      this.subscriptions.bytes += listeningBytes(prefix);
     this.caching = null;
     this.tracking = options;
     if (options === null) tracking.end(this);
