@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { H_SNAPSHOT } from "../../memory/layout.ts";
 import { type TestClient, TestServer } from "../test-server.ts";
 
 const MIB = 1 << 20;
@@ -25,7 +26,15 @@ test("records leave sparse spans, with their values, times and databases", () =>
     if (n % 101 > 20) client.say(`DEL {${n % 500}}${n}`);
   }
   const [digest, active] = [client.say("DEBUG DIGEST"), figure("allocator_active")];
-  for (const thread of server.host.servers) thread.tick();
+  const { control } = server.host.servers[0]!.context.store;
+  const tick = (): void => {
+    for (const thread of server.host.servers) thread.tick();
+  };
+  control[H_SNAPSHOT] = 1;
+  tick();
+  control[H_SNAPSHOT] = 0;
+  assert.equal(figure("allocator_active"), active, "during a snapshot");
+  tick();
   assert.ok(
     figure("allocator_active") < active - 6,
     `${figure("allocator_active")} of ${active} MiB`,

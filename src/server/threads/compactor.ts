@@ -11,6 +11,7 @@ import {
   CHUNK_ROWS_AT,
   CHUNK_SHIFT,
   CHUNK_TOP,
+  H_SNAPSHOT,
   H_SPANS_USED,
   S_SPANS,
   SPAN_UNIT_SHIFT,
@@ -43,8 +44,9 @@ export class Compactor {
 
   /** Works for about this long. True if a pass is under way. */
   run(budgetMs: number): boolean {
-    if (this.chunk < 0 && !this.begin()) return false;
     const { clock, control } = this.store;
+    // Nothing moves during a snapshot, and a pass without effect would put the next one off.
+    if (control[H_SNAPSHOT] !== 0 || (this.chunk < 0 && !this.begin())) return false;
     const endMs = clock.monotonicMs() + budgetMs;
     while (this.span > 0 || this.chunk > 0) {
       if (this.span === 0) {
