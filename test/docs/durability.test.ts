@@ -5,9 +5,9 @@ import { test } from "node:test";
 
 const root = join(import.meta.dirname, "../../..");
 
-test("every promise of durability names tests that exist", () => {
+test("every mode in the table of durability names tests that exist", () => {
   const page = readFileSync(join(root, "docs/guide/durability.md"), "utf8");
-  const rows = page.split("\n").filter((line) => /^\| (?!promise )/.test(line));
+  const rows = page.split("\n").filter((line) => /^\| (?!mode )/.test(line));
   assert.ok(rows.length > 0);
   for (const row of rows) {
     const files = row.match(/[\w/-]+\.test\.ts/g) ?? [];
