@@ -1,9 +1,9 @@
 /** The embedded store as an application gets it: from the tarball, with its types. */
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { after, test } from "node:test";
-import { wholePackage } from "../support/build.ts";
+import { packedTarball } from "../support/build.ts";
 import { needsOurs, repositoryRoot } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram } from "../support/servers.ts";
@@ -108,11 +108,8 @@ const TSCONFIG = {
 };
 
 test("is imported, typed and run from the tarball", needsOurs(), async () => {
-  await wholePackage();
-  await run("npm", ["pack", "--pack-destination", folder, ...QUIET], repositoryRoot);
-  const [tarball = ""] = readdirSync(folder).filter((name) => name.endsWith(".tgz"));
   writeFileSync(path.join(folder, "package.json"), '{ "private": true, "type": "module" }');
-  await run("npm", ["install", `./${tarball}`, ...QUIET], folder);
+  await run("npm", ["install", await packedTarball(), ...QUIET], folder);
   const modules = path.join(folder, "node_modules");
   const own = path.join(modules, "zerohop");
   const manifest = JSON.parse(readFileSync(path.join(own, "package.json"), "utf8")) as {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { wholePackage, withExecutable } from "../support/build.ts";
+import { packedTarball, withExecutable } from "../support/build.ts";
 import { needsOurs, repositoryRoot } from "../support/environment.ts";
 import { parseExposition } from "../support/exposition.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
@@ -69,12 +69,10 @@ async function checkFace(folder: string, tarball: string): Promise<void> {
 }
 
 test("packed, installed without a registry, and run", needsOurs(), async () => {
-  await wholePackage();
+  const tarball = await packedTarball();
   const folder = temporaryFolder();
-  await npm(repositoryRoot, "pack", "--pack-destination", folder);
-  const [tarball = ""] = readdirSync(folder).filter((name) => name.endsWith(".tgz"));
   writeFileSync(path.join(folder, "package.json"), '{ "private": true }');
-  await npm(folder, "install", `./${tarball}`);
+  await npm(folder, "install", tarball);
   const modules = path.join(folder, "node_modules");
   assert.deepEqual(
     readdirSync(modules).filter((name) => !name.startsWith(".")),

@@ -15,9 +15,12 @@ import {
 } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { VERSION } from "../../src/version.ts";
 import { repositoryRoot } from "./environment.ts";
 
 const BUILD_LIMIT_MS = 240_000;
+const BUILD: readonly string[] = ["run", "--silent", "build"];
+const PACKED: readonly string[] = ["src", "docs", "deploy", "README.md", "package.json"];
 
 let checked: string | undefined;
 
@@ -51,24 +54,36 @@ export async function copyPackage(folder: string): Promise<string> {
 
 /** All that is published, the declarations included. */
 export async function wholePackage(): Promise<void> {
-  await upToDate("dist/types/entries/index.d.ts", "package", []);
+  await upToDate("dist/types/entries/index.d.ts", "package", BUILD);
+}
+
+/** The path of the package's tarball, which is packed once for all tests. */
+export async function packedTarball(): Promise<string> {
+  await wholePackage();
+  const pack = ["pack", "--silent", "--ignore-scripts", "--pack-destination", "build"];
+  return upToDate(`build/zerohop-${VERSION}.tgz`, "tarball", pack, PACKED);
 }
 
 export async function upToDateBundle(): Promise<string> {
-  return upToDate("dist/main.js", "bundles", ["--", "--bundles"]);
+  return upToDate("dist/main.js", "bundles", [...BUILD, "--", "--bundles"]);
 }
 
 /** Makes sure that a file of the build is newer than the sources, and returns where it is. */
-async function upToDate(file: string, kind: string, words: readonly string[]): Promise<string> {
+async function upToDate(
+  file: string,
+  kind: string,
+  words: readonly string[],
+  sources: readonly string[] = ["src"],
+): Promise<string> {
   const made = path.join(repositoryRoot, file);
   const stamp = path.join(repositoryRoot, "build", `.test-${kind}-stamp`);
   const lock = path.join(repositoryRoot, "build", ".test-build-lock");
   mkdirSync(path.dirname(lock), { recursive: true });
   const deadline = Date.now() + BUILD_LIMIT_MS;
-  while (isStale(made, stamp)) {
+  while (isStale(made, stamp, sources)) {
     if (tryLock(lock)) {
       try {
-        if (isStale(made, stamp)) build(stamp, words);
+        if (isStale(made, stamp, sources)) build(stamp, words);
       } finally {
         rmdirSync(lock);
       }
@@ -82,12 +97,13 @@ async function upToDate(file: string, kind: string, words: readonly string[]): P
 
 function build(stamp: string, words: readonly string[]): void {
   const startedAt = new Date();
-  const command = ["run", "--silent", "build", ...words];
   try {
-    execFileSync("npm", command, { cwd: repositoryRoot, stdio: "pipe" });
+    execFileSync("npm", words, { cwd: repositoryRoot, stdio: "pipe" });
   } catch (error) {
     const { stdout, stderr } = error as { stdout?: Buffer; stderr?: Buffer };
-    throw new Error(`npm run build failed:\n${stdout ?? ""}\n${stderr ?? ""}`, { cause: error });
+    throw new Error(`npm ${words.join(" ")} failed:\n${stdout ?? ""}\n${stderr ?? ""}`, {
+      cause: error,
+    });
   }
   writeFileSync(stamp, "");
   utimesSync(stamp, startedAt, startedAt);
@@ -103,15 +119,19 @@ function tryLock(lock: string): boolean {
   }
 }
 
-function isStale(made: string, stamp: string): boolean {
+function isStale(made: string, stamp: string, sources: readonly string[]): boolean {
   const built = modifiedMs(stamp);
   if (modifiedMs(made) === undefined) return true;
-  return built === undefined || built < newestSource(path.join(repositoryRoot, "src"));
+  return (
+    built === undefined ||
+    sources.some((one) => built < newestSource(path.join(repositoryRoot, one)))
+  );
 }
 
-function newestSource(folder: string): number {
+function newestSource(source: string): number {
+  if (statSync(source).isFile()) return modifiedMs(source)!;
   let newest = 0;
-  for (const entry of readdirSync(folder, { withFileTypes: true, recursive: true })) {
+  for (const entry of readdirSync(source, { withFileTypes: true, recursive: true })) {
     if (!entry.isFile() || entry.name.endsWith(".test.ts")) continue;
     newest = Math.max(newest, modifiedMs(path.join(entry.parentPath, entry.name)) ?? 0);
   }

@@ -7,7 +7,7 @@ import { readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
-import { wholePackage } from "../support/build.ts";
+import { packedTarball } from "../support/build.ts";
 import { isLong, repositoryRoot } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 
@@ -36,14 +36,8 @@ function node(file: string, source: string, words: string[]): Promise<string> {
 }
 
 before(async () => {
-  await wholePackage();
-  const tarball = await run(
-    "npm",
-    ["pack", "--pack-destination", folder, ...QUIET],
-    repositoryRoot,
-  );
   writeFileSync(path.join(folder, "package.json"), '{ "private": true }');
-  await run("npm", ["install", `./${tarball.trim()}`, ...QUIET]);
+  await run("npm", ["install", await packedTarball(), ...QUIET]);
   for (const name of ["@types", "ioredis", "redis", "vitest"]) {
     symlinkSync(path.join(MODULES, name), path.join(folder, "node_modules", name));
   }
@@ -172,7 +166,9 @@ test("clusters that were stopped leave no descriptor and no memory", async (t) =
         stores.push(new WeakRef(cluster.nodes[0].store));
         await cluster.stop();
       }
-      for (let i = 0; i < 3; i++) gc(await setImmediate());
+      // On Node 24, any other collection leaves V8's compiler its hold on the last cluster.
+      const thorough = { type: "major", execution: "sync", flavor: "last-resort" };
+      for (let i = 0; i < 3; i++) gc(await setImmediate(thorough));
       const { heapUsed, arrayBuffers, rss } = process.memoryUsage();
       return { bytes: heapUsed + arrayBuffers, rss, files: readdirSync("/dev/fd").length };
     }
