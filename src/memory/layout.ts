@@ -131,8 +131,8 @@ export const H_EVENT_UNITS = 156;
 /** Threads (modulo 32) with clients that track prefixes, a bit each. */
 export const H_BROADCAST_THREADS = 157;
 /** Keys in the tables of `pubsub/key-readers.ts`, and their readers. */
-export const H_TRACKED_KEYS = 192;
-export const H_TRACKED_ITEMS = 193;
+export const H_TRACKED_KEYS = 208;
+export const H_TRACKED_ITEMS = 209;
 
 export const DATABASE_ROW_WORDS = 5;
 /** Pointer to the block of slot roots, 0 while the database never had a key. */
