@@ -188,7 +188,7 @@ export class ChunkPool {
     this.sync();
     const isAllowed = !this.isSealed && this.isAllowed(spans);
     let p = isAllowed ? this.find(spans) : 0;
-    if (p === 0 && isAllowed && this.addChunk(spans)) p = this.find(spans);
+    if (p === 0 && isAllowed && this.mayTouch(spans) && this.addChunk(spans)) p = this.find(spans);
     if (p !== 0) {
       const used = this.control[H_SPANS_USED]! + spans;
       this.control[H_SPANS_USED] = used;
@@ -248,9 +248,30 @@ export class ChunkPool {
     return enough;
   }
 
-  /** False if so many bytes more are over the limit, whatever the system would give. */
+  /** False if the limit leaves no run for a block of so many bytes. Needs no lock. */
   allows(bytes: number): boolean {
-    return this.isAllowed(Math.ceil(bytes / SPAN_BYTES));
+    const spans = Math.ceil(bytes / SPAN_BYTES);
+    if (!this.isAllowed(spans)) return false;
+    if (this.mayTouch(spans)) return true;
+    for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) if (this.runIn(chunk, spans) >= 0) return true;
+    return false;
+  }
+
+  /** The limit is one of RAM, so it also counts the free spans that were once in use. */
+  private mayTouch(spans: number): boolean {
+    const limit = this.control[H_SPANS_LIMIT]!;
+    return limit === 0 || spans <= 0 || this.touchedSpans() + spans <= limit;
+  }
+
+  /** The first of `spans` free spans in a row that the limit allows; -1 if a chunk has none. */
+  private runIn(chunk: number, spans: number): number {
+    const { control } = this;
+    const row = CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS;
+    if (control[row + CHUNK_FREE]! < spans) return -1;
+    const bits = BITMAPS_AT + chunk * BITMAP_WORDS;
+    const top = control[row + CHUNK_TOP]!;
+    const first = spans === 1 ? firstFree(control, bits) : findRun(control, bits, spans, top);
+    return first >= 0 && this.mayTouch(first + spans - top) ? first : -1;
   }
 
   /** False if so many spans more are over the limit. */
@@ -284,13 +305,11 @@ export class ChunkPool {
     const control = this.control;
     if (control[H_FREE_SPANS]! < spans) return 0;
     for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) {
-      const row = CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS;
-      if (control[row + CHUNK_FREE]! < spans) continue;
-      const bits = BITMAPS_AT + chunk * BITMAP_WORDS;
-      const top = control[row + CHUNK_TOP]!;
-      const first = spans === 1 ? firstFree(control, bits) : findRun(control, bits, spans, top);
+      const first = this.runIn(chunk, spans);
       if (first < 0) continue;
-      control[row + CHUNK_TOP] = Math.max(top, first + spans);
+      const row = CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS;
+      const bits = BITMAPS_AT + chunk * BITMAP_WORDS;
+      control[row + CHUNK_TOP] = Math.max(control[row + CHUNK_TOP]!, first + spans);
       for (let i = first; i < first + spans; i++) {
         control[bits + (i >>> 5)] = control[bits + (i >>> 5)]! & ~(1 << (i & 31));
       }

@@ -44,12 +44,14 @@ describe("where the heap has only so many spans", () => {
     server.host.servers[0]!.context.store.control[H_SPANS_LIMIT] = 1000;
     const client = server.connect();
     client.say("CONFIG SET maxmemory 1gb maxmemory-policy allkeys-random");
-    for (const size of [16_384, 3000, 100_000]) {
+    for (const size of [16_384, 3000, 100_000, 1_100_000]) {
       for (let n = 0; n * size < 100e6; n++) {
         let reply = client.call("SET", `${size}:${n}`, "v".repeat(size));
         for (; reply === ""; reply = client.link.sent) server.host.settle();
         assert.equal(reply, "+OK\r\n", `value ${n} of ${size} bytes`);
       }
+      const touched = server.host.servers[0]!.context.store.heap.pool.touchedSpans();
+      assert.ok(touched <= 1000, `${touched} spans take RAM`);
       assert.ok(used(client) > 20e6, `only ${used(client)} bytes are left`);
     }
   });

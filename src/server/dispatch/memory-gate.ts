@@ -250,8 +250,21 @@ export class MemoryGate {
       return LATER;
     }
     if (this.maxmemory === Number.POSITIVE_INFINITY) return ADMITTED;
+    if (this.evictForRun(most) === LATER) return LATER;
     const verdict = this.admitSlowly(Math.ceil(bytes / SPAN_BYTES + 1) * SPAN_BYTES);
     return verdict === REFUSED ? ADMITTED : verdict;
+  }
+
+  /** The free spans of a full heap may all be apart. A cache evicts until enough are in a row. */
+  private evictForRun(bytes: number): number {
+    const { heap, isApplying } = this.store;
+    const isCache = this.heapBytes !== Number.POSITIVE_INFINITY;
+    const mayEvict = isCache && !this.isPaused && !isApplying && bytes < this.heapBytes / 2;
+    if (!mayEvict || heap.pool.allows(bytes)) return ADMITTED;
+    const outcome = this.isSpent ? TIME_IS_UP : this.makeRoom(this.room() + bytes);
+    if (outcome === NOTHING_TO_EVICT || heap.pool.allows(bytes)) return ADMITTED;
+    this.wait(0);
+    return LATER;
   }
 
   private get isImporting(): boolean {
