@@ -1,5 +1,6 @@
 /** One HTTP connection: its requests run one after another on one session. */
 
+import type { CommandCatalog } from "../commands/catalog.ts";
 import type { Link } from "../env/env.ts";
 import type { HttpConnection, HttpResponse, HttpStream } from "../env/sockets/link-http.ts";
 import { REST_BODY_BYTES_MAX, REST_PIPELINED_MAX } from "../limits.ts";
@@ -16,6 +17,7 @@ const TOO_LONG = new Refusal(413, `ERR The body is longer than ${REST_BODY_BYTES
 
 export class RestConnection implements HttpConnection, SessionEvents {
   private readonly stream: HttpStream;
+  private readonly commands: CommandCatalog;
   private readonly session: RestSession;
   private readonly access: Access = new Access();
   /** The first is being answered. */
@@ -24,6 +26,7 @@ export class RestConnection implements HttpConnection, SessionEvents {
 
   constructor(server: ServerThread, link: Link, stream: HttpStream) {
     this.stream = stream;
+    this.commands = server.context.commands;
     this.session = new RestSession(server, link, this);
   }
 
@@ -73,7 +76,11 @@ export class RestConnection implements HttpConnection, SessionEvents {
 
   private run(response: HttpResponse, target: Target, body: Buffer | null): void {
     if (response.headersSent) return;
-    const job = this.session.ending ?? (body === null ? TOO_LONG : jobOf(target, body));
+    // Only a method that has a body can lack a value in its path.
+    const hasBody = response.req.method === "POST" || response.req.method === "PUT";
+    const takes = (name: string, count: number): boolean =>
+      !hasBody || (this.commands.named(name.toLowerCase())?.takes(count) ?? true);
+    const job = this.session.ending ?? (body === null ? TOO_LONG : jobOf(target, body, takes));
     if (job instanceof Refusal) {
       this.refuse(response, job);
       return;

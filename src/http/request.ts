@@ -51,7 +51,12 @@ function unescaped(text: string): string {
   return text.replace(/%([\da-f]{2})/gi, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
 }
 
-export function jobOf({ parameters, segments }: Target, body: Buffer): Job | Refusal {
+/** `takes` says whether a command can have so many words. */
+export function jobOf(
+  { parameters, segments }: Target,
+  body: Buffer,
+  takes: (name: string, count: number) => boolean,
+): Job | Refusal {
   const [first] = segments;
   const kind = first === undefined ? "command" : BATCHES.get(first);
   if (kind !== undefined) {
@@ -61,7 +66,9 @@ export function jobOf({ parameters, segments }: Target, body: Buffer): Job | Ref
   }
   // Upstash's client sends a body with a subscription, which means nothing.
   if (EVENTS.test(first!)) return { kind: "events", commands: [segments] };
-  const value = body.length > 0 ? [body.toString("latin1")] : [];
+  // An empty body is a value too if the path lacks one, or a parameter would take its place.
+  const hasValue = body.length > 0 || !takes(first!, segments.length);
+  const value = hasValue ? [body.toString("latin1")] : [];
   return { kind: "command", commands: [[...segments, ...value, ...parameters]] };
 }
 

@@ -49,6 +49,16 @@ test("a command may be in the path, with its last value in the body", async () =
   assert.deepEqual([store.getBuffer("k"), store.ttl("k")], [Buffer.of(0, 254), 100]);
 });
 
+test("an empty body is the value if the path lacks one", async () => {
+  store.set("k", "kept");
+  assert.equal(await said(`${url}/set/k?NX`, ""), '200 {"result":null}');
+  assert.equal(await said(`${url}/get/k`, ""), '200 {"result":"kept"}');
+  assert.match(await said(`${url}/set/k`), /^400 .*wrong number of arguments/);
+  await ask(`${url}/SET/k`, "");
+  await ask(`${url}/set/other/v?EX=100`, "");
+  assert.deepEqual([store.get("k"), store.get("other"), store.ttl("other")], ["", "v", 100]);
+});
+
 test("base64 covers every string except a plain OK, and RESP2 can be asked for", async () => {
   const commands = [["SET", "k", "OK"], ["MGET", "k", "none"], ["PING"], ["INCR", "k"]];
   assert.equal(
