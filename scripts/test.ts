@@ -76,7 +76,7 @@ function selectedJobs(jobs: readonly Job[], since: string): Job[] {
   const selected = Object.values(chosen).flat();
   console.log(`left to .ci/run --full: ${jobs.length - selected.length} jobs`);
   printList(
-    "among them, although a change calls for them",
+    "left out for time, although their code has changed",
     overBudget.map(({ name }) => name),
   );
   return selected;
