@@ -5,6 +5,7 @@
  * A block does not say what it holds. It is read as a record, and is one if a database has that
  * very block under the key in it. Tables, and the elements of large values, stay where they are.
  */
+import { assert } from "../base/assert.ts";
 import { keySlot } from "../base/crc16.ts";
 import {
   CHUNK_SHIFT,
@@ -66,16 +67,21 @@ export function vacateSpan(store: Store, shard: number, span: number): void {
   const { heap, table } = store;
   const words = heap.i32[span >>> CHUNK_SHIFT]!;
   const databases = store.databases.filter((db) => db.isMade());
-  const blocks: number[] = [];
+  // An allocation may take back what other threads have freed, and with it a whole slab. Only the
+  // slabs of records are sure to last, so these are found first.
+  const records: { p: number; units: number; db: Database }[] = [];
   eachSlab(store, span, (first, row, kind) => {
-    for (let unit = 0; unit < words[row + P_BUMP]!; unit += unitsOf(kind))
-      blocks.push((first + unit) | 0);
+    const units = unitsOf(kind);
+    for (let unit = 0; unit < words[row + P_BUMP]!; unit += units) {
+      const p = (first + unit) | 0;
+      const db = databases.find((one) => findsRecord(one, shard, p, units));
+      if (db !== undefined) records.push({ p, units, db });
+    }
   });
   // Blocks of the span are freed last, or the allocator would hand them out again.
   const freed: number[] = [];
-  for (const p of blocks) {
-    const units = heap.blockUnits(p);
-    if (!databases.some((db) => findsRecord(db, shard, p, units))) continue;
+  for (const { db, p, units } of records) {
+    assert(findsRecord(db, shard, p, units), "a record has moved under its shard's lock");
     let q = heap.alloc(shard, units);
     for (; q >>> SPAN_UNIT_SHIFT === span >>> SPAN_UNIT_SHIFT; q = heap.alloc(shard, units))
       freed.push(q);
