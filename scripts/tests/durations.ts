@@ -9,7 +9,7 @@ export type Durations = ReadonlyMap<string, Duration>;
 
 const FILE: string = join(repositoryRoot, "scripts/tests/durations.txt");
 const HEADER = "# seconds, seconds of CPU, job. Written by `.ci/run --full --record`.";
-const UNRECORDED: Duration = { seconds: 10, cpuSeconds: 5 };
+const UNRECORDED: Duration = { seconds: 10, cpuSeconds: 10 };
 
 export function readDurations(): Map<string, Duration> {
   const rows = readFileSync(FILE, "utf8").matchAll(/^([\d.]+) ([\d.]+) (.+)$/gm);
@@ -21,8 +21,9 @@ export function readDurations(): Map<string, Duration> {
   );
 }
 
-export function durationOf(durations: Durations, job: Job): Duration {
-  return durations.get(job.name) ?? UNRECORDED;
+/** A job that was not recorded in its setting counts as in the default one. */
+export function durationOf(durations: Durations, { name, setting }: Job): Duration {
+  return durations.get(name) ?? durations.get(name.replace(` (${setting})`, "")) ?? UNRECORDED;
 }
 
 /** Updates the rows of `measured`, and drops those of jobs that do not exist. */

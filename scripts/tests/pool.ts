@@ -6,6 +6,7 @@ import { availableParallelism } from "node:os";
 import { isLong } from "../../test/support/environment.ts";
 import { type Durations, durationOf } from "./durations.ts";
 import type { Job } from "./jobs.ts";
+import { SETTINGS } from "./settings.ts";
 
 export const JOBS_PER_CORE = 2;
 /** More would compete for memory and ports. */
@@ -28,7 +29,9 @@ async function runLane(
   while (waiting.length > 0) {
     const used = [...running.keys()].reduce((sum, job) => sum + coresOf(job), 0);
     const next =
-      running.size < places ? waiting.findIndex((job) => used + coresOf(job) <= cores) : -1;
+      running.size < places
+        ? waiting.findIndex((job) => used === 0 || used + coresOf(job) <= cores)
+        : -1;
     if (next < 0) {
       await Promise.race(running.values());
       continue;
@@ -50,9 +53,8 @@ export async function runAll(
 ): Promise<void> {
   const secondsOf = (job: Job): number => durationOf(durations, job).seconds;
   const coresOf = (job: Job): number => {
-    const recorded = durations.get(job.name);
-    if (recorded === undefined || recorded.cpuSeconds >= recorded.seconds) return 1;
-    return recorded.cpuSeconds / recorded.seconds;
+    const { cpuSeconds, seconds } = durationOf(durations, job);
+    return SETTINGS[job.setting].cores ?? (cpuSeconds >= seconds ? 1 : cpuSeconds / seconds);
   };
   // Long forms take gigabytes and measure: one after another.
   const places = isLong ? 1 : JOBS_PER_CORE * Math.min(availableParallelism(), CORES_MAX);

@@ -17,6 +17,8 @@ export type Setting = {
   readonly hasQuickSet?: boolean;
   /** Another Node than the runner's own. */
   readonly node?: Tool;
+  /** Cores that its jobs count as using, whatever they were recorded to get. */
+  readonly cores?: number;
   readonly environment?: NodeJS.ProcessEnv;
 };
 
@@ -46,11 +48,13 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
       ...["test/differential/blocked", "test/differential/pubsub", "test/differential/tracking"],
     ],
     environment: { ...onMachine({ processors: 16 }), ZEROHOP_TEST_THREADS: "auto" },
+    cores: 2,
   },
   // The long forms that guard a promise of durability.
   long: {
     paths: ["test/chaos/bullmq", "test/chaos/linearizable", "test/cluster/kills", "test/upgrade"],
     environment: { ZEROHOP_LONG: "1" },
+    cores: 1,
   },
 };
 
