@@ -351,8 +351,11 @@ function defaultSaveNotice(config: Config): string {
 function logStart(supervisor: Supervisor, config: Config, warnings: readonly string[]): void {
   supervisor.log(
     "notice",
-    `ZeroHop ${VERSION} (commands of Redis ${COMMANDS_VERSION}, reported as ${REDIS_VERSION}), ` +
-      `${threadsOf(config)} threads, ${config.shards} shards`,
+    `ZeroHop ${VERSION} (Redis ${REDIS_VERSION}), ${threadsOf(config)} threads, ${config.shards} shards`,
+  );
+  supervisor.log(
+    "notice",
+    `The commands are those of Redis ${COMMANDS_VERSION}, reported as ${REDIS_VERSION}`,
   );
   for (const warning of warnings) if (warning !== "") supervisor.log("warning", warning);
   if (config.text("requirepass") !== "" && config.text("aclfile") !== "") {
