@@ -14,8 +14,9 @@ export type Selection = {
 };
 
 const CORES = 2;
-const CHANGED_SECONDS = 220;
-const ROTATION_SECONDS = 100;
+/** What is left of 15 minutes beside the parts that always run. */
+const CHANGED_SECONDS = 120;
+const ROTATION_SECONDS = 45;
 
 const ALWAYS: readonly string[] = [
   ...["src/", "test/differential/commands", "test/conformance", "test/compat"],
