@@ -8,7 +8,7 @@ import type { Problem } from "./tidy-source.ts";
 
 const STEPS: readonly (readonly string[])[] = [
   ["base"],
-  ["api", "lua", "rdb"],
+  ["api", "json", "lua", "rdb"],
   ["env"],
   ["memory"],
   ["observe", "structures"],

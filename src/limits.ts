@@ -208,6 +208,19 @@ export const HOSTNAME_BYTES_MAX = 256;
 /** Stars that a glob pattern may go on behind, as in Redis: with more nothing matches. */
 export const GLOB_STARS_MAX = 1000;
 
+// JSON.
+
+/** Of a document in normal form, and of the text that one command answers with. */
+export const JSON_BYTES_MAX: number = 64 * 1024 * 1024;
+export const JSON_REPLY_BYTES_MAX: number = 256 * 1024 * 1024;
+/** Levels of a document, of the filters of a path, and of the groups of a regular expression. */
+export const JSON_DEPTH_MAX = 128;
+export const JSON_PATH_BYTES_MAX: number = 64 * 1024;
+/** Steps of one command; scanning a byte is one. */
+export const JSON_WORK_MAX: number = 2 ** 29;
+/** Characters of a regular expression, and its states once counted repeats are written out. */
+export const JSON_REGEX_STATES_MAX = 10_000;
+
 // RDB files and DUMP payloads.
 
 /** The largest double below 2^63: later times of expiry are kept as this. */

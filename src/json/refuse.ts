@@ -1,0 +1,27 @@
+/** Leaves a recursive parser or walk. This layer's entry points return the reason instead. */
+
+class Refused {
+  readonly reason: string;
+
+  constructor(reason: string) {
+    this.reason = reason;
+  }
+}
+
+export function refuse(reason: string): never {
+  throw new Refused(reason);
+}
+
+/** The reason given to `refuse`. Rethrows any other exception. */
+export function reasonOf(thrown: unknown): string {
+  if (thrown instanceof Refused) return thrown.reason;
+  throw thrown;
+}
+
+export function orReason<T>(work: () => T): T | string {
+  try {
+    return work();
+  } catch (thrown) {
+    return reasonOf(thrown);
+  }
+}

@@ -1,0 +1,15 @@
+import { JSON_WORK_MAX } from "../limits.ts";
+import { refuse } from "./refuse.ts";
+
+/** The cost of a match or another allocation. Scanning a byte costs 1. */
+export const ITEM_COST = 128;
+
+/** Bounds the time and memory of one command. It counts steps, so a replica decides the same. */
+export class WorkBudget {
+  #left: number = JSON_WORK_MAX;
+
+  spend(steps: number): void {
+    this.#left -= steps;
+    if (this.#left < 0) refuse("ERR the JSON path takes too many steps on this document");
+  }
+}
