@@ -22,6 +22,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { build, type Plugin } from "esbuild";
+import { buildKernels } from "./build-kernels.ts";
 import {
   declarationPath,
   type Entry,
@@ -267,6 +268,7 @@ if (!bundlesOnly && problems.length > 0) {
 if (entries.length === 0) {
   fail(["none of the entries of scripts/entries.ts exists"]);
 }
+await buildKernels(root);
 const names = await computed(COMPUTED);
 await Promise.all(entries.map(bundle));
 if (!bundlesOnly && entries.some((entry) => entry.subpath !== undefined)) {

@@ -10,6 +10,7 @@ const STEPS: readonly (readonly string[])[] = [
   ["base"],
   ["api", "json", "lua", "rdb"],
   ["env"],
+  ["kernels"],
   ["memory"],
   ["observe", "structures"],
   ["keyspace"],

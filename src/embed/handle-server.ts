@@ -3,6 +3,7 @@ import type { CommandTable } from "../commands/table.ts";
 import { Config } from "../config/config.ts";
 import { systemConfigHost } from "../env/config-host.ts";
 import { makeSharedBuffer, SystemClock, systemRandom } from "../env/system.ts";
+import { makeWasmMemory } from "../env/webassembly.ts";
 import { HANDLES_MAX } from "../limits.ts";
 import type { LockCounters } from "../memory/lock.ts";
 import type { ChunkMessage } from "../memory/pool.ts";
@@ -43,6 +44,7 @@ export function makeServer(handle: WholeHandle, parts: ServerParts): ServerThrea
     publish: (message: ChunkMessage) => bus.common.postChunk(message),
     receive: () => bus.common.nextChunk(),
     makeBuffer: makeSharedBuffer,
+    makeWasmMemory,
     dropped,
   };
   const world = { clock: new SystemClock(), random, pool };

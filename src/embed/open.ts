@@ -11,6 +11,7 @@ import { canBroadcast } from "../env/channel.ts";
 import { entropy } from "../env/entropy.ts";
 import { isChecked, processInfo } from "../env/process-info.ts";
 import { hasAddresses, makeSharedBuffer, SystemClock, systemWaiting } from "../env/system.ts";
+import { makeWasmMemory } from "../env/webassembly.ts";
 import { HANDLES_MAX, HEAP_SHARE, STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
 import { type Bootstrapped, bootstrap } from "../node/bootstrap.ts";
 import { firstChunk } from "../server/threads/shared-state.ts";
@@ -126,7 +127,11 @@ function newStore(options: StoreOptions, commands: CommandTable): WholeHandle {
   const config = configOf(options);
   const node = bootstrapStore(config, options.maxclients, commands);
   const { shared } = node;
-  const chunks = firstChunk(shared, { waiting: systemWaiting, makeBuffer: makeSharedBuffer });
+  const chunks = firstChunk(shared, {
+    waiting: systemWaiting,
+    makeBuffer: makeSharedBuffer,
+    makeWasmMemory,
+  });
   if (chunks === null) throw new StoreError("OOM The system has no memory for a first chunk");
   const status = node.status({ acceptMode: "embedded" });
   return {

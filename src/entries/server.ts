@@ -29,6 +29,7 @@ import {
 } from "../env/service-manager.ts";
 import { hasFastPath, ioSettingError } from "../env/sockets/io-path.ts";
 import { makeSharedBuffer, SystemClock, systemRandom, systemWaiting } from "../env/system.ts";
+import { makeWasmMemory } from "../env/webassembly.ts";
 import { systemWorld } from "../env/world.ts";
 import {
   CHUNKS_MAX,
@@ -212,7 +213,7 @@ function firstChunks(config: Config, shared: SharedState): Chunks {
   const room = addressSpaceLeft() - shared.threads * perThread;
   const makeBuffer = (bytes: number): SharedArrayBuffer | null =>
     bytes > room ? null : makeSharedBuffer(bytes);
-  const chunks = firstChunk(shared, { waiting: systemWaiting, makeBuffer });
+  const chunks = firstChunk(shared, { waiting: systemWaiting, makeBuffer, makeWasmMemory });
   if (chunks === null) {
     const limited = Number.isFinite(room) ? `, with ulimit -v and ${shared.threads} threads` : "";
     failStarting(config, `memory-chunk: the system has no memory for a first chunk${limited}`);

@@ -11,6 +11,8 @@
  * and take it in `sync` before they follow any pointer into it.
  */
 import { assert } from "../base/assert.ts";
+import type { WasmMemory } from "../env/webassembly.ts";
+import { attachChunk, CHUNK_SCRATCH_BYTES } from "../kernels/instance.ts";
 import { CHUNK_BYTES_MAX, CHUNK_BYTES_MIN, CHUNKS_MAX, SPAN_BYTES } from "../limits.ts";
 import {
   BITMAP_WORDS,
@@ -53,11 +55,14 @@ const RENEWED_FROM_SPANS = 256;
 /** A chunk the system refuses is tried at half the size, down to this part of the usual. */
 const SMALLER_BY = 8;
 
+/** Kernels run in place only on a WebAssembly memory. */
+type ChunkBuffer = SharedArrayBuffer | WasmMemory;
+
 export type ChunkMessage = {
   chunk: number;
   /** H_CHUNK_VERSION once this was announced. */
   serial: number;
-  buffer: SharedArrayBuffer | null;
+  buffer: ChunkBuffer | null;
   /** Checked mode: one bit per unit. */
   bits: SharedArrayBuffer | null;
 };
@@ -74,6 +79,8 @@ export type PoolHost = {
   receive(): ChunkMessage | null;
   /** Makes a buffer, or returns null when the system refuses. */
   makeBuffer(bytes: number): SharedArrayBuffer | null;
+  /** Tried first for a chunk. */
+  makeWasmMemory?(bytes: number): WasmMemory | null;
 };
 
 const NO_BUFFER = new SharedArrayBuffer(0);
@@ -85,6 +92,7 @@ export class ChunkPool {
   readonly bits: Int32Array[] = [];
   /** This thread takes no spans: what is left is for others, or for commands that free some. */
   isSealed = false;
+  private readonly buffers: ChunkBuffer[] = [];
   private readonly control: Int32Array;
   private readonly host: PoolHost;
   private readonly checked: boolean;
@@ -113,10 +121,10 @@ export class ChunkPool {
     this.sync();
     const chunks: ChunkMessage[] = [];
     for (let i = 0; i < CHUNKS_MAX; i++) {
-      const buffer = this.u8[i]!.buffer as SharedArrayBuffer;
+      const buffer = this.buffers[i]!;
       const bits = this.bits[i]!.buffer as SharedArrayBuffer;
       const serial = this.serials[i]!;
-      if (buffer.byteLength > 0) chunks.push({ chunk: i, serial, buffer, bits });
+      if (buffer !== NO_BUFFER) chunks.push({ chunk: i, serial, buffer, bits });
     }
     const version = this.version;
     this.unlock();
@@ -362,7 +370,7 @@ export class ChunkPool {
     this.unlock();
   }
 
-  private replaceAll(buffer: SharedArrayBuffer): void {
+  private replaceAll(buffer: ChunkBuffer): void {
     for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) if (this.hasChunk(chunk)) this.drop(chunk);
     this.openChunk(0, buffer);
   }
@@ -387,23 +395,24 @@ export class ChunkPool {
    * where the system refuses, but not by more than SMALLER_BY: the last of the address space is for
    * the engine's own heaps.
    */
-  private makeChunk(spans: number): SharedArrayBuffer | null {
+  private makeChunk(spans: number): ChunkBuffer | null {
     const control = this.control;
     let bytes = control[H_CHUNK_BYTES]!;
     while (bytes < CHUNK_BYTES_MAX && usableSpans(bytes) < spans) bytes *= 2;
     bytes = Math.min(bytes, CHUNK_BYTES_MAX);
     const smallest = Math.max(CHUNK_BYTES_MIN, control[H_CHUNK_BYTES]! / SMALLER_BY);
     while (bytes >= smallest && usableSpans(bytes) >= spans) {
-      const buffer = this.host.makeBuffer(bytes);
+      const buffer =
+        this.host.makeWasmMemory?.(bytes + CHUNK_SCRATCH_BYTES) ?? this.host.makeBuffer(bytes);
       if (buffer !== null) return buffer;
       bytes = Math.floor(bytes / 2 / SPAN_BYTES) * SPAN_BYTES;
     }
     return null;
   }
 
-  private openChunk(chunk: number, buffer: SharedArrayBuffer): void {
+  private openChunk(chunk: number, buffer: ChunkBuffer): void {
     const control = this.control;
-    const bytes = buffer.byteLength;
+    const bytes = heapBytesOf(buffer);
     const bits = this.checked ? new SharedArrayBuffer(bytes / 64) : NO_BUFFER;
     this.install(chunk, buffer, bits);
     const total = bytes / SPAN_BYTES;
@@ -451,7 +460,7 @@ export class ChunkPool {
   /** Tells the other threads of a change, and then that there is one. Returns its serial. */
   private announce(
     chunk: number,
-    buffer: SharedArrayBuffer | null,
+    buffer: ChunkBuffer | null,
     bits: SharedArrayBuffer | null,
   ): number {
     const serial = (this.control[H_CHUNK_VERSION]! + 1) | 0;
@@ -481,11 +490,15 @@ export class ChunkPool {
     this.version = version;
   }
 
-  private install(chunk: number, buffer: SharedArrayBuffer, bits: SharedArrayBuffer): void {
+  private install(chunk: number, memory: ChunkBuffer, bits: SharedArrayBuffer): void {
+    const buffer = "buffer" in memory ? memory.buffer : memory;
+    const bytes = heapBytesOf(memory);
+    this.buffers[chunk] = memory;
     this.bits[chunk] = new Int32Array(bits);
-    this.i32[chunk] = new Int32Array(buffer);
-    this.u8[chunk] = new Uint8Array(buffer);
-    this.view[chunk] = new DataView(buffer);
+    this.i32[chunk] = new Int32Array(buffer, 0, bytes / 4);
+    this.u8[chunk] = new Uint8Array(buffer, 0, bytes);
+    this.view[chunk] = new DataView(buffer, 0, bytes);
+    if ("buffer" in memory) attachChunk(this.u8[chunk], memory, this.host.thread);
   }
 
   private lock(): void {
@@ -499,6 +512,10 @@ export class ChunkPool {
   private unlock(): void {
     if (--this.lockDepth === 0) release(this.control, H_POOL_LOCK);
   }
+}
+
+function heapBytesOf(memory: ChunkBuffer): number {
+  return "buffer" in memory ? memory.buffer.byteLength - CHUNK_SCRATCH_BYTES : memory.byteLength;
 }
 
 /** Spans at the start of a chunk that hold its page table. */

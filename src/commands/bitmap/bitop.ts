@@ -2,6 +2,7 @@
 
 import type { Args } from "../../base/args.ts";
 import { copyLong } from "../../base/bytes.ts";
+import { BLOCK_BYTES, workspace } from "../../kernels/instance.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
 import { OOM, SYNTAX_ERROR, WRONGTYPE } from "../../protocol/errors.ts";
@@ -28,83 +29,55 @@ function readSource(db: Database, args: Args, i: number): void {
   if (p !== 0) readString(db, p);
 }
 
-/** Sources are combined by words, a block at a time, in buffers that are aligned for that. */
-const BLOCK_BYTES = 65536;
-const sum = new Int32Array(BLOCK_BYTES / 4);
-const next = new Int32Array(BLOCK_BYTES / 4);
-const repeated = new Int32Array(BLOCK_BYTES / 4);
-const sumBytes = new Uint8Array(sum.buffer);
-const nextBytes = new Uint8Array(next.buffer);
+/** The workspace holds three pieces at once: the result, the next source, and a mask for ONE. */
+const PIECE_BYTES = BLOCK_BYTES / 2;
+const SUM = 0;
+const NEXT = PIECE_BYTES;
+
+/** Truth tables for `combineBits`, of a bit of its target and one of its source. */
+const TARGET = 0b1100;
+const SOURCE = 0b1010;
+const TABLES: Readonly<Record<Operation, number>> = {
+  AND: TARGET & SOURCE,
+  OR: TARGET | SOURCE,
+  XOR: TARGET ^ SOURCE,
+  NOT: ~TARGET,
+  // The target is the union of the others, and the source is the first key.
+  DIFF: SOURCE & ~TARGET,
+  DIFF1: TARGET & ~SOURCE,
+  ANDOR: TARGET & SOURCE,
+  ONE: TARGET ^ SOURCE,
+};
 
 /** Copies `bytes` bytes of the source in argument `i` from `at` on, with zeros after its end. */
-function load(
-  db: Database,
-  args: Args,
-  i: number,
-  at: number,
-  bytes: number,
-  to: Uint8Array,
-): void {
+function load(db: Database, args: Args, i: number, at: number, bytes: number, to: number): void {
+  const { run, u8 } = workspace();
   readSource(db, args, i);
   const there = Math.max(0, Math.min(bytes, found.end - found.start - at));
-  copyLong(to, 0, found.source, found.start + at, there);
-  if (there < bytes) to.fill(0, there, bytes);
+  copyLong(u8, to, found.source, found.start + at, there);
+  if (there < bytes) run.clear(to + there, bytes - there);
 }
 
-/** Puts `bytes` bytes of the result from `at` on into `sum`. */
+/** Puts `bytes` bytes of the result from `at` on at `SUM` in the workspace. */
 function combine(db: Database, args: Args, operation: Operation, at: number, bytes: number): void {
-  const words = ((bytes + 7) >> 3) * 2;
+  const { resultsAt: repeated, run } = workspace();
+  const size = (bytes + 15) & ~15;
   const first = isOfFirst(operation) ? FIRST_SOURCE + 1 : FIRST_SOURCE;
-  if (operation === "ONE") repeated.fill(0, 0, words);
-  load(db, args, first, at, bytes, sumBytes);
+  if (operation === "ONE") run.clear(repeated, size);
+  load(db, args, first, at, bytes, SUM);
   for (let n = first + 1; n < args.count; n++) {
-    load(db, args, n, at, bytes, nextBytes);
-    if (operation === "AND") and(sum, next, words, 0, 0);
-    else if (operation === "XOR") xor(words);
-    else if (operation === "ONE") addOnce(words);
-    else or(words);
+    load(db, args, n, at, bytes, NEXT);
+    run.combineBits(SUM, NEXT, size, first === FIRST_SOURCE ? TABLES[operation] : TABLES.OR);
+    if (operation !== "ONE") continue;
+    // A bit that this source has just cleared was set in an earlier one.
+    run.combineBits(NEXT, SUM, size, TARGET & ~SOURCE);
+    run.combineBits(repeated, NEXT, size, TABLES.OR);
   }
-  if (operation === "ONE") and(sum, repeated, words, 0, -1);
-  if (operation === "NOT") and(sum, sum, words, -1, -1);
+  if (operation === "ONE") run.combineBits(SUM, repeated, size, TARGET & ~SOURCE);
+  if (operation === "NOT") run.combineBits(SUM, SUM, size, TABLES.NOT);
   if (first === FIRST_SOURCE) return;
-  load(db, args, FIRST_SOURCE, at, bytes, nextBytes);
-  and(sum, next, words, operation === "DIFF" ? -1 : 0, operation === "DIFF1" ? -1 : 0);
-}
-
-/** `to &= from`, each inverted first if its flip is -1. */
-function and(
-  to: Int32Array,
-  from: Int32Array,
-  words: number,
-  flipTo: number,
-  flipFrom: number,
-): void {
-  for (let i = 0; i < words; i += 2) {
-    to[i] = (to[i]! ^ flipTo) & (from[i]! ^ flipFrom);
-    to[i + 1] = (to[i + 1]! ^ flipTo) & (from[i + 1]! ^ flipFrom);
-  }
-}
-
-function or(words: number): void {
-  for (let i = 0; i < words; i += 2) {
-    sum[i]! |= next[i]!;
-    sum[i + 1]! |= next[i + 1]!;
-  }
-}
-
-function xor(words: number): void {
-  for (let i = 0; i < words; i += 2) {
-    sum[i]! ^= next[i]!;
-    sum[i + 1]! ^= next[i + 1]!;
-  }
-}
-
-/** As `or`, and notes the bits that were set already. */
-function addOnce(words: number): void {
-  for (let i = 0; i < words; i++) {
-    repeated[i]! |= sum[i]! & next[i]!;
-    sum[i]! |= next[i]!;
-  }
+  load(db, args, FIRST_SOURCE, at, bytes, NEXT);
+  run.combineBits(SUM, NEXT, size, TABLES[operation]);
 }
 
 function isOfFirst(operation: Operation): boolean {
@@ -129,15 +102,15 @@ function resultOrReply(
     readString(db, p);
     longest = Math.max(longest, found.end - found.start);
   }
-  if (longest <= BLOCK_BYTES) {
+  if (longest <= PIECE_BYTES) {
     combine(db, args, operation, 0, longest);
-    return sumBytes.subarray(0, longest);
+    return workspace().u8.subarray(SUM, SUM + longest);
   }
   const result = new Uint8Array(longest);
-  for (let at = 0; at < longest; at += BLOCK_BYTES) {
-    const bytes = Math.min(BLOCK_BYTES, longest - at);
+  for (let at = 0; at < longest; at += PIECE_BYTES) {
+    const bytes = Math.min(PIECE_BYTES, longest - at);
     combine(db, args, operation, at, bytes);
-    copyLong(result, at, sumBytes, 0, bytes);
+    copyLong(result, at, workspace().u8, SUM, bytes);
   }
   return result;
 }

@@ -12,32 +12,37 @@ import { found } from "../string/value.ts";
 import { place, placed, REGISTERS } from "./hash.ts";
 import {
   denseRegister,
+  emptyUnion,
   estimate,
   isSparse,
   keepCount,
   keptCount,
   makeStale,
-  newRegisters,
+  type Registers,
   readRegisters,
   setDenseRegister,
 } from "./sketch.ts";
 import { INVALID, isSketchOrReply, SketchChange } from "./value.ts";
 
-const registers = newRegisters();
 const change = new SketchChange();
 
-/** Raises `registers` to those of the keys from argument `from` on. False: answered. */
-function mergeOrReply(db: Database, args: Args, from: number, reply: Reply): boolean {
-  registers.fill(0);
-  for (let i = from; i < args.count; i++) {
+/** The union of the sketches in all arguments; null after an error reply. */
+function unionOrReply(db: Database, args: Args, reply: Reply): Registers | null {
+  const registers = emptyUnion();
+  for (let i = 1; i < args.count; i++) {
     const p = db.findRead(args, i);
     if (p === 0) continue;
-    if (!isSketchOrReply(db, p, reply)) return false;
+    if (!isSketchOrReply(db, p, reply)) return null;
     if (readRegisters(found, registers)) continue;
     reply.error(INVALID);
-    return false;
+    return null;
   }
-  return true;
+  return registers;
+}
+
+function countUnion(db: Database, args: Args, reply: Reply): void {
+  const registers = unionOrReply(db, args, reply);
+  if (registers !== null) reply.integer(estimate(registers));
 }
 
 /** The count of one key, which is kept with it for the next time. */
@@ -53,7 +58,7 @@ function countOne(db: Database, args: Args, reply: Reply): void {
     reply.integer(kept);
     return;
   }
-  registers.fill(0);
+  const registers = emptyUnion();
   if (!readRegisters(found, registers)) {
     reply.error(INVALID);
     return;
@@ -83,7 +88,7 @@ function addToDense(db: Database, args: Args, reply: Reply): void {
   reply.integer(changes > 0 ? 1 : 0);
 }
 
-function raiseEach(): void {
+function raiseEach(registers: Registers): void {
   for (let i = 0; i < REGISTERS; i++) if (registers[i]! > 0) change.raise(i, registers[i]!);
 }
 
@@ -148,7 +153,7 @@ export const PFCOUNT: CommandSpec = {
   locks: "keys",
   run(db, args, reply) {
     if (args.count === 2) countOne(db, args, reply);
-    else if (mergeOrReply(db, args, 1, reply)) reply.integer(estimate(registers));
+    else countUnion(db, args, reply);
   },
 };
 
@@ -165,7 +170,8 @@ export const PFMERGE: CommandSpec = {
   findKeys: findMerged,
   locks: "keys",
   run(db, args, reply) {
-    if (!mergeOrReply(db, args, 1, reply)) return;
+    const registers = unionOrReply(db, args, reply);
+    if (registers === null) return;
     let isDense = false;
     for (let i = 1; i < args.count; i++) {
       const source = db.find(args, i);
@@ -174,7 +180,7 @@ export const PFMERGE: CommandSpec = {
     const p = db.findWrite(args, 1);
     if (!change.beginOrReply(db, p, reply)) return;
     if (isDense) change.setDense(registers);
-    else raiseEach();
+    else raiseEach(registers);
     if (!change.write(db, args, 1, p)) {
       reply.error(OOM);
       return;

@@ -8,7 +8,7 @@ import type { Reply } from "../../protocol/reply.ts";
 import { key, str } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { found } from "../string/value.ts";
-import { HEADER_BYTES, isSparse, newRegisters, readRegisters } from "./sketch.ts";
+import { emptyUnion, HEADER_BYTES, isSparse, readRegisters } from "./sketch.ts";
 import { INVALID, isSketchOrReply, SketchChange } from "./value.ts";
 
 const change = new SketchChange();
@@ -41,7 +41,7 @@ function makeDenseOrReply(db: Database, args: Args, p: number, reply: Reply): bo
 function replyRegisters(db: Database, args: Args, p: number, reply: Reply): void {
   if (makeDenseOrReply(db, args, p, reply) === null) return;
   isSketchOrReply(db, db.find(args, 2), reply);
-  const registers = newRegisters();
+  const registers = emptyUnion();
   readRegisters(found, registers);
   reply.array(registers.length);
   for (const value of registers) reply.integer(value);

@@ -10,8 +10,11 @@
  *   01nnnnnn nnnnnnnn   n + 1 registers of 0
  *   1vvvvvnn            n + 1 registers of v + 1
  */
+
+import { assert } from "../../base/assert.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
 import { copyLong } from "../../base/bytes.ts";
+import { workspace } from "../../kernels/instance.ts";
 import { Q, REGISTERS } from "./hash.ts";
 
 export const HEADER_BYTES = 16;
@@ -22,7 +25,8 @@ const STALE = 0x80;
 const DENSE = 0;
 const SPARSE = 1;
 const REGISTER_BITS = 6;
-export const DENSE_BYTES: number = HEADER_BYTES + (REGISTERS * REGISTER_BITS) / 8;
+const PACKED_BYTES = (REGISTERS * REGISTER_BITS) / 8;
+export const DENSE_BYTES: number = HEADER_BYTES + PACKED_BYTES;
 /** The largest value of a sparse register. */
 export const SPARSE_VALUE_MAX = 32;
 const ZEROS_MAX = 64;
@@ -34,6 +38,16 @@ export type Registers = Uint8Array;
 
 export function newRegisters(): Registers {
   return new Uint8Array(REGISTERS);
+}
+
+let union: Registers | null = null;
+
+/** Clears and returns the registers in the workspace. Only they can take a dense sketch. */
+export function emptyUnion(): Registers {
+  const { resultsAt, run, u8 } = workspace();
+  run.clear(resultsAt, REGISTERS);
+  union ??= u8.subarray(resultsAt, resultsAt + REGISTERS);
+  return union;
 }
 
 /** True if the bytes have the header of a HyperLogLog, and as many as its encoding needs. */
@@ -73,46 +87,17 @@ export function readRegisters(range: ByteRange, into: Registers): boolean {
   return isSparse(range) ? readRuns(range, into) : readDense(range, into);
 }
 
-/** Dense registers, aligned: three words of them make four words of bytes. */
-const packed = new Uint8Array(DENSE_BYTES - HEADER_BYTES);
-const packedWords = new Int32Array(packed.buffer);
-const HIGH_BITS = 0x80808080 | 0;
-
 /** The first register of a word is its low byte. */
 function wordsOf(registers: Registers): Int32Array {
   return new Int32Array(registers.buffer, registers.byteOffset, REGISTERS / 4);
 }
 
 function readDense({ source, start }: ByteRange, into: Registers): true {
-  const words = wordsOf(into);
-  copyLong(packed, 0, source, start + HEADER_BYTES, packed.length);
-  for (let i = 0, at = 0; i < REGISTERS / 4; i += 4, at += 3) {
-    const a = packedWords[at]!;
-    const b = packedWords[at + 1]!;
-    const c = packedWords[at + 2]!;
-    words[i] = largerBytes(words[i]!, unpack(a));
-    words[i + 1] = largerBytes(words[i + 1]!, unpack((a >>> 24) | (b << 8)));
-    words[i + 2] = largerBytes(words[i + 2]!, unpack((b >>> 16) | (c << 16)));
-    words[i + 3] = largerBytes(words[i + 3]!, unpack(c >>> 8));
-  }
+  assert(into === union, "a dense sketch is read into the workspace");
+  const kernels = workspace();
+  const packed = kernels.input(source, start + HEADER_BYTES, PACKED_BYTES);
+  kernels.run.mergeRegisters(kernels.resultsAt, packed, REGISTERS);
   return true;
-}
-
-/** The four registers in the low 24 bits, a byte each. */
-function unpack(bits: number): number {
-  const low = (bits & 0x3f) | ((bits << 2) & 0x3f00);
-  return low | ((bits << 4) & 0x3f0000) | ((bits << 6) & 0x3f000000);
-}
-
-function pack(word: number): number {
-  const low = (word & 0x3f) | ((word >> 2) & 0xfc0);
-  return low | ((word >> 4) & 0x3f000) | ((word >> 6) & 0xfc0000);
-}
-
-/** Of each pair of bytes below 128, without a branch, which random registers would mispredict. */
-function largerBytes(a: number, b: number): number {
-  const isFirst = ((a | HIGH_BITS) - b) & HIGH_BITS;
-  return b ^ ((a ^ b) & (isFirst - (isFirst >>> 7)));
 }
 
 export function denseRegister(source: Uint8Array, start: number, i: number): number {
@@ -174,15 +159,11 @@ export function denseSketch(registers: Registers, { source, start }: ByteRange):
 }
 
 export function writeDense(registers: Registers, sketch: Uint8Array): void {
-  const words = wordsOf(registers);
-  for (let i = 0, at = 0; i < REGISTERS / 4; i += 4, at += 3) {
-    const b = pack(words[i + 1]!);
-    const c = pack(words[i + 2]!);
-    packedWords[at] = pack(words[i]!) | (b << 24);
-    packedWords[at + 1] = (b >> 8) | (c << 16);
-    packedWords[at + 2] = (c >> 16) | (pack(words[i + 3]!) << 8);
-  }
-  copyLong(sketch, HEADER_BYTES, packed, 0, packed.length);
+  const kernels = workspace();
+  const from = registers === union ? kernels.resultsAt : kernels.input(registers, 0, REGISTERS);
+  const packed = kernels.resultsAt + REGISTERS;
+  kernels.run.packRegisters(packed, from, REGISTERS);
+  copyLong(sketch, HEADER_BYTES, kernels.u8, packed, PACKED_BYTES);
 }
 
 /** A sketch without elements, whose count is 0. */

@@ -2,7 +2,7 @@
 import type { Args } from "../../base/args.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
-import { rotateLeft, xxh128 } from "../../base/xxh3.ts";
+import { rotateLeft, xxh128 } from "../../kernels/xxh3.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { STREAM_TOKEN_SECONDS_MAX, STREAM_TOKENS_MAX } from "../../limits.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";

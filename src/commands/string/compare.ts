@@ -1,7 +1,7 @@
 /** Conditions on a string's value or digest, and the commands DIGEST, DELEX and DELIFEQ. */
 import type { Args } from "../../base/args.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import { xxh3Hex } from "../../base/xxh3.ts";
+import { xxh3Hex } from "../../kernels/xxh3.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { WRONGTYPE, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

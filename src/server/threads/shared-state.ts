@@ -145,7 +145,7 @@ export type Chunks = ReturnType<ChunkPool["snapshot"]>;
  */
 export function firstChunk(
   shared: SharedState,
-  world: Pick<PoolHost, "waiting" | "makeBuffer">,
+  world: Pick<PoolHost, "waiting" | "makeBuffer" | "makeWasmMemory">,
 ): Chunks | null {
   const host = {
     ...world,

@@ -12,6 +12,7 @@ import {
   systemRandom,
   systemWaiting,
 } from "../../env/system.ts";
+import { makeWasmMemory } from "../../env/webassembly.ts";
 import type { ShardLocks } from "../../keyspace/flush.ts";
 import { Store } from "../../keyspace/store.ts";
 import { ringBell, ringEach } from "../../memory/doorbell.ts";
@@ -76,6 +77,7 @@ function viewStore({ databases, shared }: ReaderStart, bus: Bus): Store {
     publish: (chunk: ChunkMessage) => bus.postChunk(chunk),
     receive: () => bus.nextChunk(),
     makeBuffer: makeSharedBuffer,
+    makeWasmMemory,
   };
   return new Store({
     types: VALUE_TYPES,

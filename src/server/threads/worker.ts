@@ -57,6 +57,7 @@ import {
   whenRung,
 } from "../../env/system.ts";
 import { systemUsage, type Usage } from "../../env/usage.ts";
+import { makeWasmMemory } from "../../env/webassembly.ts";
 import { type Devices, systemWorld } from "../../env/world.ts";
 import { BELL_WORDS, ringBell, takeBellBack } from "../../memory/doorbell.ts";
 import { H_CONTROL_LOCK } from "../../memory/layout.ts";
@@ -218,6 +219,7 @@ class WorkerThread implements ThreadHost {
       publish: (chunk: ChunkMessage) => this.bus.postChunk(chunk),
       receive: () => this.bus.nextChunk(),
       makeBuffer: makeSharedBuffer,
+      makeWasmMemory,
       dropped: () => this.chunkDropped(),
     };
     this.config.apply(message.config);

@@ -1,22 +1,21 @@
 /** XXH3 with 64 and 128 bits, the default secret and seed 0, as the xxHash specification has it. */
 
-import { assert } from "./assert.ts";
-import { multiplyHigh } from "./uint64.ts";
+import { assert } from "../base/assert.ts";
+import { BLOCK_BYTES, instanceFor } from "./instance.ts";
 
 const SECRET_BYTES = 192;
-const secret = new DataView(
-  Uint8Array.from(
-    Buffer.from(
-      "b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671f" +
-        "cb79e64eccc0e578825ad07dccff7221b8084674f743248ee03590e6813a264c" +
-        "3c2852bb91c300cb88d0658b1b532ea371644897a20df94e3819ef46a9deacd8" +
-        "a8fa763fe39c343ff9dcbbc7c70b4f1d8a51e04bcdb45931c89f7ec9d9787364" +
-        "eac5ac8334d3ebc3c581a0fffa1363eb170ddd51b7f0da49d316552629d4689e" +
-        "2b16be587d47a1fc8ff8b8d17ad031ce45cb3a8f95160428afd7fbcabb4b407e",
-      "hex",
-    ),
-  ).buffer,
+const SECRET = Uint8Array.from(
+  Buffer.from(
+    "b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671f" +
+      "cb79e64eccc0e578825ad07dccff7221b8084674f743248ee03590e6813a264c" +
+      "3c2852bb91c300cb88d0658b1b532ea371644897a20df94e3819ef46a9deacd8" +
+      "a8fa763fe39c343ff9dcbbc7c70b4f1d8a51e04bcdb45931c89f7ec9d9787364" +
+      "eac5ac8334d3ebc3c581a0fffa1363eb170ddd51b7f0da49d316552629d4689e" +
+      "2b16be587d47a1fc8ff8b8d17ad031ce45cb3a8f95160428afd7fbcabb4b407e",
+    "hex",
+  ),
 );
+const secret = new DataView(SECRET.buffer);
 
 const PRIME32_1 = 0x9e3779b1n;
 const PRIME32_2 = 0x85ebca77n;
@@ -28,7 +27,7 @@ const PRIME64_4 = 0x85ebca77c2b2ae63n;
 const PRIME64_5 = 0x27d4eb2f165667c5n;
 const PRIME_MX1 = 0x165667919e3779f9n;
 const PRIME_MX2 = 0x9fb21c651e98df25n;
-const FIRST_LANES = [
+const FIRST_LANES = BigUint64Array.from([
   PRIME32_3,
   PRIME64_1,
   PRIME64_2,
@@ -37,10 +36,9 @@ const FIRST_LANES = [
   PRIME32_2,
   PRIME64_5,
   PRIME32_1,
-];
+]);
 
 const STRIPE_BYTES = 64;
-const STRIPES_PER_BLOCK = 16;
 
 const wrap = (n: bigint): bigint => BigInt.asUintN(64, n);
 const u32 = (view: DataView, at: number): bigint => BigInt(view.getUint32(at, true));
@@ -66,11 +64,15 @@ function avalancheOfXxh64(n: bigint): bigint {
 
 /** The hash of a range, as 16 hexadecimal digits. */
 export function xxh3Hex(source: Uint8Array, start: number, end: number): string {
-  const input = new DataView(source.buffer, source.byteOffset + start, end - start);
-  const length = input.byteLength;
-  const hash =
-    length <= 16 ? hashShort(input) : length <= 240 ? hashMedium(input) : hashLong(input);
-  return hash.toString(16).padStart(16, "0");
+  return xxh3(source, start, end - start)
+    .toString(16)
+    .padStart(16, "0");
+}
+
+function xxh3(source: Uint8Array, start: number, length: number): bigint {
+  if (length > 240) return merge(lanesOf(source, start, length), 11, BigInt(length) * PRIME64_1);
+  const input = new DataView(source.buffer, source.byteOffset + start, length);
+  return length <= 16 ? hashShort(input) : hashMedium(input);
 }
 
 function hashShort(input: DataView): bigint {
@@ -112,36 +114,20 @@ function hashMedium(input: DataView): bigint {
   return avalanche(sum + mix(length - 16, 119));
 }
 
-function hashLong(input: DataView): bigint {
-  return merge(lanesOf(input), 11, BigInt(input.byteLength) * PRIME64_1);
-}
-
-/** The eight lanes of a long input, each as its low and its high half. */
-const halves = new Int32Array(16);
-
-function lanesOf(input: DataView): BigUint64Array {
-  const length = input.byteLength;
-  const lanes = new BigUint64Array(halves.buffer);
-  lanes.set(FIRST_LANES);
-  const stripes = Math.floor((length - 1) / STRIPE_BYTES);
-  for (let done = 0; done < stripes; done += STRIPES_PER_BLOCK) {
-    const count = Math.min(stripes - done, STRIPES_PER_BLOCK);
-    accumulate(input, done * STRIPE_BYTES, 0, count);
-    if (count === STRIPES_PER_BLOCK) scramble();
+/** The eight lanes of a long input, at the start of the returned array. */
+function lanesOf(source: Uint8Array, start: number, length: number): BigUint64Array {
+  const kernels = instanceFor(source);
+  const { longs, resultsAt, run } = kernels;
+  const key = kernels.constant(SECRET);
+  longs.set(FIRST_LANES);
+  const end = start + Math.floor((length - 1) / STRIPE_BYTES) * STRIPE_BYTES;
+  for (let at = start; at < end; at += BLOCK_BYTES) {
+    const bytes = Math.min(end - at, BLOCK_BYTES);
+    run.hashStripes(resultsAt, key, kernels.input(source, at, bytes), bytes / STRIPE_BYTES);
   }
-  accumulate(input, length - STRIPE_BYTES, SECRET_BYTES - STRIPE_BYTES - 7, 1);
-  return lanes;
-}
-
-function scramble(): void {
-  const prime = Number(PRIME32_1) | 0;
-  for (let i = 0; i < 16; i += 2) {
-    const keyAt = SECRET_BYTES - STRIPE_BYTES + 4 * i;
-    const low = halves[i]! ^ (halves[i + 1]! >>> 15) ^ secret.getInt32(keyAt, true);
-    const high = halves[i + 1]! ^ secret.getInt32(keyAt + 4, true);
-    halves[i] = Math.imul(low, prime);
-    halves[i + 1] = Math.imul(high, prime) + multiplyHigh(low, prime);
-  }
+  const last = kernels.input(source, start + length - STRIPE_BYTES, STRIPE_BYTES);
+  run.hashStripes(resultsAt, key + SECRET_BYTES - STRIPE_BYTES - 7, last, 1);
+  return longs;
 }
 
 function merge(lanes: BigUint64Array, key: number, first: bigint): bigint {
@@ -153,25 +139,6 @@ function merge(lanes: BigUint64Array, key: number, first: bigint): bigint {
   return avalanche(sum);
 }
 
-/** Adds up to 16 stripes to the lanes. */
-function accumulate(input: DataView, start: number, key: number, stripes: number): void {
-  for (let lane = 0; lane < 8; lane++) {
-    // The sum of the low halves fits a double, with all that it carries.
-    let low = halves[2 * lane]! >>> 0;
-    let high = halves[2 * lane + 1]!;
-    for (let n = 0; n < stripes; n++) {
-      const at = start + n * STRIPE_BYTES;
-      const keyAt = key + 8 * (n + lane);
-      const a = input.getInt32(at + 8 * lane, true) ^ secret.getInt32(keyAt, true);
-      const b = input.getInt32(at + 8 * lane + 4, true) ^ secret.getInt32(keyAt + 4, true);
-      low += (Math.imul(a, b) >>> 0) + input.getUint32(at + 8 * (lane ^ 1), true);
-      high = (high + multiplyHigh(a, b) + input.getInt32(at + 8 * (lane ^ 1) + 4, true)) | 0;
-    }
-    halves[2 * lane] = low;
-    halves[2 * lane + 1] = high + Math.floor(low / 2 ** 32);
-  }
-}
-
 type Halves = [low: bigint, high: bigint];
 
 /** The 128-bit hash of 4 bytes or more. */
@@ -180,7 +147,7 @@ export function xxh128(input: DataView): Halves {
   assert(length >= 4, "the input of XXH128 is too short");
   if (length <= 16) return length <= 8 ? wideOfWords(input) : wideOfLongs(input);
   if (length <= 240) return wideMedium(input);
-  const lanes = lanesOf(input);
+  const lanes = lanesOf(new Uint8Array(input.buffer), input.byteOffset, length);
   const size = BigInt(length);
   return [merge(lanes, 11, size * PRIME64_1), merge(lanes, 117, ~(size * PRIME64_2))];
 }

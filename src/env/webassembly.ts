@@ -1,0 +1,52 @@
+/** WebAssembly, where the runtime has it and the address space has room for its memories. */
+import { addressSpaceLeft } from "./process-limits.ts";
+import { isNode } from "./runtime.ts";
+
+/** A shared `WebAssembly.Memory`. It passes between threads like its buffer. */
+export type WasmMemory = { readonly buffer: SharedArrayBuffer };
+
+declare const WebAssembly: {
+  Memory: new (size: { initial: number; maximum: number; shared: true }) => WasmMemory;
+  Module: new (binary: Uint8Array) => object;
+  Instance: new (module: object, imports: object) => { exports: unknown };
+};
+
+const PAGE_BYTES = 65536;
+/**
+ * V8 reserves up to 10 GiB of addresses for a memory, and some Arm kernels give a process 512 GiB.
+ * A thread that opens many stores must leave room for the application.
+ */
+const MEMORIES_MAX = 32;
+
+let memories = 0;
+const collected = new FinalizationRegistry<null>(() => memories--);
+
+/** Null under `ulimit -v` or `--jitless`, on other runtimes, and when the system refuses. */
+export function makeWasmMemory(bytes: number): WasmMemory | null {
+  if (!isNode || typeof WebAssembly === "undefined") return null;
+  if (memories === MEMORIES_MAX || Number.isFinite(addressSpaceLeft())) return null;
+  const pages = Math.ceil(bytes / PAGE_BYTES);
+  try {
+    const memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
+    collected.register(memory, null);
+    memories++;
+    return memory;
+  } catch (error) {
+    if ((error as Error).name === "RangeError") return null;
+    throw error;
+  }
+}
+
+/** Gives the exports of a new instance on a memory. */
+export type Instantiate = (memory: WasmMemory) => unknown;
+
+/** Null if the processor lacks an instruction, or the context forbids compiling. */
+export function compileWasm(binary: Uint8Array): Instantiate | null {
+  try {
+    const module = new WebAssembly.Module(binary);
+    return (memory) => new WebAssembly.Instance(module, { env: { memory } }).exports;
+  } catch (error) {
+    if ((error as Error).name === "CompileError") return null;
+    throw error;
+  }
+}
