@@ -94,7 +94,9 @@ export function flushedNote(context: ThreadContext): string {
 
 /** The data comes from an elected owner of some election group. */
 export function hasElectedData(notes: string): boolean {
-  return /^#ZH-SEAT \w+ [1-9]/m.test(notes);
+  const reader = new NoteReader();
+  reader.readFact(notes);
+  return [...reader.groups.values()].some((note) => (note.next ?? note).generation > 0);
 }
 
 /** The same notes, as of another offset of the log. */
