@@ -306,15 +306,15 @@ export abstract class RecordStorage {
   /** Bytes of the records in slots `first` to `last`, both included. */
   slotRangeBytes(first: number, last: number): number {
     if (!this.attach()) return 0;
-    const { cells } = this;
-    const end = this.base + ROOT_UNITS_AT + last;
+    const { cells, store } = this;
+    const at = this.base + ROOT_UNITS_AT;
     let units = 0;
-    let at = this.base + ROOT_UNITS_AT + first;
-    for (; at + 3 <= end; at += 4) {
-      const pair = (cells[at]! >>> 0) + (cells[at + 1]! >>> 0);
-      units += pair + ((cells[at + 2]! >>> 0) + (cells[at + 3]! >>> 0));
+    for (let shard = store.shardOf(first); shard <= store.shardOf(last); shard++) {
+      if (cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_KEYS] === 0) continue;
+      const end = Math.min(last + 1, store.firstSlot(shard + 1));
+      for (let slot = Math.max(first, store.firstSlot(shard)); slot < end; slot++)
+        units += cells[at + slot]! >>> 0;
     }
-    for (; at <= end; at++) units += cells[at]! >>> 0;
     return units * 8;
   }
 

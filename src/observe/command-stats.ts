@@ -82,9 +82,9 @@ export class CommandStats {
     return sum;
   }
 
-  /** Microseconds of all calls of all commands. */
-  totalUsec(): number {
-    const { all, commands, rows } = this;
+  /** Microseconds of all calls of all commands, in so many of the first rows. */
+  totalUsec(rows: number): number {
+    const { all, commands } = this;
     let usec = 0;
     for (let command = 0; command < commands; command++) {
       let calls = 0;

@@ -148,6 +148,14 @@ export class Stats {
     return sum;
   }
 
+  /** The rows up to the last that has counted this. A store has many for handles yet to come. */
+  rowsWith(name: StatName): number {
+    const at = statIndex(name);
+    let { rows } = this;
+    while (rows > 0 && this.all[(rows - 1) * ROW + at] === 0) rows--;
+    return rows;
+  }
+
   most(name: StatName): number {
     const { all, rows } = this;
     let most = 0;

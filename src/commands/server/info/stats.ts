@@ -153,7 +153,7 @@ export const STATS: Section = {
       "eventloop_usec",
     ),
     field("eventloop_duration_cmd_sum", "Microseconds of running commands.", ({ server }) =>
-      Math.round(server.commandStats.totalUsec()),
+      Math.round(server.commandStats.totalUsec(server.stats.rowsWith("commands_processed"))),
     ),
     whole(
       "instantaneous_eventloop_cycles_per_sec",
