@@ -3,6 +3,7 @@
  * here. A session writes in the middle of the server's work, so its replies are passed on later.
  */
 import { latin1Bytes, lowerText } from "../base/bytes.ts";
+import { feedInput } from "../env/sockets/feed-input.ts";
 import type { Link } from "../env/env.ts";
 import { REST_REPLY_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
@@ -76,11 +77,9 @@ export class RestSession implements Link {
       text += `*${words.length}\r\n`;
       for (const word of words) text += `$${word.length}\r\n${word}\r\n`;
     }
-    // A session reads plain arrays that begin at the start of their buffer.
-    const bytes = new Uint8Array(Buffer.from(text, "latin1"));
     this.room = REST_REPLY_BYTES_MAX;
     this.isStreaming = isStreaming;
-    if (this.ending === null) this.client!.onData(bytes, bytes.length);
+    if (this.ending === null) feedInput(this.client!, text);
   }
 
   private deliverSoon(): void {

@@ -5,6 +5,7 @@
  * commands starves no timer.
  */
 import { Duplex } from "node:stream";
+import { feedInput } from "./feed-input.ts";
 import type { LinkHandler } from "../env.ts";
 import { realTime } from "../real-time.ts";
 import type { StartableLink } from "./net-link.ts";
@@ -88,10 +89,9 @@ class MemoryLink implements StartableLink {
       this.held = () => this.receive(chunk, done);
       return;
     }
-    if (this.phase === "reading") {
-      // Handlers expect a plain array at the start of its buffer.
-      if (chunk !== null) this.handler?.onData(new Uint8Array(chunk), chunk.length);
-      else this.handler?.onEnd();
+    if (this.phase === "reading" && this.handler !== null) {
+      if (chunk !== null) feedInput(this.handler, chunk);
+      else this.handler.onEnd();
     }
     done();
   }
