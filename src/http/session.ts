@@ -3,6 +3,7 @@
  * here. A session writes in the middle of the server's work, so its replies are passed on later.
  */
 import { latin1Bytes, lowerText } from "../base/bytes.ts";
+import { soon } from "../env/system.ts";
 import { feedInput } from "../env/sockets/feed-input.ts";
 import type { Link } from "../env/env.ts";
 import { REST_REPLY_BYTES_MAX } from "../limits.ts";
@@ -29,6 +30,13 @@ const TOO_LONG = new Refusal(
   413,
   `ERR The request ran, but its replies are longer than ${REST_REPLY_BYTES_MAX} bytes`,
 );
+
+/** Writing all responses after all reads of a turn wakes their clients less often. */
+const due: RestSession[] = [];
+
+function deliverDue(): void {
+  for (const session of due.splice(0)) session.deliver();
+}
 
 export class RestSession implements Link {
   readonly remote: string;
@@ -85,10 +93,10 @@ export class RestSession implements Link {
   private deliverSoon(): void {
     if (this.isDeliveryDue) return;
     this.isDeliveryDue = true;
-    void Promise.resolve().then(() => this.deliver());
+    if (due.push(this) === 1) soon(deliverDue);
   }
 
-  private deliver(): void {
+  deliver(): void {
     const { events, replies } = this;
     // A stream has no end to count to, so each of its turns has the whole room.
     if (this.isStreaming) this.room = REST_REPLY_BYTES_MAX;
