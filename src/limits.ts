@@ -79,8 +79,6 @@ export const OWNER_PORTS_FROM = 10240;
 export const OWNER_PORTS_TO = 32768;
 /** Blocks of ports tried for `shard-owners-port auto`. */
 export const OWNER_PORT_TRIES = 100;
-/** What the system has room for in the address of a unix socket. */
-export const UNIX_PATH_BYTES_MAX = 107;
 /** Addresses in one `bind`. */
 export const BIND_ADDRESSES_MAX = 16;
 

@@ -2,6 +2,7 @@
 
 import { StoreError } from "../api/errors.ts";
 import { errorText } from "../env/config-host.ts";
+import { UNIX_PATH_BYTES_MAX } from "../env/runtime.ts";
 import {
   type Listener as Listening,
   listenAt,
@@ -10,7 +11,6 @@ import {
 } from "../env/sockets/listen.ts";
 import { linkOf } from "../env/sockets/net-link.ts";
 import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
-import { UNIX_PATH_BYTES_MAX } from "../limits.ts";
 import { Connections } from "./connections.ts";
 import { hearBell } from "./sessions/bell.ts";
 import type { StoreThread } from "./store-thread.ts";

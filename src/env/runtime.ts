@@ -11,3 +11,14 @@ export function isDenied(scope: "net" | "worker"): boolean {
     process.allowedNodeEnvironmentFlags.has(`--allow-${scope}`)
   );
 }
+
+/** The longest path of a Unix socket. macOS and the BSDs have less room than Linux. */
+export const UNIX_PATH_BYTES_MAX: number = /darwin|bsd/.test(process.platform) ? 103 : 107;
+
+/** Whether the use of an API with a pending deprecation would end the process. */
+export function throwsAtPendingDeprecations(): boolean {
+  const { env, execArgv, noDeprecation, throwDeprecation } = process;
+  if (!throwDeprecation || noDeprecation) return false;
+  const options = [...execArgv, env["NODE_OPTIONS"]].join(" ");
+  return env["NODE_PENDING_DEPRECATION"] === "1" || /--pending[-_]deprecation/.test(options);
+}

@@ -16,12 +16,15 @@ function connect(port: number): Promise<Connection> {
   return Connection.open({ host: "127.0.0.1", port });
 }
 
-for (const [what, preload] of Object.entries({
-  descriptors: NO_DESCRIPTORS,
-  bindings: NO_BINDING,
+const preloading = (source: string) =>
+  `--import=data:text/javascript,${encodeURIComponent(source)}`;
+
+for (const [what, NODE_OPTIONS] of Object.entries({
+  "without descriptors": preloading(NO_DESCRIPTORS),
+  "without bindings": preloading(NO_BINDING),
+  "that throws at deprecated bindings": "--pending-deprecation --throw-deprecation",
 })) {
-  test(`a runtime without ${what} gets the portable path`, async () => {
-    const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(preload)}`;
+  test(`a runtime ${what} gets the portable path`, async () => {
     const server = await startZeroHop({ threads: 2 }, { environment: { NODE_OPTIONS } });
     const client = await connect(server.port);
     const info = stringOf(await client.call("INFO"));

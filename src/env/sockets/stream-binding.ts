@@ -3,7 +3,7 @@
  * takes at once leaves the request untouched. A state array of the binding says whether it did, and
  * how the last read ended.
  */
-import { isNode } from "../runtime.ts";
+import { isNode, throwsAtPendingDeprecations } from "../runtime.ts";
 
 export type WriteRequest = {
   oncomplete: ((status: number) => void) | null;
@@ -30,6 +30,8 @@ export function binding(name: string): unknown {
 
 /** Null where the runtime has no such binding, or denies it as Node does under --permission. */
 function streamBinding(): StreamBinding | null {
+  // Node throws that error later, where nothing can catch it.
+  if (throwsAtPendingDeprecations()) return null;
   try {
     const found = isNode ? (binding("stream_wrap") as Partial<StreamBinding>) : {};
     const isWhole =

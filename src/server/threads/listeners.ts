@@ -7,14 +7,10 @@ import { busPortOf } from "../../config/bus-port.ts";
 import { AUTO_PORT, type Config } from "../../config/config.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { entropy } from "../../env/entropy.ts";
+import { UNIX_PATH_BYTES_MAX } from "../../env/runtime.ts";
 import { type Listener, listenTcp, listenUnix } from "../../env/sockets/listen.ts";
 import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
-import {
-  OWNER_PORT_TRIES,
-  OWNER_PORTS_FROM,
-  OWNER_PORTS_TO,
-  UNIX_PATH_BYTES_MAX,
-} from "../../limits.ts";
+import { OWNER_PORT_TRIES, OWNER_PORTS_FROM, OWNER_PORTS_TO } from "../../limits.ts";
 import type { Member, MemberPlan } from "./coordinator.ts";
 
 /** What a listener is for: an owner's port, or -1. */
