@@ -3,9 +3,9 @@
  * here. A session writes in the middle of the server's work, so its replies are passed on later.
  */
 import { latin1Bytes, lowerText } from "../base/bytes.ts";
-import { soon } from "../env/system.ts";
-import { feedInput } from "../env/sockets/feed-input.ts";
 import type { Link } from "../env/env.ts";
+import { feedInput } from "../env/sockets/feed-input.ts";
+import { soon } from "../env/system.ts";
 import { REST_REPLY_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";

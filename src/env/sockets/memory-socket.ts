@@ -5,9 +5,9 @@
  * commands starves no timer.
  */
 import { Duplex } from "node:stream";
-import { feedInput } from "./feed-input.ts";
 import type { LinkHandler } from "../env.ts";
 import { realTime } from "../real-time.ts";
+import { feedInput } from "./feed-input.ts";
 import type { StartableLink } from "./net-link.ts";
 
 const { setImmediate } = process.getBuiltinModule("node:timers");
