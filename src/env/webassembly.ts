@@ -18,12 +18,17 @@ const PAGE_BYTES = 65536;
  */
 const MEMORIES_MAX = 32;
 
+/** glibc gives huge pages only to what `malloc` allocates, as it does a plain buffer. */
+function wantsHugePages(bytes: number): boolean {
+  return bytes >= 2 << 20 && /malloc\.hugetlb=[1-9]/.test(process.env["GLIBC_TUNABLES"] ?? "");
+}
+
 let memories = 0;
 const collected = new FinalizationRegistry<null>(() => memories--);
 
 /** Null under `ulimit -v` or `--jitless`, on other runtimes, and when the system refuses. */
 export function makeWasmMemory(bytes: number): WasmMemory | null {
-  if (!isNode || typeof WebAssembly === "undefined") return null;
+  if (!isNode || typeof WebAssembly === "undefined" || wantsHugePages(bytes)) return null;
   if (memories === MEMORIES_MAX || Number.isFinite(addressSpaceLeft())) return null;
   const pages = Math.ceil(bytes / PAGE_BYTES);
   try {
