@@ -80,7 +80,7 @@ test("planted: a restarted primary that does not compare its data with its repli
 });
 
 test("planted: members that do not compare their data", (t) => {
-  t.mock.method(ElectionGroup.prototype, "position", () => ({ generation: 1, offset: 0 }));
+  t.mock.method(ElectionGroup.prototype, "rank", () => ({ generation: 1, offset: 0 }));
   assertFound(t, "quorum", 1, /is lost/);
 });
 

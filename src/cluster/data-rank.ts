@@ -2,10 +2,10 @@
 import type { ReplicationStatus } from "../observe/replication-status.ts";
 import { numberOf } from "../replication/generation.ts";
 import type { Restored } from "../replication/replication-manager.ts";
-import type { Rank } from "./state/rank.ts";
+import type { ReportedRank } from "./state/reported-rank.ts";
 import type { View } from "./state/view.ts";
 
-const NOTHING: Rank = { generation: [0, 0, 0], offset: 0 };
+const NOTHING: ReportedRank = { generation: [0, 0, 0], offset: 0 };
 /** Files of Redis do not say when their history began. On its primary they count as the latest. */
 const LATEST_MS: number = 2 ** 52;
 
@@ -26,7 +26,7 @@ export class DataRank {
     this.endOffset = finalOffset;
   }
 
-  get rank(): Rank {
+  get rank(): ReportedRank {
     const { status } = this;
     const { myself } = this.view;
     const offset = this.restored === null ? 0 : status.rankedOffset();

@@ -10,7 +10,7 @@ import type { Done } from "../env/disk.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
 import { OUTSIDE, type Parts } from "../replication/groups/earlier-scopes.ts";
 import type { DataOrder, Holding, Origin, Report } from "../replication/groups/group-data.ts";
-import { NOTHING } from "../replication/groups/position.ts";
+import { NOTHING, type Rank } from "../replication/rank.ts";
 import type { GroupRow } from "../topology/group-map.ts";
 import { type LeaseEnd, storeLease } from "../topology/lease.ts";
 import type { Tenure } from "../topology/tenure.ts";
@@ -93,7 +93,7 @@ export class ElectionGroup implements ElectionHost {
   private stage: Stage = "closed";
   private promotions = 0;
   private saved: SavedGroup;
-  private known: Position = NOTHING;
+  private known: Rank = NOTHING;
   /** A member stands and votes only when its data is ready. */
   private data: Report["state"] = "loading";
   /** Since the last report of data that was not held up, in whole heartbeats. */
@@ -185,7 +185,7 @@ export class ElectionGroup implements ElectionHost {
     });
   }
 
-  /** False if more may have arrived than `position` says, as while the first thread is busy. */
+  /** False if more may have arrived than `rank` says, as while the first thread is busy. */
   private get isRanked(): boolean {
     const hasCopy = this.known.generation > 0 || this.followed > 0;
     const isCurrent = this.delayMs < this.parts.settings.downAfterMs / 2;
@@ -200,12 +200,7 @@ export class ElectionGroup implements ElectionHost {
     return this.scopeChange?.isComplete === false;
   }
 
-  /** With `min-sync-replicas`, the voters vouch for the data themselves. */
-  get awaitsLoad(): boolean {
-    return !this.parts.settings.syncReplicas && !this.acceptsLoss && this.awaited.length > 0;
-  }
-
-  private get awaited(): string[] {
+  get loadingIds(): string[] {
     return [...new Set([...this.loading.awaited, ...this.parts.silentlyLoading()])];
   }
 
@@ -213,8 +208,12 @@ export class ElectionGroup implements ElectionHost {
     let text = "";
     if (missing.length > 0)
       text = `the prefixes have changed; waiting to hear what ${missing.join(", ")} had before`;
-    else if (this.awaitsLoad && this.data === "ready" && !this.election.hasPrimary)
-      text = `waiting for ${this.awaited.join(", ")} to finish loading or a slow command`;
+    else if (
+      this.data === "ready" &&
+      !this.election.hasPrimary &&
+      this.election.awaited()?.reason === "loading"
+    )
+      text = `waiting for ${this.loadingIds.join(", ")} to finish loading or a slow command`;
     if (text !== "" && text !== this.waitText) this.parts.log(text);
     this.waitText = text;
   }
@@ -291,7 +290,7 @@ export class ElectionGroup implements ElectionHost {
       this.data = holding.state;
       if (holding.state !== "held up") this.delayMs = 0;
       this.noteEarlier(holding);
-      this.known = this.rank(holding);
+      this.known = this.rankOf(holding);
       const isNew =
         generation !== this.saved.generation || (generation > 0 && !this.saved.hadNotes);
       if ((generation > 0 || isGone) && !hasOldFiles && isNew) {
@@ -315,17 +314,19 @@ export class ElectionGroup implements ElectionHost {
     this.scopeChange.own = earlier;
   }
 
-  private rank({ generation, offset, unranked }: Holding): Position {
+  private rankOf({ generation, offset, unranked }: Holding): Rank {
     if (generation > 0) return generation === this.outdated ? NOTHING : { generation, offset };
     if (this.scopeChange !== null) return this.scopeChange.rank(this.isPrimaryGroup);
     if (unranked === "none") return NOTHING;
     const { roster } = this.parts;
     const { saved } = this;
     // A server that brings its files into a new quorum ranks before the empty members.
-    if (unranked === "foreign" || saved.generation === 0) return { generation: 0, offset: 1 };
+    if (unranked === "foreign" || saved.generation === 0)
+      return { generation: 0, offset: "foreign" };
     // Files of an earlier release tell their offset only after a shutdown, and not for scopes.
     const isKnown = roster.groups.length === 1 && offset > 0 && !saved.hadNotes;
-    return { generation: saved.generation, offset: isKnown ? offset : saved.hasLed ? -1 : -2 };
+    const unknown = saved.hasLed ? "unknown-owner" : "unknown-follower";
+    return { generation: saved.generation, offset: isKnown ? offset : unknown };
   }
 
   send(to: string, message: GroupMessage): void {
@@ -342,20 +343,20 @@ export class ElectionGroup implements ElectionHost {
     this.keep(vote, done);
   }
 
-  position(): Position {
+  rank(): Rank {
     return this.known;
   }
 
-  /** A member that never had a copy does not replace an owner that may return with the data. */
-  suffices({ generation }: Position): boolean {
-    const { saved } = this;
-    return generation > 0 || this.acceptsLoss || !(saved.wasOwned || saved.generation > 0);
+  get wasOwned(): boolean {
+    return this.saved.wasOwned === true || this.saved.generation > 0;
   }
 
   /** Lets an empty member be elected. False if this one is not waiting for a copy. */
   acceptLoss(): boolean {
     const isSync = Boolean(this.parts.settings.syncReplicas);
-    const isWaiting = !this.suffices(this.known) || isSync || this.isGathering || this.awaitsLoad;
+    const mayLackData =
+      (this.wasOwned && this.known.generation === 0) || this.loadingIds.length > 0;
+    const isWaiting = (mayLackData && !this.acceptsLoss) || isSync || this.isGathering;
     if (!isWaiting || this.election.hasPrimary) return false;
     if (isSync) this.parts.log(VOIDED);
     this.acceptsLoss = true;
@@ -456,6 +457,7 @@ export class ElectionGroup implements ElectionHost {
     const isListed = next === "promoting" || NEXT_STAGES[this.stage].includes(next);
     assert(next === "closed" || isListed, `an election group goes from ${this.stage} to ${next}`);
     assert(next !== "open" || this.leaderTerm !== null, "a group opens before its data leads");
+    assert(next === "closed" || this.election.phase !== "follower", "a follower opens its group");
     this.stage = next;
   }
 
@@ -498,7 +500,7 @@ export class ElectionGroup implements ElectionHost {
       // The owner resigns on this report, so it names only what is durable here.
       this.parts.order({ kind: "secure" }, ({ isUnsafe }) => {
         const about = { isWriter: assignment.writer === settings.id, isOpen: this.isHeld };
-        this.send(to, { verb: "HAS", position: isUnsafe ? NOTHING : known, keys, bytes, ...about });
+        this.send(to, { verb: "HAS", rank: isUnsafe ? NOTHING : known, keys, bytes, ...about });
       });
     });
   }

@@ -144,15 +144,15 @@ test("a member that has just started may have promised something, and votes for 
 test("nor does it vote for a primary that it hears then, which may be one of the past", () => {
   const world = new World(7, 3, SLOW);
   const [, b, c] = world.members;
-  const position = { generation: 1, offset: 1 };
+  const rank = { generation: 1, offset: 1 };
   const sent: string[] = [];
   world.loses = (from, to, { verb }) => sent.push(`${from} ${to} ${verb}`) > 0;
-  b!.receive(c!.id, { verb: "ANNOUNCE", epoch: 6, sentMs: 1, position });
-  b!.receive(c!.id, { verb: "OFFER", epoch: 8, position });
+  b!.receive(c!.id, { verb: "ANNOUNCE", epoch: 6, sentMs: 1, rank });
+  b!.receive(c!.id, { verb: "OFFER", epoch: 8, rank });
   world.run(1000);
   assert.ok(!sent.includes("n2 n3 ACCEPT"));
   world.run(SLOW.downAfterMs);
-  b!.receive(c!.id, { verb: "OFFER", epoch: 90, position });
+  b!.receive(c!.id, { verb: "OFFER", epoch: 90, rank });
   world.run(1000);
   assert.ok(sent.includes("n2 n3 ACCEPT"));
 });
@@ -229,7 +229,7 @@ test("a primary that meets another of its own epoch stops writing until the next
   const writer = world.writer()!;
   const { epoch } = writer.election!;
   const other = world.members.find((member) => member !== writer)!;
-  writer.receive(other.id, { verb: "ANNOUNCE", epoch, sentMs: 0, position: writer.position });
+  writer.receive(other.id, { verb: "ANNOUNCE", epoch, sentMs: 0, rank: writer.position });
   assert.equal(world.writer(), undefined);
   assert.ok(
     world.runUntil(world.nowMs + 10 * FAST.downAfterMs, () => world.writer() !== undefined),

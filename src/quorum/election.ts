@@ -4,8 +4,8 @@
  *
  * What makes two writers impossible:
  * - A member votes once in an epoch, and its vote is on disk before anybody hears of it.
- * - Who has heard a primary votes for nobody else for `downAfterMs`. A member that has just started
- *   may have forgotten whom it heard, so it votes for nobody for as long.
+ * - A member that has heard a primary votes for nobody else for `downAfterMs`. One that has just
+ *   started may have forgotten whom it heard, so it votes for nobody for as long.
  * - The primary's lease (`lease.ts`) ends before the promises that it rests on.
  *
  * What keeps the best copy: nobody stands or votes for less data than they have, or than a member
@@ -21,12 +21,14 @@
  * A primary that resigns drops its lease first, which releases the promises: its target may be
  * elected at once, but only in the very next epoch, in which nobody else can have been promised.
  */
+
 import { assert } from "../base/assert.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
-import { comparePositions } from "../replication/groups/position.ts";
+import { compareRanks, type Rank } from "../replication/rank.ts";
 import type { LeaseEnd } from "../topology/lease.ts";
+import { type AwaitedMembers, awaitedMembers } from "./awaited-members.ts";
 import { Lease, type LeaseTimes } from "./lease.ts";
-import { type ElectionMessage, NO_ANSWER, type Position, WOULD_STAND_IN } from "./message.ts";
+import { type ElectionMessage, NO_ANSWER, WOULD_STAND_IN } from "./message.ts";
 
 /** What must outlive the process: the last epoch this member voted in, and for whom. */
 export type Vote = { readonly epoch: number; readonly votedFor: string };
@@ -46,21 +48,21 @@ export type ElectionHost = {
   send(to: string, message: ElectionMessage): void;
   /** Calls back once the vote is durable, or with the system's error. */
   save(vote: Vote, done: (error: string | null) => void): void;
-  position(): Position;
+  rank(): Rank;
   /** False: this member votes, but never takes writes. */
   isEligible(): boolean;
   /** Its data is whole, so it can hand it over. */
   mayStandIn(): boolean;
   /** True for a member that is eligible as soon as it has a whole copy. */
   isNamed(id: string): boolean;
-  /** False if such data must not be elected while a member is missing. */
-  suffices(position: Position): boolean;
+  /** The group has had an owner, so some member may have data. */
+  readonly wasOwned?: boolean;
   /** For `min-sync-replicas`: this member has all that it ever acknowledged. */
   readonly isIntact?: boolean;
-  /** It must not stand yet, whatever its position. */
+  /** It must not stand yet, whatever its rank. */
   readonly isGathering?: boolean;
-  /** A member is up whose data cannot be ranked yet. */
-  readonly awaitsLoad?: boolean;
+  /** The members that are up, but cannot rank their data yet. */
+  readonly loadingIds?: readonly string[];
   /** An operator has given up the data of the members that are missing. */
   readonly acceptsLoss?: boolean;
   /** The member that wins ties, a scope's writer; empty for none. */
@@ -78,7 +80,7 @@ export type Phase = "follower" | "preCandidate" | "candidate" | "leader";
 type Peer = {
   readonly heardMs: number;
   readonly epoch: number;
-  readonly position: Position;
+  readonly rank: Rank;
   readonly isEligible: boolean;
   /** It is eligible, or would stand in. */
   readonly mayStand: boolean;
@@ -159,12 +161,12 @@ export class Election {
       case "PREVOTE":
         // A rival would overtake the election whose vote is being saved.
         if (this.isSaving) return;
-        if (message.epoch > this.epoch && this.mayVoteFor(from, message.position)) {
+        if (message.epoch > this.epoch && this.mayVoteFor(from, message.rank)) {
           this.host.send(from, this.vote(message.epoch, true));
         }
         return;
       case "OFFER":
-        this.heardOffer(from, message.epoch, message.position);
+        this.heardOffer(from, message.epoch, message.rank);
         return;
       case "SUCCEED":
         this.heardOffer(from, message.epoch, null);
@@ -223,11 +225,11 @@ export class Election {
   }
 
   private heardHeartbeat(from: string, message: ElectionMessage & { verb: "HB" }): void {
-    const { epoch, answers, position, isEligible } = message;
+    const { epoch, answers, rank, isEligible } = message;
     this.peers.set(from, {
       heardMs: this.host.clock.monotonicMs(),
       epoch,
-      position,
+      rank,
       isEligible,
       mayStand: isEligible || answers === WOULD_STAND_IN,
     });
@@ -246,7 +248,7 @@ export class Election {
     this.peers.set(from, {
       heardMs: now,
       epoch: message.epoch,
-      position: message.position,
+      rank: message.rank,
       isEligible: true,
       mayStand: true,
     });
@@ -267,15 +269,15 @@ export class Election {
     this.host.send(from, this.heartbeat(message.sentMs));
   }
 
-  private heardResignation(epoch: number, position: Position): void {
+  private heardResignation(epoch: number, rank: Rank): void {
     if (epoch !== this.highestEpoch || !this.isSettled()) return;
-    if (comparePositions(this.host.position(), position) < 0) return;
+    if (compareRanks(this.host.rank(), rank) < 0) return;
     this.targetEpoch = epoch + 1;
     this.stand("planned hand-over");
   }
 
-  /** A transfer target sends no position: the primary that resigned has judged its data. */
-  private heardOffer(from: string, epoch: number, position: Position | null): void {
+  /** A transfer target sends no rank: the primary that resigned has judged its data. */
+  private heardOffer(from: string, epoch: number, rank: Rank | null): void {
     if (this.isSaving || epoch < this.epoch) return;
     const accept = this.vote(epoch, false);
     if (epoch === this.epoch) {
@@ -283,7 +285,7 @@ export class Election {
       if (this.votedFor === from && this.diskError === null) this.host.send(from, accept);
       return;
     }
-    if (position !== null && !this.mayVoteFor(from, position)) return;
+    if (rank !== null && !this.mayVoteFor(from, rank)) return;
     this.epoch = epoch;
     this.votedFor = from;
     if (this.phase !== "follower") this.yieldTo(null);
@@ -309,61 +311,71 @@ export class Election {
     this.count();
   }
 
-  private mayVoteFor(candidate: string, position: Position): boolean {
+  private mayVoteFor(candidate: string, rank: Rank): boolean {
     const now = this.host.clock.monotonicMs();
     const { downAfterMs } = this.settings;
     if (this.diskError !== null || now - this.startedMs < downAfterMs) return false;
     if (this.lease.holds()) return false;
     if (candidate !== this.primary && now - this.primaryHeardMs < downAfterMs) return false;
-    if (comparePositions(position, this.host.position()) < 0) return false;
-    return this.isBestKnown(candidate, position, now);
+    if (compareRanks(rank, this.host.rank()) < 0) return false;
+    return this.awaited(candidate, rank) === null;
   }
 
   private livePeers(now: number): [string, Peer][] {
     return [...this.peers].filter(([, { heardMs }]) => now - heardMs < this.settings.downAfterMs);
   }
 
-  private isBestKnown(candidate: string, position: Position, now: number): boolean {
-    if (this.host.awaitsLoad) return false;
-    const live = this.livePeers(now);
-    if (live.length < this.settings.others.length && !this.host.suffices(position)) return false;
-    return live.every(
-      ([id, peer]) =>
-        id === candidate || !peer.mayStand || comparePositions(peer.position, position) <= 0,
-    );
+  /** The members that a candidate must wait for; by default, that this member must. */
+  awaited(
+    candidate: string = this.settings.id,
+    rank: Rank = this.host.rank(),
+  ): AwaitedMembers | null {
+    const { acceptsLoss = false, clock, loadingIds = [], wasOwned = false } = this.host;
+    const { others, syncReplicas } = this.settings;
+    const live = this.livePeers(clock.monotonicMs());
+    return awaitedMembers({
+      rank,
+      rivals: live
+        .filter(([id, peer]) => id !== candidate && peer.mayStand)
+        .map(([id, peer]) => ({ id, rank: peer.rank })),
+      loading: loadingIds,
+      missing: others.filter((id) => !live.some(([liveId]) => liveId === id)),
+      wasOwned,
+      isSync: Boolean(syncReplicas),
+      acceptsLoss,
+    });
   }
 
   private shouldStand(now: number): boolean {
-    const { downAfterMs, electionTimeoutMs, id } = this.settings;
+    const { downAfterMs, electionTimeoutMs } = this.settings;
     const silence = now - this.primaryHeardMs;
     if (silence < downAfterMs || now < this.nextTryMs || !this.isSettled()) return false;
     if (this.host.isGathering) return false;
     if (!this.host.isEligible() && !this.isNeededAsStandIn(now)) return false;
-    if (!this.isBestKnown(id, this.host.position(), now)) return false;
+    if (this.awaited() !== null) return false;
     return silence > downAfterMs + electionTimeoutMs || this.winsTies(now);
   }
 
   /** A live member could take writes, but lacks data that is here. */
   private isNeededAsStandIn(now: number): boolean {
     const { host } = this;
-    const lacksData = ([id, { isEligible, position }]: [string, Peer]): boolean =>
-      (isEligible || host.isNamed(id)) && comparePositions(position, host.position()) < 0;
+    const lacksData = ([id, { isEligible, rank }]: [string, Peer]): boolean =>
+      (isEligible || host.isNamed(id)) && compareRanks(rank, host.rank()) < 0;
     return host.mayStandIn() && this.livePeers(now).some(lacksData);
   }
 
   /** Among those with as much data: eligible members, then the favourite, then the first name. */
   private winsTies(now: number): boolean {
     const { host } = this;
-    const rank = (id: string, isEligible: boolean): string =>
+    const tieKey = (id: string, isEligible: boolean): string =>
       `${isEligible ? 0 : 1}${id === host.favourite() ? "" : id}`;
     const { downAfterMs, heartbeatMs } = this.settings;
-    const own = rank(this.settings.id, host.isEligible());
+    const own = tieKey(this.settings.id, host.isEligible());
     // Operators count on who wins the very first election, so a short stall must not decide it.
     const patienceMs = this.highestEpoch === 0 ? downAfterMs : 3 * heartbeatMs;
-    for (const [id, { heardMs, isEligible, mayStand, position }] of this.peers) {
+    for (const [id, { heardMs, isEligible, mayStand, rank }] of this.peers) {
       if (!mayStand || now - heardMs > patienceMs) continue;
-      if (comparePositions(position, host.position()) === 0 && rank(id, isEligible) < own)
-        return false;
+      if (compareRanks(rank, host.rank()) === 0 && tieKey(id, isEligible) < own) return false;
     }
     return true;
   }
@@ -371,7 +383,7 @@ export class Election {
   /** Finds out whether an election would be won, without disturbing a primary that others hear. */
   private ask(reason: string): void {
     // Data from a backup comes without the votes, and must not outrank what is written next.
-    this.highestEpoch = Math.max(this.highestEpoch, this.host.position().generation);
+    this.highestEpoch = Math.max(this.highestEpoch, this.host.rank().generation);
     this.enter("preCandidate");
     this.lastReason = reason;
     this.requestVotes();
@@ -394,11 +406,11 @@ export class Election {
   }
 
   private requestVotes(): void {
-    const position = this.host.position();
+    const rank = this.host.rank();
     if (this.phase === "preCandidate") {
-      this.broadcast({ verb: "PREVOTE", epoch: this.highestEpoch + 1, position });
+      this.broadcast({ verb: "PREVOTE", epoch: this.highestEpoch + 1, rank });
     } else if (this.isSucceeding) this.broadcast({ verb: "SUCCEED", epoch: this.epoch });
-    else this.broadcast({ verb: "OFFER", epoch: this.epoch, position });
+    else this.broadcast({ verb: "OFFER", epoch: this.epoch, rank });
   }
 
   private count(): void {
@@ -430,7 +442,7 @@ export class Election {
     this.lease.beat();
     const sentMs = Math.floor(this.host.clock.monotonicMs());
     this.host.leaseUntil(this.lease.end);
-    this.broadcast({ verb: "ANNOUNCE", epoch, sentMs, position: this.host.position() });
+    this.broadcast({ verb: "ANNOUNCE", epoch, sentMs, rank: this.host.rank() });
   }
 
   private giveUp(now: number): void {
@@ -472,7 +484,7 @@ export class Election {
   private heartbeat(answers: number): ElectionMessage {
     const { epoch } = this;
     const isEligible = this.host.isEligible();
-    return { verb: "HB", epoch, answers, position: this.host.position(), isEligible };
+    return { verb: "HB", epoch, answers, rank: this.host.rank(), isEligible };
   }
 
   private broadcast(message: ElectionMessage): void {

@@ -1,6 +1,6 @@
 /** A primary that cannot go on runs FAILOVER to a member that is in step. */
 
-import { comparePositions } from "../replication/groups/position.ts";
+import { compareRanks } from "../replication/rank.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";
 
 import type { Transfers, TransfersParts } from "./transfers.ts";
@@ -21,8 +21,8 @@ export function handOver(
   const sinceMs = startMs - Math.max(RECENT_MS, 3 * group.parts.settings.heartbeatMs);
   const [best] = [...group.election.peers]
     .filter(([id, peer]) => peer.isEligible && peer.heardMs > sinceMs && absence(id) === null)
-    .filter(([, { position }]) => position.generation === group.position().generation)
-    .sort(([, a], [, b]) => comparePositions(b.position, a.position));
+    .filter(([, { rank }]) => rank.generation === group.rank().generation)
+    .sort(([, a], [, b]) => compareRanks(b.rank, a.rank));
   const to = roster.members.find(({ id }) => id === best?.[0]);
   let refusal: string | null = null;
   if (!group.isMoving) {

@@ -3,7 +3,9 @@
  * command. Any of them may have the best copy, so an election waits for them: but not for one that
  * crashes in one load after another.
  */
+
 import type { Clock } from "../env/env.ts";
+import { wireOffset } from "../replication/rank.ts";
 import { type GroupMessage, LOADING } from "./message.ts";
 
 export const ATTEMPTS_MAX = 3;
@@ -23,8 +25,8 @@ export class LoadingMembers {
 
   /** What this member sends while it loads. */
   heartbeat(epoch: number): GroupMessage {
-    const position = { generation: 0, offset: this.beats++ };
-    return { verb: "HB", epoch, answers: LOADING, position, isEligible: false };
+    const rank = { generation: 0, offset: this.beats++ };
+    return { verb: "HB", epoch, answers: LOADING, rank, isEligible: false };
   }
 
   /** True if the message says nothing but that its sender is loading. */
@@ -35,7 +37,7 @@ export class LoadingMembers {
       return false;
     }
     const last = this.loads.get(from);
-    const beat = message.position.offset;
+    const beat = wireOffset(message.rank);
     const attempts = last === undefined ? 1 : last.attempts + Number(beat <= last.beat);
     this.loads.set(from, { heardMs: this.clock.monotonicMs(), beat, attempts });
     return true;

@@ -1,6 +1,7 @@
 /** What the members of a quorum tell each other. */
 
 import type { Origin, Position } from "../replication/groups/group-data.ts";
+import type { Rank } from "../replication/rank.ts";
 
 export type { Position };
 
@@ -18,13 +19,13 @@ export const LOADING = -4;
 export const SENTINEL_FAILOVER = -5;
 
 export type ElectionMessage =
-  /** Each heartbeat interval, from who is not the primary; and at once in answer to an ANNOUNCE. */
+  /** From all members except the primary: each heartbeat interval, and in answer to an ANNOUNCE. */
   | {
       readonly verb: "HB";
       readonly epoch: number;
       /** `sentMs` of the ANNOUNCE that this answers; else one of the negative constants. */
       readonly answers: number;
-      readonly position: Position;
+      readonly rank: Rank;
       /** May become the primary. */
       readonly isEligible: boolean;
     }
@@ -33,12 +34,12 @@ export type ElectionMessage =
       readonly verb: "ANNOUNCE";
       readonly epoch: number;
       readonly sentMs: number;
-      readonly position: Position;
+      readonly rank: Rank;
     }
   /** Would you vote for me in this epoch? Changes nothing. */
-  | { readonly verb: "PREVOTE"; readonly epoch: number; readonly position: Position }
+  | { readonly verb: "PREVOTE"; readonly epoch: number; readonly rank: Rank }
   /** I stand in this epoch. */
-  | { readonly verb: "OFFER"; readonly epoch: number; readonly position: Position }
+  | { readonly verb: "OFFER"; readonly epoch: number; readonly rank: Rank }
   /** To the target: I have given up the lease of this epoch, and wrote nothing after `position`. */
   | { readonly verb: "RESIGN"; readonly epoch: number; readonly position: Position }
   /** Like OFFER, from the target of the primary of the epoch before. */
@@ -53,7 +54,7 @@ export type Move = { readonly epoch: number; readonly writer: string; readonly f
 
 /** How far the target of a hand-over is. */
 export type Progress = {
-  readonly position: Position;
+  readonly rank: Rank;
   readonly keys: number;
   readonly bytes: number;
   /** It knows itself as the scope's writer. */

@@ -10,6 +10,7 @@ import type { Disk } from "../env/disk.ts";
 import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
 import { GROUP_DATA } from "../replication/groups/group-data.ts";
+import { NOTHING, wireOffset } from "../replication/rank.ts";
 import { WritePauses } from "../replication/write-pauses.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
 import { type ElectionStatus, PRIMARY_GROUP } from "../topology/group-map.ts";
@@ -227,7 +228,7 @@ export class QuorumMember {
         files.moves,
         members.map(({ id }) => id),
       ),
-      primaryGeneration: () => this.groups[PRIMARY_GROUP]!.position().generation,
+      primaryGeneration: () => this.groups[PRIMARY_GROUP]!.rank().generation,
       votes: files.votes,
       lease: this.leases.subarray(group * LEASE_DOUBLES, (group + 1) * LEASE_DOUBLES),
       promises: this.leases.subarray(groups.length * LEASE_DOUBLES + group * members.length),
@@ -306,9 +307,7 @@ export class QuorumMember {
     const { epoch, peers, primary } = group.election;
     const nowMs = this.parts.clock.monotonicMs();
     const peer =
-      id === this.settings.id
-        ? { heardMs: nowMs, epoch, position: group.position() }
-        : peers.get(id);
+      id === this.settings.id ? { heardMs: nowMs, epoch, rank: group.rank() } : peers.get(id);
     const silenceMs = peer === undefined ? -1 : Math.floor(nowMs - peer.heardMs);
     return {
       id,
@@ -318,7 +317,7 @@ export class QuorumMember {
       state: peer === undefined ? "unknown" : silenceMs < this.settings.downAfterMs ? "up" : "down",
       "last-seen-ms": silenceMs,
       epoch: peer?.epoch ?? 0,
-      offset: Math.max(0, peer?.position.offset ?? 0),
+      offset: Math.max(0, wireOffset(peer?.rank ?? NOTHING)),
     };
   }
 }

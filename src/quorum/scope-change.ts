@@ -1,7 +1,7 @@
 /**
  * Who may be the first owner of a group after a prefix was added to `scopes` or removed. Its keys
  * come from several earlier groups, and the latest copy of each may be on another member. So all
- * members tell each other their parts. Whoever has the latest keys outside the earlier scopes
+ * members tell each other their parts. The one with the latest keys outside those scopes
  * copies the removed scopes that others have more of, and only then stands. A scope that it does
  * not list was merged before its data began, and is only on members that have missed that change.
  */
@@ -13,10 +13,7 @@ import {
   type Parts,
   scopeKey,
 } from "../replication/groups/earlier-scopes.ts";
-import { comparePositions, NOTHING, type Position } from "../replication/groups/position.ts";
-
-/** Offsets that rank such data: above keys of no history at all, which have 1. */
-const [BEHIND, COMPLETE] = [2, 3];
+import { compareRanks, NOTHING, type Rank } from "../replication/rank.ts";
 
 export function formatParts(parts: Parts): string {
   const words = Object.entries(parts).map(([key, at]) =>
@@ -76,9 +73,9 @@ export class ScopeChange {
       .flatMap(([id, parts]) =>
         Object.entries(parts).map(([key, position]) => ({ id, key, position })),
       )
-      .filter(({ key, position }) => comparePositions(position, this.own[key] ?? NOTHING) > 0)
+      .filter(({ key, position }) => compareRanks(position, this.own[key] ?? NOTHING) > 0)
       .filter((lack) => lack.key === OUTSIDE || this.counts(lack))
-      .sort((a, b) => comparePositions(b.position, a.position));
+      .sort((a, b) => compareRanks(b.position, a.position));
   }
 
   private counts({ key, position }: Lack): boolean {
@@ -94,9 +91,9 @@ export class ScopeChange {
   }
 
   /** Epochs of the primary's group go on across the change; those of a new group begin anew. */
-  rank(isPrimaryGroup: boolean): Position {
+  rank(isPrimaryGroup: boolean): Rank {
     const { generation } = (isPrimaryGroup && this.own[OUTSIDE]) || NOTHING;
-    return { generation, offset: this.isComplete ? COMPLETE : BEHIND };
+    return { generation, offset: this.isComplete ? "complete" : "incomplete" };
   }
 
   /** What to copy next, or null. `prefixes` are all that this member has known. */

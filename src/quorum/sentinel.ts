@@ -1,9 +1,11 @@
 /** What a member does for clients that take it for a Redis Sentinel. */
+
 import { latin1Bytes } from "../base/bytes.ts";
 import type { QuorumAnswer, SentinelTopic, Shown } from "../commands/quorum/host.ts";
 import type { FailoverOrder } from "../commands/server/replication-host.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster } from "../config/roster.ts";
+import { NOTHING, type Rank, wireOffset } from "../replication/rank.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
 import { sentinelId } from "../topology/group-map.ts";
 import type { ElectionGroup } from "./election-group.ts";
@@ -148,14 +150,12 @@ export class Sentinel {
 
   /** One that does not have the primary's data yet counts as down, so that nobody reads from it. */
   private isReplicaUp(replica: ListedMember): boolean {
-    return this.isUp(replica) && (this.positionOf(replica)?.generation ?? 0) > 0;
+    return this.isUp(replica) && (this.rankOf(replica)?.generation ?? 0) > 0;
   }
 
-  private positionOf(member: ListedMember): { generation: number; offset: number } | undefined {
+  private rankOf(member: ListedMember): Rank | undefined {
     const { roster, group } = this.parts;
-    return member === roster.self
-      ? group.position()
-      : group.election.peers.get(member.id)?.position;
+    return member === roster.self ? group.rank() : group.election.peers.get(member.id)?.rank;
   }
 
   private describePrimary(primary: ListedMember): Shown {
@@ -177,7 +177,7 @@ export class Sentinel {
 
   private tell(primary: ListedMember, answers: number): void {
     const { group } = this.parts;
-    const about = { position: group.position(), isEligible: group.isEligible() };
+    const about = { rank: group.rank(), isEligible: group.isEligible() };
     group.send(primary.id, {
       verb: "HB",
       epoch: group.election.epoch,
@@ -187,9 +187,10 @@ export class Sentinel {
   }
 
   private describeReplica(replica: ListedMember, primary: ListedMember): Shown {
-    const { generation = 0, offset = 0 } = this.positionOf(replica) ?? {};
+    const rank = this.rankOf(replica) ?? NOTHING;
+    const offset = wireOffset(rank);
     const isUp = this.isReplicaUp(replica);
-    const isLinked = isUp && generation === this.positionOf(primary)?.generation;
+    const isLinked = isUp && rank.generation === this.rankOf(primary)?.generation;
     return {
       ...this.instance(replica, hostAndPort(replica.host, replica.port), "slave", isUp),
       "role-reported": "slave",

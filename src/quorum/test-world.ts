@@ -2,7 +2,7 @@
 import { assert } from "../base/assert.ts";
 import { Random } from "../base/random.ts";
 import type { Clock } from "../env/env.ts";
-import { comparePositions } from "../replication/groups/position.ts";
+import { compareRanks } from "../replication/rank.ts";
 import { type LeaseEnd, NO_LEASE } from "../topology/lease.ts";
 import { Election, type ElectionSettings, type Vote } from "./election.ts";
 import type { LeaseTimes } from "./lease.ts";
@@ -123,11 +123,10 @@ export class Member {
         );
       },
       favourite: () => "",
-      position: () => this.position,
+      rank: () => this.position,
       isEligible: () => this.isEligible,
       mayStandIn: () => false,
       isNamed: () => false,
-      suffices: () => true,
       lead: (epoch: number) => this.world.won(this, epoch),
       follow: (primary: string | null) => {
         this.leadsFrom = 0;
@@ -236,7 +235,7 @@ export class World {
     if (member.leadsFrom !== 0) return;
     this.elections++;
     assert(
-      comparePositions(member.position, this.acknowledged) >= 0,
+      compareRanks(member.position, this.acknowledged) >= 0,
       `${member.id} won epoch ${epoch} without data that a majority had`,
     );
     member.leadsFrom = epoch;

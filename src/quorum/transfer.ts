@@ -12,7 +12,7 @@
 import { assert } from "../base/assert.ts";
 import type { Timers } from "../env/env.ts";
 import type { Holding } from "../replication/groups/group-data.ts";
-import { comparePositions } from "../replication/groups/position.ts";
+import { compareRanks } from "../replication/rank.ts";
 import type { Assignment } from "./assignment.ts";
 import type { Election, ElectionSettings } from "./election.ts";
 import type { GroupMessage, Position, Progress } from "./message.ts";
@@ -107,7 +107,7 @@ export class Transfer {
     if (from !== plan.to || !this.isRunning) return;
     this.heardMs = group.clock.monotonicMs();
     if (state !== "resigned") this.progress = progress;
-    const isLevel = goal !== null && comparePositions(progress.position, goal) >= 0;
+    const isLevel = goal !== null && compareRanks(progress.rank, goal) >= 0;
     if (state === "resigned" && progress.isOpen) this.advance("committed");
     else if (state === "quiescing" && isLevel) {
       if (this.confirmed >= goal.offset) this.commit();

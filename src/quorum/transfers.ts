@@ -8,7 +8,7 @@ import type { Config } from "../config/config.ts";
 import type { Roster } from "../config/roster.ts";
 import type { Clock, Timers } from "../env/env.ts";
 import { SCOPE_MOVES_KEPT } from "../limits.ts";
-import { comparePositions } from "../replication/groups/position.ts";
+import { compareRanks } from "../replication/rank.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";
 
 import type { ElectionGroup } from "./election-group.ts";
@@ -55,7 +55,7 @@ export class Transfers {
       const { assignment, settings } = group.parts;
       const { peers } = group.election;
       const isReady = (id: string): boolean =>
-        absence(id) === null && peers.get(id)?.position.generation === group.position().generation;
+        absence(id) === null && peers.get(id)?.rank.generation === group.rank().generation;
       const eligible = [...peers.keys()].filter((id) => peers.get(id)!.isEligible).sort();
       const to = [assignment.writer, ...(group.isStandIn ? eligible : [])].find(isReady);
       if (to === undefined) continue;
@@ -81,7 +81,7 @@ export class Transfers {
         keys: progress?.keys ?? 0,
         bytes: progress?.bytes ?? 0,
         // The size of a scope is known only when its copy is whole.
-        "bytes-total": progress !== null && progress.position.generation > 0 ? progress.bytes : -1,
+        "bytes-total": progress !== null && progress.rank.generation > 0 ? progress.bytes : -1,
         started,
         "quiesce-ms": Math.ceil(silenceMs),
         error,
@@ -176,7 +176,7 @@ export class Transfers {
     const { absence, roster } = this.parts;
     const fit = [...group.election.peers]
       .filter(([id, peer]) => peer.isEligible && absence(id) === null)
-      .sort(([, a], [, b]) => comparePositions(b.position, a.position))
+      .sort(([, a], [, b]) => compareRanks(b.rank, a.rank))
       .map(([id]) => id);
     if (to === null) return fit[0] === undefined ? FAILOVER_ERRORS.alone : { id: fit[0] };
     const named = roster.members.find(({ host, port }) => host === to.host && port === to.port);

@@ -5,9 +5,9 @@ import type { GroupMessage } from "./message.ts";
 import { messageWords, parseMessage, WordReader } from "./wire.ts";
 
 test("messages arrive as they were sent, wherever the stream is cut", () => {
-  const position = { generation: 3, offset: 2 ** 52 };
+  const rank = { generation: 3, offset: 2 ** 52 };
   const messages: GroupMessage[] = [
-    { verb: "HB", epoch: 7, answers: -1, position, isEligible: true },
+    { verb: "HB", epoch: 7, answers: -1, rank, isEligible: true },
     { verb: "WRITER", epoch: 2, writer: "", from: "a" },
     { verb: "COPY" },
   ];

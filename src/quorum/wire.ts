@@ -1,9 +1,11 @@
 /**
  * The quorum port speaks RESP arrays of bulk strings: the verb, the number of a group, then the
- * fields that `FIELDS` lists for the verb. A position takes two words.
+ * fields that `FIELDS` lists for the verb. A position or a rank takes two words.
  */
+
 import { EPOCH_MAX, QUORUM_MESSAGE_BYTES_MAX } from "../limits.ts";
-import type { GroupMessage, Position } from "./message.ts";
+import { type Rank, wireOffset } from "../replication/rank.ts";
+import type { GroupMessage } from "./message.ts";
 
 type Kind = "number" | "flag" | "text" | "position";
 type Fields = {
@@ -14,17 +16,17 @@ type Fields = {
 };
 
 const FIELDS: Fields = {
-  HB: { epoch: "number", answers: "number", position: "position", isEligible: "flag" },
-  ANNOUNCE: { epoch: "number", sentMs: "number", position: "position" },
-  PREVOTE: { epoch: "number", position: "position" },
-  OFFER: { epoch: "number", position: "position" },
+  HB: { epoch: "number", answers: "number", rank: "position", isEligible: "flag" },
+  ANNOUNCE: { epoch: "number", sentMs: "number", rank: "position" },
+  PREVOTE: { epoch: "number", rank: "position" },
+  OFFER: { epoch: "number", rank: "position" },
   ACCEPT: { epoch: "number", isTrial: "flag" },
   ASSENT: { epoch: "number", isTrial: "flag" },
   RESIGN: { epoch: "number", position: "position" },
   SUCCEED: { epoch: "number" },
   ORIGIN: { id: "text", start: "position", base: "position", isFinal: "flag" },
   COPY: {},
-  HAS: { position: "position", keys: "number", bytes: "number", isWriter: "flag", isOpen: "flag" },
+  HAS: { rank: "position", keys: "number", bytes: "number", isWriter: "flag", isOpen: "flag" },
   WRITER: { epoch: "number", writer: "text", from: "text" },
   EARLIER: { parts: "text", asks: "flag" },
 };
@@ -34,8 +36,8 @@ export function messageWords(group: number, message: GroupMessage): string[] {
   for (const [name, kind] of Object.entries<Kind>(FIELDS[message.verb])) {
     const value = (message as Record<string, unknown>)[name];
     if (kind === "position") {
-      const { generation, offset } = value as Position;
-      words.push(String(generation), String(offset));
+      const rank = value as Rank;
+      words.push(String(rank.generation), String(wireOffset(rank)));
     } else words.push(String(kind === "flag" ? Number(value) : value));
   }
   return words;

@@ -10,10 +10,12 @@
  * its histories at random. A replica dates such a history by its own first link, and keeps a part
  * of the name, by which copies of it recognize each other.
  */
+
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { Generation, PositionNotes } from "../journal/position-notes.ts";
 import type { Topic } from "../server/threads/rpc.ts";
 import { newHistoryId } from "./history.ts";
+import { RankWatch } from "./rank.ts";
 
 const MARK = "2e7040";
 const NAME = new RegExp(`^${MARK}(.{6})(.{11})(.{12})`);
@@ -73,6 +75,7 @@ export class Generations {
   private current: Generation | null = null;
   /** That of the primary, which a replica's data is of once it has reached `start`. */
   private next: (Generation & { readonly start: number }) | null = null;
+  private readonly rankWatch: RankWatch = new RankWatch();
 
   constructor(parts: JournalDeps, host: GenerationHost) {
     this.parts = parts;
@@ -93,7 +96,16 @@ export class Generations {
     if (current?.shard === last.shard) this.set({ ...current, shard });
   }
 
+  /** Call it before each change of role, and from time to time. */
+  checkRank(): void {
+    const { current } = this;
+    if (current === null) return;
+    const offset = this.parts.context.replicationStatus.rankedOffset();
+    this.rankWatch.check({ generation: current.epoch, startedMs: current.ms, offset });
+  }
+
   restore(generation: Generation | null): void {
+    this.rankWatch.allowFall("files loaded");
     this.current = generation;
     this.show();
   }
@@ -119,6 +131,7 @@ export class Generations {
 
   /** The data is a part of this history. */
   reach(id: string): void {
+    this.rankWatch.allowFall("history changed");
     const { status } = this;
     this.next = null;
     if (status === null) return;
@@ -145,6 +158,7 @@ export class Generations {
 
   private set(generation: Generation | null): void {
     if (generation === this.current) return;
+    this.rankWatch.allowFall(generation === null ? "data dropped" : "history changed");
     this.current = generation;
     this.host.notes()?.noteGeneration(generation);
     this.show();

@@ -512,6 +512,7 @@ export class ReplicationManager {
     const { context, settings } = this.parts;
     const { follower } = this;
     const wasLeading = context.replication.primary === null;
+    this.generations.checkRank();
     this.generations.isLeading = false;
     const journal = this.primary.keepBacklog();
     follower.stop();
@@ -547,6 +548,7 @@ export class ReplicationManager {
     if (context.replication.primary === null) return;
     this.changes++;
     this.follower.stop();
+    this.generations.checkRank();
     this.terms.leaves();
     const journal = this.primary.keepBacklog();
     journal.merge.forgetDatabase();
@@ -584,6 +586,7 @@ export class ReplicationManager {
     if (syncGuard.needed > 0 && replication.primary !== null) this.journal?.abandon();
     this.primary.tick();
     this.primary.watcher.show();
+    this.generations.checkRank();
     this.follower.tick();
     this.copies.tick();
     this.durability.poll();

@@ -13,7 +13,6 @@ import {
   MESSAGE_CRASH,
   MESSAGE_FINAL,
   MESSAGE_FORCEACK,
-  MESSAGE_LOADING,
   MESSAGE_RECENT,
   MESSAGE_YIELDING,
   NODE_FAIL,
@@ -21,6 +20,7 @@ import {
 } from "../bus/packet.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
 import { VOTE_FRESH_MS, VOTE_TIMEOUTS } from "./ballot.ts";
+import { copyOf, judgeCopy, type OrphanedReplica } from "./better-copy.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import type { ManualFailover } from "./manual-failover.ts";
@@ -272,29 +272,24 @@ export class Election {
 
   /** After the timeout: a sibling that can be reached has more data, or has not said how much. */
   #awaitsSibling(primary: ClusterNode): boolean {
-    const { nowMs, settings } = this.#view;
-    const waitedMs = nowMs - primary.failedMs;
-    const contenders = this.#siblings(primary).filter(({ isContender }) => isContender);
-    const isLate = waitedMs > settings.nodeTimeoutMs * VOTE_TIMEOUTS;
-    if (isLate && waitedMs > settings.replicaTimeoutMs) return false;
-    const unknown = contenders.filter((one) =>
-      isLate
-        ? this.#mayLoadMore(one, primary)
-        : one.heardMs < primary.failedMs || one.says(MESSAGE_LOADING),
-    );
-    this.#askSiblings(unknown);
-    const isWaiting =
-      unknown.length > 0 || contenders.some((one) => one.willStand && this.#view.leadOf(one) > 0);
-    if (isWaiting) primary.deferredMs = waitedMs;
-    return isWaiting;
-  }
-
-  /** It is loading, and this node has not seen itself level with the primary since that began. */
-  #mayLoadMore(sibling: ClusterNode, primary: ClusterNode): boolean {
-    const { host, nowMs } = this.#view;
-    if (!sibling.says(MESSAGE_LOADING)) return false;
+    const view = this.#view;
+    const { host, nowMs, settings } = view;
     const linkedMs = Math.min(primary.confirmedMs, nowMs - host.primarySilenceMs());
-    return linkedMs <= sibling.loadingMs || this.#view.leadOf(primary) > 0;
+    const self: OrphanedReplica = {
+      role: "replica",
+      nowMs,
+      waitedMs: nowMs - primary.failedMs,
+      nodeTimeoutMs: settings.nodeTimeoutMs,
+      replicaTimeoutMs: settings.replicaTimeoutMs,
+      failedMs: primary.failedMs,
+      levelMs: view.leadOf(primary) > 0 ? Number.NEGATIVE_INFINITY : linkedMs,
+    };
+    const contenders = this.#siblings(primary).filter(({ isContender }) => isContender);
+    const verdicts = contenders.map((one) => judgeCopy(copyOf(one, view), self));
+    this.#askSiblings(contenders.filter((_, i) => verdicts[i] === "awaited"));
+    const isWaiting = verdicts.some((verdict) => verdict !== "ignored");
+    if (isWaiting) primary.deferredMs = self.waitedMs;
+    return isWaiting;
   }
 
   #schedule(primary: ClusterNode): void {

@@ -3,7 +3,7 @@ import type { Clock, RandomSource } from "../../env/env.ts";
 import type { Recovered } from "../../replication/generation.ts";
 import type { SyncHost } from "../sync/host.ts";
 import type { ClusterNode } from "./node.ts";
-import type { Rank } from "./rank.ts";
+import type { ReportedRank } from "./reported-rank.ts";
 
 export type Save = {
   /** It must outlive the machine too. */
@@ -48,7 +48,7 @@ export type ClusterHost = {
   readonly sync?: SyncHost;
   /** See `DataRank`. Without it, all data is of one generation. */
   readonly data?: {
-    readonly rank: Rank;
+    readonly rank: ReportedRank;
     readonly isFlushed: boolean;
     readonly finalOffset: number | undefined;
   };

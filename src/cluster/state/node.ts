@@ -8,7 +8,7 @@ import {
   NODE_PRIMARY,
   NODE_REPLICA,
 } from "../bus/packet.ts";
-import type { Rank } from "./rank.ts";
+import type { ReportedRank } from "./reported-rank.ts";
 
 /**
  * A connection of the bus. Each node opens one to every other and sends its pings there; the
@@ -59,9 +59,9 @@ export class ClusterNode {
   /** Null for a primary, and for a replica whose primary is not known. */
   primary: ClusterNode | null = null;
   replicas: ClusterNode[] = [];
-  /** These two are its `Rank`. */
+  /** These two are its `ReportedRank`. */
   offset = 0;
-  generation: Rank["generation"] = null;
+  generation: ReportedRank["generation"] = null;
   readonly createdMs: number;
   /** Since when it owes an answer; 0: it has answered all pings. */
   pingSentMs = 0;
@@ -87,7 +87,7 @@ export class ClusterNode {
   /** Of a failed primary: how long this node has put off its election for a sibling. */
   deferredMs = 0;
   /** Of a failed primary: the least data with which a sibling of this node has been eligible. */
-  eligibleRank: Rank | null = null;
+  eligibleRank: ReportedRank | null = null;
   /** This node's last vote for one of its replicas. */
   vote: Vote | null = null;
   /** By candidate: those votes whose outcome this node has not heard. See `open-votes.ts`. */

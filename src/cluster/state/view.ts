@@ -11,7 +11,7 @@ import type { ShardEntry, ShardRecord } from "../sync/record.ts";
 import type { ClusterHost, ClusterSettings } from "./host.ts";
 import { ClusterNode } from "./node.ts";
 import { NodeTable } from "./nodes.ts";
-import { type Rank, type RankOrder, rankOrder } from "./rank.ts";
+import { type RankOrder, type ReportedRank, rankOrder } from "./reported-rank.ts";
 import { SlotTable } from "./slots.ts";
 
 /** A lease may outlast a sleep by this much. No replica stands so soon after the node timeout. */
@@ -115,7 +115,7 @@ export class View {
     return replicaValidityFactor === 0 || ageMs - nodeTimeoutMs <= mostMs;
   }
 
-  get rank(): Rank {
+  get rank(): ReportedRank {
     const { host } = this;
     return host.data?.rank ?? { generation: null, offset: host.replicationOffset() };
   }
@@ -128,7 +128,7 @@ export class View {
   }
 
   /** Positive if that copy of this shard is better than this node's, negative if it is worse. */
-  leadOf(node: Rank): number {
+  leadOf(node: ReportedRank): number {
     return this.rankOrder()(node, this.rank);
   }
 

@@ -26,7 +26,7 @@ function numbersOf(message: SyncMessage): number[] {
       return [message.sentMs];
     case "report": {
       const { report } = message;
-      return report === null ? [] : [report.term, report.offset, Number(report.isIntact)];
+      return report === null ? [] : [report.generation, report.offset, Number(report.isIntact)];
     }
     default:
       return [];
@@ -51,7 +51,7 @@ export function parseMessage(text: string): SyncMessage | null {
     case "recorded":
       return { kind, entry, sentMs: first };
     case "report": {
-      const report = { term: first, offset: second, isIntact: third === 1 };
+      const report = { generation: first, offset: second, isIntact: third === 1 };
       return { kind, entry, report: third === undefined ? null : report };
     }
     case "inquire":

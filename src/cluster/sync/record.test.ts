@@ -37,7 +37,7 @@ test("an entry is read as it was written, and a damaged one is not", () => {
 });
 
 test("data is vouched for exactly if no acknowledged write can be hidden from it", () => {
-  const own = { term: 3, offset: 10, isIntact: true };
+  const own = { generation: 3, offset: 10, isIntact: true };
   const answers = [null, own, { ...own, isIntact: false }, { ...own, offset: 11 }];
   const nodes = [RECORD.primary, ...RECORD.members];
   for (let world = 0; world < answers.length ** nodes.length; world++) {

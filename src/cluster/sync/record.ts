@@ -7,8 +7,10 @@
  *
  * Lists are joined by "+".
  */
+
 import { formatRanges, parseRanges, type SlotRange } from "../../base/slot-ranges.ts";
 import type { Move } from "../../commands/cluster/host.ts";
+import { compareRanks, NOTHING } from "../../replication/rank.ts";
 import type { DataReport, SyncSet } from "../../replication/sync/topics.ts";
 
 /** A hand-over of slots to a shard, whose outcome is not recorded yet. */
@@ -41,7 +43,7 @@ const RECORD = `${NUMBER}:${NUMBER}:${ID}:${NUMBER}:[a-z0-9+]*:${RANGES}:${RANGE
 const ENTRY = new RegExp(`^${ID}:${NUMBER}:(?:${ID})?(?::${RECORD})?$`);
 
 /** Stands for the report of a node that was forgotten: its copy counts as destroyed. */
-export const NO_DATA: DataReport = { term: 0, offset: 0, isIntact: false };
+export const NO_DATA: DataReport = { ...NOTHING, isIntact: false };
 
 export function isNewer(a: ShardRecord | null, b: ShardRecord | null): boolean {
   if (a === null || b === null) return a !== null;
@@ -50,11 +52,6 @@ export function isNewer(a: ShardRecord | null, b: ShardRecord | null): boolean {
 
 export function hasSlot(ranges: readonly SlotRange[], slot: number): boolean {
   return ranges.some(([first, last]) => slot >= first && slot <= last);
-}
-
-/** Positive if `a` has more than `b`. */
-export function compareData(a: DataReport, b: DataReport): number {
-  return a.term - b.term || a.offset - b.offset;
 }
 
 /**
@@ -69,7 +66,7 @@ export function isVouchedFor(
   reports: ReadonlyMap<string, DataReport>,
 ): boolean {
   const isWitness = (id: string): boolean =>
-    reports.has(id) && compareData(reports.get(id)!, own) <= 0;
+    reports.has(id) && compareRanks(reports.get(id)!, own) <= 0;
   const isIntact = (id: string): boolean => isWitness(id) && reports.get(id)!.isIntact;
   const doubtful = members.filter((id) => !isIntact(id));
   if (needed === 0 || isIntact(primary) || doubtful.length < needed) return true;

@@ -13,13 +13,14 @@
  * The voters are the primaries of the other shards. A record needs half of them, a promise more
  * than half, so the next term finds every record that was in force.
  */
+import { compareRanks } from "../../replication/rank.ts";
 import type { DataReport, SyncSet } from "../../replication/sync/topics.ts";
 import { NODE_NOFAILOVER } from "../bus/packet.ts";
 import type { ClusterNode } from "../state/node.ts";
 import type { View } from "../state/view.ts";
 import type { Acceptor } from "./acceptor.ts";
 import type { SyncHost } from "./host.ts";
-import { compareData, isVouchedFor, NO_DATA, type ShardEntry, type ShardRecord } from "./record.ts";
+import { isVouchedFor, NO_DATA, type ShardEntry, type ShardRecord } from "./record.ts";
 
 /** Of the node timeout: the lease that is asked for, the part that is used, and the heartbeat. */
 const LEASE_SHARE = 0.9;
@@ -296,7 +297,7 @@ export class Term {
       const report = reports.get(replica.id);
       if (report === undefined || entry.record === null || replica.is(NODE_NOFAILOVER))
         return false;
-      return compareData(report, own) > 0 && isVouchedFor(report, entry.record, reports);
+      return compareRanks(report, own) > 0 && isVouchedFor(report, entry.record, reports);
     });
     if (better !== undefined && this.#isPromised) {
       this.#parts.acceptor.send(better, { kind: "yield", entry });

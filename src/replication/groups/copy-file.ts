@@ -15,7 +15,7 @@ import { ApplySession } from "../../journal/apply-session.ts";
 import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { PrefixFilter } from "../filtered/filter.ts";
-import type { Position } from "./position.ts";
+import type { Position } from "../rank.ts";
 
 const HEADER = /^#ZH-COPY (\d+) (\d+) (\d+)(?: (!?[0-9a-f,]*))?\r\n/;
 const READ_BYTES: number = 1 << 16;

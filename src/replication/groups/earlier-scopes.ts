@@ -12,8 +12,8 @@ import { setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";
 import { choiceOf, type PrefixFilter } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
+import { compareRanks, NOTHING, type Position } from "../rank.ts";
 import { CopyFile } from "./copy-file.ts";
-import { comparePositions, NOTHING, type Position } from "./position.ts";
 import type { ScopeSnapshots } from "./scope-snapshots.ts";
 
 /** `isRetired`: a new group may have changed its keys, so it is neither served nor replaced. */
@@ -161,7 +161,7 @@ export class EarlierScopes {
     const parts: Record<string, Part> = {};
     for (const [noteKey, position] of this.earlier) {
       const part = partOf(noteKey);
-      if (comparePositions(position, parts[part] ?? NOTHING) >= 0)
+      if (compareRanks(position, parts[part] ?? NOTHING) >= 0)
         parts[part] = { ...position, isRetired: isRetired(noteKey) };
     }
     return parts;
@@ -184,7 +184,7 @@ export class EarlierScopes {
     const { endpoint, position, prefix } = order;
     const key = scopeKey(prefix);
     const own = this.earlier.get(key) ?? NOTHING;
-    if (running !== null || !this.isUnchanged || comparePositions(own, position) >= 0) return;
+    if (running !== null || !this.isUnchanged || compareRanks(own, position) >= 0) return;
     files.context.log("notice", `Copying the removed scope '${prefix}' from ${endpoint.host}`);
     const filter = filterOf(prefix);
     const isContained = own.generation === 0 || own.generation === position.generation;

@@ -10,8 +10,8 @@ import { LOADING } from "../../server/dispatch/gate.ts";
 import type { RpcServer, Topic } from "../../server/threads/rpc.ts";
 import type { Durability } from "../durability.ts";
 import { whenFollowed } from "../first-follower.ts";
+import type { Position } from "../rank.ts";
 import type { EarlierScopes, Fetch, Parts } from "./earlier-scopes.ts";
-import type { Position } from "./position.ts";
 
 export type { Position };
 

@@ -3,6 +3,7 @@
  * Offsets are those of the owner's log. An owner serves only followers that name its generation,
  * and closes their links before it follows anybody, so followed changes are never passed on.
  */
+
 import type { ScopeState } from "../../commands/server/replication-host.ts";
 import type { Done } from "../../env/disk.ts";
 import type { Endpoint } from "../../env/network.ts";
@@ -14,6 +15,7 @@ import type { Copies } from "../filtered/copies.ts";
 import type { Feed } from "../filtered/feed.ts";
 import { choiceOf, type Position as LogPosition, type PrefixFilter } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
+import { RankWatch } from "../rank.ts";
 import { ScopeTerm } from "../sync/scope-term.ts";
 import { CopyFile } from "./copy-file.ts";
 import type { DataOrder, GroupStream, Holding, Origin, Position } from "./group-data.ts";
@@ -67,6 +69,7 @@ export class ScopeStream implements GroupStream {
   private readonly copyFile: CopyFile;
   /** Null unless the copy that the last process began is being finished; then what waits for it. */
   private afterRecovery: (() => void)[] | null = null;
+  private readonly rankWatch: RankWatch = new RankWatch();
 
   constructor(parts: ScopeParts) {
     this.parts = parts;
@@ -84,6 +87,7 @@ export class ScopeStream implements GroupStream {
       if (hasKeys(files)) this.unranked = "unnoted";
       return;
     }
+    this.rankWatch.allowFall("files loaded");
     const { extent, generation } = note;
     const offset = extent === "log" ? end : extent;
     this.before = { generation, at: offset === "torn" ? null : { ...NOWHERE, offset } };
@@ -102,6 +106,7 @@ export class ScopeStream implements GroupStream {
       if (position !== null) {
         const { generation, offset } = position;
         this.before = { generation, at: { ...NOWHERE, offset } };
+        this.rankWatch.allowFall("files loaded");
         this.replaced(() => {});
       }
       for (const done of waiting) done();
@@ -187,6 +192,7 @@ export class ScopeStream implements GroupStream {
     const origin = role.kind === "leading" ? role.origin : null;
     const { isIntact, isTorn, term, unranked } = this;
     const sync = { isIntact, ...(term?.isServing && { confirmed: term.confirmed }) };
+    this.rankWatch.check(this.position);
     return { ...this.position, ...sync, origin, isTorn, unranked, hasOldFiles: false, keys, bytes };
   }
 
@@ -210,6 +216,7 @@ export class ScopeStream implements GroupStream {
       this.linger(origin, LINGER_MS, () => this.rest(() => this.follow(endpoint, origin, end)));
     } else if (order.kind === "drop") {
       const drop = (): void => {
+        this.rankWatch.allowFall("data dropped");
         this.before = { generation: 0, at: NOWHERE };
         this.note();
         copies.drop(filter, end);
@@ -302,6 +309,7 @@ export class ScopeStream implements GroupStream {
       final !== null && final.generation === own.generation && own.offset >= final.offset;
     this.parts.copies.here(({ id, offset }) => {
       const start = { generation: epoch, offset };
+      this.rankWatch.allowFall("history changed");
       this.role = { kind: "leading", origin: { id, start, base: isFinal ? final : base, isFinal } };
       this.note();
       if (this.parts.files.context.syncGuard.hasScopes) {
@@ -325,6 +333,7 @@ export class ScopeStream implements GroupStream {
         this.copyFile.write({ ...origin.start, offset: position.offset, filter }, pieces, kept),
       beforeDrop: (goOn) => this.setAside(origin, goOn),
       advanced: (hasChanged) => {
+        this.rankWatch.allowFall("position received");
         if (hasChanged || this.position.generation !== this.notedGeneration) this.note();
         if (this.isTorn) this.isIntact = false;
       },
@@ -332,6 +341,7 @@ export class ScopeStream implements GroupStream {
       whenKept: (kept) => (isSync ? this.whenKept(kept) : kept(null)),
       ...(isSync && { caughtUp: () => this.caughtUp() }),
     });
+    this.rankWatch.allowFall("history changed");
     this.role = { kind: "following", origin, replica };
     done();
   }

@@ -4,11 +4,13 @@
  * with. The id alone is not enough: a partial resync renames the history before it brings the
  * missing bytes, and such a member must not outvote one that has them.
  */
+
 import { assert } from "../../base/assert.ts";
 import type { Endpoint } from "../../env/network.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
 import { hasKeys } from "../../journal/set-aside.ts";
+import { RankWatch } from "../rank.ts";
 import { WHOLE_KEY } from "./earlier-scopes.ts";
 import type { DataOrder, GroupStream, Holding, Origin, Position } from "./group-data.ts";
 
@@ -41,6 +43,7 @@ export class WholeStream implements GroupStream {
   private origin: Origin | null = null;
   private note: GroupNote = { generation: 0, extent: "log" };
   private unranked: Holding["unranked"] = "none";
+  private readonly rankWatch: RankWatch = new RankWatch();
 
   constructor(parts: JournalDeps, host: WholeHost) {
     this.parts = parts;
@@ -50,6 +53,7 @@ export class WholeStream implements GroupStream {
   restore(notes: ReadonlyMap<string, GroupNote>): void {
     const note = notes.get(this.key);
     this.note = note ?? this.note;
+    this.rankWatch.allowFall("files loaded");
     if (hasKeys(this.parts)) this.unranked = note === undefined ? "unnoted" : "foreign";
   }
 
@@ -71,7 +75,9 @@ export class WholeStream implements GroupStream {
     const origin = replication.primary === null ? this.origin : null;
     const { unranked } = this;
     const rest = { isIntact: this.host.terms.isIntact, isTorn: false, keys: 0, bytes: 0 };
-    return { ...this.position(), origin, hasOldFiles, unranked, ...rest };
+    const position = this.position();
+    this.rankWatch.check(position);
+    return { ...position, origin, hasOldFiles, unranked, ...rest };
   }
 
   settle(done: () => void): void {
@@ -86,6 +92,7 @@ export class WholeStream implements GroupStream {
 
   private carryOut(order: DataOrder, done: () => void): void {
     const own = this.position();
+    this.rankWatch.check(own);
     if (order.kind === "follow") {
       const { base, id, start } = order.origin;
       this.origin = order.origin;
@@ -106,6 +113,7 @@ export class WholeStream implements GroupStream {
 
   /** The history may have become that of the origin. */
   linked(): void {
+    this.rankWatch.allowFall("history changed");
     const { origin } = this;
     if (origin?.id !== this.parts.context.replication.id) return;
     if (this.note.next?.generation === origin.start.generation) return;
@@ -114,6 +122,7 @@ export class WholeStream implements GroupStream {
 
   /** A full sync has removed the data. */
   emptied(): void {
+    this.rankWatch.allowFall("data dropped");
     this.unranked = "none";
     this.keep({ generation: 0, extent: "log" });
   }
@@ -127,6 +136,8 @@ export class WholeStream implements GroupStream {
     const { generation, next } = this.note;
     const offset = this.host.rankedOffset();
     const hasNext = next !== undefined && offset >= next.offset;
+    // The primary names the next generation.
+    if (hasNext && next.generation < generation) this.rankWatch.allowFall("position received");
     return { generation: hasNext ? next.generation : generation, offset };
   }
 }

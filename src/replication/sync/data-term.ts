@@ -3,16 +3,14 @@
  * once it has all that the term's primary began with. Until then it ranks as it did before, so what
  * a node adds to its log without a term, such as expiries, never raises its rank.
  */
+
 import { type GroupNote, keyOf } from "../../journal/position-notes.ts";
+import { NOTHING, type Position } from "../rank.ts";
 
 export type DataTermHost = {
   logEnd(): number;
   noteGroup(key: string, note: GroupNote): void;
 };
-
-type Position = { readonly term: number; readonly offset: number };
-
-const NOTHING: Position = { term: 0, offset: 0 };
 
 export class DataTerm {
   private readonly host: DataTermHost;
@@ -30,8 +28,8 @@ export class DataTerm {
     for (const [key, { extent, generation, next }] of notes) {
       if (typeof extent !== "number" || (generation === 0 && next === undefined)) continue;
       this.key = key;
-      this.before = { term: generation, offset: extent };
-      this.start = next === undefined ? null : { term: next.generation, offset: next.offset };
+      this.before = { generation, offset: extent };
+      this.start = next ?? null;
     }
     this.leave();
   }
@@ -43,14 +41,14 @@ export class DataTerm {
   get position(): Position {
     const { start } = this;
     const offset = this.host.logEnd();
-    return start !== null && offset >= start.offset ? { term: start.term, offset } : this.before;
+    return start !== null && offset >= start.offset ? { ...start, offset } : this.before;
   }
 
   /** From now on the log is that of a term which has begun at `offset`. */
   enter(shard: string, term: number, offset: number): void {
     if (!this.isOf(shard)) this.forget();
     this.key = keyOf(shard);
-    this.keep(this.position, { term, offset });
+    this.keep(this.position, { generation: term, offset });
   }
 
   /** What comes into the log from now on is of no term. */
@@ -67,9 +65,9 @@ export class DataTerm {
     this.before = before;
     this.start = start;
     this.host.noteGroup(this.key, {
-      generation: before.term,
+      generation: before.generation,
       extent: before.offset,
-      ...(start !== null && { next: { generation: start.term, offset: start.offset } }),
+      ...(start !== null && { next: start }),
     });
   }
 }

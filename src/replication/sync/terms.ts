@@ -2,6 +2,7 @@
  * The terms of `min-sync-replicas` on the thread that keeps the journal: the one that this node has
  * promised, whether its data is intact, and the sets of replicas that it proposes as a primary.
  */
+
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { type GroupNote, isFlushedReplica } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
@@ -18,6 +19,7 @@ import {
 import type { Follower, FollowerTerms } from "../follower.ts";
 import type { SyncOffer } from "../handshake.ts";
 import type { Primary } from "../primary.ts";
+import { NOTHING } from "../rank.ts";
 import { DataTerm, type DataTermHost } from "./data-term.ts";
 import {
   type DataReport,
@@ -177,7 +179,7 @@ export class Terms implements FollowerTerms {
     const isLoading = (this.parts.context.gate.reasons & LOADING) !== 0;
     if (!this.isRestored || isLoading || this.host.follower.isReplacing) return null;
     if (!this.data.isOf(about) || isFlushedReplica(this.parts.context))
-      return { term: 0, offset: 0, isIntact: false };
+      return { ...NOTHING, isIntact: false };
     return { ...this.data.position, isIntact: this.isIntact && about === this.shard };
   }
 

@@ -1,13 +1,13 @@
 /** What a node of a cluster asks the thread that keeps the journal about `min-sync-replicas`. */
+
 import type { Topic } from "../../server/threads/rpc.ts";
+import type { Position } from "../rank.ts";
 
 /** A write satisfies a set once so many of its members have acknowledged it. */
 export type SyncSet = { readonly needed: number; readonly members: readonly string[] };
 
-/** How far a node's data goes. Offsets compare only within a term. */
-export type DataReport = {
-  readonly term: number;
-  readonly offset: number;
+/** The rank of a node's data, whose generation is a term. */
+export type DataReport = Position & {
   /** It has all that it ever acknowledged: it has not restarted or been emptied, or has caught up. */
   readonly isIntact: boolean;
 };

@@ -1,15 +1,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type Rank, rankOrder } from "./rank.ts";
+import { type ReportedRank, rankOrder } from "./reported-rank.ts";
 
-const ours = (epoch: number, offset: number): Rank => ({ generation: [epoch, 1, 0], offset });
-const ofRedis = (offset: number): Rank => ({ generation: null, offset });
+const ours = (epoch: number, offset: number): ReportedRank => ({
+  generation: [epoch, 1, 0],
+  offset,
+});
+const ofRedis = (offset: number): ReportedRank => ({ generation: null, offset });
 /** A replica of Redis, which has dated that history by its own first link. */
-const copied = (epoch: number, offset: number): Rank => ({ generation: [epoch, 1, 7], offset });
+const copied = (epoch: number, offset: number): ReportedRank => ({
+  generation: [epoch, 1, 7],
+  offset,
+});
 
 const small = fc.nat(3);
-const RANK: fc.Arbitrary<Rank> = fc.record({
+const RANK: fc.Arbitrary<ReportedRank> = fc.record({
   generation: fc.option(fc.tuple(small, small, small), { freq: 4 }),
   offset: small,
 });
@@ -30,7 +36,7 @@ test("the copies of any shard are in a total order", () => {
   );
 });
 
-const BEST_FIRST: Record<string, readonly Rank[]> = {
+const BEST_FIRST: Record<string, readonly ReportedRank[]> = {
   "a later generation beats a greater offset": [ours(2, 10), ours(2, 9), ours(1, 100)],
   "Redis counts as in the latest generation": [ofRedis(50), ours(2, 10), ofRedis(5), ours(1, 100)],
   "an empty Redis is the least": [ours(2, 10), ours(1, 100), ofRedis(0)],

@@ -1,0 +1,66 @@
+/** Whose copy is best: the one order by which clusters, quorums and terms compare data. */
+import { assert } from "../base/assert.ts";
+
+/**
+ * The kinds of copy that have no offset, and their numbers on the wire. Earlier releases compare
+ * those as offsets, so they also fix the order: any logged command outranks them all.
+ */
+const UNMEASURED = {
+  /** Files of an earlier release that record no offset, of a follower and of the owner. */
+  "unknown-follower": -2,
+  "unknown-owner": -1,
+  /** Keys of no history, such as those that a standalone server brings into a quorum. */
+  foreign: 1,
+  /** After a change of the scopes: the member lacks some of the earlier scopes, or has them all. */
+  incomplete: 2,
+  complete: 3,
+} as const;
+
+export type Rank = {
+  /** The epoch or term of the primary whose history the data belongs to; 0 for none. */
+  readonly generation: number;
+  /** In a cluster, when that history began: a primary can restart within its epoch. */
+  readonly startedMs?: number;
+  readonly offset: number | keyof typeof UNMEASURED;
+};
+
+/** The rank of a copy whose offset is known. */
+export type Position = { readonly generation: number; readonly offset: number };
+
+export const NOTHING: Position = { generation: 0, offset: 0 };
+
+export function wireOffset({ offset }: Rank): number {
+  return typeof offset === "string" ? UNMEASURED[offset] : offset;
+}
+
+/** A total order: positive if `a` is the better copy, negative if `b` is. */
+export function compareRanks(a: Rank, b: Rank): number {
+  return (
+    a.generation - b.generation ||
+    (a.startedMs ?? 0) - (b.startedMs ?? 0) ||
+    wireOffset(a) - wireOffset(b)
+  );
+}
+
+/** Every rank that a peer dictates has a reason here, so no message can fail the assertion. */
+type FallReason = "files loaded" | "data dropped" | "history changed" | "position received";
+
+/** Asserts that the rank of this node's copy falls only for a named reason. */
+export class RankWatch {
+  private last: Rank | null = null;
+  private lastReason: FallReason = "files loaded";
+
+  /** The next rank may be lower than the last. */
+  allowFall(reason: FallReason): void {
+    this.last = null;
+    this.lastReason = reason;
+  }
+
+  check(rank: Rank): void {
+    const { last, lastReason } = this;
+    this.last = rank;
+    if (last === null || compareRanks(rank, last) >= 0) return;
+    const step = `from ${JSON.stringify(last)} to ${JSON.stringify(rank)}`;
+    assert(false, `a rank falls ${step}, with no reason since "${lastReason}"`);
+  }
+}
