@@ -3,16 +3,17 @@
  * the log into the append-only file.
  *
  * It works in turns, and each ends with a commit: the place in the ring up to which writes may be
- * acknowledged, because the file and the replicas' sockets have them (with `appendfsync always`,
- * the disk), and a member still has its lease. A thread that holds replies asks for a turn. For
- * changes that nobody waits for, the journal polls while there was something to read a moment ago;
- * after that it sleeps until a writer wakes it.
+ * acknowledged (see `commit.ts`). A thread that holds replies asks for a turn. For changes that no
+ * client waits for, the journal polls while it has read something recently; after that it sleeps
+ * until a writer wakes it.
  */
+
 import { latin1Bytes } from "../base/bytes.ts";
 import type { Disk, Done } from "../env/disk.ts";
 import { requestBytes } from "../protocol/request.ts";
 import type { ThreadContext } from "../server/context.ts";
 import { AppendFile, type SyncPolicy } from "./append-file.ts";
+import { CommitLimits } from "./commit.ts";
 import { LeaseCheck } from "./lease-check.ts";
 import { Merge } from "./merge.ts";
 import { OwnWrites } from "./own-writes.ts";
@@ -21,13 +22,13 @@ import { RingReader } from "./ring.ts";
 import { type Interleaving, StreamLog } from "./stream-log.ts";
 
 const ENTRIES_PER_TURN = 20_000;
-/** How long it looks by itself after the last entry. */
+/** How long it keeps polling after the last entry. */
 const AWAKE_MS = 100;
 /** Polls are a millisecond apart, and up to this far while other turns do their work. */
 const POLL_MS_MAX = 16;
 /** With this many bytes waiting for the disk, the ring is left to fill, and writers wait. */
 const FILE_LAG_MAX: number = 64 << 20;
-/** Beyond so many turns that wait for a commit, further ones join the last. */
+/** Beyond this many turns that wait for a commit, further ones join the last. */
 const PENDING_TURNS_MAX = 4096;
 
 export const NO_BASE = "the append-only file has no base";
@@ -46,7 +47,7 @@ export type JournalHost = {
   filed(): void;
   /** The log may have grown. Called before any of that is committed. */
   logged(): void;
-  /** Replies wait for the base of the file, which is worth nothing without. */
+  /** Replies wait for the base of the file, without which the file cannot be loaded. */
   awaitsBase(needsSync: boolean): boolean;
 };
 
@@ -61,13 +62,12 @@ export class Journal implements Interleaving {
   file: AppendFile | null = null;
   /** On a replica, the database that the primary's stream is in; else -1. */
   streamDatabase: () => number = () => -1;
-  /** Given the end of the log, the offset up to which replication lets writes be acknowledged. */
-  replicaLimit: (end: number) => number = (end) => end;
   /** What replicas get after each turn that has read something, or null. */
   afterWrites: () => Uint8Array | null = () => null;
   /** Of a member of a cluster or quorum. */
   notes: PositionNotes | null = null;
   readonly leaseCheck: LeaseCheck;
+  readonly limits: CommitLimits;
   private stampedAt = 0;
   private readonly reader: RingReader;
   private readonly host: JournalHost;
@@ -105,6 +105,9 @@ export class Journal implements Interleaving {
         if (!this.reader.isAllCommitted) this.closeWaiting();
       },
     });
+    const { leaseCheck, log, merge, reader } = this;
+    const { awaitsBase, context } = host;
+    this.limits = new CommitLimits({ awaitsBase, context, leaseCheck, log, merge, reader });
     this.wake();
   }
 
@@ -150,7 +153,7 @@ export class Journal implements Interleaving {
     }
   }
 
-  /** Returns how many entries. */
+  /** Returns the number of entries read. */
   private read(): number {
     const { controlLog } = this.host.context;
     const taken = this.take(this.fence === null);
@@ -277,38 +280,25 @@ export class Journal implements Interleaving {
     return files.isLogWhole ? (this.file?.offset ?? -1) : -1;
   }
 
-  /** Writes before this offset may be acknowledged. */
-  private get safeOffset(): number {
-    const { file, log, needsSync } = this;
-    if (this.host.awaitsBase(needsSync)) return -1;
-    // The changes may have been made under a `min-sync-replicas` that this thread does not know.
-    if (this.host.context.controlLog.isBehind() && this.reader.owesCommit) return -1;
-    // The own writes of a replica go to no other replica.
-    const limit = this.merge.hasLogged ? this.replicaLimit(log.end) : log.end;
-    const sent = Math.min(log.unsentFrom, limit);
-    if (file === null) return sent;
-    return Math.min(sent, needsSync ? file.syncedOffset : file.offset);
-  }
-
-  /** Moves the commit point as far as the file and the replicas allow. */
+  /** Moves the commit point as far as the limits allow. */
   commit(): void {
-    const { noteCounts, offsets, places } = this;
+    const { limits, noteCounts, offsets, places } = this;
     this.host.logged();
     if (places.length === 0) return;
-    const { safeOffset } = this;
-    if (!this.leaseCheck.allowsCommit()) {
+    limits.update(this.file, this.needsSync);
+    if (limits.heldBy === "lease") {
       // Nothing rings when the lease is renewed or lost.
       this.lastMs = this.nowMs;
       if (!this.isPolling) this.wake();
-      return;
     }
     let place: number | undefined;
     const keptNotes = this.ownNotes === 0 ? 0 : this.file!.keptNotes(this.needsSync);
-    while (offsets.length > 0 && offsets[0]! <= safeOffset && noteCounts[0]! <= keptNotes) {
+    while (offsets.length > 0 && offsets[0]! <= limits.offset && noteCounts[0]! <= keptNotes) {
+      limits.assertSafe(offsets.shift()!);
       noteCounts.shift();
-      offsets.shift();
       place = places.shift();
     }
+    limits.show(places.length > 0);
     if (place !== undefined) this.commitTo(place);
   }
 
@@ -329,6 +319,7 @@ export class Journal implements Interleaving {
     this.places.length = 0;
     this.offsets.length = 0;
     this.noteCounts.length = 0;
+    this.limits.show(false);
     this.commitTo(reader.next);
   }
 
@@ -432,7 +423,9 @@ export class Journal implements Interleaving {
     this.state = "stopped";
     this.closeFile();
     if (this.host.context.syncGuard.isOn && this.reader.owesCommit) this.reader.abandon();
-    else if (!this.reader.isAllCommitted && !this.leaseCheck.allowsCommit()) this.closeWaiting();
+    else if (!this.reader.isAllCommitted && !this.leaseCheck.allowsCommit(this.log.end))
+      this.closeWaiting();
+    this.limits.show(false);
     this.host.ringAll(this.reader.finish());
   }
 }

@@ -14,6 +14,8 @@ export type LeaseCheckHost = {
 };
 
 export class LeaseCheck {
+  /** The sockets had the log up to here when the lease was last seen to hold. */
+  leasedOffset = -1;
   private readonly context: ThreadContext;
   private readonly host: LeaseCheckHost;
   private readonly tenure: SharedTenure;
@@ -28,12 +30,13 @@ export class LeaseCheck {
     this.seenLosses = this.tenure.losses;
   }
 
-  /** False while replies must wait. If it is true, those that must never be sent are dealt with. */
-  allowsCommit(): boolean {
+  /** False while replies must wait. Closes the clients whose replies must never be sent. */
+  allowsCommit(sentOffset: number): boolean {
     const { store, syncGuard } = this.context;
     // With `min-sync-replicas` the replicas vouch for each write.
     if (syncGuard.needed > 0) return true;
     if (this.tenure.hasLapsed(store.clock)) return false;
+    this.leasedOffset = sentOffset;
     this.poll();
     if (this.openLosses > 0) this.host.closeWaiting();
     return true;

@@ -59,7 +59,23 @@ const NAMES = [
   /** The term of an elected primary with `min-sync-replicas` or 0, and the offset it began at. */
   "sync_term",
   "sync_term_start",
+  /** An index into `COMMIT_LIMITS`. */
+  "commit_held_by",
 ] as const;
+
+/** What replies can wait for: see `journal/commit.ts`. */
+const COMMIT_LIMITS = [
+  "none",
+  "aof-base",
+  "settings",
+  "lag-notice",
+  "sync-replicas",
+  "sockets",
+  "aof",
+  "lease",
+] as const;
+
+export type CommitLimit = (typeof COMMIT_LIMITS)[number];
 
 export type ReplicationFact = (typeof NAMES)[number];
 
@@ -88,6 +104,14 @@ export class ReplicationStatus {
 
   set(name: ReplicationFact, value: number): void {
     this.values[INDEX.get(name)!] = value;
+  }
+
+  get commitHeldBy(): CommitLimit {
+    return COMMIT_LIMITS[this.get("commit_held_by")]!;
+  }
+
+  set commitHeldBy(limit: CommitLimit) {
+    this.set("commit_held_by", COMMIT_LIMITS.indexOf(limit));
   }
 
   /**

@@ -28,7 +28,7 @@ export class LagNotice {
   }
 
   /** Writes before the returned offset may be acknowledged. Requests a notice for the others. */
-  safeOffset(logEnd: number): number {
+  noticedOffset(logEnd: number): number {
     const announced = this.status.get("announced_offset");
     let safe = logEnd;
     for (const { sentOffset } of this.replicas.values()) {

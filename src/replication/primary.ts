@@ -9,6 +9,7 @@ import {
   type ReplicaOptions,
   type WantedPart,
 } from "../commands/server/replication-host.ts";
+import type { ReplicationLimits } from "../journal/commit.ts";
 import type { Journal } from "../journal/journal.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { JournalOwner } from "../journal/journal-owner.ts";
@@ -51,7 +52,7 @@ export type PrimaryHost = {
   newId(): string;
 };
 
-export class Primary {
+export class Primary implements ReplicationLimits {
   readonly replicas: Map<number, Replica> = new Map();
   readonly watcher: LogWatcher;
   readonly lagNotice: LagNotice;
@@ -228,18 +229,27 @@ export class Primary {
   private subscribe(): Journal {
     const journal = this.host.journals.subscribe("replication");
     journal.streamDatabase = () => this.host.streamDatabase();
-    journal.replicaLimit = (end) => this.safeOffset(end);
+    journal.limits.replication = this;
     journal.afterWrites = () => (this.syncReplicas.mustAsk ? GETACK : null);
     this.watcher.watch(journal.log);
     return journal;
   }
 
-  private safeOffset(logEnd: number): number {
-    const sent = this.isInCluster ? this.lagNotice.safeOffset(logEnd) : logEnd;
-    if (this.parts.context.syncGuard.needed === 0) return sent;
-    return this.isUnelected
-      ? -1
-      : Math.min(sent, (this.scopeSync ?? this.syncReplicas).safeOffset());
+  noticedOffset(logEnd: number): number {
+    return this.isInCluster ? this.lagNotice.noticedOffset(logEnd) : logEnd;
+  }
+
+  confirmedOffset(logEnd: number): number {
+    if (this.parts.context.syncGuard.needed === 0) return logEnd;
+    return this.isUnelected ? -1 : (this.scopeSync ?? this.syncReplicas).confirmedOffset();
+  }
+
+  isConfirmed(offset: number): boolean {
+    // A follower of a scope may have left since it confirmed the write.
+    if (this.scopeSync !== null) return this.scopeSync.confirmedOffset() >= offset;
+    let count = 0;
+    for (const replica of this.replicas.values()) if (replica.acknowledged >= offset) count++;
+    return count >= this.parts.context.syncGuard.needed;
   }
 
   /** Writes must satisfy these sets from now on. Commands may have waited for that. */

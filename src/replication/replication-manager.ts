@@ -143,7 +143,7 @@ export class ReplicationManager {
       findOffset: (found) => this.findOffset(found),
       syncLog: (done) => persistence.syncLog(done),
       askAll: () => this.primary.askAll(),
-      replicatedOffset: () => this.primary.syncReplicas.safeOffset(),
+      replicatedOffset: () => this.primary.syncReplicas.confirmedOffset(),
     });
     this.terms = new Terms(files, this);
     if (context.cluster !== null) this.terms.serve(rpcServer);

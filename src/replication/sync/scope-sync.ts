@@ -22,7 +22,7 @@ export class ScopeSync {
   }
 
   /** The offset up to which writes are replicated. */
-  safeOffset(): number {
+  confirmedOffset(): number {
     let safe = Number.POSITIVE_INFINITY;
     for (const { term } of this.scopes) if (term?.isServing) safe = Math.min(safe, term.confirmed);
     return safe;

@@ -78,7 +78,7 @@ export class SyncReplicas {
   }
 
   /** The offset up to which writes are replicated. Only while the directive is set. */
-  safeOffset(): number {
+  confirmedOffset(): number {
     const { needed, isOn } = this.parts.context.syncGuard;
     if (!isOn || (this.isElected && this.sets.length === 0)) return -1;
     let safe = this.isElected

@@ -115,6 +115,12 @@ export const REPLICATION: Section = {
       minSyncLines,
     ),
     field(
+      "commit_held_by",
+      "What the replies to writes wait for: `none`, `aof`, `aof-base` (a rewrite), `sockets` (of " +
+        "replicas), `sync-replicas`, `lease`, or for a moment `lag-notice` or `settings`.",
+      ({ server }) => server.replicationStatus.commitHeldBy,
+    ),
+    field(
       "master_failover_state",
       "How far a FAILOVER is.",
       ({ server }) => server.replication.failover,
