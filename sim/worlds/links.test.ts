@@ -84,6 +84,31 @@ test("no reply enters the stream: a replica that asks for one is closed", () => 
   assert.equal(server.ask("DBSIZE"), "0");
 });
 
+test("an acknowledgement past the end of the log confirms nothing", () => {
+  const { replica: server, stage } = pair({ "min-sync-replicas": 1, "repl-timeout": 60 });
+  const line = dial(stage, server);
+  line.say("PSYNC ? -1");
+  line.say("REPLCONF ACK 0");
+  line.say("REPLCONF ACK 1000000 FACK 1000000");
+  const client = server.open(0);
+  client.send([["SET", "k", "v"]]);
+  stage.time.run(100);
+  assert.deepEqual(client.values, []);
+  assert.equal(figure(server, "commit_held_by"), "sync-replicas");
+  assert.match(figure(server, "slave0"), /offset=0,/);
+  line.say(`REPLCONF ACK ${figure(server, "master_repl_offset")}`);
+  assert.deepEqual(client.values, ["OK"]);
+  assert.equal(figure(server, "commit_held_by"), "none");
+});
+
+test("INFO names the file while replies wait for the disk", () => {
+  const { replica: server, stage } = pair({ appendonly: "yes", appendfsync: "always" });
+  server.disk.delayMs = () => 500;
+  server.open(0).send([["SET", "k", "v"]]);
+  stage.time.run(100);
+  assert.equal(figure(server, "commit_held_by"), "aof");
+});
+
 test("a client that wanted only a snapshot is closed after it", () => {
   const { replica: server, stage } = pair();
   const line = dial(stage, server);

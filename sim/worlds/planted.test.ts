@@ -1,4 +1,5 @@
 /** The worlds can fail: each of these faults, planted in the product, is found. */
+
 import { type TestContext, test } from "node:test";
 import { ClusterMember } from "../../src/cluster/member.ts";
 import { Command } from "../../src/commands/command.ts";
@@ -6,11 +7,13 @@ import { KEY_RO } from "../../src/commands/key-specs.ts";
 import { AppendFile } from "../../src/journal/append-file.ts";
 import { Journal } from "../../src/journal/journal.ts";
 import { JournalWriter } from "../../src/journal/journal-writer.ts";
+import { LeaseCheck } from "../../src/journal/lease-check.ts";
 import { LogFiles } from "../../src/journal/log-files.ts";
 import { RingWriter } from "../../src/journal/ring.ts";
 import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/kept-values.ts";
 import { ReplicationStatus } from "../../src/observe/replication-status.ts";
 import { ElectionGroup } from "../../src/quorum/election-group.ts";
+import { Primary } from "../../src/replication/primary.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
 import { DispatchLocks } from "../../src/server/dispatch/shard-locks.ts";
 import { ClusterMap } from "../../src/topology/cluster-map.ts";
@@ -124,6 +127,16 @@ test("planted: a copy that counts before it is in the files", (t) => {
     return this.log.end;
   });
   assertFound(t, "sync-slow-bases", 1, /is lost/);
+});
+
+test("planted: a commit that does not check the lease", (t) => {
+  plant(t, LeaseCheck.prototype, "allowsCommit", () => true);
+  assertFound(t, "quorum", 1, /a commit without a lease/);
+});
+
+test("planted: a commit that does not wait for the synchronous replicas", (t) => {
+  plant(t, Primary.prototype, "confirmedOffset", (logEnd: number) => logEnd);
+  assertFound(t, "sync-quorum", 1, /a commit without the synchronous replicas/);
 });
 
 test("planted: a lease that outlasts a sleep", (t) => {

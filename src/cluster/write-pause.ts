@@ -5,7 +5,7 @@
  */
 
 import type { Timers } from "../env/env.ts";
-import { FOLLOWED } from "../replication/first-follower.ts";
+import { FOLLOWED } from "../replication/progress.ts";
 import { WritePauses } from "../replication/write-pauses.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
 import type { SlotRows } from "./slot-rows.ts";

@@ -66,7 +66,7 @@ export type GroupParts = {
   log(text: string): void;
 };
 
-/** A group stays closed this long for a first follower: writes would have one copy only. */
+/** A group stays closed this long for a first follower. */
 const LINK_MS = 1000;
 /** A pause for that is shorter, as it holds up the member's other groups too. */
 const PAUSE_MS = 500;
@@ -413,22 +413,26 @@ export class ElectionGroup implements ElectionHost {
     };
     this.order({ kind: "lead", epoch, final: this.final }, ({ origin }) => {
       if (!isCurrent()) return;
-      const { downAfterMs, id, others, syncReplicas } = this.parts.settings;
+      const { id, others, syncReplicas } = this.parts.settings;
       this.leaderTerm = { owner: id, origin: origin! };
       this.spreadOrigin();
-      const { pauseWrites } = this.parts;
-      const link: DataOrder = { kind: "link", limitMs: Math.min(LINK_MS, downAfterMs) };
       if (syncReplicas || others.length === 0) promoted();
-      else if (isHandOver) this.order(link, promoted);
-      else if (pauseWrites === null) {
-        this.advance("linking");
-        this.order(link, promoted);
-      } else {
-        // Clients see the new role at once, so their writes wait instead of being refused.
-        this.order({ ...link, limitMs: PAUSE_MS }, pauseWrites(PAUSE_MS));
-        promoted();
-      }
+      else this.awaitFirstFollower(isHandOver, promoted);
     });
+  }
+
+  /**
+   * Until a member follows, writes would have one copy only. They wait in a pause where they can.
+   * The group stays closed instead after a hand-over, whose clients already wait or retry, and in
+   * an embedded store.
+   */
+  private awaitFirstFollower(isHandOver: boolean, promoted: () => void): void {
+    const { pauseWrites, settings } = this.parts;
+    const resume = isHandOver ? undefined : pauseWrites?.(PAUSE_MS);
+    const limitMs = resume ? PAUSE_MS : Math.min(LINK_MS, settings.downAfterMs);
+    if (!isHandOver) this.advance("linking");
+    this.order({ kind: "link", limitMs }, resume ?? promoted);
+    if (resume) promoted();
   }
 
   follow(primary: string | null): void {

@@ -3,29 +3,27 @@
  * and on its online replicas. A slot or scope may change owner only then. There is no timeout: a
  * wait ends with success, or with the error that rules success out.
  */
+
 import type { Done } from "../env/disk.ts";
 import type { ThreadContext } from "../server/context.ts";
 import { LOG_FAILS, NO_REPLICAS, SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
+import type { Primary } from "./primary.ts";
+import { NO_LIMIT } from "./progress.ts";
+import type { Replica } from "./replica.ts";
 
 export type DurabilityHost = {
   /** Calls back with the offset after all finished writes. */
   findOffset(found: (offset: number) => void): void;
   syncLog(done: Done): void;
-  /** Asks the replicas for their offsets. */
-  askAll(): void;
-  /** With `min-sync-replicas`: the offset up to which writes are replicated. */
-  replicatedOffset(): number;
+  soon(run: () => void): void;
+  readonly primary: Primary;
 };
-
-/** `rows` are those of the replicas that were online when the wait began. */
-type Wait = { readonly offset: number; readonly rows: readonly number[]; readonly done: Done };
 
 const LOG_ERROR = "this node cannot write its append-only file";
 
 export class Durability {
   private readonly context: ThreadContext;
   private readonly host: DurabilityHost;
-  private readonly waits: Wait[] = [];
 
   constructor(context: ThreadContext, host: DurabilityHost) {
     this.context = context;
@@ -54,43 +52,33 @@ export class Durability {
   secure(done: Done): void {
     const { host } = this;
     // A replica cannot ask its own replicas for their offsets.
-    const rows = this.context.replication.primary === null ? this.onlineRows() : [];
+    const replicas = this.context.replication.primary === null ? host.primary.onlineReplicas : [];
     host.findOffset((offset) =>
       host.syncLog((error) => {
-        if (error !== null) {
-          done(`${LOG_ERROR}: ${error}`);
-          return;
-        }
-        this.waits.push({ offset, rows, done });
-        if (rows.length > 0) host.askAll();
-        this.poll();
+        if (error === null) this.awaitCopies(replicas, offset, done);
+        else done(`${LOG_ERROR}: ${error}`);
       }),
     );
   }
 
-  /** A replica or the file has come further, or time has passed. */
-  poll(): void {
-    for (const wait of this.waits.splice(0)) {
-      const problem = this.obstacle() ?? this.lostReplica(wait);
-      if (problem !== null || this.isReached(wait)) wait.done(problem);
-      else this.waits.push(wait);
-    }
+  private awaitCopies(replicas: readonly Replica[], offset: number, done: Done): void {
+    const { primary, soon } = this.host;
+    let problem: string | null = null;
+    const isOver = (): boolean => {
+      const isAnyLost = replicas.some(({ isGone }) => isGone);
+      problem = this.obstacle() ?? (isAnyLost ? "a replica of this node was lost" : null);
+      return problem !== null || this.isReached(replicas, offset);
+    };
+    if (replicas.length > 0) primary.askAll();
+    if (isOver()) done(problem);
+    else primary.progress.when(isOver, NO_LIMIT, () => soon(() => done(problem)));
   }
 
-  private onlineRows(): number[] {
-    const { replicas } = this.context.replication;
-    return replicas.filter(({ state }) => state === "online").map(({ row }) => row);
-  }
-
-  private lostReplica({ rows }: Wait): string | null {
-    const online = this.onlineRows();
-    return rows.every((row) => online.includes(row)) ? null : "a replica of this node was lost";
-  }
-
-  private isReached({ offset, rows }: Wait): boolean {
+  private isReached(replicas: readonly Replica[], offset: number): boolean {
     const { config, replicationStatus: status, groups, syncGuard } = this.context;
-    if (syncGuard.isOn && groups === null && this.host.replicatedOffset() < offset) return false;
+    const { progress, syncReplicas } = this.host.primary;
+    if (syncGuard.isOn && groups === null && syncReplicas.confirmedOffset() < offset) return false;
     if (config.flag("appendonly") && status.get("log_synced") < offset) return false;
-    return rows.every((row) => status.appliedBy(row) >= offset);
+    return replicas.every((replica) => progress.offsetOf(replica) >= offset);
   }
 }

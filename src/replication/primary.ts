@@ -22,6 +22,7 @@ import { FullSync } from "./full-sync.ts";
 import { isCommon, newHistoryId } from "./history.ts";
 import { LagNotice } from "./lag-notice.ts";
 import { LogWatcher } from "./log-watcher.ts";
+import { Progress } from "./progress.ts";
 import { Replica } from "./replica.ts";
 import type { ScopeSync } from "./sync/scope-sync.ts";
 import { SyncReplicas } from "./sync/sync-replicas.ts";
@@ -54,6 +55,7 @@ export type PrimaryHost = {
 
 export class Primary implements ReplicationLimits {
   readonly replicas: Map<number, Replica> = new Map();
+  readonly progress: Progress;
   readonly watcher: LogWatcher;
   readonly lagNotice: LagNotice;
   readonly syncReplicas: SyncReplicas;
@@ -70,11 +72,13 @@ export class Primary implements ReplicationLimits {
   constructor(parts: JournalDeps, host: PrimaryHost) {
     this.parts = parts;
     this.host = host;
+    this.progress = new Progress(parts, () => this.journal?.log.end ?? 0);
     this.watcher = new LogWatcher(parts.context.replicationStatus);
     this.lagNotice = new LagNotice(parts.context.replicationStatus, this.replicas);
     this.syncReplicas = new SyncReplicas(
       parts,
       this.replicas,
+      this.progress,
       () => this.journal?.filedOffset ?? -1,
     );
     this.fullSync = new FullSync(parts, {
@@ -110,9 +114,10 @@ export class Primary implements ReplicationLimits {
     const { unixMs } = context.store.clock;
     const replica = new Replica(client, { options, isOld: wanted === null, row, since: unixMs });
     context.log("notice", `Replica ${replica.name} asks for synchronization`);
-    const goesOn = wanted !== null && this.mayGoOn(replica, wanted);
+    const resumes = wanted !== null && this.mayResume(replica, wanted);
     replica.tookMs = this.nowMs;
     this.replicas.set(client.id, replica);
+    this.progress.add(replica);
     this.syncReplicas.recount();
     context.replicationStatus.heard(row, -1, -1, unixMs);
     client.beginStream({
@@ -120,8 +125,8 @@ export class Primary implements ReplicationLimits {
       heard: () => this.hear(replica, -1, -1),
       closed: () => this.gone(replica),
     });
-    if (goesOn) {
-      this.goOn(replica, wanted.offset);
+    if (resumes) {
+      this.resume(replica, wanted.offset);
       return null;
     }
     context.stats.add(SYNC_FULL, 1);
@@ -154,7 +159,7 @@ export class Primary implements ReplicationLimits {
     return -1;
   }
 
-  private mayGoOn(replica: Replica, { id, offset }: WantedPart): boolean {
+  private mayResume(replica: Replica, { id, offset }: WantedPart): boolean {
     const { context } = this.parts;
     const { replication, stats } = context;
     const { journal } = this;
@@ -184,6 +189,10 @@ export class Primary implements ReplicationLimits {
     return false;
   }
 
+  get onlineReplicas(): Replica[] {
+    return [...this.replicas.values()].filter(({ state }) => state === "online");
+  }
+
   /** A replica gets the stream. In a quorum, only members count. */
   get isFollowed(): boolean {
     const members = this.parts.context.groups?.roster.members;
@@ -193,7 +202,7 @@ export class Primary implements ReplicationLimits {
     );
   }
 
-  private goOn(replica: Replica, offset: number): void {
+  private resume(replica: Replica, offset: number): void {
     const { context } = this.parts;
     const { log } = this.journal!;
     context.stats.add(SYNC_PARTIAL, 1);
@@ -210,6 +219,7 @@ export class Primary implements ReplicationLimits {
     );
     this.show();
     log.feed(replica);
+    this.progress.pollSoon();
   }
 
   /** From the first replica on there is a log, and a history that has a name of its own. */
@@ -248,7 +258,8 @@ export class Primary implements ReplicationLimits {
     // A follower of a scope may have left since it confirmed the write.
     if (this.scopeSync !== null) return this.scopeSync.confirmedOffset() >= offset;
     let count = 0;
-    for (const replica of this.replicas.values()) if (replica.acknowledged >= offset) count++;
+    for (const replica of this.replicas.values())
+      if (this.progress.offsetOf(replica) >= offset) count++;
     return count >= this.parts.context.syncGuard.needed;
   }
 
@@ -261,7 +272,7 @@ export class Primary implements ReplicationLimits {
     for (let thread = 0; thread < context.threads; thread++) ring(thread);
   }
 
-  /** Nobody has followed for so long that nobody is expected to go on. */
+  /** Frees the backlog after `repl-backlog-ttl` without a replica. */
   private dropBacklog(): void {
     const { context, settings } = this.parts;
     const ttlMs = context.config.number("repl-backlog-ttl") * 1000;
@@ -313,16 +324,20 @@ export class Primary implements ReplicationLimits {
   }
 
   acknowledged(client: number, offset: number, synced: number): void {
+    const { progress } = this;
     const replica = this.replicas.get(client);
     if (replica === undefined) return;
     // Once the lease is over the replica may have voted, so what it gets now must not satisfy WAIT.
     if (this.isUnelected) this.hear(replica, -1, -1);
-    else this.hear(replica, offset, synced);
+    else this.hear(replica, progress.plausible(offset), progress.plausible(synced));
     if (replica.state === "online" && !replica.isStreaming) {
       replica.isStreaming = true;
       this.drained(replica);
     }
-    if (replica.isStreaming) this.syncReplicas.acknowledged(replica, offset);
+    const isFirst = progress.offsetOf(replica) < 0;
+    if (replica.isStreaming) progress.acknowledge(replica, offset);
+    if (isFirst) this.syncReplicas.recount();
+    else this.syncReplicas.onProgress();
     if (this.parts.context.syncGuard.isOn) this.journal?.commit();
     this.host.heard();
   }
@@ -330,6 +345,7 @@ export class Primary implements ReplicationLimits {
   private gone(replica: Replica): void {
     const { context } = this.parts;
     replica.isGone = true;
+    this.progress.remove(replica);
     replica.transfer?.stop();
     this.fullSync.remove(replica);
     this.journal?.log.remove(replica);
@@ -342,7 +358,7 @@ export class Primary implements ReplicationLimits {
     this.show();
   }
 
-  /** They come again, and hear what has changed. */
+  /** The replicas reconnect, and learn the new history or term. */
   closeAll(): void {
     for (const { client } of [...this.replicas.values()]) client.destroy();
   }
@@ -355,7 +371,7 @@ export class Primary implements ReplicationLimits {
     this.countGood();
   }
 
-  /** Those without which `min-replicas-to-write` refuses writes. */
+  /** Counts the replicas for `min-replicas-to-write`: as in Redis, any message is enough. */
   private countGood(): void {
     const { config, replicationStatus: status, store } = this.parts.context;
     const oldest = store.clock.unixMs - config.number("min-replicas-max-lag") * 1000;
@@ -379,12 +395,12 @@ export class Primary implements ReplicationLimits {
     return this.nowMs < this.heartbeatsUntilMs;
   }
 
-  /** Every replica is asked how far it is, once for all who want to know. */
+  /** Asks every replica for its offset. Requests of one turn share a GETACK. */
   askAll(): void {
     if (this.replicas.size > 0 && this.ownsStream) this.journal?.sayNext(GETACK);
   }
 
-  /** The stream must not grow: whoever got ahead of the successor would need a full sync. */
+  /** The stream must not grow: a replica that got ahead of the successor would need a full sync. */
   get isLeaving(): boolean {
     const { failover } = this.parts.context.replication;
     return failover !== "no-failover" || this.host.isHandingOver() || this.isUnelected;
@@ -416,9 +432,10 @@ export class Primary implements ReplicationLimits {
     const { nowMs } = this;
     this.configure();
     if (!this.parts.context.isFrozen) this.fullSync.isGivenUp = false;
-    this.syncReplicas.tick(this.journal?.log.end ?? 0);
+    this.progress.tick();
+    this.syncReplicas.recount();
     this.scopeSync?.update();
-    // Bytes in transit hold replies only until the socket is full, of which nothing tells.
+    // Bytes in transit hold replies only until the socket is full, and no event reports that.
     this.journal?.commit();
     if (this.replicas.size === 0) {
       this.dropBacklog();
@@ -456,7 +473,7 @@ export class Primary implements ReplicationLimits {
     if (replica.offset < 0) return;
     const lacking =
       this.journal!.log.end - replica.offset + (replica.isStreaming ? client.outputBytes : 0);
-    // Redis: what the backlog keeps anyway counts against nobody.
+    // As in Redis, a lag within the backlog does not count against the limit.
     const counted = lacking > config.number("repl-backlog-size") ? lacking : 0;
     if (replica.watch.isOver(config.replicaLimit, counted, unixMs)) client.closeForLoss();
   }

@@ -1,6 +1,6 @@
 /**
  * One replica that follows this server: a reader of the log with a connection. While it waits for
- * its snapshot, and while that is on its way, the log keeps for it what has changed since.
+ * its snapshot, and while that is on its way, the log keeps the later changes for it.
  */
 
 import { assert } from "../base/assert.ts";
@@ -14,6 +14,7 @@ import type { LogReader } from "../journal/stream-log.ts";
 import { OutputWatch } from "../server/session/output-limit.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
 import { UNSENT_MOST } from "./file-transfer.ts";
+import type { Downstream } from "./progress.ts";
 
 const PIECE_BYTES = 1 << 16;
 
@@ -25,7 +26,8 @@ export type Transfer = {
   stop(): void;
 };
 
-export class Replica implements LogReader {
+export class Replica implements LogReader, Downstream {
+  readonly kind = "replica";
   /** -1 until its snapshot has begun. */
   offset = -1;
   readonly mustHaveAll = true;
@@ -37,7 +39,7 @@ export class Replica implements LogReader {
   readonly options: ReplicaOptions;
   /** It came by SYNC and is told no offset. */
   readonly isOld: boolean;
-  /** Of the table in `ReplicationStatus`. */
+  /** Its row in `ReplicationStatus`. */
   readonly row: number;
   readonly since: number;
   readonly watch: OutputWatch = new OutputWatch();
@@ -45,11 +47,6 @@ export class Replica implements LogReader {
   transfer: Transfer | null = null;
   /** When it last had room for more of its snapshot. */
   tookMs = 0;
-  /** The offset that it has acknowledged; -1 before it has. */
-  acknowledged = -1;
-  /** That offset at the last tick, and when it was last seen to advance or to lack nothing. */
-  checkedOffset = -1;
-  keptUpMs = 0;
 
   constructor(
     client: StreamClient,

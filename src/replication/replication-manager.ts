@@ -24,7 +24,6 @@ import { DRAIN, drain } from "./drain.ts";
 import { Durability } from "./durability.ts";
 import { Copies } from "./filtered/copies.ts";
 import { SlotImport } from "./filtered/slot-import.ts";
-import { FOLLOWED, whenFollowed } from "./first-follower.ts";
 import { Follower } from "./follower.ts";
 import { Generations, type Recovered, SHARD } from "./generation.ts";
 import { EarlierScopes } from "./groups/earlier-scopes.ts";
@@ -35,6 +34,7 @@ import { WholeStream } from "./groups/whole-stream.ts";
 import { newHistoryId } from "./history.ts";
 import { LAG_NOTICE } from "./lag-notice.ts";
 import { Primary } from "./primary.ts";
+import { FOLLOWED } from "./progress.ts";
 import { SocketDrain } from "./socket-drain.ts";
 import { type NewReplica, receiveReplicas } from "./socket-passing.ts";
 import { FAIL_OVER, Switchover } from "./switchover.ts";
@@ -66,7 +66,7 @@ export type Restored = {
   /** False if the files have keys and no offset. */
   readonly isRanked: boolean;
   readonly isEmpty: boolean;
-  /** By which they rank. */
+  /** The offset by which the files rank. */
   readonly offset: number;
   /** They end with what this server had as a replica. */
   readonly isReplicated: boolean;
@@ -89,9 +89,10 @@ export class ReplicationManager {
   readonly copies: Copies;
   readonly snapshots: ScopeSnapshots;
   readonly earlier: EarlierScopes;
+  abortedShutdowns = 0;
   private readonly parts: ReplicationParts;
   private readonly files: JournalDeps;
-  /** How often the role has changed: what was begun for an earlier one is not gone on with. */
+  /** Counts the changes of role, so that work for an earlier role can be dropped. */
   private changes = 0;
   private readonly persistence: FilePersistence;
   readonly waiters: Waiters;
@@ -102,7 +103,7 @@ export class ReplicationManager {
   private readonly generations: Generations;
   /** Changes of role that wait until the dataset is loaded. */
   private readonly orders: (() => void)[] = [];
-  /** Those of them that wait for the stream that had come before them to run. */
+  /** How many of them wait until the stream that was received before them has run. */
   private earlyOrders = 0;
   private groupStreams: readonly GroupStream[] = [];
   private wholeStream: WholeStream | null = null;
@@ -142,8 +143,8 @@ export class ReplicationManager {
     this.durability = new Durability(context, {
       findOffset: (found) => this.findOffset(found),
       syncLog: (done) => persistence.syncLog(done),
-      askAll: () => this.primary.askAll(),
-      replicatedOffset: () => this.primary.syncReplicas.confirmedOffset(),
+      soon: files.soon,
+      primary: this.primary,
     });
     this.terms = new Terms(files, this);
     if (context.cluster !== null) this.terms.serve(rpcServer);
@@ -154,7 +155,7 @@ export class ReplicationManager {
       askAll: () => {
         if (!this.primary.isLeaving) this.primary.askAll();
       },
-      soon: parts.soon,
+      progress: this.primary.progress,
       ring: parts.ring,
     });
     this.switchover = this.openRoles();
@@ -244,9 +245,7 @@ export class ReplicationManager {
       this.findOffset((offset) => answer(`${context.replication.id}:${offset}`));
     });
     rpcServer.on(FOLLOW, (endpoint, answer) => this.changeRole(endpoint, () => answer(null)));
-    rpcServer.on(FOLLOWED, (limitMs, answer) =>
-      whenFollowed(this.files, this.primary, limitMs, () => answer(null)),
-    );
+    rpcServer.on(FOLLOWED, (limitMs, answer) => this.whenFollowed(limitMs, () => answer(null)));
     rpcServer.on(APPLIED, (_, answer) => this.whenApplied(() => answer(null)));
     rpcServer.on(ALL_APPLIED, (_, answer) =>
       this.copies.whenApplied(() => this.whenApplied(() => answer(null))),
@@ -278,9 +277,14 @@ export class ReplicationManager {
     });
     persistence.onFiled = () => this.follower.confirm();
     persistence.onSynced = () => {
-      this.waiters.poll();
+      this.heard();
       if (!this.follower.isStopped) this.follower.acknowledgeSoon();
     };
+  }
+
+  private whenFollowed(limitMs: number, done: () => void): void {
+    const { primary } = this;
+    primary.progress.when(() => primary.isFollowed, limitMs, done);
   }
 
   private recovered(as: Recovered): void {
@@ -359,7 +363,7 @@ export class ReplicationManager {
     const { context } = this.parts;
     const { follower, journal } = this;
     const { primary } = context.replication;
-    if (waitMs === null) this.waiters.endOwn();
+    if (waitMs === null) this.abortedShutdowns++;
     if (waitMs === null && primary !== null) {
       if (follower.isStopped) this.follow(primary);
       else this.changes++;
@@ -414,7 +418,7 @@ export class ReplicationManager {
     const { files } = this;
     const switchover = new Switchover(files, {
       offset: (found) => this.findOffset(found),
-      askAll: () => this.primary.askAll(),
+      primary: this.primary,
       follow: (endpoint) => this.follow(endpoint),
       lead: () => this.lead(),
     });
@@ -426,7 +430,14 @@ export class ReplicationManager {
     this.groupStreams = this.wholeStream
       ? [this.wholeStream]
       : openScopeStreams(files, groups, this);
-    serveGroups(files, rpcServer, this.groupStreams, this.durability, this.earlier);
+    serveGroups(
+      files,
+      rpcServer,
+      this.groupStreams,
+      this.primary.progress,
+      this.durability,
+      this.earlier,
+    );
     return switchover;
   }
 
@@ -451,12 +462,10 @@ export class ReplicationManager {
     this.follower.containedIn = id;
   }
 
+  /** A follower or the file has advanced. */
   heard(): void {
-    this.waiters.poll();
-    this.files.soon(() => {
-      this.durability.poll();
-      this.switchover.poll();
-    });
+    this.waiters.ringWaiting();
+    this.primary.progress.poll();
   }
 
   logEnd(): number {
@@ -503,7 +512,7 @@ export class ReplicationManager {
   private renameHistory(id: string): void {
     const previousEnd = this.journal!.log.end + 1;
     this.changeHistory({ id, previousId: this.parts.context.replication.id, previousEnd });
-    // They must hear of the name.
+    // The replicas must learn the new name.
     this.primary.closeAll();
   }
 
@@ -589,7 +598,5 @@ export class ReplicationManager {
     this.generations.checkRank();
     this.follower.tick();
     this.copies.tick();
-    this.durability.poll();
-    this.switchover.poll();
   }
 }

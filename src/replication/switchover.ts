@@ -3,11 +3,15 @@
  * follows it and says `PSYNC … FAILOVER`, which promotes it. If that fails, this server leads
  * again.
  */
+
 import { failoverRefusal, isAt } from "../commands/server/failover.ts";
 import type { FailoverOrder, FailoverState } from "../commands/server/replication-host.ts";
 import type { Endpoint } from "../env/network.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { Topic } from "../server/threads/rpc.ts";
+import type { Primary } from "./primary.ts";
+import { NO_LIMIT } from "./progress.ts";
+import type { Replica } from "./replica.ts";
 
 /** A null order aborts. The answer is an error, or null. */
 export const FAIL_OVER: Topic<FailoverOrder | null, string | null> = { name: "fail-over" };
@@ -15,12 +19,12 @@ export const FAIL_OVER: Topic<FailoverOrder | null, string | null> = { name: "fa
 export type SwitchoverHost = {
   /** Calls back with the offset after all finished writes. */
   offset(found: (offset: number) => void): void;
-  askAll(): void;
+  readonly primary: Primary;
   follow(endpoint: Endpoint): void;
   lead(): void;
 };
 
-type Attempt = { readonly order: FailoverOrder; readonly endMs: number; offset: number };
+type Attempt = { readonly order: FailoverOrder; offset: number };
 
 export class Switchover {
   private readonly parts: JournalDeps;
@@ -47,20 +51,29 @@ export class Switchover {
     return null;
   }
 
-  /** Time has passed, or a replica has come further. */
-  poll(): void {
-    const { attempt } = this;
-    if (attempt === null || this.isPromoting) return;
-    const { replication, replicationStatus: status, store } = this.parts.context;
-    const { isForced, to } = attempt.order;
-    const level = replication.replicas.find(
+  /** A replica that may be the target, and has every write. */
+  private levelReplica({ offset, order: { to } }: Attempt): Replica | undefined {
+    const { onlineReplicas, progress } = this.host.primary;
+    return onlineReplicas.find(
       (one) =>
-        one.state === "online" &&
-        status.appliedBy(one.row) >= attempt.offset &&
-        (to === null ? one.port !== 0 : isAt(one, to)),
+        progress.offsetOf(one) >= offset &&
+        (to === null ? one.options.port !== 0 : isAt(one.shown, to)),
     );
-    if (level !== undefined) this.promote({ host: level.address, port: level.port });
-    else if (store.clock.monotonicMs() < attempt.endMs) return;
+  }
+
+  private awaitTarget(attempt: Attempt): void {
+    let level: Replica | undefined;
+    const isOver = (): boolean => {
+      level = this.levelReplica(attempt);
+      return level !== undefined || this.attempt !== attempt;
+    };
+    this.host.primary.progress.when(isOver, attempt.order.timeoutMs || NO_LIMIT, () =>
+      this.parts.soon(() => this.attempt === attempt && this.decide(attempt.order, level)),
+    );
+  }
+
+  private decide({ isForced, to }: FailoverOrder, level: Replica | undefined): void {
+    if (level !== undefined) this.promote({ host: level.address, port: level.options.port });
     else if (!isForced) this.abort("Replica never caught up before timeout");
     else {
       this.parts.context.log(
@@ -80,16 +93,15 @@ export class Switchover {
 
   private begin(order: FailoverOrder): void {
     const { afterInFlightWrites, context } = this.parts;
-    const never = Number.POSITIVE_INFINITY;
-    const endMs = context.store.clock.monotonicMs() + (order.timeoutMs || never);
-    const attempt = { order, endMs, offset: never };
+    const attempt = { order, offset: Number.POSITIVE_INFINITY };
     this.attempt = attempt;
     context.log("notice", `FAILOVER requested to ${this.target}.`);
     this.show("waiting-for-sync");
     const found = (offset: number): void => {
       attempt.offset = offset;
-      this.host.askAll();
+      this.host.primary.askAll();
     };
+    this.awaitTarget(attempt);
     afterInFlightWrites(() => this.host.offset(found));
   }
 

@@ -8,15 +8,14 @@ import { ringEach } from "../memory/doorbell.ts";
 import { REPLICAS_MAX } from "../observe/replication-status.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { RpcServer, Topic } from "../server/threads/rpc.ts";
+import { NO_LIMIT, type Progress } from "./progress.ts";
 
-/** What a client waits for: so many replicas, and so many files here. */
+/** The numbers of replicas and of local files that a client waits for. */
 export type Demand = {
   readonly replicas: number;
   readonly files: number;
   /** Replicas count once it is on their disk. */
   readonly ofFiles: boolean;
-  /** Followers of scopes do not count. */
-  readonly isWholeOnly?: true;
 };
 
 /** The offset after all that was changed until now. */
@@ -32,19 +31,14 @@ type Waiter = {
 };
 
 /** Replicas that have the log up to an offset. */
-export function countReplicas(
-  context: ThreadContext,
-  offset: number,
-  ofFiles: boolean,
-  isWholeOnly = false,
-): number {
+export function countReplicas(context: ThreadContext, offset: number, ofFiles: boolean): number {
   const { replication, replicationStatus: status } = context;
   let count = 0;
   for (const { row, state } of replication.replicas) {
     const has = ofFiles ? status.syncedBy(row) : status.appliedBy(row);
     if (state === "online" && has >= offset) count++;
   }
-  if (ofFiles || isWholeOnly || !context.groups?.isDivided) return count;
+  if (ofFiles || !context.groups?.isDivided) return count;
   const members = context.groups.roster.members.length;
   for (let i = 0; i < members; i++) if (status.appliedBy(REPLICAS_MAX + i) >= offset) count++;
   return count;
@@ -61,7 +55,7 @@ function isAnyBehind({ replication, replicationStatus }: ThreadContext, offset: 
 
 function isReached(context: ThreadContext, { demand, offset }: Waiter): boolean {
   if (offset < 0 || demand.files > countFiles(context, offset)) return false;
-  return countReplicas(context, offset, demand.ofFiles, demand.isWholeOnly) >= demand.replicas;
+  return countReplicas(context, offset, demand.ofFiles) >= demand.replicas;
 }
 
 /** The waits of one thread's clients. */
@@ -70,7 +64,7 @@ export class Waits {
   private readonly ringJournal: () => void;
   /** Null unless this thread keeps the journal. */
   private readonly waiters: Waiters | null;
-  /** Those of any other thread. */
+  /** The waits of this thread, if another keeps the journal. */
   private readonly asking: Set<Waiter> = new Set();
 
   constructor(context: ThreadContext, ringJournal: () => void, waiters: Waiters | null) {
@@ -83,7 +77,7 @@ export class Waits {
   begin(demand: Demand, reached: () => void): ReplicaWait {
     const { context, waiters } = this;
     const waiter: Waiter = { demand, offset: -1, request: 0, reached };
-    const end = waiters === null ? this.ask(waiter) : waiters.add(waiter, "changes");
+    const end = waiters === null ? this.ask(waiter) : waiters.add(waiter);
     return {
       count: () =>
         this.hasOffset(waiter) ? countReplicas(context, waiter.offset, demand.ofFiles) : 0,
@@ -128,17 +122,14 @@ export type WaitersHost = {
   /** Within that call, the same offset without the PINGs and GETACKs after the last change. */
   changedEnd(): number;
   askAll(): void;
-  soon(run: () => void): void;
+  readonly progress: Progress;
   readonly ring: (thread: number) => void;
 };
 
-/** The end of the thread that keeps the journal. */
+/** The side of the thread that keeps the journal. */
 export class Waiters {
   private readonly context: ThreadContext;
   private readonly host: WaitersHost;
-  private readonly waiters: Set<Waiter> = new Set();
-  /** How to end the waits of `waitHere` early. */
-  private readonly own: Set<() => void> = new Set();
   /** The last request of another thread that was seen. */
   private request = 0;
 
@@ -163,47 +154,21 @@ export class Waiters {
     });
   }
 
-  private ringWaiting(): void {
+  /** A replica or the file has advanced: wakes the other threads whose clients wait. */
+  ringWaiting(): void {
     const { replicationStatus, threads } = this.context;
     ringEach(replicationStatus.waitRequests.takeWaiting(), threads, this.host.ring);
   }
 
-  /** Waits for all changes so far, or the whole log. The returned function cancels the wait. */
-  add(waiter: Waiter, wanted: "changes" | "log"): () => void {
-    const { context, host, waiters } = this;
-    waiters.add(waiter);
-    host.offset((end) => {
-      waiter.offset = wanted === "log" ? end : host.changedEnd();
-      if (isReached(context, waiter)) host.soon(() => this.poll());
+  /** Waits for all changes so far. The returned function cancels the wait. */
+  add(waiter: Waiter): () => void {
+    const { context, host } = this;
+    const cancel = host.progress.when(() => isReached(context, waiter), NO_LIMIT, waiter.reached);
+    host.offset(() => {
+      waiter.offset = host.changedEnd();
+      if (isReached(context, waiter)) host.progress.pollSoon();
       else host.askAll();
     });
-    return () => void waiters.delete(waiter);
-  }
-
-  /** A wait of the server's own. The returned function ends it early; `done` runs once. */
-  waitHere(replicas: number, done: () => void): () => void {
-    const end = (): void => {
-      remove();
-      if (this.own.delete(end)) done();
-    };
-    const demand: Demand = { replicas, files: 0, ofFiles: false, isWholeOnly: true };
-    const remove = this.add({ demand, offset: -1, request: 0, reached: end }, "log");
-    this.own.add(end);
-    return end;
-  }
-
-  /** Ends all waits of `waitHere`. */
-  endOwn(): void {
-    for (const end of this.own) end();
-  }
-
-  /** Some replica, or the file here, has come further. */
-  poll(): void {
-    this.ringWaiting();
-    for (const waiter of this.waiters) {
-      if (!isReached(this.context, waiter)) continue;
-      this.waiters.delete(waiter);
-      waiter.reached();
-    }
+    return cancel;
   }
 }

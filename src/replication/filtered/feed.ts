@@ -1,4 +1,5 @@
 /** The source's end of a filtered replica: a copy of its keys, then their changes. */
+
 import { assert } from "../../base/assert.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import type { Done } from "../../env/disk.ts";
@@ -13,6 +14,7 @@ import { OutputWatch } from "../../server/session/output-limit.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
 import { UNSENT_MOST } from "../file-transfer.ts";
 import { isCommon } from "../history.ts";
+import type { Downstream, Progress } from "../progress.ts";
 import {
   choiceOf,
   type Filter,
@@ -30,19 +32,18 @@ const TURN_BYTES = 1 << 20;
 const HEARTBEAT_MS = 1000;
 
 export type FeedSource = {
+  readonly progress: Progress;
   /** Starts the journal if need be, and renews the life of its backlog. */
   keepBacklog(): Journal;
   /** A shutdown has ended its wait for replicas. */
   readonly hasGivenUpSyncs: boolean;
 };
 
-export class Feed implements LogReader {
+export class Feed implements LogReader, Downstream {
   offset = 0;
   readonly mustHaveAll = true;
   readonly name: string;
   readonly filter: Filter;
-  /** The replica has applied the log up to here; -1 while it has no whole copy. */
-  acknowledged = -1;
   private readonly parts: JournalDeps;
   private readonly source: FeedSource;
   private readonly journal: Journal;
@@ -72,19 +73,20 @@ export class Feed implements LogReader {
     this.runsFlushes = wanted.runsFlushes === true;
     this.takenNames = wanted.takenNames === undefined ? null : new Set(wanted.takenNames);
     this.heardMs = parts.context.store.clock.monotonicMs();
+    source.progress.add(this);
   }
 
   get isStreaming(): boolean {
     return this.state === "streaming";
   }
 
-  get isOfScope(): boolean {
-    return this.filter.kind === "prefixes";
+  get kind(): "scope" | "slots" {
+    return this.filter.kind === "prefixes" ? "scope" : "slots";
   }
 
   /** A shutdown waits for the copy of a scope, and abandons the move of a slot. */
   private get isCopyGivenUp(): boolean {
-    return this.isOfScope ? this.source.hasGivenUpSyncs : this.parts.context.isFrozen;
+    return this.kind === "scope" ? this.source.hasGivenUpSyncs : this.parts.context.isFrozen;
   }
 
   begin(from: Position | null): void {
@@ -111,6 +113,7 @@ export class Feed implements LogReader {
   private stream(): void {
     if (this.state === "closed") return;
     this.state = "streaming";
+    this.source.progress.pollSoon();
     this.sendChanges(new Uint8Array(0));
     this.journal.log.feed(this);
   }
@@ -247,7 +250,7 @@ export class Feed implements LogReader {
   }
 
   heard(offset: number): void {
-    this.acknowledged = offset;
+    this.source.progress.acknowledge(this, offset);
     this.heardMs = this.parts.context.store.clock.monotonicMs();
   }
 
@@ -282,6 +285,7 @@ export class Feed implements LogReader {
   close(): void {
     if (this.state === "closed") return;
     this.state = "closed";
+    this.source.progress.remove(this);
     this.journal.log.remove(this);
     this.client.destroy();
     // A snapshot that waits for the link must learn that it is over.

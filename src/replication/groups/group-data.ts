@@ -9,7 +9,7 @@ import type { GroupNote } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { RpcServer, Topic } from "../../server/threads/rpc.ts";
 import type { Durability } from "../durability.ts";
-import { whenFollowed } from "../first-follower.ts";
+import type { Progress } from "../progress.ts";
 import type { Position } from "../rank.ts";
 import type { EarlierScopes, Fetch, Parts } from "./earlier-scopes.ts";
 
@@ -125,6 +125,7 @@ export function serveGroups(
   parts: JournalDeps,
   rpcServer: RpcServer,
   streams: readonly GroupStream[],
+  progress: Progress,
   durability: Durability,
   earlier: EarlierScopes,
 ): void {
@@ -144,7 +145,11 @@ export function serveGroups(
     else if (order.kind === "secure")
       durability.secure((problem) => done({ ...stream.holding(), isUnsafe: problem !== null }));
     else if (order.kind === "link")
-      whenFollowed(parts, stream, order.limitMs, () => done(stream.holding()));
+      progress.when(
+        () => stream.isFollowed,
+        order.limitMs,
+        () => done(stream.holding()),
+      );
     else if (queues[group]!.push({ order, done }) === 1)
       work(parts, earlier, stream, queues[group]!);
   });

@@ -15,6 +15,7 @@ import type { Copies } from "../filtered/copies.ts";
 import type { Feed } from "../filtered/feed.ts";
 import { choiceOf, type Position as LogPosition, type PrefixFilter } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
+import type { Progress } from "../progress.ts";
 import { RankWatch } from "../rank.ts";
 import { ScopeTerm } from "../sync/scope-term.ts";
 import { CopyFile } from "./copy-file.ts";
@@ -29,6 +30,7 @@ const NOWHERE: LogPosition = { id: "", offset: -1, database: 0 };
 export type ScopeParts = {
   readonly files: JournalDeps;
   readonly copies: Copies;
+  readonly progress: Progress;
   readonly snapshots: ScopeSnapshots;
   readonly self: string;
   readonly group: number;
@@ -213,7 +215,7 @@ export class ScopeStream implements GroupStream {
       this.whenApplied(() => this.rest(() => this.lead(order.epoch, order.final, end)));
     } else if (order.kind === "follow") {
       const { origin, endpoint } = order;
-      this.linger(origin, LINGER_MS, () => this.rest(() => this.follow(endpoint, origin, end)));
+      this.linger(origin, () => this.rest(() => this.follow(endpoint, origin, end)));
     } else if (order.kind === "drop") {
       const drop = (): void => {
         this.rankWatch.allowFall("data dropped");
@@ -277,14 +279,17 @@ export class ScopeStream implements GroupStream {
   }
 
   /** Gives the last writes of an owner that has resigned some time to reach its followers. */
-  private linger(origin: Origin, leftMs: number, done: () => void): void {
-    const { base, isFinal } = origin;
-    const { generation, offset } = this.position;
-    const offsets = [offset, ...this.feeds.map(({ acknowledged }) => acknowledged)];
-    const isBehind = offsets.some((one) => one >= 0 && one < base.offset);
-    if (isFinal && generation === base.generation && isBehind && leftMs > 0) {
-      this.parts.files.after(2, () => this.linger(origin, leftMs - 2, done));
-    } else done();
+  private linger({ base, isFinal }: Origin, done: () => void): void {
+    const { files, progress } = this.parts;
+    const isLevel = (): boolean => {
+      const { generation, offset } = this.position;
+      const offsets = [offset, ...this.feeds.map((feed) => progress.offsetOf(feed))];
+      return (
+        generation !== base.generation || offsets.every((one) => one < 0 || one >= base.offset)
+      );
+    };
+    if (!isFinal || isLevel()) done();
+    else progress.when(isLevel, LINGER_MS, () => files.soon(done));
   }
 
   /** Ends the role; `before` is final when `done` runs. */
@@ -336,6 +341,7 @@ export class ScopeStream implements GroupStream {
         this.rankWatch.allowFall("position received");
         if (hasChanged || this.position.generation !== this.notedGeneration) this.note();
         if (this.isTorn) this.isIntact = false;
+        this.parts.progress.pollSoon();
       },
       replaced: (saved) => this.replaced(saved),
       whenKept: (kept) => (isSync ? this.whenKept(kept) : kept(null)),

@@ -1,10 +1,12 @@
 /** The streams of all groups of a member with scopes, and what every thread must know of them. */
+
 import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
 import { REPLICAS_MAX } from "../../observe/replication-status.ts";
 import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
 import type { Copies } from "../filtered/copies.ts";
+import type { Progress } from "../progress.ts";
 import { ScopeSync } from "../sync/scope-sync.ts";
 import { type EarlierScopes, outsideKey, scopeKey } from "./earlier-scopes.ts";
 import type { ScopeSnapshots } from "./scope-snapshots.ts";
@@ -14,7 +16,7 @@ export type ScopesHost = {
   readonly copies: Copies;
   readonly snapshots: ScopeSnapshots;
   readonly earlier: EarlierScopes;
-  readonly primary: { scopeSync: ScopeSync | null };
+  readonly primary: { readonly progress: Progress; scopeSync: ScopeSync | null };
   readonly journal: Journal | null;
   logEnd(): number;
   noteGroup(key: string, note: GroupNote): void;
@@ -29,9 +31,10 @@ export function openScopeStreams(
 ): ScopeStream[] {
   const { context, settings } = files;
   const { copies, snapshots } = host;
+  const { progress } = host.primary;
   const { roster } = groups;
   const heard = (): void => {
-    showAcknowledged(files, groups, streams);
+    showAcknowledged(files, groups, streams, progress);
     host.primary.scopeSync?.update();
     host.heard();
   };
@@ -49,6 +52,7 @@ export function openScopeStreams(
     return new ScopeStream({
       files,
       copies,
+      progress,
       snapshots,
       self: roster.self.id,
       group,
@@ -79,6 +83,7 @@ function showAcknowledged(
   { context }: JournalDeps,
   groups: GroupMap,
   streams: readonly ScopeStream[],
+  progress: Progress,
 ): void {
   const { clock } = context.store;
   const nowMs = clock.monotonicMs();
@@ -89,10 +94,7 @@ function showAcknowledged(
       if (!stream.isLeading) continue;
       const feed = stream.feedOf(id);
       heardMs = Math.min(heardMs, feed?.heardMs ?? nowMs);
-      offset = Math.min(
-        offset,
-        feed === undefined || groups.leaseLeftMs(group) === 0 ? -1 : feed.acknowledged,
-      );
+      offset = Math.min(offset, groups.leaseLeftMs(group) === 0 ? -1 : progress.offsetOf(feed));
     }
     context.replicationStatus.heard(
       REPLICAS_MAX + index,

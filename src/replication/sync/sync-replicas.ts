@@ -6,7 +6,9 @@
  * counts only the members of the sets that its cluster or quorum has given it. With scopes no
  * replica counts, only members (`scope-sync.ts`).
  */
+
 import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { Progress } from "../progress.ts";
 import type { Replica } from "../replica.ts";
 import type { SyncSet } from "./topics.ts";
 
@@ -21,20 +23,24 @@ export class SyncReplicas {
   private committed = 0;
   private readonly parts: JournalDeps;
   private readonly replicas: ReadonlyMap<number, Replica>;
+  private readonly progress: Progress;
   /** This primary's `Journal.filedOffset`. */
   private readonly filedOffset: () => number;
   private readonly isElected: boolean;
   /** The newest connection of each replica that has acknowledged something. */
   private readonly linked: Map<string, Replica> = new Map();
+  private linkedIds: string[] = [];
   /** Those of them that answer in time. */
   private good: string[] = [];
 
   constructor(
     parts: JournalDeps,
     replicas: ReadonlyMap<number, Replica>,
+    progress: Progress,
     filedOffset: () => number,
   ) {
     this.parts = parts;
+    this.progress = progress;
     this.filedOffset = filedOffset;
     this.replicas = replicas;
     this.isElected = parts.context.cluster !== null || parts.context.groups !== null;
@@ -81,9 +87,7 @@ export class SyncReplicas {
   confirmedOffset(): number {
     const { needed, isOn } = this.parts.context.syncGuard;
     if (!isOn || (this.isElected && this.sets.length === 0)) return -1;
-    let safe = this.isElected
-      ? Number.POSITIVE_INFINITY
-      : this.reachedBy(this.linked.keys(), needed);
+    let safe = this.isElected ? Number.POSITIVE_INFINITY : this.reachedBy(this.linkedIds, needed);
     for (const set of this.sets) {
       safe = Math.min(safe, this.reachedBy(set.members, Math.max(set.needed, needed)));
     }
@@ -96,53 +100,27 @@ export class SyncReplicas {
     return Math.min(this.filedOffset(), this.reachedBy(members, needed)) >= this.committed;
   }
 
-  /** The greatest offset that so many of these replicas have; -1 if there are fewer. */
-  private reachedBy(ids: Iterable<string>, needed: number): number {
-    const offsets: number[] = [];
-    for (const id of ids) {
-      const replica = this.linked.get(id);
-      if (replica !== undefined && this.isPromised(id)) offsets.push(replica.acknowledged);
-    }
-    return offsets.sort((a, b) => b - a)[needed - 1] ?? -1;
+  private readonly counted = (id: string): Replica | undefined =>
+    this.linked.has(id) && this.isPromised(id) ? this.linked.get(id) : undefined;
+
+  private reachedBy(ids: readonly string[], needed: number): number {
+    return this.progress.reachedBy(ids, needed, this.counted);
   }
 
-  acknowledged(replica: Replica, offset: number): void {
-    if (offset < 0) return;
-    const isFirst = replica.acknowledged < 0;
-    replica.acknowledged = Math.max(replica.acknowledged, offset);
-    if (isFirst) replica.keptUpMs = this.parts.context.store.clock.monotonicMs();
-    if (isFirst) this.recount();
-    else this.onProgress();
-  }
-
-  /** Notes which replicas keep up with a log that ends here. */
-  tick(logEnd: number): void {
-    const nowMs = this.parts.context.store.clock.monotonicMs();
-    for (const replica of this.replicas.values()) {
-      const { acknowledged, checkedOffset } = replica;
-      if (acknowledged >= logEnd || acknowledged > checkedOffset) replica.keptUpMs = nowMs;
-      replica.checkedOffset = acknowledged;
-    }
-    this.recount();
-  }
-
-  /** The replicas or the sets have changed. */
+  /** The replicas or the sets have changed, or time has passed. */
   recount(): void {
-    const { config, replicationStatus: status, store, syncGuard } = this.parts.context;
+    const { replicationStatus: status, store, syncGuard } = this.parts.context;
     if (syncGuard.hasScopes) return;
-    const { linked } = this;
+    const { linked, progress } = this;
     linked.clear();
     for (const replica of this.replicas.values()) {
       const id = this.idOf(replica);
       // The old connection of a replica that has come back may not have closed yet.
       linked.delete(id);
-      if (id !== "" && replica.acknowledged >= 0) linked.set(id, replica);
+      if (id !== "" && progress.offsetOf(replica) >= 0) linked.set(id, replica);
     }
-    const lagMs = config.number("min-replicas-max-lag") * 1000 || Number.POSITIVE_INFINITY;
-    const oldestMs = store.clock.monotonicMs() - lagMs;
-    this.good = [...linked]
-      .filter(([id, { keptUpMs }]) => keptUpMs >= oldestMs && this.isPromised(id))
-      .map(([id]) => id);
+    this.linkedIds = [...linked.keys()];
+    this.good = this.linkedIds.filter((id) => progress.keepsUp(this.counted(id)));
     const members = this.isElected ? (this.sets.at(-1)?.members ?? []) : this.good;
     const count = this.good.filter((id) => members.includes(id)).length;
     const { needed } = this.parts.context.syncGuard;

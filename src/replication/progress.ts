@@ -1,0 +1,147 @@
+/**
+ * Who has which offset: one table of the replicas and feeds that follow this server, on the thread
+ * that keeps the journal. Callers choose who counts and what a lost follower means, and wait with
+ * `when`. Other threads read the offsets that count for WAIT from `ReplicationStatus`.
+ */
+import { assert } from "../base/assert.ts";
+import type { JournalDeps } from "../journal/journal-deps.ts";
+import type { Topic } from "../server/threads/rpc.ts";
+
+/** Answered once another node gets this server's stream, or after this many milliseconds. */
+export const FOLLOWED: Topic<number, null> = { name: "followed" };
+
+/** How often the waits are checked while any has a deadline. */
+const POLL_MS = 10;
+export const NO_LIMIT: number = Number.POSITIVE_INFINITY;
+
+/** The connection of a follower: of all data, of a scope, or of slots that are moving. */
+export type Downstream = { readonly kind: "replica" | "scope" | "slots" };
+
+type Row = {
+  /** The offset that it has acknowledged; -1 while it has no whole copy. */
+  offset: number;
+  /** When it last advanced, or lacked nothing. */
+  keptUpMs: number;
+};
+
+type Wait = { isMet(): boolean; readonly endMs: number; done(): void };
+
+export class Progress {
+  private readonly parts: JournalDeps;
+  private readonly logEnd: () => number;
+  private readonly rows: Map<Downstream, Row> = new Map();
+  private readonly waits: Set<Wait> = new Set();
+  /** Scratch space for `reachedBy`, which runs at every commit. */
+  private readonly sorted: number[] = [];
+  private hasTimer = false;
+
+  constructor(parts: JournalDeps, logEnd: () => number) {
+    this.parts = parts;
+    this.logEnd = logEnd;
+  }
+
+  private get nowMs(): number {
+    return this.parts.context.store.clock.monotonicMs();
+  }
+
+  get followers(): Downstream[] {
+    return [...this.rows.keys()];
+  }
+
+  add(follower: Downstream): void {
+    this.rows.set(follower, { offset: -1, keptUpMs: this.nowMs });
+  }
+
+  remove(follower: Downstream): void {
+    if (this.rows.delete(follower)) this.pollSoon();
+  }
+
+  /** An offset that a peer has sent, or -1 if this log has never reached it. */
+  plausible(offset: number): number {
+    return offset >= 0 && offset <= this.logEnd() ? offset : -1;
+  }
+
+  /** Only the offset of a feed can fall: it may get a new copy over the same connection. */
+  acknowledge(follower: Downstream, claimed: number): void {
+    const row = this.rows.get(follower);
+    if (row === undefined) return;
+    const offset = this.plausible(claimed);
+    if (offset > row.offset) row.keptUpMs = this.nowMs;
+    if (offset > row.offset || follower.kind !== "replica") row.offset = offset;
+  }
+
+  /** -1 for a follower that has acknowledged nothing, or is gone. */
+  offsetOf(follower: Downstream | undefined): number {
+    const offset = (follower && this.rows.get(follower))?.offset ?? -1;
+    assert(offset <= this.logEnd(), "an acknowledged offset is past the end of the log");
+    return offset;
+  }
+
+  /** The greatest offset that `needed` of these members have; -1 if there are too few. */
+  reachedBy(
+    ids: readonly string[],
+    needed: number,
+    followerOf: (id: string) => Downstream | undefined,
+  ): number {
+    const { sorted } = this;
+    if (needed < 1 || needed > ids.length) return -1;
+    for (let i = 0; i < ids.length; i++) {
+      const offset = this.offsetOf(followerOf(ids[i]!));
+      let at = i;
+      for (; at > 0 && sorted[at - 1]! < offset; at--) sorted[at] = sorted[at - 1]!;
+      sorted[at] = offset;
+    }
+    return sorted[needed - 1]!;
+  }
+
+  /** It has a whole copy, and has advanced or been level within `min-replicas-max-lag`. */
+  keepsUp(follower: Downstream | undefined): boolean {
+    const row = follower && this.rows.get(follower);
+    if (row === undefined || row.offset < 0) return false;
+    const lagMs = this.parts.context.config.number("min-replicas-max-lag") * 1000;
+    return lagMs === 0 || row.offset >= this.logEnd() || this.nowMs - row.keptUpMs <= lagMs;
+  }
+
+  /**
+   * Calls `done` once the condition holds or `limitMs` have passed, but not before this returns.
+   * It may run within a follower's command. The returned function cancels the wait.
+   */
+  when(isMet: () => boolean, limitMs: number, done: () => void): () => void {
+    const wait = { isMet, endMs: limitMs === NO_LIMIT ? NO_LIMIT : this.nowMs + limitMs, done };
+    this.waits.add(wait);
+    if (this.isOver(wait)) this.pollSoon();
+    if (limitMs !== NO_LIMIT) this.startTimer();
+    return () => void this.waits.delete(wait);
+  }
+
+  private isOver({ endMs, isMet }: Wait): boolean {
+    return isMet() || (endMs !== NO_LIMIT && this.nowMs >= endMs);
+  }
+
+  /** A condition may have become true. */
+  poll(): void {
+    for (const wait of this.waits) {
+      if (this.isOver(wait) && this.waits.delete(wait)) wait.done();
+    }
+  }
+
+  pollSoon(): void {
+    if (this.waits.size > 0) this.parts.soon(() => this.poll());
+  }
+
+  private startTimer(): void {
+    if (this.hasTimer) return;
+    this.hasTimer = true;
+    this.parts.after(POLL_MS, () => {
+      this.hasTimer = false;
+      this.poll();
+      if ([...this.waits].some(({ endMs }) => endMs !== NO_LIMIT)) this.startTimer();
+    });
+  }
+
+  tick(): void {
+    for (const row of this.rows.values())
+      if (row.offset >= this.logEnd()) row.keptUpMs = this.nowMs;
+    this.poll();
+  }
+}
