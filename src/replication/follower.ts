@@ -12,6 +12,7 @@ import { hasKeys, setFilesAside } from "../journal/set-aside.ts";
 import type { StreamLog } from "../journal/stream-log.ts";
 import { statIndex } from "../observe/counters.ts";
 import type { StreamClients } from "../server/replication.ts";
+import { Backoff } from "./backoff.ts";
 import { BatchedReads } from "./batched-reads.ts";
 import { type Agreement, type Introduction, loginWords, type SyncOffer } from "./handshake.ts";
 import { showPrimary } from "./primary-row.ts";
@@ -24,10 +25,8 @@ import { Upstream, type UpstreamHost } from "./upstream.ts";
 
 const REPL_INPUT = statIndex("net_repl_input_bytes");
 const SECOND_MS = 1000;
-const BACK_OFF_MIN_MS = 10_000;
-const BACK_OFF_MAX_MS = 600_000;
 /** Bytes that wait to be run, beyond which the primary has to keep them. */
-const WAITING_MOST: number = 32 << 20;
+const WAITING_BYTES_MAX: number = 32 << 20;
 
 /** A link that ends leads from any state to "connect". */
 const NEXT_STATES: Readonly<Record<UpstreamState, readonly UpstreamState[]>> = {
@@ -83,7 +82,7 @@ export type FollowerHost = {
 type Endpoint = { readonly host: string; readonly port: number };
 
 export class Follower implements UpstreamHost {
-  /** Says how far this server is, though the primary has not asked. */
+  /** Sends the offset without a request from the primary. */
   readonly acknowledgeSoon: () => void;
   private readonly socketDrain: SocketDrain;
   private readonly parts: JournalDeps;
@@ -106,24 +105,24 @@ export class Follower implements UpstreamHost {
   lastDatabase = 0;
   private loader: SnapshotLoader | null = null;
   private triedMs = Number.NEGATIVE_INFINITY;
-  private waitMs = 0;
+  private readonly backoff: Backoff;
   private saidMs = 0;
   private heardMs = 0;
   /**
-   * A command of the stream could not run. To go on in front of it would fail again, and repeat the
-   * rest of its transaction each time: only a full sync helps. So it does if the last one's
-   * snapshot could not be kept.
+   * Only a full sync helps: the last snapshot could not be kept, or a command of the stream has
+   * failed. Resuming before that command would fail again, and repeat part of its transaction.
    */
   private hasDiverged = false;
   /** Null unless the primary of this link takes acknowledgements that it has not asked for. */
   private offer: SyncOffer | null = null;
   private promiseKey = "";
   private acknowledgedOffset = -1;
-  /** What the primary has that is not supported, and how long to wait after it was met. */
-  private obstacle: { readonly name: string; readonly waitMs: number } | null = null;
+  /** The unsupported feature of the primary that has ended the last sync. */
+  private unsupported: string | null = null;
 
   constructor(parts: JournalDeps, host: FollowerHost) {
     this.parts = parts;
+    this.backoff = new Backoff(parts.context.config);
     this.host = host;
     this.socketDrain = new SocketDrain(parts, () => this.batches?.restart());
     this.acknowledgeSoon = this.socketDrain.deferring(() => this.sendOffset());
@@ -154,12 +153,12 @@ export class Follower implements UpstreamHost {
     return this.endpoint === null;
   }
 
-  /** Some of the stream has come and is yet to run. */
+  /** Part of the received stream has not run yet. */
   get isBusy(): boolean {
     return this.applier?.isBusy === true;
   }
 
-  /** That is because it waits for a lock, or is the rest of a link that has ended. */
+  /** That part waits for a lock, or is the rest of a link that has ended. */
   get isHeldUp(): boolean {
     return this.isBusy && (this.applier!.isStuck || this.upstream?.isOver === true);
   }
@@ -185,15 +184,15 @@ export class Follower implements UpstreamHost {
   reconnect(): void {
     if (this.endpoint === null || this.isReplacing) return;
     this.close();
-    this.waitMs = 0;
+    this.backoff.reset();
     this.setState("connect");
     if (!this.isLoading) this.connect();
   }
 
   begin(endpoint: Endpoint): void {
     this.endpoint = endpoint;
-    this.obstacle = null;
-    this.waitMs = 0;
+    this.unsupported = null;
+    this.backoff.reset();
     this.triedMs = Number.NEGATIVE_INFINITY;
     this.setState("connect");
     this.parts.context.replicationStatus.set("primary_down_since", 0);
@@ -239,7 +238,7 @@ export class Follower implements UpstreamHost {
     const shown = {
       ...this.endpoint!,
       state,
-      ...(this.obstacle && { unsupported: this.obstacle.name }),
+      ...(this.unsupported && { unsupported: this.unsupported }),
     };
     settings.changeReplication({ primary: shown satisfies ShownPrimary });
   }
@@ -352,35 +351,29 @@ export class Follower implements UpstreamHost {
     const { applier, state, upstream } = this;
     if (state !== "connected" || applier === null) return;
     this.batches?.resume();
-    if (applier.waitingBytes < WAITING_MOST / 2) upstream?.pause(false);
+    if (applier.waitingBytes < WAITING_BYTES_MAX / 2) upstream?.pause(false);
   }
 
   private disconnect(reason: string): void {
     // A whole snapshot may be the last copy of the data, so its load goes on without the link.
     if (this.loader?.isReceived) return;
-    const { config, log } = this.parts.context;
+    const { log } = this.parts.context;
     log("warning", reason);
     this.close();
     this.host.switchover.answered(false);
     if (this.endpoint === null) return;
-    const least = config.number("repl-reconnect-min-ms");
-    const most = config.number("repl-reconnect-max-ms");
-    const wasUp = this.state === "connected";
-    this.waitMs = wasUp ? least : Math.min(Math.max(2 * this.waitMs, least), most);
-    // A full sync is dear to the primary, and the next such command may be near.
-    if (this.hasDiverged) this.waitMs = most;
+    if (this.hasDiverged) this.backoff.failedCopy();
+    else this.backoff.failed();
     const unsupported = unsupportedIn(reason);
-    if (unsupported !== null) this.backOff(unsupported);
+    if (unsupported !== null) this.refuse(unsupported);
     this.setState("connect");
   }
 
-  /** Each attempt costs the primary a full sync, and fails until an operator removes the cause. */
-  private backOff(name: string): void {
-    const doubled = 2 * (this.obstacle?.waitMs ?? 0);
-    this.waitMs = Math.min(Math.max(doubled, BACK_OFF_MIN_MS), BACK_OFF_MAX_MS);
+  private refuse(name: string): void {
+    this.backoff.refusedCopy();
     this.triedMs = this.nowMs;
-    this.obstacle = { name, waitMs: this.waitMs };
-    const next = `Next attempt in ${this.waitMs / SECOND_MS} seconds`;
+    this.unsupported = name;
+    const next = `Next attempt in ${this.backoff.waitMs / SECOND_MS} seconds`;
     this.parts.context.log("warning", `Not supported, but used by the primary: ${name}. ${next}`);
   }
 
@@ -404,7 +397,7 @@ export class Follower implements UpstreamHost {
       if (how.id !== context.replication.id) this.host.renamed(how.id);
       this.host.resumed();
       this.join();
-      this.goOn(this.lastDatabase);
+      this.startStream(this.lastDatabase);
     }
   }
 
@@ -425,14 +418,14 @@ export class Follower implements UpstreamHost {
     this.setSource({ id: this.parts.context.replication.id, endpoint: this.endpointKey });
   }
 
-  private goOn(database: number): void {
+  private startStream(database: number): void {
     const upstream = this.upstream!;
     this.hideRow = showPrimary(this.host.clients, upstream.link, () => upstream.onClose());
     this.heard();
     this.parts.context.replicationStatus.set("is_replacing", 0);
-    this.obstacle = null;
+    this.unsupported = null;
     this.setState("connected");
-    this.waitMs = 0;
+    this.backoff.reset();
     if (this.promiseKey !== this.host.terms.promiseKey) {
       this.reconnect();
       return;
@@ -501,7 +494,7 @@ export class Follower implements UpstreamHost {
         }
         log("notice", "MASTER <-> REPLICA sync: Finished with success");
         upstream.pause(false);
-        this.goOn(database);
+        this.startStream(database);
         if (this.upstream?.isOver) this.lost("Connection with master lost.");
       },
     });
@@ -516,7 +509,7 @@ export class Follower implements UpstreamHost {
     applier.receive(bytes, start, end);
     if (applier.waitingBytes > 0) this.batches?.interrupt();
     this.batches?.received(end - start);
-    if (applier.waitingBytes > WAITING_MOST) upstream?.pause(true);
+    if (applier.waitingBytes > WAITING_BYTES_MAX) upstream?.pause(true);
   }
 
   /**
@@ -553,7 +546,7 @@ export class Follower implements UpstreamHost {
     if (this.endpoint === null) return;
     const { nowMs, upstream } = this;
     if (this.state === "connect") {
-      if (nowMs - this.triedMs >= this.waitMs && !this.isLoading) this.connect();
+      if (nowMs - this.triedMs >= this.backoff.waitMs && !this.isLoading) this.connect();
       return;
     }
     if (nowMs - this.saidMs >= SECOND_MS) {

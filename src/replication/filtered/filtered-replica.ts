@@ -12,6 +12,7 @@ import { ApplySession } from "../../journal/apply-session.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import { dropKeys } from "../../server/drop-keys.ts";
+import { Backoff } from "../backoff.ts";
 import { loginWords } from "../handshake.ts";
 import { SocketDrain } from "../socket-drain.ts";
 import {
@@ -80,8 +81,8 @@ export class FilteredReplica {
   /** Bytes of the first frame that have run. */
   private ranBytes = 0;
   /** Where the last FLUSHALL is that the plan has not been told of. */
-  private flush: "none" | "in this frame" | "behind position" = "none";
-  /** The offset in front of each change that `replaced` has yet to save; -1 for a copy. */
+  private flush: "none" | "in this frame" | "before position" = "none";
+  /** The offset before each change that `replaced` has yet to save; -1 for a copy. */
   private readonly unsaved: number[] = [];
   /** The last turn has ended at a lock, or at a rendezvous. */
   private isStuck = false;
@@ -90,14 +91,15 @@ export class FilteredReplica {
   private waiters: { readonly offset: number; readonly done: () => void }[] = [];
   /** Frames that have ever been queued. */
   private queued = 0;
-  /** Of `whenRun`, with the frames that had been queued by then. */
+  /** The callers of `whenRun`, with the frames that had been queued by then. */
   private readonly runWaits: { readonly queued: number; readonly done: () => void }[] = [];
   private heardMs = Number.NEGATIVE_INFINITY;
   private saidMs = 0;
-  private waitMs = 0;
+  private readonly backoff: Backoff;
 
   constructor(parts: JournalDeps, plan: FollowPlan, replicas: () => readonly FilteredReplica[]) {
     this.parts = parts;
+    this.backoff = new Backoff(parts.context.config);
     this.plan = plan;
     this.socketDrain = new SocketDrain(parts);
     this.acknowledgeSoon = this.socketDrain.deferring(() => this.acknowledge());
@@ -179,7 +181,8 @@ export class FilteredReplica {
     if (this.frames.length > 0) {
       this.heardMs = nowMs;
     } else if (this.link === null && this.stopConnecting === null) {
-      if (nowMs - this.heardMs >= this.waitMs && (gate.reasons & LOADING) === 0) this.connect();
+      if (nowMs - this.heardMs >= this.backoff.waitMs && (gate.reasons & LOADING) === 0)
+        this.connect();
     } else if (this.isSilent) {
       this.whenRead(() => this.isSilent && this.lost("the source is silent"));
     }
@@ -231,15 +234,11 @@ export class FilteredReplica {
   }
 
   private lost(reason: string): void {
-    const { config, log } = this.parts.context;
+    const { log } = this.parts.context;
     this.disconnect();
     if (this.state === "stopped") return;
     if (reason !== this.problem) log("notice", `Filtered replica ${this.plan.name}: ${reason}`);
-    const least = config.number("repl-reconnect-min-ms");
-    this.waitMs = Math.min(
-      Math.max(2 * this.waitMs, least),
-      config.number("repl-reconnect-max-ms"),
-    );
+    this.backoff.failed();
     this.heardMs = this.nowMs;
     this.state = "connecting";
     this.problem = reason;
@@ -319,7 +318,7 @@ export class FilteredReplica {
       // Without a link `showState` does not tell that the copy is whole.
       if (position === null && this.link === null) plan.changed?.();
     }
-    const isFlushed = this.flush === "behind position";
+    const isFlushed = this.flush === "before position";
     if (isFlushed) this.flush = "none";
     if (this.position !== null && (isFlushed || position === null)) this.replaced(position);
     this.endTurn(isStuck);
@@ -348,8 +347,7 @@ export class FilteredReplica {
   private giveUpCopy(error: string): void {
     this.frames.length = 0;
     this.waitingBytes = 0;
-    // Each attempt costs the source a whole copy.
-    this.waitMs = this.parts.context.config.number("repl-reconnect-max-ms");
+    this.backoff.failedCopy();
     this.lost(`the copy cannot be stored: ${error}`);
     this.endTurn();
   }
@@ -379,7 +377,7 @@ export class FilteredReplica {
       frames.shift();
       this.ranBytes = 0;
       this.waitingBytes -= commands.length;
-      if (this.flush === "in this frame") this.flush = "behind position";
+      if (this.flush === "in this frame") this.flush = "before position";
       if (frame.kind === "at") this.position = frame.position;
       else if (frame.kind === "part") this.count(frame);
       else this.plan.caughtUp?.();
@@ -415,7 +413,7 @@ export class FilteredReplica {
   private showState(): void {
     const state = this.position === null ? "copying" : "streaming";
     if (this.link === null || this.state === state) return;
-    if (state === "streaming") this.waitMs = 0;
+    if (state === "streaming") this.backoff.reset();
     this.state = state;
     this.problem = "";
     this.plan.changed?.();

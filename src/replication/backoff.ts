@@ -1,0 +1,42 @@
+/** The wait between a follower's attempts to connect. */
+import type { Config } from "../config/config.ts";
+
+const REFUSED_MS_MIN = 10_000;
+const REFUSED_MS_MAX = 600_000;
+
+function doubled(ms: number, leastMs: number, mostMs: number): number {
+  return Math.min(Math.max(2 * ms, leastMs), mostMs);
+}
+
+export class Backoff {
+  waitMs = 0;
+  private readonly config: Config;
+  /** The last wait for unsupported data. Other failures in between do not shorten the next. */
+  private refusedMs = 0;
+
+  constructor(config: Config) {
+    this.config = config;
+  }
+
+  /** The link works, or its source has changed. */
+  reset(): void {
+    this.waitMs = 0;
+    this.refusedMs = 0;
+  }
+
+  failed(): void {
+    const leastMs = this.config.number("repl-reconnect-min-ms");
+    this.waitMs = doubled(this.waitMs, leastMs, this.config.number("repl-reconnect-max-ms"));
+  }
+
+  /** The next attempt costs the source a whole copy. */
+  failedCopy(): void {
+    this.waitMs = this.config.number("repl-reconnect-max-ms");
+  }
+
+  /** The source has unsupported data, so every copy fails until an operator removes it. */
+  refusedCopy(): void {
+    this.refusedMs = doubled(this.refusedMs, REFUSED_MS_MIN, REFUSED_MS_MAX);
+    this.waitMs = this.refusedMs;
+  }
+}
