@@ -3,17 +3,19 @@
  * a blank, the sentence, without the leading "-". A text that belongs to a single command is
  * beside its handler.
  */
+
 import { cString, upperText } from "../base/bytes.ts";
 import { singleLine, stripEnd } from "../base/text.ts";
+import { dataError } from "./data-errors.ts";
 
 export const WRONGTYPE = "WRONGTYPE Operation against a key holding the wrong kind of value";
 export const SYNTAX_ERROR = "ERR syntax error";
-export const NO_SUCH_KEY = "ERR no such key";
+export const NO_SUCH_KEY: string = dataError("ERR no such key");
 export const SAME_OBJECT = "ERR source and destination objects are the same";
-export const NOT_AN_INTEGER = "ERR value is not an integer or out of range";
-export const NOT_A_FLOAT = "ERR value is not a valid float";
-export const OVERFLOW = "ERR increment or decrement would overflow";
-export const NAN_OR_INFINITY = "ERR increment would produce NaN or Infinity";
+export const NOT_AN_INTEGER: string = dataError("ERR value is not an integer or out of range");
+export const NOT_A_FLOAT: string = dataError("ERR value is not a valid float");
+export const OVERFLOW: string = dataError("ERR increment or decrement would overflow");
+export const NAN_OR_INFINITY: string = dataError("ERR increment would produce NaN or Infinity");
 export const STRING_TOO_LONG = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 export const OFFSET_OUT_OF_RANGE = "ERR offset is out of range";
 export const DB_OUT_OF_RANGE = "ERR DB index is out of range";

@@ -3,13 +3,18 @@
  * compiles them for itself when `H_LIBRARIES` says that there are others. Whoever changes them has
  * all shards locked, so that changes come one after another, in the journal too.
  */
+
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { FunctionsHost } from "../commands/scripting/host.ts";
 import { rangeOf, SIDE_LIBRARIES, type SideTables } from "../keyspace/side-table.ts";
 import { H_LIBRARIES } from "../memory/layout.ts";
+import { dataErrorAbout } from "../protocol/data-errors.ts";
 import { OOM } from "../protocol/errors.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { Library, LibraryFunction, Registration } from "./registration.ts";
+
+const libraryExists = dataErrorAbout("ERR Library ", " already exists");
+const functionExists = dataErrorAbout("ERR Function ", " already exists");
 
 /** Null, or an error with its code. */
 type Outcome = string | null;
@@ -92,7 +97,7 @@ export class Libraries implements FunctionsHost {
     const read = this.read(text);
     if ("error" in read) return read;
     if (!replaces && this.all().has(read.name)) {
-      return { error: `ERR Library '${read.name}' already exists` };
+      return { error: libraryExists(`'${read.name}'`) };
     }
     const problem = this.problemOf([read], true) ?? this.put([read]);
     return problem === null ? { name: read.name } : { error: problem };
@@ -105,7 +110,7 @@ export class Libraries implements FunctionsHost {
     for (const text of texts) {
       const read = this.read(text);
       if ("error" in read) return read.error;
-      if (names.has(read.name)) return `ERR Library ${read.name} already exists`;
+      if (names.has(read.name)) return libraryExists(read.name);
       names.add(read.name);
       libraries.push(read);
     }
@@ -129,7 +134,7 @@ export class Libraries implements FunctionsHost {
     const taken = new Set<string>();
     if (!isOnly) {
       for (const name of names) {
-        if (known.has(name) && !replaces) return `ERR Library ${name} already exists`;
+        if (known.has(name) && !replaces) return libraryExists(name);
       }
     }
     for (const { functions } of libraries) {
@@ -137,7 +142,7 @@ export class Libraries implements FunctionsHost {
         const key = name.toLowerCase();
         const owner = isOnly ? undefined : this.functions.get(key)?.library;
         if (taken.has(key) || (owner !== undefined && !names.has(owner))) {
-          return `ERR Function ${name} already exists`;
+          return functionExists(name);
         }
         taken.add(key);
       }

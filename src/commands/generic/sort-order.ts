@@ -1,6 +1,8 @@
 /** The order that SORT brings elements into. */
+
 import { parseDouble } from "../../base/double.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { SortPattern } from "./sort-pattern.ts";
 import { TEXTS_MAX, Texts } from "./texts.ts";
@@ -14,7 +16,7 @@ export type Order = {
   readonly breaksTies: boolean;
 };
 
-const NOT_NUMBERS = "ERR One or more scores can't be converted into double";
+const NOT_NUMBERS: string = dataError("ERR One or more scores can't be converted into double");
 
 /** Key of an element that has nothing to be compared by: less than that of any text. */
 const WITHOUT = -1;

@@ -1,9 +1,11 @@
 /** What GEOSEARCH, GEORADIUS and their like ask for. */
+
 import type { Args } from "../../base/args.ts";
 import { cString } from "../../base/bytes.ts";
 import { formatFixed, parseDouble } from "../../base/double.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { NOT_A_FLOAT, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int64OrReply } from "../generic/integer-arguments.ts";
@@ -13,7 +15,7 @@ import { LATITUDE_MAX, LONGITUDE_MAX, place, takePlace } from "./cell.ts";
 import { unitOrReply } from "./distance.ts";
 import { type Corner, centroidOf, type Shape } from "./shape.ts";
 
-const NOT_A_MEMBER = "ERR could not decode requested zset member";
+const NOT_A_MEMBER: string = dataError("ERR could not decode requested zset member");
 const NEGATIVE_RADIUS = "ERR radius cannot be negative";
 const NEGATIVE_BOX = "ERR height or width cannot be negative";
 const FEW_CORNERS = "ERR GEOSEARCH BYPOLYGON must have at least 3 vertices";

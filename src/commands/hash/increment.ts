@@ -1,4 +1,5 @@
 /** Fields as numbers: HINCRBY on 64-bit integers, HINCRBYFLOAT on the long doubles of x86. */
+
 import { latin1Bytes } from "../../base/bytes.ts";
 import { addInt64, int64 } from "../../base/int64.ts";
 import {
@@ -10,6 +11,7 @@ import {
   parseLongDouble,
 } from "../../base/long-double.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { NAN_OR_INFINITY, NOT_A_FLOAT, OOM, OVERFLOW } from "../../protocol/errors.ts";
 import { int64OrReply } from "../generic/integer-arguments.ts";
 import { double, int, key, str } from "../grammar.ts";
@@ -29,6 +31,9 @@ import {
   valueText,
 } from "./value.ts";
 
+const FIELD_NOT_AN_INTEGER: string = dataError("ERR hash value is not an integer");
+const FIELD_NOT_A_FLOAT: string = dataError("ERR hash value is not a float");
+
 export const HINCRBY: CommandSpec = {
   name: "HINCRBY",
   since: "2.0.0",
@@ -47,7 +52,7 @@ export const HINCRBY: CommandSpec = {
       int64.hi = 0;
       int64.lo = 0;
     } else if (!readInteger(db, p, field)) {
-      reply.error("ERR hash value is not an integer");
+      reply.error(FIELD_NOT_AN_INTEGER);
       return;
     }
     if (!addInt64(int64.hi, int64.lo, hi, lo)) {
@@ -95,7 +100,7 @@ export const HINCRBYFLOAT: CommandSpec = {
     const field = liveField(db, args, p, 2);
     const value = field === 0 ? parseLongDouble("0") : floatOf(db, p, field);
     if (!value) {
-      reply.error("ERR hash value is not a float");
+      reply.error(FIELD_NOT_A_FLOAT);
       return;
     }
     const sum = addLongDouble(value, amount);

@@ -1,7 +1,9 @@
 /** Commands that change a list in its middle. */
+
 import type { Args } from "../../base/args.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { NO_SUCH_KEY, OOM, SYNTAX_ERROR, WRONGTYPE } from "../../protocol/errors.ts";
 import { entryEnd } from "../../structures/entry.ts";
 import { clipRange, range, rangeOrReply } from "../generic/index-range.ts";
@@ -14,7 +16,7 @@ import { removeEnds, removeEqual, settleEncoding } from "./remove.ts";
 import { findWanted, want } from "./search.ts";
 import { isList, listLength, openRun } from "./value.ts";
 
-const INDEX_OUT_OF_RANGE = "ERR index out of range";
+const INDEX_OUT_OF_RANGE: string = dataError("ERR index out of range");
 
 /** Index of the first element that is equal to argument `j`, -1 if there is none. */
 function indexOf(db: Database, args: Args, p: number, j: number): number {

@@ -2,6 +2,7 @@
 
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import { globMatch } from "../../base/glob.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { unknownSubcommandOrArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { isPayload, RdbReader } from "../../rdb/reader.ts";
@@ -11,6 +12,8 @@ import { oneOf, opt, str, token } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { CommandSpec } from "../spec.ts";
 import type { LibraryInfo } from "./host.ts";
+
+const NO_LIBRARY: string = dataError("ERR Library not found");
 
 const HELP: readonly string[] = [
   "LOAD [REPLACE] <FUNCTION CODE>",
@@ -79,7 +82,7 @@ const FUNCTION_DELETE: CommandSpec = {
     if (session.server.services.functions.delete(args.text(2))) {
       db.changedNoKey();
       reply.ok();
-    } else reply.error("ERR Library not found");
+    } else reply.error(NO_LIBRARY);
   },
 };
 

@@ -1,7 +1,9 @@
 /** Commands that add, change and remove members of a sorted set. */
+
 import type { Args } from "../../base/args.ts";
 import { upperText } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { rangeOrReply } from "../generic/index-range.ts";
@@ -25,7 +27,7 @@ import {
 const NOT_TOGETHER = "ERR XX and NX options at the same time are not compatible";
 const NOT_COMPARABLE = "ERR GT, LT, and/or NX options at the same time are not compatible";
 const ONE_PAIR = "ERR INCR option supports a single increment-element pair";
-const NOT_A_SCORE = "ERR resulting score is not a number (NaN)";
+const NOT_A_SCORE: string = dataError("ERR resulting score is not a number (NaN)");
 
 /** Options of ZADD. */
 export const NX = 1;

@@ -5,6 +5,7 @@ import { fromNumber, int64 } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { settleValue } from "../../keyspace/large-value.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { OOM, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ID_CHARS_MAX, StreamId } from "../../structures/stream-id.ts";
@@ -36,8 +37,12 @@ import {
 } from "./value.ts";
 
 const ZERO_ID = "ERR The ID specified in XADD must be greater than 0-0";
-const SMALL_ID = "ERR The ID specified in XADD is equal or smaller than the target stream top item";
-const LAST_ID = "ERR The stream has exhausted the last possible ID, unable to add more items";
+const SMALL_ID: string = dataError(
+  "ERR The ID specified in XADD is equal or smaller than the target stream top item",
+);
+const LAST_ID: string = dataError(
+  "ERR The stream has exhausted the last possible ID, unable to add more items",
+);
 const NOT_AUTOMATIC = "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs";
 
 const STAR = 42;

@@ -1,7 +1,9 @@
 /** XGROUP: groups of streams and their consumers. */
+
 import type { Args } from "../../base/args.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { OOM, unknownSubcommandOrArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { StreamId } from "../../structures/stream-id.ts";
@@ -30,9 +32,10 @@ import {
 } from "./value.ts";
 import { removeConsumer, removeGroup } from "./whole-groups.ts";
 
-const NO_KEY =
+const NO_KEY: string = dataError(
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to " +
-  "use the MKSTREAM option to create an empty stream automatically.";
+    "use the MKSTREAM option to create an empty stream automatically.",
+);
 const GROUP_EXISTS = "BUSYGROUP Consumer Group name already exists";
 const NEGATIVE_READ = "ERR value for ENTRIESREAD must be positive or -1";
 

@@ -1,7 +1,9 @@
 /** Commands that remove entries of a stream, and the one that says which ID was its last. */
+
 import type { Args } from "../../base/args.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { NO_SUCH_KEY, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { StreamId } from "../../structures/stream-id.ts";
@@ -23,12 +25,18 @@ import {
 } from "./value.ts";
 
 const NEGATIVE_ADDED = "ERR entries_added must be positive";
-const BELOW_GIVEN =
-  "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id";
-const BELOW_DELETED = "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id";
-const BELOW_TOP = "ERR The ID specified in XSETID is smaller than the target stream top item";
-const FEW_ADDED =
-  "ERR The entries_added specified in XSETID is smaller than the target stream length";
+const BELOW_GIVEN: string = dataError(
+  "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id",
+);
+const BELOW_DELETED: string = dataError(
+  "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id",
+);
+const BELOW_TOP: string = dataError(
+  "ERR The ID specified in XSETID is smaller than the target stream top item",
+);
+const FEW_ADDED: string = dataError(
+  "ERR The entries_added specified in XSETID is smaller than the target stream length",
+);
 
 const options = new TrimOptions();
 const id = new StreamId();
