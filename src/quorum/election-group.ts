@@ -111,8 +111,8 @@ export class ElectionGroup implements ElectionHost {
   private followed = 0;
   /** Null unless the data is ranked by the scopes that there were before. */
   private scopeChange: ScopeChange | null = null;
-  /** What the log has said last of a wait for other members. */
-  private waitText = "";
+  /** The members that the election waits for, and how to end that; empty for none. */
+  waitText = "";
   /** A generation from before the prefix was removed for a time; 0 for none. */
   private outdated = 0;
   /** The last write of an owner that resigned in favour of this member. */
@@ -176,7 +176,7 @@ export class ElectionGroup implements ElectionHost {
     const scopeChange = this.election.hasPrimary ? null : this.scopeChange;
     if (scopeChange !== null)
       this.broadcast({ verb: "EARLIER", parts: formatParts(scopeChange.own), asks: true });
-    this.logWait(scopeChange?.missing ?? []);
+    this.logWait();
     if (this.isLooking) return;
     this.isLooking = true;
     const fetch = this.isPrimaryGroup ? scopeChange?.nextFetch(this.parts.votes.prefixes) : null;
@@ -204,16 +204,23 @@ export class ElectionGroup implements ElectionHost {
     return [...new Set([...this.loading.awaited, ...this.parts.silentlyLoading()])];
   }
 
-  private logWait(missing: readonly string[]): void {
-    let text = "";
-    if (missing.length > 0)
-      text = `the prefixes have changed; waiting to hear what ${missing.join(", ")} had before`;
-    else if (
-      this.data === "ready" &&
-      !this.election.hasPrimary &&
-      this.election.awaited()?.reason === "loading"
-    )
-      text = `waiting for ${this.loadingIds.join(", ")} to finish loading or a slow command`;
+  private describeWait(): string {
+    const { election } = this;
+    if (election.hasPrimary) return "";
+    const { host, port } = this.parts.roster.self;
+    const remedy = `Start them, or give up their data with: FAILOVER TO ${host} ${port} FORCE TIMEOUT 1000`;
+    const unheard = this.scopeChange?.missing.join(", ");
+    if (unheard)
+      return `the prefixes have changed; waiting to hear what ${unheard} had before. ${remedy}`;
+    if (this.data !== "ready") return "";
+    if (election.awaited()?.reason === "loading")
+      return `waiting for ${this.loadingIds.join(", ")} to finish loading or a slow command`;
+    const needed = election.neededMembers.join(", ");
+    return needed && `waiting for members that may have more data: ${needed}. ${remedy}`;
+  }
+
+  private logWait(): void {
+    const text = this.describeWait();
     if (text !== "" && text !== this.waitText) this.parts.log(text);
     this.waitText = text;
   }

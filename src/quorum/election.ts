@@ -100,6 +100,8 @@ export class Election {
   /** From standing to winning. */
   lastElectionMs = 0;
   lastReason = "";
+  /** With `min-sync-replicas`: the last attempt had a majority, but needed these members too. */
+  private missingWitnesses: readonly string[] = [];
   readonly peers: Map<string, Peer> = new Map();
   readonly lease: Lease;
   private readonly settings: ElectionSettings;
@@ -193,6 +195,15 @@ export class Election {
     );
   }
 
+  /** The members that are down, and without which this one cannot be elected. */
+  get neededMembers(): readonly string[] {
+    const silenceMs = this.host.clock.monotonicMs() - this.primaryHeardMs;
+    if (silenceMs < this.settings.downAfterMs || this.host.acceptsLoss) return [];
+    const awaited = this.awaited();
+    if (awaited !== null) return awaited.reason === "missing" ? awaited.ids : [];
+    return this.missingWitnesses.filter((id) => !this.isAlive(id));
+  }
+
   /** A transfer target has one try; no ordinary election can be won before `downAfterMs`. */
   private get timeoutMs(): number {
     const { downAfterMs, electionTimeoutMs } = this.settings;
@@ -265,6 +276,7 @@ export class Election {
     }
     this.primaryHeardMs = now;
     this.patience = 1;
+    this.missingWitnesses = [];
     if (this.primary !== from || this.phase !== "follower") this.yieldTo(from);
     this.host.send(from, this.heartbeat(message.sentMs));
   }
@@ -432,6 +444,7 @@ export class Election {
     this.lastElectionMs = now - this.phaseSinceMs;
     this.phase = "leader";
     this.patience = 1;
+    this.missingWitnesses = [];
     this.primary = this.settings.id;
     this.host.lead(this.epoch, this.epoch === this.targetEpoch);
     this.announce();
@@ -446,7 +459,9 @@ export class Election {
   }
 
   private giveUp(now: number): void {
-    const { electionTimeoutMs } = this.settings;
+    const { electionTimeoutMs, others } = this.settings;
+    const hadMajority = this.accepted.size >= this.majority;
+    this.missingWitnesses = hadMajority ? others.filter((id) => !this.accepted.has(id)) : [];
     if (this.phase === "candidate") this.patience = Math.min(2 * this.patience, PATIENCE_MAX);
     this.yieldTo(null);
     this.nextTryMs = now + this.host.random.below(Math.max(1, electionTimeoutMs >> 1));

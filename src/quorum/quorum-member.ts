@@ -293,6 +293,7 @@ export class QuorumMember {
       votedFor: election.votedFor,
       alive: election.countAlive(),
       lastElectionMs: Math.ceil(election.lastElectionMs),
+      wait: this.groups.find(({ waitText }) => waitText !== "")?.waitText ?? "",
       lastReason:
         diskError === undefined ? (problem ?? election.lastReason) : `elect.meta: ${diskError}`,
     };

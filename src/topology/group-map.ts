@@ -35,6 +35,7 @@ export type ElectionStatus = {
   readonly alive: number;
   readonly lastElectionMs: number;
   readonly lastReason: string;
+  readonly wait: string;
 };
 
 export type GroupsView = {
@@ -72,7 +73,14 @@ export class GroupMap {
     const vacant = { owner: "", epoch: 0, state: "stable", isOpen: false, target: "" } as const;
     this.view = {
       rows: roster.groups.map(({ fallback, writer }) => ({ ...vacant, fallback, writer })),
-      election: { role: "replica", votedFor: "", alive: 1, lastElectionMs: 0, lastReason: "" },
+      election: {
+        role: "replica",
+        votedFor: "",
+        alive: 1,
+        lastElectionMs: 0,
+        lastReason: "",
+        wait: "",
+      },
       leases: new Float64Array(roster.groups.length * LEASE_DOUBLES),
     };
   }

@@ -28,7 +28,7 @@ import type { ClusterNode } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
 
-/** Everybody must have heard that the primary has failed. */
+/** Gives every node time to hear that the primary has failed. */
 const DELAY_MS = 500;
 /** Siblings seldom stand at the same time. */
 const DELAY_RANDOM_MS = 500;
@@ -52,10 +52,13 @@ export type Obstacle =
   | "expired"
   | "votes";
 
+const REMEDY = "Start the missing nodes, or give up their data with: zerohop cluster fix --force";
 const EXPLANATIONS: Partial<Record<Obstacle, string>> = {
   "old-data":
-    "it has no data of its primary, or older data than cluster-replica-validity-factor allows",
-  "no-majority": "half of the primaries or more do not answer",
+    "it has no data of its primary, or older data than cluster-replica-validity-factor allows. " +
+    REMEDY,
+  witnesses: `other nodes of its shard may have acknowledged writes that it lacks. ${REMEDY}`,
+  "no-majority": `half of the primaries or more do not answer. ${REMEDY}`,
   expired: "no majority of the primaries has voted for it in time",
 };
 
@@ -64,6 +67,7 @@ type Cause = "operator" | "crash" | "silence";
 export class Election {
   /** For the log and INFO. */
   obstacle: Obstacle = "none";
+  #explained: Obstacle = "none";
   readonly #view: View;
   readonly #busSender: BusSender;
   readonly #file: ConfigFile;
@@ -74,9 +78,9 @@ export class Election {
   #startMs = Number.NEGATIVE_INFINITY;
   #rank = 0;
   #askedMs = Number.NEGATIVE_INFINITY;
-  /** Of the votes asked for; 0: none are. */
+  /** The epoch of the votes that were requested; 0 for none. */
   #epoch = 0;
-  /** The primary's, as the request has it. */
+  /** The primary's config epoch in that request. */
   #claimedEpoch = 0;
   /** When the votes that are asked for become too old, and how long they have for that. */
   #staleMs = 0;
@@ -141,9 +145,18 @@ export class Election {
     const isGone = myself.primary?.is(NODE_FAIL) || Boolean(myself.primary?.crashedMs);
     // Every election in this shard waits until this replica has applied what it has received.
     if (isGone && host.isReplicating()) host.killLateReads?.();
-    const before = this.obstacle;
     this.#advance();
-    const why = this.obstacle === before ? undefined : EXPLANATIONS[this.obstacle];
+    this.#explain();
+  }
+
+  #explain(): void {
+    const { host, myself, nowMs, settings } = this.#view;
+    const { primary } = myself;
+    // Every election with `min-sync-replicas` begins with a short wait for the witnesses.
+    const isLate = primary?.is(NODE_FAIL) && nowMs - primary.failedMs > settings.nodeTimeoutMs;
+    if (this.obstacle === this.#explained || (this.obstacle === "witnesses" && !isLate)) return;
+    this.#explained = this.obstacle;
+    const why = EXPLANATIONS[this.obstacle];
     if (why !== undefined) host.log("warning", `This replica cannot take over: ${why}`);
   }
 

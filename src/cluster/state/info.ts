@@ -28,7 +28,7 @@ export function infoText(state: ClusterState, overflows: number, migrations = 0)
   if (migrations > 0) lines.push(`cluster_slot_migration_active_tasks:${migrations}`);
   if (obstacle !== "none") lines.push(`cluster_failover_obstacle:${obstacle}`);
   if (myself.primary?.isWorking === false) lines.push(...orphanLines(state));
-  const awaited = state.sync?.term?.awaited ?? [];
+  const awaited = [...view.recoveryAwaits, ...(state.sync?.term?.awaited ?? [])];
   if (awaited.length > 0) lines.push(`cluster_awaited_nodes:${awaited.join()}`);
   return lines.map((line) => `${line}\r\n`).join("");
 }

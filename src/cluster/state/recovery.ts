@@ -42,8 +42,19 @@ export class Recovery {
     const judged = (verdict: Verdict): ClusterNode[] =>
       replicas.filter((replica) => judgeCopy(copyOf(replica, view), self) === verdict);
     const [better] = judged("better");
+    const awaited = judged("awaited");
+    if (self.waitedMs > self.nodeTimeoutMs) this.#explain(better ? [better] : awaited);
     if (better !== undefined) this.#yieldTo(better);
-    else if (judged("awaited").length === 0) this.#goOnWithout(judged("abandoned"));
+    else if (awaited.length === 0) this.#goOnWithout(judged("abandoned"));
+  }
+
+  #explain(awaited: readonly ClusterNode[]): void {
+    const view = this.#view;
+    const ids = awaited.map(({ id }) => id);
+    const what = `This primary waits for replicas that may have more data: ${ids.join(" ")}`;
+    if (ids.length > 0 && ids.join() !== view.recoveryAwaits.join())
+      view.host.log("warning", `${what}. Start them, and let them reach the other primaries`);
+    view.recoveryAwaits = ids;
   }
 
   #describeSelf(): RestartedPrimary {
@@ -90,6 +101,7 @@ export class Recovery {
   #end(generation: "new" | "same" = "new"): void {
     const { host, myself, shardPeers } = this.#view;
     this.#view.recovery = "done";
+    this.#view.recoveryAwaits = [];
     if (myself.isReplica) host.recovered("replica");
     else host.recovered(shardPeers.length === 0 ? "alone" : generation);
   }

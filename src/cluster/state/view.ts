@@ -44,6 +44,8 @@ export class View {
   isPaused = false;
   /** Of a primary after a restart: see `Recovery`. */
   recovery: "waiting" | "yielding" | "done" = "waiting";
+  /** The IDs of the nodes that the recovery waits for. */
+  recoveryAwaits: readonly string[] = [];
   /** A primary that was among a minority does not serve before this moment: see `Health`. */
   rejoinEndMs: number = Number.NEGATIVE_INFINITY;
   /** Something is not in the file yet, nor in the judgement of the cluster's health. */

@@ -34,6 +34,11 @@ const LINES: readonly Line[] = [
     ({ view }) => view.election.lastElectionMs,
   ],
   [
+    "quorum_wait",
+    "The members that an election waits for, also that of a scope, and how to end the wait.",
+    ({ view }) => view.election.wait,
+  ],
+  [
     "quorum_last_reason",
     "Why this member cannot vote, why it leaves another out, or else why it last stood.",
     ({ view }) => view.election.lastReason,

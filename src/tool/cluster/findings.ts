@@ -193,6 +193,12 @@ export function* nodeFindings(view: View, node: Member): Generator<Finding> {
 
 function* shardFindings(view: View, node: Member): Generator<Finding> {
   const { name, slots } = node;
+  const waiter = waiterFor(view, node);
+  if (waiter !== undefined && isAlive(node))
+    yield problem(
+      `${waiter.name} waits for ${name}, which may have more data.`,
+      "Keep it running. It must finish loading, write to its disk, and reach the primaries.",
+    );
   if (isLoading(node)) {
     const what = `${name} is loading its data.`;
     if (slots.length === 0) yield warning(what, "It cannot take over until it has finished.");
@@ -201,7 +207,6 @@ function* shardFindings(view: View, node: Member): Generator<Finding> {
   }
   if (!isUp(node)) {
     const what = `${name} does not answer (${node.silence}).`;
-    const waiter = waiterFor(view, node);
     if (slots.length > 0)
       yield problem(what, `It owns ${counted(slots.length, "slot")}.`, "fix", view.seed);
     else if (waiter !== undefined)

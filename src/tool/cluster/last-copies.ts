@@ -2,7 +2,7 @@
 import { isUp, type Member, memberById, type View } from "../../client/cluster-view.ts";
 import { Refusal } from "../flags.ts";
 
-/** A live node that cannot go on with `min-sync-replicas` until it hears from this one. */
+/** A live node that cannot serve until it hears from this one. */
 export function waiterFor(view: View, { id }: Member): Member | undefined {
   return view.members.find(({ info }) => info["cluster_awaited_nodes"]?.includes(id));
 }

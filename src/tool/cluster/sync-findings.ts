@@ -43,13 +43,17 @@ function* primaryFindings(view: View, node: Member): Generator<Finding> {
   const { info, name } = node;
   const [needed, count] = [neededBy(node), figure(node, "sync_replicas")];
   if (info["sync_state"] !== "ok") {
+    const hasTooFew = node.epoch >= 0 && replicasOf(view, node).length < needed;
+    const advice = hasTooFew
+      ? `Add a replica: zerohop cluster add ${view.seed} NEW --replica-of ${name}`
+      : "Its log says what it waits for.";
     yield {
       level: "problem",
       what:
         count < needed
           ? `${name} has ${counted(count, "synchronous replica")}, and needs ${needed}.`
           : `${name} has no lease for min-sync-replicas.`,
-      why: "Clients get NOREPLICAS. Its log says what it waits for.",
+      why: `Clients get NOREPLICAS. ${advice}`,
     };
   } else if (count === needed) {
     yield {
