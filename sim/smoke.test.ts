@@ -6,8 +6,8 @@ import { runWorld, WORLDS } from "./worlds/all.ts";
 // Those without `min-sync-replicas` that have its rule must fail; `planted.test.ts` shows that.
 for (const name of Object.keys(WORLDS).filter((one) => !one.startsWith("unsynced-"))) {
   for (const seed of [1, 2]) {
-    test(`npm run sim -- --world ${name} --seed ${seed}`, () => {
-      assert.ifError(runWorld(name, seed).failure);
+    test(`npm run sim -- --world ${name} --seed ${seed}`, async () => {
+      assert.ifError((await runWorld(name, seed)).failure);
     });
   }
 }

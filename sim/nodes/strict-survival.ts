@@ -133,6 +133,7 @@ export class StrictSurvival {
       this.stage.until(() => (writer.ask("LLEN", `${prefix}a`) === undefined ? "no reply" : null));
       const numbers = client.writesOn(writer);
       for (const [number, { atMs, server }] of client.acknowledged) {
+        this.stage.count("judged writes");
         const when = `${server.name} at ${this.stage.elapsed(atMs)}`;
         assert(
           numbers.has(number),

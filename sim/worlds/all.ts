@@ -1,9 +1,12 @@
 /** The worlds of whole servers, by name. */
+
 import { collectGarbage } from "../../src/env/system.ts";
 import { Stage } from "../nodes/stage.ts";
 import { clusterWorld } from "./cluster.ts";
 import { failoversWorld } from "./failovers.ts";
 import { journalWorld } from "./journal.ts";
+import { lostMemberWorld } from "./lost-member.ts";
+import { operatorWorld } from "./operator.ts";
 import { quorumWorld, scopesWorld } from "./quorum.ts";
 import { replicationWorld } from "./replication.ts";
 import { OF_RESTARTS } from "./restarts.ts";
@@ -11,7 +14,7 @@ import { slowBasesWorld } from "./slow-bases.ts";
 import { clusterStormWorld, quorumStormWorld } from "./storms.ts";
 import { syncReplicationWorld } from "./sync-replication.ts";
 
-export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
+export const WORLDS: Readonly<Record<string, (stage: Stage) => void | Promise<void>>> = {
   journal: journalWorld,
   replication: replicationWorld,
   cluster: clusterWorld,
@@ -27,12 +30,18 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void>> = {
   "sync-scopes": (stage) => scopesWorld(stage, { isOn: true }),
   "sync-failovers": failoversWorld,
   "sync-slow-bases": slowBasesWorld,
+  "sync-operator": operatorWorld,
+  "sync-lost-member": lostMemberWorld,
   // The same rule without the directive, which must fail.
   "unsynced-replication": (stage) => syncReplicationWorld(stage, { isOn: false }),
   "unsynced-cluster": (stage) => clusterWorld(stage, { isOn: false }),
   "unsynced-quorum": (stage) => quorumWorld(stage, { isOn: false }),
   "unsynced-scopes": (stage) => scopesWorld(stage, { isOn: false }),
 };
+
+export const WORLDS_WITH_ELECTIONS: readonly string[] = Object.keys(WORLDS).filter(
+  (name) => !/^unsynced-|journal|replication/.test(name),
+);
 
 /** V8 does not count the shared memory of servers that have ended. */
 const COLLECT_FROM_BYTES = 500 << 20;
@@ -41,13 +50,13 @@ const COLLECT_EVERY_SEEDS = 10;
 
 export type Outcome = Pick<Stage, "counts" | "events"> & { readonly failure: Error | null };
 
-export function runWorld(name: string, seed: number): Outcome {
+export async function runWorld(name: string, seed: number): Promise<Outcome> {
   if (seed % COLLECT_EVERY_SEEDS === 0 && process.memoryUsage.rss() > COLLECT_FROM_BYTES)
     collectGarbage();
   const stage = new Stage(`${name} ${seed}`);
   const { counts, events } = stage;
   try {
-    WORLDS[name]!(stage);
+    await WORLDS[name]!(stage);
     return { counts, events, failure: null };
   } catch (error) {
     stage.note("failed");

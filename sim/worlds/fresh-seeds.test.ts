@@ -8,8 +8,8 @@ import { SAMPLES } from "./samples.ts";
 import { runSeeds, seedsFrom } from "./seeds.ts";
 
 for (const world of ownParts(Object.keys(SAMPLES))) {
-  test(`${world}: fresh seeds break no invariant`, (t) => {
+  test(`${world}: fresh seeds break no invariant`, async (t) => {
     const seeds = seedsFrom(testSeed(codeHash()), SAMPLES[world]!.fresh);
-    assert.ok(runSeeds(t, world, seeds).count("writes") > 0);
+    assert.ok((await runSeeds(t, world, seeds)).count("writes") > 0);
   });
 }

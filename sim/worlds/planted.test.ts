@@ -20,21 +20,21 @@ import { ClusterMap } from "../../src/topology/cluster-map.ts";
 import { SleepWatch } from "../../src/topology/lease.ts";
 import { assertFound } from "./seeds.ts";
 
-test("planted: a reply that does not wait for the disk", (t) => {
+test("planted: a reply that does not wait for the disk", async (t) => {
   t.mock.getter(Journal.prototype as unknown as { needsSync: boolean }, "needsSync", () => false);
-  assertFound(t, "journal", 15, /is lost/);
+  await assertFound(t, "journal", 15, /is lost/);
 });
 
-test("planted: a shutdown that does not wait for the disk", (t) => {
+test("planted: a shutdown that does not wait for the disk", async (t) => {
   t.mock.method(AppendFile.prototype, "whenSynced", (done: (error: null) => void) => done(null));
-  assertFound(t, "journal", 13, /is lost|has changed the data/);
+  await assertFound(t, "journal", 13, /is lost|has changed the data/);
 });
 
-test("planted: a rewrite whose new part is not in the manifest", (t) => {
+test("planted: a rewrite whose new part is not in the manifest", async (t) => {
   t.mock.method(LogFiles.prototype, "addPart", (_part: unknown, done: (error: null) => void) =>
     done(null),
   );
-  assertFound(t, "journal", 10, /is lost/);
+  await assertFound(t, "journal", 10, /is lost/);
 });
 
 /** Replaces a method for one test. A mock would keep a record of every call. */
@@ -44,62 +44,62 @@ function plant(t: TestContext, prototype: object, name: string, method: unknown)
   t.after(() => Object.defineProperty(prototype, name, own));
 }
 
-test("planted: a reply that does not wait for the file", (t) => {
+test("planted: a reply that does not wait for the file", async (t) => {
   plant(t, RingWriter.prototype, "isCommitted", () => true);
-  assertFound(t, "journal", 2, /is lost/);
+  await assertFound(t, "journal", 2, /is lost/);
 });
 
-test("planted: an expiry that is logged in front of its transaction", (t) => {
+test("planted: an expiry that is logged in front of its transaction", async (t) => {
   const { open } = JournalWriter.prototype;
   plant(t, JournalWriter.prototype, "open", function (this: JournalWriter) {
     Object.assign(Reflect.get(this, "host"), { holds: () => false });
     open.call(this);
   });
-  assertFound(t, "replication", 111, /differ|lack data|propagation-error/);
+  await assertFound(t, "replication", 111, /differ|lack data|propagation-error/);
 });
 
-test("planted: a replica that resumes in database 0", (t) => {
+test("planted: a replica that resumes in database 0", async (t) => {
   t.mock.getter(StreamApplier.prototype, "database", () => 0);
-  assertFound(t, "replication", 9, /differ|lack data/);
+  await assertFound(t, "replication", 9, /differ|lack data/);
 });
 
-test("planted: a barrier that does not wait for scripts", (t) => {
+test("planted: a barrier that does not wait for scripts", async (t) => {
   t.mock.method(DispatchLocks.prototype, "wantAllScripts", () => {});
-  assertFound(t, "replication", 8, /differ|is lost/);
+  await assertFound(t, "replication", 8, /differ|is lost/);
 });
 
-test("planted: a primary that writes without a lease", (t) => {
+test("planted: a primary that writes without a lease", async (t) => {
   const { prototype } = ClusterMap;
   const isUp = Object.getOwnPropertyDescriptor(prototype, "isUp")!;
   // A mock would keep a record of every command.
   Object.defineProperty(prototype, "isUp", { get: () => true });
   t.after(() => Object.defineProperty(prototype, "isUp", isUp));
-  assertFound(t, "cluster", 9, /two writers/);
+  await assertFound(t, "cluster", 9, /two writers/);
 });
 
-test("planted: a restarted primary that does not compare its data with its replicas'", (t) => {
+test("planted: a restarted primary that does not compare its data with its replicas'", async (t) => {
   t.mock.method(ClusterMember.prototype, "dataState", () => "unranked");
-  assertFound(t, "cluster-storm", 3, /is lost/);
+  await assertFound(t, "cluster-storm", 3, /is lost/);
 });
 
-test("planted: members that do not compare their data", (t) => {
+test("planted: members that do not compare their data", async (t) => {
   t.mock.method(ElectionGroup.prototype, "rank", () => ({ generation: 1, offset: 0 }));
-  assertFound(t, "quorum", 1, /is lost/);
+  await assertFound(t, "quorum", 1, /is lost/);
 });
 
-test("planted: a replica that drops what a slow read has held up", (t) => {
+test("planted: a replica that drops what a slow read has held up", async (t) => {
   t.mock.method(StreamApplier.prototype, "whenApplied", (done: () => void) => done());
-  assertFound(t, "cluster", 72, /is lost/);
+  await assertFound(t, "cluster", 72, /is lost/);
 });
 
-test("planted: a flush that ends the snapshot under way", (t) => {
+test("planted: a flush that ends the snapshot under way", async (t) => {
   t.mock.method(KeptValues.prototype, "keepAll", function (this: KeptValues) {
     this.abandon(SNAPSHOT_NO_MEMORY);
   });
-  assertFound(t, "replication", 4, /snapshot|without a link/);
+  await assertFound(t, "replication", 4, /snapshot|without a link/);
 });
 
-test("planted: a write command whose keys count as read", (t) => {
+test("planted: a write command whose keys count as read", async (t) => {
   const { prototype } = Command;
   const { keyPositions } = prototype;
   prototype.keyPositions = function (args, keys) {
@@ -108,38 +108,38 @@ test("planted: a write command whose keys count as read", (t) => {
     return result;
   };
   t.after(() => (prototype.keyPositions = keyPositions));
-  assertFound(t, "scopes", 1, /differ/);
+  await assertFound(t, "scopes", 1, /differ/);
 });
 
 for (const [mode, seed] of Object.entries({ replication: 1, cluster: 6, quorum: 21, scopes: 1 })) {
-  test(`${mode}: the rule of min-sync-replicas fails without the directive`, (t) => {
-    assertFound(t, `unsynced-${mode}`, seed, /is lost/);
+  test(`${mode}: the rule of min-sync-replicas fails without the directive`, async (t) => {
+    await assertFound(t, `unsynced-${mode}`, seed, /is lost/);
   });
 }
 
-test("planted: a member without a role that ranks by the end of its log", (t) => {
+test("planted: a member without a role that ranks by the end of its log", async (t) => {
   plant(t, ReplicationStatus.prototype, "rankedOffset", (logEnd: number) => logEnd);
-  assertFound(t, "quorum-restarts", 10, /is lost/);
+  await assertFound(t, "quorum-restarts", 10, /is lost/);
 });
 
-test("planted: a copy that counts before it is in the files", (t) => {
+test("planted: a copy that counts before it is in the files", async (t) => {
   t.mock.getter(Journal.prototype, "filedOffset", function (this: Journal) {
     return this.log.end;
   });
-  assertFound(t, "sync-slow-bases", 1, /is lost/);
+  await assertFound(t, "sync-slow-bases", 1, /is lost/);
 });
 
-test("planted: a commit that does not check the lease", (t) => {
+test("planted: a commit that does not check the lease", async (t) => {
   plant(t, LeaseCheck.prototype, "allowsCommit", () => true);
-  assertFound(t, "quorum", 1, /a commit without a lease/);
+  await assertFound(t, "quorum", 1, /a commit without a lease/);
 });
 
-test("planted: a commit that does not wait for the synchronous replicas", (t) => {
+test("planted: a commit that does not wait for the synchronous replicas", async (t) => {
   plant(t, Primary.prototype, "confirmedOffset", (logEnd: number) => logEnd);
-  assertFound(t, "sync-quorum", 1, /a commit without the synchronous replicas/);
+  await assertFound(t, "sync-quorum", 1, /a commit without the synchronous replicas/);
 });
 
-test("planted: a lease that outlasts a sleep", (t) => {
+test("planted: a lease that outlasts a sleep", async (t) => {
   plant(t, SleepWatch.prototype, "measureApart", () => 1e15);
-  assertFound(t, "cluster-restarts", 7, /two writers/);
+  await assertFound(t, "cluster-restarts", 7, /two writers/);
 });

@@ -74,6 +74,8 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     excusedMax: 0.3,
   },
   "sync-slow-bases": { fixed: 2, fresh: 10, least: { writes: 10, reads: 10 } },
+  "sync-operator": { fixed: 2, fresh: 2, least: { writes: 10, verbs: 1, "never returns": 0.5 } },
+  "sync-lost-member": { fixed: 2, fresh: 5, least: { writes: 10, advice: 0.5 } },
   "sync-replication": {
     fixed: 10,
     fresh: 100,

@@ -10,11 +10,15 @@ export function seedsFrom(first: number, count: number): number[] {
 }
 
 /** Fails at the first violation, and prints how many lost writes the rule has excused. */
-export function runSeeds(t: TestContext, world: string, seeds: readonly number[]): Totals {
+export async function runSeeds(
+  t: TestContext,
+  world: string,
+  seeds: readonly number[],
+): Promise<Totals> {
   const sums = new Map<string, number>();
   const count = (what: string): number => sums.get(what) ?? 0;
   for (const seed of seeds) {
-    const { counts, events, failure } = runWorld(world, seed);
+    const { counts, events, failure } = await runWorld(world, seed);
     if (failure !== null) {
       const command = `npm run sim -- --world ${world} --seed ${seed}`;
       assert.fail([command, ...events.slice(-50), failure.stack].join("\n"));
@@ -33,11 +37,18 @@ const SEARCHED_SEEDS = 200;
  * For a test that has planted a fault. A change to the code can make its pinned seed miss it; then
  * the other seeds are searched, and the test prints the one to pin.
  */
-export function assertFound(t: TestContext, world: string, pinned: number, symptom: RegExp): void {
+export async function assertFound(
+  t: TestContext,
+  world: string,
+  pinned: number,
+  symptom: RegExp,
+): Promise<void> {
   const others = seedsFrom(1, SEARCHED_SEEDS).filter((seed) => seed !== pinned);
-  const found = [pinned, ...others].find((seed) =>
-    symptom.test(runWorld(world, seed).failure?.message ?? ""),
-  );
-  assert.ok(found !== undefined, `no seed of ${world} fails with ${symptom}`);
-  if (found !== pinned) t.diagnostic(`${t.name}: pin seed ${found} in place of ${pinned}`);
+  for (const seed of [pinned, ...others]) {
+    const { failure } = await runWorld(world, seed);
+    if (!symptom.test(failure?.message ?? "")) continue;
+    if (seed !== pinned) t.diagnostic(`${t.name}: pin seed ${seed} in place of ${pinned}`);
+    return;
+  }
+  assert.fail(`no seed of ${world} fails with ${symptom}`);
 }

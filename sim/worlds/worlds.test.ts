@@ -10,17 +10,19 @@ for (const world of ownParts(Object.keys(SAMPLES))) {
   const { excusedMax = 0, fixed, least, regressions } = SAMPLES[world]!;
   const seeds = isLong ? 25 * fixed : fixed;
 
-  test(`${world}: ${seeds} seeds break no invariant`, (t) => {
-    const { count, excusedShare } = runSeeds(t, world, seedsFrom(1, seeds));
+  test(`${world}: ${seeds} seeds break no invariant`, async (t) => {
+    const { count, excusedShare } = await runSeeds(t, world, seedsFrom(1, seeds));
     for (const [what, share] of Object.entries(least))
       assert.ok(count(what) >= share * seeds, `only ${count(what)} ${what}`);
     assert.ok(excusedShare <= excusedMax, `the rule excuses ${excusedShare} of all writes`);
   });
 
-  test(`${world}: a seed runs the same way twice`, () => {
-    assert.deepEqual(runWorld(world, 3), runWorld(world, 3));
+  test(`${world}: a seed runs the same way twice`, async () => {
+    assert.deepEqual(await runWorld(world, 3), await runWorld(world, 3));
   });
 
   if (regressions === undefined) continue;
-  test(`${world}: seeds that have failed once`, (t) => void runSeeds(t, world, regressions));
+  test(`${world}: seeds that have failed once`, async (t) => {
+    await runSeeds(t, world, regressions);
+  });
 }
