@@ -8,7 +8,7 @@ import { judgeExcuses, runChaos } from "./run.ts";
 
 const seed = testSeed(1);
 /** A kill of an owner under load is what lost writes most often. */
-const SHORT = { rounds: 1, beginsWithKill: true };
+const SHORT = { rounds: 1, first: "kill" };
 
 describe(
   `no confirmed write is lost, and all copies agree (${seedText(seed)})`,

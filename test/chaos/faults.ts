@@ -1,6 +1,8 @@
 /** The faults and the operations that every mode gets. Each undoes itself before it returns. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { toolPath } from "../support/environment.ts";
+import type { Argument } from "../support/resp.ts";
 import { show } from "../support/resp-parser.ts";
 import { type Action, type Round, TIMEOUT_MS } from "./deployment.ts";
 import type { Incident, Loss } from "./history.ts";
@@ -109,6 +111,44 @@ const FAULTS: readonly Action[] = [
   },
 ];
 
+/** After a kill, clients use the node before it has a role, or its base outlasts a failover. */
+const STARTS: readonly Action[] = [
+  {
+    name: "busy start",
+    async run(round, node) {
+      const reads: Argument[][] = [["PUBLISH", "events", "m".repeat(500_000)]];
+      for (const [lane, owner] of round.owners) {
+        const keys = Array.from({ length: 100 }, (_, n) => `${lane}noise:counter${n}`);
+        // Counting refreshes a cache, which is logged. The keys expire throughout the restart.
+        await owner.send(
+          keys.flatMap((key, n) => [
+            ["PFADD", key, n],
+            ["PEXPIRE", key, 100 * (n + 1)],
+          ]),
+          500,
+        );
+        reads.push(...keys.map((key) => ["PFCOUNT", key]));
+      }
+      await restart(round, node, "SIGKILL");
+      await node.send(reads);
+    },
+  },
+  {
+    name: "slow base",
+    async run(round, node) {
+      node.directives["rdb-key-save-delay"] = 50_000;
+      await restart(round, node, "SIGKILL");
+      delete node.directives["rdb-key-save-delay"];
+      await delay(2 * TIMEOUT_MS);
+      await round.deployment.until(async () => {
+        const reply = await node.ask("CONFIG", "SET", "rdb-key-save-delay", 0);
+        const isDone = reply === "OK" && (await node.info("aof_rewrite_in_progress")) === "0";
+        return isDone ? null : `${node.name} writes its base`;
+      });
+    },
+  },
+];
+
 const FULL_DISK: Action = {
   name: "full disk",
   async run(round, node) {
@@ -209,5 +249,10 @@ const OPERATIONS: readonly Action[] = [
 ];
 
 export function commonActions(): Action[] {
-  return [...FAULTS, ...(toolPath("prlimit") === undefined ? [] : [FULL_DISK]), ...OPERATIONS];
+  return [
+    ...FAULTS,
+    ...STARTS,
+    ...(toolPath("prlimit") === undefined ? [] : [FULL_DISK]),
+    ...OPERATIONS,
+  ];
 }

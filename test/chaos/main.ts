@@ -9,6 +9,7 @@ const USAGE = `npm run chaos -- [options]
   --seed N       the first seed; by default one from the clock
   --minutes N    go on with further seeds for this long; by default one seed
   --rounds N     rounds of faults for each seed and mode (8)
+  --first NAME   begin each round with this fault, on an owner
   --verbose      print each fault as it happens
 `;
 
@@ -22,6 +23,7 @@ function readOptions() {
   const options = {
     mode: text,
     seed: text,
+    first: text,
     minutes: text,
     rounds: text,
     verbose: flag,
@@ -57,7 +59,13 @@ let seed = wholeNumber("seed", options.seed, Date.now() % 1_000_000);
 do {
   for (const mode of modes) {
     try {
-      const { confirmed, excuses } = await runChaos({ mode, seed, rounds, say });
+      const { confirmed, excuses } = await runChaos({
+        mode,
+        seed,
+        rounds,
+        say,
+        first: options.first,
+      });
       outcomes.push({ confirmed, excuses });
       const excused = excuses.reduce((sum, { writes }) => sum + writes, 0);
       const counts = `${confirmed} writes confirmed, ${excused} lost within the rule`;

@@ -137,7 +137,7 @@ const SCOPES: Mode = {
 };
 
 /** The owner of a lane's slot, and a primary of another shard. */
-async function planMove(
+export async function planMove(
   round: Round,
 ): Promise<{ lane: string; slot: string; from: ChaosNode; to: ChaosNode }> {
   const { deployment, random } = round;

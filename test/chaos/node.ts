@@ -107,6 +107,13 @@ export class ChaosNode {
     }
   }
 
+  /** Removes its identity and votes too, as on a new machine. */
+  wipeAll(): void {
+    this.wipe();
+    for (const name of ["nodes.conf", "elect.meta", "scopes.meta"])
+      rmSync(join(this.dir, name), { force: true });
+  }
+
   async connect(timeoutMs: number): Promise<RespClient> {
     const client = await RespClient.connect({ host: "127.0.0.1", port: this.port });
     client.timeoutMs = timeoutMs;

@@ -4,16 +4,18 @@
  * what the clients were told. A seed fixes the settings and the faults; the timing is the
  * machine's.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "../support/random.ts";
 import { type Dataset, difference, readDataset } from "./copies.ts";
 import { type Action, Deployment, type Round, TIMEOUT_MS } from "./deployment.ts";
-import { commonActions, KILL } from "./faults.ts";
+import { commonActions } from "./faults.ts";
 import { History } from "./history.ts";
 import { Ledger } from "./ledger.ts";
 import { MODES } from "./modes.ts";
 import type { ChaosNode } from "./node.ts";
 import { Noise } from "./noise.ts";
+import { OPERATOR_ACTIONS } from "./operator.ts";
 import { Workload } from "./workload.ts";
 
 const CALM_MS = 700;
@@ -24,8 +26,8 @@ export type Plan = {
   readonly mode: string;
   readonly seed: number;
   readonly rounds: number;
-  /** The first fault of each round is a kill of an owner, and not left to chance. */
-  readonly beginsWithKill?: boolean;
+  /** The first fault of each round has a name that begins with this, and strikes an owner. */
+  readonly first?: string | undefined;
   say(line: string): void;
 };
 
@@ -133,9 +135,15 @@ class Run {
   /** Runs some actions at overlapping times, each on another node. */
   private async act(round: Round): Promise<void> {
     const { deployment, owners, random } = round;
-    const { beginsWithKill = false } = this.plan;
-    const all = [...commonActions(), ...deployment.mode.operations];
-    const first = beginsWithKill ? KILL : random.pick(all);
+    const { first: wanted, mode } = this.plan;
+    const all = [
+      ...commonActions(),
+      ...deployment.mode.operations,
+      ...(OPERATOR_ACTIONS[mode] ?? []),
+    ];
+    const first = wanted ? all.find(({ name }) => name.startsWith(wanted)) : random.pick(all);
+    if (first === undefined)
+      throw new Error(`the faults of ${mode} are: ${all.map(({ name }) => name).join("; ")}`);
     const others = all.filter(({ isExclusive }) => !isExclusive);
     const more = first.isExclusive ? 0 : random.below(3);
     const actions = [first, ...Array.from({ length: more }, () => random.pick(others))];
@@ -143,7 +151,7 @@ class Run {
     const owner = owners.get(random.pick(deployment.mode.lanes))!;
     const group = random.shuffled([owner, ...deployment.peersOf(owner)]);
     const rest = random.shuffled(deployment.nodes.filter((node) => !group.includes(node)));
-    const targets = beginsWithKill || random.chance(0.5) ? [owner] : [];
+    const targets = wanted || random.chance(0.5) ? [owner] : [];
     const nodes = [...new Set([...targets, ...group, ...rest])];
     const start = async (action: Action, node: ChaosNode): Promise<void> => {
       const own = { ...round, random: new Random(random.u32()) };
