@@ -84,7 +84,7 @@ test("planted: a restarted primary that does not compare its data with its repli
 
 test("planted: members that do not compare their data", async (t) => {
   t.mock.method(ElectionGroup.prototype, "rank", () => ({ generation: 1, offset: 0 }));
-  await assertFound(t, "quorum", 1, /is lost/);
+  await assertFound(t, "quorum", 2, /is lost/);
 });
 
 test("planted: a replica that drops what a slow read has held up", async (t) => {
