@@ -34,6 +34,8 @@ export interface Options {
   readonly node: string;
   /** Entry of our server; undefined is `dist/main.js` of this checkout. */
   readonly entry: string | undefined;
+  /** The file of Redis's JSON module. */
+  readonly jsonModule: string | undefined;
   readonly commands: readonly BenchCommand[];
   /** Names of the commands that `sweep` measures; empty is all. */
   readonly calls: readonly string[];
@@ -58,6 +60,7 @@ export const DEFAULTS: Options = {
   base: undefined,
   node: process.execPath,
   entry: undefined,
+  jsonModule: undefined,
   commands: ["GET", "SET", "INCR", "MSET"],
   calls: [],
   pipelines: [1, 16, 64],
@@ -135,6 +138,7 @@ const READERS: Readonly<Record<string, (name: string, text: string) => Change>> 
   }),
   "--base": (_name, text) => ({ base: text }),
   "--node": (_name, text) => ({ node: text }),
+  "--json-module": (_name, text) => ({ jsonModule: text }),
   "--entry": (_name, text) => ({ entry: text }),
   "--chart": (_name, text) => ({ chart: text }),
   "--commands": (name, text) => ({
@@ -165,6 +169,7 @@ export const OPTION_HELP: readonly string[] = [
   "--pairs 5  --seconds 2  --pin | --no-pin  --generator redis-benchmark | own",
   "--peers redis-server,valkey-server   for commands, scripts, sessions, bullmq and bulk",
   "--base COMMIT   for start",
+  "--json-module /PATH/rejson.so   for json",
   "--node PATH  --entry dist/main.js  --subject zerohop | redis-server  --chart FILE.svg",
 ];
 

@@ -10,6 +10,7 @@ import { embedded } from "./rows/embedded.ts";
 import { eviction } from "./rows/eviction.ts";
 import { floor } from "./rows/floor.ts";
 import { http } from "./rows/http.ts";
+import { json } from "./rows/json.ts";
 import { memory } from "./rows/memory.ts";
 import { owners } from "./rows/owners.ts";
 import { populations } from "./rows/populations.ts";
@@ -25,6 +26,7 @@ export const ROWS: readonly Row[] = [
   commands,
   sweep,
   populations,
+  json,
   scripts,
   sessions,
   bullmq,

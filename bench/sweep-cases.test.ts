@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { serverCommands } from "../src/commands/all.ts";
-import { FLAG_ADMIN } from "../src/commands/flags.ts";
+import { FLAG_ADMIN, FLAG_MODULE } from "../src/commands/flags.ts";
 import { CASES } from "./sweep-cases.ts";
 
 /** These need other servers, change the connection for good, or serve operators only. */
@@ -12,6 +12,8 @@ test("the sweep calls every command that applications use", () => {
   const called = new Set(CASES.flat().map(([name]) => name!.toLowerCase()));
   const missing = serverCommands()
     .top.filter(({ flagBits, spec }) => !(flagBits & FLAG_ADMIN) && spec.group !== "cluster")
+    // The sweep's peer has no modules; their commands have rows of their own.
+    .filter(({ flagBits }) => !(flagBits & FLAG_MODULE))
     .map(({ name }) => name)
     .filter((name) => !called.has(name) && !NOT_SWEPT.test(name));
   assert.deepEqual(missing, []);

@@ -21,6 +21,7 @@ command in its row does. \`Text\` is a string or bytes; methods named \`…Buffe
 const SECTIONS: readonly (readonly [title: string, file: string, className: string])[] = [
   ["Strings", "api/string", "StringMethods"],
   ["Bitmaps", "api/bitmap", "BitmapMethods"],
+  ["JSON", "api/json", "JsonMethods"],
   ["HyperLogLog", "api/hyperloglog", "HyperLogLogMethods"],
   ["Hashes", "api/hash", "HashMethods"],
   ["Lists", "api/list", "ListMethods"],

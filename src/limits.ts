@@ -212,7 +212,7 @@ export const GLOB_STARS_MAX = 1000;
 export const JSON_BYTES_MAX: number = 64 * 1024 * 1024;
 export const JSON_REPLY_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Levels of a document, of the filters of a path, and of the groups of a regular expression. */
-export const JSON_DEPTH_MAX = 128;
+export const JSON_DEPTH_MAX = 127;
 export const JSON_PATH_BYTES_MAX: number = 64 * 1024;
 /** Steps of one command; scanning a byte is one. */
 export const JSON_WORK_MAX: number = 2 ** 29;

@@ -15,7 +15,7 @@ const LEFT_OUT = /^(?:FLUSHALL|SWAPDB|MOVE|COPY)$/i;
 /** Writes to one database of whichever server is `primary`. Returns the function that stops it. */
 export function writeEverything(stage: Stage, db: number, primary: () => SimServer): () => void {
   const random = new Random(stage.random.u32());
-  const calls = new WriteCalls(random);
+  const calls = new WriteCalls(random, false);
   const next = (server: SimServer): Request => {
     // A key that is stored with its time passed expires within the transaction.
     if (random.chance(0.1)) return ["MSETEX", 1, `string:${random.pick([..."abc"])}`, 1, "PXAT", 1];
@@ -43,7 +43,7 @@ export function writeEverywhere(
   prefixes: readonly string[],
 ): () => void {
   const random = new Random(stage.random.u32());
-  const calls = new WriteCalls(random);
+  const calls = new WriteCalls(random, false);
   return stage.time.timers.every(EVERY_MS, () => {
     const server = random.pick(servers);
     if (server.phase !== "running") return;

@@ -9,7 +9,7 @@ const NAMES = `
   @array arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget
   armset arnext arop arring arscan arseek arset
   vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
-  @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
+  @bloom @cms @cuckoo @tdigest @timeseries @topk
   client|import-source cluster|cancelslotmigrations cluster|flushslot cluster|getslotmigrations
   cluster|migrateslots
 `;

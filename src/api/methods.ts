@@ -8,6 +8,7 @@ import type { Codec, Codecs } from "./codec.ts";
 import { GEO_CODECS, type GeoMethods } from "./geo.ts";
 import { HASH_CODECS, type HashMethods } from "./hash.ts";
 import { HYPERLOGLOG_CODECS, type HyperLogLogMethods } from "./hyperloglog.ts";
+import { JSON_CODECS, type JsonMethods } from "./json.ts";
 import { KEY_CODECS, type KeyMethods } from "./keys.ts";
 import { LIST_CODECS, type ListMethods } from "./list.ts";
 import { SET_CODECS, type SetMethods } from "./set.ts";
@@ -30,6 +31,7 @@ export interface Methods
     GeoMethods,
     StreamMethods,
     StreamGroupMethods,
+    JsonMethods,
     SortMethods,
     KeyMethods {}
 
@@ -49,6 +51,7 @@ const TYPED_CODECS: Codecs<Methods> = {
   ...GEO_CODECS,
   ...STREAM_CODECS,
   ...STREAM_GROUP_CODECS,
+  ...JSON_CODECS,
   ...SORT_CODECS,
   ...KEY_CODECS,
 };

@@ -7,6 +7,7 @@ import { GENERIC_COMMANDS } from "./generic/all.ts";
 import { GEO_COMMANDS } from "./geo/all.ts";
 import { HASH_COMMANDS } from "./hash/all.ts";
 import { HYPERLOGLOG_COMMANDS } from "./hyperloglog/all.ts";
+import { JSON_COMMANDS } from "./json/all.ts";
 import { LIST_COMMANDS } from "./list/all.ts";
 import { PUBSUB_COMMANDS } from "./pubsub/all.ts";
 import { QUORUM_COMMANDS } from "./quorum/all.ts";
@@ -32,6 +33,7 @@ export const COMMANDS: readonly GroupedCommand[] = [
   ...BITMAP_COMMANDS,
   ...HYPERLOGLOG_COMMANDS,
   ...GEO_COMMANDS,
+  ...JSON_COMMANDS,
   ...TRANSACTIONS_COMMANDS,
   ...PUBSUB_COMMANDS,
   ...SCRIPTING_COMMANDS,

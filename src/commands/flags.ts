@@ -9,6 +9,8 @@
 export const FLAG_WRITE: number = 1 << 0;
 export const FLAG_READONLY: number = 1 << 1;
 export const FLAG_DENYOOM: number = 1 << 2;
+/** Redis has the command only with a module; see modules.ts. */
+export const FLAG_MODULE: number = 1 << 3;
 export const FLAG_ADMIN: number = 1 << 4;
 const FLAG_PUBSUB: number = 1 << 5;
 export const FLAG_NOSCRIPT: number = 1 << 6;
@@ -39,6 +41,7 @@ export type CommandFlag =
   | "write"
   | "readonly"
   | "denyoom"
+  | "module"
   | "admin"
   | "pubsub"
   | "noscript"
@@ -100,6 +103,8 @@ export type Group =
   | "bitmap"
   | "hyperloglog"
   | "geo"
+  | "json"
+  | "search"
   | "generic"
   | "pubsub"
   | "transactions"
@@ -129,7 +134,9 @@ export type Category =
   | "dangerous"
   | "connection"
   | "transaction"
-  | "scripting";
+  | "scripting"
+  | "json"
+  | "search";
 
 /** Index in this table = bit number. */
 export const CATEGORY_NAMES: readonly Category[] = [
@@ -154,6 +161,8 @@ export const CATEGORY_NAMES: readonly Category[] = [
   "connection",
   "transaction",
   "scripting",
+  "json",
+  "search",
 ];
 
 /** Groups that are not listed here put a command into no category. */
@@ -167,6 +176,8 @@ const CATEGORY_OF_GROUP: Partial<Record<Group, Category>> = {
   bitmap: "bitmap",
   hyperloglog: "hyperloglog",
   geo: "geo",
+  json: "json",
+  search: "search",
   generic: "keyspace",
   transactions: "transaction",
   scripting: "scripting",

@@ -21,7 +21,7 @@ import {
   shardRow,
   UNIT_MASK,
 } from "../memory/layout.ts";
-import { isLarge, STRING_BIG, STRING_LAST } from "../structures/record.ts";
+import { isBig, isLarge, STRING_LAST } from "../structures/record.ts";
 import { eachOfSegment, eachRecord, eachSegment } from "../structures/table-walks.ts";
 
 export function checkStore(store: Store): void {
@@ -100,7 +100,7 @@ function checkSlot(db: Database, slot: number, root: number, blocks: Set<number>
     found.keys++;
     if (db.expiryOf(p) !== 0) found.expires++;
     recordUnits += addBlock(blocks, heap.blockUnits(p), p);
-    if (db.kindOf(p) === STRING_BIG) {
+    if (isBig(db.kindOf(p))) {
       const big = db.blockOf(p);
       const words = heap.i32[big >>> CHUNK_SHIFT]!;
       assert(words[(big & UNIT_MASK) << 1] === 0, "a big block in use is pinned or orphaned");
@@ -143,8 +143,8 @@ function checkRecord(db: Database, slot: number, p: number): void {
   assert(there === p, "a record is not where its key is looked for");
   const kind = db.kindOf(p);
   if (kind > STRING_LAST) return;
-  const isBig = db.valueLength(p) > BIG_STRING_BYTES;
-  assert(isBig === (kind === STRING_BIG), "a long string without a block, or a short one with");
+  const isLong = db.valueLength(p) > BIG_STRING_BYTES;
+  assert(isLong === isBig(kind), "a long string without a block, or a short one with");
 }
 
 function addBlock(blocks: Set<number>, units: number, p: number): number {

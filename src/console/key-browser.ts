@@ -18,6 +18,7 @@ import {
 const PAGE = 100;
 const SCANS_PER_PAGE = 100;
 const STRING_PAGE_BYTES = 16 * 1024;
+const DOCUMENT_BYTES_MAX = 1024 * 1024;
 const SHOWN_BYTES = 1024;
 const LENGTHS = new Map<string, [command: string, one: string, many?: string]>([
   ["string", ["STRLEN", "byte"]],
@@ -180,6 +181,21 @@ export async function valuePage(
   return { ...(await rowsPage(peers, address, key, type, cursor)), type, ttlMs: numberOf(ttl) };
 }
 
+/** No command reads a range of a document's text, so a large one is not fetched. */
+async function documentPage(peers: Peers, address: string, key: Buffer): Promise<ValuePage> {
+  if (numberOf(await peers.call(address, "MEMORY", "USAGE", key)) > DOCUMENT_BYTES_MAX) {
+    const what = "JSON, too large to show: read a path with JSON.GET";
+    return { what, rows: [], parts: [], next: null };
+  }
+  const text = bytesOf(await peers.call(address, "JSON.GET", key));
+  return {
+    what: `JSON, ${counted(text.length, "byte")}`,
+    rows: [[text.toString()]],
+    parts: [partOf(Buffer.alloc(0), text, STRING_PAGE_BYTES)],
+    next: null,
+  };
+}
+
 async function rowsPage(
   peers: Peers,
   address: string,
@@ -219,6 +235,7 @@ async function rowsPage(
     const content = contentOf(rowsOf(items, type === "set" ? 1 : 2));
     return { what, ...content, next: stringOf(next) === "0" ? null : stringOf(next) };
   }
+  if (type === "ReJSON-RL") return documentPage(peers, address, key);
   if (type !== "string") return page([]);
   const bytes = bytesOf(await ask("GETRANGE", at, at + STRING_PAGE_BYTES));
   return {

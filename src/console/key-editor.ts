@@ -22,6 +22,10 @@ function requestsFor(type: string, key: Buffer, part: Buffer, text: string): [Wo
       ["LINDEX", key, part],
       ["LSET", key, part, text],
     ],
+    "ReJSON-RL": [
+      ["JSON.GET", key],
+      ["JSON.SET", key, "$", text],
+    ],
     zset: [
       ["ZSCORE", key, part],
       ["ZADD", key, text, part],
@@ -78,6 +82,7 @@ export async function add(
     ["set", ["SADD", key, text]],
     ["zset", ["ZADD", key, "NX", text, part]],
     ["stream", ["XADD", key, "*", part, text]],
+    ["json", ["JSON.SET", key, "$", text, "NX"]],
   ]).get(type);
   if (write === undefined) throw new Denial(STATUS.bad, "The request is malformed.");
   await peers.call(address, "WATCH", key);

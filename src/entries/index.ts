@@ -16,6 +16,7 @@ import type {
   Position,
 } from "../api/geo.ts";
 import type { Field, HsetexOptions } from "../api/hash.ts";
+import type { JsonSetOptions, JsonValue } from "../api/json.ts";
 import type { CopyOptions, ExpireCondition, ScanOptions, ScanPage } from "../api/keys.ts";
 import type { ListEnd, LposOptions, PoppedElements } from "../api/list.ts";
 import type {
@@ -127,6 +128,8 @@ export type {
   Incremented,
   IncrexOptions,
   IoredisOptions,
+  JsonSetOptions,
+  JsonValue,
   Keys,
   LengthUnit,
   ListEnd,

@@ -1,7 +1,7 @@
 /** Threads that load a file through the queue, in any order, make the same store as one alone. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { everyType } from "../../test/support/every-type.ts";
+import { documents, everyType } from "../../test/support/every-type.ts";
 import { Random, seedText, testSeed } from "../../test/support/random.ts";
 import { COMMANDS } from "../commands/all.ts";
 import { TestStore } from "../commands/test-store.ts";
@@ -19,7 +19,7 @@ function source(): { file: Buffer; digest: string } {
   const t = new TestStore({ commands: COMMANDS, shards: 4 });
   for (const database of [0, 1]) {
     t.select(database);
-    for (const words of everyType("typed:", 300, 20)) t.call(...words);
+    for (const words of [...everyType("typed:", 300, 20), ...documents("typed:")]) t.call(...words);
     for (let n = 0; n < KEYS; n++) t.call("SET", `key:${n}`, "v".repeat(n % 50));
     t.call("HSETEX", "timed", "EX", "100000", "FIELDS", "1", "a", "b");
     t.call("SET", "long".repeat(2000), "name");

@@ -185,8 +185,8 @@ test("Valkey 9's hash with expiring fields loads from a file and from a payload"
 });
 
 test("a module's own record is skipped, and its value is refused by name", () => {
-  // The id of ReJSON-RL, version 3.
-  const id = "\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03";
+  // The id of ReJSON-RL, version 5, which does not exist.
+  const id = "\x81\x45\xe2\x52\x38\xdf\x91\x2c\x05";
   const record = `\xf7${id}\x02\x01\x05\x02ab\x04${"\0".repeat(8)}\x00`;
   const file = Buffer.from(`REDIS0009${record}\x00\x01a\x01b\xff${"\0".repeat(8)}`, "latin1");
   assert.equal(load(file, 1).call("GET", "a"), "$1\r\nb\r\n");

@@ -44,8 +44,9 @@ import {
 } from "../memory/layout.ts";
 import { isAwaited } from "../memory/lock.ts";
 import { writeDatabase, writeKey, writeSelect } from "../rdb/file.ts";
+import { writeJsonValue } from "../rdb/module-value.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
-import { isLarge, STRING_BIG, STRING_BYTES } from "../structures/record.ts";
+import { isBig, isLarge, STRING_BYTES } from "../structures/record.ts";
 import { dismantle, HASH_END, scanUnordered } from "../structures/table-walks.ts";
 
 export const REPLACED = "the dataset was replaced by a load";
@@ -69,6 +70,7 @@ type Big = {
   readonly database: number;
   readonly expiryMs: number;
   readonly key: Uint8Array;
+  readonly rdbType: number;
   readonly block: number;
   readonly bytes: number;
 };
@@ -314,7 +316,7 @@ export class Snapshot {
       return;
     }
     this.keys++;
-    if (kind === STRING_BIG) {
+    if (isBig(kind)) {
       this.pinBig(db, database, p, source.slice(start, end));
       return;
     }
@@ -332,17 +334,20 @@ export class Snapshot {
     const block = db.blockOf(p);
     pin(this.store.heap, block);
     const bytes = db.valueLength(p);
-    this.bigs.push({ database, expiryMs: db.expiryOf(p), key, block, bytes });
+    const rdbType = db.typeOf(p).rdbType!(db, p);
+    this.bigs.push({ database, rdbType, expiryMs: db.expiryOf(p), key, block, bytes });
   }
 
   /** No lock is held. */
   private writeBigs(to: RdbWriter): void {
     const { heap } = this.store;
-    for (const { block, bytes, database, expiryMs, key } of this.bigs.splice(0)) {
+    for (const { block, bytes, database, expiryMs, key, rdbType } of this.bigs.splice(0)) {
       this.select(database, to);
-      writeKey(to, expiryMs, RDB_STRING, key, 0, key.length);
+      writeKey(to, expiryMs, rdbType, key, 0, key.length);
       const start = bigStart(block);
-      to.string(heap.u8[block >>> CHUNK_SHIFT]!, start, start + bytes);
+      const source = heap.u8[block >>> CHUNK_SHIFT]!;
+      if (rdbType === RDB_STRING) to.string(source, start, start + bytes);
+      else writeJsonValue(to, source, start, start + bytes);
       unpin(heap, block);
     }
   }
@@ -369,7 +374,7 @@ export class Snapshot {
     const hash = table.hash(key.view, key.start, key.end);
     const p = table.find(kept.tables.rootOf(database, slot), hash, key.view, key.start, key.end);
     let next = SAVED;
-    if (db.kindOf(p) === STRING_BIG) {
+    if (isBig(db.kindOf(p))) {
       this.pinBig(db, database, p, key.source);
     } else {
       // Another thread, with another writer, may have begun it.

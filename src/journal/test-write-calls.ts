@@ -70,6 +70,24 @@ const RARE: readonly string[] = [
   "GEOSEARCHSTORE geo:b geo:a FROMLONLAT N N BYRADIUS 500 km ASC",
 ];
 
+const JSON_CALLS: readonly string[] = [
+  'JSON.SET json:a $ {"n":N,"s":"","b":true,"l":[N,1.0],"o":{"F":N}} NX',
+  'JSON.MSET json:a $.o.F [N] json:b $ {"l":[N]}',
+  'JSON.MERGE json:a $.o {"F":null,"F":{"n":N}}',
+  "JSON.NUMINCRBY json:a $..n N",
+  "JSON.NUMMULTBY json:a $.l[0] 0.N",
+  "JSON.NUMPOWBY json:b $.l[*] 2",
+  'JSON.STRAPPEND json:a $.s "F"',
+  "JSON.TOGGLE json:a .b",
+  "JSON.ARRAPPEND json:a $.l N N",
+  "JSON.ARRINSERT json:a $.l 0 N",
+  "JSON.ARRPOP json:a $.l N",
+  "JSON.ARRTRIM json:a $.l 0 N",
+  "JSON.DEL json:a $.l[?(@>N)]",
+  "JSON.CLEAR json:b $.l",
+  "JSON.FORGET json:b",
+];
+
 function filled(line: string, random: Random): string[] {
   const fill = (letter: string): string => {
     if (letter === "F") return random.pick(["f1", "f2", "f3", "f4", "10"]);
@@ -118,11 +136,15 @@ export class WriteCalls {
   private calls: CallMaker | null = null;
   /** In their order, since some make others valid. */
   private rare = 0;
+  private readonly rareCalls: readonly string[];
 
-  constructor(random: Random) {
+  /** The simulator leaves out modules, so that its recorded seeds keep making the same calls. */
+  constructor(random: Random, hasModules = true) {
     this.random = random;
+    this.rareCalls = hasModules ? [...JSON_CALLS, ...RARE] : RARE;
     for (const { flagBits, name, spec } of TABLE.list) {
       if ((flagBits & FLAG_WRITE) === 0 || name === "restore-asking") continue;
+      if (!hasModules && spec.flags.includes("module")) continue;
       // Only a primary may send it.
       if (name === "trimslots") continue;
       // These need a whole server.
@@ -151,8 +173,8 @@ export class WriteCalls {
   }
 
   next(unixMs: number): string[] {
-    const { groups, random, syntax } = this;
-    if (random.chance(0.1)) return filled(RARE[this.rare++ % RARE.length]!, random);
+    const { groups, random, rareCalls, syntax } = this;
+    if (random.chance(0.1)) return filled(rareCalls[this.rare++ % rareCalls.length]!, random);
     this.calls ??= new CallMaker(random, syntax, syntax, Math.floor(unixMs / 1000));
     const call = this.calls.next();
     const group = random.chance(0.95) ? `${groups.get(this.nameOf(call))}:` : "";

@@ -34,20 +34,18 @@ export type Filter =
     };
 
 export type Path = {
-  /** As it was given, and as JSONPath. */
   readonly text: string;
-  readonly rooted: string;
   /** Commands answer a legacy path with one value instead of an array of matches. */
   readonly isLegacy: boolean;
   readonly steps: readonly Step[];
 };
 
-export const ROOT: Path = { text: "$", rooted: "$", isLegacy: false, steps: [] };
-export const LEGACY_ROOT: Path = { text: ".", rooted: "$", isLegacy: true, steps: [] };
+export const ROOT: Path = { text: "$", isLegacy: false, steps: [] };
+export const LEGACY_ROOT: Path = { text: ".", isLegacy: true, steps: [] };
 
-const NAME = /[\w#$%/:^`~\x80-\xff-]+/y;
-const INTEGER = /-?\d+/y;
-const STRING = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/sy;
+const NAME = /[\w#$%+/:^`~-]+/y;
+const INTEGER = /-?(?:0|[1-9]\d*)/y;
+const STRING = /"(?:[^"\\]|\\["\\])*"|'(?:[^'\\]|\\['\\])*'/y;
 
 class Parser {
   readonly #text: string;
@@ -63,12 +61,11 @@ class Parser {
   }
 
   #fail(expected: string): never {
-    const marked = `${this.#text.slice(0, this.#at)} ---->>>> ${this.#text.slice(this.#at)}`;
-    refuse(`Error occurred on position ${this.#at}, "${marked}", expected ${expected}.`);
+    refuse(`Error occurred at position ${this.#at}, expected ${expected}`);
   }
 
   #skipBlanks(): void {
-    while (this.#at < this.#text.length && " \t\n\r".includes(this.#text[this.#at]!)) this.#at++;
+    while (this.#text[this.#at] === " ") this.#at++;
   }
 
   #accept(token: string): boolean {
@@ -88,7 +85,9 @@ class Parser {
   }
 
   #steps(depth: number): Step[] {
-    const steps: Step[] = [];
+    // Redis: in a filter, the first name needs no dot.
+    const first = depth > 0 ? this.#take(NAME) : undefined;
+    const steps: Step[] = first === undefined ? [] : [{ kind: "names", names: [quote(first)] }];
     for (;;) {
       const descends = this.#accept("..");
       if (descends) steps.push({ kind: "descendants" });
@@ -155,9 +154,7 @@ class Parser {
     if (this.#accept("$")) return { kind: "root", steps: this.#steps(depth) };
     const text =
       this.#string() ??
-      this.#take(/true|false|null|-?\d+(?:\.\d+)?(?:e[+-]?\d+)?/iy)
-        ?.toLowerCase()
-        .replace(/^(-?)0+(?=\d)/, "$1") ??
+      this.#take(/true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?/y) ??
       this.#fail("a path or a value");
     const doc = normalize(latin1Bytes(text), 0, text.length);
     return typeof doc === "string" ? this.#fail("a smaller number") : { kind: "literal", doc };
@@ -173,5 +170,5 @@ export function parsePath(text: string): Path | string {
   if (!isUtf8(text)) return NOT_UTF8;
   const isLegacy = !text.startsWith("$.") && !text.startsWith("$[");
   const rooted = !isLegacy ? text : text.startsWith(".") ? `$${text}` : `$.${text}`;
-  return orReason(() => ({ text, rooted, isLegacy, steps: new Parser(rooted).parse() }));
+  return orReason(() => ({ text, isLegacy, steps: new Parser(rooted).parse() }));
 }

@@ -8,10 +8,12 @@ import {
   BACKSLASH,
   COMMA,
   closes,
+  isDigit,
   LETTER_E,
   LETTER_F,
   LETTER_N,
   LETTER_T,
+  MINUS,
   OPEN_ARRAY,
   OPEN_OBJECT,
   opens,
@@ -34,7 +36,7 @@ export function typeAt(doc: ByteRange, at: number): JsonType {
   if (first === LETTER_N) return "null";
   const end = valueEnd(doc, at);
   for (let i = at; i < end; i++) if (source[i] === POINT || source[i] === LETTER_E) return "number";
-  return end - at < 19 || BigInt(latin1(source, at, end)) < 2n ** 63n ? "integer" : "number";
+  return "integer";
 }
 
 export function stringEnd(source: Uint8Array, at: number): number {
@@ -61,6 +63,20 @@ export function valueEnd({ source, start, end }: ByteRange, at: number): number 
     else if (closes(byte)) depth--;
   }
   return i;
+}
+
+/** A value as a document of its own, in the same bytes. */
+export function valueAt(doc: ByteRange, at: number): ByteRange {
+  return { source: doc.source, start: at, end: valueEnd(doc, at) };
+}
+
+export function isNumberAt({ source }: ByteRange, at: number): boolean {
+  return source[at] === MINUS || isDigit(source[at]!);
+}
+
+/** Of an array or object. */
+export function isEmpty({ start, end }: ByteRange): boolean {
+  return end - start === 2;
 }
 
 /** The JSON text of a value, as a binary string. */

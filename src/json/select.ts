@@ -47,7 +47,7 @@ class Selector {
   readonly #budget: WorkBudget;
   #regexes: Map<string, Regex> | undefined;
   /** The operands that start at the root are the same for every candidate. */
-  #constants: Map<Operand, Value | null> | undefined;
+  #constants: Map<Operand, Value[]> | undefined;
 
   constructor(doc: ByteRange, budget: WorkBudget) {
     this.#doc = doc;
@@ -89,7 +89,8 @@ class Selector {
   #position(array: number, index: number): number {
     if (index >= 0) return index;
     this.#scan(array);
-    return countAt(this.#doc, array) + index;
+    // Redis: an index before the start means the first element.
+    return Math.max(countAt(this.#doc, array) + index, 0);
   }
 
   #step(step: Step, parent: number, to: number[]): void {
@@ -105,7 +106,7 @@ class Selector {
     } else if (step.kind === "slice") {
       if (source[parent] !== OPEN_ARRAY) return;
       this.#scan(parent);
-      const from = Math.max(this.#position(parent, step.from), 0);
+      const from = this.#position(parent, step.from);
       const count = this.#position(parent, step.to) - from;
       let at = elementAt(doc, parent, from);
       for (let i = 0; i < count && at !== NONE; i++, at = nextChild(doc, parent, at))
@@ -131,32 +132,32 @@ class Selector {
       case "or":
         return filter.parts.some((part) => this.#holds(part, at));
       case "exists":
-        return this.#valueOf(filter.operand, at) !== null;
-      case "compare":
-        return this.#compare(
-          this.#valueOf(filter.left, at),
-          filter.operator,
-          this.#valueOf(filter.right, at),
-        );
+        return this.#valuesOf(filter.operand, at).length > 0;
+      case "compare": {
+        // A comparison holds if it does for any pair of matches; "!=" if no pair is equal.
+        const isNegated = filter.operator === "!=";
+        const operator = isNegated ? "==" : filter.operator;
+        const right = this.#valuesOf(filter.right, at);
+        const holds = (a: Value): boolean => right.some((b) => this.#compare(a, operator, b));
+        return (right.length > 0 && this.#valuesOf(filter.left, at).some(holds)) !== isNegated;
+      }
     }
   }
 
-  #valueOf(operand: Operand, current: number): Value | null {
-    if (operand.kind === "literal") return { doc: operand.doc, at: operand.doc.start };
-    if (operand.kind === "current") return this.#only(operand.steps, current);
-    const constants = (this.#constants ??= new Map());
-    if (!constants.has(operand)) constants.set(operand, this.#only(operand.steps, this.#doc.start));
-    return constants.get(operand);
+  #valuesOf(operand: Operand, current: number): Value[] {
+    if (operand.kind === "literal") return [{ doc: operand.doc, at: operand.doc.start }];
+    const doc = this.#doc;
+    const from = (start: number): Value[] =>
+      this.follow(operand.steps, start).map((at) => ({ doc, at }));
+    if (operand.kind === "current") return from(current);
+    this.#constants ??= new Map();
+    const values = this.#constants.get(operand) ?? from(doc.start);
+    this.#constants.set(operand, values);
+    return values;
   }
 
-  #only(steps: readonly Step[], from: number): Value | null {
-    const matches = this.follow(steps, from);
-    return matches.length === 1 ? { doc: this.#doc, at: matches[0]! } : null;
-  }
-
-  #compare(a: Value | null, operator: Operator, b: Value | null): boolean {
-    if (operator === "!=") return !this.#compare(a, "==", b);
-    if (a === null || b === null) return false;
+  #compare(a: Value, operator: Operator, b: Value): boolean {
+    this.#budget.spend(ITEM_COST);
     if (opens(a.doc.source[a.at]!))
       return operator === "==" && isSameValue(a.doc, a.at, b.doc, b.at, this.#budget);
     this.#scan(a.at, a.doc);

@@ -39,3 +39,25 @@ export class TextBuffer implements ByteRange {
     this.source = larger;
   }
 }
+
+/** Concatenates ranges and binary strings. */
+export function joined(parts: readonly (ByteRange | string)[]): ByteRange {
+  let bytes = 0;
+  for (const part of parts) bytes += typeof part === "string" ? part.length : part.end - part.start;
+  const output = new TextBuffer(bytes);
+  for (const part of parts) {
+    if (typeof part === "string") output.add(part);
+    else output.copy(part.source, part.start, part.end);
+  }
+  return output;
+}
+
+/** A copy of `value` with `parts` in place of the bytes `from..to`. */
+export function spliced(
+  { source, start, end }: ByteRange,
+  from: number,
+  to: number,
+  ...parts: (ByteRange | string)[]
+): ByteRange {
+  return joined([{ source, start, end: from }, ...parts, { source, start: to, end }]);
+}

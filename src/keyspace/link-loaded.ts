@@ -1,7 +1,7 @@
 /** What becomes of a loaded value: that of a key, or nothing. */
 import type { Args } from "../base/args.ts";
 import { copyBytes } from "../base/bytes.ts";
-import { STRING_BIG } from "../structures/record.ts";
+import { isBig } from "../structures/record.ts";
 import type { Database } from "./database.ts";
 import type { LoadedValue } from "./loaded-value.ts";
 
@@ -32,7 +32,7 @@ function link(
 ): number {
   const { kind, length, block } = value;
   value.block = 0;
-  if (kind === STRING_BIG) {
+  if (isBig(kind)) {
     const p = db.write(args, i, old, kind, length, expiryMs);
     if (p === 0) db.store.heap.freeLarge(block);
     else db.adoptBig(args, i, p, block);
@@ -54,6 +54,6 @@ export function dropLoaded(db: Database, shard: number, value: LoadedValue): voi
   const { kind, block } = value;
   value.block = 0;
   if (block === 0) return;
-  if (kind === STRING_BIG) db.store.heap.freeLarge(block);
+  if (isBig(kind)) db.store.heap.freeLarge(block);
   else db.dropUnlinked(shard, block);
 }

@@ -26,13 +26,13 @@ import {
   FLAG_LONG,
   HEADER_BYTES,
   hasBlock,
+  isBig,
   isLarge,
   isLong,
   keyOffset,
   LONG_BYTES,
   POINTER_BYTES,
   recordUnits,
-  STRING_BIG,
   STRING_BYTES,
   STRING_LAST,
   TYPE_MASK,
@@ -167,7 +167,7 @@ export abstract class RecordStorage {
 
   /** Bytes of the value area: of the string itself, or of the pointer to its block. */
   protected areaBytes(p: number): number {
-    return this.kindOf(p) === STRING_BIG ? POINTER_BYTES : this.valueLength(p);
+    return isBig(this.kindOf(p)) ? POINTER_BYTES : this.valueLength(p);
   }
 
   /** Units of the record's own block. Small values may have room to spare in theirs. */
@@ -185,7 +185,7 @@ export abstract class RecordStorage {
   /** Units of what hangs on a record. */
   unitsAfter(p: number): number {
     const kind = this.kindOf(p);
-    if (kind === STRING_BIG) return this.heap.blockUnits(this.blockOf(p));
+    if (isBig(kind)) return this.heap.blockUnits(this.blockOf(p));
     return isLarge(kind) ? unitsOfValue(this.heap, this.blockOf(p)) : 0;
   }
 
@@ -379,11 +379,11 @@ export abstract class RecordStorage {
       return old;
     }
     const keyLength = args.length(i);
-    const area = kind === STRING_BIG ? POINTER_BYTES : valueLength;
+    const area = isBig(kind) ? POINTER_BYTES : valueLength;
     const expiry = expiryMs === KEEP_EXPIRY && old !== 0 ? this.expiryOf(old) : expiryMs;
     const flags =
       (expiry > 0 ? FLAG_EXPIRY : 0) |
-      (kind === STRING_BIG || isLong(keyLength, valueLength) ? FLAG_LONG : 0);
+      (isBig(kind) || isLong(keyLength, valueLength) ? FLAG_LONG : 0);
     const units = recordUnits(flags, keyLength, area);
     const oldUnits = old === 0 ? 0 : this.unitsOf(old);
     if (old !== 0 && blockSize(oldUnits) === blockSize(units)) {
@@ -706,7 +706,7 @@ export abstract class RecordStorage {
     this.addUnits(args.slot[i]!, -this.unitsAfter(p));
     const m = this.heap.i32[p >>> CHUNK_SHIFT]!;
     const word = (p & UNIT_MASK) << 1;
-    if (this.kindOf(p) === STRING_BIG) this.setLongLength(p, POINTER_BYTES);
+    if (isBig(this.kindOf(p))) this.setLongLength(p, POINTER_BYTES);
     m[word] = (m[word]! & ~TYPE_MASK) | STRING_BYTES;
     return block;
   }
@@ -722,7 +722,7 @@ export abstract class RecordStorage {
   /** Drops what hangs on a record, whose slot does not count it any more. */
   protected release(p: number, shard: number): void {
     const kind = this.kindOf(p);
-    if (kind === STRING_BIG) releaseBig(this.heap, this.blockOf(p));
+    if (isBig(kind)) releaseBig(this.heap, this.blockOf(p));
     else if (isLarge(kind)) this.releaseLarge(shard, this.blockOf(p));
   }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { everyType } from "../../test/support/every-type.ts";
+import { documents, everyType } from "../../test/support/every-type.ts";
 import { FrameReader, textsOf } from "../../test/support/resp-parser.ts";
 import { COMMANDS } from "../commands/all.ts";
 import { TestStore } from "../commands/test-store.ts";
@@ -9,6 +9,7 @@ import { RdbWriter } from "../rdb/writer.ts";
 import { Rebuilder } from "./rebuild.ts";
 
 const LOOKS = [
+  "JSON.MGET json small-json $",
   "DEBUG DIGEST",
   "XINFO STREAM stream FULL",
   "PEXPIRETIME hash",
@@ -42,7 +43,8 @@ for (const cut of [11, 1 << 30]) {
       TestStore,
       TestStore,
     ];
-    for (const words of [...everyType("", 600), ...everyType("timed-", 600)]) from.call(...words);
+    for (const words of [...everyType("", 600), ...documents(""), ...everyType("timed-", 600)])
+      from.call(...words);
     from.call(..."HPEXPIREAT timed-hash 9999999999999 FIELDS 1 field:1".split(" "));
     from.call(..."HPEXPIREAT timed-hash 9999999999000 FIELDS 1 field:2".split(" "));
     from.call(..."HPEXPIREAT timed-small-hash 9999999999999 FIELDS 1 a".split(" "));
@@ -64,7 +66,7 @@ for (const cut of [11, 1 << 30]) {
       if (words[1] === "log") assert.ok(frame.raw.length < 1000);
       assert.doesNotMatch(to.call(...words), /^-/);
     }
-    assert.equal(rebuilder.keys, 29);
+    assert.equal(rebuilder.keys, 31);
     const log = ["XINFO", "STREAM", "log", "FULL"];
     assert.equal(withoutBlocks(to.call(...log)), withoutBlocks(from.call(...log)));
     for (const words of LOOKS.map((line) => line.split(" "))) {

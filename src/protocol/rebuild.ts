@@ -5,7 +5,7 @@
  *
  *   string                              SET
  *   list; large set, sorted set, hash   RPUSH, SADD, ZADD, HSET and HPEXPIREAT, in pieces
- *   packed value, short stream          RESTORE
+ *   packed value, short stream, JSON    RESTORE
  *   long stream                         RESTORE of its groups alone, XADD, XSETID
  *
  * The receiver must not have the keys. The parser is a generator that yields when it needs bytes,
@@ -18,6 +18,7 @@ import { int64, int64ToNumber } from "../base/int64.ts";
 import { RDB_VERSION_DEFAULT } from "../limits.ts";
 import { DATABASE, EXPIRY_MS, RESIZE, versionOfType } from "../rdb/file.ts";
 import { RdbReader } from "../rdb/reader.ts";
+import { skipValue } from "../rdb/value-extent.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import { EntryText, entryEnd } from "../structures/entry.ts";
 import { putEntries, type SavedBlock } from "./rebuild-entries.ts";
@@ -40,7 +41,6 @@ const STREAMS: readonly number[] = [
 ];
 const TIMED_HASH_OF_VALKEY = 22;
 const TIMED_HASH = 24;
-const TIMED_PACKED_HASH = 25;
 const PLAIN_NODE = 1;
 const ID_BYTES = 16;
 const TIME_BYTES = 8;
@@ -223,8 +223,7 @@ export class Rebuilder {
 
   private *packed(type: number): Parsing {
     this.valueAt = this.at;
-    if (type === TIMED_PACKED_HASH) yield* this.read(time);
-    yield* this.read(text);
+    yield* this.read((from) => skipValue(from, type));
     this.restore(type);
   }
 

@@ -24,6 +24,9 @@ const EVENTS: Readonly<Record<string, string>> = {
   t:
     "xadd xtrim xdel xsetid xgroup-create xgroup-createconsumer xgroup-delconsumer " +
     "xgroup-destroy xgroup-setid",
+  d:
+    "json.set json.mset json.merge json.del json.clear json.toggle json.numincrby json.nummultby " +
+    "json.numpowby json.strappend json.arrappend json.arrinsert json.arrpop json.arrtrim",
   x: "expired",
   e: "evicted",
   m: "keymiss",

@@ -14,6 +14,13 @@ import { copyBytes, latin1, latin1Bytes } from "../base/bytes.ts";
 import { int64, int64ToNumber } from "../base/int64.ts";
 import { RDB_VERSION_READ_MAX } from "../limits.ts";
 import { type Crc64, crc64, undoCrc64, writeCrc64 } from "./crc64.ts";
+import {
+  JSON_TYPE_NAME,
+  RDB_MODULE_VALUE,
+  readJsonFormat,
+  readModuleName,
+  skipModuleFields,
+} from "./module-value.ts";
 import { RdbReader, typeInVersion, VALKEY_VERSION } from "./reader.ts";
 import { RdbWriter } from "./writer.ts";
 
@@ -29,10 +36,7 @@ const EXPIRY_SECONDS = 253;
 export const DATABASE = 254;
 const END = 255;
 
-/** The characters of a module's name, which its 64-bit id has in groups of 6 bits. */
-const MODULE_LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-const MODULE_VALUE = 6;
-const MODULE_VALUE_2 = 7;
+const OLD_MODULE_VALUE = 6;
 const ARRAY = 28;
 const CHECK_SUM_SINCE = 5;
 const HEAD_BYTES = 9;
@@ -262,34 +266,34 @@ export class RdbFileReader {
         if (head.rdbType === ARRAY)
           return this.fail("it has an array, and arrays are not supported");
         if (reader.string()) this.keepKey();
-        if (code !== MODULE_VALUE && code !== MODULE_VALUE_2) return this.found("key");
-        this.name = this.moduleName();
-        if (reader.problem !== "none") return this.found(null);
-        return this.fail(
-          `it has a value of the module type ${this.name}, and modules are not supported`,
-        );
+        return code === OLD_MODULE_VALUE || code === RDB_MODULE_VALUE
+          ? this.moduleKey(code)
+          : this.found("key");
     }
   }
 
-  private moduleName(): string {
-    if (!this.reader.uint64()) return "";
-    const id = (BigInt(int64.hi >>> 0) << 32n) | BigInt(int64.lo >>> 0);
-    const letter = (i: number): string => MODULE_LETTERS[Number((id >> BigInt(58 - 6 * i)) & 63n)]!;
-    return Array.from({ length: 9 }, (_, i) => letter(i)).join("");
+  /** Looks at the module's id, which belongs to the value. */
+  private moduleKey(code: number): RdbItem | null {
+    const { reader } = this;
+    const { at } = reader;
+    const isJson = readJsonFormat(reader) !== null && code === RDB_MODULE_VALUE;
+    if (reader.problem !== "none") return this.found(null);
+    reader.rewind(at);
+    if (isJson) return this.found("key");
+    this.name = readModuleName(reader);
+    const what = this.name === JSON_TYPE_NAME ? "its version" : "that module";
+    return this.fail(
+      `it has a value of the module type ${this.name}, and ${what} is not supported`,
+    );
   }
 
-  /** Each field has its kind in front: 1 and 2 integers, 3 float, 4 double, 5 string, 0 the end. */
   private skipModuleRecord(): RdbItem | null {
     const { reader } = this;
     this.name = SKIPPED_MODULE;
-    this.value = this.moduleName();
-    for (let kind = reader.count(); kind > 0; kind = reader.count()) {
-      if (kind <= 2) reader.count();
-      else if (kind <= 4) reader.raw(kind === 3 ? 4 : 8);
-      else if (kind === 5) reader.string();
-      else return this.fail(`it has a damaged record of the module type ${this.value}`);
-    }
-    return this.found("fact");
+    this.value = readModuleName(reader);
+    skipModuleFields(reader);
+    if (reader.problem !== "bad") return this.found("fact");
+    return this.fail(`it has a damaged record of the module type ${this.value}`);
   }
 
   private found(item: RdbItem | null): RdbItem | null {

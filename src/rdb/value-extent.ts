@@ -1,4 +1,6 @@
 /** Finds the end of a value in an RDB file without building the value. */
+
+import { skipModuleFields } from "./module-value.ts";
 import { type RdbReader, VALKEY_TYPES } from "./reader.ts";
 
 type Skip = (from: RdbReader) => unknown;
@@ -46,6 +48,7 @@ const LAYOUTS: ReadonlyMap<number, Skip> = new Map<number, Skip>([
   [3, list(text, textScore)],
   [4, list(text, text)],
   [5, list(text, eightBytes)],
+  [7, sequence(number, skipModuleFields)],
   [18, list(number, text)],
   [22, list(number, text, text)],
   [24, sequence(eightBytes, list(number, text, text))],

@@ -52,6 +52,8 @@ export const SET = 13;
 export const ZSET_PACK = 14;
 export const ZSET = 15;
 export const STREAM = 16;
+export const JSON_TEXT = 17;
+export const JSON_BIG = 18;
 /** Kinds from here on are elements: records inside large values, see element.ts. */
 export const ELEMENT_FIRST = 24;
 /** A member of a set: a name without a value. */
@@ -78,9 +80,16 @@ export function isLarge(kind: number): boolean {
   return (LARGE & (1 << (kind & TYPE_MASK))) !== 0;
 }
 
+/** Kinds whose value area is the pointer to a block of bytes; see keyspace/big-string. */
+const BIG: number = (1 << STRING_BIG) | (1 << JSON_BIG);
+
+export function isBig(kind: number): boolean {
+  return (BIG & (1 << (kind & TYPE_MASK))) !== 0;
+}
+
 /** True if the value area is a pointer. */
 export function hasBlock(kind: number): boolean {
-  return ((LARGE | (1 << STRING_BIG)) & (1 << (kind & TYPE_MASK))) !== 0;
+  return ((LARGE | BIG) & (1 << (kind & TYPE_MASK))) !== 0;
 }
 
 export const HEADER_BYTES = 7;

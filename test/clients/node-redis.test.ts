@@ -24,6 +24,20 @@ describe("node-redis createClient", () => {
   after(async () => server?.stop());
 
   for (const protocol of [2, 3] as const) {
+    test(`JSON in RESP${protocol}`, async (t) => {
+      const client = createClient({ url: `redis://127.0.0.1:${server.port}`, RESP: protocol });
+      closeAfter(t, client);
+      const { json } = await client.connect();
+      assert.ok((await client.moduleList()).some(({ name }) => name === "ReJSON"));
+      assert.equal(await json.set("doc", "$", { name: "Ada ✓", n: 1, tags: ["a"] }), "OK");
+      assert.deepEqual(await json.numIncrBy("doc", "$.n", 0.5), [1.5]);
+      assert.deepEqual(await json.arrPop("doc", { path: "$.tags" }), ["a"]);
+      assert.deepEqual(await json.type("doc", { path: "$.n" }), ["number"]);
+      assert.equal(await json.merge("doc", "$", { tags: null }), "OK");
+      assert.deepEqual(await json.get("doc"), { name: "Ada ✓", n: 1.5 });
+      assert.equal(await json.del("doc"), 1);
+    });
+
     test(`commands in RESP${protocol}`, async (t) => {
       const client = createClient({ url: `redis://127.0.0.1:${server.port}`, RESP: protocol });
       client.on("error", assert.ifError);

@@ -65,7 +65,8 @@ export function isOfValkey(name: string): boolean {
 
 /** Whether a command, as COMMAND LIST names it, is one that Redis does not have. */
 export function isBeyondOracle(name: string): boolean {
-  return isOfValkey(name) || isAmong(OUR_COMMANDS, name);
+  // The commands of modules have a dot in their names, and the reference loads none.
+  return isOfValkey(name) || isAmong(OUR_COMMANDS, name) || name.includes(".");
 }
 
 export function allows(line: Allowed, { command, path }: Difference): boolean {

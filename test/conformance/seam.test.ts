@@ -16,6 +16,7 @@ import { BITMAP_CASES } from "./changes/bitmap.ts";
 import type { Case, Cases } from "./changes/case.ts";
 import { GEO_CASES } from "./changes/geo.ts";
 import { HASH_CASES } from "./changes/hash.ts";
+import { JSON_CASES } from "./changes/json.ts";
 import { LIST_CASES } from "./changes/list.ts";
 import { SET_CASES } from "./changes/set.ts";
 import { SORT_CASES } from "./changes/sort.ts";
@@ -47,6 +48,7 @@ const CASES: Cases = {
   ...HASH_CASES,
   ...BITMAP_CASES,
   ...GEO_CASES,
+  ...JSON_CASES,
   ...LIST_CASES,
   ...SET_CASES,
   ...SORT_CASES,
@@ -257,7 +259,7 @@ test(
       const before = await changes();
       client.sendRaw(encodeCommand(wordsOf(call)));
       const { reply } = await client.next(call);
-      // A command of Valkey.
+      // A command of Valkey, or of a module.
       if (show(reply).startsWith("-ERR unknown command")) continue;
       const sent = await events();
       const counted = (await changes()) - before;

@@ -174,6 +174,12 @@ describe("the console", needs("chromium"), () => {
     await add("Add key", { "Key name": name, Text: "other" }, "string");
     await page.getByRole("alert").getByText("exists already").waitFor();
     await button(page, "Cancel").click();
+    await add("Add key", { "Key name": "doc", "JSON text": '{ "a": 1.0 }' }, "json");
+    await page.getByText("JSON, 9 bytes").waitFor();
+    await button(page, "Edit").click();
+    await page.getByLabel("New value").fill("[1, 2]");
+    await button(page, "Save").click();
+    await page.getByText("JSON, 5 bytes").waitFor();
     await add("Add key", { "Key name": "scores", Member: "ada", Score: "high" }, "zset");
     await page.getByRole("alert").getByText("not a valid float").waitFor();
     assert.deepEqual(

@@ -27,6 +27,14 @@ test("commands, pipelines, transactions and scripts", async () => {
   await assert.rejects(new Redis({ ...server.http, token: "wrong" }).get("user"), /WRONGPASS/);
 });
 
+test("JSON documents", async () => {
+  assert.equal(await redis.json.set("doc", "$", { name: "Ada ✓", n: 1, tags: [] }), "OK");
+  assert.deepEqual(await redis.json.numincrby("doc", "$.n", 2), [3]);
+  assert.deepEqual(await redis.json.arrappend("doc", "$.tags", { a: 1 }), [1]);
+  assert.deepEqual(await redis.json.get("doc"), { name: "Ada ✓", n: 3, tags: [{ a: 1 }] });
+  assert.deepEqual(await redis.json.mget(["doc", "none"], "$..a"), [[1], null]);
+});
+
 test("a subscription", async () => {
   const subscriber = redis.psubscribe("news.*");
   await new Promise((resolve) => subscriber.on("psubscribe", resolve));

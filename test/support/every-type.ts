@@ -33,3 +33,11 @@ export function everyType(prefix: string, elements = 3000, entries = 250): strin
     `XREADGROUP GROUP group reader COUNT 5 STREAMS ${prefix}stream >`.split(" "),
   ];
 }
+
+/** A small and a big JSON document. They are apart, since the reference servers have no JSON. */
+export function documents(prefix: string): string[][] {
+  return [
+    ["JSON.SET", `${prefix}small-json`, "$", '{"2":1.0,"1":[9007199254740993]}'],
+    ["JSON.SET", `${prefix}json`, "$", `{"long":"${"x".repeat(70_000)}"}`],
+  ];
+}

@@ -11,7 +11,7 @@ import { SyncReply } from "../../src/tool/cluster/backup/download.ts";
 import { eventually } from "../client/load.ts";
 import { addressOf, clusterTool, startNode } from "../cluster/nodes.ts";
 import { needs, needsOurs } from "../support/environment.ts";
-import { everyType } from "../support/every-type.ts";
+import { documents, everyType } from "../support/every-type.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { startZeroHop } from "../support/servers.ts";
 import { done, tool } from "./driver.ts";
@@ -23,6 +23,7 @@ const FAR = "70000000000000";
 const LIBRARY = "#!lua name=shop\nredis.register_function('seven', function() return 7 end)";
 const BINARY = Buffer.from([0, 255, 13, 10, 128]);
 const READS: Record<string, string> = {
+  "ReJSON-RL": "JSON.GET ?",
   string: "GET ?",
   list: "LRANGE ? 0 -1",
   set: "SORT ? ALPHA",
@@ -50,6 +51,7 @@ async function routed({ port }: Node, ...words: Word[]): Promise<unknown> {
 async function fill(nodes: readonly Node[]): Promise<void> {
   const commands: Word[][] = [
     ...everyType("", 600, 120),
+    ...documents(""),
     ...Array.from({ length: 300 }, (_, i) => ["SET", `key:${i}`, `value ${i}`]),
     ["SET", BINARY, BINARY],
     ["SET", "", "empty name"],

@@ -21,7 +21,7 @@ import {
   SYNTAX_ERROR,
 } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { isLarge, STRING_BIG } from "../../structures/record.ts";
+import { isBig, isLarge } from "../../structures/record.ts";
 import { int, key, opt, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { int32OrReply } from "./integer-arguments.ts";
@@ -64,7 +64,7 @@ export function moveRecord(
     ? to.writeValue(args, j, old, from.blockOf(p), expiry)
     : to.write(args, j, old, kind, from.valueLength(p), expiry);
   if (q === 0) return false;
-  if (kind === STRING_BIG) to.adoptBig(args, j, q, from.takeBlock(args, i, p));
+  if (isBig(kind)) to.adoptBig(args, j, q, from.takeBlock(args, i, p));
   else if (isLarge(kind)) from.takeBlock(args, i, p);
   else copyValue(from, p, to, q);
   to.noteElements(args, j, q);
@@ -88,7 +88,7 @@ function copyRecord(
   old: number,
 ): number {
   const kind = from.kindOf(p);
-  if (kind === STRING_BIG) return copyBig(args, from, p, to, j, old);
+  if (isBig(kind)) return copyBig(args, from, p, to, j, old);
   const expiry = from.expiryOf(p);
   let q = 0;
   if (isLarge(kind)) {
@@ -122,7 +122,7 @@ function copyBig(
   if (!isMade && blockCopy.want(source, length, length, length)) return PUT_OFF;
   const block = isMade ? blockCopy.block : copyBlock(heap, source, length);
   if (block === 0) return NO_MEMORY;
-  const q = to.write(args, j, old, STRING_BIG, length, from.expiryOf(p));
+  const q = to.write(args, j, old, from.kindOf(p), length, from.expiryOf(p));
   if (q === 0) {
     if (!isMade) heap.freeLarge(block);
     return NO_MEMORY;

@@ -75,7 +75,7 @@ export class Page {
 
   private add(db: Database, p: number): void {
     const { glob, type } = this.options;
-    if (type !== null && typeName(db, p) !== type) return;
+    if (type !== null && typeName(db, p).toLowerCase() !== type) return;
     const at = db.keyAt(p);
     const end = at + db.keyLength(p);
     if (glob === null || glob.matches(db.bytesOf(p), at, end))

@@ -12,6 +12,7 @@ import { categoryBit, FLAG_NO_MANDATORY_KEYS, namesOfBits } from "../flags.ts";
 import { multiple, oneOf, opt, pattern, str, token } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import { KEY_FLAG_NAMES, KeyList } from "../key-specs.ts";
+import { MODULES } from "../modules.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 
@@ -108,7 +109,10 @@ function listCommands(session: Session, args: Args, reply: Reply): void {
 function filterOf(args: Args): ((command: CommandInfo) => boolean) | null {
   if (args.count !== REST + 3 || !args.is(REST, "FILTERBY")) return null;
   const wanted = args.text(REST + 2);
-  if (args.is(REST + 1, "MODULE")) return () => false;
+  if (args.is(REST + 1, "MODULE")) {
+    const group = MODULES.find(({ name }) => args.is(REST + 2, name.toUpperCase()))?.group;
+    return ({ spec }) => spec.group === group;
+  }
   if (args.is(REST + 1, "ACLCAT")) {
     const bit = categoryBit(wanted.toLowerCase());
     return ({ categoryBits }) => (categoryBits & bit) !== 0;

@@ -56,8 +56,8 @@ describe("which sections are shown", () => {
     assert.equal(client.call("INFO", ""), "$0\r\n\r\n");
     assert.equal(client.text("INFO cluster"), "# Cluster\r\ncluster_enabled:0\r\n");
     assert.equal(
-      client.text("INFO cluster modules keyspace"),
-      "# Modules\r\n\r\n# Cluster\r\ncluster_enabled:0\r\n\r\n# Keyspace\r\n",
+      client.text("INFO cluster errorstats keyspace"),
+      "# Errorstats\r\n\r\n# Cluster\r\ncluster_enabled:0\r\n\r\n# Keyspace\r\n",
     );
   });
 

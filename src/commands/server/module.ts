@@ -1,6 +1,7 @@
-/** MODULE. There are no modules, but tools ask for the list, and hardened setups name it. */
+/** MODULE. It lists the built-in modules, and loads no others. */
 import { block, multiple, multipleToken, opt, str, token } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
+import { MODULES } from "../modules.ts";
 import type { CommandMeta, CommandSpec } from "../spec.ts";
 
 const ADMIN = { since: "4.0.0", complexity: "O(1)" } as const;
@@ -12,33 +13,42 @@ export const MODULE_COMMANDS: readonly CommandSpec[] = [
     name: "MODULE",
     since: "4.0.0",
     complexity: "That of the subcommand.",
-    summary: "Groups the subcommands for modules, which ZeroHop does not support.",
+    summary: "Groups the subcommands for modules, which are built in and cannot be loaded.",
     flags: [],
     locks: "container",
   },
   helpCommand("MODULE", { since: "5.0.0" }, [
     "LIST",
-    "    Lists the loaded modules: none.",
+    "    Lists the built-in modules.",
     "LOAD <path> [<arg> ...]",
-    "    Fails: modules are not supported.",
+    "    Fails: modules cannot be loaded.",
     "LOADEX <path> [[CONFIG NAME VALUE] [CONFIG NAME VALUE]] [ARGS ...]",
-    "    Fails: modules are not supported.",
+    "    Fails: modules cannot be loaded.",
     "UNLOAD <name>",
-    "    Fails: no module is loaded.",
+    "    Fails: the modules are built in.",
   ]),
   {
     ...ADMIN,
     name: "MODULE LIST",
-    summary: "Gives an empty list, since there are no modules.",
+    summary: "Lists the modules of Redis whose commands are built in.",
     flags: ["admin", "noscript"],
     tips: ["nondeterministic_output_order"],
     locks: "none",
-    run: (_session, _args, reply) => reply.array(0),
+    run(_session, _args, reply) {
+      reply.array(MODULES.length);
+      for (const { name, version } of MODULES) {
+        reply.map(4);
+        for (const text of ["name", name, "ver"]) reply.text(text);
+        reply.integer(version);
+        for (const text of ["path", "", "args"]) reply.text(text);
+        reply.array(0);
+      }
+    },
   },
   {
     ...ADMIN,
     name: "MODULE LOAD",
-    summary: "Fails, since modules are not supported.",
+    summary: "Fails, since modules cannot be loaded.",
     flags: FLAGS,
     args: [str("path"), opt(multiple(str("arg")))],
     locks: "none",
@@ -61,11 +71,14 @@ export const MODULE_COMMANDS: readonly CommandSpec[] = [
   {
     ...ADMIN,
     name: "MODULE UNLOAD",
-    summary: "Fails, since no module is loaded.",
+    summary: "Fails, since the modules are built in.",
     flags: FLAGS,
     args: [str("name")],
     locks: "none",
-    run: (_session, _args, reply) =>
-      reply.error("ERR Error unloading module: no such module with that name"),
+    run(_session, args, reply) {
+      const isBuiltIn = MODULES.some(({ name }) => args.is(2, name.toUpperCase()));
+      const reason = isBuiltIn ? "the module is built in" : "no such module with that name";
+      reply.error(`ERR Error unloading module: ${reason}`);
+    },
   },
 ];

@@ -10,6 +10,7 @@ const PARTS: Readonly<Record<string, readonly [string, string | null, string]>> 
   set: ["member", null, "Member"],
   zset: ["member", "Member", "Score"],
   stream: ["entry", "Field", "Field value"],
+  json: ["", null, "JSON text"],
 };
 
 export type Addition = { name: string; type: string; part: string; text: string };

@@ -19,11 +19,11 @@ import { blockSize } from "../../memory/size-classes.ts";
 import {
   FLAG_LONG,
   hasBlock,
+  isBig,
   isLarge,
   isLong,
   POINTER_BYTES,
   recordUnits,
-  STRING_BIG,
   STRING_INT32,
   STRING_INT64,
   STRING_LAST,
@@ -171,18 +171,18 @@ function checkRecord(check: HeapCheck, db: Database, p: number, what: string): n
     check.findings.add(`${record} needs ${needed} units and has ${units}`);
     if (needed > units) return 0;
   }
-  if (kind !== STRING_BIG && ((flags & FLAG_LONG) !== 0) !== isLong(db.keyLength(p), length)) {
+  if (!isBig(kind) && ((flags & FLAG_LONG) !== 0) !== isLong(db.keyLength(p), length)) {
     check.findings.add(`${record} has the wrong form for its lengths`);
   }
   if (isLarge(kind)) return units + checkLarge(check, db, db.blockOf(p), record);
   if (kind <= STRING_LAST) checkString(check, kind, length, record);
-  return kind === STRING_BIG ? units + checkBig(check, db, p, record) : units;
+  return isBig(kind) ? units + checkBig(check, db, p, record) : units;
 }
 
 function checkString(check: HeapCheck, kind: number, length: number, record: string): void {
   if (kind === STRING_INT32) expect(check, `${record}: bytes of a number`, length, 4);
   if (kind === STRING_INT64) expect(check, `${record}: bytes of a number`, length, 8);
-  if (length > BIG_STRING_BYTES !== (kind === STRING_BIG)) {
+  if (length > BIG_STRING_BYTES !== isBig(kind)) {
     check.findings.add(`${record} of kind ${kind} has ${length} bytes`);
   }
 }

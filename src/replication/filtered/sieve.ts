@@ -16,7 +16,7 @@ const ZERO = 48;
 const STAR = 42;
 const MULTI: Uint8Array = requestBytes(["MULTI"]);
 /** These treat each of their keys by itself, so a part of the request is a request. */
-const DIVISIBLE: ReadonlySet<string> = new Set(["mset", "msetnx", "del", "unlink"]);
+const DIVISIBLE: ReadonlySet<string> = new Set(["mset", "msetnx", "json.mset", "del", "unlink"]);
 const CHANGES_ALL: ReadonlySet<string> = new Set(["flushall", "flushdb", "swapdb"]);
 
 export class Sieve {

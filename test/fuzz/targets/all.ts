@@ -1,5 +1,6 @@
 import type { Target } from "../target.ts";
 import { aof, rdb } from "./files.ts";
+import { cbor, json, jsonPath } from "./json.ts";
 import { bus, quorum } from "./members.ts";
 import { commands, resp } from "./requests.ts";
 import { config, lua } from "./texts.ts";
@@ -13,4 +14,7 @@ export const TARGETS: Readonly<Record<string, Target>> = {
   aof,
   config,
   lua,
+  json,
+  cbor,
+  "json-path": jsonPath,
 };

@@ -133,7 +133,7 @@ export const PERSISTENCE: Section = {
       server.files.get("log_failed") === 0 ? "ok" : "err",
     ),
     ...idle("There is no copy of the process.", { aof_last_cow_size: 0 }),
-    ...idle("There are no modules.", {
+    ...idle("No module forks.", {
       module_fork_in_progress: 0,
       module_fork_last_cow_size: 0,
     }),

@@ -8,7 +8,7 @@ import { REPLICATION } from "./replication.ts";
 import { type Section, writeSection } from "./section.ts";
 import { SENTINEL_SECTION } from "./sentinel-section.ts";
 import { SERVER } from "./server.ts";
-import { CLUSTER, CPU, DEBUG, KEYSPACE, MODULES } from "./small-sections.ts";
+import { CLUSTER, CPU, DEBUG, KEYSPACE, MODULE_LIST } from "./small-sections.ts";
 import { STATS } from "./stats.ts";
 import { COMMANDSTATS, ERRORSTATS, LATENCYSTATS, THREADS } from "./use-sections.ts";
 import type { InfoView } from "./view.ts";
@@ -21,7 +21,7 @@ export const SECTIONS: readonly Section[] = [
   STATS,
   REPLICATION,
   CPU,
-  MODULES,
+  MODULE_LIST,
   COMMANDSTATS,
   ERRORSTATS,
   LATENCYSTATS,

@@ -1,6 +1,7 @@
 /** The short sections: CPU, modules, cluster and the keyspace. */
 import { TIMED_SAMPLE_KEYS } from "../../../keyspace/timed-values.ts";
 import type { StatName } from "../../../observe/counters.ts";
+import { MODULES } from "../../modules.ts";
 import { type Field, family, field, idle, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
 
@@ -35,12 +36,19 @@ export const CPU: Section = {
   ],
 };
 
-export const MODULES: Section = {
+export const MODULE_LIST: Section = {
   title: "Modules",
   names: ["module_list", "modules"],
   inDefault: true,
-  about: "Empty.",
-  entries: [],
+  about: "The modules of Redis whose commands are built in.",
+  entries: [
+    family("module", "The name and version of one of them.", () =>
+      MODULES.map(
+        ({ name, version }) =>
+          `module:name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[]`,
+      ),
+    ),
+  ],
 };
 
 function most(name: string, about: string, stat: StatName): Field {

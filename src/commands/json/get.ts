@@ -1,0 +1,125 @@
+/** JSON.GET and JSON.MGET. */
+import type { Args } from "../../base/args.ts";
+import type { ByteRange } from "../../base/byte-range.ts";
+import { LEGACY_ROOT, type Path } from "../../json/path.ts";
+import { type Layout, layOut, NO_PATH, printMatches } from "../../json/print.ts";
+import { pin, unpin } from "../../keyspace/big-string.ts";
+import type { Database } from "../../keyspace/database.ts";
+import { JSON_PATH_BYTES_MAX, JSON_REPLY_BYTES_MAX } from "../../limits.ts";
+import { wrongArity } from "../../protocol/errors.ts";
+import type { Reply } from "../../protocol/reply.ts";
+import { JSON_BIG } from "../../structures/record.ts";
+import { key, multiple, opt, str, token } from "../grammar.ts";
+import type { CommandSpec } from "../spec.ts";
+import { type Failure, jsonCommand, NOT_JSON, pathOf } from "./operands.ts";
+import { documentOf, isJson } from "./value.ts";
+
+const NOTHING = new Uint8Array(0);
+const OPEN = Uint8Array.of(0x5b);
+const CLOSE = Uint8Array.of(0x5d);
+const PATHS_BYTES_MAX = 16 * JSON_PATH_BYTES_MAX;
+
+function replyText(reply: Reply, text: ByteRange | string): Failure {
+  if (typeof text === "string") return text;
+  reply.bulk(text.source, text.start, text.end);
+  return undefined;
+}
+
+/** A whole big document stays where it is, pinned until it is written out. */
+function replyPath(db: Database, p: number, path: Path, reply: Reply): Failure {
+  const doc = documentOf(db, p);
+  if (path.steps.length > 0) return replyText(reply, printMatches(doc, [path]));
+  if (db.kindOf(p) !== JSON_BIG)
+    return replyText(reply, path.isLegacy ? doc : printMatches(doc, [path]));
+  const { heap } = db.store;
+  const block = db.blockOf(p);
+  pin(heap, block);
+  const body = { ...doc, done: () => unpin(heap, block) };
+  if (path.isLegacy) reply.bulkOf(NOTHING, body, NOTHING);
+  else reply.bulkOf(OPEN, body, CLOSE);
+  return undefined;
+}
+
+function parseRequest(args: Args): { paths: Path[]; layout: Layout | null } | string {
+  const paths: Path[] = [];
+  let layout: Layout | null = null;
+  let bytes = 0;
+  for (let i = 2; i < args.count; i++) {
+    const part = args.is(i, "INDENT")
+      ? "indent"
+      : args.is(i, "NEWLINE")
+        ? "newline"
+        : args.is(i, "SPACE")
+          ? "space"
+          : null;
+    if (part !== null) {
+      if (++i === args.count) return wrongArity("json.get");
+      layout ??= { indent: "", newline: "", space: "" };
+      layout[part] = args.head(i, JSON_REPLY_BYTES_MAX);
+    } else if (args.is(i, "FORMAT") && i + 1 < args.count) {
+      return "ERR FORMAT argument is not supported";
+    } else if (!args.is(i, "NOESCAPE")) {
+      const path = pathOf(args, i);
+      if (typeof path === "string") return path;
+      bytes += args.length(i);
+      if (bytes > PATHS_BYTES_MAX)
+        return `ERR the JSON paths are longer than ${PATHS_BYTES_MAX} bytes`;
+      paths.push(path);
+    }
+  }
+  return { paths: paths.length > 0 ? paths : [LEGACY_ROOT], layout };
+}
+
+export const JSON_GET: CommandSpec = jsonCommand({
+  name: "JSON.GET",
+  since: "1.0.0",
+  summary: "Gives a document, or the matches of paths, as JSON text.",
+  differs: "The undocumented option FORMAT is refused.",
+  flags: ["readonly"],
+  args: [
+    key(["RO", "access"]),
+    opt(token("INDENT", str("indent"))),
+    opt(token("NEWLINE", str("newline"))),
+    opt(token("SPACE", str("space"))),
+    opt(multiple(str("path"))),
+  ],
+  run(db, args, reply) {
+    const p = db.findRead(args, 1);
+    if (p === 0) return void reply.nil();
+    if (!isJson(db, p)) return NOT_JSON;
+    const request = parseRequest(args);
+    if (typeof request === "string") return request;
+    const { layout, paths } = request;
+    if (layout === null && paths.length === 1) return replyPath(db, p, paths[0]!, reply);
+    const text = printMatches(documentOf(db, p), paths);
+    return replyText(
+      reply,
+      typeof text === "string" || layout === null ? text : layOut(text, layout),
+    );
+  },
+});
+
+export const JSON_MGET: CommandSpec = jsonCommand({
+  name: "JSON.MGET",
+  since: "1.0.0",
+  summary: "Gives the matches of one path in several documents.",
+  differs: "In a cluster, the keys must share a slot; Redis answers null for those of other nodes.",
+  flags: ["readonly"],
+  args: [multiple(key(["RO", "access"])), str("path")],
+  run(db, args, reply) {
+    const path = pathOf(args, args.count - 1);
+    if (typeof path === "string") return path;
+    const mark = reply.length;
+    reply.array(args.count - 2);
+    for (let i = 1; i < args.count - 1; i++) {
+      const p = db.findRead(args, i);
+      const failure = p !== 0 && isJson(db, p) ? replyPath(db, p, path, reply) : NO_PATH;
+      if (failure === NO_PATH) reply.nil();
+      else if (failure !== undefined) {
+        reply.truncate(mark);
+        return failure;
+      }
+    }
+    return undefined;
+  },
+});

@@ -1,0 +1,63 @@
+/** What the JSON commands share: reading their arguments, and ending a write. */
+import type { Args } from "../../base/args.ts";
+import type { ByteRange } from "../../base/byte-range.ts";
+import { LEGACY_ROOT, type Path, parsePath } from "../../json/path.ts";
+import { normalize } from "../../json/text.ts";
+import type { Database } from "../../keyspace/database.ts";
+import { JSON_PATH_BYTES_MAX } from "../../limits.ts";
+import { OOM } from "../../protocol/errors.ts";
+import type { Reply } from "../../protocol/reply.ts";
+import type { CommandMeta, CommandSpec } from "../spec.ts";
+import { storeDocument } from "./value.ts";
+
+export const NOT_JSON = "Existing key has wrong Redis type";
+export const NO_KEY = "ERR could not perform this operation on a key that doesn't exist";
+export const BAD_INTEGER = "Couldn't parse as integer";
+
+/** An error reply, or nothing if the command has answered. */
+export type Failure = string | undefined;
+
+type JsonCommand = Omit<CommandMeta, "complexity"> & {
+  run(db: Database, args: Args, reply: Reply): Failure;
+};
+
+/** `since` is a version of Redis's module. */
+export function jsonCommand({ run, flags, ...meta }: JsonCommand): CommandSpec {
+  return {
+    ...meta,
+    complexity: "O(N) for a document of N bytes, for each step of the path.",
+    flags: [...flags, "module"],
+    locks: "keys",
+    run(db, args, reply) {
+      const failure = run(db, args, reply);
+      if (failure !== undefined) reply.error(failure);
+    },
+  };
+}
+
+/** The path in argument `i`, or the root if the request ends before it. */
+export function pathOf(args: Args, i: number): Path | string {
+  return i < args.count ? parsePath(args.head(i, JSON_PATH_BYTES_MAX + 1)) : LEGACY_ROOT;
+}
+
+export function jsonOf(args: Args, i: number): ByteRange | string {
+  return normalize(args.source(i), args.start[i]!, args.end[i]!);
+}
+
+export function commit(
+  db: Database,
+  args: Args,
+  i: number,
+  old: number,
+  doc: ByteRange,
+  event: string,
+): Failure {
+  if (!storeDocument(db, args, i, old, doc)) return OOM;
+  db.changed(event, args, i);
+  return undefined;
+}
+
+export function replyNumber(reply: Reply, n: bigint | number): void {
+  if (typeof n === "number") reply.double(n);
+  else reply.int64(Number(n >> 32n), Number(n & 0xffffffffn));
+}

@@ -1,0 +1,213 @@
+/** Commands that change each match of one type: numbers, strings, booleans and arrays. */
+import type { Args } from "../../base/args.ts";
+import type { ByteRange } from "../../base/byte-range.ts";
+import {
+  type Arithmetic,
+  appendString,
+  CLEAR,
+  calculate,
+  exactNumber,
+  insertElements,
+  type Operation,
+  operate,
+  popElement,
+  TOGGLE,
+  trimElements,
+} from "../../json/operations.ts";
+import { LEGACY_ROOT, type Path } from "../../json/path.ts";
+import { NO_PATH } from "../../json/print.ts";
+import { select } from "../../json/select.ts";
+import { WorkBudget } from "../../json/work-budget.ts";
+import { wrongArity } from "../../protocol/errors.ts";
+import type { Reply } from "../../protocol/reply.ts";
+import { type Argument, block, double, int, key, multiple, opt, str } from "../grammar.ts";
+import type { CommandMeta, CommandSpec } from "../spec.ts";
+import {
+  BAD_INTEGER,
+  commit,
+  type Failure,
+  jsonCommand,
+  jsonOf,
+  NO_KEY,
+  NOT_JSON,
+  pathOf,
+  replyNumber,
+} from "./operands.ts";
+import { documentOf, isJson } from "./value.ts";
+
+type Answer<Result> = (
+  reply: Reply,
+  results: readonly (Result | undefined)[],
+  isLegacy: boolean,
+) => Failure;
+
+type Update<Result> = Pick<CommandMeta, "name" | "since" | "summary" | "flags"> & {
+  /** The arguments after the key. */
+  rest: readonly Argument[];
+  path?(args: Args): Path | string;
+  operation(args: Args): Operation<Result> | string;
+  answer: Answer<Result>;
+};
+
+function updateCommand<Result>(update: Update<Result>): CommandSpec {
+  const { name, since, summary, flags, rest } = update;
+  const event = name.toLowerCase();
+  return jsonCommand({
+    name,
+    since,
+    summary,
+    flags,
+    args: [key(["RW", "access", "update"]), ...rest],
+    run(db, args, reply) {
+      const operation = update.operation(args);
+      if (typeof operation === "string") return operation;
+      const p = db.findWrite(args, 1);
+      if (p === 0) return NO_KEY;
+      if (!isJson(db, p)) return NOT_JSON;
+      const path = update.path?.(args) ?? pathOf(args, 2);
+      if (typeof path === "string") return path;
+      const doc = documentOf(db, p);
+      const budget = new WorkBudget();
+      const matches = select(path, doc, budget);
+      const outcome =
+        typeof matches === "string" ? matches : operate(doc, matches, operation, budget);
+      if (typeof outcome === "string") return outcome;
+      const failure = outcome.doc === null ? undefined : commit(db, args, 1, p, outcome.doc, event);
+      return failure ?? update.answer(reply, outcome.results, path.isLegacy);
+    },
+  });
+}
+
+/** An array of all results; for a legacy path the last one, or an error that ends in `lack`. */
+function each<Result>(
+  lack: string,
+  put: (reply: Reply, result: Result, isLegacy: boolean) => void,
+): Answer<Result> {
+  return (reply, results, isLegacy) => {
+    if (isLegacy) {
+      const last = results.findLast((result) => result !== undefined);
+      return last === undefined ? `${NO_PATH} or ${lack}` : void put(reply, last, true);
+    }
+    reply.array(results.length);
+    for (const result of results) {
+      if (result === undefined) reply.nil();
+      else put(reply, result, false);
+    }
+    return undefined;
+  };
+}
+
+const ARRAY_LENGTHS = each<number>("not an array", (reply, length) => reply.integer(length));
+const NUMBERS = each<string>("does not contains a number", (reply, text, isLegacy) =>
+  isLegacy ? reply.text(text) : replyNumber(reply, exactNumber(text)),
+);
+
+function arithmetic(name: string, kind: Arithmetic, summary: string): CommandSpec {
+  return updateCommand({
+    name,
+    since: "1.0.0",
+    summary,
+    flags: ["write"],
+    rest: [str("path"), double("value")],
+    operation: (args) => calculate(kind, jsonOf(args, 3)),
+    answer(reply, results, isLegacy) {
+      if (reply.proto === 3) return NUMBERS(reply, results, false);
+      if (isLegacy) return NUMBERS(reply, results, true);
+      return void reply.text(`[${results.map((text) => text ?? "null").join()}]`);
+    },
+  });
+}
+
+function insertion(
+  args: Args,
+  first: number,
+  index: number | "end" | null,
+): Operation<number> | string {
+  if (index === null) return BAD_INTEGER;
+  const elements: ByteRange[] = [];
+  for (let i = first; i < args.count; i++) {
+    const element = jsonOf(args, i);
+    if (typeof element === "string") return element;
+    elements.push(element);
+  }
+  return insertElements(elements, index);
+}
+
+export const UPDATE_COMMANDS: readonly CommandSpec[] = [
+  arithmetic("JSON.NUMINCRBY", "add", "Adds to the numbers at a path."),
+  arithmetic("JSON.NUMMULTBY", "multiply", "Multiplies the numbers at a path."),
+  arithmetic("JSON.NUMPOWBY", "power", "Raises the numbers at a path to a power."),
+  updateCommand({
+    name: "JSON.TOGGLE",
+    since: "2.0.0",
+    summary: "Inverts the booleans at a path.",
+    flags: ["write"],
+    rest: [str("path")],
+    operation: () => TOGGLE,
+    answer: each<boolean>("not a bool", (reply, isOn, isLegacy) =>
+      isLegacy ? reply.text(String(isOn)) : reply.integer(Number(isOn)),
+    ),
+  }),
+  updateCommand({
+    name: "JSON.CLEAR",
+    since: "2.0.0",
+    summary: "Empties the arrays and objects at a path, and sets the numbers to 0.",
+    flags: ["write"],
+    rest: [opt(str("path"))],
+    operation: (args) => (args.count > 3 ? wrongArity("json.clear") : CLEAR),
+    answer: (reply, results) => void reply.integer(results.filter(Boolean).length),
+  }),
+  updateCommand({
+    name: "JSON.STRAPPEND",
+    since: "1.0.0",
+    summary: "Adds to the end of the strings at a path.",
+    flags: ["write", "denyoom"],
+    rest: [opt(str("path")), str("value")],
+    path: (args) => (args.count > 3 ? pathOf(args, 2) : LEGACY_ROOT),
+    operation: (args) => appendString(jsonOf(args, args.count > 3 ? 3 : 2)),
+    answer: each<number>("not a string", (reply, length) => reply.integer(length)),
+  }),
+  updateCommand({
+    name: "JSON.ARRAPPEND",
+    since: "1.0.0",
+    summary: "Adds elements to the end of the arrays at a path.",
+    flags: ["write", "denyoom"],
+    rest: [str("path"), multiple(str("value"))],
+    operation: (args) => insertion(args, 3, "end"),
+    answer: ARRAY_LENGTHS,
+  }),
+  updateCommand({
+    name: "JSON.ARRINSERT",
+    since: "1.0.0",
+    summary: "Inserts elements before an index of the arrays at a path.",
+    flags: ["write", "denyoom"],
+    rest: [str("path"), int("index"), multiple(str("value"))],
+    operation: (args) => insertion(args, 4, args.integer(3)),
+    answer: ARRAY_LENGTHS,
+  }),
+  updateCommand({
+    name: "JSON.ARRPOP",
+    since: "1.0.0",
+    summary: "Removes and gives an element of the arrays at a path, by default the last.",
+    flags: ["write"],
+    rest: [opt(block("path-index", str("path"), opt(int("index"))))],
+    // Redis: an index that is no integer means the last element.
+    operation: (args) => popElement((args.count > 3 ? args.integer(3) : null) ?? -1),
+    answer: each<string | null>("not an array", (reply, text) =>
+      text === null ? reply.nil() : reply.text(text),
+    ),
+  }),
+  updateCommand({
+    name: "JSON.ARRTRIM",
+    since: "1.0.0",
+    summary: "Keeps only a range of the arrays at a path.",
+    flags: ["write"],
+    rest: [str("path"), int("start"), int("stop")],
+    operation(args) {
+      const from = args.integer(3);
+      const to = args.integer(4);
+      return from === null || to === null ? BAD_INTEGER : trimElements(from, to);
+    },
+    answer: ARRAY_LENGTHS,
+  }),
+];

@@ -1,0 +1,190 @@
+/** The changes that commands make to each match of one type. */
+import type { ByteRange } from "../base/byte-range.ts";
+import { LETTER_F, OPEN_ARRAY, opens, QUOTE } from "./characters.ts";
+import {
+  countAt,
+  elementAt,
+  isEmpty,
+  isNumberAt,
+  numberAt,
+  stringAt,
+  textAt,
+  typeAt,
+  valueEnd,
+} from "./read.ts";
+import { orReason, refuse } from "./refuse.ts";
+import { checkDepth, rewrite } from "./rewrite.ts";
+import { floatText } from "./scalars.ts";
+import { joined, spliced } from "./text-buffer.ts";
+import type { WorkBudget } from "./work-budget.ts";
+
+export type Operation<Result> = {
+  accepts(value: ByteRange): boolean;
+  /** The new value, or null to leave it, and the result for the reply. */
+  apply(value: ByteRange): readonly [ByteRange | null, Result];
+  /** The values that it puts into the document. */
+  readonly added?: ByteRange;
+};
+
+export type Outcome<Result> = {
+  /** Null if nothing has changed. */
+  readonly doc: ByteRange | null;
+  /** For each match; undefined where the operation does not accept it. */
+  readonly results: readonly (Result | undefined)[];
+};
+
+export function operate<Result>(
+  doc: ByteRange,
+  matches: readonly number[],
+  { accepts, added, apply }: Operation<Result>,
+  budget: WorkBudget,
+): Outcome<Result> | string {
+  const results = matches.map((): Result | undefined => undefined);
+  return orReason(() => {
+    const changed = rewrite(doc, matches, budget, (value, match) => {
+      if (!accepts(value)) return null;
+      const [edited, result] = apply(value);
+      results[match] = result;
+      return edited;
+    });
+    if (added !== undefined) checkDepth(changed, added);
+    return { doc: changed, results };
+  });
+}
+
+const isArray = (value: ByteRange): boolean => value.source[value.start] === OPEN_ARRAY;
+const isString = (value: ByteRange): boolean => value.source[value.start] === QUOTE;
+const isNumber = (value: ByteRange): boolean => isNumberAt(value, value.start);
+
+/** The nearest index that exists. A negative one counts from the end. */
+export function clampIndex(index: number, count: number): number {
+  return Math.max(0, Math.min(index < 0 ? count + index : index, count - 1));
+}
+
+export const TOGGLE: Operation<boolean> = {
+  accepts: (value) => typeAt(value, value.start) === "boolean",
+  apply(value) {
+    const isOn = value.source[value.start] === LETTER_F;
+    return [joined([String(isOn)]), isOn];
+  },
+};
+
+export const CLEAR: Operation<true> = {
+  accepts: (value) =>
+    opens(value.source[value.start]!)
+      ? !isEmpty(value)
+      : isNumber(value) && numberAt(value, value.start) !== 0,
+  apply: (value) => [joined([isNumber(value) ? "0" : isArray(value) ? "[]" : "{}"]), true],
+};
+
+/** Redis: an operand that is no JSON, given as its error, counts only if a match needs it. */
+function needed(operand: ByteRange | string): ByteRange {
+  return typeof operand === "string" ? refuse(`ERR ${operand}`) : operand;
+}
+
+export function appendString(operand: ByteRange | string): Operation<number> {
+  return {
+    accepts: isString,
+    apply(value) {
+      const suffix = needed(operand);
+      if (!isString(suffix)) refuse("WRONGTYPE wrong type of path value - expected string");
+      const longer = spliced(value, value.end - 1, value.end, {
+        ...suffix,
+        start: suffix.start + 1,
+      });
+      return [longer, stringAt(longer, longer.start).length];
+    },
+  };
+}
+
+/** The value of a number's text: a bigint for an integer of 64 bits with a sign. */
+export function exactNumber(text: string): bigint | number {
+  if (/[.e]/.test(text)) return Number(text);
+  const n = BigInt(text);
+  return BigInt.asIntN(64, n) === n ? n : Number(text);
+}
+
+export type Arithmetic = "add" | "multiply" | "power";
+
+function integerResult(kind: Arithmetic, a: bigint, b: bigint): bigint {
+  const overflow = "ERR numeric overflow";
+  if (kind === "power" && (b < 0n || b >= (a * a > 1n ? 64n : 2n ** 32n))) refuse(overflow);
+  const n = kind === "add" ? a + b : kind === "multiply" ? a * b : a ** b;
+  return BigInt.asIntN(64, n) === n ? n : refuse(overflow);
+}
+
+function floatResult(kind: Arithmetic, a: number, b: number): number {
+  const x = kind === "add" ? a + b : kind === "multiply" ? a * b : a ** b;
+  return Number.isFinite(x) ? x : refuse("ERR result is not a number");
+}
+
+/** The result is the text of the new number. */
+export function calculate(kind: Arithmetic, operand: ByteRange | string): Operation<string> {
+  return {
+    accepts: isNumber,
+    apply(value) {
+      const by = needed(operand);
+      if (!isNumber(by)) refuse("bad input number");
+      const a = exactNumber(textAt(value, value.start));
+      const b = exactNumber(textAt(by, by.start));
+      const text =
+        typeof a === "bigint" && typeof b === "bigint"
+          ? String(integerResult(kind, a, b))
+          : floatText(floatResult(kind, Number(a), Number(b)));
+      return [joined([text]), text];
+    },
+  };
+}
+
+/** Inserts before `index`, or at the end. The result is the new length. */
+export function insertElements(
+  elements: readonly ByteRange[],
+  index: number | "end",
+): Operation<number> | string {
+  const added = orReason(() => joined(elements.flatMap((element) => [",", element]).slice(1)));
+  if (typeof added === "string") return added;
+  return {
+    added,
+    accepts: isArray,
+    apply(array) {
+      const count = countAt(array, array.start);
+      const place = index === "end" ? count : index < 0 ? count + index : index;
+      if (place < 0 || place > count) refuse("ERR index out of bounds");
+      const at = place === count ? array.end - 1 : elementAt(array, array.start, place);
+      const parts = place < count ? [added, ","] : count > 0 ? [",", added] : [added];
+      return [spliced(array, at, at, ...parts), count + elements.length];
+    },
+  };
+}
+
+/** The result is the element's text, or null for an empty array. */
+export function popElement(index: number): Operation<string | null> {
+  return {
+    accepts: isArray,
+    apply(array) {
+      const count = countAt(array, array.start);
+      if (count === 0) return [null, null];
+      const place = clampIndex(index, count);
+      const at = elementAt(array, array.start, place);
+      const end = valueEnd(array, at);
+      const shorter =
+        place > 0 ? spliced(array, at - 1, end) : spliced(array, at, count > 1 ? end + 1 : end);
+      return [shorter, textAt(array, at)];
+    },
+  };
+}
+
+export function trimElements(from: number, to: number): Operation<number> {
+  return {
+    accepts: isArray,
+    apply(array) {
+      const count = countAt(array, array.start);
+      const first = from < 0 ? clampIndex(from, count) : from;
+      const last = clampIndex(to, count);
+      if (count === 0 || first > last) return [joined(["[]"]), 0];
+      const start = elementAt(array, array.start, first);
+      const end = valueEnd(array, elementAt(array, array.start, last));
+      return [joined(["[", { source: array.source, start, end }, "]"]), last - first + 1];
+    },
+  };
+}
