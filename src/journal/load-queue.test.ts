@@ -107,6 +107,8 @@ test(`no key arrives after a load has broken off (${seedText(seed)})`, () => {
     assert.equal(loader.isDone, false);
     loader.release();
     assert.ok(threads.every((thread) => !thread.loadOne()));
+    // A cut within a large value leaves it to be freed later, which the next call does.
+    t.call("DBSIZE");
     t.check();
   }
 });

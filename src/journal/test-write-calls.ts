@@ -70,7 +70,8 @@ const RARE: readonly string[] = [
   "GEOSEARCHSTORE geo:b geo:a FROMLONLAT N N BYRADIUS 500 km ASC",
 ];
 
-const JSON_CALLS: readonly string[] = [
+/** More of them, which the simulator does not make. */
+const NEWER_RARE: readonly string[] = [
   'JSON.SET json:a $ {"n":N,"s":"","b":true,"l":[N,1.0],"o":{"F":N}} NX',
   'JSON.MSET json:a $.o.F [N] json:b $ {"l":[N]}',
   'JSON.MERGE json:a $.o {"F":null,"F":{"n":N}}',
@@ -86,6 +87,8 @@ const JSON_CALLS: readonly string[] = [
   "JSON.DEL json:a $.l[?(@>N)]",
   "JSON.CLEAR json:b $.l",
   "JSON.FORGET json:b",
+  "ZADD sorted-set:f N F",
+  "ZINTERSTORE sorted-set:e 1 sorted-set:f",
 ];
 
 function filled(line: string, random: Random): string[] {
@@ -141,7 +144,7 @@ export class WriteCalls {
   /** The simulator leaves out modules, so that its recorded seeds keep making the same calls. */
   constructor(random: Random, hasModules = true) {
     this.random = random;
-    this.rareCalls = hasModules ? [...JSON_CALLS, ...RARE] : RARE;
+    this.rareCalls = hasModules ? [...NEWER_RARE, ...RARE] : RARE;
     for (const { flagBits, name, spec } of TABLE.list) {
       if ((flagBits & FLAG_WRITE) === 0 || name === "restore-asking") continue;
       if (!hasModules && spec.flags.includes("module")) continue;

@@ -2,7 +2,9 @@ import { bulk, error, integer, NIL } from "../../../src/commands/test-store.ts";
 import { nested } from "./inputs.ts";
 
 function badBracket(position: number): string {
-  return error(`Error occurred at position ${position}, expected a string, an index, a slice, '*' or a filter`);
+  return error(
+    `Error occurred at position ${position}, expected a string, an index, a slice, '*' or a filter`,
+  );
 }
 
 const matching = (pattern: string): string => `JSON.GET k $.i[?(@.s=~"${pattern}")].p`;
