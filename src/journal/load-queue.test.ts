@@ -5,7 +5,7 @@ import { documents, everyType } from "../../test/support/every-type.ts";
 import { Random, seedText, testSeed } from "../../test/support/random.ts";
 import { COMMANDS } from "../commands/all.ts";
 import { TestStore } from "../commands/test-store.ts";
-import type { ShardLocks } from "../keyspace/flush.ts";
+import { freeGarbageSlice, hasGarbage, type ShardLocks } from "../keyspace/flush.ts";
 import { writeFileEnd, writeFileHead } from "../rdb/file.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import { BatchLoader } from "./batch-loader.ts";
@@ -65,7 +65,7 @@ function load(file: Buffer, random: Random, keepsExpired = true) {
     else end = Math.min(end + random.between(1, piece), file.length);
     at = loader.take(file, view, at, end);
   }
-  return { loader, t, threads };
+  return { loader, locks, t, threads };
 }
 
 const { digest, file } = source();
@@ -100,15 +100,15 @@ test(`a damaged value is named, also without a check sum (${seedText(seed)})`, (
 test(`no key arrives after a load has broken off (${seedText(seed)})`, () => {
   const random = new Random(seed);
   for (let round = 0; round < 12; round++) {
-    const { loader, t, threads } = load(
+    const { loader, locks, t, threads } = load(
       file.subarray(0, random.between(2000, file.length - 1)),
       random,
     );
     assert.equal(loader.isDone, false);
     loader.release();
     assert.ok(threads.every((thread) => !thread.loadOne()));
-    // A cut within a large value leaves it to be freed later, which the next call does.
-    t.call("DBSIZE");
+    // A cut within a large value leaves it to be freed later.
+    while (hasGarbage(t.store)) freeGarbageSlice(t.store, locks, 1000);
     t.check();
   }
 });

@@ -87,6 +87,8 @@ const NEWER_RARE: readonly string[] = [
   "JSON.DEL json:a $.l[?(@>N)]",
   "JSON.CLEAR json:b $.l",
   "JSON.FORGET json:b",
+  "SET string:same v",
+  "DELIFEQ string:same v",
   "ZADD sorted-set:f N F",
   "ZINTERSTORE sorted-set:e 1 sorted-set:f",
 ];
