@@ -88,7 +88,7 @@ function patched(old: ByteRange | undefined, patch: ByteRange, budget: WorkBudge
   return list.text();
 }
 
-/** Like `assign`, with a merge patch. Redis: outer matches go first, and a new member keeps nulls. */
+/** Like `assign`, with a patch. Redis: outer matches go first, and a new member keeps nulls. */
 export function merge(
   doc: ByteRange,
   targets: Targets,

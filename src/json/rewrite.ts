@@ -72,7 +72,7 @@ export function checkDepth(doc: ByteRange | null, added: ByteRange): void {
     refuse(`ERR ${TOO_DEEP}`);
 }
 
-/** The value of `to` that has the same names and indexes above it as `at` has in `from`; or NONE. */
+/** The value of `to` at the same names and indexes as `at` in `from`; or NONE. */
 export function relocate(from: ByteRange, at: number, to: ByteRange, budget: WorkBudget): number {
   if (from === to) return at;
   let twin = to.start;
