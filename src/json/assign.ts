@@ -2,6 +2,7 @@
 import type { ByteRange } from "../base/byte-range.ts";
 import { LETTER_N, OPEN_OBJECT } from "./characters.ts";
 import { MemberList } from "./member-list.ts";
+import { MISMATCH } from "./mismatches.ts";
 import type { Path, Step } from "./path.ts";
 import { isEmpty, memberAt, NONE, valueEnd } from "./read.ts";
 import { orReason } from "./refuse.ts";
@@ -35,10 +36,10 @@ export function findTargets(
   if (typeof matches === "string") return matches;
   if (condition === "XX" || (condition === "always" && matches.length > 0))
     return { doc, matches, newName: null };
-  if (!path.steps.every(isSingular)) return "Err wrong static path";
+  if (!path.steps.every(isSingular)) return MISMATCH.notSingular;
   if (matches.length > 0) return { doc, matches: [], newName: null };
   const last = path.steps.at(-1)!;
-  if (last.kind !== "names") return "ERR array index out of range";
+  if (last.kind !== "names") return MISMATCH.noElement;
   const parents = select({ steps: path.steps.slice(0, -1) }, doc, budget);
   return typeof parents === "string" ? parents : { doc, matches: parents, newName: last.names[0]! };
 }

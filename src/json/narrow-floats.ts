@@ -23,6 +23,7 @@ export function floatOfBits(bits: number, { exponentBits, fractionBits }: FloatF
 
 /** The nearest value of the format, with ties to even; infinite if it is out of range. */
 export function roundTo(x: number, { exponentBits, fractionBits }: FloatFormat): number {
+  if (fractionBits === FP32.fractionBits) return Math.fround(x);
   const bias = (1 << (exponentBits - 1)) - 1;
   const size = Math.abs(x);
   const unit = 2 ** (Math.max(Math.floor(Math.log2(size)), 1 - bias) - fractionBits);
@@ -35,7 +36,9 @@ export function roundTo(x: number, { exponentBits, fractionBits }: FloatFormat):
 export function shortestIn(x: number, format: FloatFormat): number {
   // Redis shortens only the fraction of a 16-bit number.
   if (format !== FP32 && Number.isInteger(x)) return x;
-  for (let digits = 1; digits <= 9 && x !== 0; digits++) {
+  // Six digits survive a normal 32-bit float, so fewer of them show as trailing zeros.
+  const fewest = format === FP32 && Math.abs(x) >= 2 ** -126 ? 6 : 1;
+  for (let digits = fewest; digits <= 9 && x !== 0; digits++) {
     const short = Number(x.toPrecision(digits));
     if (roundTo(short, format) === x) return short;
   }

@@ -1,6 +1,7 @@
 /** The changes that commands make to each match of one type. */
 import type { ByteRange } from "../base/byte-range.ts";
 import { LETTER_F, OPEN_ARRAY, opens, QUOTE } from "./characters.ts";
+import { MISMATCH } from "./mismatches.ts";
 import {
   countAt,
   elementAt,
@@ -107,7 +108,7 @@ export function exactNumber(text: string): bigint | number {
 export type Arithmetic = "add" | "multiply" | "power";
 
 function integerResult(kind: Arithmetic, a: bigint, b: bigint): bigint {
-  const overflow = "ERR numeric overflow";
+  const { overflow } = MISMATCH;
   if (kind === "power" && (b < 0n || b >= (a * a > 1n ? 64n : 2n ** 32n))) refuse(overflow);
   const n = kind === "add" ? a + b : kind === "multiply" ? a * b : a ** b;
   return BigInt.asIntN(64, n) === n ? n : refuse(overflow);
@@ -115,7 +116,7 @@ function integerResult(kind: Arithmetic, a: bigint, b: bigint): bigint {
 
 function floatResult(kind: Arithmetic, a: number, b: number): number {
   const x = kind === "add" ? a + b : kind === "multiply" ? a * b : a ** b;
-  return Number.isFinite(x) ? x : refuse("ERR result is not a number");
+  return Number.isFinite(x) ? x : refuse(MISMATCH.notFinite);
 }
 
 /** The result is the text of the new number. */
@@ -149,7 +150,7 @@ export function insertElements(
     apply(array) {
       const count = countAt(array, array.start);
       const place = index === "end" ? count : index < 0 ? count + index : index;
-      if (place < 0 || place > count) refuse("ERR index out of bounds");
+      if (place < 0 || place > count) refuse(MISMATCH.outOfBounds);
       const at = place === count ? array.end - 1 : elementAt(array, array.start, place);
       const parts = place < count ? [added, ","] : count > 0 ? [",", added] : [added];
       return [spliced(array, at, at, ...parts), count + elements.length];

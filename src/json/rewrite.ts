@@ -3,6 +3,7 @@ import type { ByteRange } from "../base/byte-range.ts";
 import { latin1 } from "../base/bytes.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import { OPEN_ARRAY } from "./characters.ts";
+import { MISMATCH } from "./mismatches.ts";
 import {
   depthOf,
   elementAt,
@@ -15,7 +16,6 @@ import {
   valueEnd,
 } from "./read.ts";
 import { refuse } from "./refuse.ts";
-import { TOO_DEEP } from "./text.ts";
 import { TextBuffer } from "./text-buffer.ts";
 import { ITEM_COST, type WorkBudget } from "./work-budget.ts";
 
@@ -68,8 +68,7 @@ export function rewrite(
 
 /** Refuses a document that has become too deep by taking in `added`. */
 export function checkDepth(doc: ByteRange | null, added: ByteRange): void {
-  if (doc !== null && depthOf(added) > 0 && depthOf(doc) > JSON_DEPTH_MAX)
-    refuse(`ERR ${TOO_DEEP}`);
+  if (doc !== null && depthOf(added) > 0 && depthOf(doc) > JSON_DEPTH_MAX) refuse(MISMATCH.tooDeep);
 }
 
 /** The value of `to` at the same names and indexes as `at` in `from`; or NONE. */

@@ -1,18 +1,23 @@
 /** What the JSON commands share: reading their arguments, and ending a write. */
 import type { Args } from "../../base/args.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
+import { MISMATCH } from "../../json/mismatches.ts";
 import { LEGACY_ROOT, type Path, parsePath } from "../../json/path.ts";
 import { normalize } from "../../json/text.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { JSON_PATH_BYTES_MAX } from "../../limits.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { CommandMeta, CommandSpec } from "../spec.ts";
 import { storeDocument } from "./value.ts";
 
-export const NOT_JSON = "Existing key has wrong Redis type";
-export const NO_KEY = "ERR could not perform this operation on a key that doesn't exist";
+export const NOT_JSON: string = dataError("Existing key has wrong Redis type");
+export const NO_KEY: string = dataError(
+  "ERR could not perform this operation on a key that doesn't exist",
+);
 export const BAD_INTEGER = "Couldn't parse as integer";
+for (const text of Object.values(MISMATCH)) dataError(text);
 
 /** An error reply, or nothing if the command has answered. */
 export type Failure = string | undefined;

@@ -18,6 +18,7 @@ import { LEGACY_ROOT, type Path } from "../../json/path.ts";
 import { NO_PATH } from "../../json/print.ts";
 import { select } from "../../json/select.ts";
 import { WorkBudget } from "../../json/work-budget.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { type Argument, block, double, int, key, multiple, opt, str } from "../grammar.ts";
@@ -83,10 +84,11 @@ function each<Result>(
   lack: string,
   put: (reply: Reply, result: Result, isLegacy: boolean) => void,
 ): Answer<Result> {
+  const noMatch = dataError(`${NO_PATH} or ${lack}`);
   return (reply, results, isLegacy) => {
     if (isLegacy) {
       const last = results.findLast((result) => result !== undefined);
-      return last === undefined ? `${NO_PATH} or ${lack}` : void put(reply, last, true);
+      return last === undefined ? noMatch : void put(reply, last, true);
     }
     reply.array(results.length);
     for (const result of results) {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BIG_STRING_BYTES } from "../../limits.ts";
+import { isDataError } from "../../protocol/data-errors.ts";
 import { COMMANDS } from "../all.ts";
 import { bulk, integer, NIL, OK, TestStore } from "../test-store.ts";
 
@@ -50,4 +51,22 @@ test("a request beyond a limit gets an error and changes nothing", () => {
     assert.match(t.call(`JSON.${name}`, "k", ...rest), error);
     assert.equal(t.call("JSON.GET", "k"), bulk(text));
   }
+});
+
+test("a replay may skip a write that does not fit the data, but not an invalid one", () => {
+  t.calls('JSON.SET k $ {"l":[2]}', "SET string x");
+  const misfits = [
+    "SET string $ 1",
+    "SET none .a 1",
+    "SET k ..a 1",
+    "CLEAR none",
+    "TOGGLE k .l",
+    "ARRINSERT k .l 5 1",
+  ];
+  for (const line of [...misfits, "SET k $ x"])
+    assert.equal(
+      isDataError(t.calls(`JSON.${line}`)[0]!.slice(1, -2)),
+      misfits.includes(line),
+      line,
+    );
 });

@@ -9,6 +9,7 @@ import { roundArrays } from "../../json/round-arrays.ts";
 import { select } from "../../json/select.ts";
 import { WorkBudget } from "../../json/work-budget.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { dataError } from "../../protocol/data-errors.ts";
 import { SYNTAX_ERROR, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { block, key, multiple, oneOf, opt, str, token } from "../grammar.ts";
@@ -17,7 +18,7 @@ import { tellRequest } from "../tell.ts";
 import { commit, type Failure, jsonCommand, jsonOf, NOT_JSON, pathOf } from "./operands.ts";
 import { documentOf, isJson } from "./value.ts";
 
-const NOT_AT_ROOT = "ERR new objects must be created at the root";
+const NOT_AT_ROOT = dataError("ERR new objects must be created at the root");
 const FORMATS: Readonly<Record<string, FloatFormat>> = { FP16, BF16, FP32, FP64 };
 
 type Options = { condition: Condition; format: FloatFormat | null };
