@@ -214,6 +214,8 @@ export const JSON_REPLY_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Levels of a document, of the filters of a path, and of the groups of a regular expression. */
 export const JSON_DEPTH_MAX = 127;
 export const JSON_PATH_BYTES_MAX: number = 64 * 1024;
+/** Matches of one step of a path. */
+export const JSON_MATCHES_MAX = 1_000_000;
 /** Steps of one command; scanning a byte is one. */
 export const JSON_WORK_MAX: number = 2 ** 29;
 /** Characters of a regular expression, and its states once counted repeats are written out. */

@@ -1,5 +1,6 @@
 /** Finds the matches of a path by scanning a document's bytes. */
 import type { ByteRange } from "../base/byte-range.ts";
+import { JSON_MATCHES_MAX } from "../limits.ts";
 import { OPEN_ARRAY, OPEN_OBJECT, opens, QUOTE } from "./characters.ts";
 import { isSameValue } from "./equality.ts";
 import type { Filter, Operand, Operator, Path, Step } from "./path.ts";
@@ -17,7 +18,7 @@ import {
   typeAt,
   valueEnd,
 } from "./read.ts";
-import { orReason } from "./refuse.ts";
+import { orReason, refuse } from "./refuse.ts";
 import { Regex } from "./regex.ts";
 import { decodeUtf8 } from "./scalars.ts";
 import { ITEM_COST, WorkBudget } from "./work-budget.ts";
@@ -73,7 +74,8 @@ class Selector {
 
   #add(at: number, to: number[]): void {
     this.#budget.spend(ITEM_COST);
-    to.push(at);
+    if (to.push(at) > JSON_MATCHES_MAX)
+      refuse(`ERR the JSON path has more than ${JSON_MATCHES_MAX} matches`);
   }
 
   /** Pays for the search for a child, and adds the child if it exists. */

@@ -40,7 +40,8 @@ test("a request beyond a limit gets an error and changes nothing", () => {
   const text = `{"deep":${"[".repeat(100)}${"]".repeat(100)},"l":[${Array(1000).fill(0)}],"s":"a"}`;
   t.call("JSON.SET", "k", "$", text);
   for (const [error, name, ...rest] of [
-    [/too many steps/, "DEL", `$.deep${"[0,0,0,0]".repeat(50)}`],
+    [/too many steps/, "GET", `$.deep${"..[?@".repeat(20)}${"]".repeat(20)}`],
+    [/more than \d+ matches/, "DEL", `$.deep${"[0,0,0,0]".repeat(50)}`],
     [/text would be longer/, "SET", "$.l[*]", `"${"x".repeat(70_000)}"`],
     [/path is longer/, "GET", ".a".repeat(40_000)],
     [/nested too deeply/, "GET", `$[?${"(".repeat(30_000)}`],
