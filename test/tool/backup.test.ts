@@ -51,7 +51,6 @@ async function routed({ port }: Node, ...words: Word[]): Promise<unknown> {
 async function fill(nodes: readonly Node[]): Promise<void> {
   const commands: Word[][] = [
     ...everyType("", 600, 120),
-    ...documents(""),
     ...Array.from({ length: 300 }, (_, i) => ["SET", `key:${i}`, `value ${i}`]),
     ["SET", BINARY, BINARY],
     ["SET", "", "empty name"],
@@ -118,13 +117,14 @@ describe("from 3 primaries to 4", () => {
     target = await startCluster({ primaries: 4, replicas: 0 });
     [from, to] = [source.nodes[0]!.port, target.nodes[0]!.port];
     await fill(source.nodes);
+    for (const words of documents("")) await routed(source.nodes[0]!, ...words);
     for (const key of ["hash", "small-hash"]) {
       await routed(source.nodes[0]!, "HSET", key, "a", "1");
       await routed(source.nodes[0]!, "HPEXPIREAT", key, FAR, "FIELDS", "1", "a");
     }
     const { code, text } = await tool(`backup ${from} ${good}`);
     assert.equal(code, 0, text);
-    assert.match(text, /holds 317 keys/);
+    assert.match(text, /holds 319 keys/);
   });
   beforeEach(async () => {
     for (const node of target.nodes) {
@@ -137,7 +137,7 @@ describe("from 3 primaries to 4", () => {
   test("every key, expiry and function is equal", async () => {
     await done(`restore ${to} ${good} --dry-run`);
     assert.equal((await contents(target.nodes)).size, 0);
-    assert.match(await done(`restore ${to} ${good}`), /to 4 primaries.*B {2}317 keys/s);
+    assert.match(await done(`restore ${to} ${good}`), /to 4 primaries.*B {2}319 keys/s);
     assert.deepEqual(await contents(target.nodes), await contents(source.nodes));
     for (const key of ["hash", "small-hash"]) {
       const times = await routed(target.nodes[0]!, "HPEXPIRETIME", key, "FIELDS", "1", "a");
