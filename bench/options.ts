@@ -36,6 +36,9 @@ export interface Options {
   readonly entry: string | undefined;
   /** The file of Redis's JSON module. */
   readonly jsonModule: string | undefined;
+  readonly searchModule: string | undefined;
+  /** A file of float32 vectors. */
+  readonly embeddings: string | undefined;
   readonly commands: readonly BenchCommand[];
   /** Names of the commands that `sweep` measures; empty is all. */
   readonly calls: readonly string[];
@@ -61,6 +64,8 @@ export const DEFAULTS: Options = {
   node: process.execPath,
   entry: undefined,
   jsonModule: undefined,
+  searchModule: undefined,
+  embeddings: undefined,
   commands: ["GET", "SET", "INCR", "MSET"],
   calls: [],
   pipelines: [1, 16, 64],
@@ -138,6 +143,8 @@ const READERS: Readonly<Record<string, (name: string, text: string) => Change>> 
   }),
   "--base": (_name, text) => ({ base: text }),
   "--node": (_name, text) => ({ node: text }),
+  "--search-module": (_name, text) => ({ searchModule: text }),
+  "--embeddings": (_name, text) => ({ embeddings: text }),
   "--json-module": (_name, text) => ({ jsonModule: text }),
   "--entry": (_name, text) => ({ entry: text }),
   "--chart": (_name, text) => ({ chart: text }),
@@ -170,6 +177,8 @@ export const OPTION_HELP: readonly string[] = [
   "--peers redis-server,valkey-server   for commands, scripts, sessions, bullmq and bulk",
   "--base COMMIT   for start",
   "--json-module /PATH/rejson.so   for json",
+  "--search-module /PATH/FILE.so   for search",
+  "--embeddings FILE               for vectors: float32, 384 for each vector",
   "--node PATH  --entry dist/main.js  --subject zerohop | redis-server  --chart FILE.svg",
 ];
 

@@ -16,10 +16,12 @@ import { owners } from "./rows/owners.ts";
 import { populations } from "./rows/populations.ts";
 import { rest } from "./rows/rest.ts";
 import { scripts } from "./rows/scripts.ts";
+import { search } from "./rows/search.ts";
 import { sessions } from "./rows/sessions.ts";
 import { socketless } from "./rows/socketless.ts";
 import { start } from "./rows/start.ts";
 import { sweep } from "./rows/sweep.ts";
+import { vectors } from "./rows/vectors.ts";
 
 export const ROWS: readonly Row[] = [
   cpu,
@@ -27,6 +29,8 @@ export const ROWS: readonly Row[] = [
   sweep,
   populations,
   json,
+  search,
+  vectors,
   scripts,
   sessions,
   bullmq,

@@ -70,7 +70,7 @@ function banner(entry: Entry): string {
   const lines: string[] = [];
   const hashbang = readFileSync(join(root, entry.source), "utf8").startsWith("#!");
   if (entry.bin !== undefined && !hashbang) lines.push("#!/usr/bin/env node");
-  if (entry.bundles === true) {
+  if (entry.bundles === true && entry.commonJs === undefined) {
     lines.push('import { createRequire } from "node:module";');
     lines.push("const require = createRequire(import.meta.url);");
   }

@@ -37,13 +37,13 @@ export type Entry = {
 
 const ENTRIES: readonly Entry[] = [
   { name: "main", source: "src/entries/main.ts", bin: "zerohop" },
-  { name: "server", source: "src/entries/server.ts", commonJs: "whole" },
+  { name: "server", bundles: true, source: "src/entries/server.ts", commonJs: "whole" },
   { name: "cluster-tool", source: "src/entries/cluster-tool.ts" },
   { name: "cli", source: "src/entries/cli.ts" },
   { name: "local-cluster", source: "src/entries/local-cluster.ts", commonJs: "door" },
   { name: "console", source: "src/entries/console.ts" },
   { name: "console-page", source: "src/console/page/app.tsx", bundles: true, browser: true },
-  { name: "engine", source: "src/entries/engine.ts", commonJs: "whole" },
+  { name: "engine", bundles: true, source: "src/entries/engine.ts", commonJs: "whole" },
   { name: "thread", source: "src/entries/thread.ts", commonJs: "whole" },
   { name: "admin", source: "src/entries/admin.ts", bundles: true },
   { name: "index", source: "src/entries/index.ts", commonJs: "door", subpath: "." },

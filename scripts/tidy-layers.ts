@@ -15,7 +15,7 @@ const STEPS: readonly (readonly string[])[] = [
   ["observe", "structures"],
   ["keyspace"],
   ["protocol"],
-  ["config"],
+  ["config", "search"],
   ["topology"],
   ["commands"],
   ["acl", "pubsub"],

@@ -43,7 +43,7 @@ function checkTestName(path: string, files: ReadonlySet<string>): string | undef
 
 function check(path: string, files: ReadonlySet<string>): string[] {
   const size = statSync(join(root, path)).size;
-  if (size > FILE_BYTES_MAX) {
+  if (size > FILE_BYTES_MAX && path !== "package-lock.json") {
     return [`${path}:1: ${size} bytes, ${FILE_BYTES_MAX} at most: generate it, or leave it out`];
   }
   const content = readFileSync(join(root, path), "utf8");

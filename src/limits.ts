@@ -259,3 +259,23 @@ export const EPOCH_MAX: number = 2 ** 52;
 /** Error codes of scripts that `INFO errorstats` counts by name, and the bytes of one. */
 export const ERROR_NAMES_MAX = 128;
 export const ERROR_CODE_BYTES_MAX = 31;
+
+/** Search indexes of a server, and the bytes of all their definitions. */
+export const INDEXES_MAX = 1024;
+export const INDEX_CATALOG_BYTES_MAX: number = 4 << 20;
+export const INDEX_FIELDS_MAX = 1024;
+/** Bytes of one key's indexed values. */
+export const INDEXED_BYTES_MAX: number = 16 << 20;
+export const VECTOR_DIMENSIONS_MAX = 32_768;
+export const SEARCH_REQUEST_BYTES_MAX: number = 16 << 20;
+/** Of a query, of the parameters that it uses, and of an expression. */
+export const SEARCH_TEXT_BYTES_MAX: number = 1 << 20;
+/** Of a fuzzy word, a suffix, an infix or a wildcard. */
+export const SEARCH_PATTERN_BYTES_MAX = 1024;
+export const SEARCH_CONDITIONS_MAX = 65_536;
+/** Nesting of a query or an expression, and steps of a pipeline. */
+export const SEARCH_DEPTH_MAX = 256;
+/** Offset and count of LIMIT, and neighbors of KNN. */
+export const SEARCH_ROWS_MAX = 1_000_000;
+/** What the rows of one query may take of the JavaScript heap. */
+export const SEARCH_RESULT_BYTES_MAX: number = 256 << 20;

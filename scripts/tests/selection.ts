@@ -44,6 +44,10 @@ const RULES: readonly Rule[] = [
     ["test/process", "test/docs/releases"],
     ...(["portable", "node-20", "node-newest"] as const),
   ],
+  [
+    /^src\/(commands\/)?search\//,
+    ["test/clients/search", "sim/worlds/indexes", "test/cluster/indexes"],
+  ],
   [/^src\/testing\//, ["test/docs/busy-thread"]],
   [/^deploy\//, ["test/deploy"]],
   [/^bench\//, ["bench/"]],

@@ -4,7 +4,7 @@
  */
 import type { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
-import { globMatch } from "../base/glob.ts";
+import { globMatch, globMatchText } from "../base/glob.ts";
 import { hasWhitespaceOrNul, stripEnd } from "../base/text.ts";
 import type { CommandCatalog, CommandInfo } from "../commands/catalog.ts";
 import { categoryBit, FLAG_NO_AUTH } from "../commands/flags.ts";
@@ -35,6 +35,18 @@ const ORDER: readonly Denial["kind"][] = ["command", "key", "channel"];
 export function gotFurther(a: Denial, b: Denial): boolean {
   const by = ORDER.indexOf(b.kind) - ORDER.indexOf(a.kind);
   return by > 0 || (by === 0 && b.at > a.at);
+}
+
+/** The last "*" is neither escaped nor in an unclosed class. */
+function endsInWildcard(pattern: string): boolean {
+  let isInClass = false;
+  let at = 0;
+  for (; at < pattern.length - 1; at++) {
+    if (pattern[at] === "\\") at++;
+    else if (pattern[at] === "[") isInClass = true;
+    else if (pattern[at] === "]" && pattern[at - 1] !== "-") isInClass = false;
+  }
+  return !isInClass && pattern[at] === "*";
 }
 
 export class Selector {
@@ -199,6 +211,18 @@ export class Selector {
       if (globMatch(key.glob, args.source(i), args.start[i]!, args.end[i]!, false)) return true;
     }
     return false;
+  }
+
+  /** A pattern that matches a prefix and ends in a wildcard matches all keys with that prefix. */
+  mayUsePrefixes(command: string, prefixes: readonly string[], writes: boolean): boolean {
+    if (this.allowed[this.catalog.declared(command)!.id] !== 1) return false;
+    const needed = writes ? READ | WRITE : READ;
+    const open = [...this.keys.values()].filter(
+      ({ text, use }) => (use & needed) === needed && endsInWildcard(text),
+    );
+    const isCovered = (prefix: string): boolean =>
+      open.some(({ text }) => text === "*" || globMatchText(text, prefix, false));
+    return this.hasAllKeys || prefixes.every(isCovered);
   }
 
   mayReadAllKeys(command: string): boolean {

@@ -147,6 +147,10 @@ export class User {
     return this.selectors.some((selector) => selector.mayReadAllKeys(command));
   }
 
+  mayUsePrefixes(command: string, prefixes: readonly string[], writes: boolean): boolean {
+    return this.selectors.some((selector) => selector.mayUsePrefixes(command, prefixes, writes));
+  }
+
   mayUseChannel(channel: string, isPattern: boolean): boolean {
     return this.selectors.some((selector) => selector.mayUse(channel, isPattern));
   }

@@ -13,6 +13,7 @@ import { PUBSUB_COMMANDS } from "./pubsub/all.ts";
 import { QUORUM_COMMANDS } from "./quorum/all.ts";
 import type { Renames } from "./renames.ts";
 import { SCRIPTING_COMMANDS } from "./scripting/all.ts";
+import { SEARCH_COMMANDS } from "./search/all.ts";
 import { SERVER_COMMANDS } from "./server/all.ts";
 import { SET_COMMANDS } from "./set/all.ts";
 import { SORTED_SET_COMMANDS } from "./sorted-set/all.ts";
@@ -41,6 +42,7 @@ export const COMMANDS: readonly GroupedCommand[] = [
   ...SERVER_COMMANDS,
   ...CLUSTER_COMMANDS,
   ...QUORUM_COMMANDS,
+  ...SEARCH_COMMANDS,
 ];
 
 export function serverCommands(renames: Renames = []): CommandTable {

@@ -5,6 +5,7 @@
  * A part never names `Session`, whose type leads here: it takes plain values and callbacks.
  */
 
+import type { Indexes } from "../search/indexes.ts";
 import type { ClusterHost } from "./cluster/host.ts";
 import type { ClientsHost, TrackingHost } from "./connection/host.ts";
 import type { PeersHost } from "./generic/host.ts";
@@ -37,6 +38,7 @@ export type Services = {
   readonly shards: ShardsHost;
   readonly scripts: ScriptsHost;
   readonly functions: FunctionsHost;
+  readonly indexes: Indexes;
   readonly running: RunningHost;
   readonly users: UsersHost;
   readonly tracking: TrackingHost;

@@ -82,6 +82,11 @@ export type EachCommand = CommandMeta & {
    * command or MIGRATE is under way, and if it has had to wait, `begin` is called again then.
    */
   awaitsQuiet?(state: unknown): boolean;
+  /**
+   * With this it chooses the lock of each part itself, whatever the session's scope, until a part
+   * says "stop": a shard, or UNLOCKED or PAUSE of search/traversal.ts.
+   */
+  wantedShard?(state: unknown): number;
   /** Called before every part with no lock held: the place to allocate what it will fill. */
   prepare?(state: unknown): void;
   part(db: Database, shard: number, state: unknown): AfterPart;

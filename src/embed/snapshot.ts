@@ -1,8 +1,10 @@
 /** The data of a store as the bytes of an RDB file: `store.snapshot()` and `open({ data })`. */
 import { StoreError } from "../api/errors.ts";
+import { latin1Bytes } from "../base/bytes.ts";
 import { beginRdb, newRdbWriter } from "../journal/rdb-file.ts";
 import { saveAll } from "../journal/rdb-saver.ts";
 import { RdbFileReader, writeFileEnd } from "../rdb/file.ts";
+import { INDEXES_FACT } from "../rdb/indexes-fact.ts";
 import { absoluteExpiry, payloadOf } from "../rdb/payload.ts";
 import { skipValue } from "../rdb/value-extent.ts";
 import { barrier } from "../server/dispatch/barrier.ts";
@@ -67,6 +69,7 @@ function eachCommand(data: Uint8Array, databases: number, send: Send): string | 
     if (item === "bad") return file.problem;
     if (item === "more") return "it is cut short";
     if (item === "library") send("FUNCTION", "LOAD", "REPLACE", file.library);
+    if (item === "fact" && file.name === INDEXES_FACT) send("FT._RESTORE", latin1Bytes(file.value));
     if (item !== "key") continue;
     const { database, expiryMs, rdbType } = head;
     if (database >= databases) return `it has keys in database ${database}: raise databases`;

@@ -1,6 +1,7 @@
 /** Adds one key of an RDB file after another to the store. The key's shard is locked. */
 import { Args } from "../base/args.ts";
 import type { Database, ValueType } from "../keyspace/database.ts";
+import { outdateIndexes } from "../keyspace/index-hooks.ts";
 import { dropLoaded, linkLoaded } from "../keyspace/link-loaded.ts";
 import { LOAD_MORE, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../keyspace/loaded-value.ts";
 import type { Store } from "../keyspace/store.ts";
@@ -100,6 +101,7 @@ export class KeyLoader {
       this.problem = NO_MEMORY;
       return false;
     }
+    if (db === db.databases[0]) outdateIndexes(store.control, shard);
     db.restoreAccess(p, head.idleSeconds, head.frequency);
     this.keys++;
     if (isFirst) db.reserveKeys(slot, keysPerSlot(head.expectedKeys));

@@ -51,6 +51,7 @@ function load(file: Buffer, random: Random, keepsExpired = true) {
   const loader = new RdbLoader(store, {
     fact() {},
     library: () => null,
+    indexes: () => null,
     databases: store.databases,
   });
   const view = new DataView(file.buffer, file.byteOffset, file.length);

@@ -8,7 +8,9 @@ import { SNAPSHOT_REPLACED } from "../keyspace/kept-values.ts";
 import type { Store } from "../keyspace/store.ts";
 import { SLOTS } from "../limits.ts";
 import { writeAuxField, writeFileEnd, writeFileHead, writeLibrary } from "../rdb/file.ts";
+import { INDEXES_FACT } from "../rdb/indexes-fact.ts";
 import { RdbWriter } from "../rdb/writer.ts";
+import { encodeIndexes } from "../search/index-catalog.ts";
 import type { ThreadContext } from "../server/context.ts";
 
 export const NO_MEMORY = "Cannot allocate memory";
@@ -28,6 +30,8 @@ export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean)
   writeAuxField(to, "ctime", String(Math.floor(store.clock.unixMs / 1000)));
   writeAuxField(to, "used-mem", String(store.heap.usedUnits() * 8));
   writeAuxField(to, "aof-base", isBase ? "1" : "0");
+  const { all } = services.indexes.catalog;
+  if (all.length > 0) writeAuxField(to, INDEXES_FACT, encodeIndexes(all));
   for (const { text } of services.functions.libraries()) writeLibrary(to, latin1Bytes(text));
 }
 
@@ -104,8 +108,8 @@ export function loadLibrary(context: ThreadContext, code: Uint8Array): string | 
 }
 
 /**
- * Removes all keys and functions, for those of a file or of staged databases to take their place.
- * All shards are locked.
+ * Removes all keys, functions and indexes, for those of a file or of staged databases to take their
+ * place. All shards are locked.
  */
 export function emptyStore(
   { services, store }: ThreadContext,
@@ -114,6 +118,7 @@ export function emptyStore(
   const { changes } = store;
   store.kept.abandon(SNAPSHOT_REPLACED);
   services.functions.flush();
+  services.indexes.dropAll();
   for (const db of store.databases) {
     db.scopeFirst = 0;
     db.scopeLast = SLOTS - 1;

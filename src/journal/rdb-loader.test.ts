@@ -15,7 +15,12 @@ import { RdbLoader } from "./rdb-loader.ts";
 import { saveAll } from "./rdb-saver.ts";
 
 function loaderOf({ store }: TestStore): RdbLoader {
-  return new RdbLoader(store, { fact: () => {}, library: () => null, databases: store.databases });
+  return new RdbLoader(store, {
+    fact: () => {},
+    library: () => null,
+    indexes: () => null,
+    databases: store.databases,
+  });
 }
 
 function filled(): TestStore {

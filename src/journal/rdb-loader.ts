@@ -8,6 +8,7 @@ import type { Database } from "../keyspace/database.ts";
 import type { ShardLocks } from "../keyspace/flush.ts";
 import type { Store } from "../keyspace/store.ts";
 import { RdbFileReader } from "../rdb/file.ts";
+import { INDEXES_FACT } from "../rdb/indexes-fact.ts";
 import { BatchWriter } from "./batch-writer.ts";
 import { KeyLoader } from "./key-loader.ts";
 import type { LoadQueue } from "./load-queue.ts";
@@ -17,6 +18,8 @@ export type LoadedFile = {
   fact(name: string, value: string): void;
   /** A library of functions. Returns what is wrong with it, or null. */
   library(code: Uint8Array): string | null;
+  /** Likewise, the definitions of search indexes. */
+  indexes(text: string): string | null;
   /** Where the keys go. */
   readonly databases: readonly Database[];
 };
@@ -109,6 +112,8 @@ export class RdbLoader {
     if (item === "key") this.state = "value";
     else if (item === "end") this.state = "queue";
     else if (item === "bad") this.problem = file.problem;
+    else if (item === "fact" && file.name === INDEXES_FACT)
+      this.problem = about.indexes(file.value) ?? "";
     else if (item === "fact") about.fact(file.name, file.value);
     else if (item === "library") this.problem = about.library(file.library) ?? "";
     return item !== "more";

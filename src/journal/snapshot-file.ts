@@ -69,6 +69,7 @@ export class SnapshotFile {
         if (name === "redis-ver") log("notice", `Loading RDB produced by version ${value}`);
         if (name === "ctime") log("notice", `RDB age ${unixSeconds() - Number(value)} seconds`);
       },
+      indexes: (text) => context.services.indexes.load(text),
       library: (code) => loadLibrary(context, code),
       databases: store.databases,
     });

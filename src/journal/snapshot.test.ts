@@ -44,6 +44,7 @@ function digestOf(writer: RdbWriter, unixMs: number): string {
   const loader = new RdbLoader(t.store, {
     fact: () => {},
     library: () => null,
+    indexes: () => null,
     databases: t.store.databases,
   });
   const { bytes, length } = writer;

@@ -153,7 +153,7 @@ export class WriteCalls {
       // Only a primary may send it.
       if (name === "trimslots") continue;
       // These need a whole server.
-      if (name === "migrate" || spec.group === "scripting") continue;
+      if (name === "migrate" || spec.group === "scripting" || spec.group === "search") continue;
       this.groups.set(name, spec.group);
       this.syntax.push({ words: name.split("|"), arguments: (spec.args ?? []).map(syntaxOf) });
     }

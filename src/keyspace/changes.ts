@@ -7,6 +7,7 @@ import { scratchViewedRange, type ViewedRange } from "../base/byte-range.ts";
 import { keySlot } from "../base/crc16.ts";
 import { H_FLUSHES, S_INTEREST, S_TRACKED, shardRow } from "../memory/layout.ts";
 import { statIndex } from "../observe/counters.ts";
+import { INDEXED, outdateIndexes } from "./index-hooks.ts";
 import { I_FIRST, INTEREST_KEYS } from "./interest.ts";
 import { RecordStorage } from "./record-storage.ts";
 
@@ -34,7 +35,7 @@ export abstract class Changes extends RecordStorage {
     if (old !== 0) this.tellOf("new", args, i);
   }
 
-  /** Something changed that belongs to no key: a library of functions. */
+  /** Something changed that belongs to no key: a library of functions, or an index. */
   changedNoKey(): void {
     this.store.stats.add(DIRTY, 1);
     this.store.changes++;
@@ -83,12 +84,14 @@ export abstract class Changes extends RecordStorage {
     const { store } = this;
     const shard = store.shardOf(args.slot[i]!);
     if (store.heap.isChecked) store.kept.check(this.index, args, i);
-    if ((store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) !== 0) {
+    const interest = store.control[shardRow(shard) + S_INTEREST]!;
+    if ((interest & (INTEREST_KEYS | INDEXED)) !== 0) {
       const { key } = this;
       key.source = args.source(i);
       key.view = args.viewOf(i);
       key.start = args.start[i]!;
       key.end = args.end[i]!;
+      if ((interest & INDEXED) !== 0 && this.index === 0) store.indexes!.changed(shard, key, false);
       if (store.interest.changed(shard, this.index, key)) {
         store.ready.push({ database: this.index, args: args.keep(i) });
       }
@@ -120,6 +123,7 @@ export abstract class Changes extends RecordStorage {
     if (tracked !== 0 && other === null)
       store.tracker?.changedAll(store.shardOf(this.scopeFirst), last);
     for (let shard = store.shardOf(this.scopeFirst); shard <= last; shard++) {
+      if (this.index === 0) outdateIndexes(store.control, shard);
       if ((store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) === 0) continue;
       store.interest.eachKey(shard, this.index, (row, key) => {
         // A watched key that has expired since has changed; one that arrives expired changes
@@ -159,7 +163,8 @@ export abstract class Changes extends RecordStorage {
     const { store, key } = this;
     store.kept.keepRecord(this.index, slot, p);
     const shard = store.shardOf(slot);
-    const hasInterest = (store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) !== 0;
+    const interest = store.control[shardRow(shard) + S_INTEREST]!;
+    const hasInterest = (interest & (INTEREST_KEYS | INDEXED)) !== 0;
     const tracked = store.control[shardRow(shard) + S_TRACKED]!;
     const isSilent = store.listener === null && store.effects === null && tracked === 0;
     if (!hasInterest && isSilent) return;
@@ -169,6 +174,7 @@ export abstract class Changes extends RecordStorage {
     key.end = key.start + this.keyLength(p);
     if (tracked !== 0) store.tracker?.changed(shard, key, false);
     store.effects?.removed(this.index, slot, key.source, key.start, key.end);
+    if ((interest & INDEXED) !== 0 && this.index === 0) store.indexes!.changed(shard, key, true);
     if (hasInterest) store.interest.changed(shard, this.index, key);
     if (event !== "")
       store.listener?.changed(this.index, event, key.source, key.start, key.end, "");

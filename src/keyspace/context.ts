@@ -26,6 +26,7 @@ import {
   lfuMinutes,
   lruClock,
 } from "./eviction/last-use.ts";
+import type { IndexHooks } from "./index-hooks.ts";
 import { Interest } from "./interest.ts";
 import { KeyArgs } from "./key-args.ts";
 import { defaultThresholds, type Thresholds } from "./thresholds.ts";
@@ -179,6 +180,7 @@ export class StoreContext {
   ownKeys: OwnWrites | null = null;
   /** Null where no client can keep values. */
   tracker: ChangeTracker | null = null;
+  indexes: IndexHooks | null = null;
   readonly interest: Interest;
   /** Set once the databases are made. */
   kept!: Keeping;

@@ -23,9 +23,10 @@ export const SIDE_LIBRARIES = 4;
 export const SIDE_RUNNING = 5;
 /** Scripts that only EVAL has brought, which may be evicted. */
 export const SIDE_EVAL_SCRIPTS = 6;
+export const SIDE_INDEXES = 7;
 
 /** How many tables there are. */
-export const SIDE_TABLES = 7;
+export const SIDE_TABLES = 8;
 
 const PATIENCE_MS = 1000;
 /** In front of a text. */

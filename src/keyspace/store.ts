@@ -28,6 +28,7 @@ export class Store extends StoreContext {
     this.interest.forgetViews();
     this.kept.forgetViews();
     this.tracker?.forgetViews();
+    this.indexes?.forgetViews();
     for (const db of this.databases) db.forgetViews();
   }
 }

@@ -111,6 +111,8 @@ export const H_SCRIPTS = 148;
 export const H_SCRIPT_BYTES = 159;
 /** Raised with every change of the libraries of functions. */
 export const H_LIBRARIES = 149;
+/** Raised with every change of the definitions of search indexes. */
+export const H_INDEXES = 141;
 /** How many scripts are past their time: see server/dispatch/running-script. */
 export const H_LATE_SCRIPTS = 145;
 /** So many of the next scripts take the script lock, even if they need not. */
@@ -184,7 +186,7 @@ export const RECORDER_ENTRIES = 4;
 /**
  * Bits 0 to 3: some key here is watched, awaited, tracked, held by MIGRATE. Bit 7: a snapshot needs
  * keys of the shard. Bits 16 to 31: where elements of waiting moves may go (0 nowhere else, shard +
- * 1, 0xffff several).
+ * 1, 0xffff several). Bit 4: the shard has a search index.
  */
 export const S_INTEREST = 15;
 /** Root of the table of keys as they were when the snapshot under way began; see kept-values.ts. */
@@ -199,6 +201,13 @@ export const S_TRACKED = 20;
 export const S_SAVED_CLAIM = 21;
 /** Root of the table of keys that tracking clients have read. */
 export const S_READERS = 31;
+/** The first of the shard's search indexes; see search/index-memory.ts. */
+export const S_INDEXES = 32;
+/** Raised to make all of them garbage. */
+export const S_INDEX_EPOCH = 33;
+/** 1 if one may have to be built or freed. */
+export const S_INDEXES_DUE = 34;
+export const S_INDEX_STAMP = 35;
 /** Slot, database and hash up to which the snapshot under way has been in the shard. */
 export const S_SAVED_SLOT = 40;
 export const S_SAVED_DATABASE = 41;

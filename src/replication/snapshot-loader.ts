@@ -17,6 +17,7 @@ import { RdbTaker } from "../journal/rdb-taker.ts";
 import { DIRTY } from "../keyspace/changes.ts";
 import type { Database } from "../keyspace/database.ts";
 import { emptyDatabase } from "../keyspace/flush.ts";
+import { NO_INDEXES } from "../rdb/indexes-fact.ts";
 import { ASYNC_LOADING, LOADING } from "../server/dispatch/gate.ts";
 import { MemoryPipe } from "./memory-pipe.ts";
 import { ReceivedFile } from "./received-file.ts";
@@ -40,6 +41,7 @@ export class SnapshotLoader {
   private readonly reason: number;
   private readonly loader: RdbLoader;
   private readonly libraries: Uint8Array[] = [];
+  private indexes: string = NO_INDEXES;
   private database = 0;
   private isStopped = false;
   private hasEmptied = false;
@@ -63,6 +65,10 @@ export class SnapshotLoader {
       fact: (name, value) => {
         if (name === "repl-stream-db") this.database = Math.max(0, Number(value));
       },
+      indexes: (text) => {
+        this.indexes = text;
+        return null;
+      },
       library: (code) => {
         this.libraries.push(code.slice());
         return null;
@@ -74,6 +80,7 @@ export class SnapshotLoader {
   private get isEmpty(): boolean {
     const { services, store } = this.parts.context;
     const libraries = [...services.functions.libraries()];
+    if (services.indexes.catalog.all.length > 0) return false;
     return libraries.length === 0 && !store.databases.some((db) => db.hasKeys());
   }
 
@@ -173,9 +180,9 @@ export class SnapshotLoader {
     const { context } = this.parts;
     const { keys } = this.loader;
     if (this.staged.length > 0) emptyStore(context, this.staged);
-    for (const code of this.libraries) {
-      const problem = loadLibrary(context, code);
-      if (problem === null) continue;
+    let problem = context.services.indexes.load(this.indexes);
+    for (const code of this.libraries) problem ??= loadLibrary(context, code);
+    if (problem !== null) {
       emptyStore(context);
       return problem;
     }

@@ -244,7 +244,7 @@ export class OrderTree {
    */
   insert(shard: number, root: number, key: number, item: number): number {
     assert(
-      this.order !== null && this.find(root, key, item) !== item,
+      this.order !== null && (this.find(root, key, item) !== item || this.key() !== key),
       "insert: it is there already",
     );
     return this.insertHere(shard, key, item, 1);

@@ -6,6 +6,7 @@
 import { StoreError } from "../api/errors.ts";
 import type { Text } from "../api/words.ts";
 import { keySlot } from "../base/crc16.ts";
+import { mergeIndexes, NO_INDEXES } from "../rdb/indexes-fact.ts";
 import type { Request } from "./exchange.ts";
 import { type LocalRunner, LocalSite } from "./local-site.ts";
 import { HOST, type Runner } from "./runner.ts";
@@ -18,6 +19,7 @@ export type Dataset = {
   readonly entries: readonly Entry[];
   /** What FUNCTION DUMP gave. */
   readonly functions: string | null;
+  readonly indexes: string;
 };
 
 export function binary(text: Text): string {
@@ -37,7 +39,11 @@ export async function datasetOf(data: Data): Promise<Dataset> {
     request: requestFor(key, value),
   }));
   // A collection without elements is no key.
-  return { entries: entries.filter(({ request }) => request.length > 2), functions: null };
+  return {
+    entries: entries.filter(({ request }) => request.length > 2),
+    functions: null,
+    indexes: NO_INDEXES,
+  };
 }
 
 function isText(value: unknown): value is Text {
@@ -66,11 +72,14 @@ function requestFor(key: string, value: unknown): Request {
 export async function readDataset(runners: readonly Runner[]): Promise<Dataset> {
   const entries: Entry[] = [];
   let functions: string | null = null;
+  let indexes = NO_INDEXES;
   for (const runner of runners) {
-    const [info, dump] = await runner.send([
+    const [info, dump, definitions] = await runner.send([
       ["INFO", "keyspace", "cluster"],
       ["FUNCTION", "DUMP"],
+      ["FT._DUMP"],
     ]);
+    indexes = mergeIndexes(indexes, definitions as string);
     functions ??= dump as string;
     // A node shows the keys of a slot that it imports only after ASKING.
     const isInCluster = String(info).includes("cluster_enabled:1");
@@ -89,17 +98,18 @@ export async function readDataset(runners: readonly Runner[]): Promise<Dataset> 
       });
     }
   }
-  return { entries, functions };
+  return { entries, functions, indexes };
 }
 
 /** Replaces the data of a server by the keys for which `isHere` is true. */
 export async function writeDataset(
   runner: Runner,
-  { entries, functions }: Dataset,
+  { entries, functions, indexes }: Dataset,
   isHere: (key: string) => boolean = () => true,
 ): Promise<void> {
   const requests: Request[] = [["FLUSHALL"], ["FUNCTION", "FLUSH"]];
   if (functions !== null) requests.push(["FUNCTION", "RESTORE", functions]);
+  if (indexes !== NO_INDEXES) requests.push(["FT._RESTORE", indexes]);
   let selected = 0;
   for (const { db, request } of entries) {
     if (!isHere(request[1] as string)) continue;

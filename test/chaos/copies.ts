@@ -1,6 +1,7 @@
 /** Reads all that a node holds, and compares the copies of a group key by key. */
 import type { RespClient } from "../support/resp.ts";
 import { show, textsOf } from "../support/resp-parser.ts";
+import { checkedIndexes } from "./indexes.ts";
 import type { ChaosNode } from "./node.ts";
 
 const READ_LIMIT_MS = 30_000;
@@ -61,6 +62,7 @@ export async function readDataset(node: ChaosNode, lanes: readonly string[]): Pr
     }
     const libraries = (await client.call("FUNCTION", "LIST", "WITHCODE")).raw.toString("latin1");
     dataset.keys.set("functions", (libraries.match(/redis\.register.*/g) ?? []).sort().join());
+    dataset.keys.set("indexes", await checkedIndexes(client));
     for (const [, index] of (await node.ask("INFO", "keyspace")).matchAll(/^db(\d+):/gm)) {
       await readDatabase(client, Number(index), lanes, dataset);
     }

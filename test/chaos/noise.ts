@@ -2,6 +2,7 @@
 import { WriteCalls } from "../../src/journal/test-write-calls.ts";
 import type { Random } from "../support/random.ts";
 import type { Argument } from "../support/resp.ts";
+import { indexCall } from "./indexes.ts";
 
 const CALLS_PER_BATCH = 8;
 
@@ -29,6 +30,7 @@ export class Noise {
   private next(lane: string, database: number): Argument[][] {
     const { random } = this;
     if (random.chance(0.005)) return [this.changeOfFunctions()];
+    if (database === 0 && random.chance(0.3)) return [indexCall(random, lane)];
     const words = this.calls.next(Date.now());
     const command = this.calls.addPrefix(words, `${lane}noise:`);
     if (command === null) return [];

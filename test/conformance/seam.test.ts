@@ -168,10 +168,11 @@ describe("the seam of changes", () => {
   test("has a case for every write command, and no other", () => {
     assert.ok(writeCommands.length > 20);
     // Functions are no keys, and MIGRATE needs a second server: test/cluster has its cases.
+    // Indexes need a whole server: see src/commands/search/all.test.ts.
     // Only a primary may send TRIMSLOTS: see test/persistence/damage.test.ts.
     const names = writeCommands
       .map(({ name }) => name)
-      .filter((name) => !/^(function|migrate|trimslots)/.test(name));
+      .filter((name) => !/^(function|ft\.|migrate|trimslots)/.test(name));
     assert.deepEqual(Object.keys(CASES).sort(), names.sort());
   });
 
@@ -210,7 +211,7 @@ describe("the seam of changes", () => {
       if (locks === "container" || locks === "none" || locks === "queued") continue;
       if (locks === "script") continue;
       // These act on their session, and there is none here.
-      if (/^(CLIENT PAUSE$|WATCH$|CLUSTERSCAN$|FUNCTION)/.test(name)) continue;
+      if (/^(CLIENT PAUSE$|WATCH$|CLUSTERSCAN$|FUNCTION|FT\.)/.test(name)) continue;
       for (const rest of ["", " a", " a b", " a 1 2", " a 0 -1"]) {
         const t = newStore();
         const before = t.store.stats.sum("dirty");

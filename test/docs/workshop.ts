@@ -49,7 +49,7 @@ const KNOWN: ReadonlySet<string> = new Set([
   "kill",
 ]);
 /** Packages that programs of the pages may import. */
-const PACKAGES: readonly string[] = ["ioredis", "redis", "bullmq", "@upstash"];
+const PACKAGES: readonly string[] = ["ioredis", "redis", "redis-om", "bullmq", "@upstash"];
 
 export type Outcome = { readonly code: number; readonly printed: string };
 

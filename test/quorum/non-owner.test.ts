@@ -19,6 +19,13 @@ const BY_HAND = [
   "FUNCTION DELETE library",
   "FUNCTION FLUSH",
   "FUNCTION RESTORE payload",
+  ...["FT.CREATE", "FT._CREATEIFNX"].map((name) => `${name} i SCHEMA g TAG`),
+  ...["FT.ALTER", "FT._ALTERIFNX"].map((name) => `${name} i SCHEMA ADD g TAG`),
+  ...["FT.ALIASADD", "FT._ALIASADDIFNX", "FT.ALIASUPDATE"].map((name) => `${name} a i`),
+  ...["FT.DROPINDEX", "FT._DROPINDEXIFX", "FT.ALIASDEL", "FT._ALIASDELIFX"].map(
+    (name) => `${name} i`,
+  ),
+  "FT._RESTORE []",
 ];
 
 /** Write commands that only read unless they have one of these options. */

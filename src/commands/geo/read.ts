@@ -1,5 +1,6 @@
 /** Commands that say where members are. */
 import type { Args } from "../../base/args.ts";
+import { distance } from "../../base/haversine.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -8,7 +9,7 @@ import { Member } from "../set/member.ts";
 import { findMember, isSortedSetOrReply, scoreAt } from "../sorted-set/value.ts";
 import type { CommandSpec } from "../spec.ts";
 import { cellOf, geohashOf, place, STEP_MAX, takePlace } from "./cell.ts";
-import { distance, replyDistance, unitOrReply } from "./distance.ts";
+import { replyDistance, unitOrReply } from "./distance.ts";
 import { replyPlace } from "./matches.ts";
 
 const ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";

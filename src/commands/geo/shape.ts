@@ -1,4 +1,6 @@
 /** Circles, boxes and polygons on the ground, and the cells of the grid that cover them. */
+
+import { degreesAcross, degreesUp, distance, latitudeDistance } from "../../base/haversine.ts";
 import {
   type Cell,
   cellOf,
@@ -10,7 +12,6 @@ import {
   place,
   STEP_MAX,
 } from "./cell.ts";
-import { degreesAcross, degreesUp, distance, latitudeDistance } from "./distance.ts";
 
 /** Half of the equator on a map of the web. */
 const MERCATOR_MAX_METRES = 20037726.37;

@@ -9,6 +9,7 @@ import type { Database } from "../../keyspace/database.ts";
 import { KeyArgs } from "../../keyspace/key-args.ts";
 import type { KeyChoice } from "../../keyspace/key-choice.ts";
 import { SLOTS } from "../../limits.ts";
+import { NO_INDEXES } from "../../rdb/indexes-fact.ts";
 import { moveRecord } from "../generic/rename-copy.ts";
 import { recordsOf, tellDeletions, tellSelect } from "./tell-databases.ts";
 
@@ -45,6 +46,12 @@ export function flushChosen(
     }
   }
   tellSelect(selected);
+  // Indexes go with the keys outside all scopes, among which is the empty name.
+  const hasIndexes = databases[0]!.index === 0 && choice.hasName(args.buffer, 0, 0);
+  if (hasIndexes && selected.store.indexes?.dropAll()) {
+    selected.store.effects?.command("FT._RESTORE", 2).text(NO_INDEXES);
+    selected.changedNoKey();
+  }
 }
 
 /** False if memory ran out, with only some keys exchanged. The choice must go by names alone. */

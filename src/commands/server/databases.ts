@@ -1,8 +1,10 @@
 /** Commands on whole databases: DBSIZE, FLUSHDB, FLUSHALL, SWAPDB. */
 import type { Args } from "../../base/args.ts";
+import type { Database } from "../../keyspace/database.ts";
 import { emptyDatabase, FREED_AT_ONCE_MAX, keysInScope } from "../../keyspace/flush.ts";
 import { ALL_KEYS } from "../../keyspace/key-choice.ts";
 import { keysOfShard } from "../../keyspace/walk.ts";
+import { SLOTS } from "../../limits.ts";
 import { DB_OUT_OF_RANGE, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int32OrReply } from "../generic/integer-arguments.ts";
@@ -49,6 +51,12 @@ function isFlushOrReply(args: Args, reply: Reply): boolean {
   return isValid;
 }
 
+/** Redis: a flush drops the search indexes. One of a single shard owner's keys does not. */
+function dropIndexes(db: Database): void {
+  const isWhole = db.scopeFirst === 0 && db.scopeLast === SLOTS - 1;
+  if (isWhole && db.store.indexes?.dropAll()) db.changedNoKey();
+}
+
 export const FLUSHDB: CommandSpec = {
   name: "FLUSHDB",
   since: "1.0.0",
@@ -74,6 +82,7 @@ export const FLUSHDB: CommandSpec = {
     tellFlush(db, [db]);
     db.changesAll(keysInScope(db));
     emptyDatabase(db);
+    if (db.index === 0) dropIndexes(db);
     reply.ok();
   },
 };
@@ -110,6 +119,7 @@ export const FLUSHALL: CommandSpec = {
       each.changesAll(keysInScope(each));
       atOnceMax -= Math.min(emptyDatabase(each, atOnceMax), atOnceMax);
     }
+    dropIndexes(db);
     // A follower of scopes writes its snapshot once it has noted their new positions.
     if (followed === undefined) server.services.persistence.flushed();
     reply.ok();

@@ -9,6 +9,7 @@ import { unknownSubcommandOrArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { replyHelp } from "../help.ts";
 import { KEY_RO, type KeyList } from "../key-specs.ts";
+import { DEBUG_INDEX_CHECK } from "../search/debug-indexes.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import { DEBUG_KEYS } from "./debug-keys.ts";
@@ -42,6 +43,7 @@ export const DEBUG_SUBCOMMANDS: readonly DebugSubcommand[] = [
   ...DEBUG_KEYS,
   ...DEBUG_PROCESS,
   ...DEBUG_PROTOCOL,
+  DEBUG_INDEX_CHECK,
   HELP,
 ].toSorted(byName);
 

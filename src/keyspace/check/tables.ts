@@ -214,6 +214,10 @@ export function checkHidden(check: HeapCheck, db: Database): void {
     });
   };
   for (let shard = 0; shard < shards; shard++) {
+    const indexes = `shard ${shard}: search indexes`;
+    attempt(check, indexes, () =>
+      db.store.indexes?.eachBlock(shard, (p) => reach(check, p, indexes)),
+    );
     const readers = `shard ${shard}: tracked keys`;
     attempt(check, readers, () => reachAll(heap.control[shardRow(shard) + S_READERS]!, readers));
     const what = `shard ${shard}: rows of interest`;

@@ -10,6 +10,7 @@ import type { LogReader } from "../../journal/stream-log.ts";
 import { Rebuilder } from "../../protocol/rebuild.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
+import { encodeIndexes } from "../../search/index-catalog.ts";
 import { OutputWatch } from "../../server/session/output-limit.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
 import { UNSENT_MOST } from "../file-transfer.ts";
@@ -48,6 +49,7 @@ export class Feed implements LogReader, Downstream {
   private readonly source: FeedSource;
   private readonly journal: Journal;
   private readonly client: StreamClient;
+  private readonly hasIndexes: boolean;
   private readonly runsFlushes: boolean;
   private readonly takenNames: Set<string> | null;
   private readonly watch: OutputWatch = new OutputWatch();
@@ -70,6 +72,7 @@ export class Feed implements LogReader, Downstream {
     this.client = client;
     this.name = wanted.name;
     this.filter = wanted.filter;
+    this.hasIndexes = wanted.hasIndexes === true;
     this.runsFlushes = wanted.runsFlushes === true;
     this.takenNames = wanted.takenNames === undefined ? null : new Set(wanted.takenNames);
     this.heardMs = parts.context.store.clock.monotonicMs();
@@ -133,6 +136,7 @@ export class Feed implements LogReader, Downstream {
     const begun = (): void => {
       this.send("+COPY");
       this.addFunctions(rebuilder);
+      this.addIndexes(rebuilder);
       journal.mark(() => {
         journal.merge.forgetDatabase();
         this.readFrom(journal.log.end, 0);
@@ -150,6 +154,15 @@ export class Feed implements LogReader, Downstream {
       flush,
       done,
     }).begin();
+  }
+
+  private addIndexes({ commands }: Rebuilder): void {
+    const { filter } = this;
+    const { all, serial } = this.parts.context.services.indexes.catalog;
+    if (serial === 0 && !this.hasIndexes) return;
+    const slots = filter.kind === "slots" ? filter.ranges.flat().map(String) : [];
+    if (slots.length > 0 || takesKeyless(filter))
+      commands.raw(requestBytes(["FT._RESTORE", encodeIndexes(all), ...slots]));
   }
 
   private addFunctions({ commands }: Rebuilder): void {

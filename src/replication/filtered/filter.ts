@@ -48,6 +48,8 @@ export type Subscription = {
   readonly runsFlushes?: boolean;
   /** With slots: `namesOf` its own libraries. A copy brings those that use none of them. */
   readonly takenNames?: readonly string[];
+  /** It has search indexes, which a copy must replace even if the source never had any. */
+  readonly hasIndexes?: boolean;
 };
 
 /** The names that no other library of a server may have. */
@@ -86,7 +88,9 @@ export function coverAllKeys(filters: readonly Filter[]): boolean {
 /** Null if the text is no subscription. */
 export function parseSubscription(text: string): Subscription | null {
   try {
-    const { filter, from, name, runsFlushes, takenNames } = JSON.parse(text) as Subscription;
+    const { filter, from, hasIndexes, name, runsFlushes, takenNames } = JSON.parse(
+      text,
+    ) as Subscription;
     const isFilter =
       filter.kind === "slots"
         ? filter.ranges.every(isSlotRange)
@@ -95,7 +99,13 @@ export function parseSubscription(text: string): Subscription | null {
       from === null ||
       (typeof from.id === "string" && [from.offset, from.database].every(Number.isSafeInteger));
     if (!isFilter || !isPosition || typeof name !== "string") return null;
-    const subscription = { filter, from, name, runsFlushes: runsFlushes === true };
+    const subscription = {
+      filter,
+      from,
+      name,
+      runsFlushes: runsFlushes === true,
+      ...(hasIndexes === true && { hasIndexes }),
+    };
     return Array.isArray(takenNames) ? { ...subscription, takenNames } : subscription;
   } catch {
     // No JSON, or a member is missing.

@@ -199,7 +199,14 @@ export class FilteredReplica {
       filter.kind === "prefixes"
         ? { runsFlushes: true }
         : { takenNames: context.services.functions.libraries().flatMap(namesOf) };
-    const subscription: Subscription = { filter, name, from: this.position, ...wishes };
+    const hasIndexes = context.services.indexes.catalog.all.length > 0;
+    const subscription: Subscription = {
+      filter,
+      name,
+      from: this.position,
+      ...wishes,
+      ...(hasIndexes && { hasIndexes }),
+    };
     const login = loginWords(context.config);
     const requests = [
       ...(login.length === 0 ? [] : [["AUTH", ...login]]),

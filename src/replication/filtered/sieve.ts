@@ -28,6 +28,7 @@ export class Sieve {
   private readonly commands: CommandTable;
   private readonly choice: KeyChoice;
   private readonly takesKeyless: boolean;
+  private readonly isOfSlots: boolean;
   private readonly passesFlushes: boolean;
   private readonly input: RequestText = new RequestText();
   private readonly output: RequestText = new RequestText();
@@ -52,6 +53,7 @@ export class Sieve {
     this.commands = commands;
     this.choice = choiceOf(filter);
     this.takesKeyless = takesKeyless(filter);
+    this.isOfSlots = filter.kind === "slots";
     this.passesFlushes = passesFlushes;
     this.offset = offset;
     this.inputOffset = offset;
@@ -129,6 +131,9 @@ export class Sieve {
       if (this.transaction === "sent") this.pass(start);
       this.transaction = "none";
     } else if (CHANGES_ALL.has(name)) this.decideOnDatabases(name, start);
+    // Only a copy brings the indexes of slots. FT._RESTORE is about slots that arrive here.
+    else if (this.isOfSlots && command.spec.group === "search" && name !== "ft._restore")
+      this.obstacle = name;
     else if (this.takesKeyless && name !== "ping" && name !== "replconf") this.pass(start);
   }
 

@@ -13,8 +13,9 @@ import type { Database } from "../../keyspace/database.ts";
 import { SLOTS } from "../../limits.ts";
 import { shardRow } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { PAUSE } from "../../search/traversal.ts";
 import type { ThreadContext } from "../context.ts";
-import { runWhenQuiet } from "./quiet.ts";
+import { NOT_QUIET, runWhenQuiet } from "./quiet.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 const LAST_SLOT = SLOTS - 1;
@@ -40,6 +41,12 @@ export class EachShard {
     if (each.awaitsQuiet) return runWhenQuiet(context, locks, { session, each, db, args, reply });
     const progress =
       (session.progress as EachProgress | null) ?? this.begin(session, each, db, args);
+    if (each.wantedShard !== undefined) {
+      const failed = this.follow(session, command, db, progress.state);
+      session.progress = failed === -1 ? null : progress;
+      if (failed === -1) each.finish(db, progress.state, args, reply);
+      return failed;
+    }
     const last = context.store.shardOf(db.scopeLast);
     const { state } = progress;
     let after = "stop" as AfterPart;
@@ -69,6 +76,31 @@ export class EachShard {
     session.progress = null;
     each.finish(db, state, args, reply);
     return -1;
+  }
+
+  /** Runs the parts of a command that chooses its shards. Returns as `run` does. */
+  private follow(session: Session, { each, id }: Command, db: Database, state: unknown): number {
+    const { locks } = this;
+    let shard = each!.wantedShard!(state);
+    let after = "again" as AfterPart;
+    const part = (): void => {
+      after = each!.part(db, shard, state);
+    };
+    const recorded = (): void => {
+      locks.record(shardRow(shard), id, -1);
+      part();
+    };
+    for (;;) {
+      if (shard < 0) part();
+      else if (!session.isNested && locks.brief.tryShard(shard, recorded)) locks.taken++;
+      else if (!locks.withShard(shard, id, part)) return shard;
+      if (after === "stop") return -1;
+      shard = each!.wantedShard!(state);
+      if (shard === PAUSE && session.mayBlock) {
+        locks.resumeOwn();
+        return NOT_QUIET;
+      }
+    }
   }
 
   private begin(session: Session, each: EachCommand, db: Database, args: Args): EachProgress {

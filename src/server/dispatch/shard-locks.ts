@@ -265,6 +265,11 @@ export class DispatchLocks implements ShardLocks {
     this.host.ringParked(-1);
   }
 
+  /** Likewise for this thread, in the next turn of its event loop. */
+  resumeOwn(): void {
+    this.host.ringParked(1 << (this.context.thread & 31));
+  }
+
   /** Leaves a mark at what was not had, so that its release rings this thread. */
   park(shard: number): void {
     const line = shard >= SCRIPTS ? shard - SCRIPTS : shardRow(shard);

@@ -136,6 +136,18 @@ export class Housekeeping {
     return this.compactor.run(isLong ? LONG_BUDGET_MS : BUDGET_MS);
   }
 
+  /** Builds stale search indexes, and frees dropped ones. True if there is more to do. */
+  tendIndexes(): boolean {
+    const { services, shards, store } = this.context;
+    if (services.indexes.catalog.serial === 0) return false;
+    const began = store.clock.monotonicMs();
+    for (let shard = this.shareFirst; shard < shards; ) {
+      if (!services.indexes.maintain(shard, this.dispatcher.locks)) shard += this.shareStep;
+      if (store.clock.monotonicMs() - began > BUDGET_MS) return true;
+    }
+    return false;
+  }
+
   /** Notes the time if the heap's peak has changed since the last call. */
   notePeak(): void {
     const { stats, store } = this.context;

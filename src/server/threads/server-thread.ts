@@ -6,6 +6,7 @@
 
 import { Users } from "../../acl/users.ts";
 import { CHANNEL, SHARD_CHANNEL } from "../../commands/pubsub/host.ts";
+import { readContent } from "../../commands/search/record-content.ts";
 import type { Services } from "../../commands/services.ts";
 import { runLeftOvers } from "../../commands/under-shard.ts";
 import { secured } from "../../config/tls.ts";
@@ -17,6 +18,7 @@ import { threadRows } from "../../observe/rows.ts";
 import type { Channels } from "../../pubsub/channels.ts";
 import { ClientEvents } from "../../pubsub/client-events.ts";
 import { EventQueues } from "../../pubsub/event-queues.ts";
+import { Indexes } from "../../search/indexes.ts";
 import { ThreadContext } from "../context.ts";
 import { barrier } from "../dispatch/barrier.ts";
 import { CallTimes } from "../dispatch/call-times.ts";
@@ -136,6 +138,7 @@ export class ServerThread {
       rpcServer: this.rpcServer,
     });
     context.services = this.services({
+      indexes: this.openIndexes(),
       ...{ channels, memory, scripts, running, tracking, users },
       functions: scripts.functions,
     });
@@ -264,10 +267,15 @@ export class ServerThread {
   }
 
   /** What commands may ask for; `parts` are those that the thread itself does not need. */
+  private openIndexes(): Indexes {
+    const { config, store } = this.context;
+    return (store.indexes = new Indexes(store, this.sideTables, config, readContent));
+  }
+
   private services(
     parts: Pick<
       Services,
-      "channels" | "functions" | "memory" | "scripts" | "running" | "tracking" | "users"
+      "channels" | "functions" | "indexes" | "memory" | "scripts" | "running" | "tracking" | "users"
     >,
   ): Services {
     const { host, main } = this;
@@ -445,9 +453,10 @@ export class ServerThread {
     dispatcher.memory.tick();
     const hasGarbage = this.house.freeGarbage(true);
     const hasGaps = this.house.compact(true);
+    const isIndexing = this.house.tendIndexes();
     const isBehind = this.expireDue();
     this.loopMeter.sample(host.loopUse(), clock.monotonicMs() - began);
-    return isBehind || hasGarbage || hasGaps;
+    return isBehind || hasGarbage || hasGaps || isIndexing;
   }
 
   /** The part of a tick that may be behind. True if it still is. */
@@ -456,7 +465,8 @@ export class ServerThread {
     this.enterTick();
     const hasGarbage = this.house.freeGarbage(false);
     const hasGaps = this.house.compact(false);
-    return this.expireDue() || hasGarbage || hasGaps;
+    const isIndexing = this.house.tendIndexes();
+    return this.expireDue() || hasGarbage || hasGaps || isIndexing;
   }
 
   /** Keys stay as they are while the dataset is loaded. */

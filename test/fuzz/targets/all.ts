@@ -3,6 +3,7 @@ import { aof, rdb } from "./files.ts";
 import { cbor, json, jsonPath } from "./json.ts";
 import { bus, quorum } from "./members.ts";
 import { commands, resp } from "./requests.ts";
+import { expression, query, searchOptions } from "./search.ts";
 import { config, lua } from "./texts.ts";
 
 export const TARGETS: Readonly<Record<string, Target>> = {
@@ -14,6 +15,9 @@ export const TARGETS: Readonly<Record<string, Target>> = {
   aof,
   config,
   lua,
+  query,
+  expression,
+  "search-options": searchOptions,
   json,
   cbor,
   "json-path": jsonPath,

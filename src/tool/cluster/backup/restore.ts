@@ -23,6 +23,8 @@ import {
 import { slotOf } from "../../../client/routing/directory.ts";
 import { BackupFolder } from "../../../env/backup-folder.ts";
 import { sleep } from "../../../env/client-time.ts";
+import { SLOTS } from "../../../limits.ts";
+import { NO_INDEXES } from "../../../rdb/indexes-fact.ts";
 import { absoluteExpiry, payloadOf } from "../../../rdb/payload.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { counted, size } from "../../wording.ts";
@@ -181,6 +183,12 @@ export async function restore(context: FileContext, flags: Flags): Promise<Job> 
     const loads = missing.map((code) => ["FUNCTION", "LOAD", "REPLACE", code]);
     const text = `Load ${counted(loads.length, "library", "libraries")} into ${node.name}`;
     if (loads.length > 0) steps.push({ text, run: () => order(context, node, loads) });
+    if (survey.indexes === NO_INDEXES) continue;
+    const define = ["FT._RESTORE", Buffer.from(survey.indexes, "latin1"), "0", String(SLOTS - 1)];
+    steps.push({
+      text: `Define the indexes on ${node.name}`,
+      run: () => order(context, node, [define]),
+    });
   }
   const owners = new Set(view.owners).size;
   steps.push({

@@ -1,6 +1,7 @@
 /** Reads the keys and functions of an RDB file of any size, and checks the file. */
 import type { BackupFolder, FileReader } from "../../../env/backup-folder.ts";
 import { RdbFileReader } from "../../../rdb/file.ts";
+import { INDEXES_FACT } from "../../../rdb/indexes-fact.ts";
 import { skipValue } from "../../../rdb/value-extent.ts";
 
 export type SavedKey = {
@@ -13,7 +14,7 @@ export type SavedKey = {
 };
 
 /** What one piece of a file holds. */
-export type Batch = { keys: SavedKey[]; libraries: Uint8Array[]; bytes: number };
+export type Batch = { keys: SavedKey[]; libraries: Uint8Array[]; indexes?: string; bytes: number };
 
 /** The message says what is wrong with the file. */
 export class BadSnapshot extends Error {}
@@ -48,6 +49,7 @@ class SnapshotParser {
   #readItem(batch: Batch): boolean {
     const item = this.#file.next();
     if (item === "bad") throw new BadSnapshot(this.#file.problem);
+    if (item === "fact" && this.#file.name === INDEXES_FACT) batch.indexes = this.#file.value;
     if (item === "library") batch.libraries.push(this.#file.library);
     if (item === "key") this.#expects = "value";
     if (item === "end") this.#expects = "nothing";

@@ -2,6 +2,7 @@
 import { slotOf } from "../../../client/routing/directory.ts";
 import type { BackupFolder } from "../../../env/backup-folder.ts";
 import { unixMs } from "../../../env/client-time.ts";
+import { mergeIndexes, NO_INDEXES } from "../../../rdb/indexes-fact.ts";
 import { sum } from "../../wording.ts";
 import { checkDatabases, type FileContext, Meter } from "./common.ts";
 import { type Part, unusable } from "./manifest.ts";
@@ -23,6 +24,8 @@ export type Survey = {
   readonly libraries: Map<string, Buffer>;
   /** The names of libraries whose code differs between the parts. */
   readonly divergent: Set<string>;
+  /** The definitions of search indexes. */
+  indexes: string;
 };
 
 function addKey(survey: Survey, saved: SavedKey, nowMs: number): void {
@@ -58,17 +61,19 @@ export async function surveyOf(
     samples: new Map(),
     libraries: new Map(),
     divergent: new Set(),
+    indexes: NO_INDEXES,
   };
   const meter = new Meter(context, survey.bytes);
   const nowMs = unixMs();
   for (const { file, slots, sha256 } of parts) {
     const owned = new Set(slots);
-    const digest = await readSnapshot(folder, file, ({ keys, libraries, bytes }) => {
+    const digest = await readSnapshot(folder, file, ({ keys, libraries, indexes, bytes }) => {
       checkDatabases(context, keys);
       const own = keys.filter(({ key }) => owned.has(slotOf(key)));
       survey.strays += keys.length - own.length;
       for (const saved of own) addKey(survey, saved, nowMs);
       for (const code of libraries) addLibrary(survey, Buffer.from(code));
+      if (indexes !== undefined) survey.indexes = mergeIndexes(survey.indexes, indexes, owned);
       meter.add(bytes, own.length);
     }).catch((error: Error) => {
       throw error instanceof BadSnapshot ? unusable(folder, `${file}: ${error.message}`) : error;

@@ -1,0 +1,281 @@
+/**
+ * Commands that change definitions and aliases. They lock all shards. Most have a lenient twin,
+ * which a Redis primary sends to its replicas: for it, a repeated change is no error.
+ */
+
+import { keySlot } from "../../base/crc16.ts";
+import type { Database } from "../../keyspace/database.ts";
+import { isAnyMigrating } from "../../keyspace/held.ts";
+import { KeyArgs } from "../../keyspace/key-args.ts";
+import { SLOTS } from "../../limits.ts";
+import { dataError } from "../../protocol/data-errors.ts";
+import {
+  type Definition,
+  fieldNamed,
+  parseDefinition,
+  readField,
+} from "../../search/definition.ts";
+import { decodeIndexes, type Index, type NamedIndex } from "../../search/index-catalog.ts";
+import type { Indexes } from "../../search/indexes.ts";
+import { attempt, Refusal, refuse, unsupported, WordReader } from "../../search/word-reader.ts";
+import { block, int, multiple, oneOf, opt, str, token } from "../grammar.ts";
+import { tellDeletions, tellSelect } from "../server/tell-databases.ts";
+import type { Session } from "../session.ts";
+import type { CommandMeta, CommandSpec } from "../spec.ts";
+import { checkPermission, checkPlacement, checkSlot, findIndex } from "./index-access.ts";
+import { UNKNOWN_INDEX, wordsOfRequest } from "./query-command.ts";
+import { countedList } from "./query-options.ts";
+
+const INDEX_EXISTS = dataError("Index already exists");
+const NOTHING_TO_DROP = dataError("Unknown Index name");
+const ALIAS_IS_INDEX = dataError("Alias conflicts with an existing index name");
+const ALIAS_EXISTS = dataError("Alias already exists");
+const UNKNOWN_TARGET = dataError(`${UNKNOWN_INDEX} (or name is an alias itself)`);
+const UNKNOWN_ALIAS = dataError("Alias does not exist");
+
+type Change = {
+  readonly db: Database;
+  readonly session: Session;
+  readonly indexes: Indexes;
+  readonly command: string;
+  readonly words: readonly string[];
+  readonly isLenient: boolean;
+};
+
+/** Returns all indexes as they will be. */
+type Edit = (change: Change, all: readonly Index[]) => readonly NamedIndex[];
+
+/** An index that has become unusable here can still be dropped, so only its slot is checked. */
+function checkAccess({ command, session }: Change, definition: Definition): void {
+  checkPermission(session, command, definition, "define");
+  if (definition.slot >= 0) checkSlot(session, definition.slot, "define");
+}
+
+const create: Edit = (change, all) => {
+  const { command, db, indexes, isLenient, session, words } = change;
+  if (db.index !== 0) refuse("Cannot create index on db != 0");
+  const definition = parseDefinition(words);
+  checkPermission(session, command, definition, "define");
+  checkPlacement(session, definition, "define");
+  if (indexes.catalog.named(definition.name) === undefined)
+    return [...all, { definition, aliases: [] }];
+  return isLenient ? all : refuse(INDEX_EXISTS);
+};
+
+const alter: Edit = (change, all) => {
+  const { isLenient, session, words } = change;
+  const reader = new WordReader(words);
+  const index = findIndex(session, reader.text("the index"), "define") ?? refuse(UNKNOWN_INDEX);
+  const { aliases, definition } = index;
+  checkAccess(change, definition);
+  if (reader.take("SKIPINITIALSCAN")) unsupported("SKIPINITIALSCAN");
+  if (!reader.take("SCHEMA")) refuse("ALTER must be followed by SCHEMA");
+  if (!reader.take("ADD")) refuse("Unknown action passed to ALTER SCHEMA");
+  const added = words.slice(reader.at);
+  const { name } = readField(reader, definition);
+  if (isLenient && fieldNamed(definition, name)) return all;
+  const altered = { aliases, definition: parseDefinition([...definition.words, ...added]) };
+  return all.map((one) => (one === index ? altered : one));
+};
+
+const drop: Edit = (change, all) => {
+  const { command, isLenient, session, words } = change;
+  const reader = new WordReader(words);
+  const index = findIndex(session, reader.text("the index"), "define");
+  const deletesKeys = reader.take("DD");
+  reader.take("_FORCEKEEPDOCS");
+  if (reader.hasMore) refuse(`Unknown argument \`${reader.text(command)}\``);
+  if (index === undefined) return isLenient ? all : refuse(NOTHING_TO_DROP);
+  checkAccess(change, index.definition);
+  if (deletesKeys) deleteKeys(change, index.definition);
+  return all.filter((one) => one !== index);
+};
+
+/** The journal gets the names of the keys, since a filtered replica has only some of them. */
+function deleteKeys(
+  { command, db: selected, indexes, session }: Change,
+  definition: Definition,
+): void {
+  const { db, store } = indexes;
+  checkPermission(session, command, definition, "delete");
+  checkPlacement(session, definition, "delete");
+  if (!session.isApplying && isAnyMigrating(store)) refuse("TRYAGAIN Keys are being migrated");
+  const args = new KeyArgs();
+  const [first, last] = indexes.shardsOf(definition);
+  if (selected !== db) tellSelect(db);
+  for (let shard = first; shard <= last; shard++) {
+    const cursor = indexes.firstKeys(shard, definition);
+    for (
+      let keys: string[] | null = [];
+      keys !== null;
+      keys = indexes.nextKeys(shard, definition, cursor)
+    ) {
+      for (const key of keys) {
+        const p = indexes.recordOf(key);
+        const content = indexes.contentOf(definition, p, 0);
+        if (content === null || indexes.analyze(definition, content) === null) continue;
+        const slot = keySlot(db.bytesOf(p), db.keyAt(p), db.keyAt(p) + key.length);
+        args.setKey(db, p, slot, store.table.hashOf(p));
+        store.kept.keep(db.index, args, 1);
+        if (db.find(args, 1) === 0) continue;
+        tellDeletions(db, [p]);
+        db.remove(args, 1, p);
+        db.changed("del", args, 1);
+      }
+    }
+  }
+  if (selected !== db) tellSelect(selected);
+  store.effects?.command("FT._DROPINDEXIFX", 2).text(definition.name);
+}
+
+/** Gives the alias to one index, or to none. */
+function withAlias(change: Change, all: readonly Index[], target: Index | null): NamedIndex[] {
+  const alias = change.words[0]!;
+  return all.map((index) => {
+    const { definition } = index;
+    if (index === target || index.aliases.includes(alias)) checkAccess(change, definition);
+    const others = index.aliases.filter((one) => one !== alias);
+    return { definition, aliases: index === target ? [...others, alias] : others };
+  });
+}
+
+const updateAlias: Edit = (change, all) => {
+  const [alias, name] = change.words as [string, string];
+  const target = findIndex(change.session, name, "define");
+  if (target?.definition.name !== name) refuse(UNKNOWN_TARGET);
+  if (change.indexes.catalog.named(alias)) refuse(ALIAS_IS_INDEX);
+  return withAlias(change, all, target);
+};
+
+const addAlias: Edit = (change, all) => {
+  const updated = updateAlias(change, all);
+  if (!change.indexes.catalog.aliased(change.words[0]!)) return updated;
+  return change.isLenient ? all : refuse(ALIAS_EXISTS);
+};
+
+const deleteAlias: Edit = (change, all) => {
+  const { indexes, isLenient, session, words } = change;
+  const exists = findIndex(session, words[0]!, "define") && indexes.catalog.aliased(words[0]!);
+  return exists || isLenient ? withAlias(change, all, null) : refuse(UNKNOWN_ALIAS);
+};
+
+/** With ranges of slots, it replaces only their indexes, and takes no name that is in use. */
+const restore: Edit = ({ command, session, words }, all) => {
+  checkPermission(session, command, { prefixes: [""] }, "define");
+  const reader = new WordReader(words);
+  const arrived = decodeIndexes(reader.text("the definitions"));
+  if (!reader.hasMore) return arrived;
+  const isMoved = new Uint8Array(SLOTS);
+  while (reader.hasMore)
+    isMoved.fill(1, reader.integer("slot", 0, SLOTS - 1), reader.integer("slot", 0, SLOTS - 1) + 1);
+  const kept = all.filter(({ definition }) => isMoved[definition.slot] !== 1);
+  const taken = new Set(kept.flatMap(({ aliases, definition }) => [definition.name, ...aliases]));
+  const added = arrived
+    .filter(
+      ({ definition: { name, slot } }) => (slot < 0 || isMoved[slot] === 1) && !taken.has(name),
+    )
+    .map(({ aliases, definition }) => ({
+      definition,
+      aliases: aliases.filter((one) => !taken.has(one)),
+    }));
+  return [...kept, ...added];
+};
+
+type Meta = Pick<CommandMeta, "name" | "summary"> & Partial<CommandMeta>;
+
+function command(edit: Edit, meta: Meta, isLenient = false): CommandSpec {
+  return {
+    since: "8.0.0",
+    complexity: "O(N) for N indexes.",
+    ...meta,
+    flags: ["write", "module", "slow_clock", ...(meta.flags ?? [])],
+    locks: "all",
+    run(db, args, reply, session) {
+      const { indexes } = session.server.services;
+      const outcome = attempt(() => {
+        const change = {
+          db,
+          session,
+          indexes,
+          isLenient,
+          command: meta.name.toLowerCase(),
+          words: wordsOfRequest(args),
+        };
+        if (!indexes.define(edit(change, indexes.catalog.all))) return;
+        db.changedNoKey();
+        if (!session.isNested) indexes.settle();
+      });
+      if (outcome instanceof Refusal) reply.error(outcome.text);
+      else reply.ok();
+    },
+  };
+}
+
+function twins(edit: Edit, twin: string, meta: Meta): CommandSpec[] {
+  const summary = `The form of ${meta.name} that a Redis primary sends to its replicas.`;
+  return [command(edit, meta), command(edit, { ...meta, name: twin, summary, system: true }, true)];
+}
+
+const FIELDS = multiple(
+  block(
+    "field",
+    str("identifier"),
+    opt(token("AS", str("name"))),
+    oneOf("type", ...["TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"].map((type) => token(type))),
+    opt(multiple(str("option"))),
+  ),
+);
+
+export const DEFINING_COMMANDS: readonly CommandSpec[] = [
+  ...twins(create, "FT._CREATEIFNX", {
+    name: "FT.CREATE",
+    summary: "Defines an index over hashes or JSON documents.",
+    flags: ["denyoom"],
+    args: [
+      str("index"),
+      opt(token("ON", oneOf("type", token("HASH"), token("JSON")))),
+      countedList("PREFIX", "prefix"),
+      countedList("STOPWORDS", "word"),
+      token("SCHEMA"),
+      FIELDS,
+    ],
+  }),
+  ...twins(alter, "FT._ALTERIFNX", {
+    name: "FT.ALTER",
+    summary: "Adds fields to an index.",
+    flags: ["denyoom"],
+    args: [str("index"), token("SCHEMA"), token("ADD"), FIELDS],
+  }),
+  ...twins(drop, "FT._DROPINDEXIFX", {
+    name: "FT.DROPINDEX",
+    summary: "Deletes an index, and with DD its documents.",
+    complexity: "O(N) for N indexes; with DD, for N keys.",
+    categories: ["dangerous"],
+    args: [str("index"), opt(token("DD"))],
+  }),
+  ...twins(addAlias, "FT._ALIASADDIFNX", {
+    name: "FT.ALIASADD",
+    summary: "Gives an index another name.",
+    flags: ["denyoom"],
+    args: [str("alias"), str("index")],
+  }),
+  ...twins(deleteAlias, "FT._ALIASDELIFX", {
+    name: "FT.ALIASDEL",
+    summary: "Removes an alias.",
+    args: [str("alias")],
+  }),
+  command(updateAlias, {
+    name: "FT.ALIASUPDATE",
+    summary: "Adds an alias, or moves it to another index.",
+    flags: ["denyoom"],
+    args: [str("alias"), str("index")],
+  }),
+  command(restore, {
+    name: "FT._RESTORE",
+    summary: "Replaces the definitions of all indexes, or of those in some slots.",
+    differs: "Only ZeroHop has it.",
+    system: true,
+    flags: ["admin"],
+    args: [str("definitions"), opt(multiple(block("slots", int("first"), int("last"))))],
+  }),
+];

@@ -1,0 +1,64 @@
+/** FT.AGGREGATE. */
+import { Aggregation, readStep, type Step } from "../../search/aggregation.ts";
+import { Columns } from "../../search/columns.ts";
+import { defaultSettings, parseQuery } from "../../search/query-parser.ts";
+import type { Steps } from "../../search/traversal.ts";
+import { block, int, multiple, opt, str, token } from "../grammar.ts";
+import type { CommandSpec } from "../spec.ts";
+import { type Answer, noSuchIndex, queryCommand, type Request } from "./query-command.ts";
+import { countedList, readSharedOption, SHARED_OPTIONS } from "./query-options.ts";
+import { replyResults, replyRow } from "./result-reply.ts";
+
+function* aggregate({ index: { definition }, reader, traverse }: Request): Steps<Answer> {
+  const text = reader.text("the query");
+  const settings = defaultSettings(definition);
+  const steps: Step[] = [];
+  let isScored = false;
+  while (reader.hasMore) {
+    if (reader.take("ADDSCORES")) isScored = true;
+    else if (!readStep(reader, steps)) readSharedOption(reader, settings);
+  }
+  const query = parseQuery(definition, text, settings);
+  const columns = new Columns(definition, query, settings.dialect);
+  columns.addDistances();
+  if (isScored) columns.readings.set("__score", (_, score) => score);
+  const aggregation = new Aggregation(traverse(query), columns, settings.parameters);
+  for (const step of steps) aggregation.add(step);
+  const { rows, total } = yield* aggregation.run(isScored);
+  return (reply) =>
+    replyResults(reply, total, rows, [["extra_attributes", (row) => replyRow(reply, row)]]);
+}
+
+export const FT_AGGREGATE: CommandSpec = queryCommand(
+  {
+    name: "FT.AGGREGATE",
+    since: "8.0.0",
+    complexity: "O(N) for N matches, and O(N log N) to sort them.",
+    summary: "Groups, transforms and sorts the matches of a query.",
+    differs: "There are no cursors. A missing value is null, and does not end the pipeline.",
+    args: [
+      str("index"),
+      str("query"),
+      opt(token("ADDSCORES")),
+      countedList("LOAD", "field"),
+      countedList("GROUPBY", "property"),
+      opt(
+        multiple(
+          block(
+            "reduce",
+            token("REDUCE", str("function")),
+            int("count"),
+            opt(multiple(str("argument"))),
+            opt(token("AS", str("name"))),
+          ),
+        ),
+      ),
+      opt(multiple(block("apply", token("APPLY", str("expression")), token("AS", str("name"))))),
+      opt(token("FILTER", str("expression"))),
+      countedList("SORTBY", "property-or-order"),
+      ...SHARED_OPTIONS,
+    ],
+  },
+  aggregate,
+  noSuchIndex,
+);

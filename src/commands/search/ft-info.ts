@@ -1,0 +1,160 @@
+/** Commands that describe indexes. */
+import type { Reply } from "../../protocol/reply.ts";
+import { tagsOf } from "../../search/analysis.ts";
+import { type Definition, FIELD_FLAGS, type Field, fieldNamed } from "../../search/definition.ts";
+import type { Document } from "../../search/document.ts";
+import { encodeIndexes } from "../../search/index-catalog.ts";
+import { queryOfAll } from "../../search/query-tree.ts";
+import { Allowance } from "../../search/row-values.ts";
+import type { Steps } from "../../search/traversal.ts";
+import { attempt, Refusal, refuse } from "../../search/word-reader.ts";
+import { str } from "../grammar.ts";
+import type { CommandSpec } from "../spec.ts";
+import { checkPermission } from "./index-access.ts";
+import { type Answer, queryCommand, type Request, UNKNOWN_INDEX } from "./query-command.ts";
+
+/** A number is an integer. */
+type Fact = string | number | Answer | readonly Fact[] | { readonly [name: string]: Fact };
+
+function replyFact(reply: Reply, fact: Fact): void {
+  if (typeof fact === "string") reply.text(fact);
+  else if (typeof fact === "number") reply.integer(fact);
+  else if (typeof fact === "function") fact(reply);
+  else {
+    if (Array.isArray(fact)) reply.array(fact.length);
+    else reply.map(Object.keys(fact).length);
+    for (const one of Array.isArray(fact) ? fact : Object.entries(fact).flat())
+      replyFact(reply, one);
+  }
+}
+
+function double(x: number): Answer {
+  return (reply) => reply.double(x);
+}
+
+function describeField(field: Field): Answer {
+  const { identifier, name, shape, type } = field;
+  const flags = FIELD_FLAGS[type].filter((flag) => field.flags.has(flag));
+  const facts = {
+    identifier,
+    attribute: name,
+    type,
+    ...(type === "TEXT" && { WEIGHT: double(field.weight) }),
+    ...(type === "TAG" && { SEPARATOR: field.separator }),
+    ...(shape && {
+      algorithm: shape.algorithm,
+      data_type: shape.type,
+      dim: shape.dimensions,
+      distance_metric: shape.metric,
+    }),
+    ...(shape?.algorithm === "HNSW" && { M: shape.links, ef_construction: shape.construction }),
+  };
+  return (reply) =>
+    replyFact(
+      reply,
+      reply.proto === 2 ? [...Object.entries(facts).flat(), ...flags] : { ...facts, flags },
+    );
+}
+
+function describeKeys({ isJson, prefixes, score, scoreField }: Definition): Fact {
+  return {
+    key_type: isJson ? "JSON" : "HASH",
+    prefixes,
+    default_score: double(score),
+    ...(scoreField && { score_field: scoreField.identifier }),
+  };
+}
+
+function* info({ index: { definition }, traverse }: Request): Steps<Answer> {
+  const { bytes, documents, failures, stale } = yield* traverse(queryOfAll()).census();
+  return (reply) =>
+    replyFact(reply, {
+      index_name: definition.name,
+      index_options: definition.options,
+      index_definition: describeKeys(definition),
+      attributes: definition.fields.map(describeField),
+      num_docs: documents,
+      total_index_memory_sz_mb: double(bytes / 2 ** 20),
+      hash_indexing_failures: failures,
+      // Clients poll these until answers are complete, which here they always are.
+      indexing: 0,
+      percent_indexed: double(1),
+      scanned_shards: stale,
+      ...(definition.hasOwnStopwords && { stopwords_list: [...definition.stopwords] }),
+    });
+}
+
+export const FT_INFO: CommandSpec = queryCommand(
+  {
+    name: "FT.INFO",
+    since: "8.0.0",
+    complexity: "O(N) for N shards.",
+    summary: "Describes an index.",
+    differs: "The statistics of Redis's own data structures are left out.",
+    args: [str("index")],
+  },
+  info,
+  () => UNKNOWN_INDEX,
+);
+
+function replySet(reply: Reply, texts: readonly string[]): void {
+  reply.set(texts.length);
+  for (const text of texts) reply.text(text);
+}
+
+function* tagValues({ index, reader, traverse }: Request): Steps<Answer> {
+  const field = fieldNamed(index.definition, reader.text("the field")) ?? refuse("No such field");
+  if (field.type !== "TAG") refuse("Not a tag field");
+  const tags = new Set<string>();
+  const allowance = new Allowance();
+  const visit = ({ content }: Document): void => {
+    for (const value of content.values(field).flat())
+      for (const tag of value === null ? [] : tagsOf(field, String(value)))
+        if (!tags.has(tag)) tags.add(allowance.take(tag));
+  };
+  yield* traverse(queryOfAll()).run({ visit, reach: () => Infinity }, false);
+  return (reply) => replySet(reply, [...tags].sort());
+}
+
+export const FT_TAGVALS: CommandSpec = queryCommand(
+  {
+    name: "FT.TAGVALS",
+    since: "8.0.0",
+    complexity: "O(N) for N documents.",
+    summary: "Lists the distinct values of a tag field.",
+    args: [str("index"), str("field")],
+  },
+  tagValues,
+  () => UNKNOWN_INDEX,
+);
+
+export const FT_LIST: CommandSpec = {
+  name: "FT._LIST",
+  since: "8.0.0",
+  complexity: "O(N) for N indexes.",
+  summary: "Lists the names of the indexes.",
+  flags: ["readonly", "module"],
+  locks: "none",
+  run({ server }, _args, reply) {
+    replySet(
+      reply,
+      server.services.indexes.catalog.all.map(({ definition }) => definition.name),
+    );
+  },
+};
+
+export const FT_DUMP: CommandSpec = {
+  name: "FT._DUMP",
+  since: "8.0.0",
+  complexity: "O(N) for N indexes.",
+  summary: "Returns the definitions of all indexes, for FT._RESTORE.",
+  differs: "Only ZeroHop has it.",
+  system: true,
+  flags: ["admin", "module"],
+  locks: "none",
+  run(session, _args, reply) {
+    const outcome = attempt(() => checkPermission(session, "ft._dump", { prefixes: [""] }, "read"));
+    if (outcome instanceof Refusal) reply.error(outcome.text);
+    else reply.text(encodeIndexes(session.server.services.indexes.catalog.all));
+  },
+};

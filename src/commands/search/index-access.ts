@@ -1,0 +1,91 @@
+/** Who may use an index, and on which node: only where all of its keys are. */
+import { latin1Bytes } from "../../base/bytes.ts";
+import { SLOTS } from "../../limits.ts";
+import { CLUSTERDOWN } from "../../protocol/errors.ts";
+import { type Definition, taggedSlot } from "../../search/definition.ts";
+import type { Index } from "../../search/index-catalog.ts";
+import { refuse } from "../../search/word-reader.ts";
+import type { ClusterMap } from "../../topology/cluster-map.ts";
+import type { GroupMap } from "../../topology/group-map.ts";
+import { redirectOf } from "../../topology/redirect.ts";
+import { ROUTE_WRITES } from "../../topology/route-bits.ts";
+import { rowState, SLOT_NOBODY } from "../../topology/slot-map.ts";
+import type { Session } from "../session.ts";
+
+/** "define" changes a definition, "delete" the keys too. */
+export type Use = "read" | "define" | "delete";
+
+const SPREAD = "ERR the keys of the index could lie on several primaries";
+const MOVING = "TRYAGAIN The keys of the index are being migrated";
+
+/** By name or alias. An unknown name with a hash tag leads to the node that owns the tag. */
+export function findIndex(session: Session, name: string, use: Use): Index | undefined {
+  const index = session.server.services.indexes.catalog.find(name);
+  if (index === undefined && taggedSlot(name) >= 0) checkSlot(session, taggedSlot(name), use);
+  return index;
+}
+
+/** `command` is in lower case. */
+export function checkPermission(
+  { isApplying, user }: Session,
+  command: string,
+  { prefixes }: Pick<Definition, "prefixes">,
+  use: Use,
+): void {
+  if (isApplying || user.isFree || user.mayUsePrefixes?.(command, prefixes, use === "delete"))
+    return;
+  refuse("NOPERM User does not have the required permissions to query the index");
+}
+
+export function checkPlacement(session: Session, definition: Definition, use: Use): void {
+  const { cluster, groups, mustFinish, replication } = session.server;
+  if (session.isApplying) return;
+  if (definition.slot >= 0) checkSlot(session, definition.slot, use);
+  else if (cluster !== null) checkAllSlots(cluster);
+  if (groups?.isDivided !== true) return;
+  const group = groupOf(groups, definition);
+  if (replication.tornGroups.includes(group))
+    refuse("LOADING This member is copying the scope of the index");
+  const { owner, writer } = groups.view.rows[group]!;
+  const { followed, members } = groups.roster;
+  const isCopied =
+    members.every(({ id }) => followed.includes(id)) || followed.includes(writer || owner);
+  if (use === "read" && !isCopied && !groups.isOwn(group))
+    refuse(`MISDIRECTED writer is ${groups.addressOf(owner || writer)}`);
+  const refusal = use === "delete" ? groups.admit(group, mustFinish) : null;
+  if (refusal !== null) refuse(refusal);
+}
+
+export function checkSlot(session: Session, slot: number, use: Use): void {
+  const { cluster } = session.server;
+  if (cluster === null || session.isApplying) return;
+  const redirect = redirectOf(cluster, session, slot, use === "read" ? 0 : ROUTE_WRITES);
+  if (redirect !== null) refuse(redirect);
+  if (!cluster.isOfShard(slot)) refuse("ERR the keys of the index are on another primary");
+  if (cluster.isOpen(slot) || (use !== "read" && cluster.isHeld?.(slot))) refuse(MOVING);
+}
+
+/** The generation of the map in which this node last had all slots. */
+const complete = new WeakMap<ClusterMap, number>();
+
+function checkAllSlots(cluster: ClusterMap): void {
+  const { generation } = cluster;
+  if (!cluster.isUp) refuse(CLUSTERDOWN);
+  if (complete.get(cluster) === generation) return;
+  for (let slot = 0; slot < SLOTS; slot++) {
+    if (!cluster.isOfShard(slot) && rowState(cluster.slots[slot]!) !== SLOT_NOBODY)
+      refuse(`${SPREAD}: give its prefixes one hash tag`);
+    if (cluster.isOpen(slot)) refuse(MOVING);
+  }
+  complete.set(cluster, generation);
+}
+
+function groupOf(groups: GroupMap, { prefixes }: Definition): number {
+  const found = new Set<number>();
+  for (const prefix of prefixes) {
+    found.add(groups.groupOf(latin1Bytes(prefix), 0, prefix.length));
+    for (const [group, scope] of groups.roster.groups.entries())
+      if (scope.prefix.startsWith(prefix)) found.add(group);
+  }
+  return found.size === 1 ? [...found][0]! : refuse(`${SPREAD}: keep its prefixes in one scope`);
+}

@@ -1,0 +1,23 @@
+/** What the keyspace tells the search indexes, which cover database 0. The shard is locked. */
+import type { ByteRange } from "../base/byte-range.ts";
+import { S_INDEX_EPOCH, S_INDEXES_DUE, S_INTEREST, shardRow } from "../memory/layout.ts";
+
+/** Bit of S_INTEREST: the shard has an index. */
+export const INDEXED: number = 1 << 4;
+
+export type IndexHooks = {
+  /** The key has changed, or with `isGone` is about to be removed. */
+  changed(shard: number, key: ByteRange, isGone: boolean): void;
+  /** All shards are locked. False if there was no index. */
+  dropAll(): boolean;
+  eachBlock(shard: number, visit: (block: number) => void): void;
+  forgetViews(): void;
+};
+
+/** Keys change without being named, so the shard's indexes must be built again. */
+export function outdateIndexes(control: Int32Array, shard: number): void {
+  const row = shardRow(shard);
+  if ((control[row + S_INTEREST]! & INDEXED) === 0) return;
+  control[row + S_INDEX_EPOCH]!++;
+  control[row + S_INDEXES_DUE] = 1;
+}

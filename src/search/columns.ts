@@ -1,0 +1,104 @@
+/** What RETURN, LOAD and SORTBY read from a document. */
+import { INDEX_FIELDS_MAX } from "../limits.ts";
+import { type Definition, type Field, fieldNamed, locatorOf } from "./definition.ts";
+import type { Document } from "./document.ts";
+import type { Probe, Query } from "./query-tree.ts";
+import { Allowance, type Row, type Value } from "./row-values.ts";
+import { foldCase } from "./terms.ts";
+import { WordReader } from "./word-reader.ts";
+
+/** Undefined if the document has no such value. */
+export type Reading = (document: Document, score: number) => Value | undefined;
+export type Renaming = { readonly source: string; readonly name: string };
+
+/** Reads "count name [AS alias] ...". */
+export function readRenamings(outer: WordReader, option: string): Renaming[] {
+  const reader = new WordReader(outer.list(option, 3 * INDEX_FIELDS_MAX));
+  const renamings: Renaming[] = [];
+  while (reader.hasMore) {
+    const written = reader.text(option);
+    const source = option === "LOAD" ? withoutAt(written) : written;
+    renamings.push({ source, name: reader.take("AS") ? reader.text("AS") : source });
+  }
+  return renamings;
+}
+
+export function withoutAt(name: string): string {
+  return name.startsWith("@") ? name.slice(1) : name;
+}
+
+function distanceReading(probe: Probe): Reading {
+  return (document) => {
+    const distance = document.distance(probe);
+    return Number.isNaN(distance) ? undefined : distance;
+  };
+}
+
+/** A field's first value; of a SORTABLE text in lower case, as Redis keeps it. */
+export function sortKeyReading(field: Field): Reading {
+  const { flags, type } = field;
+  const isFolded = flags.has("SORTABLE") && !flags.has("UNF") && !flags.has("CASESENSITIVE");
+  return (document) => {
+    const number = type === "NUMERIC" ? document.numbers(field)[0] : undefined;
+    if (number !== undefined) return number;
+    const value = document.content.values(field).flat()[0];
+    if (typeof value === "string") return isFolded ? foldCase(value) : value;
+    return typeof value === "number" || typeof value === "boolean" ? Number(value) : undefined;
+  };
+}
+
+export class Columns {
+  /** By the name in the reply. */
+  readonly readings: Map<string, Reading> = new Map();
+  hasAll = false;
+  private readonly definition: Definition;
+  private readonly query: Query;
+  private readonly asArrays: boolean;
+
+  constructor(definition: Definition, query: Query, dialect: number) {
+    this.definition = definition;
+    this.query = query;
+    this.asArrays = dialect >= 3;
+  }
+
+  /** Of a distance or a field of the schema; else null. */
+  sortKey(name: string): Reading | null {
+    const field = fieldNamed(this.definition, name);
+    return this.distance(name) ?? (field === undefined ? null : sortKeyReading(field));
+  }
+
+  private distance(name: string): Reading | null {
+    const probe = this.query.probes.find(({ alias }) => alias === name);
+    return probe === undefined ? null : distanceReading(probe);
+  }
+
+  addDistances(): void {
+    for (const { alias } of this.query.probes)
+      if (alias !== "") this.add({ source: alias, name: alias });
+  }
+
+  add({ name, source }: Renaming): void {
+    this.readings.set(name, this.distance(source) ?? this.stored(source));
+  }
+
+  private stored(source: string): Reading {
+    const { asArrays, definition } = this;
+    if (source === "__key") return ({ key }) => key;
+    const field = fieldNamed(definition, source);
+    if (field === undefined && definition.isJson && !source.startsWith("$")) return () => undefined;
+    const locator = field ?? locatorOf(definition, source);
+    if (field?.type === "NUMERIC" && !definition.isJson) return sortKeyReading(field);
+    return ({ content }) => content.shown(locator, asArrays);
+  }
+
+  load(document: Document, score: number): Row {
+    const row: Row = new Map();
+    const allowance = new Allowance();
+    for (const [name, read] of this.readings) {
+      const value = read(document, score);
+      if (value !== undefined) row.set(name, allowance.take(value));
+    }
+    if (this.hasAll) document.content.showAll(row, this.asArrays);
+    return row;
+  }
+}

@@ -1,0 +1,159 @@
+/** Compares the indexes with the keys, for DEBUG INDEX-CHECK. All shards are locked. */
+import { equalBytes } from "../base/bytes.ts";
+import { eachRecord } from "../structures/table-walks.ts";
+import type { Analysis } from "./analysis.ts";
+import type { Definition, Field } from "./definition.ts";
+import {
+  D_ENTRIES,
+  E_POSTING,
+  firstWord,
+  T_COUNT,
+  treeWord,
+  X_DOCUMENTS,
+  X_FAILURES,
+  X_LENGTH,
+  X_TERM_TREE,
+  X_TERMS,
+} from "./index-memory.ts";
+import { IndexReader } from "./index-reader.ts";
+import type { Indexes } from "./indexes.ts";
+import { Planner } from "./planner.ts";
+import { queryOfAll } from "./query-tree.ts";
+import { sketchCount } from "./sketches.ts";
+import { refuse } from "./word-reader.ts";
+
+/** Refuses at the first difference. Returns how many keys it has compared, in shards not stale. */
+export function checkIndexes(indexes: Indexes): number {
+  let keys = 0;
+  for (const index of indexes.catalog.all) {
+    for (let shard = 0; shard < indexes.store.shards; shard++) {
+      const head = indexes.builtHead(shard, index);
+      if (head !== 0) keys += new ShardCheck(indexes, index.definition, head).run(shard);
+    }
+  }
+  return keys;
+}
+
+class ShardCheck {
+  private readonly indexes: Indexes;
+  private readonly definition: Definition;
+  private readonly reader: IndexReader;
+  private readonly sums = { keys: 0, failures: 0, length: 0, entries: 0 };
+  /** By field: the items that its tree or its sketches must have. */
+  private readonly items: number[];
+
+  constructor(indexes: Indexes, definition: Definition, head: number) {
+    this.indexes = indexes;
+    this.definition = definition;
+    this.reader = new IndexReader(indexes, definition, queryOfAll());
+    this.reader.open(head);
+    this.items = definition.fields.map(() => 0);
+  }
+
+  private expect(what: string, found: unknown, wanted: unknown): void {
+    if (found !== wanted)
+      refuse(`ERR index ${this.definition.name}: ${what} is ${found}, not ${wanted}`);
+  }
+
+  run(shard: number): number {
+    const { definition, indexes, sums } = this;
+    const { head, memory } = this.reader;
+    const cursor = indexes.firstKeys(shard, definition);
+    for (
+      let keys: string[] | null = [];
+      keys !== null;
+      keys = indexes.nextKeys(shard, definition, cursor)
+    )
+      for (const key of keys) this.checkKey(key);
+    this.expect("the number of keys", memory.documentCount(head), sums.keys);
+    this.expect("the number of failures", memory.word(head, X_FAILURES), sums.failures);
+    this.expect("the length", memory.double(head, firstWord(head) + X_LENGTH), sums.length);
+    for (const field of definition.fields) {
+      const items = this.items[field.number];
+      const found =
+        field.shape === null
+          ? memory.numberTree.total(memory.word(head, treeWord(field.number)))
+          : sketchCount(memory, head, field) || items;
+      this.expect(`the number of values of ${field.name}`, found, items);
+    }
+    const terms = memory.word(head, X_TERMS);
+    const planner = new Planner(this.reader);
+    this.expect(
+      "the number of terms",
+      memory.termTree.total(memory.word(head, X_TERM_TREE)),
+      memory.rows.table.count(terms),
+    );
+    eachRecord(memory.rows.table, terms, (term) => {
+      let count = 0;
+      planner.follow({ kind: "list", term, count }, () => count++);
+      this.expect("the length of a list", count, memory.termWord(term, T_COUNT));
+      sums.entries -= count;
+    });
+    this.expect("the number of unlisted entries", sums.entries, 0);
+    return sums.keys;
+  }
+
+  private checkKey(key: string): void {
+    const { definition, indexes, reader, sums } = this;
+    const { head, memory } = reader;
+    const p = indexes.recordOf(key);
+    const content = indexes.contentOf(definition, p, 0);
+    if (content === null) return;
+    const analysis = indexes.analyze(definition, content);
+    const document = memory.find(memory.word(head, X_DOCUMENTS), key);
+    this.expect(`the presence of ${key}`, document !== 0, true);
+    reader.moveTo(document);
+    this.expect(`the failure of ${key}`, reader.stamp === 0, analysis === null);
+    sums.keys++;
+    if (analysis === null) {
+      sums.failures++;
+      return;
+    }
+    sums.length += analysis.length;
+    sums.entries += analysis.terms.size;
+    const cells = memory.cells(document);
+    this.expect(`the expiry of ${key}`, reader.dueMs, Math.min(reader.dueMs, indexes.dueOf(p)));
+    this.expect(`the score of ${key}`, reader.score, analysis.score);
+    this.expect(
+      `the number of terms of ${key}`,
+      cells[memory.headerOf(document) + D_ENTRIES],
+      analysis.terms.size,
+    );
+    for (const [name, posting] of analysis.terms) {
+      const entry = memory.entryOf(document, memory.find(memory.word(head, X_TERMS), name));
+      this.expect(`a posting of ${key}`, entry && cells[entry + E_POSTING], posting);
+    }
+    for (const field of definition.fields) this.checkValues(document, field, analysis);
+  }
+
+  private checkValues(document: number, field: Field, analysis: Analysis): void {
+    const { head, key, memory } = this.reader;
+    const what = `${field.name} of ${key}`;
+    const found = this.reader.numbers(field);
+    const numbers = analysis.numbers[field.number]!;
+    const vectors = analysis.vectors[field.number]!;
+    const ordered = new Set(numbers.filter((_, i) => field.type !== "GEO" || i % 2 === 1));
+    this.items[field.number]! += ordered.size + vectors.length;
+    if (field.shape === null) this.expect(what, found.join(), numbers.join());
+    else this.expect(`the number of ${what}`, found.length, vectors.length);
+    for (const number of ordered) {
+      const item = memory.numberTree.find(
+        memory.word(head, treeWord(field.number)),
+        number,
+        document,
+      );
+      this.expect(`${what} in its tree`, item === document && memory.numberTree.key(), number);
+    }
+    for (const [i, { buffer, byteLength }] of vectors.entries()) {
+      const isSame = equalBytes(
+        memory.rows.bytesOf(document),
+        found[i]!,
+        found[i]! + byteLength,
+        new Uint8Array(buffer),
+        0,
+        byteLength,
+      );
+      this.expect(`the equality of ${what}`, isSame, true);
+    }
+  }
+}

@@ -1,0 +1,191 @@
+/**
+ * The layout of a shard's indexes, in that shard's allocator and under its lock.
+ *
+ * S_INDEXES starts a list of *heads*, one for each index. A head has a table of documents by key, a
+ * table and a tree of terms by name, and for each field a tree of numbers or a block of sketches.
+ *
+ * A *document* is an element whose value, from the next multiple of 8 on, is
+ *
+ *   header     the D_ words
+ *   entries    term, previous document, next document, posting; sorted by the term's pointer
+ *   values     field, link, f64: a number, or the byte offset of a vector in the chunk
+ *   vectors    float32
+ *
+ * A *term* is an element with a count and its first document. So the entries are both the inverted
+ * lists and the document's own terms: a write allocates one block, and a query follows its shortest
+ * list and tests the other conditions on each document.
+ */
+import type { ViewedRange } from "../base/byte-range.ts";
+import { latin1, writeLatin1 } from "../base/bytes.ts";
+import type { StoreContext } from "../keyspace/context.ts";
+import { rangeOf } from "../keyspace/side-table.ts";
+import type { Heap } from "../memory/heap.ts";
+import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
+import { Elements } from "../structures/element.ts";
+import { OrderTree, PROBE } from "../structures/order-tree.ts";
+
+export const X_NEXT = 0;
+/** Of the index; 0 once the head is garbage. */
+export const X_ID = 1;
+/** S_INDEX_EPOCH when it was made. */
+export const X_EPOCH = 2;
+/** The slot, or BUILT, and the hash at which the first pass over the keys goes on. */
+export const X_SLOT = 3;
+export const X_HASH = 4;
+export const BUILT = -1;
+export const X_DOCUMENTS = 5;
+export const X_TERMS = 6;
+export const X_TERM_TREE = 7;
+/** f64: the sum of the documents' lengths. */
+export const X_LENGTH = 8;
+export const X_FAILURES = 10;
+export const X_UNITS = 11;
+export const X_FIELD_COUNT = 12;
+const X_FIELDS = 14;
+
+export function treeWord(field: number): number {
+  return X_FIELDS + 2 * field;
+}
+
+export function sketchWord(field: number): number {
+  return treeWord(field) + 1;
+}
+
+export const D_ENTRIES = 0;
+export const D_VALUES = 1;
+/** Odd, and new with each write of the key. 0 for a key that could not be indexed. */
+export const D_STAMP = 2;
+/** Three f64. The first is the earliest expiry of the key or a field. */
+export const D_DUE = 4;
+export const D_LENGTH = 6;
+export const D_SCORE = 8;
+export const D_WORDS = 10;
+
+/** Of an entry and of a value. */
+export const ITEM_WORDS = 4;
+export const E_PREVIOUS = 1;
+export const E_NEXT = 2;
+export const E_POSTING = 3;
+/** UNLINKED, or the row of a vector's sketch, or 0 for a number that is in the tree. */
+export const V_LINK = 1;
+export const V_NUMBER = 2;
+export const UNLINKED = -1;
+
+export const T_COUNT = 0;
+export const T_FIRST = 4;
+export const TERM_BYTES = 8;
+
+const SCRATCH_BYTES = 1024;
+
+export function firstWord(block: number): number {
+  return (block & UNIT_MASK) << 1;
+}
+
+/** The key of a term in the tree: its first six bytes. */
+export function orderOf(name: string): number {
+  let order = 0;
+  for (let i = 0; i < 6; i++) order = order * 256 + (i < name.length ? name.charCodeAt(i) : 0);
+  return order;
+}
+
+export class IndexMemory {
+  readonly heap: Heap;
+  /** With a table of their own, so that the place which a command has found stays. */
+  readonly rows: Elements;
+  readonly termTree: OrderTree;
+  readonly numberTree: OrderTree;
+  private readonly scratch: ViewedRange = rangeOf(new Uint8Array(SCRATCH_BYTES));
+
+  constructor({ heap, table }: StoreContext) {
+    const rows = new Elements(heap, table.segments);
+    this.heap = heap;
+    this.rows = rows;
+    this.termTree = new OrderTree(heap, (a, b) =>
+      a === PROBE ? rows.compareMeant(b) : rows.compareNames(a, b),
+    );
+    this.numberTree = new OrderTree(heap, (a, b) => a - b);
+  }
+
+  /** The words of the block's chunk. */
+  cells(block: number): Int32Array {
+    return this.heap.i32[block >>> CHUNK_SHIFT]!;
+  }
+
+  word(block: number, word: number): number {
+    return this.cells(block)[firstWord(block) + word]!;
+  }
+
+  setWord(block: number, word: number, value: number): void {
+    this.cells(block)[firstWord(block) + word] = value;
+  }
+
+  addToWord(block: number, word: number, change: number): void {
+    this.cells(block)[firstWord(block) + word]! += change;
+  }
+
+  /** `cell` counts from the start of the block's chunk. */
+  double(block: number, cell: number): number {
+    return this.rows.viewOf(block).getFloat64(4 * cell, true);
+  }
+
+  setDouble(block: number, cell: number, value: number): void {
+    this.rows.viewOf(block).setFloat64(4 * cell, value, true);
+  }
+
+  /** Valid until the next call. */
+  bytesOf(name: string): ViewedRange {
+    const range = name.length > SCRATCH_BYTES ? rangeOf(new Uint8Array(name.length)) : this.scratch;
+    range.end = writeLatin1(range.source, 0, name);
+    return range;
+  }
+
+  /** Looks a name up in any table, and makes it the one that `rows` means. */
+  find(root: number, name: string): number {
+    const { end, source, view } = this.bytesOf(name);
+    return this.rows.find(root, source, view, 0, end);
+  }
+
+  nameOf(row: number): string {
+    const { rows } = this;
+    const start = rows.nameAt(row);
+    return latin1(rows.bytesOf(row), start, start + rows.nameLength(row));
+  }
+
+  termWord(term: number, offset: number): number {
+    return this.rows.viewOf(term).getInt32(this.rows.valueAt(term) + offset, true);
+  }
+
+  setTermWord(term: number, offset: number, value: number): void {
+    this.rows.viewOf(term).setInt32(this.rows.valueAt(term) + offset, value, true);
+  }
+
+  /** The cell of a document's header. */
+  headerOf(document: number): number {
+    return ((this.rows.valueAt(document) + 7) >> 3) << 1;
+  }
+
+  /** The cell of a document's first value. */
+  valuesOf(document: number, header: number): number {
+    return header + D_WORDS + ITEM_WORDS * this.cells(document)[header + D_ENTRIES]!;
+  }
+
+  /** The cell of a document's entry for a term, or 0. */
+  entryOf(document: number, term: number, header: number = this.headerOf(document)): number {
+    const cells = this.cells(document);
+    let low = 0;
+    let high = cells[header + D_ENTRIES]!;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      const entry = header + D_WORDS + ITEM_WORDS * middle;
+      if (cells[entry] === term) return entry;
+      if (cells[entry]! < term) low = middle + 1;
+      else high = middle;
+    }
+    return 0;
+  }
+
+  /** Includes the keys that could not be indexed. */
+  documentCount(head: number): number {
+    return this.rows.table.count(this.word(head, X_DOCUMENTS));
+  }
+}

@@ -1,0 +1,218 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Random, seeded } from "../../test/support/random.ts";
+import { latin1 } from "../base/bytes.ts";
+import { search } from "../commands/search/ft-search.ts";
+import { Reply } from "../protocol/reply.ts";
+import { type TestClient, TestServer } from "../server/test-server.ts";
+import { blobOf, creation, SearchInputs } from "./test-inputs.ts";
+import { type Strategy, Traversal } from "./traversal.ts";
+import { WordReader } from "./word-reader.ts";
+
+/** FT.SEARCH without the dispatcher. `between` runs wherever another thread could. */
+function answer(
+  server: TestServer,
+  [name, ...words]: string[],
+  strategy: Strategy,
+  between = (): void => {},
+): string {
+  const { indexes } = server.host.servers[0]!.context.services;
+  const index = indexes.catalog.find(name!)!;
+  indexes.store.heap.pool.sync();
+  indexes.store.setTime(server.clock.unixMs);
+  const steps = search({
+    index,
+    reader: new WordReader(words),
+    traverse: (query) => new Traversal(indexes, index, query, strategy),
+  });
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done) {
+      const reply = new Reply();
+      step.value(reply);
+      return latin1(reply.buffer, 0, reply.length);
+    }
+    indexes.work = 0;
+    between();
+  }
+}
+
+function ask(server: TestServer, client: TestClient, ...words: string[]): string {
+  client.call(...words);
+  server.host.settle();
+  return client.link.sent;
+}
+
+function anySearch(random: Random): string[] {
+  const inputs = new SearchInputs(random);
+  const query = inputs.query();
+  const text = random.pick([
+    query,
+    query,
+    "*",
+    `ismissing(@g) ~(${query})`,
+    `(${query})=>[KNN 4 @v $v]`,
+    `(${query}) @v:[VECTOR_RANGE 70 $v]`,
+  ]);
+  const options = random.pick([
+    "WITHSCORES",
+    "SORTBY n DESC LIMIT 2 5",
+    "SORTBY t",
+    "NOCONTENT LIMIT 0 999",
+    "SLOP 1",
+  ]);
+  return [
+    random.pick(["h", "j"]),
+    text,
+    ...`${options} DIALECT 2 PARAMS 2 v`.split(" "),
+    blobOf(inputs.vector()),
+  ];
+}
+
+function assertSound(client: TestClient): number {
+  assert.equal(client.say("DEBUG HEAP-CHECK"), "+OK\r\n");
+  const reply = client.say("DEBUG INDEX-CHECK");
+  assert.match(reply, /^:/);
+  return Number(reply.slice(1));
+}
+
+for (const [seed, setting] of ["spread", "one slot", "eviction", "failing allocations"].entries()) {
+  test(`an index answers as the scan does: ${setting}`, () => {
+    seeded(seed, (random) => {
+      const server = new TestServer({ settings: { "maxmemory-policy": "allkeys-random" } });
+      const clients = [server.connect(), server.connect({ thread: 1 })];
+      const inputs = new SearchInputs(random);
+      const prefix = setting === "one slot" ? "{d}" : "d:";
+      const key = (): string => `${random.chance(0.9) ? prefix : "e:"}${random.below(250)}`;
+      const { heap } = server.host.servers[1]!.context.store;
+      const alloc = heap.alloc.bind(heap);
+      if (setting === "failing allocations")
+        heap.alloc = (shard, units) => (random.chance(0.02) ? 0 : alloc(shard, units));
+      const call = (words: string[]): string => ask(server, random.pick(clients), ...words);
+      const admin = clients[0]!;
+      let compared = 0;
+      for (let round = 0; round < 60; round++) {
+        if (round === 45) admin.say("FLUSHDB");
+        if (round === 30 || round === 33) admin.say("SWAPDB 0 1");
+        if (random.chance(0.05))
+          admin.say(
+            random.pick(["FT.DROPINDEX h", "FT.DROPINDEX j DD", "FT.ALTER h SCHEMA ADD other TAG"]),
+          );
+        admin.call(...creation("h", "HASH", prefix));
+        admin.call(...creation("j", "JSON", prefix));
+        if (setting === "eviction" && round === 10)
+          admin.say(`CONFIG SET maxmemory ${admin.info("memory").get("used_memory")}`);
+        for (let n = 0; n < 40; n++) call(inputs.write(key(), key()));
+        server.advance(random.chance(0.05) ? 11_000 : 60);
+        if (random.chance(0.3)) for (const thread of server.host.servers) thread.tick();
+        for (let n = 0; n < 2; n++) {
+          const words = anySearch(random);
+          const wanted = answer(server, words, "scan");
+          assert.equal(answer(server, words, "as-is"), wanted, words.join(" "));
+          if (random.chance(0.5))
+            assert.equal(call(["FT.SEARCH", ...words]), wanted, words.join(" "));
+        }
+        if (round % 4 === 0) compared += assertSound(admin);
+      }
+      assert.ok(compared > 300, `only ${compared} keys were indexed`);
+      assert.equal(admin.info("stats").get("evicted_keys") !== "0", setting === "eviction");
+    });
+  });
+}
+
+function filled(prefix: string, count: number): [TestServer, TestClient] {
+  const server = new TestServer();
+  const client = server.connect();
+  client.say(`FT.CREATE i PREFIX 1 ${prefix} SCHEMA g TAG n NUMERIC`);
+  for (let n = 0; n < count; n++) client.say(`HSET ${prefix}${n} g x n ${n}`);
+  return [server, client];
+}
+
+test("a long query lets others run, and meets each key once while they rewrite the keys", () => {
+  const [server, client] = filled("{d}", 3000);
+  const other = server.connect();
+  for (const query of ["@g:{x}", "*"]) {
+    assert.equal(client.say(`FT.AGGREGATE i ${query} LOAD * GROUPBY 0 REDUCE SUM 1 n AS s`), "");
+    for (let n = 0; n < 3000; n += 3)
+      assert.match(other.say(`HSET {d}${n} g x,${n}${query}`), /^:0/);
+    server.host.settle();
+    assert.match(client.link.sent, /\n4498500\r\n$/);
+  }
+  assert.equal(client.say("FT.AGGREGATE i * LOAD *"), "");
+  other.say("FT.DROPINDEX i");
+  server.host.settle();
+  assert.equal(client.link.sent, "-i: no such index\r\n");
+});
+
+test("a hit that changes before its content is read is not returned", () => {
+  for (let moment = 0; moment < 6; moment++) {
+    const [server, client] = filled("{d}", 2);
+    let step = 0;
+    const reply = answer(server, "i @g:{x} LIMIT 0 1 RETURN 1 g".split(" "), "as-is", () => {
+      if (step++ === moment) client.say("HSET {d}0 g y");
+    });
+    assert.match(reply, /\ng\r\n\$1\r\nx\r\n$/);
+  }
+});
+
+test("an index counts as used memory until it is dropped, and is not built above maxmemory", () => {
+  const [server, client] = filled("d:", 1000);
+  const used = (): number => Number(client.info("memory").get("used_memory"));
+  const before = used();
+  client.say("FT.DROPINDEX i");
+  assert.ok(before - used() > 80_000);
+  client.say(`CONFIG SET maxmemory ${used() + 20_000}`);
+  assert.equal(client.say("FT.CREATE i SCHEMA n NUMERIC"), "+OK\r\n");
+  assert.match(
+    ask(server, client, "FT.INFO", "i"),
+    /num_docs\r\n:1000\r.*scanned_shards\r\n:[1-9]/s,
+  );
+  client.say("CONFIG SET maxmemory 0");
+  for (const thread of server.host.servers) thread.tick();
+  assert.equal(assertSound(client), 1000);
+});
+
+test("DEBUG INDEX-CHECK finds a write that the index has missed", () => {
+  const [server, client] = filled("d:", 3);
+  server.host.servers[0]!.context.services.indexes.changed = () => {};
+  client.say("HSET d:1 n 9");
+  assert.equal(client.say("DEBUG INDEX-CHECK"), "-ERR index i: n of d:1 is 1, not 9\r\n");
+});
+
+test("sketches find 95% of the neighbors, for each metric, off the origin and after deletions", () => {
+  seeded(1, (random) => {
+    const server = new TestServer();
+    const client = server.connect();
+    const metrics = ["L2", "IP", "COSINE"];
+    const fields = metrics.flatMap((metric) =>
+      ["FLAT", "HNSW"].map(
+        (kind) =>
+          `v AS ${kind}${metric} VECTOR ${kind} 6 TYPE FLOAT32 DIM 12 DISTANCE_METRIC ${metric}`,
+      ),
+    );
+    const vector = (): string => blobOf(Array.from({ length: 12 }, () => 1 + random.float()));
+    client.say(`FT.CREATE i SCHEMA n NUMERIC ${fields.join(" ")}`);
+    // One full shard is taken for a sample of all.
+    for (let n = 0; n < 1500; n++) client.call("HSET", `{d}${n}`, "n", String(n), "v", vector());
+    for (let n = 0; n < 1500; n += 3) client.say(`DEL {d}${n}`);
+    assert.equal(assertSound(client), 1000);
+    for (const metric of metrics) {
+      let found = 0;
+      for (let n = 0; n < 20; n++) {
+        const rest = ["NOCONTENT", "DIALECT", "2", "PARAMS", "2", "v", vector()];
+        const [exact, near] = ["FLAT", "HNSW"].map(
+          (kind) =>
+            ask(
+              server,
+              client,
+              "FT.SEARCH",
+              "i",
+              `@n:[${50 * n} inf]=>[KNN 10 @${kind}${metric} $v]`,
+              ...rest,
+            ).match(/\{d\}\d+/g)!,
+        );
+        found += near!.filter((key) => exact!.includes(key)).length;
+      }
+      assert.ok(found >= 190, `${metric}: ${found} of 200`);
+    }
+  });
+});

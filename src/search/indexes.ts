@@ -1,0 +1,335 @@
+/**
+ * Keeps the indexes of database 0 in step with its keys. One object for each thread.
+ *
+ * A shard's index is *stale* until a first pass has seen all of its keys: after FT.CREATE, a load
+ * or a swap, and when memory ran out in an update, which must not fail. Queries scan stale shards.
+ */
+import type { ByteRange } from "../base/byte-range.ts";
+import { latin1 } from "../base/bytes.ts";
+import { keySlot } from "../base/crc16.ts";
+import type { Database } from "../keyspace/database.ts";
+import type { ShardLocks } from "../keyspace/flush.ts";
+import { INDEXED, type IndexHooks } from "../keyspace/index-hooks.ts";
+import { usedBytes } from "../keyspace/roots.ts";
+import type { SideTables } from "../keyspace/side-table.ts";
+import type { Store } from "../keyspace/store.ts";
+import { INDEXED_BYTES_MAX } from "../limits.ts";
+import { S_INDEX_EPOCH, S_INDEXES, S_INDEXES_DUE, S_INTEREST, shardRow } from "../memory/layout.ts";
+import { HASH_END, scanTable } from "../structures/table-walks.ts";
+import { type Analysis, analyze, type Content } from "./analysis.ts";
+import type { Definition } from "./definition.ts";
+import { decodeIndexes, type Index, IndexCatalog, type NamedIndex } from "./index-catalog.ts";
+import {
+  BUILT,
+  firstWord,
+  IndexMemory,
+  treeWord,
+  X_DOCUMENTS,
+  X_EPOCH,
+  X_FIELD_COUNT,
+  X_HASH,
+  X_ID,
+  X_NEXT,
+  X_SLOT,
+  X_UNITS,
+} from "./index-memory.ts";
+import { IndexWriter } from "./index-writer.ts";
+import { attempt, Refusal } from "./word-reader.ts";
+
+/** Reads a record; null if it has another type. Fields that expire before `nowMs` are left out. */
+export type ContentReader = (
+  db: Database,
+  memory: IndexMemory,
+  p: number,
+  isJson: boolean,
+  nowMs: number,
+) => Content | null;
+
+export type KeyCursor = { slot: number; hash: number };
+
+/** Work under one lock, in units of about a cache miss. */
+export const SLICE_WORK = 16_384;
+const KEYS_PER_STEP = 16;
+const FREED_PER_SLICE = 2048;
+/** After memory ran out. */
+const RETRY_MS = 10_000;
+
+export class Indexes implements IndexHooks {
+  readonly catalog: IndexCatalog;
+  readonly store: Store;
+  readonly db: Database;
+  /** Done in the slice under way. */
+  work = 0;
+  private readonly read: ContentReader;
+  private readonly config: { readonly maxmemory: number };
+  private ownMemory: IndexMemory | null = null;
+  private retryAtMs = -Infinity;
+
+  constructor(
+    store: Store,
+    tables: SideTables,
+    config: { readonly maxmemory: number },
+    read: ContentReader,
+  ) {
+    this.catalog = new IndexCatalog(store.control, tables);
+    this.store = store;
+    this.db = store.databases[0]!;
+    this.config = config;
+    this.read = read;
+  }
+
+  get memory(): IndexMemory {
+    return (this.ownMemory ??= new IndexMemory(this.store));
+  }
+
+  forgetViews(): void {
+    this.ownMemory?.rows.forgetViews();
+  }
+
+  /** Sets the catalog, as `IndexCatalog.write` does. All shards are locked. */
+  define(indexes: readonly NamedIndex[]): boolean {
+    if (!this.catalog.write(indexes)) return false;
+    const { control, shards } = this.store;
+    for (let shard = 0; shard < shards; shard++) control[shardRow(shard) + S_INDEXES_DUE] = 1;
+    return true;
+  }
+
+  /** Builds and frees small indexes at once. All shards are locked. */
+  settle(): void {
+    this.work = 0;
+    for (let shard = 0; shard < this.store.shards && this.work < SLICE_WORK; shard++)
+      this.tend(shard);
+  }
+
+  dropAll(): boolean {
+    if (this.catalog.serial === 0 || !this.define([])) return false;
+    this.settle();
+    return true;
+  }
+
+  /** Takes the definitions of a snapshot. Returns what is wrong, or null. */
+  load(text: string): string | null {
+    const outcome = attempt(() => this.define(decodeIndexes(text)));
+    return outcome instanceof Refusal ? `an index: ${outcome.text}` : null;
+  }
+
+  /** The shard's index, complete or not; 0 if there is none. */
+  private headOf(shard: number, { id }: Index): number {
+    const { memory, store } = this;
+    const epoch = store.control[shardRow(shard) + S_INDEX_EPOCH];
+    let head = store.control[shardRow(shard) + S_INDEXES]!;
+    while (head !== 0 && (memory.word(head, X_ID) !== id || memory.word(head, X_EPOCH) !== epoch))
+      head = memory.word(head, X_NEXT);
+    return head;
+  }
+
+  /** 0 if the shard is stale. */
+  builtHead(shard: number, index: Index): number {
+    const head = this.headOf(shard, index);
+    return head !== 0 && this.memory.word(head, X_SLOT) === BUILT ? head : 0;
+  }
+
+  recordOf(key: string): number {
+    const { end, source, view } = this.memory.bytesOf(key);
+    return this.memory.rows.find(this.db.rootOf(keySlot(source, 0, end)), source, view, 0, end);
+  }
+
+  contentOf({ isJson }: Definition, p: number, nowMs: number): Content | null {
+    if (p === 0) return null;
+    this.work += 8 + Math.floor(this.db.bytesUsed(p) / 32);
+    return this.read(this.db, this.memory, p, isJson, nowMs);
+  }
+
+  analyze(definition: Definition, content: Content): Analysis | null {
+    const analysis = analyze(definition, content);
+    this.work += 32 + 8 * (analysis?.terms.size ?? 0);
+    return analysis;
+  }
+
+  /** The earliest expiry of a record or one of its fields. */
+  dueOf(p: number): number {
+    return Math.min(this.db.expiryOf(p) || Infinity, this.db.elementsDue(p) || Infinity);
+  }
+
+  changed(shard: number, { end, source, start }: ByteRange, isGone: boolean): void {
+    for (const index of this.catalog.all) {
+      if (!hasPrefix(index.definition, source, start, end)) continue;
+      const head = this.headOf(shard, index);
+      if (head !== 0) this.update(shard, head, index, latin1(source, start, end), isGone);
+    }
+  }
+
+  /** False if memory ran out, which makes the shard stale. */
+  private update(
+    shard: number,
+    head: number,
+    { definition }: Index,
+    key: string,
+    isGone: boolean,
+  ): boolean {
+    const { memory } = this;
+    const { heap } = memory;
+    const { balance } = heap;
+    const writer = new IndexWriter(memory, shard, head);
+    writer.remove(definition.fields, key);
+    const p = isGone ? 0 : this.recordOf(key);
+    const content = this.contentOf(definition, p, 0);
+    const isDone =
+      content === null ||
+      writer.add(definition.fields, key, this.analyze(definition, content), this.dueOf(p));
+    memory.addToWord(head, X_UNITS, heap.balance - balance);
+    // The running command must not count these blocks as its value's.
+    heap.balance = balance;
+    if (!isDone) {
+      memory.setWord(head, X_ID, 0);
+      this.retryLater(shard);
+    }
+    return isDone;
+  }
+
+  private retryLater(shard: number): void {
+    this.store.control[shardRow(shard) + S_INDEXES_DUE] = 1;
+    this.retryAtMs = this.store.clock.monotonicMs() + RETRY_MS;
+  }
+
+  /** The first and the last shard that can have keys of an index. */
+  shardsOf({ slot }: Definition): [number, number] {
+    const { store } = this;
+    return slot < 0 ? [0, store.shards - 1] : [store.shardOf(slot), store.shardOf(slot)];
+  }
+
+  firstKeys(shard: number, { slot }: Definition): KeyCursor {
+    return { slot: slot < 0 ? this.store.firstSlot(shard) : slot, hash: 0 };
+  }
+
+  /** Advances over a few keys of a shard, and returns those with a prefix. Null at the end. */
+  nextKeys(shard: number, definition: Definition, cursor: KeyCursor): string[] | null {
+    const { db, memory, store } = this;
+    const last = definition.slot < 0 ? store.firstSlot(shard + 1) - 1 : definition.slot;
+    const slot = db.nextSlot(cursor.slot, last);
+    if (slot > last) return null;
+    const keys: string[] = [];
+    const from = slot === cursor.slot ? cursor.hash : 0;
+    const next = scanTable(store.table, db.rootOf(slot), from, KEYS_PER_STEP, (p) => {
+      const start = db.keyAt(p);
+      if (hasPrefix(definition, db.bytesOf(p), start, start + db.keyLength(p)))
+        keys.push(memory.nameOf(p));
+      this.work += 2;
+    });
+    cursor.slot = next < HASH_END ? slot : slot + 1;
+    cursor.hash = next < HASH_END ? next : 0;
+    return keys;
+  }
+
+  /** Goes on with the first pass over a shard, until the slice is used up. */
+  build(shard: number, index: Index): "built" | "more" | "no-memory" {
+    const { config, memory, store } = this;
+    if (this.builtHead(shard, index) !== 0) return "built";
+    const isFull = config.maxmemory > 0 && usedBytes(store.heap) > config.maxmemory;
+    if (isFull || store.clock.monotonicMs() < this.retryAtMs) return "no-memory";
+    const head = this.headOf(shard, index) || this.addHead(shard, index);
+    if (head === 0) return "no-memory";
+    const cursor = { slot: memory.word(head, X_SLOT), hash: memory.word(head, X_HASH) >>> 0 };
+    while (this.work < SLICE_WORK) {
+      const keys = this.nextKeys(shard, index.definition, cursor);
+      memory.setWord(head, X_SLOT, keys === null ? BUILT : cursor.slot);
+      memory.setWord(head, X_HASH, cursor.hash);
+      if (keys === null) return "built";
+      for (const key of keys) {
+        const isKnown = memory.find(memory.word(head, X_DOCUMENTS), key) !== 0;
+        if (!isKnown && !this.update(shard, head, index, key, false)) return "no-memory";
+      }
+    }
+    return "more";
+  }
+
+  private addHead(shard: number, { definition, id }: Index): number {
+    const { memory } = this;
+    const { control, heap } = this.store;
+    const row = shardRow(shard);
+    const words = treeWord(definition.fields.length);
+    const head = heap.alloc(shard, words / 2);
+    if (head === 0) return 0;
+    memory.cells(head).fill(0, firstWord(head), firstWord(head) + words);
+    memory.setWord(head, X_NEXT, control[row + S_INDEXES]!);
+    memory.setWord(head, X_ID, id);
+    memory.setWord(head, X_EPOCH, control[row + S_INDEX_EPOCH]!);
+    memory.setWord(head, X_SLOT, this.firstKeys(shard, definition).slot);
+    memory.setWord(head, X_FIELD_COUNT, definition.fields.length);
+    control[row + S_INDEXES] = head;
+    control[row + S_INTEREST]! |= INDEXED;
+    return head;
+  }
+
+  private headsOf(shard: number): number[] {
+    const heads: number[] = [];
+    const first = this.store.control[shardRow(shard) + S_INDEXES]!;
+    for (let head = first; head !== 0; head = this.memory.word(head, X_NEXT)) heads.push(head);
+    return heads;
+  }
+
+  /** A slice of freeing and building in a locked shard. True if it could go on at once. */
+  private tend(shard: number): boolean {
+    const { memory } = this;
+    const { control, heap } = this.store;
+    const row = shardRow(shard);
+    const unbuilt = new Map(this.catalog.all.map((index) => [index.id, index]));
+    let previous = 0;
+    for (const head of this.headsOf(shard)) {
+      const id = memory.word(head, X_ID);
+      if (unbuilt.has(id) && memory.word(head, X_EPOCH) === control[row + S_INDEX_EPOCH]) {
+        if (memory.word(head, X_SLOT) === BUILT) unbuilt.delete(id);
+        previous = head;
+        continue;
+      }
+      if (!new IndexWriter(memory, shard, head).free(FREED_PER_SLICE)) {
+        this.work += FREED_PER_SLICE;
+        return true;
+      }
+      if (previous === 0) control[row + S_INDEXES] = memory.word(head, X_NEXT);
+      else memory.setWord(previous, X_NEXT, memory.word(head, X_NEXT));
+      heap.free(shard, head);
+    }
+    if (previous === 0) control[row + S_INTEREST]! &= ~INDEXED;
+    for (const index of unbuilt.values()) {
+      const [first, last] = this.shardsOf(index.definition);
+      const state = shard < first || shard > last ? "built" : this.build(shard, index);
+      if (state !== "built") return state === "more";
+    }
+    control[row + S_INDEXES_DUE] = 0;
+    return false;
+  }
+
+  /** Housekeeping: one slice in a shard that is not locked yet. True if there is more to do. */
+  maintain(shard: number, locks: ShardLocks): boolean {
+    if (this.store.control[shardRow(shard) + S_INDEXES_DUE] === 0) return false;
+    let hasMore = false;
+    this.work = 0;
+    locks.tryShard(shard, () => {
+      hasMore = this.tend(shard);
+    });
+    return hasMore;
+  }
+
+  eachBlock(shard: number, visit: (block: number) => void): void {
+    for (const head of this.headsOf(shard))
+      new IndexWriter(this.memory, shard, head).eachBlock(visit);
+  }
+}
+
+/** Makes no string, since it runs for the writes of all keys. */
+function hasPrefix(
+  { prefixes }: Definition,
+  source: Uint8Array,
+  start: number,
+  end: number,
+): boolean {
+  if (end - start > INDEXED_BYTES_MAX) return false;
+  for (const prefix of prefixes) {
+    if (prefix.length > end - start) continue;
+    let same = 0;
+    while (same < prefix.length && prefix.charCodeAt(same) === source[start + same]) same++;
+    if (same === prefix.length) return true;
+  }
+  return false;
+}

@@ -1,0 +1,76 @@
+/** A search index lives with the slot of its hash tag. */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { say, until } from "../replication/support.ts";
+import { needsOurs } from "../support/environment.ts";
+import { runZeroHop, type Server, startZeroHop } from "../support/servers.ts";
+import { addressOf, ask, joinCluster, startNode } from "./nodes.ts";
+
+const SEARCH = "FT.SEARCH {b}i @g:{x} NOCONTENT";
+const FOUND = '*[:1 $"{b}1"]';
+
+async function said(node: Server, line: string): Promise<string> {
+  const client = await node.connect();
+  return say(client, ...line.split(" ")).finally(() => client.close());
+}
+
+test(
+  "an index is routed by its tag, and goes with its slot and into a backup",
+  needsOurs(),
+  async (t) => {
+    const options = { threads: 1 };
+    const [a, b, single] = await Promise.all([
+      startNode("ours", options),
+      startNode("ours", options),
+      startZeroHop(options),
+    ]);
+    const folder = mkdtempSync(join(tmpdir(), "zerohop-indexes-"));
+    t.after(() => Promise.all([a, b, single].map((node) => node.end("SIGKILL"))));
+    t.after(() => rmSync(folder, { recursive: true }));
+    await joinCluster([a, b], ["0 8000", "8001 16383"]);
+    for (const prefixes of ["0", "1 {b", "2 {a} {b}"])
+      assert.match(
+        await said(a, `FT.CREATE i PREFIX ${prefixes} SCHEMA g TAG`),
+        /several primaries/,
+      );
+    const create = "FT.CREATE {b}i PREFIX 1 {b} SCHEMA g TAG";
+    for (const line of [create, SEARCH]) assert.match(await said(b, line), /^-MOVED 3300 /);
+    for (const line of [create, "HSET {b}1 g x", "FT.CREATE dropped PREFIX 1 {b} SCHEMA g TAG"])
+      await ask(a, line);
+    await ask(a, `CLUSTER SETSLOT 3300 MIGRATING ${await ask(b, "CLUSTER MYID")}`);
+    assert.match(await said(a, SEARCH), /^-TRYAGAIN/);
+    await ask(a, "CLUSTER SETSLOT 3300 STABLE");
+    const move = async (from: Server, to: Server): Promise<void> => {
+      await until(
+        "the move begins",
+        async () => (await said(to, "CLUSTER MIGRATION IMPORT 3300 3300"))[0] !== "-",
+      );
+      await until("it has the index", async () => (await said(to, SEARCH)) === FOUND);
+      await until("it redirects", async () => (await said(from, SEARCH)).startsWith("-MOVED"));
+    };
+    await move(a, b);
+    await ask(b, "FT.DROPINDEX dropped");
+    await ask(b, "FT.ALTER {b}i SCHEMA ADD n NUMERIC");
+    // The former owner still has the old definitions, which must not come back.
+    for (const [verb, node] of [
+      ["backup", a],
+      ["restore", single],
+    ] as const) {
+      const ran = await runZeroHop([
+        "cluster",
+        verb,
+        addressOf(node),
+        join(folder, "copy"),
+        "--yes",
+      ]);
+      assert.equal(ran.code, 0, ran.stdout + ran.stderr);
+    }
+    await move(b, a);
+    for (const node of [a, single])
+      assert.equal(await said(node, "FT._DUMP"), await said(b, "FT._DUMP"));
+    assert.equal(await said(single, SEARCH), FOUND);
+  },
+);
