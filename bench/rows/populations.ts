@@ -31,42 +31,40 @@ const MORE_CASES: readonly Calls[] = [
   "DEBUG RELOAD",
 ].map((line) => line.split(" | ").map((call) => call.split(" ")));
 
-/** Microseconds of each case on each server, by the name of the case. */
-type Costs = Map<string, number[]>;
+/** Microseconds of each case, by its name. */
+type Costs = Map<string, number>;
 
-async function measure(
-  targets: readonly Target[],
-  sides: Side[],
-  options: Options,
-): Promise<Costs> {
+async function measure(target: Target, side: Side, options: Options): Promise<Costs> {
   const swept = casesOf(options.calls).filter((_, i) => !options.smoke || i % SMOKE_STEP === 0);
   const found: Costs = new Map();
-  for (const calls of [...swept, ...(options.calls.length === 0 ? MORE_CASES : [])])
-    found.set(calls.map((call) => call.join(" ")).join(" | "), await costs(sides, calls, options));
-  const idleMs = options.smoke ? 100 : 3000;
-  found.set(IDLE, await Promise.all(targets.map((one) => cpuUsOf(one, () => delay(idleMs)))));
-  return found;
+  for (const calls of [...swept, ...(options.calls.length === 0 ? MORE_CASES : [])]) {
+    const [us] = await costs([side], calls, options);
+    found.set(calls.map((call) => call.join(" ")).join(" | "), us!);
+  }
+  return found.set(IDLE, await cpuUsOf(target, () => delay(options.smoke ? 100 : 3000)));
 }
 
 /** The costs with the smaller population, and with the larger. */
-function measureBoth(name: string, options: Options): Promise<Costs[]> {
-  const plans = ([options.subject, "redis-server"] as const).map((kind) => ({
-    ...planServer(options, kind, 1, undefined),
-    extra: () => DIRECTIVES,
-  }));
-  return withTargets(plans, async (targets) => {
-    const sides = await Promise.all(targets.map((target) => Side.open(target, SIZES[0]!)));
-    const crowds = targets.map((target) => new Crowd(target));
+function measureBoth(kind: Options["subject"], name: string, options: Options): Promise<Costs[]> {
+  const plan = { ...planServer(options, kind, 1, undefined), extra: () => DIRECTIVES };
+  return withTargets([plan], async ([target]) => {
+    const side = await Side.open(target!, SIZES[0]!);
+    const crowd = new Crowd(target!);
     const all: Costs[] = [];
     let n = 0;
     for (const count of options.smoke ? SMOKE_COUNTS : COUNTS) {
-      if (!options.smoke) progress(`${count} ${name}`);
-      for (; n < count; n++) await Promise.all(crowds.map((crowd) => POPULATIONS[name]!(crowd, n)));
-      all.push(await measure(targets, sides, options));
+      if (!options.smoke) progress(`${kind}: ${count} ${name}`);
+      for (; n < count; n++) await POPULATIONS[name]!(crowd, n);
+      all.push(await measure(target!, side, options));
     }
-    for (const one of [...sides, ...crowds]) one.close();
+    side.close();
+    crowd.close();
     return all;
   });
+}
+
+function growthOf([few, many]: readonly Costs[], calls: string): number {
+  return many!.get(calls)! / few!.get(calls)!;
 }
 
 export const populations: Row = {
@@ -76,10 +74,12 @@ export const populations: Row = {
   async run(options) {
     const rows: string[][] = [];
     for (const name of Object.keys(POPULATIONS)) {
-      const [few, many] = (await measureBoth(name, options)) as [Costs, Costs];
-      const lines = [...many].map(([calls, us]) => {
-        const [ours = 0, theirs = 0] = us.map((cost, side) => cost / few.get(calls)![side]!);
-        const figures = [us[0]!, ours, theirs].map((x) => (x < Infinity ? formatNumber(x) : "-"));
+      // One server at a time, which halves the descriptors that this process needs.
+      const subject = await measureBoth(options.subject, name, options);
+      const redis = await measureBoth("redis-server", name, options);
+      const lines = [...subject[1]!].map(([calls, us]) => {
+        const [ours, theirs] = [growthOf(subject, calls), growthOf(redis, calls)];
+        const figures = [us, ours, theirs].map((x) => (x < Infinity ? formatNumber(x) : "-"));
         return { cells: [name, calls.slice(0, 48), ...figures], excess: ours / theirs || 0 };
       });
       lines.sort((a, b) => b.excess - a.excess);
