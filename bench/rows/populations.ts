@@ -15,6 +15,9 @@ const SMOKE_COUNTS = [2, 20] as const;
 const SMOKE_STEP = 100;
 /** Lines of the table for each population. */
 const SHOWN = 5;
+/** A job of V8's compiler can fill a whole measurement, so a high cost is measured again. */
+const REPEATS = 8;
+const PLAIN_US = 50;
 const IDLE = "idling";
 const DIRECTIVES = ["--maxclients", "11000", "--enable-debug-command", "local"];
 
@@ -34,12 +37,22 @@ const MORE_CASES: readonly Calls[] = [
 /** Microseconds of each case, by its name. */
 type Costs = Map<string, number>;
 
-async function measure(target: Target, side: Side, options: Options): Promise<Costs> {
+/** `before` has the costs with the smaller population. */
+async function measure(
+  target: Target,
+  side: Side,
+  options: Options,
+  before?: Costs,
+): Promise<Costs> {
   const swept = casesOf(options.calls).filter((_, i) => !options.smoke || i % SMOKE_STEP === 0);
   const found: Costs = new Map();
   for (const calls of [...swept, ...(options.calls.length === 0 ? MORE_CASES : [])]) {
-    const [us] = await costs([side], calls, options);
-    found.set(calls.map((call) => call.join(" ")).join(" | "), us!);
+    const name = calls.map((call) => call.join(" ")).join(" | ");
+    const plausibleUs = before === undefined ? PLAIN_US : 2 * before.get(name)!;
+    let [us = 0] = await costs([side], calls, options);
+    for (let again = 0; again < REPEATS && us > plausibleUs && !options.smoke; again++)
+      us = Math.min(us, ...(await costs([side], calls, options)));
+    found.set(name, us);
   }
   return found.set(IDLE, await cpuUsOf(target, () => delay(options.smoke ? 100 : 3000)));
 }
@@ -55,7 +68,7 @@ function measureBoth(kind: Options["subject"], name: string, options: Options): 
     for (const count of options.smoke ? SMOKE_COUNTS : COUNTS) {
       if (!options.smoke) progress(`${kind}: ${count} ${name}`);
       for (; n < count; n++) await POPULATIONS[name]!(crowd, n);
-      all.push(await measure(target!, side, options));
+      all.push(await measure(target!, side, options, all[0]));
     }
     side.close();
     crowd.close();
