@@ -21,7 +21,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { build, type Plugin } from "esbuild";
+import { build, type Plugin, transformSync } from "esbuild";
 import { buildKernels } from "./build-kernels.ts";
 import {
   declarationPath,
@@ -161,11 +161,15 @@ const FOR_BROWSERS = {
   target: "es2023",
 } as const;
 
-/**
- * The tools and the admin port go without layout, which keeps the package small. Their names stay,
- * and so do the lines of the server and the engine, which bug reports show.
- */
+/** Large bundles go without layout and comments. Names stay, since bug reports show them. */
 const COMPACT = { lineLimit: 200, minifyWhitespace: true } as const;
+const READABLE_BYTES_MAX = 500_000;
+
+function commonJsOf(bundled: string): Buffer {
+  const source = withBuiltins(bundled);
+  const isLarge = source.length > READABLE_BYTES_MAX;
+  return Buffer.from(isLarge ? transformSync(source, COMPACT).code : source, "utf8");
+}
 
 async function bundle(entry: Entry): Promise<void> {
   const executable = entry.bin !== undefined;
@@ -197,7 +201,7 @@ async function bundle(entry: Entry): Promise<void> {
     write: false,
   });
   for (const file of result.outputFiles) {
-    const contents = isCommonJs ? Buffer.from(withBuiltins(file.text), "utf8") : file.contents;
+    const contents = isCommonJs ? commonJsOf(file.text) : file.contents;
     replaceIfChanged(file.path, contents, executable && file.path.endsWith(".js"));
   }
   const notices = licenses(Object.keys(result.metafile.inputs));
