@@ -45,8 +45,11 @@ test("a rank that has crossed the wire ties with the original", () => {
   fc.assert(ties);
 });
 
-test("a reason allows one fall", () => {
+test("once the files are loaded, a reason allows one fall", () => {
   const watch = new RankWatch();
+  watch.check({ generation: 0, offset: 50 });
+  watch.check(NOTHING);
+  watch.allowFall("files loaded");
   watch.check({ generation: 2, offset: 50 });
   watch.allowFall("history changed");
   watch.check({ generation: 1, offset: 90 });

@@ -48,7 +48,8 @@ type FallReason = "files loaded" | "data dropped" | "history changed" | "positio
 /** Asserts that the rank of this node's copy falls only for a named reason. */
 export class RankWatch {
   private last: Rank | null = null;
-  private lastReason: FallReason = "files loaded";
+  /** Null while the files are being loaded, when no rank is final. */
+  private lastReason: FallReason | null = null;
 
   /** The next rank may be lower than the last. */
   allowFall(reason: FallReason): void {
@@ -59,7 +60,7 @@ export class RankWatch {
   check(rank: Rank): void {
     const { last, lastReason } = this;
     this.last = rank;
-    if (last === null || compareRanks(rank, last) >= 0) return;
+    if (last === null || lastReason === null || compareRanks(rank, last) >= 0) return;
     const step = `from ${JSON.stringify(last)} to ${JSON.stringify(rank)}`;
     assert(false, `a rank falls ${step}, with no reason since "${lastReason}"`);
   }

@@ -194,7 +194,8 @@ export class ScopeStream implements GroupStream {
     const origin = role.kind === "leading" ? role.origin : null;
     const { isIntact, isTorn, term, unranked } = this;
     const sync = { isIntact, ...(term?.isServing && { confirmed: term.confirmed }) };
-    this.rankWatch.check(this.position);
+    if (role.kind === "following") this.rankWatch.allowFall("position received");
+    else this.rankWatch.check(this.position);
     return { ...this.position, ...sync, origin, isTorn, unranked, hasOldFiles: false, keys, bytes };
   }
 
@@ -338,7 +339,6 @@ export class ScopeStream implements GroupStream {
         this.copyFile.write({ ...origin.start, offset: position.offset, filter }, pieces, kept),
       beforeDrop: (goOn) => this.setAside(origin, goOn),
       advanced: (hasChanged) => {
-        this.rankWatch.allowFall("position received");
         if (hasChanged || this.position.generation !== this.notedGeneration) this.note();
         if (this.isTorn) this.isIntact = false;
         this.parts.progress.pollSoon();
