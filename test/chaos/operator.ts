@@ -90,8 +90,9 @@ const VERBS: readonly Action[] = [
   {
     name: "cluster failover",
     async run(round, node) {
-      relink(round, node);
-      await tool(round, "failover", addressOf(node), addressOf(node));
+      const heir = round.random.pick([node, ...round.deployment.peersOf(node)]);
+      relink(round, heir);
+      await tool(round, "failover", addressOf(node), addressOf(heir));
     },
   },
   {
