@@ -142,6 +142,31 @@ test("a replica drops the keys of a slot that its primary died giving away", () 
   assert.equal(count(sourceReplica), "0");
 });
 
+test("a node that has missed a move and a failover does not take the slot from its owner", () => {
+  const { dest, servers, source, sourceReplica, stage, writer } = cluster();
+  const absent = servers[5]!;
+  const part = (other: SimServer) =>
+    stage.cut((from, to) => [from, to].includes(absent) && [from, to].includes(other));
+  source.ask("SET", KEY, 1);
+  absent.kill();
+  importSlot(dest);
+  untilState(stage, dest, "completed");
+  stage.time.run(200);
+  sourceReplica.ask("CLUSTER", "FAILOVER");
+  stage.until(() => (source.replication("role") === "slave" ? null : "no failover"));
+  // It hears of the failover from the old primary, then from the owner, and then from the others.
+  const repairs = [dest, ...servers.slice(2, 5)].map(part);
+  absent.start();
+  for (const repair of repairs) {
+    stage.time.run(300);
+    repair();
+  }
+  stage.time.run(1000);
+  assert.equal(count(dest), "1");
+  assert.equal(writer(KEY), dest);
+  stage.until(() => discord(servers));
+});
+
 test("a replica that takes over without the news of a move still has the keys", () => {
   const { dest, servers, source, sourceReplica, stage, writer } = cluster();
   source.ask("SET", KEY, 1);

@@ -103,7 +103,7 @@ export class Claims {
       return;
     }
     const primary = view.nodes.find(header.replicaOf);
-    if (sender.isPrimary) this.#noteDemotion(sender, primary, header.configEpoch);
+    if (sender.isPrimary) this.#noteDemotion(sender, primary, header);
     if (sender.isReplica && (primary === null || sender.primary === primary)) return;
     view.becameReplica(sender, primary);
     view.changed();
@@ -113,8 +113,9 @@ export class Claims {
    * A primary has become a replica. After a failover in its shard its slots belong to its new
    * primary, which may not have said so yet; else they belong to nobody.
    */
-  #noteDemotion(sender: ClusterNode, primary: ClusterNode | null, configEpoch: number): void {
+  #noteDemotion(sender: ClusterNode, primary: ClusterNode | null, header: Header): void {
     const view = this.#view;
+    const { configEpoch } = header;
     const isFailover =
       primary !== null &&
       primary !== view.myself &&
@@ -124,6 +125,8 @@ export class Claims {
       view.becamePrimary(primary);
       primary.configEpoch = Math.max(primary.configEpoch, configEpoch);
     }
+    // This node may have missed a move. Under the new epoch, that slot would outbid its real owner.
+    for (const slot of slotsBeyond(sender.slots, header.slots)) view.slots.assign(slot, null);
     view.slots.moveAll(sender, isFailover ? primary : null);
   }
 
@@ -160,7 +163,7 @@ export class Claims {
     if (lost.length === 0) return;
     if (myself.isPrimary) this.#stopWrites(node, isMove);
     if (this.#hasOnlyGainedBeside(node)) slots.moveAll(myself, null);
-    // Who has lost everything follows the slots, as do its replicas.
+    // A primary that has lost all its slots follows them, as do its replicas.
     const mayMove = this.#view.settings.allowReplicaMigration || count === lost.length;
     const next = mine.slotCount > 0 ? null : (this.#successor() ?? (mayMove ? node : null));
     if (next !== null) this.#role.follow(next);
@@ -245,7 +248,7 @@ export class Claims {
     if (chain.size > 2) this.#role.follow(last);
   }
 
-  /** Tells a node who has the slots that it claims under an epoch of old. */
+  /** Tells a node who has the slots that it claims under an outdated epoch. */
   #correct(sender: ClusterNode, header: Header): void {
     const { slots } = this.#view;
     const owners = new Set<ClusterNode>();
