@@ -137,6 +137,8 @@ export class AppendOnly {
       applier.release();
       const end: Done = (error) => done(error === null ? null : `${name}: ${error}`);
       if (problem !== null) end(`${problem}, at offset ${good}${applier.isGarbled ? GARBLED : ""}`);
+      // Even a snapshot of no keys has a header.
+      else if (good === 0 && name.endsWith(".base.rdb")) done(`${name} is empty`);
       else if (hasRest) this.dropTornEnd(name, good, isLast, end);
       else end(null);
     });

@@ -78,7 +78,8 @@ export class LogFiles {
   }
 
   private findUnknown(): void {
-    const named = [...this.parts, ...this.manifest.history].map((part) => part.name);
+    // One flipped bit turns a needed part into history, so those files count as unknown too.
+    const named = this.parts.map((part) => part.name);
     const known = this.unknown;
     this.unknown = this.disk
       .list(this.folder)
@@ -86,7 +87,7 @@ export class LogFiles {
       .filter((name) => this.disk.sizeOf(this.pathOf(name)) !== 0);
     for (const name of this.unknown) {
       if (!known.includes(name))
-        this.warn(`${this.pathOf(name)} is not in the manifest: it is neither loaded nor removed`);
+        this.warn(`${this.pathOf(name)} is no part of the log: it is neither loaded nor removed`);
     }
   }
 

@@ -92,3 +92,24 @@ test("a part that the manifest has lost is not overwritten", needsOurs(), async 
     assert.equal(textIn(folder, "appendonlydir", PART), SET);
   }
 });
+
+test(
+  "a part that the manifest wrongly calls history is not overwritten",
+  needsOurs(),
+  async (t) => {
+    const manifest = `file base.aof seq 1 type b\nfile ${PART} seq 1 type h\n`;
+    const folder = folderWith(t, { "base.aof": SET, [PART]: SET, [MANIFEST]: manifest });
+    const server = await start(folder, LOG);
+    await server.stop();
+    assert.equal(textIn(folder, "appendonlydir", PART), SET);
+    assert.match(server.output(), /neither loaded nor removed/);
+  },
+);
+
+test("a base that has lost all its bytes refuses the start", needsOurs(), async (t) => {
+  const base = "appendonly.aof.1.base.rdb";
+  const manifest = `file ${base} seq 1 type b\nfile ${PART} seq 1 type i\n`;
+  const folder = folderWith(t, { [base]: "", [PART]: SET, [MANIFEST]: manifest });
+  const started = start(folder, LOG).then((server) => server.stop());
+  await assert.rejects(started, /base\.rdb is empty/);
+});
