@@ -96,3 +96,11 @@ test("what is wrong is said with its line", () => {
   }
   assert.match(String(parseNodesConf("", false)), /^0 nodes/);
 });
+
+test("a file that is cut within a line is refused, but an editor may drop the last newline", () => {
+  for (const end of ["300-163", "currentEpoch 6"]) {
+    const cut = FILE_74.slice(0, FILE_74.indexOf(end) + end.length);
+    assert.match(String(parseNodesConf(cut, false)), /cut off/);
+  }
+  assert.equal(parse(FILE_74.trimEnd()).lastVoteEpoch, 4);
+});

@@ -180,6 +180,8 @@ export function parseNodesConf(text: string, tlsCluster: boolean): SavedCluster 
     const wrong = isVars ? readVars(fields, saved) : readNode(fields, saved, tlsCluster);
     if (wrong !== null) return `line ${index + 1}: ${wrong}`;
   }
+  const unended = text.slice(text.lastIndexOf("\n") + 1).trim();
+  if (unended !== "" && !/lastVoteEpoch/i.test(unended)) return "its last line is cut off";
   const selves = saved.nodes.filter(({ flags }) => (flags & NODE_MYSELF) !== 0).length;
   return selves === 1 ? saved : `${selves} nodes are marked as myself`;
 }
