@@ -3,10 +3,11 @@
  * leaves a few records in nearly every slab; without this, values of another size need new memory.
  *
  * A block does not say what it holds. It is read as a record, and is one if a database has that
- * very block under the key in it. Tables, and the elements of large values, stay where they are.
+ * very block under the key in it. Tables stay; for elements, see `element-compaction.ts`.
  */
 import { assert } from "../base/assert.ts";
 import { keySlot } from "../base/crc16.ts";
+import type { Heap } from "../memory/heap.ts";
 import {
   CHUNK_SHIFT,
   H_SNAPSHOT,
@@ -26,7 +27,7 @@ import type { Database } from "./database.ts";
 import type { Store } from "./store.ts";
 
 /** A span is sparse if at most this many of its units are in use: four fifths. */
-const SPARSE_UNITS = 0.8 * (1 << SPAN_UNIT_SHIFT);
+export const SPARSE_UNITS: number = 0.8 * (1 << SPAN_UNIT_SHIFT);
 
 /** Calls `visit` with the first block, the page row and the P_KIND of each slab of a span. */
 function eachSlab(
@@ -48,16 +49,22 @@ function unitsOf(kind: number): number {
   return CLASS_UNITS[(kind >>> 8) & 0xff]!;
 }
 
-/** The shard whose slabs are in a sparse span, else -1. Only a hint without that shard's lock. */
-export function ownerIfSparse(store: Store, span: number): number {
-  const words = store.heap.i32[span >>> CHUNK_SHIFT]!;
-  let owner = -1;
+/** Units in use in the slabs of the span that holds `p`. */
+export function usedOfSpan(store: Store, p: number): number {
+  const words = store.heap.i32[p >>> CHUNK_SHIFT]!;
   let used = 0;
-  eachSlab(store, span, (_, row, kind) => {
-    owner = kind >>> 16;
+  eachSlab(store, (p >> SPAN_UNIT_SHIFT) << SPAN_UNIT_SHIFT, (_, row, kind) => {
     used += (words[row + P_USED]! & USED_MASK) * unitsOf(kind);
   });
-  return used <= SPARSE_UNITS ? owner : -1;
+  return used;
+}
+
+/** The shard whose slabs are in a sparse span, else -1. Only a hint without that shard's lock. */
+export function ownerIfSparse(store: Store, span: number): number {
+  let owner = -1;
+  if (usedOfSpan(store, span) <= SPARSE_UNITS)
+    eachSlab(store, span, (_first, _row, kind) => (owner = kind >>> 16));
+  return owner;
 }
 
 /** `span` points to the span's first unit. The shard is locked. */
@@ -86,13 +93,18 @@ export function vacateSpan(store: Store, shard: number, span: number): void {
     for (; q >>> SPAN_UNIT_SHIFT === span >>> SPAN_UNIT_SHIFT; q = heap.alloc(shard, units))
       freed.push(q);
     if (q === 0) break;
-    const from = (p & UNIT_MASK) << 1;
-    heap.i32[q >>> CHUNK_SHIFT]!.set(words.subarray(from, from + 2 * units), (q & UNIT_MASK) << 1);
+    copyBlock(heap, q, p, units);
     table.replaceFound(q);
     freed.push(p);
   }
   for (const p of freed) heap.free(shard, p);
   heap.trim(shard, 0);
+}
+
+export function copyBlock({ i32 }: Heap, to: number, from: number, units: number): void {
+  const at = (from & UNIT_MASK) << 1;
+  const words = i32[from >>> CHUNK_SHIFT]!.subarray(at, at + 2 * units);
+  i32[to >>> CHUNK_SHIFT]!.set(words, (to & UNIT_MASK) << 1);
 }
 
 /** True if block `p` is a record of the database, which is then the one found last. */

@@ -50,3 +50,20 @@ test("long values take the spans that short ones have left, not untouched ones",
   for (const p of spans) heap.pool.give(p, 1);
   for (let n = 0; n < 10; n++) assert.ok(spans.includes(heap.pool.take(4)), `run ${n}`);
 });
+
+test("the fields of hashes and the members of sets move together too", () => {
+  const { server, client, figure } = open();
+  const value = "v".repeat(5000);
+  const keyOf = (n: number): string => `{${n % 8}}${n}`;
+  for (let n = 0; n < 6000; n++) {
+    if (n % 3 === 0) client.say(`SADD ${keyOf(n)} ${n}${value} short`);
+    else
+      client.say(`HSETEX ${keyOf(n)} ${n % 3 === 1 ? "EX 1000 " : ""}FIELDS 2 a ${n}${value} b 1`);
+  }
+  for (let n = 0; n < 6000; n++) if ((n >> 3) % 5 > 0) client.say(`DEL ${keyOf(n)}`);
+  const [digest, active] = [client.say("DEBUG DIGEST"), figure("allocator_active")];
+  for (const thread of server.host.servers) thread.tick();
+  assert.ok(figure("allocator_active") < active - 6, `${figure("allocator_active")} of ${active}`);
+  assert.equal(client.say("DEBUG DIGEST"), digest);
+  assert.equal(client.say("DEBUG HEAP-CHECK"), "+OK\r\n");
+});

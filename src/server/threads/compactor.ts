@@ -1,8 +1,10 @@
 /**
  * When a thread compacts its shards. A pass goes through all spans from the highest to the lowest.
  * New slabs take the lowest free spans, so the freed ones are neighbours and can hold long values.
+ * If too many gaps are left after that, the pass goes on with the elements of hashes and sets.
  */
 import { ownerIfSparse, vacateSpan } from "../../keyspace/compaction.ts";
+import { ElementCompaction } from "../../keyspace/element-compaction.ts";
 import type { ShardLocks } from "../../keyspace/flush.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { CHUNKS_MAX, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
@@ -32,6 +34,8 @@ export class Compactor {
   /** The pass goes on below this span of this chunk; -1 between passes. */
   private chunk = -1;
   private span = 0;
+  /** The walks that this pass has left; null while it is at the spans. */
+  private walks: ElementCompaction[] | null = null;
   private freedSpans = 0;
   /** Bytes of gaps that a pass could not close. */
   private lastingGaps = 0;
@@ -42,7 +46,7 @@ export class Compactor {
     this.isOwn = isOwn;
   }
 
-  /** Works for about this long. True if a pass is under way. */
+  /** Works for about this long. True if it could go on at once. */
   run(budgetMs: number): boolean {
     const { clock, control } = this.store;
     // Nothing moves during a snapshot, and a pass without effect would put the next one off.
@@ -57,6 +61,14 @@ export class Compactor {
       const readsClock = isVisited || this.span % SPANS_BETWEEN_CLOCKS === 0;
       if (readsClock && clock.monotonicMs() > endMs) return true;
     }
+    this.walks ??= this.hasManyGaps() ? this.newWalks() : [];
+    while (this.walks.length > 0) {
+      const walk = this.walks.at(-1)!;
+      if (!this.underLock(walk.shard, () => walk.step())) return false;
+      if (walk.isDone) this.walks.pop();
+      if (clock.monotonicMs() > endMs) return true;
+    }
+    this.walks = null;
     this.chunk = -1;
     if (this.freedSpans < USEFUL_SPANS) this.lastingGaps = this.gaps;
     return this.begin();
@@ -67,11 +79,20 @@ export class Compactor {
     return control[H_SPANS_USED]! * SPAN_BYTES - heap.usedUnits() * UNIT_BYTES;
   }
 
-  private begin(): boolean {
+  private newWalks(): ElementCompaction[] {
+    const shards = Array.from({ length: this.store.shards }, (_, shard) => shard);
+    return shards.filter(this.isOwn).map((shard) => new ElementCompaction(this.store, shard));
+  }
+
+  private hasManyGaps(): boolean {
     const { gaps } = this;
     const used = this.store.heap.usedUnits() * UNIT_BYTES;
     this.lastingGaps = Math.min(this.lastingGaps, gaps);
-    if (gaps - this.lastingGaps < Math.max(GROWTH_BYTES_MIN, used / GROWTH_SHARE)) return false;
+    return gaps - this.lastingGaps >= Math.max(GROWTH_BYTES_MIN, used / GROWTH_SHARE);
+  }
+
+  private begin(): boolean {
+    if (!this.hasManyGaps()) return false;
     this.chunk = CHUNKS_MAX;
     this.freedSpans = 0;
     return true;
@@ -82,11 +103,17 @@ export class Compactor {
     const { store } = this;
     const shard = ownerIfSparse(store, span);
     if (shard < 0 || shard >= store.shards || !this.isOwn(shard)) return false;
-    this.locks.tryShard(shard, () => {
-      const before = store.control[shardRow(shard) + S_SPANS]!;
-      vacateSpan(store, shard, span);
-      this.freedSpans += before - store.control[shardRow(shard) + S_SPANS]!;
-    });
+    this.underLock(shard, () => vacateSpan(store, shard, span));
     return true;
+  }
+
+  /** Counts the spans that `move` frees. False if the shard is busy. */
+  private underLock(shard: number, move: () => void): boolean {
+    const { control } = this.store;
+    return this.locks.tryShard(shard, () => {
+      const before = control[shardRow(shard) + S_SPANS]!;
+      move();
+      this.freedSpans += before - control[shardRow(shard) + S_SPANS]!;
+    });
   }
 }
