@@ -208,3 +208,10 @@ test("a thread that comes late knows what it lacks, and old messages change noth
   lost.pool.forget();
   assert.equal(lost.u8[0]?.length, 0);
 });
+
+test("an empty heap of many small chunks is worth renewing", () => {
+  const { pool } = oneHeap(8 * MIB);
+  const spans = Array.from({ length: 600 }, () => pool.take(1));
+  for (const p of spans) pool.give(p, 1);
+  assert.ok(pool.isRenewable(0));
+});

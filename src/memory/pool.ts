@@ -50,7 +50,7 @@ import { acquire, type LockCounters, release, type Waiting } from "./lock.ts";
 
 /** Free spans that must remain elsewhere before an empty chunk is dropped. */
 const KEEP_FREE_SPANS = 1024;
-/** Spans that a chunk must have had in use for `renew` to be worth a garbage collection. */
+/** Spans that must have been in use for `renew` to be worth a garbage collection. */
 const RENEWED_FROM_SPANS = 256;
 /** A chunk the system refuses is tried at half the size, down to this part of the usual. */
 const SMALLER_BY = 8;
@@ -340,15 +340,14 @@ export class ChunkPool {
     return spans;
   }
 
-  /** True if a chunk holds much RAM, and no more than `spans` spans are in use. Needs no lock. */
+  /** True if the chunks hold much RAM, and at most `spans` spans are in use. Needs no lock. */
   isRenewable(spans: number): boolean {
     const { control } = this;
     if (control[H_SPANS_USED]! > spans) return false;
-    for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) {
-      const peak = control[CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS + CHUNK_PEAK]!;
-      if (peak >= RENEWED_FROM_SPANS + 2 * spans) return true;
-    }
-    return false;
+    let peaks = 0;
+    for (let chunk = 0; chunk < CHUNKS_MAX; chunk++)
+      peaks += control[CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS + CHUNK_PEAK]!;
+    return peaks >= RENEWED_FROM_SPANS + 2 * spans;
   }
 
   /**
