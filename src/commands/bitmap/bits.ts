@@ -25,7 +25,13 @@ function offsetOrReply(db: Database, args: Args, i: number, reply: Reply): numbe
 }
 
 /** A part of a string in bits, its end not included. */
-type BitRange = { from: number; to: number; hasEnd: boolean };
+type BitRange = {
+  from: number;
+  to: number;
+  hasEnd: boolean;
+  /** Both ends are negative, and the wrong way round. */
+  isReversed: boolean;
+};
 
 /**
  * Reads start, end and unit from argument `i` on and the string of key 1 into `found`. Null if
@@ -62,10 +68,8 @@ function rangeOrReply(db: Database, args: Args, i: number, reply: Reply): BitRan
   const total = ((found.end - found.start) * 8) / unit;
   const from = Math.max(start < 0 ? total + start : start, 0);
   const last = Math.min(Math.max(end < 0 ? total + end : end, 0), total - 1);
-  // Redis: both from the end, and the wrong way round.
-  const isEmpty = start < 0 && end < 0 && start > end;
-  const to = isEmpty ? 0 : (last + 1) * unit;
-  return { from: from * unit, to, hasEnd: args.count > i + 1 };
+  const isReversed = start < 0 && start > end;
+  return { from: from * unit, to: (last + 1) * unit, hasEnd: args.count > i + 1, isReversed };
 }
 
 function bitAt({ end, source, start }: ByteRange, offset: number): number {
@@ -121,7 +125,7 @@ export const BITCOUNT: CommandSpec = {
     }
     const range = rangeOrReply(db, args, 2, reply);
     if (range === null) return;
-    reply.integer(countBits(found, range.from, range.to));
+    reply.integer(range.isReversed ? 0 : countBits(found, range.from, range.to));
   },
 };
 

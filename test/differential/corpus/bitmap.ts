@@ -71,6 +71,7 @@ BITCOUNT l 1 60
 SET b "\xff\xf0\x00"
 BITPOS b 0
 BITPOS b 1
+BITPOS b 1 -3 -5
 BITPOS b 0 2
 BITPOS b 1 2
 BITPOS b 0 0 0
