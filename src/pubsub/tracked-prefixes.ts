@@ -16,7 +16,10 @@ export class TrackedPrefixes {
 
   /** Replaces the prefixes of a client. */
   set(client: TrackingClient, prefixes: readonly string[]): void {
-    for (const prefix of this.byClient.get(client) ?? []) {
+    const before = this.byClient.get(client) ?? [];
+    let kept = 0;
+    while (kept < before.length && before[kept] === prefixes[kept]) kept++;
+    for (const prefix of before.slice(kept)) {
       const clients = this.byPrefix.get(prefix)!;
       clients.delete(client);
       if (clients.size > 0) continue;
@@ -25,7 +28,7 @@ export class TrackedPrefixes {
     }
     if (prefixes.length === 0) this.byClient.delete(client);
     else this.byClient.set(client, prefixes);
-    for (const prefix of prefixes) {
+    for (const prefix of prefixes.slice(kept)) {
       if (!this.byPrefix.has(prefix)) this.countLength(prefix.length, 1);
       this.byPrefix.set(prefix, (this.byPrefix.get(prefix) ?? new Set()).add(client));
     }

@@ -56,21 +56,21 @@ export class Libraries implements FunctionsHost {
 
   private refresh(): void {
     const { known, tables } = this;
-    const texts = new Map<string, string>();
-    const reloaded = new Set<string>();
+    /** Null for a library that has not been loaded again since the last refresh. */
+    const texts = new Map<string, string | null>();
     const before = this.seen;
     tables.lock();
     this.seen = this.control[H_LIBRARIES]!;
     tables.each(SIDE_LIBRARIES, (p, { source, start, end }) => {
-      const bytes = tables.textOf(p);
       const name = latin1(source, start, end);
-      texts.set(name, latin1(bytes, 0, bytes.length));
-      if (((tables.numberOf(p) - before) | 0) >= 0) reloaded.add(name);
+      const isKnown = known.has(name) && ((tables.numberOf(p) - before) | 0) < 0;
+      const bytes = isKnown ? null : tables.textOf(p);
+      texts.set(name, bytes && latin1(bytes, 0, bytes.length));
     });
     tables.unlock();
     for (const name of known.keys()) if (!texts.has(name)) this.forget(name);
     for (const [name, text] of texts) {
-      if (known.get(name)?.text === text && !reloaded.has(name)) continue;
+      if (text === null) continue;
       this.remember(this.registration().compile(name, text.slice(text.indexOf("\n")), text));
     }
   }
