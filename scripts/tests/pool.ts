@@ -1,6 +1,6 @@
 /**
  * Runs jobs side by side, the longest first. Simulations only compute and no real clock can upset
- * them, so in CI they run at the lowest priority, while the other jobs wait.
+ * them, so in CI they run at a low priority, while the other jobs wait.
  */
 import { availableParallelism } from "node:os";
 import { isLong } from "../../test/support/environment.ts";

@@ -64,7 +64,7 @@ export async function runJob(
     stdio: ["ignore", "inherit", "inherit"],
     timeout: limitMs + 2 * GRACE_MS,
   });
-  if (isBackground) setPriority(child.pid!, constants.priority.PRIORITY_LOW);
+  if (isBackground) setPriority(child.pid!, constants.priority.PRIORITY_BELOW_NORMAL);
   const [code, signal] = await once(child, "exit");
   const seconds = (performance.now() - beganMs) / 1000;
   const written = existsSync(reportFile) ? readFileSync(reportFile, "utf8") : "";
