@@ -111,7 +111,7 @@ export type ClientCounts = [
   watches: number,
   queuedBytes: number,
   redirect: number,
-  subscriptionBytes: number,
+  nameBytes: number,
 ];
 
 type RowTracking = {

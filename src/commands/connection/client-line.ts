@@ -65,7 +65,7 @@ export function clientLine(server: Server, client: ClientRow): string {
   const now = server.store.clock.unixMs;
   const command = server.commands.list[client.command];
   const { queryBytes, queryFreeBytes, outputBytes, argumentBytes } = client;
-  const [sub, psub, ssub, queued, watches, queuedBytes, redirect, subscriptionBytes] =
+  const [sub, psub, ssub, queued, watches, queuedBytes, redirect, nameBytes] =
     server.clients.counts(client.row);
   const [bytesIn, bytesOut, commands] = server.clients.totals(client.row);
   return [
@@ -85,7 +85,7 @@ export function clientLine(server: Server, client: ClientRow): string {
     `multi-mem=${queuedBytes} rbs=0 rbp=0 obl=0`,
     `oll=${outputBytes > 0 ? 1 : 0}`,
     `omem=${outputBytes}`,
-    `tot-mem=${rowMemory(client) + queuedBytes + subscriptionBytes}`,
+    `tot-mem=${rowMemory(client) + queuedBytes + nameBytes}`,
     `events=${events(client)}`,
     `cmd=${command === undefined ? "NULL" : command.name}`,
     `user=${client.user} redir=${redirect - 1}`,

@@ -38,6 +38,8 @@ export class Transaction {
   /** Their ids. */
   readonly commands: number[] = [];
   watches: Watch[] = [];
+  /** What `watches` takes outside the heap, unless it is empty. */
+  watchedBytes = 0;
   /** The rows of interest of `watches`. */
   watchedRows: Set<number> | null = null;
   /** The arguments of all requests, and the position of each request's first one in them. */
@@ -57,14 +59,18 @@ export class Transaction {
     return this.commands.length;
   }
 
-  /** Bytes that the queue takes outside the heap. */
+  /** Bytes that the queue and the watches take outside the heap. */
   get size(): number {
+    return this.queueSize + (this.watches.length === 0 ? 0 : this.watchedBytes);
+  }
+
+  get queueSize(): number {
     return this.length + (this.all?.count ?? 0) * ARGUMENT_BYTES + this.count * REQUEST_BYTES;
   }
 
   /** Bytes of the queued arguments, long ones included, and of their bookkeeping. */
   get queuedBytes(): number {
-    return this.size + this.bigBytes;
+    return this.queueSize + this.bigBytes;
   }
 
   begin(): void {

@@ -13,6 +13,8 @@ import { soonUnderShard } from "../under-shard.ts";
 import type { Transaction, Watch } from "./transaction.ts";
 
 const KEY = 1;
+/** About what a watch and its `Args` take beside the name. */
+const WATCH_BYTES = 1024;
 
 /** Keys of watches that have ended: allocating one costs more than the rest of a WATCH. */
 const spareKeys: Args[] = [];
@@ -23,7 +25,10 @@ const SPARE_KEY_BYTES_MAX = 128;
 export function addWatch(db: Database, args: Args, i: number, transaction: Transaction): boolean {
   const { watches } = transaction;
   const rows = (transaction.watchedRows ??= new Set());
-  if (watches.length === 0) rows.clear();
+  if (watches.length === 0) {
+    rows.clear();
+    transaction.watchedBytes = 0;
+  }
   const { interest } = db.store;
   const own = args.keep(i, spareKeys.pop());
   const key = own.range(KEY);
@@ -36,6 +41,7 @@ export function addWatch(db: Database, args: Args, i: number, transaction: Trans
   if (interest.word(row, I_WATCHERS) === 0) interest.count(shard, S_WATCHED_KEYS, 1);
   interest.setWord(row, I_WATCHERS, interest.word(row, I_WATCHERS) + 1);
   rows.add(row);
+  transaction.watchedBytes += WATCH_BYTES + own.buffer.length;
   watches.push({ db: db.index, args: own, key, wasThere, version: interest.word(row, I_VERSION) });
   return true;
 }

@@ -287,3 +287,13 @@ test("subscriptions and tracked prefixes count for their client, and towards max
   assert.match(replies[0]!, /^\*3/);
   assert.match(replies.at(-1)!, /^-OOM/);
 });
+
+test("watched keys count for their client", () => {
+  const server = new TestServer();
+  const [observer, client] = [control(server), server.connect({ thread: 1 })];
+  const before = memory(observer, client);
+  for (let n = 0; n < 100; n++) client.say(`WATCH ${n}${"k".repeat(2 * KB)}`);
+  assert.ok(memory(observer, client) > before + 200 * KB);
+  client.say("UNWATCH");
+  assert.ok(memory(observer, client) < before + 50 * KB);
+});
