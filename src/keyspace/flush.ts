@@ -18,7 +18,9 @@ import {
   H_GARBAGE,
   H_GARBAGE_COUNT,
   H_GARBAGE_LOCK,
+  H_INDEX_GARBAGE,
   H_REMOVED,
+  S_INDEX_GARBAGE,
   S_REMOVED,
   shardRow,
   UNIT_MASK,
@@ -158,13 +160,13 @@ export function addGarbage(store: StoreContext, pointer: number, keys: number): 
   }
 }
 
-/** True if something waits to be freed: removed large values, or flushed databases. */
+/** True if something waits to be freed: removed large values, flushed databases or indexes. */
 export function hasGarbage({ control }: StoreContext): boolean {
-  return control[H_REMOVED] !== 0 || control[H_GARBAGE] !== 0;
+  return control[H_REMOVED] !== 0 || control[H_GARBAGE] !== 0 || control[H_INDEX_GARBAGE] !== 0;
 }
 
 /**
- * Frees up to `limit` elements of removed large values and records of flushed databases, with at
+ * Frees up to `limit` parts of removed large values, flushed databases and indexes, with at
  * most RECORDS_PER_LOCK under one lock; no shard is locked by the caller. Returns how many things
  * it freed, an emptied block of roots being one: 0 when there is nothing left, or others are at it.
  */
@@ -176,6 +178,23 @@ export function freeGarbageSlice(store: Store, locks: ShardLocks, limit: number)
     const freed = freeSome(store.databases[0]!, locks, roots, limit - done);
     done += freed;
     if (freed === 0) break;
+  }
+  return done + freeIndexes(store, locks, limit - done);
+}
+
+/** Each visit to a shard counts in full, even if less was left there. */
+function freeIndexes(store: Store, locks: ShardLocks, limit: number): number {
+  const { control, indexes, shards } = store;
+  if (indexes === null || control[H_INDEX_GARBAGE] === 0) return 0;
+  let done = 0;
+  for (let shard = 0; shard < shards && done < limit; shard++) {
+    if (control[shardRow(shard) + S_INDEX_GARBAGE] === 0) continue;
+    const most = Math.min(limit - done, RECORDS_PER_LOCK);
+    locks.tryShard(shard, () => {
+      indexes.freeDiscarded(shard, most);
+      store.heap.work.visited(most);
+      done += most;
+    });
   }
   return done;
 }

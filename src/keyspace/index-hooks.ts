@@ -1,6 +1,13 @@
 /** What the keyspace tells the search indexes, which cover database 0. The shard is locked. */
 import type { ByteRange } from "../base/byte-range.ts";
-import { S_INDEX_EPOCH, S_INDEXES_DUE, S_INTEREST, shardRow } from "../memory/layout.ts";
+import {
+  H_INDEX_GARBAGE,
+  S_INDEX_EPOCH,
+  S_INDEX_GARBAGE,
+  S_INDEXES_DUE,
+  S_INTEREST,
+  shardRow,
+} from "../memory/layout.ts";
 
 /** Bit of S_INTEREST: the shard has an index. */
 export const INDEXED: number = 1 << 4;
@@ -10,6 +17,8 @@ export type IndexHooks = {
   changed(shard: number, key: ByteRange, isGone: boolean): void;
   /** All shards are locked. False if there was no index. */
   dropAll(): boolean;
+  /** Frees about `most` blocks of discarded indexes. True if none is left in the shard. */
+  freeDiscarded(shard: number, most: number): boolean;
   eachBlock(shard: number, visit: (block: number) => void): void;
   forgetViews(): void;
 };
@@ -19,5 +28,17 @@ export function outdateIndexes(control: Int32Array, shard: number): void {
   const row = shardRow(shard);
   if ((control[row + S_INTEREST]! & INDEXED) === 0) return;
   control[row + S_INDEX_EPOCH]!++;
+  markIndexesDue(control, shard);
+}
+
+/** An index of the shard may have to be built or freed. */
+export function markIndexesDue(control: Int32Array, shard: number): void {
+  const row = shardRow(shard);
   control[row + S_INDEXES_DUE] = 1;
+  if ((control[row + S_INTEREST]! & INDEXED) !== 0) setIndexGarbage(control, shard, 1);
+}
+
+export function setIndexGarbage(control: Int32Array, shard: number, value: 0 | 1): void {
+  const before = Atomics.exchange(control, shardRow(shard) + S_INDEX_GARBAGE, value);
+  if (before !== value) Atomics.add(control, H_INDEX_GARBAGE, value - before);
 }

@@ -63,6 +63,8 @@ export const H_CONTROL_SERIAL = 12;
 export const H_GARBAGE = 16;
 /** Keys in them. */
 export const H_GARBAGE_COUNT = 17;
+/** Shards with S_INDEX_GARBAGE. */
+export const H_INDEX_GARBAGE = 18;
 /** Units of all blocks of roots, which `maxmemory` does not count. */
 export const H_ROOT_UNITS = 20;
 /** Units that requests under way may still allocate, as far as they are many. */
@@ -208,6 +210,8 @@ export const S_INDEX_EPOCH = 33;
 /** 1 if one may have to be built or freed. */
 export const S_INDEXES_DUE = 34;
 export const S_INDEX_STAMP = 35;
+/** 1 if an index may have to be freed. */
+export const S_INDEX_GARBAGE = 36;
 /** Slot, database and hash up to which the snapshot under way has been in the shard. */
 export const S_SAVED_SLOT = 40;
 export const S_SAVED_DATABASE = 41;

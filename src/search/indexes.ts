@@ -9,7 +9,12 @@ import { latin1 } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { ShardLocks } from "../keyspace/flush.ts";
-import { INDEXED, type IndexHooks } from "../keyspace/index-hooks.ts";
+import {
+  INDEXED,
+  type IndexHooks,
+  markIndexesDue,
+  setIndexGarbage,
+} from "../keyspace/index-hooks.ts";
 import { usedBytes } from "../keyspace/roots.ts";
 import type { SideTables } from "../keyspace/side-table.ts";
 import type { Store } from "../keyspace/store.ts";
@@ -90,7 +95,7 @@ export class Indexes implements IndexHooks {
   define(indexes: readonly NamedIndex[]): boolean {
     if (!this.catalog.write(indexes)) return false;
     const { control, shards } = this.store;
-    for (let shard = 0; shard < shards; shard++) control[shardRow(shard) + S_INDEXES_DUE] = 1;
+    for (let shard = 0; shard < shards; shard++) markIndexesDue(control, shard);
     return true;
   }
 
@@ -188,7 +193,7 @@ export class Indexes implements IndexHooks {
   }
 
   private retryLater(shard: number): void {
-    this.store.control[shardRow(shard) + S_INDEXES_DUE] = 1;
+    markIndexesDue(this.store.control, shard);
     this.retryAtMs = this.store.clock.monotonicMs() + RETRY_MS;
   }
 
@@ -268,35 +273,44 @@ export class Indexes implements IndexHooks {
     return heads;
   }
 
-  /** A slice of freeing and building in a locked shard. True if it could go on at once. */
-  private tend(shard: number): boolean {
+  freeDiscarded(shard: number, most: number): boolean {
     const { memory } = this;
     const { control, heap } = this.store;
     const row = shardRow(shard);
-    const unbuilt = new Map(this.catalog.all.map((index) => [index.id, index]));
+    const defined = new Set(this.catalog.all.map(({ id }) => id));
     let previous = 0;
     for (const head of this.headsOf(shard)) {
       const id = memory.word(head, X_ID);
-      if (unbuilt.has(id) && memory.word(head, X_EPOCH) === control[row + S_INDEX_EPOCH]) {
-        if (memory.word(head, X_SLOT) === BUILT) unbuilt.delete(id);
+      if (defined.has(id) && memory.word(head, X_EPOCH) === control[row + S_INDEX_EPOCH]) {
         previous = head;
         continue;
       }
-      if (!new IndexWriter(memory, shard, head).free(FREED_PER_SLICE)) {
-        this.work += FREED_PER_SLICE;
-        return true;
-      }
+      if (!new IndexWriter(memory, shard, head).free(most)) return false;
       if (previous === 0) control[row + S_INDEXES] = memory.word(head, X_NEXT);
       else memory.setWord(previous, X_NEXT, memory.word(head, X_NEXT));
       heap.free(shard, head);
     }
     if (previous === 0) control[row + S_INTEREST]! &= ~INDEXED;
+    setIndexGarbage(control, shard, 0);
+    return true;
+  }
+
+  /** A slice of freeing and building in a locked shard. True if it could go on at once. */
+  private tend(shard: number): boolean {
+    const { memory, store } = this;
+    if (!this.freeDiscarded(shard, FREED_PER_SLICE)) {
+      this.work += FREED_PER_SLICE;
+      return true;
+    }
+    const unbuilt = new Map(this.catalog.all.map((index) => [index.id, index]));
+    for (const head of this.headsOf(shard))
+      if (memory.word(head, X_SLOT) === BUILT) unbuilt.delete(memory.word(head, X_ID));
     for (const index of unbuilt.values()) {
       const [first, last] = this.shardsOf(index.definition);
       const state = shard < first || shard > last ? "built" : this.build(shard, index);
       if (state !== "built") return state === "more";
     }
-    control[row + S_INDEXES_DUE] = 0;
+    store.control[shardRow(shard) + S_INDEXES_DUE] = 0;
     return false;
   }
 

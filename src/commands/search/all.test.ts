@@ -112,3 +112,21 @@ test("a definition counts as one change, and DD as one more for each key, which 
   }
   assert.equal(watcher.say("EXEC"), "*-1\r\n");
 });
+
+for (const policy of ["noeviction", "allkeys-lru"]) {
+  for (const line of ["FT.DROPINDEX i", "FLUSHDB", "SWAPDB 0 2"]) {
+    test(`the index that ${line} discards makes room at once, with ${policy}`, () => {
+      const [client] = start();
+      for (let n = 0; n < 100; n++) {
+        const words = Array.from({ length: 300 }, (_, word) => `${n}x${word}`);
+        client.call("HSET", `d:${n}`, "t", words.join(" "));
+      }
+      const limit = Number(client.info("memory").get("used_memory")) + 200_000;
+      client.say(`CONFIG SET maxmemory ${limit} maxmemory-policy ${policy}`);
+      for (const each of ["MULTI", line, "EXEC", "SELECT 1"]) client.say(each);
+      for (let n = 0; n < 100; n++)
+        assert.equal(client.call("SET", `k${n}`, "x".repeat(10_000)), "+OK\r\n");
+      assert.equal(client.info("stats").get("evicted_keys"), "0");
+    });
+  }
+}
