@@ -12,12 +12,17 @@ export type SavedIndex = {
   readonly slot: number;
 };
 
-/** Adds the definitions of a second node, except for taken names and slots that it has lost. */
+/**
+ * Adds the definitions of a second node, except for slots that it does not own. Of two with one
+ * name the first stays, unless only the second has a slot: several primaries can serve no other.
+ */
 export function mergeIndexes(first: string, second: string, owned?: ReadonlySet<number>): string {
-  const kept = JSON.parse(first) as SavedIndex[];
-  const names = new Set(kept.map(({ words }) => words[0]));
-  const added = (JSON.parse(second) as SavedIndex[]).filter(
-    ({ slot, words }) => !names.has(words[0]) && (slot < 0 || owned?.has(slot) !== false),
-  );
-  return JSON.stringify([...kept, ...added]);
+  const byName = new Map((JSON.parse(first) as SavedIndex[]).map((one) => [one.words[0], one]));
+  for (const index of JSON.parse(second) as SavedIndex[]) {
+    const { slot, words } = index;
+    if (slot >= 0 && owned?.has(slot) === false) continue;
+    const rival = byName.get(words[0]);
+    if (rival === undefined || (rival.slot < 0 && slot >= 0)) byName.set(words[0], index);
+  }
+  return JSON.stringify([...byName.values()]);
 }

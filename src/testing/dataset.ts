@@ -9,6 +9,7 @@ import { keySlot } from "../base/crc16.ts";
 import { mergeIndexes, NO_INDEXES } from "../rdb/indexes-fact.ts";
 import type { Request } from "./exchange.ts";
 import { type LocalRunner, LocalSite } from "./local-site.ts";
+import { ownLine } from "./own-line.ts";
 import { HOST, type Runner } from "./runner.ts";
 import type { Data, Snapshot } from "./types.ts";
 
@@ -79,7 +80,8 @@ export async function readDataset(runners: readonly Runner[]): Promise<Dataset> 
       ["FUNCTION", "DUMP"],
       ["FT._DUMP"],
     ]);
-    indexes = mergeIndexes(indexes, definitions as string);
+    const owned = runners.length > 1 ? new Set(ownLine(runner)!.slots) : undefined;
+    indexes = mergeIndexes(indexes, definitions as string, owned);
     functions ??= dump as string;
     // A node shows the keys of a slot that it imports only after ASKING.
     const isInCluster = String(info).includes("cluster_enabled:1");

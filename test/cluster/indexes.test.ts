@@ -74,3 +74,42 @@ test(
     assert.equal(await said(single, SEARCH), FOUND);
   },
 );
+
+test("a move loses no index whose name the destination knows", needsOurs(), async (t) => {
+  const options = { threads: 1 };
+  const [a, b] = await Promise.all([startNode("ours", options), startNode("ours", options)]);
+  t.after(() => Promise.all([a, b].map((node) => node.end("SIGKILL"))));
+  await joinCluster([a, b], ["0 8000", "8001 16383"]);
+  await ask(a, "HSET {b}1 g x");
+  for (const name of ["stale", "live"]) await ask(a, `FT.CREATE ${name} PREFIX 1 {b} SCHEMA g TAG`);
+  await ask(a, "FT.ALIASADD alias stale");
+  const leftovers = [
+    { words: "stale SCHEMA g TAG".split(" "), aliases: [] },
+    { words: "other PREFIX 1 {c} SCHEMA g TAG".split(" "), aliases: ["alias"] },
+  ];
+  await ask(b, `FT._RESTORE ${JSON.stringify(leftovers)}`);
+  await ask(b, "FT.CREATE live PREFIX 1 {a} SCHEMA g TAG");
+  await ask(b, "CLUSTER MIGRATION IMPORT 3300 3300");
+  const status = (): Promise<string> => said(b, "CLUSTER MIGRATION STATUS ALL");
+  await until("the attempt ends", async () => /completed|named live/.test(await status()));
+  assert.match(await status(), /named live/);
+  await ask(b, "FT.DROPINDEX live");
+  await until("the slot has moved", async () => (await said(b, "EXISTS {b}1")) === ":1");
+  for (const name of ["stale", "live", "alias"])
+    assert.equal(await said(b, `FT.SEARCH ${name} * NOCONTENT`), FOUND);
+});
+
+test("a replica redirects the queries of an index without a tag", needsOurs(), async (t) => {
+  const options = { threads: 1 };
+  const [a, b] = await Promise.all([startNode("ours", options), startNode("ours", options)]);
+  t.after(() => Promise.all([a, b].map((node) => node.end("SIGKILL"))));
+  await joinCluster([a, b], ["0 16382", "16383 16383"]);
+  await ask(a, "HSET {b}1 g x");
+  await ask(b, 'FT._RESTORE [{"words":["i","SCHEMA","g","TAG"],"aliases":[]}]');
+  await ask(a, "CLUSTER MIGRATION IMPORT 16383 16383");
+  await until("it is a replica", async () => (await said(b, "ROLE")).includes("slave"));
+  const search = "FT.SEARCH i * NOCONTENT";
+  await until("the primary answers", async () => (await said(a, search)) === FOUND);
+  await until("it has the new map", async () => !/^-(ERR|LOADING)/.test(await said(b, search)));
+  assert.match(await said(b, search), /^-MOVED/);
+});

@@ -137,6 +137,21 @@ describe("startCluster", needsOurs(), () => {
     }
   });
 
+  test("a snapshot has each index as the owner of its slot defines it", async (t) => {
+    const cluster = await kit.startCluster({ primaries: 2, replicas: 0 });
+    const owner = new Redis(cluster.primaryOf("{a}"));
+    t.after(() => owner.disconnect());
+    t.after(() => cluster.stop());
+    for (const name of ["altered", "dropped"])
+      await owner.call("FT.CREATE", name, "PREFIX", 1, "{a}", "SCHEMA", "g", "TAG");
+    await cluster.restore(await cluster.snapshot());
+    await owner.call("FT.ALTER", "altered", "SCHEMA", "ADD", "n", "NUMERIC");
+    await owner.call("FT.DROPINDEX", "dropped");
+    const definitions = await owner.call("FT._DUMP");
+    await cluster.restore(await cluster.snapshot());
+    assert.equal(await owner.call("FT._DUMP"), definitions);
+  });
+
   test("knows the roles when nodes.conf has another name", async () => {
     const cluster = await kit.startCluster({ clusterConfigFile: "mine.conf" });
     const roles = cluster.nodes.map(({ isPrimary }) => isPrimary);

@@ -159,7 +159,30 @@ const deleteAlias: Edit = (change, all) => {
   return exists || isLenient ? withAlias(change, all, null) : refuse(UNKNOWN_ALIAS);
 };
 
-/** With ranges of slots, it replaces only their indexes, and takes no name that is in use. */
+const namesOf = ({ aliases, definition }: NamedIndex): string[] => [definition.name, ...aliases];
+
+function withoutNames(indexes: readonly NamedIndex[], taken: ReadonlySet<string>): NamedIndex[] {
+  return indexes
+    .filter(({ definition }) => !taken.has(definition.name))
+    .map(({ aliases, definition }) => ({
+      definition,
+      aliases: aliases.filter((one) => !taken.has(one)),
+    }));
+}
+
+/** Only the importing primary refuses: its replicas and files repeat what it has accepted. */
+function checkImport(session: Session, kept: readonly Index[], names: ReadonlySet<string>): void {
+  const { cluster } = session.server;
+  if (cluster === null || session.followed === undefined) return;
+  const served = kept.filter(({ definition: { slot } }) => slot >= 0 && cluster.isOfShard(slot));
+  const clash = served.flatMap(namesOf).find((name) => names.has(name));
+  if (clash !== undefined) refuse(`ERR both nodes have an index or alias named ${clash}: drop one`);
+}
+
+/**
+ * With ranges of slots, it replaces only their indexes, which take their names from leftovers
+ * that this node cannot serve. An index without a slot is added if its name is free.
+ */
 const restore: Edit = ({ command, session, words }, all) => {
   checkPermission(session, command, { prefixes: [""] }, "define");
   const reader = new WordReader(words);
@@ -169,16 +192,12 @@ const restore: Edit = ({ command, session, words }, all) => {
   while (reader.hasMore)
     isMoved.fill(1, reader.integer("slot", 0, SLOTS - 1), reader.integer("slot", 0, SLOTS - 1) + 1);
   const kept = all.filter(({ definition }) => isMoved[definition.slot] !== 1);
-  const taken = new Set(kept.flatMap(({ aliases, definition }) => [definition.name, ...aliases]));
-  const added = arrived
-    .filter(
-      ({ definition: { name, slot } }) => (slot < 0 || isMoved[slot] === 1) && !taken.has(name),
-    )
-    .map(({ aliases, definition }) => ({
-      definition,
-      aliases: aliases.filter((one) => !taken.has(one)),
-    }));
-  return [...kept, ...added];
+  const moved = arrived.filter(({ definition }) => isMoved[definition.slot] === 1);
+  const names = new Set(moved.flatMap(namesOf));
+  checkImport(session, kept, names);
+  const placed = [...withoutNames(kept, names), ...moved];
+  const untagged = arrived.filter(({ definition }) => definition.slot < 0);
+  return [...placed, ...withoutNames(untagged, new Set(placed.flatMap(namesOf)))];
 };
 
 type Meta = Pick<CommandMeta, "name" | "summary"> & Partial<CommandMeta>;

@@ -41,7 +41,11 @@ export function checkPlacement(session: Session, definition: Definition, use: Us
   const { cluster, groups, mustFinish, replication } = session.server;
   if (session.isApplying) return;
   if (definition.slot >= 0) checkSlot(session, definition.slot, use);
-  else if (cluster !== null) checkAllSlots(cluster);
+  else if (cluster !== null) {
+    checkAllSlots(cluster);
+    // A replica redirects as it does for a key. Any slot leads to its primary.
+    if (cluster.isOfShard(0)) checkSlot(session, 0, use);
+  }
   if (groups?.isDivided !== true) return;
   const group = groupOf(groups, definition);
   if (replication.tornGroups.includes(group))
