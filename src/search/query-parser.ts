@@ -211,7 +211,11 @@ class QueryParser {
     const all = token.text === "" ? [""] : wordsOf(token.text, new Set());
     const words = all.filter((word) => !settings.stopwords.has(word));
     // redis-om explains this error to its users.
-    if (this.isFirstDialect && words.length < all.length) tokens.fail(token);
+    if (this.isFirstDialect && words.length < all.length) {
+      for (const { 0: text, index } of token.text.matchAll(/[\w\x80-\xff]+/g))
+        if (settings.stopwords.has(foldCase(text)))
+          tokens.fail({ ...token, text, start: token.start + 1 + index });
+    }
     const parts = words.map((word) => wordNode(query, fields, word, "exact"));
     return parts.length > 1 ? { kind: "and", parts, slop: 0, inOrder: true } : (parts[0] ?? null);
   }

@@ -66,6 +66,12 @@ describe("with two threads", () => {
       ] as const)
         assert.equal((await search.sortDescending("seats").return.allIds()).join(), ids);
       assert.deepEqual(await cafes.search().return.max("seats"), await cafes.fetch("2"));
+      await assert.rejects(
+        where("about").matchesExactly("green and tea").count(),
+        /offset 15 near and/,
+      );
+      const { numDocs, indexing } = await client.redis!.ft.info(`${dataStructure}:index`);
+      assert.deepEqual([numDocs, indexing], [3, 0]);
       await cafes.remove("2");
       assert.equal(await cafes.search().return.count(), 2);
       await cafes.dropIndex();

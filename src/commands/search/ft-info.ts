@@ -28,6 +28,21 @@ function replyFact(reply: Reply, fact: Fact): void {
   }
 }
 
+/** Of parts that only Redis has. They hold their places, since node-redis 4 reads by position. */
+const STRUCTURE_FACTS =
+  "max_doc_id num_terms num_records inverted_sz_mb vector_index_sz_mb " +
+  "total_inverted_index_blocks offset_vectors_sz_mb doc_table_size_mb sortable_values_size_mb " +
+  "key_table_size_mb records_per_doc_avg bytes_per_record_avg offsets_per_term_avg " +
+  "offset_bits_per_record_avg";
+const COLLECTOR_FACTS =
+  "bytes_collected total_ms_run total_cycles average_cycle_time_ms last_run_time_ms " +
+  "gc_numeric_trees_missed gc_blocks_denied";
+const CURSOR_FACTS = "global_idle global_total index_capacity index_total";
+
+function zeros(names: string): Record<string, number> {
+  return Object.fromEntries(names.split(" ").map((name) => [name, 0]));
+}
+
 function double(x: number): Answer {
   return (reply) => reply.double(x);
 }
@@ -74,13 +89,16 @@ function* info({ index: { definition }, traverse }: Request): Steps<Answer> {
       index_definition: describeKeys(definition),
       attributes: definition.fields.map(describeField),
       num_docs: documents,
-      total_index_memory_sz_mb: double(bytes / 2 ** 20),
+      ...zeros(STRUCTURE_FACTS),
       hash_indexing_failures: failures,
       // Clients poll these until answers are complete, which here they always are.
       indexing: 0,
       percent_indexed: double(1),
-      scanned_shards: stale,
+      gc_stats: zeros(COLLECTOR_FACTS),
+      cursor_stats: zeros(CURSOR_FACTS),
       ...(definition.hasOwnStopwords && { stopwords_list: [...definition.stopwords] }),
+      total_index_memory_sz_mb: double(bytes / 2 ** 20),
+      scanned_shards: stale,
     });
 }
 
@@ -90,7 +108,7 @@ export const FT_INFO: CommandSpec = queryCommand(
     since: "8.0.0",
     complexity: "O(N) for N shards.",
     summary: "Describes an index.",
-    differs: "The statistics of Redis's own data structures are left out.",
+    differs: "The statistics of Redis's own data structures are 0 or left out.",
     args: [str("index")],
   },
   info,
