@@ -50,7 +50,9 @@ const blobOf = (vector: Float32Array): string => Buffer.from(vector.buffer).toSt
 
 async function nearest({ control, server }: Target, vector: Float32Array): Promise<string[]> {
   const blob = blobOf(vector);
-  if (server.kind !== "zerohop") return (await control.call("VSIM", "i", "FP32", blob)) as string[];
+  // The CPU of a thread that has ended would not be counted.
+  if (server.kind !== "zerohop")
+    return (await control.call("VSIM", "i", "FP32", blob, "NOTHREAD")) as string[];
   const options = ["NOCONTENT", "DIALECT", "2", "PARAMS", "2", "v", blob];
   return (
     (await control.call("FT.SEARCH", "i", `*=>[KNN ${NEIGHBORS} @v $v]`, ...options)) as string[]

@@ -33,6 +33,7 @@ export class KernelInstance {
   readonly resultsAt: number;
   /** Views of that block. */
   readonly floats: Float32Array;
+  readonly words: Int32Array;
   readonly longs: BigUint64Array;
   private readonly isWorkspace: boolean;
   private operand: Uint8Array | null = null;
@@ -43,6 +44,7 @@ export class KernelInstance {
     this.u8 = new Uint8Array(buffer);
     this.resultsAt = scratchAt;
     this.floats = new Float32Array(buffer, scratchAt, BLOCK_BYTES / 4);
+    this.words = new Int32Array(buffer, scratchAt, BLOCK_BYTES / 4);
     this.longs = new BigUint64Array(buffer, scratchAt, BLOCK_BYTES / 8);
     this.isWorkspace = isWorkspace;
   }

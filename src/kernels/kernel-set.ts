@@ -24,6 +24,22 @@ export type RowKernels = {
 };
 
 export type KernelSet = RowKernels & {
+  /**
+   * Sifts the rows of search/sketches.ts, which have `bytes` of signs, a multiple of 16, then f32
+   * length, f32 bias, a word, and one unused. `query` has its signs, then an f32 cosine for each
+   * number of differing signs, shifted right by `shift`. Writes the estimate `bias - scale *
+   * length * cosine` and the word of each row where that is not above `limit`, and counts them.
+   */
+  siftSketches(
+    out: number,
+    query: number,
+    bytes: number,
+    row: number,
+    rows: number,
+    shift: number,
+    scale: number,
+    limit: number,
+  ): number;
   clear(at: number, bytes: number): void;
   countBits(at: number, bytes: number): number;
   /** How many bytes at the start are `byte`. */

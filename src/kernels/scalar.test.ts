@@ -38,6 +38,19 @@ const CALLS: Record<keyof KernelSet, Call> = {
   mergeRegisters: (random, bytes, a, b) => [registersAt(bytes, a), b, 16 * random.below(99)],
   packRegisters: (random, bytes, a, b) => [a, registersAt(bytes, b), 16 + 16 * random.below(99)],
   hashStripes: (random, _, a, b, c) => [a, b, c, random.below(50)],
+  siftSketches: (random, bytes, a, b, c) => {
+    ofFloats(random, bytes, a, b, c);
+    return [
+      a,
+      b,
+      16 + 16 * random.below(4),
+      c,
+      random.below(40),
+      random.below(3),
+      random.float(),
+      random.float(),
+    ];
+  },
   dotFloats: ofFloats,
   squaredDistances: ofFloats,
   dotBytes: ofBytes,

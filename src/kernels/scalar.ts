@@ -21,6 +21,7 @@ export function scalarKernels(buffer: ArrayBufferLike): KernelSet {
     mergeRegisters: mergeRegisters.bind(null, view),
     packRegisters: packRegisters.bind(null, view),
     hashStripes: hashStripes.bind(null, view),
+    siftSketches: siftSketches.bind(null, view),
     dotFloats: ofRows(sumOfFloats.bind(null, view, false)),
     squaredDistances: ofRows(sumOfFloats.bind(null, view, true)),
     dotBytes: ofRows(dotBytes.bind(null, view)),
@@ -168,4 +169,30 @@ function hammingDistance(view: DataView, query: number, row: number, bytes: numb
     sum += bitsOf(view.getInt32(query + i, true) ^ view.getInt32(row + i, true));
   for (; i < bytes; i++) sum += bitsOf(view.getUint8(query + i) ^ view.getUint8(row + i));
   return sum;
+}
+
+function siftSketches(
+  view: DataView,
+  out: number,
+  query: number,
+  bytes: number,
+  first: number,
+  rows: number,
+  shift: number,
+  scale: number,
+  limit: number,
+): number {
+  let kept = 0;
+  for (let n = 0, row = first; n < rows; n++, row += bytes + 16) {
+    const cosine = view.getFloat32(
+      query + bytes + 4 * (hammingDistance(view, query, row, bytes) >> shift),
+      true,
+    );
+    const product = fround(fround(fround(scale) * view.getFloat32(row + bytes, true)) * cosine);
+    const estimate = fround(view.getFloat32(row + bytes + 4, true) - product);
+    if (estimate > fround(limit)) continue;
+    view.setFloat32(out + 8 * kept, estimate, true);
+    view.setInt32(out + 8 * kept++ + 4, view.getInt32(row + bytes + 8, true), true);
+  }
+  return kept;
 }

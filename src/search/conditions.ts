@@ -61,7 +61,13 @@ function spacesOf(kind: number, fields: readonly Field[]): Space[] {
   return [...masks].map(([group, mask]) => ({ name: termOf(kind, group, ""), mask, isText: true }));
 }
 
+function checkEmpty(fields: readonly Field[], text: string, form: Form): void {
+  if (text === "" && form === "exact" && !fields.some(({ flags }) => flags.has("INDEXEMPTY")))
+    refuse("Use `INDEXEMPTY` in field creation in order to index and query for empty strings");
+}
+
 export function tagNode(query: Query, field: Field, tag: string, form: Form): QueryNode {
+  checkEmpty([field], tag, form);
   const space = { name: termOf(TAG, field.number, ""), mask: 1, isText: false };
   return leaf(query, space, field.flags.has("CASESENSITIVE") ? tag : foldCase(tag), form);
 }
@@ -73,6 +79,7 @@ export function wordNode(
   word: string,
   form: Form,
 ): QueryNode {
+  checkEmpty(fields, word, form);
   query.hasText = true;
   return anyOf(spacesOf(WORD, fields).map((space) => leaf(query, space, word, form)));
 }

@@ -145,7 +145,8 @@ export function readField(reader: WordReader, definition: Definition): Field {
     separator: definition.isJson ? "" : ",",
   };
   while (readFieldOption(reader, field));
-  if ((type === "NUMERIC" || definition.isJson) && field.flags.has("SORTABLE")) field.flags.add("UNF");
+  if ((type === "NUMERIC" || definition.isJson) && field.flags.has("SORTABLE"))
+    field.flags.add("UNF");
   return field;
 }
 

@@ -33,6 +33,7 @@ export function* findPage(traversal: Traversal, selection: Selection): Steps<Pag
   const { load } = selection;
   const allowance = new Allowance();
   const page = yield* collect(traversal, selection, allowance, false);
+  if (load !== null) traversal.indexes.warmRecords(page.hits);
   for (const hit of page.hits) {
     if (load === null || hit.row !== null) continue;
     if (traversal.spend(4)) yield PAUSE;

@@ -28,7 +28,7 @@ export function checkIndexes(indexes: Indexes): number {
   for (const index of indexes.catalog.all) {
     for (let shard = 0; shard < indexes.store.shards; shard++) {
       const head = indexes.builtHead(shard, index);
-      if (head !== 0) keys += new ShardCheck(indexes, index.definition, head).run(shard);
+      if (head !== 0) keys += new ShardCheck(indexes, index.definition).run(shard, head);
     }
   }
   return keys;
@@ -42,11 +42,10 @@ class ShardCheck {
   /** By field: the items that its tree or its sketches must have. */
   private readonly items: number[];
 
-  constructor(indexes: Indexes, definition: Definition, head: number) {
+  constructor(indexes: Indexes, definition: Definition) {
     this.indexes = indexes;
     this.definition = definition;
     this.reader = new IndexReader(indexes, definition, queryOfAll());
-    this.reader.open(head);
     this.items = definition.fields.map(() => 0);
   }
 
@@ -55,9 +54,10 @@ class ShardCheck {
       refuse(`ERR index ${this.definition.name}: ${what} is ${found}, not ${wanted}`);
   }
 
-  run(shard: number): number {
+  run(shard: number, head: number): number {
     const { definition, indexes, sums } = this;
-    const { head, memory } = this.reader;
+    const { memory } = this.reader;
+    this.reader.open(shard, head);
     const cursor = indexes.firstKeys(shard, definition);
     for (
       let keys: string[] | null = [];

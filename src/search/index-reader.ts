@@ -17,8 +17,11 @@ import {
 } from "./index-memory.ts";
 import type { Indexes } from "./indexes.ts";
 import type { Pattern, Probe, Query, Term } from "./query-tree.ts";
+import { prefetchOf, type TermPrefetch } from "./term-prefetch.ts";
 import { FREQUENCY_MASK } from "./terms.ts";
 import { vectorDistance } from "./vectors.ts";
+
+const PREFETCHED_MAX = 16;
 
 export class IndexReader implements Document {
   readonly memory: IndexMemory;
@@ -30,6 +33,7 @@ export class IndexReader implements Document {
   /** The names of the query's terms, one after another. */
   private readonly names: DataView;
   private readonly lookups: { start: number; end: number; hash: number; row: number }[];
+  private readonly prefetch: TermPrefetch;
   private document = 0;
   private header = 0;
 
@@ -45,15 +49,20 @@ export class IndexReader implements Document {
       end += name.length;
       return { start, end, hash: this.memory.rows.table.hash(this.names, start, end), row: 0 };
     });
+    this.prefetch = prefetchOf(definition, indexes.store.shards);
+    if (definition.slot < 0)
+      for (const { hash } of this.lookups.slice(0, PREFETCHED_MAX))
+        this.prefetch.warm(this.memory.rows.table, hash);
   }
 
   /** A lock was taken, so all earlier pointers are void. `head` is 0 for a stale shard. */
-  open(head: number): void {
+  open(shard: number, head: number): void {
     const { expansions, lookups, memory, names } = this;
     this.head = head;
     if (expansions.size > 0) expansions.clear();
     if (head === 0) return;
     const root = memory.word(head, X_TERMS);
+    this.prefetch.roots[shard] = root;
     for (const one of lookups)
       one.row = memory.rows.table.find(root, one.hash, names, one.start, one.end);
     this.indexes.work += lookups.length;

@@ -139,6 +139,21 @@ export class Indexes implements IndexHooks {
     return this.memory.rows.find(this.db.rootOf(keySlot(source, 0, end)), source, view, 0, end);
   }
 
+  /** Makes the cache misses of the first few records overlap. Needs no lock. */
+  warmRecords(hits: readonly { readonly key: string }[]): void {
+    const { db, memory } = this;
+    const count = Math.min(hits.length, KEYS_PER_STEP);
+    const roots = new Int32Array(count);
+    const hashes = new Int32Array(count);
+    for (let n = 0; n < count; n++) {
+      const { end, source, view } = memory.bytesOf(hits[n]!.key);
+      roots[n] = keySlot(source, 0, end);
+      hashes[n] = memory.rows.table.hash(view, 0, end);
+    }
+    db.rootsOf(roots, roots, count);
+    memory.rows.table.warm(roots, hashes, new Int32Array(count), count);
+  }
+
   contentOf({ isJson }: Definition, p: number, nowMs: number): Content | null {
     if (p === 0) return null;
     this.work += 8 + Math.floor(this.db.bytesUsed(p) / 32);

@@ -24,7 +24,7 @@ const UNBOUNDED: Plan = { count: Infinity, kind: "union", parts: [] };
 const EMPTY: Plan = { count: 0, kind: "union", parts: [] };
 /** Beyond so many terms, patterns are tested on each document instead, which can be paused. */
 const TERMS_VISITED_MAX = 32_768;
-/** So few documents are tested sooner than a pattern is expanded. */
+/** So few documents cost less than another search of a tree. */
 const FEW = 8;
 
 export class Planner {
@@ -68,6 +68,13 @@ export class Planner {
     }
   }
 
+  /** Judges by the terms alone, which costs no lookup. */
+  mayMatch(node: QueryNode): boolean {
+    if (node.kind === "term") return this.reader.rowOf(node) !== 0;
+    if (node.kind === "or") return node.parts.some((part) => this.mayMatch(part));
+    return node.kind !== "and" || node.parts.every((part) => this.mayMatch(part));
+  }
+
   private list(term: number): Plan {
     return term === 0
       ? EMPTY
@@ -81,9 +88,14 @@ export class Planner {
     numberTree.find(root, low, BEFORE);
     if (numberTree.next() === 0 || numberTree.key() > high) return EMPTY;
     const first = numberTree.rank();
-    numberTree.find(root, high, AFTER);
+    let count = 1;
+    while (count < FEW && numberTree.next() !== 0 && numberTree.key() <= high) count++;
+    if (count === FEW) {
+      numberTree.find(root, high, AFTER);
+      count = numberTree.rank() + 1 - first;
+    }
     return {
-      count: numberTree.rank() + 1 - first,
+      count,
       kind: "run",
       root,
       first,

@@ -9,7 +9,8 @@
  *   row     signs; f32 length, f32 bias, document, cell of the vector's value in the document
  */
 import { copyLong } from "../base/bytes.ts";
-import { measureRows, rowsPerCall } from "../kernels/measure-rows.ts";
+import { BLOCK_BYTES, instanceFor } from "../kernels/instance.ts";
+import { rowsPerCall } from "../kernels/measure-rows.ts";
 import type { Field } from "./definition.ts";
 import { firstWord, type IndexMemory, sketchWord, V_LINK, V_NUMBER } from "./index-memory.ts";
 import type { Nearest } from "./query-tree.ts";
@@ -178,25 +179,34 @@ export function sketchCount(memory: IndexMemory, head: number, field: Field): nu
   return block === 0 || memory.word(block, IS_CENTERED) === 0 ? 0 : memory.word(block, ROWS);
 }
 
+/** Where the query lies among a kernel's results, after the rows that it keeps. */
+const QUERY_AT = BLOCK_BYTES / 2;
+/** The table of cosines has up to 2 to this power entries. */
+const COSINE_BITS = 11;
+
 export class SketchQuery {
   private readonly field: Field;
   private readonly vector: Float32Array;
   private readonly bias: number;
-  /** By the number of differing signs: twice the greatest plausible cosine. */
-  private readonly cosines: Float64Array;
+  private readonly shift: number;
+  /** The signs; then, by the number of differing signs, the greatest plausible cosine. */
+  private readonly operand: Uint8Array;
 
   constructor({ effort, probe: { field, vector } }: Nearest) {
     const floats = new Float32Array(vector.buffer);
     const bits = bitsOf(field);
-    // The allowance in standard deviations: 1.5 for the default EF_RUNTIME of 10.
-    const deviations = 0.75 * (1 + Math.log10(effort));
+    // The allowance in standard deviations: 0.75 for the default EF_RUNTIME of 10.
+    const deviations = 0.75 * Math.log10(effort);
     this.field = field;
     this.vector = rotated(floats);
     this.bias = biasOf(field, floats);
-    this.cosines = new Float64Array(bits + 1);
-    for (let differing = 0; differing <= bits; differing++) {
+    this.shift = Math.max(32 - Math.clz32(bits) - COSINE_BITS, 0);
+    this.operand = new Uint8Array(bits / 8 + 4 * ((bits >> this.shift) + 1));
+    const cosines = new Float32Array(this.operand.buffer, bits / 8);
+    for (let n = 0; n < cosines.length; n++) {
+      const differing = n << this.shift;
       const least = differing - deviations * Math.sqrt(differing * (1 - differing / bits) + 1);
-      this.cosines[differing] = 2 * Math.cos((Math.PI * Math.max(least, 0)) / bits);
+      cosines[n] = Math.cos((Math.PI * Math.max(least, 0)) / bits);
     }
   }
 
@@ -207,35 +217,37 @@ export class SketchQuery {
     reach: () => number,
     offer: (document: number) => void,
   ): void {
-    const { cosines, field, vector } = this;
+    const { bias, field, operand, shift, vector } = this;
     const block = memory.word(head, sketchWord(field.number));
     const bits = vector.length;
     const stride = 4 * rowWords(bits);
-    const signs = new Uint8Array(bits / 8);
-    const squared = writeSigns(vector, centerOf(memory, block, bits), signs, 0);
-    const length = Math.sqrt(squared);
+    const squared = writeSigns(vector, centerOf(memory, block, bits), operand, 0);
     const scale = field.shape!.metric === "L2" ? 1 : 2;
-    const view = memory.rows.viewOf(block);
+    const source = memory.rows.bytesOf(block);
+    const kernels = instanceFor(source);
+    const { floats, resultsAt, run, u8, words } = kernels;
     const count = memory.word(block, ROWS);
-    let limit = scale * reach() - squared - this.bias;
+    const queryAt = resultsAt + QUERY_AT;
+    let limit = scale * reach() - squared - bias;
+    copyLong(u8, queryAt, operand, 0, operand.length);
     for (let first = 0; first < count; first += rowsPerCall(stride)) {
       const rows = Math.min(rowsPerCall(stride), count - first);
-      const start = 4 * (firstWord(block) + rowAt(bits, first));
-      // An offer measures single vectors, which overwrites only the first of these results.
-      const differing = measureRows(
-        "hammingDistances",
-        signs,
-        memory.rows.bytesOf(block),
-        start,
+      const at = kernels.input(source, 4 * (firstWord(block) + rowAt(bits, first)), rows * stride);
+      const kept = run.siftSketches(
+        resultsAt,
+        queryAt,
+        bits / 8,
+        at,
         rows,
-        stride,
+        shift,
+        2 * Math.sqrt(squared),
+        limit,
       );
-      for (let n = 0, end = start + stride; n < rows; n++, end += stride) {
-        const product =
-          length * view.getFloat32(end + 4 * R_LENGTH, true) * cosines[differing[n]! | 0]!;
-        if (view.getFloat32(end + 4 * R_BIAS, true) - product > limit) continue;
-        offer(view.getInt32(end + 4 * R_DOCUMENT, true));
-        limit = scale * reach() - squared - this.bias;
+      // An offer measures single vectors, which overwrites only the first of these results.
+      for (let n = 0; n < kept; n++) {
+        if (floats[2 * n]! > limit) continue;
+        offer(words[2 * n + 1]!);
+        limit = scale * reach() - squared - bias;
       }
     }
   }

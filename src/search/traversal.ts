@@ -52,6 +52,8 @@ export class Traversal {
   private readonly planner: Planner;
   private readonly first: number;
   private readonly last: number;
+  /** By shard, from the first: the census has found that nothing matches there. */
+  private readonly isBarren: boolean[] = [];
   private sketchQuery: SketchQuery | null = null;
 
   constructor(indexes: Indexes, index: Index, query: Query, strategy: Strategy) {
@@ -72,7 +74,10 @@ export class Traversal {
   /** The shard has just been locked. False if it must be scanned. */
   private open(shard: number): boolean {
     this.shard = shard;
-    this.reader.open(this.strategy === "scan" ? 0 : this.indexes.builtHead(shard, this.index));
+    this.reader.open(
+      shard,
+      this.strategy === "scan" ? 0 : this.indexes.builtHead(shard, this.index),
+    );
     return this.reader.head !== 0;
   }
 
@@ -119,7 +124,9 @@ export class Traversal {
     for (let shard = this.first; shard <= this.last; shard++) {
       if (this.spend(1)) yield PAUSE;
       yield shard;
-      if (!this.open(shard) && !(yield* this.build())) {
+      const isIndexed = this.open(shard) || (yield* this.build());
+      this.isBarren[shard - this.first] = isIndexed && !this.planner.mayMatch(query.root);
+      if (!isIndexed) {
         census.stale++;
         yield* this.eachKey((key) => this.count(key, census));
         continue;
@@ -205,6 +212,7 @@ export class Traversal {
       else test(this.indexed(document));
     };
     for (let shard = this.first; shard <= this.last; shard++) {
+      if (this.isBarren[shard - this.first] === true) continue;
       if (this.spend(1)) yield PAUSE;
       yield shard;
       if (!this.open(shard) && !(yield* this.build())) yield* this.eachKey(testKey);

@@ -96,3 +96,34 @@ export function hammingDistances(
     store<f32>(out, f32(i32(sum)));
   }
 }
+
+export function siftSketches(
+  out: usize,
+  query: usize,
+  bytes: usize,
+  row: usize,
+  rows: i32,
+  shift: usize,
+  scale: f32,
+  limit: f32,
+): i32 {
+  let kept = 0;
+  for (; rows > 0; rows--, row += 16) {
+    let sum: u64 = 0;
+    let at = query;
+    const end = row + bytes;
+    do {
+      sum += popcnt(load<u64>(at) ^ load<u64>(row)) + popcnt(load<u64>(at, 8) ^ load<u64>(row, 8));
+      at += 16;
+      row += 16;
+    } while (row < end);
+    const cosine = load<f32>(at + ((usize(sum) >> shift) << 2));
+    const estimate = load<f32>(row, 4) - scale * load<f32>(row) * cosine;
+    if (estimate > limit) continue;
+    store<f32>(out, estimate);
+    store<i32>(out, load<i32>(row, 8), 4);
+    out += 8;
+    kept++;
+  }
+  return kept;
+}
