@@ -130,3 +130,11 @@ for (const policy of ["noeviction", "allkeys-lru"]) {
     });
   }
 }
+
+test("a Redis primary may change an index that its snapshot did not bring", () => {
+  const [client] = start();
+  const before = client.say("FT._DUMP");
+  for (const line of ["FT._ALTERIFNX x SCHEMA ADD g TAG", "FT._ALIASADDIFNX a x"])
+    assert.equal(client.say(line), "+OK\r\n");
+  assert.equal(client.say("FT._DUMP"), before);
+});

@@ -51,6 +51,11 @@ function checkAccess({ command, session }: Change, definition: Definition): void
   if (definition.slot >= 0) checkSlot(session, definition.slot, "define");
 }
 
+/** A full sync from Redis brings no definitions; their changes must not stop the stream. */
+function mayLackIndex({ isLenient, session }: Change): boolean {
+  return isLenient || session.isApplying;
+}
+
 const create: Edit = (change, all) => {
   const { command, db, indexes, isLenient, session, words } = change;
   if (db.index !== 0) refuse("Cannot create index on db != 0");
@@ -65,7 +70,8 @@ const create: Edit = (change, all) => {
 const alter: Edit = (change, all) => {
   const { isLenient, session, words } = change;
   const reader = new WordReader(words);
-  const index = findIndex(session, reader.text("the index"), "define") ?? refuse(UNKNOWN_INDEX);
+  const index = findIndex(session, reader.text("the index"), "define");
+  if (index === undefined) return mayLackIndex(change) ? all : refuse(UNKNOWN_INDEX);
   const { aliases, definition } = index;
   checkAccess(change, definition);
   if (reader.take("SKIPINITIALSCAN")) unsupported("SKIPINITIALSCAN");
@@ -142,6 +148,7 @@ function withAlias(change: Change, all: readonly Index[], target: Index | null):
 const updateAlias: Edit = (change, all) => {
   const [alias, name] = change.words as [string, string];
   const target = findIndex(change.session, name, "define");
+  if (target === undefined && mayLackIndex(change)) return withAlias(change, all, null);
   if (target?.definition.name !== name) refuse(UNKNOWN_TARGET);
   if (change.indexes.catalog.named(alias)) refuse(ALIAS_IS_INDEX);
   return withAlias(change, all, target);
