@@ -167,6 +167,34 @@ test("a node that has missed a move and a failover does not take the slot from i
   stage.until(() => discord(servers));
 });
 
+test("a restarted node that has heard only the source of a move leaves the slot to its owner", () => {
+  const { dest, servers, source, stage, writer } = cluster();
+  const absent = servers[5]!;
+  const part = (other: SimServer) =>
+    stage.cut((from, to) => [from, to].includes(absent) && [from, to].includes(other));
+  source.ask("SET", KEY, 1);
+  absent.kill();
+  importSlot(dest);
+  untilState(stage, dest, "completed");
+  stage.time.run(200);
+  source.ask("CLUSTER", "BUMPEPOCH");
+  const repairs = [dest, ...servers.slice(2, 5)].map(part);
+  absent.start();
+  stage.time.run(300);
+  absent.kill();
+  // Its file has the source's new epoch, and now it hears the owner first.
+  repairs.push(part(source));
+  absent.start();
+  for (const repair of repairs) {
+    repair();
+    stage.time.run(300);
+  }
+  stage.time.run(1000);
+  assert.equal(count(dest), "1");
+  assert.equal(writer(KEY), dest);
+  stage.until(() => discord(servers));
+});
+
 test("a replica that takes over without the news of a move still has the keys", () => {
   const { dest, servers, source, sourceReplica, stage, writer } = cluster();
   source.ask("SET", KEY, 1);

@@ -29,6 +29,7 @@ import {
 } from "../bus/packet.ts";
 import { formatEntry, parseEntry, type ShardEntry } from "../sync/record.ts";
 import type { ClusterNode } from "./node.ts";
+import type { OwnedRange } from "./slots.ts";
 import type { View } from "./view.ts";
 
 /** In Redis's words and order. */
@@ -83,7 +84,9 @@ export type SavedCluster = {
 };
 
 export function formatNodesConf(view: View): string {
-  const ranges = slotTexts(view);
+  // A slot stands beside an epoch only if it was claimed under it. After a restart, any other would
+  // outbid its real owner.
+  const ranges = slotTexts(view.slots.claimedRanges());
   let text = "";
   for (const node of view.nodes.all) {
     if (node.is(NODE_HANDSHAKE)) continue;
@@ -119,7 +122,7 @@ export function describeNodes(
   useTls: boolean,
   nodes: readonly ClusterNode[],
 ): string[] {
-  const ranges = slotTexts(view);
+  const ranges = slotTexts(view.slots.ranges());
   return nodes.map((node) => {
     const hostname = node.hostname === "" ? "" : `,${node.hostname}`;
     const port = clientPort(node, useTls);
@@ -150,9 +153,9 @@ function nodeLine(
 }
 
 /** " 0-99 200" for each node that has slots. */
-function slotTexts(view: View): Map<ClusterNode, string> {
+function slotTexts(ranges: Iterable<OwnedRange>): Map<ClusterNode, string> {
   const texts = new Map<ClusterNode, string>();
-  for (const [first, last, owner] of view.slots.ranges()) {
+  for (const [first, last, owner] of ranges) {
     const range = first === last ? `${first}` : `${first}-${last}`;
     texts.set(owner, `${texts.get(owner) ?? ""} ${range}`);
   }

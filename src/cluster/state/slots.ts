@@ -6,6 +6,8 @@ import { assert } from "../../base/assert.ts";
 import { SLOTS } from "../../limits.ts";
 import { type ClusterNode, setBit, slotsBeyond } from "./node.ts";
 
+export type OwnedRange = readonly [first: number, last: number, owner: ClusterNode];
+
 export class SlotTable {
   /** Slots that this node gives to another. */
   readonly migrating: Map<number, ClusterNode> = new Map();
@@ -119,11 +121,24 @@ export class SlotTable {
   }
 
   /** First and last slots of every run with one owner, in order. */
-  *ranges(): Generator<readonly [first: number, last: number, owner: ClusterNode]> {
+  *ranges(): Generator<OwnedRange> {
     for (let first = 0, end = 0; first < SLOTS; first = end) {
       end = this.endOfRun(first);
       const owner = this.ownerOf(first);
       if (owner !== null) yield [first, end - 1, owner];
+    }
+  }
+
+  /** Like `ranges`, but without the slots that their owner has abandoned. */
+  *claimedRanges(): Generator<OwnedRange> {
+    const gaps = [...this.#abandoned].sort((a, b) => b - a);
+    for (let [first, last, owner] of this.ranges()) {
+      while (gaps.length > 0 && gaps.at(-1)! <= last) {
+        const gap = gaps.pop()!;
+        if (first < gap) yield [first, gap - 1, owner];
+        first = gap + 1;
+      }
+      if (first <= last) yield [first, last, owner];
     }
   }
 }
