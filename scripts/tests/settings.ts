@@ -54,7 +54,7 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
   long: {
     paths: ["test/chaos/bullmq", "test/chaos/linearizable", "test/cluster/kills", "test/upgrade"],
     environment: { ZEROHOP_LONG: "1" },
-    cores: 0.5,
+    cores: 1,
   },
 };
 
