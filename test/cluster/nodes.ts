@@ -69,7 +69,8 @@ export async function untilAll(
   for (const node of nodes) {
     while (!(await isSo(node))) {
       if (Date.now() > endMs) {
-        assert.fail(`${addressOf(node)} is not as wanted:\n${await ask(node, "CLUSTER NODES")}`);
+        const state = `${await ask(node, "CLUSTER NODES")}\n${node.output().slice(-1500)}`;
+        assert.fail(`${addressOf(node)} is not as wanted:\n${state}`);
       }
       await delay(POLL_MS);
     }
