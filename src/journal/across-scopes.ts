@@ -19,7 +19,7 @@ export class AcrossScopes {
     this.context = context;
   }
 
-  /** Whether a request must be told by `tell`. The request of a served waiter has no id. */
+  /** Whether a request must be logged through `tell`. A served waiter's request has no id. */
   concerns(id: number, args: Args): boolean {
     const { commands, groups } = this.context;
     const { keys } = this;
@@ -39,7 +39,9 @@ export class AcrossScopes {
     return false;
   }
 
-  /** Calls `begin`, then tells the keys that `concerns` found. False: no memory, nothing done. */
+  /**
+   * Calls `begin`, then logs the keys found by `concerns`. Out of memory, it only returns false.
+   */
   tell(database: number, args: Args, begin: () => void): boolean {
     const { databases, effects } = this.context.store;
     const { keys } = this;

@@ -1,12 +1,12 @@
 /**
- * The append-only file as a reader of the log: writes what is new, syncs it as `appendfsync` says,
- * and goes on in another file when the log is rewritten.
+ * The append-only file as a reader of the log: appends new bytes, syncs them according to
+ * `appendfsync`, and switches files when the log is rewritten.
  *
- * Writes block until the kernel has the bytes, as in Redis. A sync runs in the background, one at a
- * time, and writes go on beside it. With `always` it blocks instead while the disk is fast, which
- * saves two thread switches per commit. Where writing fails, the log keeps what is missing, and a
- * second later the file is cut back to what is known to be good and written on. If a rewrite has
- * its base by then, that takes the place of the file, which may never have room again.
+ * Writes block until the kernel has the bytes, as in Redis. Syncs run in the background, one at a
+ * time, while writes continue. With `always` a sync blocks instead while the disk is fast, which
+ * saves two thread switches per commit. If a write fails, the log keeps the missing bytes; a second
+ * later the file is truncated to its last good size and writing resumes. If a rewrite has finished
+ * its base by then, the base replaces the file, which may never have room again.
  *
  * `take` and `syncNow` do I/O and nothing else, so they may run within a script. Everything that
  * calls back happens in `advance`.
@@ -29,15 +29,15 @@ export type AppendHost = {
   wake(): void;
   /** `offset` or `syncedOffset` may have moved. */
   advanced(): void;
-  /** The file cannot be written, for this reason; null: it can again. */
+  /** Reports why the file cannot be written, or null once it has recovered. */
   failed(error: string | null): void;
 };
 
-/** Another file takes the place of this one after an offset of the log. */
+/** A switch to another file at a given log offset. */
 export type Turnover = {
   readonly offset: number;
   readonly path: string;
-  /** Called once this file has all that is in front of it, and before the next one is made. */
+  /** Called once this file is complete up to `offset`, before the next file is created. */
   prepare(done: Done): void;
   /** Whether `replace` may be called. */
   mayReplace(): boolean;
@@ -45,14 +45,14 @@ export type Turnover = {
   replace(done: Done): void;
   /** After either has failed: whether this file may stay the last one. If not, it is retried. */
   mayGiveUp(): boolean;
-  /** From now on the next file is written; after an error, still this one. */
+  /** On success, writing moves to the next file; after an error it stays with this one. */
   readonly done: Done;
 };
 
-/** Called once the log up to an offset, and so many notes, are on the disk. */
+/** Waits until the log up to `offset`, and that number of `notes`, are on disk. */
 type SyncWaiter = { readonly offset: number; readonly notes: number; readonly done: Done };
 
-/** `bytes` is null while they have yet to come. */
+/** `bytes` is null while the note is only reserved. */
 type Note = { readonly offset: number; bytes: Uint8Array | null };
 
 export class AppendFile implements LogReader {
@@ -62,7 +62,7 @@ export class AppendFile implements LogReader {
   readonly hasCopied = true;
   /** Bytes in the current file. */
   size: number;
-  /** Up to here it is on the disk for good. */
+  /** The log is durable up to this offset. */
   syncedOffset: number;
   private readonly disk: Disk;
   private readonly log: StreamLog;
@@ -83,12 +83,12 @@ export class AppendFile implements LogReader {
   private writtenNotes = 0;
   private syncedNotes = 0;
   private turnover: Turnover | null = null;
-  /** So many notes belong in front of it. */
+  /** The number of notes that precede the turnover. */
   private turnoverNotes = 0;
   /** In ascending order. */
   private readonly waiters: SyncWaiter[] = [];
 
-  /** Goes on after the first `size` bytes of a file, with what the log gets from now on. */
+  /** Appends future log bytes after the first `size` bytes of the file. */
   constructor(disk: Disk, log: StreamLog, path: string, size: number, host: AppendHost) {
     this.disk = disk;
     this.log = log;
@@ -128,7 +128,7 @@ export class AppendFile implements LogReader {
     return this.turnover?.offset === this.offset && this.writtenNotes >= this.turnoverNotes;
   }
 
-  /** Writes what is new, begins a sync or a turnover that is due, and tells of the results. */
+  /** Writes new bytes, starts a sync or turnover if one is due, and reports the results. */
   advance(): void {
     if (this.state === "closed") return;
     this.writeAll();
@@ -138,7 +138,7 @@ export class AppendFile implements LogReader {
     if (this.state === "idle" && file !== null) {
       if (this.isSyncDue()) this.sync(file);
       else if (this.isAtTurnover) this.turnOver(this.turnover!.prepare, () => file.close());
-      // Writes are refused meanwhile, so after a failed sync or turnover no append would end that.
+      // Writes are refused after a failed sync or turnover, so no append would clear the error.
       else this.error = null;
     }
     this.report();
@@ -165,7 +165,7 @@ export class AppendFile implements LogReader {
 
   private isSyncDue(): boolean {
     if (!this.isDirty) return false;
-    // What is in the next file would be worth nothing without the end of this one.
+    // The next file is useless without the end of this one.
     if (this.isAtTurnover || this.waiters.length > 0 || this.error !== null) return true;
     const { policy } = this.host;
     if (policy !== "everysec") return policy === "always";
@@ -214,7 +214,7 @@ export class AppendFile implements LogReader {
     return kept.subarray(0, length);
   }
 
-  /** Puts text that is no part of the log into the file, after what the log has now. */
+  /** Writes text that is not part of the log to the file, at the log's current end. */
   note(text: string): void {
     this.insert(latin1Bytes(text));
     this.advance();
@@ -225,7 +225,7 @@ export class AppendFile implements LogReader {
     this.notes.push({ offset: this.log.end, bytes });
   }
 
-  /** Like `insert`; the function takes the bytes later. Until then nothing behind is written. */
+  /** Like `insert`, but the returned function supplies the bytes. Later writes wait until then. */
   reserve(): (bytes: Uint8Array) => void {
     const note: Note = { offset: this.log.end, bytes: null };
     this.notes.push(note);
@@ -240,7 +240,7 @@ export class AppendFile implements LogReader {
     return this.writtenNotes + this.notes.length;
   }
 
-  /** How many of them the disk has, or else the kernel. */
+  /** The number of notes that are synced or, without `needsSync`, written. */
   keptNotes(needsSync: boolean): number {
     return needsSync ? this.syncedNotes : this.writtenNotes;
   }
@@ -254,7 +254,7 @@ export class AppendFile implements LogReader {
     return this.error !== null;
   }
 
-  /** Bytes of the log that wait for a disk that works. */
+  /** Log bytes waiting to be written; 0 while the disk is failing. */
   get lag(): number {
     return this.error === null ? this.log.end - this.offset : 0;
   }
@@ -298,7 +298,7 @@ export class AppendFile implements LogReader {
     this.error = null;
   }
 
-  /** Something that takes long; `after` is for when it went well. */
+  /** Starts a background operation, and calls `after` if it succeeds. */
   private begin(
     state: "syncing" | "turningOver",
     run: (done: Done) => void,
@@ -320,7 +320,7 @@ export class AppendFile implements LogReader {
     });
   }
 
-  /** Goes on in a new file after an offset of the log that it has not passed. */
+  /** Switches to a new file at a log offset that this file has not passed yet. */
   turnOverAt(turnover: Turnover): void {
     const isAhead = this.turnover === null && turnover.offset >= this.offset;
     assert(isAhead, "a file ends before what it has");
@@ -360,7 +360,7 @@ export class AppendFile implements LogReader {
     });
   }
 
-  /** Many times a second: what is due by the clock. */
+  /** Runs timed syncs and retries. Called many times a second. */
   tick(): void {
     if (this.file === null && this.state === "idle") {
       if (this.host.nowMs() - this.triedMs < RETRY_MS) return;
@@ -381,7 +381,7 @@ export class AppendFile implements LogReader {
   }
 
   close(): void {
-    // What is under way closes the file and ends the turnover itself: it may be writing a manifest.
+    // A running operation closes the file and ends the turnover: it may be writing a manifest.
     const isIdle = this.state === "idle";
     this.letGoOfFile();
     this.state = "closed";

@@ -1,9 +1,8 @@
 /**
  * `appendonly`: loads the log at the start, keeps it while the server runs, and rewrites it.
  *
- * A rewrite begins with all shards locked: what was changed before is in the new base, what comes
- * later in a new part of the log. Until the base is written the old files and the new part are the
- * whole log.
+ * A rewrite starts with all shards locked: earlier changes go into the new base, later ones into a
+ * new part. Until the base is written, the log consists of the old files and the new part.
  */
 
 import type { Position } from "../commands/server/replication-host.ts";
@@ -46,7 +45,7 @@ export class AppendOnly {
   private lastBytes = 0;
   private earlierBytes = 0;
   state: LogState = "off";
-  /** Where the server ended that wrote the loaded log, if it said so. */
+  /** The replication position at the end of the loaded log, if it records one. */
   position: Position | null = null;
   readonly notes: NoteReader = new NoteReader();
   /** How often the log was stopped, which ends a rewrite that is under way. */
@@ -74,7 +73,7 @@ export class AppendOnly {
     this.advance("refill");
   }
 
-  /** The files that the manifest names are all of the dataset. */
+  /** The files in the manifest hold the whole dataset. */
   get isComplete(): boolean {
     return this.parts.context.files.isLogWhole;
   }
@@ -164,7 +163,7 @@ export class AppendOnly {
     else done(opened.error);
   }
 
-  /** Goes on with the log that was loaded, or begins one. */
+  /** Continues the loaded log, or starts a new one. */
   start(journal: Journal, done: Done): void {
     this.advance("start");
     this.parts.context.files.set("log_restarts", 0);
@@ -172,7 +171,7 @@ export class AppendOnly {
   }
 
   private begin(journal: Journal, done: Done): void {
-    // INFO on another thread must not find a log that is on, with no base and none under way.
+    // INFO on another thread must never see the log enabled with neither a base nor a rewrite.
     if (!this.isComplete) this.parts.context.files.set("rewrite_asked", 1);
     this.parts.context.files.set("log_on", 1);
     const last = this.files.manifest.increments.at(-1);
@@ -197,7 +196,7 @@ export class AppendOnly {
     this.files.secure(last, journal.file!.size, done);
   }
 
-  /** The append-only file cannot be written, for this reason; null: it can again. */
+  /** Reports why the append-only file cannot be written, or null once it has recovered. */
   failed(error: string | null): void {
     const { context, settings } = this.parts;
     context.files.set("log_failed", error === null ? 0 : 1);
@@ -210,7 +209,7 @@ export class AppendOnly {
     files.set("log_bytes", this.earlierBytes + (journal.file?.size ?? 0));
   }
 
-  /** Writes a base alone, while changes are not logged. */
+  /** Writes only a base, for when logging is off. */
   rewriteAlone(): void {
     const { context } = this.parts;
     const { files, log } = context;
@@ -253,7 +252,7 @@ export class AppendOnly {
     this.rewrite(journal, () => {});
   }
 
-  /** Writes a new base, and from now on a new part. */
+  /** Writes a new base, and sends later changes to a new part. */
   rewrite(journal: Journal, done: Done): void {
     const { context, unixSeconds } = this.parts;
     context.files.set("rewriting_since", unixSeconds());
@@ -269,13 +268,13 @@ export class AppendOnly {
       this.files.removeUnnamed([base, part]);
       done(stopped() ?? error);
     };
-    // Later, a part that cannot be made would stop the log.
+    // Check now: failing to create the part later would stop the log.
     const failure = this.files.makeFolder() ?? (journal.file && this.files.tryMaking(part));
     if (failure !== null) {
       end(failure);
       return;
     }
-    // The base is written, and the log goes to the new part: either may be first.
+    // Writing the base and switching to the new part may finish in either order.
     let isHalf = false;
     let problem: string | null = null;
     const half: Done = (error) => {
@@ -363,13 +362,13 @@ export class AppendOnly {
       log("notice", "Background AOF rewrite finished successfully");
     } else {
       log("warning", `Background AOF rewrite failed: ${error}`);
-      // Without a base it would be no log.
+      // The log is useless without a base.
       if (!this.isComplete) journal.closeFile();
       if (this.owesBase && !isGivenUp && context.replication.primary === null) this.failed(error);
     }
   }
 
-  /** The log is not written any more: what is in it is outdated with the next change. */
+  /** Stops writing the log. The next change makes its files stale. */
   stop(event: "stop" | "disable"): void {
     this.advance(event);
     this.stops++;

@@ -1,7 +1,4 @@
-/**
- * The session that commands of a log are run by: it has no client, no replies, and is refused
- * nothing.
- */
+/** The session that replays a log. It has no client, gets no replies and is never refused. */
 import { assert } from "../base/assert.ts";
 import { Subscriptions } from "../commands/pubsub/host.ts";
 import type { SessionUser } from "../commands/server/host.ts";

@@ -1,7 +1,4 @@
-/**
- * Runs the commands in the bytes of a log, which come in pieces: those of an append-only file, and
- * the stream of a primary.
- */
+/** Replays commands, chunk by chunk, from an append-only file or a primary's stream. */
 
 import { Args } from "../base/args.ts";
 import { latin1 } from "../base/bytes.ts";
@@ -30,9 +27,9 @@ const SHOWN_BYTES = 128;
 export type ApplyParts = {
   readonly session: ApplySession;
   readonly dispatcher: Dispatcher;
-  /** Whether the data may differ from what the log was written for, so that such errors pass. */
+  /** Whether the data may differ from the log writer's, in which case data errors are tolerated. */
   mayDiffer(): boolean;
-  /** A command was answered with an error, which it was not when it was logged. */
+  /** A command that succeeded when it was logged has failed on replay. */
   failed(command: string, error: string, offset: number): void;
   /** True while the next request must wait, as for a lock. */
   mustWait?(): boolean;
@@ -45,23 +42,23 @@ export type ApplyParts = {
 export class LogApplier {
   /** Bytes up to the last command, or whole transaction, that has run. */
   applied = 0;
-  /** Why it cannot go on; "" while it can. */
+  /** Why the replay stopped, or "". */
   problem = "";
-  /** That is because the bytes are no request. */
+  /** The replay stopped because the bytes are not a valid request. */
   isGarbled = false;
-  /** The last line about the log, unless a command has followed it. */
+  /** The last annotation, unless a command has followed it. */
   lastNote = "";
   private readonly parts: ApplyParts;
   private readonly args: Args = new Args();
   private readonly ahead: Ahead;
   private readonly parser: Parser;
   private readonly limits: ParserLimits;
-  /** Bytes before those of the call under way. */
+  /** Bytes consumed by earlier calls. */
   private before = 0;
   /** The parser holds a request that could not be run yet. */
   private hasRequest = false;
   private isInNote = false;
-  /** Of the request under way. */
+  /** The current request's errors. */
   private readonly errors: string[] = [];
 
   constructor(parts: ApplyParts) {
@@ -77,7 +74,7 @@ export class LogApplier {
     };
   }
 
-  /** Nothing was begun that has not ended: the log may end here. */
+  /** No request, annotation or transaction is incomplete: the log may end here. */
   get isWhole(): boolean {
     return this.parser.idle && !this.hasRequest && !this.isInNote && !this.isInTransaction;
   }
@@ -87,8 +84,8 @@ export class LogApplier {
   }
 
   /**
-   * Runs what can be run of bytes `start..end`. Returns the index of the first one that was not
-   * taken, which must come again: a lock was not had, or the bytes are no log.
+   * Runs as much of `start..end` as possible. Returns the index of the first unconsumed byte, where
+   * the caller must resume. Stops early if a lock is unavailable or the bytes are invalid.
    */
   take(chunk: Uint8Array, view: DataView, start: number, end: number): number {
     const { dispatcher, session } = this.parts;
@@ -113,7 +110,7 @@ export class LogApplier {
     return at;
   }
 
-  /** A view with the indices of a chunk, which is made once for the read buffer of the links. */
+  /** A view with the same indices as `chunk`, cached for the links' read buffer. */
   viewOf(chunk: Uint8Array): DataView {
     return this.ahead.viewOf(chunk);
   }
@@ -181,7 +178,7 @@ export class LogApplier {
     return at;
   }
 
-  /** Lines that begin so are about the log, not for it. */
+  /** Skips an annotation: a line that starts with `#`. */
   private skipNote(chunk: Uint8Array, start: number, end: number): number {
     const line = chunk.subarray(start, end).indexOf(LF);
     const after = line < 0 ? end : start + line + 1;
@@ -191,7 +188,7 @@ export class LogApplier {
     return after;
   }
 
-  /** Runs a request that ends so many bytes after the start of the call. */
+  /** Runs a request that ends `bytes` into the current call's input. */
   private run(request: Args, bytes: number): boolean {
     const { dispatcher, session } = this.parts;
     const { commands, reply } = session.server;
@@ -220,7 +217,7 @@ export class LogApplier {
     const { config, replication, stats } = this.parts.session.server;
     stats.add(UNEXPECTED, 1);
     const behavior = config.text("propagation-error-behavior");
-    // The own clients of a writable replica may have caused it.
+    // On a writable replica, its own clients may have caused the error.
     const isStrict =
       replication.primary === null
         ? behavior === "panic"

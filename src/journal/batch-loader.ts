@@ -100,7 +100,7 @@ export class BatchLoader {
     queue.setState(batch, loader.problem === "" ? DONE : FAILED);
   }
 
-  /** Returns where the next one is. */
+  /** Returns the offset of the next record. */
   private loadRecord(at: number): number {
     const { head, loader, reader } = this;
     const { bytes, view } = this.queue;

@@ -29,8 +29,8 @@ const NONE = -1;
 const SENT_AT = 1 / 8;
 
 /**
- * The key is in a batch; more bytes must come; no batch is free; the caller must load the value,
- * which is too large or cannot be read.
+ * `added`: the key is in a batch. `more`: more input is needed. `full`: no batch is free. `unfit`:
+ * the value is too large or unreadable, so the caller must load it.
  */
 export type Added = "added" | "more" | "full" | "unfit";
 
@@ -54,7 +54,7 @@ export class BatchWriter {
     this.enoughBytes = Math.floor(queue.batchBytes * SENT_AT);
   }
 
-  /** Adds the key that the file has found last. Its reader moves on only if that succeeds. */
+  /** Adds the key that `file` just read. Its reader advances only on success. */
   add(file: RdbFileReader, slot: number, shard: number): Added {
     const { head, reader } = file;
     const start = reader.at;

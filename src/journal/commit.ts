@@ -25,7 +25,7 @@ import type { StreamLog } from "./stream-log.ts";
 export type ReplicationLimits = {
   noticedOffset(logEnd: number): number;
   confirmedOffset(logEnd: number): number;
-  /** For the assertion: counts anew whether `min-sync-replicas` have this offset. */
+  /** For the assertion: recounts whether `min-sync-replicas` replicas have this offset. */
   isConfirmed(offset: number): boolean;
 };
 
@@ -42,7 +42,7 @@ export type CommitParts = {
 export class CommitLimits {
   /** Null until there is a backlog. */
   replication: ReplicationLimits | null = null;
-  /** As of the last `update`: writes up to here may be acknowledged, and why no later ones. */
+  /** As of the last `update`, writes up to `offset` may be acknowledged; `heldBy` is the limit. */
   offset = -1;
   heldBy: CommitLimit = "none";
   private readonly parts: CommitParts;
@@ -68,7 +68,7 @@ export class CommitLimits {
       this.lower("sockets", log.unsentFrom);
       if (file !== null) this.lower("aof", needsSync ? file.syncedOffset : file.offset);
     }
-    // Last, since the process may stand still at any earlier point.
+    // Checked last, since the process may stall at any earlier point.
     if (leaseCheck.allowsCommit(this.offset)) return;
     this.offset = -1;
     this.heldBy = "lease";

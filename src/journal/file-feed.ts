@@ -1,19 +1,19 @@
-/** Gives a file to someone who takes it piece by piece, in his own time. */
+/** Feeds a file to a consumer in pieces, at the consumer's pace. */
 import type { Done, InputFile } from "../env/disk.ts";
 
-/** Bytes that are read at once; more are held where the taker needs more for one thing. */
+/** Bytes per read. The buffer grows if the taker needs more for a single item. */
 const PIECE_BYTES = 1 << 18;
 
 export type FileTaker = {
   /**
-   * Takes what it can of the first `length` bytes and calls `next` with how many those were; the
-   * others come again with more after them.
+   * Consumes up to `length` bytes and calls `next` with the count. The rest is offered again,
+   * followed by new bytes.
    */
   take(bytes: Uint8Array, view: DataView, length: number, next: (taken: number) => void): void;
-  /** It wants no more, and what is wrong if that is why. */
+  /** The feed stops once `isDone` or `problem` is set. */
   readonly isDone: boolean;
   readonly problem: string;
-  /** The file has no more. Returns what is wrong with that, "" if nothing. */
+  /** Called at the end of the file. Returns an error if that is premature, else "". */
   ended(): string;
 };
 
@@ -39,7 +39,7 @@ export class FileFeed {
     this.next();
   }
 
-  /** A disk and a taker may call back at once: a loop, since a file has any number of pieces. */
+  /** Loops rather than recurses, since the disk and the taker may call back synchronously. */
   private next(): void {
     this.hasNext = true;
     if (this.isReading) return;

@@ -18,7 +18,7 @@ export function journalDeps(parts: PersistenceParts): JournalDeps {
   };
 }
 
-/** For one who has all locks already. */
+/** For callers that already hold all locks. */
 export const atOnce: Locked = (run, after) => {
   run();
   after();

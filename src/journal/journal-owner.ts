@@ -14,7 +14,7 @@ export class JournalOwner {
   private readonly parts: JournalDeps;
   private readonly make: (offset: number | null) => Journal;
   private readonly subscribers: Set<Subscriber> = new Set();
-  /** Where the last journal ended. The next goes on there: clients may wait for its offsets. */
+  /** Where the last journal ended. The next starts there: clients may be waiting on its offsets. */
   private lastEnd: number | null = null;
 
   constructor(parts: JournalDeps, make: (offset: number | null) => Journal) {
@@ -22,12 +22,12 @@ export class JournalOwner {
     this.make = make;
   }
 
-  /** The journal, if this one subscribes to it. */
+  /** The journal, if `subscriber` is subscribed. */
   of(subscriber: Subscriber): Journal | null {
     return this.subscribers.has(subscriber) ? this.current : null;
   }
 
-  /** Without a journal, every thread is told to write to a new one. */
+  /** Creates the journal if there is none, and tells every thread to write to it. */
   subscribe(subscriber: Subscriber): Journal {
     const { context, settings } = this.parts;
     this.subscribers.add(subscriber);
@@ -38,7 +38,7 @@ export class JournalOwner {
     return journal;
   }
 
-  /** After the last subscriber the journal is written to its end, and stops. */
+  /** When the last subscriber leaves, the journal is flushed and stopped. */
   unsubscribe(subscriber: Subscriber): void {
     const { afterInFlightWrites, settings } = this.parts;
     const journal = this.current;

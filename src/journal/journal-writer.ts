@@ -1,6 +1,6 @@
 /**
- * A thread's end of the journal: makes entries of what its commands have changed. Everything here
- * runs under the locks of what was changed, so that entries have the order of the changes.
+ * A thread's end of the journal: turns its commands' changes into entries. Everything here runs
+ * under the locks of the changed keys, so entries are in the same order as the changes.
  *
  *   a command      its request, or the commands that its handler has written instead
  *   several        MULTI, the commands, EXEC; a SELECT before one of another database
@@ -28,7 +28,7 @@ const NOT_KNOWN = -2;
 /** The first line of a request with up to nine words. */
 const COUNT_BYTES = 4;
 
-/** Text of an entry that is whole with its first command. */
+/** The text of an entry that holds a single command. */
 class AsideText extends RequestText {
   private readonly whole: () => void;
 
@@ -59,19 +59,19 @@ export type WriterHost = {
 
 export class JournalWriter implements Effects {
   isMuted = false;
-  /** On a writable replica: only what its clients change is told, and only to the file. */
+  /** On a writable replica: log only its own clients' changes, and only to the file. */
   isOwnOnly = false;
   /** Set on a member with scopes. */
   across: AcrossScopes | null = null;
   readonly ring: RingWriter;
   private readonly store: Store;
   private readonly host: WriterHost;
-  /** What a request is called in the journal, by the id of its command. */
+  /** Each command's name in the journal, by command id. */
   private readonly names: readonly Uint8Array[];
   private readonly commandList: readonly Command[];
   private readonly entry: RequestText = new RequestText();
   private readonly aside: AsideText = new AsideText(() => this.sendAside());
-  /** Of the entry `aside`. */
+  /** The database and slot of `aside`. */
   private asideDatabase = 0;
   private asideSlot = 0;
   /** `store.changes` after the last command that was looked at. */
@@ -79,10 +79,10 @@ export class JournalWriter implements Effects {
   /** Commands in `entry`, and where those of the running command begin. */
   private commands = 0;
   private before = 0;
-  /** Those of the commands that publish a message. */
+  /** How many of the commands publish a message. */
   private messages = 0;
   private mark = COMMANDS_AT;
-  /** Database and slot of what is in `entry`, and whether it selects others. */
+  /** The current database, first database and slot of `entry`. */
   private database = 0;
   private first = 0;
   private slot = NOT_KNOWN;
@@ -98,12 +98,12 @@ export class JournalWriter implements Effects {
     this.clear();
   }
 
-  /** The change is the stream's, and not that of a blocked client which the stream has woken. */
+  /** The change comes from the stream, not from a blocked client that the stream woke. */
   private get isOfPrimary(): boolean {
     return this.isOwnOnly && this.store.isApplying && !this.store.isServing;
   }
 
-  /** Tells changes again, of those that are made from now on. */
+  /** Resumes logging, ignoring the changes made so far. */
   resume(): void {
     this.seen = this.store.changes;
   }
@@ -197,11 +197,11 @@ export class JournalWriter implements Effects {
     const flags = command === NO_COMMAND ? 0 : this.commandList[command]!.flagBits;
     if (store.changes === this.seen) {
       if (this.commands !== this.before) this.forget();
-      // A write that finds its work done confirms the change of another client.
+      // A write that finds nothing to do still confirms another client's change.
       if ((flags & FLAG_WRITE) !== 0) store.needsCommit = true;
       return;
     }
-    // What a read changes is a cache, as in PFCOUNT: its reply promises nothing.
+    // A read changes only a cache, as in PFCOUNT, so its reply needs no commit.
     if ((flags & FLAG_READONLY) === 0) store.needsCommit = true;
     this.seen = store.changes;
     if (this.isMuted) {
@@ -248,13 +248,13 @@ export class JournalWriter implements Effects {
     return across.tell(database, args, () => this.forget()) ? database : selected;
   }
 
-  /** The running command has written something, and has changed nothing after all. */
+  /** Discards the text that the running command has added to the entry. */
   private forget(): void {
     this.entry.length = this.mark;
     this.commands = this.before;
   }
 
-  /** The request as it was sent, by the command's own name. */
+  /** Logs the request as sent, under the command's original name. */
   private request(command: number, args: Args): void {
     const { entry } = this;
     this.commands++;

@@ -1,6 +1,6 @@
 /**
- * The journal, on the thread that keeps it: brings what all threads have changed into one log, and
- * the log into the append-only file.
+ * The journal, on its owning thread: merges all threads' changes into one log, and writes the log
+ * to the append-only file.
  *
  * It works in turns, and each ends with a commit: the place in the ring up to which writes may be
  * acknowledged (see `commit.ts`). A thread that holds replies asks for a turn. For changes that no
@@ -24,7 +24,7 @@ import { type Interleaving, StreamLog } from "./stream-log.ts";
 const ENTRIES_PER_TURN = 20_000;
 /** How long it keeps polling after the last entry. */
 const AWAKE_MS = 100;
-/** Polls are a millisecond apart, and up to this far while other turns do their work. */
+/** Polls are 1 ms apart, backing off to this interval while other turns do the work. */
 const POLL_MS_MAX = 16;
 /** With this many bytes waiting for the disk, the ring is left to fill, and writers wait. */
 const FILE_LAG_MAX: number = 64 << 20;
@@ -35,13 +35,13 @@ export const NO_BASE = "the append-only file has no base";
 
 export type JournalHost = {
   readonly context: ThreadContext;
-  /** Runs something on this thread once the current turn is over, or after so many milliseconds. */
+  /** Runs a callback on this thread after the current turn (`soon`) or a delay (`after`). */
   soon(run: () => void): void;
   after(ms: number, run: () => void): void;
   afterInFlightWrites(next: () => void): void;
   /** Threads of this mask (modulo 32) must look at the ring again. */
   ringAll(mask: number): void;
-  /** The append-only file cannot be written, for this reason; null: it can again. */
+  /** Reports why the append-only file cannot be written, or null once it has recovered. */
   failed(error: string | null): void;
   /** More of the log may be in the append-only file, or on the disk. */
   filed(): void;
@@ -51,7 +51,9 @@ export type JournalHost = {
   awaitsBase(needsSync: boolean): boolean;
 };
 
-/** A place in the file for the own writes up to `end` of the ring, and those read so far. */
+/**
+ * Space reserved in the file for own writes up to ring place `end`, with the pieces read so far.
+ */
 type Gap = { readonly end: number; readonly pieces: Uint8Array[]; fill(bytes: Uint8Array): void };
 
 export class Journal implements Interleaving {
@@ -64,7 +66,7 @@ export class Journal implements Interleaving {
   streamDatabase: () => number = () => -1;
   /** What replicas get after each turn that has read something, or null. */
   afterWrites: () => Uint8Array | null = () => null;
-  /** Of a member of a cluster or quorum. */
+  /** Set on a member of a cluster or quorum. */
   notes: PositionNotes | null = null;
   readonly leaseCheck: LeaseCheck;
   readonly limits: CommitLimits;
@@ -81,7 +83,7 @@ export class Journal implements Interleaving {
   /** Places of the ring that were read and are not committed, and the log's end at each. */
   private readonly places: number[] = [];
   private readonly offsets: number[] = [];
-  /** For each of them, how many notes the file must have: own writes of a replica are such. */
+  /** For each place, how many notes the file must have. A replica's own writes count as notes. */
   private readonly noteCounts: number[] = [];
   private ownNotes = 0;
   /** The ring's tail when a command of the stream last had its locks; null if that was read. */
@@ -89,7 +91,7 @@ export class Journal implements Interleaving {
   /** Until that command is in the log, the ring is read no further than this, and marks wait. */
   private fence: number | null = null;
   private gap: Gap | null = null;
-  /** For replicas, after what the next turn reads. */
+  /** Sent to replicas after the next turn's entries. */
   private trailer: Uint8Array | null = null;
 
   constructor(ring: SharedArrayBuffer, offset: number, host: JournalHost) {
@@ -133,7 +135,7 @@ export class Journal implements Interleaving {
     this.busyTurns = 0;
   };
 
-  /** Reads what is there, writes it and commits it. Not within a command. */
+  /** Reads, writes and commits the pending entries. Must not be called within a command. */
   turn(): void {
     if (this.state === "stopped" || this.state === "running") return;
     this.state = "running";
@@ -217,7 +219,7 @@ export class Journal implements Interleaving {
     fill(Buffer.concat(pieces));
   }
 
-  /** Surrounds own writes with what keeps them apart from the stream. */
+  /** Wraps own writes in the markers that separate them from the stream. */
   private frameOwn(insert: (file: AppendFile) => void): void {
     const { file, notes } = this;
     if (file === null) return;
@@ -237,7 +239,7 @@ export class Journal implements Interleaving {
 
   catchUp(): boolean {
     if (!this.reader.isEmpty || this.merge.hasMarks) this.turn();
-    // A mark stands for the data of its moment, so the stream must not pass it.
+    // A mark refers to the data at one moment, so the stream must not overtake it.
     return !this.merge.hasMarks && this.gap === null;
   }
 
@@ -328,13 +330,13 @@ export class Journal implements Interleaving {
     this.reader.abandon();
   }
 
-  /** Sends replicas a request after what has been changed so far, in the same write if it can. */
+  /** Sends replicas a request after the changes so far, in the same write if possible. */
   sayNext(text: Uint8Array): void {
     this.trailer = text;
     this.wake();
   }
 
-  /** Begins to write what comes from now on after the first `size` bytes of a file. */
+  /** Starts appending future log bytes after the first `size` bytes of a file. */
   openFile(disk: Disk, path: string, size: number): void {
     const { context, failed } = this.host;
     this.file = new AppendFile(disk, this.log, path, size, {
@@ -390,7 +392,7 @@ export class Journal implements Interleaving {
     file.close();
   }
 
-  /** Calls `run` once all that was written before is in the log, and nothing that comes later. */
+  /** Calls `run` when the log holds all earlier changes and no later ones. */
   mark(run: () => void): void {
     this.merge.whenAt(this.reader.tail, run);
     // The log of a replica has changes that never were in the ring.
@@ -403,7 +405,7 @@ export class Journal implements Interleaving {
     this.commit();
   }
 
-  /** Calls back once the file has all that was changed until now, synced or not, or cannot. */
+  /** Calls back once all changes so far are written, synced or not, or writing has failed. */
   whenWritten(done: Done): void {
     this.mark(() => {
       if (this.file?.hasAll === false) this.file.advance();
@@ -413,7 +415,7 @@ export class Journal implements Interleaving {
     });
   }
 
-  /** Calls back once all that was changed until now is on the disk, or cannot be. */
+  /** Calls back once all changes so far are synced, or syncing has failed. */
   flush(done: Done): void {
     this.mark(() => (this.file === null ? done(null) : this.file.whenSynced(done)));
     while (!this.reader.isEmpty && this.merge.hasMarks && this.read() > 0);

@@ -1,4 +1,4 @@
-/** Adds one key of an RDB file after another to the store. The key's shard is locked. */
+/** Adds the keys of an RDB file to the store, one at a time. The key's shard must be locked. */
 import { Args } from "../base/args.ts";
 import type { Database, ValueType } from "../keyspace/database.ts";
 import { outdateIndexes } from "../keyspace/index-hooks.ts";
@@ -13,14 +13,14 @@ const KEY = 1;
 const SHOWN_BYTES = 100;
 const NO_MEMORY = "there is no memory for it";
 
-/** Keys that five slots of six do not exceed: one standard deviation above the mean. */
+/** One standard deviation above the mean keys per slot: enough for five slots in six. */
 function keysPerSlot(keys: number): number {
   const mean = keys / SLOTS;
   return Math.floor(mean + Math.sqrt(mean));
 }
 
 export class KeyLoader {
-  /** Why a key cannot be loaded; "" while all could. */
+  /** Why a key failed to load, or "". */
   problem = "";
   keys = 0;
   /** Keys that had expired when they were read. */
@@ -52,7 +52,7 @@ export class KeyLoader {
     this.value.begin();
   }
 
-  /** False after a problem, or if more bytes must come: those from `from.at` on. */
+  /** False on error, or if more input is needed; reading then resumes at `from.at`. */
   load(from: RdbReader): boolean {
     const { args, store, value } = this;
     const { database, rdbType } = this.head;
@@ -64,7 +64,7 @@ export class KeyLoader {
       this.problem = `it has a value of type ${rdbType}, which is not known here`;
       return false;
     }
-    // A piece may hold no whole element, and the place in the last piece means nothing in this one.
+    // This piece may hold no complete element, and an offset into the last piece is invalid here.
     value.next = from.at;
     const outcome = type.load!(db, shard, rdbType, from, value);
     if (outcome === LOADED) return this.link(db, shard);
@@ -73,7 +73,7 @@ export class KeyLoader {
     return false;
   }
 
-  /** Gives up the value under way; without another reason, because it is damaged. */
+  /** Abandons the current value. The default reason is that it is corrupt. */
   reject(problem?: string): void {
     this.release();
     const name = JSON.stringify(this.args.head(KEY, SHOWN_BYTES));

@@ -1,4 +1,4 @@
-/** Has this thread take part in a load that another one reads, whenever that rings. */
+/** Lets this thread help with a load whenever the thread that reads the file wakes it. */
 import type { SharedLoad } from "../server/threads/control-entry.ts";
 import { BatchLoader } from "./batch-loader.ts";
 import type { JournalDeps } from "./journal-deps.ts";

@@ -2,8 +2,8 @@
  * Batches of keys in shared memory, through which all threads take part in a load. The thread that
  * reads the file fills them (batch-writer.ts), and any thread loads them (batch-loader.ts).
  *
- * All keys of a batch are of one shard. A batch belongs to whoever has that shard's lock while it
- * is READY, and otherwise to the writer.
+ * All keys in a batch share a shard. A READY batch belongs to the thread that holds that shard's
+ * lock; any other batch belongs to the writer.
  *
  *   i32 closed | for each batch: i32 state, length, keys, expired | the batches' bytes
  *
@@ -39,7 +39,7 @@ export const R_IDLE = 28;
 export const R_NAME = 36;
 
 const CLOSED = 0;
-/** Beside one for each shard, which the writer may be filling. */
+/** In addition to one batch per shard, which the writer may be filling. */
 const SPARE_BATCHES = 128;
 
 /** Only large values touch more than an eighth of it. */
@@ -68,7 +68,9 @@ export class LoadQueue {
     return Atomics.load(this.words, CLOSED) !== 0;
   }
 
-  /** No batch is begun from now on. Those under way are over once their shards can be locked. */
+  /**
+   * Prevents new batches from starting. A running batch has finished once its shard can be locked.
+   */
   close(): void {
     Atomics.store(this.words, CLOSED, 1);
   }

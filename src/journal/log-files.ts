@@ -1,8 +1,8 @@
 /**
  * Which files the append-only log is made of: the manifest and the names in it, in `appenddirname`.
  *
- * Whatever happens, the manifest names files that together are the whole log: a file is named
- * after it is made and before it is written to, and removed once no manifest names it.
+ * The manifest always lists a complete log: a file is listed after it is created and before it is
+ * written to, and is removed only when no manifest lists it.
  */
 import type { Config } from "../config/config.ts";
 import type { Disk, Done } from "../env/disk.ts";
@@ -26,11 +26,11 @@ function partsOf({ base, increments }: Manifest): readonly LogPart[] {
 
 export class LogFiles {
   manifest: Manifest = NO_PARTS;
-  /** Named by manifests that came into place and could not be synced. */
+  /** Parts listed by manifests that were renamed into place but could not be synced. */
   private readonly perhapsNamed: Map<string, LogPart> = new Map();
   /** Files with data that a lost or damaged manifest may have named. They are left alone. */
   private unknown: readonly string[] = [];
-  /** The manifest on the disk cannot be parsed, and gets a second name before it is replaced. */
+  /** The manifest on disk cannot be parsed. A hard link preserves it when it is replaced. */
   private isDamaged = false;
   private readonly disk: Disk;
   private readonly config: Config;
@@ -55,12 +55,12 @@ export class LogFiles {
     return `${this.folder}/${name}`;
   }
 
-  /** The one file that the log was before Redis 7. */
+  /** The single log file used before Redis 7. */
   private get oldPath(): string {
     return this.config.host.resolvePath(this.config.dir, this.fileName);
   }
 
-  /** Reads the manifest. Returns what is wrong with it, or null; of no log it names no parts. */
+  /** Reads the manifest, if there is one. Returns an error or null. */
   read(): string | null {
     const name = manifestName(this.fileName);
     const read = this.disk.readText(this.pathOf(name));
@@ -117,7 +117,7 @@ export class LogFiles {
     return partsOf(this.manifest);
   }
 
-  /** A part for what the log gets from now on, which no manifest names yet. */
+  /** Names the next incremental part, avoiding any name that a manifest may list. */
   nextPart(): LogPart {
     let sequence = nextIncrement(this.manifest);
     while (this.mayName(incrementName(this.fileName, sequence))) sequence++;
@@ -148,7 +148,7 @@ export class LogFiles {
     return null;
   }
 
-  /** Makes one more part, empty, and names it. */
+  /** Creates an empty part and adds it to the manifest. */
   addPart(part: LogPart, done: Done): void {
     const { manifest } = this;
     this.secure(part, 0, (error) => {
@@ -166,7 +166,7 @@ export class LogFiles {
     });
   }
 
-  /** Makes sure that a part exists, ends after `size` bytes, and outlives the machine like that. */
+  /** Ensures that a part exists, is `size` bytes long, and is synced. */
   secure(part: LogPart, size: number, done: Done): void {
     const opened = this.disk.openOutput(this.pathOf(part.name), size);
     if (!opened.ok) {
@@ -179,10 +179,7 @@ export class LogFiles {
     });
   }
 
-  /**
-   * A new base holds all that was in the parts before `first`, which are removed; null: in all
-   * parts.
-   */
+  /** Installs a new base and removes the parts it covers: those before `first`, or all if null. */
   rebase(base: LogPart, first: LogPart | null, done: Done): void {
     const { manifest } = this;
     const isNeeded = ({ sequence }: LogPart): boolean =>
@@ -209,7 +206,7 @@ export class LogFiles {
     );
   }
 
-  /** Removes the files of a rewrite that the manifest has not come to name. */
+  /** Removes the files of a rewrite that never made it into the manifest. */
   removeUnnamed(made: readonly LogPart[]): void {
     for (const { name } of made) {
       if (this.perhapsNamed.has(name)) continue;

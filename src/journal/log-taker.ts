@@ -1,6 +1,6 @@
 /**
- * Takes one file of an append-only log: a snapshot, commands, or a snapshot and after it commands,
- * as Redis wrote them before its log had several files.
+ * Consumes one file of an append-only log: a snapshot, commands, or a snapshot followed by
+ * commands, as Redis wrote before it had multi-part logs.
  */
 import { latin1 } from "../base/bytes.ts";
 import type { LogApplier } from "./apply.ts";
@@ -28,7 +28,7 @@ export class LogTaker implements FileTaker {
     this.parts = parts;
   }
 
-  /** Bytes of the file up to which everything is in the store. */
+  /** The file is fully applied up to this offset. */
   get good(): number {
     const { applier, notes, rdb } = this.parts;
     return rdb.taken + Math.max(applier.applied, notes.notedBytes);
@@ -70,13 +70,13 @@ export class LogTaker implements FileTaker {
     const { applier, soon } = this.parts;
     const at = this.stage === "zeros" ? start : applier.take(bytes, view, start, end);
     if (applier.problem !== "") {
-      // Where a machine stopped, a file may have its length and not yet its last bytes.
+      // After a machine crash, a file may have its full length but lack its last bytes.
       this.stage = "zeros";
       const isRead = !applier.isGarbled || bytes.subarray(at, end).some((byte) => byte !== 0);
       if (isRead) this.problem = applier.problem;
       next(end);
     } else if (at === end && !applier.isStuck) next(end);
-    // A lock was not had.
+    // A lock was unavailable.
     else soon(() => this.apply(bytes, view, at, end, next));
   }
 

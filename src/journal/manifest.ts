@@ -3,7 +3,7 @@
  *
  *   file appendonly.aof.2.base.rdb seq 2 type b      the dataset when the log was last rewritten
  *   file appendonly.aof.4.incr.aof seq 4 type i      all changes since, in one file or several
- *   file appendonly.aof.3.incr.aof seq 3 type h      is not needed any more, and may be gone
+ *   file appendonly.aof.3.incr.aof seq 3 type h      obsolete, and possibly removed
  */
 import { quote, splitWords } from "../config/quoting.ts";
 
@@ -11,7 +11,7 @@ export type LogPart = { readonly name: string; readonly sequence: number };
 
 export type Manifest = {
   readonly base: LogPart | null;
-  /** In their order. */
+  /** Oldest first. */
   readonly increments: readonly LogPart[];
   readonly history: readonly LogPart[];
 };
@@ -64,7 +64,7 @@ function readLine(line: string): { part: LogPart; type: string } | string {
   return { part: { name, sequence }, type: said.get("type") ?? "" };
 }
 
-/** What a manifest says, or what is wrong with it in the words of Redis. */
+/** Parses a manifest, or returns an error in Redis's wording. */
 export function readManifest(text: string): Manifest | string {
   let base: LogPart | null = null;
   const increments: LogPart[] = [];

@@ -1,6 +1,6 @@
 /**
- * Brings the entries of all threads from the ring into the log, in their one order, with a SELECT
- * where the database changes.
+ * Moves all threads' entries from the ring to the log in order, adding a SELECT where the database
+ * changes.
  */
 
 import { latin1Bytes } from "../base/bytes.ts";
@@ -11,21 +11,21 @@ import type { StreamLog } from "./stream-log.ts";
 
 const UNKNOWN = -1;
 
-/** Something to do once everything in front of a place of the ring is in the log. */
+/** A callback that runs once all entries before a ring place are in the log. */
 type Mark = { readonly place: number; readonly run: () => void };
 
 export class Merge {
   private readonly ring: RingReader;
   private readonly log: StreamLog;
   private readonly own: OwnWrites;
-  /** The one that the last command in the log was for. */
+  /** The database of the last command in the log. */
   private database: number = UNKNOWN;
   /** The last piece that was read is not the end of its entry. */
   isWithin = false;
   /** Set by each entry that goes into the log, unlike own writes. The journal clears it. */
   hasLogged = false;
   private readonly marks: Mark[] = [];
-  /** For replicas, once the entry under way is whole. */
+  /** Text for replicas, deferred until the current entry is complete. */
   private readonly unsaid: Uint8Array[] = [];
 
   constructor(ring: RingReader, log: StreamLog, own: OwnWrites) {
@@ -34,12 +34,12 @@ export class Merge {
     this.own = own;
   }
 
-  /** The next command is preceded by its database: what comes is read without what was. */
+  /** Forces a SELECT before the next command, so that a reader can start there. */
   forgetDatabase(): void {
     this.database = UNKNOWN;
   }
 
-  /** Puts something for replicas alone into the log, between two entries. */
+  /** Appends replica-only text to the log, between two entries. */
   say(text: Uint8Array): void {
     if (this.isWithin) this.unsaid.push(text);
     else this.log.appendAside(text);
@@ -54,7 +54,7 @@ export class Merge {
     return this.marks.length > 0;
   }
 
-  /** Does what is to be done here. */
+  /** Runs the marks that the reader has reached. */
   runMarks(): void {
     while (this.isAtMark) {
       this.own.flush();
@@ -68,8 +68,8 @@ export class Merge {
   }
 
   /**
-   * Takes up to so many entries, and returns how many. It runs marks, or stops at the first. With
-   * `until` it also stops at that place.
+   * Takes up to `most` entries and returns the count. Stops at the place `until`, and at the first
+   * mark unless `runsMarks`.
    */
   take(most: number, runsMarks: boolean, until: number | null = null): number {
     const { own, ring } = this;

@@ -1,6 +1,6 @@
 /**
- * What the clients of a writable replica change. Its log must stay the primary's stream byte for
- * byte, so these entries of the ring go to the append-only file alone, between those commands.
+ * Writes by a writable replica's own clients. Its log must match the primary's stream byte for
+ * byte, so these ring entries go only to the append-only file, between the stream's commands.
  */
 import { requestBytes } from "../protocol/request.ts";
 import { RequestText } from "../protocol/request-text.ts";

@@ -1,6 +1,6 @@
 /**
- * Keeps the dataset in files, as one thread does it. Every thread tells the journal what it
- * changes; the one that loaded the dataset also keeps the journal and its files.
+ * One thread's side of persistence. Every thread sends its changes to the journal; the thread that
+ * loaded the dataset also owns the journal and its files.
  */
 
 import type { EndOptions } from "../commands/server/host.ts";
@@ -29,9 +29,9 @@ export class FilePersistence implements Persistence {
   onSynced: () => void = () => {};
   /** Called when `Journal.filedOffset` may have changed. */
   onFiled: () => void = () => {};
-  /** The place in the replication stream that the data had at the start, if the files say so. */
+  /** The replication position at startup, if the files record one. */
   position: Position | null = null;
-  /** What the files of a member said about their data at the start. */
+  /** The position notes read from a member's files at startup. */
   restored: NoteReader = new NoteReader();
   /** Set on the thread that keeps the journal. */
   locate: Locate | null = null;
@@ -42,7 +42,7 @@ export class FilePersistence implements Persistence {
   private readonly producer: Producer;
   private readonly shutdown: Shutdown;
   private readonly loadHelper: LoadHelper;
-  /** The last log was given up for writes that it lacked, not for a full sync. */
+  /** The last log was abandoned because it missed writes, not because of a full sync. */
   private isOutdated = false;
 
   constructor(parts: PersistenceParts) {
@@ -114,7 +114,7 @@ export class FilePersistence implements Persistence {
     else end(opened.isMissing ? null : opened.error);
   }
 
-  /** Begins the file of the journal. */
+  /** Starts the append-only file. */
   private beginLog(done: Done): void {
     this.appendOnly.start(this.journals.subscribe("file"), done);
   }
@@ -211,13 +211,13 @@ export class FilePersistence implements Persistence {
     this.showFiled();
   }
 
-  /** The log lacks some writes, so later ones would replay on other data: it begins anew. */
+  /** Restarts a log that has missed writes, since later ones would replay on the wrong data. */
   outdated(): void {
     this.emptied();
     this.isOutdated = true;
   }
 
-  /** What the store holds is the dataset again: the primary's, or nothing after a promotion. */
+  /** The store holds a valid dataset again: the primary's, or an empty one after a promotion. */
   refilled(): void {
     const { config, files } = this.parts.context;
     if (files.get("emptied") === 0) return;

@@ -25,7 +25,7 @@ import { sha256Hex } from "../env/sha256.ts";
 import type { ThreadContext } from "../server/context.ts";
 
 export const NOTES_FACT = "zerohop-position";
-/** Of a node that has never had a log. Any replica has synced since, and has no less. */
+/** Notes for a node that has never had a log. Any replica has synced since, so has no less data. */
 export const FIRST_NOTES = "#ZH-LOG 0\r\n";
 export const ALONE_LINE = "#ZH-ALONE\r\n";
 export const OWN_LINE = "#ZH-OWN\r\n";
@@ -62,7 +62,7 @@ const FROZEN_LINE = /^#ZH-FROZEN (\d+)\r\n$/;
 const GENERATION_LINE = /^#ZH-GEN(?: (\d+) (\d+) (\d+) (\d+))?\r\n$/;
 const GROUP_LINE = /^#ZH-SEAT (\w+) (\d+) (\d+|log|torn|gone)(?: (\d+) (\d+))?\r\n$/;
 
-/** Stands for a prefix or an address, which may be longer than Redis allows an annotation to be. */
+/** Hashes a prefix or address, which may exceed Redis's length limit for annotations. */
 export function keyOf(text: string): string {
   return sha256Hex(latin1Bytes(text)).slice(0, 16);
 }
@@ -115,7 +115,7 @@ export class NoteReader {
   readonly groups: Map<string, GroupNote> = new Map();
   /** Bytes of the current file up to the end of its last position note. */
   notedBytes = 0;
-  /** The files lack keys that their position stands for. */
+  /** The files lack keys that their position implies. */
   isFlushed = false;
   private countedBytes = 0;
   /** For the next #ZH-LOG. */
@@ -129,7 +129,7 @@ export class NoteReader {
     return this.aloneAt !== null && this.offset! > this.aloneAt;
   }
 
-  /** Such writes must not outrank those of members, and win only a tie: no command is one byte. */
+  /** Foreign writes may only break a tie, so they count as one byte: less than any command. */
   discountForeignWrites(): void {
     this.offset = this.aloneAt! + 1;
     if (this.frozenOffset !== null) this.frozenOffset++;
@@ -151,14 +151,14 @@ export class NoteReader {
     for (const line of text.split(/(?<=\n)/)) this.parse(line);
   }
 
-  /** Takes an annotation that ends so many bytes into the commands of the current file. */
+  /** Reads an annotation that ends `end` bytes into the current file's commands. */
   readLine(line: string, end: number): void {
     this.countTo(end - line.length);
     this.countedBytes = end;
     if (this.parse(line)) this.notedBytes = end;
   }
 
-  /** The current file ends with so many bytes of whole commands and annotations. */
+  /** Ends the current file, which held `bytes` of complete commands and annotations. */
   endFile(bytes: number): void {
     this.countTo(bytes);
     this.countedBytes = 0;
@@ -218,8 +218,8 @@ export class PositionNotes {
   private isUnpublished = false;
 
   /**
-   * `publish` gets `position` when it has changed: at the next tick if only an election group's
-   * offset has.
+   * `publish` receives `position` on each change. If only an election group's offset changed, the
+   * call waits for the next tick.
    */
   constructor(journal: Journal, restored: NoteReader, publish: (text: string) => void) {
     this.journal = journal;

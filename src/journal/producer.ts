@@ -21,7 +21,7 @@ export class Producer {
   private readonly journals: JournalOwner;
   /** It outlives `ring`, which may be attached again. */
   private writer: JournalWriter | null = null;
-  /** The ends of this and earlier rings that have entries for which there was no room. */
+  /** Writers of this ring or earlier ones whose entries are waiting for room. */
   private readonly unflushed: Set<RingWriter> = new Set();
 
   constructor(parts: JournalDeps, journals: JournalOwner) {
@@ -43,7 +43,7 @@ export class Producer {
     if (writer !== null && writer.isOwnOnly !== logsOwnWrites) this.connect(logsOwnWrites);
   }
 
-  /** Changes that were made on this thread without a command are not the next command's. */
+  /** Keeps changes made outside a command from being attributed to this thread's next command. */
   skipChanges(): void {
     if (this.writer?.isOwnOnly) this.writer.resume();
   }

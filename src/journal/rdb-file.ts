@@ -36,8 +36,8 @@ export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean)
 }
 
 /**
- * A file that is written beside the one it replaces. What was said to `writer` goes there with the
- * next `flush`; `finish` puts it into its place.
+ * A temporary file that will replace `path`. `flush` appends the contents of `writer`, and `finish`
+ * renames the file into place.
  */
 export class NewRdbFile {
   readonly writer: RdbWriter;
@@ -68,7 +68,7 @@ export class NewRdbFile {
     });
   }
 
-  /** `objection` is asked last: during a slow sync a newer snapshot may have taken the place. */
+  /** `objection` is checked last: a newer snapshot may have been installed during a slow sync. */
   finish(done: Done, objection: () => string | null = () => null): void {
     const { disk, file, path, temporary } = this;
     writeFileEnd(this.writer);
@@ -91,14 +91,14 @@ export class NewRdbFile {
     this.isOpen = false;
   }
 
-  /** Leaves nothing behind. */
+  /** Closes and removes the temporary file. */
   giveUp(): void {
     this.close();
     this.disk.remove(this.temporary);
   }
 }
 
-/** Loads a library of a snapshot. Returns what is wrong with it, or null. */
+/** Loads a function library from a snapshot. Returns an error or null. */
 export function loadLibrary(context: ThreadContext, code: Uint8Array): string | null {
   const text = latin1(code, 0, code.length);
   const loaded = context.services.functions.load(text, true);
@@ -108,8 +108,8 @@ export function loadLibrary(context: ThreadContext, code: Uint8Array): string | 
 }
 
 /**
- * Removes all keys, functions and indexes, for those of a file or of staged databases to take their
- * place. All shards are locked.
+ * Removes all keys, functions and indexes, to be replaced from a file or from staged databases. All
+ * shards must be locked.
  */
 export function emptyStore(
   { services, store }: ThreadContext,
@@ -131,6 +131,6 @@ export function emptyStore(
     db.changesAll(0, twin);
     db.swapWith(twin);
   }
-  // No command has made this change, so the journal must not take the next one for it.
+  // No command made this change, so the journal must not attribute it to the next one.
   store.changes = changes;
 }

@@ -1,6 +1,6 @@
 /**
- * Loads an RDB file into a store, in pieces as they come. Whoever calls it has all shards for
- * itself, until `share`: from then on it holds no lock, and the keys go to a queue.
+ * Loads an RDB file into a store, piece by piece. The caller holds all shard locks until `share`;
+ * after that it holds none, and the keys go to a queue.
  */
 
 import { keySlot } from "../base/crc16.ts";
@@ -14,9 +14,9 @@ import { KeyLoader } from "./key-loader.ts";
 import type { LoadQueue } from "./load-queue.ts";
 
 export type LoadedFile = {
-  /** A fact about the file: "repl-id", "aof-base" and their like. */
+  /** An aux field, such as "repl-id" or "aof-base". */
   fact(name: string, value: string): void;
-  /** A library of functions. Returns what is wrong with it, or null. */
+  /** Loads a function library. Returns an error or null. */
   library(code: Uint8Array): string | null;
   /** Likewise, the definitions of search indexes. */
   indexes(text: string): string | null;
@@ -30,9 +30,9 @@ type State = "item" | "value" | "rest" | "queue" | "done";
 export class RdbLoader {
   /** Why the file cannot be loaded; "" while it can. */
   problem = "";
-  /** The last `take` has stopped for something else than bytes. */
+  /** The last `take` stopped to wait for something other than input. */
   isWaiting = false;
-  /** Waits in front of the next value, where the aux fields about the keys are known. */
+  /** Pause before the next value, by which point the aux fields about the keys are known. */
   stopsAtKey = false;
   readonly about: LoadedFile;
   private readonly store: Store;
@@ -67,8 +67,8 @@ export class RdbLoader {
   }
 
   /**
-   * Takes what it can of bytes `start..end`, whose view has the same indices. Returns the place of
-   * the first byte that must come again, with those after it.
+   * Consumes as much of `start..end` as possible; `view` has the same indices as `input`. Returns
+   * the index of the first unconsumed byte, where the caller must resume.
    */
   take(input: Uint8Array, view: DataView, start: number, end: number): number {
     const batches = this.shared?.batches;

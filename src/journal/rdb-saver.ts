@@ -1,13 +1,11 @@
-/** Writes keys of a store as an RDB file has them. The shards of the keys are locked. */
+/** Writes a store's keys in RDB format. Their shards must be locked. */
 import { saveKey } from "../keyspace/save-key.ts";
 import type { Store } from "../keyspace/store.ts";
 import { writeDatabase } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import { eachRecord } from "../structures/table-walks.ts";
 
-/**
- * Writes all databases; `drain` is called whenever some has been written. All shards are locked.
- */
+/** Writes all databases, calling `drain` after each key. All shards must be locked. */
 export function saveAll(store: Store, to: RdbWriter, drain: () => void): void {
   for (const db of store.databases) {
     let keys = 0;

@@ -1,6 +1,5 @@
 /**
- * Takes a snapshot from its file, with all locks given back between the pieces. All threads load
- * the keys of a large one.
+ * Loads a snapshot file, releasing all locks between pieces. All threads help with a large file.
  */
 import { RdbFileReader } from "../rdb/file.ts";
 import type { Locked } from "../server/dispatch/barrier.ts";
@@ -11,7 +10,7 @@ import { KeyDelay } from "./key-delay.ts";
 import { QUEUE_BYTES } from "./load-queue.ts";
 import type { RdbLoader } from "./rdb-loader.ts";
 
-/** One thread loads less sooner than V8 compiles the others' code. */
+/** Below this size, one thread finishes before V8 has compiled the loader for the others. */
 const SHARED_FROM_BYTES: number = 2 << 20;
 /** Pause while other threads hold the shards of all batches. */
 const LOCKED_MS = 1;
@@ -28,7 +27,7 @@ export class RdbTaker implements FileTaker {
   taken = 0;
   /** Called once the head of the file has shown a version that can be loaded. */
   beforeKeys: ((goOn: () => void) => void) | null = null;
-  /** Even if the store is not applying a log. */
+  /** Keep expired keys even if the store is not applying a log. */
   keepsExpired = false;
   private readonly locked: Locked;
   private readonly parts: JournalDeps;

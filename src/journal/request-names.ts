@@ -1,10 +1,8 @@
-/**
- * What requests are called in the journal: the commands' own names, whatever they are renamed to.
- */
+/** The journal logs commands under their original names, even if they are renamed. */
 import { latin1Bytes, upperText } from "../base/bytes.ts";
 import type { CommandTable } from "../commands/table.ts";
 
-/** By the ids of commands: each name as a word of a request. A subcommand has its container's. */
+/** Each name as a bulk string, by command id. A subcommand uses its container's name. */
 export function requestNames(commands: CommandTable): readonly Uint8Array[] {
   return commands.list.map(({ container, name }) => {
     // As in Redis, a replica is spared the read.

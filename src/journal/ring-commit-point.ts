@@ -70,7 +70,7 @@ export class RingCommitPoint implements CommitPoint {
     else journal?.turn();
     if (ring.isCommitted(place)) return true;
     ring.wantCommit();
-    // Group commit: what comes while one is under way is asked for when that one rings back.
+    // Group commit: writes that arrive during a commit are requested when it wakes this thread.
     if (journal === null && !ring.isRead(place) && ring.isCommitted(this.asked)) {
       this.asked = place;
       host.ringReader();

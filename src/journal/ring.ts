@@ -1,13 +1,12 @@
 /**
- * The way of all changes to the journal: one ring of shared memory that every thread writes to and
- * one thread reads. Places in it are those of an endless stream, in units of 8 bytes, and wrap as
- * int32 do.
+ * Carries all changes to the journal: a ring in shared memory that every thread writes and one
+ * thread reads. A place is a position in an endless stream, in 8-byte units, wrapping as an int32.
  *
  *   word 0    TAIL: where the next entry begins
  *   word 32   HEAD: up to here everything was read, and is zero again
  *   word 33   COMMITTED: writes before this place may be acknowledged
  *   word 34   1 once the journal has ended, after which nothing waits for it
- *   word 35   how often writes were given up that had not been committed
+ *   word 35   how many times uncommitted writes were abandoned
  *   word 64   1 while the reader sleeps, and must be rung
  *   word 65   bit per thread (modulo 32) that waits for room
  *   word 66   bit per thread (modulo 32) that waits for a commit
@@ -18,9 +17,9 @@
  * An entry is one or more pieces: i32 length (17 bits), flags, database (11 bits), never 0; i32
  * slot + 1, or 0; then the bytes, padded to 8. The first word is written last.
  *
- * A thread takes its place with one atomic addition while it holds the lock of what it changed, so
- * that entries about a key have the order of its changes. That never fails and never waits: what
- * there is no room for yet is kept by the thread, and put into its place later.
+ * A thread reserves a place with one atomic add while it holds the changed key's lock, so a key's
+ * entries are in the order of its changes. Reserving never fails or waits: if there is no room yet,
+ * the thread keeps the entry and copies it in later.
  */
 import { assert } from "../base/assert.ts";
 import { copyBytes } from "../base/bytes.ts";
@@ -36,15 +35,15 @@ const ASLEEP = 64;
 const WANTED = 65;
 const COMMIT_WANTED = 66;
 const CHANGED = 96;
-/** Slot -1 has the word before. */
+/** Slot -1 uses the preceding word. */
 const SLOT_CHANGED = 98;
 const RING_AT: number = 128 + SLOTS;
-/** Bytes of a piece. */
+/** The maximum size of a piece. */
 export const PIECE_BYTES: number = 1 << 16;
 const PIECE_UNITS: number = PIECE_BYTES / 8 + 1;
 const RING_UNITS: number = 1 << 19;
 
-/** Units from which a call of `fill` costs less than a loop. */
+/** Above this many units, `fill` is faster than a loop. */
 const FILLED_FROM = 64;
 
 const LENGTH_MASK = 0x1ffff;
@@ -61,7 +60,7 @@ export const GROUP: number = 1 << 30;
 const DATABASE_SHIFT = 19;
 const DATABASE_MASK = 0x7ff;
 
-/** Places begin shortly before they wrap, so that every run of some length crosses that point. */
+/** Places start just before the wraparound, so all but the shortest runs exercise it. */
 const FIRST_PLACE: number = 2 ** 31 - 1024;
 
 export function makeRing(units: number = RING_UNITS): SharedArrayBuffer {
@@ -71,7 +70,7 @@ export function makeRing(units: number = RING_UNITS): SharedArrayBuffer {
   return buffer;
 }
 
-/** What both ends see. */
+/** State common to the reader and the writers. */
 class RingEnd {
   readonly buffer: SharedArrayBuffer;
   protected readonly words: Int32Array;
@@ -87,7 +86,7 @@ class RingEnd {
     this.units = (buffer.byteLength - RING_AT * 4) / 8 - PIECE_UNITS;
   }
 
-  /** Where the stream ends now: everything that was written before is in front of it. */
+  /** The current end of the stream, after all entries so far. */
   get tail(): number {
     return Atomics.load(this.words, TAIL);
   }
@@ -110,10 +109,10 @@ class RingEnd {
   }
 }
 
-/** Something that has its place and waits for room. */
+/** A piece that has reserved its place and is waiting for room. */
 type Waiting = { place: number; about: number; slot: number; bytes: Uint8Array };
 
-/** The `slice` of a Buffer is no copy. */
+/** `Buffer.slice` does not copy. */
 function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
   return new Uint8Array(bytes.subarray(start, end));
 }
@@ -192,7 +191,7 @@ export class RingWriter extends RingEnd {
     Atomics.store(this.words, at, about | length);
   }
 
-  /** Puts what waits into its places, as far as there is room. False if some of it still waits. */
+  /** Copies waiting pieces into the ring while there is room. False if any remain. */
   flush(): boolean {
     const { waiting } = this;
     let done = 0;
@@ -206,7 +205,7 @@ export class RingWriter extends RingEnd {
     return waiting.length === 0;
   }
 
-  /** Has this thread rung once there is room; it must `flush` once more afterwards. */
+  /** Asks to be woken when there is room. The caller must then `flush` once more. */
   want(): void {
     Atomics.or(this.words, WANTED, 1 << (this.thread & 31));
   }
@@ -225,7 +224,7 @@ export class RingWriter extends RingEnd {
     return Atomics.load(this.words, ABANDONS);
   }
 
-  /** The entry that was just appended has changed a slot, or with -1 several. They are locked. */
+  /** Records that the last entry changed `slot` (-1: several slots). Call it under their locks. */
   noteChange(slot: number): void {
     this.raise(SLOT_CHANGED + slot);
     this.raise(CHANGED);
@@ -251,7 +250,7 @@ export class RingWriter extends RingEnd {
     );
   }
 
-  /** Has this thread rung at the next commit; it must ask `isCommitted` once more afterwards. */
+  /** Asks to be woken at the next commit. The caller must then recheck `isCommitted`. */
   wantCommit(): void {
     Atomics.or(this.words, COMMIT_WANTED, 1 << (this.thread & 31));
   }
@@ -264,7 +263,7 @@ export class RingWriter extends RingEnd {
   }
 }
 
-/** The entry, or the piece of one, that was read last; good until the next one is. */
+/** The reading end. Its fields describe the last piece read, and are valid until the next read. */
 export class RingReader extends RingEnd {
   readonly source: Uint8Array;
   start = 0;
@@ -272,10 +271,10 @@ export class RingReader extends RingEnd {
   database = 0;
   /** -1: the entry is about several slots, or none. */
   slot = 0;
-  /** Flags above. */
+  /** MORE, SELECTS, ASIDE and GROUP. */
   flags = 0;
   private readonly doubles: Float64Array;
-  /** Where the next piece is, and up to where HEAD says that everything was read. */
+  /** The place of the next piece, and the last place published in HEAD. */
   private place: number;
   private told: number;
 
@@ -311,7 +310,7 @@ export class RingReader extends RingEnd {
     return true;
   }
 
-  /** Gives the piece that was read back. */
+  /** Zeroes the piece just read and moves past it. */
   drop(): void {
     const units = (this.end - this.start + 15) >>> 3;
     const first = (this.start >> 3) - 1;
@@ -321,7 +320,7 @@ export class RingReader extends RingEnd {
     this.place = (this.place + units) | 0;
   }
 
-  /** Lets writers have what was given back. Returns the threads that wait for room. */
+  /** Makes the dropped space available to writers. Returns the threads waiting for room. */
   release(): number {
     if (this.told === this.place) return 0;
     this.told = this.place;
@@ -354,7 +353,7 @@ export class RingReader extends RingEnd {
     Atomics.add(this.words, ABANDONS, 1);
   }
 
-  /** Nothing is read any more. Returns the threads that wait for a commit. */
+  /** Marks the journal as ended. Returns the threads waiting for a commit. */
   finish(): number {
     Atomics.store(this.words, ENDED, 1);
     return this.takeWaiting();
@@ -367,7 +366,7 @@ export class RingReader extends RingEnd {
     return threads;
   }
 
-  /** From now on a writer rings. False, and it does not, if there is something to read. */
+  /** Asks the next writer to wake the reader. Returns false instead if there are unread entries. */
   sleep(): boolean {
     Atomics.store(this.words, ASLEEP, 1);
     if (this.isEmpty) return true;

@@ -6,7 +6,7 @@ import type { JournalDeps } from "./journal-deps.ts";
 import { beginRdb, NewRdbFile, newRdbWriter } from "./rdb-file.ts";
 import { CANCELLED, SnapshotJob } from "./snapshot-job.ts";
 
-/** Bytes that are written at once. */
+/** Bytes per write. */
 const PIECE_BYTES = 1 << 17;
 
 type AuxFieldWriter = (to: RdbWriter) => void;
@@ -21,8 +21,8 @@ export type SavePlan = {
   /** See `SnapshotPlan`. It may write more aux fields. */
   begun(to: RdbWriter): void;
   /**
-   * Called like `begun`. It calls back with what writes the aux fields after the keys, once the
-   * journal has reached that moment. A few keys are written sooner, and the file waits.
+   * Called at the same moment as `begun`. Once the journal reaches that moment, it passes `found` a
+   * writer for the trailing aux fields. A small snapshot finishes sooner and waits for it.
    */
   findLastAuxFields?(found: (write: AuxFieldWriter) => void): void;
   isWanted(): boolean;

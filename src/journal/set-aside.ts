@@ -21,7 +21,7 @@ function report({ context }: JournalDeps, what: string, path: string, error: str
   context.log("warning", `${what} may hold writes that the new primary lacks: ${outcome} ${path}`);
 }
 
-/** Gives the snapshot and the append-only files second names, which takes no time and no space. */
+/** Hard-links the snapshot and the append-only files, which takes no time or space. */
 export function setFilesAside(parts: JournalDeps): void {
   const { context, disk, pathOf } = parts;
   const { config } = context;
@@ -48,7 +48,7 @@ export function setFilesAside(parts: JournalDeps): void {
   report(parts, "The old files", aside, error);
 }
 
-/** Saves all keys: the append-only file is going to grow, so a second name would not keep them. */
+/** Saves all keys. A hard link would not preserve them, since the append-only file will grow. */
 export function setDatasetAside(parts: JournalDeps, file: SnapshotFile, done: () => void): void {
   const { disk, locked, lockedDisk, pathOf } = parts;
   const path = `${pathOf(FOLDER)}/single-server.rdb`;
@@ -81,7 +81,7 @@ export function setKeysAside(
   else saveSnapshot(parts, { path, choice, isWanted, isBase: false, begun: () => {}, done: end });
 }
 
-/** Copies the end of a log file, from offset `from` on, to a new file that outlives the machine. */
+/** Copies a log file from offset `from` onward to a new file, and syncs it. */
 export function setEndAside(parts: JournalDeps, path: string, from: number, done: Done): void {
   const { context, disk, pathOf } = parts;
   const folder = pathOf(FOLDER);

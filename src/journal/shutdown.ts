@@ -1,4 +1,4 @@
-/** Brings the files to their end before the process exits, or refuses the shutdown. */
+/** Finalizes the files before the process exits, or refuses the shutdown. */
 
 import type { EndOptions } from "../commands/server/host.ts";
 import type { Position } from "../commands/server/replication-host.ts";
@@ -79,7 +79,7 @@ export class Shutdown {
     return (gate.reasons & LOADING) === 0 && files.get("emptied") === 0;
   }
 
-  /** Those of snapshots and syncs under way, which will never be whole. */
+  /** Removes the files of running snapshots and syncs, which will never complete. */
   private removeTemporaryFiles(): void {
     const { context, lockedDisk, pathOf } = this.parts;
     const isOwn = new RegExp(`^temp-${context.status.processId}[-.]`);

@@ -16,7 +16,7 @@ import { type Locate, positionOfAuxFields, writePosition } from "./saved-positio
 import { REPLACED } from "./snapshot.ts";
 import { CANCELLED } from "./snapshot-job.ts";
 
-/** Bytes that are written at once. */
+/** Bytes per write. */
 const PIECE_BYTES = 1 << 20;
 /** Pause after a snapshot that has failed, as in Redis. */
 const RETRY_SECONDS = 5;
@@ -32,7 +32,7 @@ const MISCONF =
   "Please check the Redis logs for details about the RDB error.";
 
 export class SnapshotFile {
-  /** Where the server was that wrote the loaded snapshot, if it said so. */
+  /** The replication position of the loaded snapshot, if it records one. */
   position: Position | null = null;
   readonly notes: NoteReader = new NoteReader();
   private readonly parts: JournalDeps;
@@ -41,7 +41,7 @@ export class SnapshotFile {
     this.parts = parts;
   }
 
-  /** A snapshot of any thread has failed, and writes are refused for that. */
+  /** Writes are refused because a snapshot failed, on any thread. */
   private get isRefusing(): boolean {
     return (this.parts.context.gate.reasons & SNAPSHOT_FAILS) !== 0;
   }
@@ -51,7 +51,7 @@ export class SnapshotFile {
     return disk.openInput(pathOf(context.config.text("dbfilename")));
   }
 
-  /** A loader that tells the log what it finds. */
+  /** Creates a loader that reports to the server log. */
   makeTaker(
     locked: Locked,
     notes: NoteReader,
@@ -128,7 +128,7 @@ export class SnapshotFile {
         changes = context.stats.sum("dirty");
         flushSaves = files.get("flush_saves");
         files.set("saving_id", id);
-        // In front of the keys it tells the loader to keep those that have expired.
+        // Placed before the keys, this field tells the loader to keep expired ones.
         if (locate !== null) writeAuxField(to, "repl-id", context.replication.id);
         else this.writeNotes(to);
       },
@@ -141,12 +141,12 @@ export class SnapshotFile {
           ended(error);
           return;
         }
-        // The newer snapshot stands for this one.
+        // The newer snapshot supersedes this one.
         files.set("saving_since", 0);
         done(files.get("save_failed") === 0 ? null : CANCELLED);
       },
     };
-    // Not from here: the session may not have said yet that it waits.
+    // Deferred: the session may not be marked as waiting yet.
     soon(() => saveSnapshot(this.parts, plan));
   }
 
@@ -165,7 +165,9 @@ export class SnapshotFile {
     );
   }
 
-  /** FLUSHALL has run, and all shards are still locked. With save points the file follows now. */
+  /**
+   * Called after FLUSHALL, with all shards still locked. Saves at once if there are save points.
+   */
   flushed(): void {
     const { config, files } = this.parts.context;
     if (config.text("save") === "" || config.text("dbfilename") === "") return;
@@ -174,7 +176,7 @@ export class SnapshotFile {
     this.saveLocked(() => {}, this.overtake());
   }
 
-  /** A whole snapshot of the present data takes the place of the file. Returns the error, or null. */
+  /** Replaces the file with a complete snapshot of the current data. Returns an error or null. */
   adopt(path: string): string | null {
     let problem: string | null = null;
     this.overtake();
@@ -194,8 +196,9 @@ export class SnapshotFile {
   }
 
   /**
-   * A snapshot begins. What is returned must be called at its end; `changes` is how many there were
-   * at the moment that it is of. Beside another snapshot it leaves `saving_since` to that one.
+   * Records the start of a snapshot, and returns the callback for its end. `changes` gives the
+   * change count that the snapshot captures. `isBesideOther` leaves `saving_since` to another
+   * running snapshot.
    */
   private begin(changes: () => number, done: Done, isBesideOther = false): Done {
     const { context, unixSeconds } = this.parts;
@@ -224,7 +227,7 @@ export class SnapshotFile {
     };
   }
 
-  /** Writes all there is to a file; `isBase` if it is the beginning of an append-only log. */
+  /** Writes the whole dataset to a file; `isBase` if it starts an append-only log. */
   write(disk: Disk, path: string, isBase: boolean, done: Done): void {
     const { context, pathOf } = this.parts;
     const { status, store } = context;
@@ -264,7 +267,7 @@ export class SnapshotFile {
     else if (cluster !== null) writeAuxField(to, NOTES_FACT, FIRST_NOTES);
   }
 
-  /** Begins or ends to refuse writes, as the last snapshot went. */
+  /** Starts or stops refusing writes, depending on the last snapshot's result. */
   private refuseWrites(): void {
     const { context, settings } = this.parts;
     const { config, files } = context;

@@ -1,7 +1,7 @@
 /**
- * Takes a snapshot while others write to the store: in short turns, and only as fast as
- * its receiver takes the bytes. One runs at a time in a process; the next waits. Threads of its
- * own take over the walk of a large one.
+ * Takes a snapshot while the store is being written: in short turns, and only as fast as the
+ * receiver accepts the bytes. A process runs one at a time; the next waits. Dedicated threads take
+ * over the walk of a large snapshot.
  */
 
 import type { Done } from "../env/disk.ts";
@@ -17,18 +17,18 @@ import { SnapshotThreads, type ThreadsHost } from "./snapshot-threads.ts";
 import { SpareCores } from "./spare-cores.ts";
 
 /**
- * A turn is as long as the clients had the thread since the last one, within these bounds: a lone
- * client hardly waits, and a crowd does not starve the snapshot.
+ * A turn lasts as long as the gap since the last one, within these bounds, so a lone client hardly
+ * waits and many clients cannot starve the snapshot.
  */
 const TURN_MIN_MS = 0.1;
 const TURN_MAX_MS = 1;
-/** How often a job looks whether another snapshot has ended. */
+/** How often a job checks whether another snapshot has ended. */
 const BUSY_MS = 10;
 /** Pause when every shard that is left is locked. */
 const LOCKED_MS = 1;
 /** Writers wait about this long for a receiver that takes nothing. */
 const STALLED_MS = 500;
-/** Less data is written before a thread has started. */
+/** Anything smaller is written faster than a thread can start. */
 const DATA_BYTES_PER_THREAD: number = 16 << 20;
 /** The job begins by itself if its thread takes longer to start. */
 const START_MS = 500;
@@ -48,8 +48,8 @@ export type SnapshotPlan = {
    */
   readonly hasFallback?: boolean;
   /**
-   * Called at the moment that the snapshot shows, with all shards locked: a `journal.mark` made
-   * then runs where the log goes on after the snapshot.
+   * Called at the snapshot's point in time, with all shards locked. A `journal.mark` made here runs
+   * at the matching log offset.
    */
   begun(): void;
   /** Once this is false the snapshot ends with `CANCELLED`, and makes way for the next. */
@@ -119,7 +119,7 @@ export class SnapshotJob {
     this.awaitThread(START_MS);
   }
 
-  /** A walk that began here would have V8 compile it for one more thread. */
+  /** Starting the walk here would make V8 compile it on one more thread. */
   private awaitThread(leftMs: number): void {
     const { after, context } = this.parts;
     const isUrgent = context.store.control[H_KEPT_WAITING] !== 0 || !this.plan.isWanted();
@@ -196,7 +196,7 @@ export class SnapshotJob {
     const { store } = this.parts.context;
     this.flushingSinceMs = store.clock.monotonicMs();
     this.plan.flush((error) => {
-      // It was given up meanwhile.
+      // The snapshot was abandoned during the flush.
       if (this.flushingSinceMs === null) return;
       this.flushingSinceMs = null;
       holdForSnapshot(store, Number.isFinite(this.keptMax));
@@ -205,7 +205,7 @@ export class SnapshotJob {
     });
   }
 
-  /** A receiver that takes nothing must not stop the writers with it. */
+  /** A stalled receiver must not stall the writers too. */
   private watchReceiver(): void {
     if (this.snapshot.isDone) return;
     const { store } = this.parts.context;

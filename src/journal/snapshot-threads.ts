@@ -1,7 +1,7 @@
 /**
- * Has a large snapshot walked on threads of its own, so that it takes no time from the clients and
- * the journal, and puts their pieces in order. Each is at most one piece ahead of the file, and
- * holds no lock between two. Pieces may follow in any order, unless one ends within a value.
+ * Walks a large snapshot on dedicated threads, so that it takes no time from clients or the
+ * journal, and orders their pieces. Each thread is at most one piece ahead of the file, and holds
+ * no lock between pieces. Pieces may come in any order, unless one ends within a value.
  */
 import type { SideThread } from "../env/side-thread.ts";
 import type { Store } from "../keyspace/store.ts";
@@ -15,9 +15,9 @@ export type ThreadsHost = {
   /** How many should walk now; at least one. */
   wanted(): number;
   start(): SideThread<PieceRequest, PieceReply> | null;
-  /** So many threads have begun to walk. */
+  /** A thread has joined the walk; `count` is the new total. */
   joined(count: number): void;
-  /** A thread begins or ends to take locks. */
+  /** A thread starts or stops taking locks. */
   share(isOn: boolean): void;
 };
 
@@ -36,9 +36,9 @@ export class SnapshotThreads {
   private readonly to: RdbWriter;
   private readonly walkers: Walker[] = [];
   private readonly pieces: { readonly walker: Walker; readonly reply: PieceReply }[] = [];
-  /** The file ends within a value of this one. */
+  /** The walker whose unfinished value is at the end of the file. */
   private next: Walker | null = null;
-  /** One has seen the end of every shard. */
+  /** Some walker has seen the end of every shard. */
   private isWalked = false;
   private onReply: (() => void) | null = null;
 
@@ -53,7 +53,7 @@ export class SnapshotThreads {
     return this.walkers[0]!.thread?.isReady === false;
   }
 
-  /** Before and after, the job takes the steps of the snapshot itself. */
+  /** While this is false, the job advances the snapshot itself. */
   get isInCharge(): boolean {
     if (!this.isWalked) return this.walkers[0]!.thread?.isReady === true;
     return this.walkers.some(({ state }) => state !== "new" && state !== "idle");

@@ -1,4 +1,4 @@
-/** Goes on with a snapshot on a thread of its own, a piece at a time: see snapshot-threads.ts. */
+/** Continues a snapshot on a dedicated thread, a piece at a time: see snapshot-threads.ts. */
 import { copyLong } from "../base/bytes.ts";
 import { H_KEPT_WAITING } from "../memory/layout.ts";
 import { type Crc64, crc64 } from "../rdb/crc64.ts";
@@ -6,12 +6,12 @@ import { RdbWriter } from "../rdb/writer.ts";
 import type { ReaderParts } from "../server/persistence.ts";
 import { type Progress, Snapshot } from "./snapshot.ts";
 
-/** The job looks this often whether it is cancelled; sooner for writers that it must resume. */
+/** How often the job checks for cancellation; more often while writers wait for it. */
 const TURN_MS = 20;
 const AWAITED_TURN_MS = 1;
 /** Pause when every shard that is left is locked. */
 const LOCKED_MS = 1;
-/** Threads can load a file side by side only where it has keys of several shards. */
+/** A file can be loaded in parallel only if it interleaves keys from several shards. */
 const BYTES_PER_SHARD = 16384;
 
 export type PieceRequest = {
@@ -84,7 +84,7 @@ class SnapshotWalker {
     snapshot.forgetDatabase();
     // The pieces of other threads wait for the end of a value that was cut.
     const enough = snapshot.isPartBegun ? 0 : request.piece.length / 2;
-    // The last step mostly fits into the rest.
+    // The last step usually fits in the remainder.
     const most = request.piece.length * 0.9;
     const began = store.clock.monotonicMs();
     let misses = 0;

@@ -1,13 +1,12 @@
 /**
- * A snapshot of the chosen keys as of one moment, taken while others write: `begin` is that
- * moment, and `step` writes some of it as an RDB file has it, until all is written.
+ * A point-in-time snapshot of the chosen keys, taken while the store is being written. `begin`
+ * fixes the point in time, and each `step` writes some more keys in RDB format.
  *
- * Keys that others change meanwhile are kept for it as they were (see keyspace/kept-values.ts). It
- * walks over one shard after another and holds that shard's lock alone, for a few keys at a time; a
- * shard that is contended is left for later. Large values are written step by step. What writers
- * wait for, and what they have kept, goes first.
+ * Writers keep the old values of the keys they change (see keyspace/kept-values.ts). The walk locks
+ * one shard at a time, for a few keys each time, and leaves contended shards for later. Large
+ * values are written in steps. Values that writers wait for, and kept values, go first.
  *
- * How far the walk has come is in the shards, so other threads can take steps too: see `handOver`.
+ * The walk's progress is stored in the shards, so other threads can take steps too: see `handOver`.
  */
 
 import type { ViewedRange } from "../base/byte-range.ts";
@@ -53,10 +52,10 @@ export const REPLACED = "the dataset was replaced by a load";
 export const KEEPS_TOO_MUCH = "there is no memory for changed keys";
 
 const RDB_STRING = 0;
-/** Keys that are written under one lock, and slots that are looked at. */
+/** Keys written, and slots scanned, each time a lock is held. */
 const KEYS_PER_LOCK = 64;
 const SLOTS_PER_LOCK = 1024;
-/** A segment whose records have more is written in several steps. */
+/** A segment with more record bytes than this is written in several steps. */
 const BYTES_PER_SCAN = 32768;
 const ROWS_PER_LOCK = 512;
 /** With more units kept than this, or than half the limit, the walk pauses to write them. */
@@ -65,7 +64,7 @@ const KEPT_UNITS_HIGH: number = 1 << 20;
 /** A large value that is written step by step. Databases are numbered as at the beginning. */
 type Part = { readonly database: number; readonly slot: number; readonly key: ViewedRange };
 
-/** A big string, which is pinned so that it is written while no lock is held. */
+/** A big string, pinned so that it can be written without holding a lock. */
 type Big = {
   readonly database: number;
   readonly expiryMs: number;
@@ -75,7 +74,7 @@ type Big = {
   readonly bytes: number;
 };
 
-/** How far a snapshot is between two steps; enough for another thread to go on with it. */
+/** A snapshot's state between two steps; enough for another thread to continue it. */
 export type Progress = {
   readonly left: number[];
   readonly parts: Part[];
@@ -91,15 +90,15 @@ export class Snapshot {
   private readonly locks: ShardLocks;
   private readonly choice: KeyChoice;
   private left: number[] = [];
-  /** Large values of the shard under way that wait for their turn. */
+  /** The current shard's large values that are waiting to be written. */
   private parts: Part[] = [];
   private readonly bigs: Big[] = [];
-  /** Something of the first of them is written. */
+  /** The first of `parts` is partly written. */
   isPartBegun = false;
   /** Another thread has begun the snapshot, and will end it. */
   private isHelping = false;
   private database = -1;
-  /** Databases that the file has the sizes of. */
+  /** Databases whose sizes are already in the file. */
   private sized: Set<number> = new Set();
 
   constructor(store: Store, locks: ShardLocks, choice: KeyChoice = ALL_KEYS) {
@@ -132,8 +131,8 @@ export class Snapshot {
   }
 
   /**
-   * For one more thread, which takes over the large values under way. Once all are done, further
-   * steps here find nothing to write, and end the snapshot.
+   * Returns the state for a new helper thread, which takes over the pending large values. Once all
+   * helpers are done, further steps here find nothing to write and end the snapshot.
    */
   handOver(): Progress {
     const { isPartBegun, left, parts, sized } = this;
@@ -148,7 +147,7 @@ export class Snapshot {
     this.isHelping = true;
   }
 
-  /** Keys of another thread may come in front of the next one. */
+  /** Forces a database selector, since another thread's keys may precede the next key. */
   forgetDatabase(): void {
     this.database = -1;
   }
@@ -157,7 +156,7 @@ export class Snapshot {
     return this.parts.length > 0;
   }
 
-  /** Leaves the shard under way for later, if it can. */
+  /** Leaves the current shard for later, if possible. */
   turnToNextShard(): void {
     if (!this.hasParts && this.left.length > 1) this.left.push(this.left.shift()!);
   }
@@ -177,14 +176,14 @@ export class Snapshot {
     return this.isBegun && this.left.length === 0;
   }
 
-  /** Why it can never be whole; "" while it can. */
+  /** Why the snapshot cannot complete, or "". */
   get problem(): string {
     const state = Atomics.load(this.store.control, H_SNAPSHOT);
     if (state === SNAPSHOT_RUNS || this.left.length === 0) return "";
     return state === SNAPSHOT_REPLACED ? REPLACED : KEEPS_TOO_MUCH;
   }
 
-  /** Writes some keys of one shard. False if that is taken: another one comes next. */
+  /** Writes some keys of one shard. Returns false if the shard is busy, and moves on if it can. */
   step(to: RdbWriter): boolean {
     if (!this.hasParts) this.putUrgentFirst();
     const { control } = this.store;
@@ -195,11 +194,11 @@ export class Snapshot {
     this.locks.tryShard(shard, () => {
       if (control[row + S_SAVED_CLAIM] !== 0 && !this.hasParts) return;
       hasStepped = true;
-      // Writers make it fail under a lock, and keep nothing for it from then on.
+      // A writer may have failed the snapshot under a lock; no old values are kept after that.
       const isFinished = this.problem === "" && this.stepLocked(shard, to);
       control[row + S_SAVED_CLAIM] = this.hasParts ? 1 : 0;
       if (isFinished) this.leaveShard();
-      // The next step would have the lock again before a waiting thread is awake.
+      // The next step would retake the lock before a waiting thread wakes up.
       isContended = !isFinished && isAwaited(control, row);
     });
     if (this.bigs.length > 0) this.writeBigs(to);
@@ -207,7 +206,7 @@ export class Snapshot {
     return hasStepped;
   }
 
-  /** Turns to a shard with a value that a writer waits for or, if much is kept, with kept keys. */
+  /** Prefers a shard whose value a writer waits for; then, if much is kept, one with kept keys. */
   private putUrgentFirst(): void {
     const { control, kept } = this.store;
     const high = Math.min(KEPT_UNITS_HIGH, (control[H_KEPT_MAX]! >>> 0) / 2);
@@ -229,7 +228,7 @@ export class Snapshot {
     Atomics.store(this.store.control, H_SNAPSHOT, SNAPSHOT_NONE);
   }
 
-  /** True if nothing of the shard is left. */
+  /** Returns true when the shard is finished. */
   private stepLocked(shard: number, to: RdbWriter): boolean {
     const { control } = this.store;
     const row = shardRow(shard);
@@ -260,7 +259,7 @@ export class Snapshot {
     this.parts.push({ database, slot: keySlot(source, 0, source.length), key });
   }
 
-  /** Goes on in the order of slots, databases and hashes. True at the end of the shard. */
+  /** Continues in slot, database and hash order. Returns true at the end of the shard. */
   private walk(shard: number, row: number, to: RdbWriter): boolean {
     const { control, databases, kept, table } = this.store;
     const end = this.store.firstSlot(shard + 1);
@@ -284,7 +283,7 @@ export class Snapshot {
     control[row + S_SAVED_SLOT] = slot;
     control[row + S_SAVED_DATABASE] = index;
     control[row + S_SAVED_HASH] = hash | 0;
-    // Until a large value is written whoever changes it must keep the rest.
+    // Until a large value is fully written, a command that changes it must keep the rest.
     return slot === end && this.parts.length === 0;
   }
 
@@ -325,7 +324,8 @@ export class Snapshot {
       saveKey(db, p, to);
       return;
     }
-    // V8 compiles each layer of `saveKey` with all below it, and anew for each snapshot's thread.
+    // Bypasses `saveKey`: V8 compiles each of its layers with all callees, in every snapshot
+    // thread.
     writeKey(to, db.expiryOf(p), RDB_STRING, source, start, end);
     to.string(source, end, end + db.valueLength(p));
   }
@@ -356,7 +356,7 @@ export class Snapshot {
   private stepPart(shard: number, { database, key, slot }: Part, to: RdbWriter): boolean {
     const { heap, kept, table } = this.store;
     const row = kept.find(shard, database, key);
-    // Memory was out, and the snapshot has failed.
+    // Memory ran out, so the snapshot has failed.
     if (row === 0) return true;
     const cursor = kept.cursorOf(row);
     if (!this.isPartBegun) {
@@ -364,7 +364,7 @@ export class Snapshot {
       this.keys++;
     }
     if (cursor === SAVED) {
-      // Somebody was about to change it, and has kept what was missing.
+      // A writer kept the unwritten rest of the value before changing it.
       this.isPartBegun = false;
       this.writeBlock(row, to);
       kept.dropBlock(shard, row);
@@ -441,7 +441,7 @@ export class Snapshot {
     writeDatabase(to, index, keys, expires);
   }
 
-  /** Frees what was kept for it, a little at a time. False until all is gone. */
+  /** Frees the kept values, a few per call. Returns true once all are gone. */
   giveUp(): boolean {
     const { control } = this.store;
     const shard = this.left[0];

@@ -24,7 +24,7 @@ export class SpareCores {
     const ms = store.clock.monotonicMs() - this.sinceMs;
     if (ms < (TICKS_PER_SAMPLE * 1000) / config.hz) return this.cores;
     const activeUsec = stats.sum("eventloop_usec");
-    // CONFIG RESETSTAT sets the total back.
+    // CONFIG RESETSTAT may have reset the total.
     const used = Math.max(activeUsec - this.activeUsec, 0) / 1000 / ms;
     this.cores = Math.floor(config.host.parallelism - used + USED_MAX);
     this.sinceMs += ms;

@@ -1,45 +1,45 @@
 /**
- * All changes as one stream of bytes, on the thread that keeps the journal. Places in it are
- * offsets from its start for ever (`master_repl_offset`), whatever was dropped of it.
+ * All changes as one byte stream, on the journal's thread. Offsets count from the start of the
+ * stream (`master_repl_offset`), however much of it has been dropped.
  *
- * Readers take what they have not had yet: the append-only file, replicas. Bytes stay as long as
- * a reader must have them, and beyond that as long as the backlog says, for replicas that come
- * again. A dropped piece is used again, unless a reader has held on to bytes of it: a new one for
- * each megabyte would make V8 collect the whole heap every few seconds.
+ * The readers are the append-only file and the replicas. Bytes are kept while a reader requires
+ * them, and beyond that up to the backlog size, for replicas that reconnect. A dropped piece is
+ * reused unless a reader may still refer to it: allocating a new one for each megabyte would make
+ * V8 collect the whole heap every few seconds.
  */
 import { assert } from "../base/assert.ts";
 import { copyBytes } from "../base/bytes.ts";
 
-/** Bytes that are allocated at once. */
+/** Bytes per allocation. */
 const PIECE_BYTES = 1 << 20;
 
 export type LogReader = {
-  /** Up to here it has taken the log. The log moves it on. */
+  /** How far the reader has consumed the log. The log advances this. */
   offset: number;
-  /** The log keeps everything for it; else it is told when it has come to lack something. */
+  /** If true, the log keeps all unread bytes. Otherwise it may drop them and call `lost`. */
   readonly mustHaveAll: boolean;
-  /** Takes bytes `start..end`, or the first of them. Returns how many; 0 while it is busy. */
+  /** Consumes `start..end`, or a prefix of it. Returns the byte count: 0 while busy. */
   take(source: Uint8Array, start: number, end: number): number;
   /** It has kept no reference to the bytes of its last `take`. */
   readonly hasCopied?: boolean;
   /**
-   * The first offset that it will give to the kernel without waiting for its peer, but has not yet.
-   * Replies to the writes from there on are held.
+   * The first offset that the reader could send without waiting for its peer, but has not yet
+   * handed to the kernel. Replies to writes from there on are held.
    */
   unsentFrom?(): number;
-  /** What it wanted next was dropped. It is no reader any more. */
+  /** The reader's next bytes were dropped, and it has been removed from the log. */
   lost(): void;
 };
 
-/** For the stream of a primary, between whose commands the file gets the replica's own writes. */
+/** Interleaves a replica's own writes with its primary's stream in the append-only file. */
 export type Interleaving = {
-  /** Before the stream runs: takes what clients have changed. False if it must wait for that. */
+  /** Takes the clients' changes before the stream runs. False if the stream must wait for them. */
   catchUp(): boolean;
   /** Own writes came before the command that has just run, and are not taken yet. */
   readonly isOvertaken: boolean;
   /** Takes those, once the log has all earlier commands. False if some are not in the ring yet. */
   takeEarlier(): boolean;
-  /** The command cannot wait for the rest: the file keeps a place for it, in front. */
+  /** The command cannot wait for the remaining writes, so the file reserves space before it. */
   reserveEarlier(): void;
   /** The command goes into the log now, so later own writes may be taken again. */
   takeLater(): void;
@@ -59,7 +59,7 @@ function newPiece(offset: number, bytes: Uint8Array = new Uint8Array(PIECE_BYTES
 }
 
 export class StreamLog {
-  /** Bytes that are kept behind every reader. */
+  /** Bytes kept at the end of the log, even after all readers have consumed them. */
   backlogBytes = 0;
   /** Files get every byte, so that their length tells the offset. */
   isFiledWhole = false;
@@ -71,7 +71,7 @@ export class StreamLog {
   private readonly asides: { readonly start: number; readonly end: number }[] = [];
   private last: Piece;
   private spare: Uint8Array | undefined;
-  /** The last run of what `appendAside` has added. */
+  /** The last contiguous range added by `appendAside`. */
   private saidStart = -1;
   private saidEnd = -1;
 
@@ -95,7 +95,7 @@ export class StreamLog {
     return this.pieces[0]!.offset;
   }
 
-  /** From here on the log is kept on purpose. In front of it, a piece is only not dropped yet. */
+  /** The log is retained from here on. Earlier bytes remain only until their piece is dropped. */
   get keptFrom(): number {
     let from = this.end - this.backlogBytes;
     for (const reader of this.readers) if (reader.mustHaveAll) from = Math.min(from, reader.offset);
@@ -115,7 +115,7 @@ export class StreamLog {
     return piece.bytes.subarray(offset - piece.offset, Math.min(piece.length, end - piece.offset));
   }
 
-  /** Forgets everything and goes on at another offset, of another history. */
+  /** Discards everything and continues at an offset in another history. */
   restart(offset: number): void {
     this.pieces.length = 0;
     this.asides.length = 0;
@@ -141,7 +141,7 @@ export class StreamLog {
     }
   }
 
-  /** As `append`, of something that says nothing about the data: files leave it out. */
+  /** Like `append`, but for bytes that do not change the data. Files omit them. */
   appendAside(source: Uint8Array): void {
     this.saidStart = this.changedEnd;
     this.append(source, new DataView(source.buffer, source.byteOffset), 0, source.length);
@@ -178,7 +178,7 @@ export class StreamLog {
     this.pieces.push(this.last);
   }
 
-  /** A reader gets what is after its offset from now on, which must still be there. */
+  /** Adds a reader, whose offset must still be within the log. */
   add(reader: LogReader): void {
     assert(reader.offset >= this.start && reader.offset <= this.end, "a reader outside of the log");
     this.readers.add(reader);
@@ -188,7 +188,7 @@ export class StreamLog {
     this.readers.delete(reader);
   }
 
-  /** Gives a reader what it has not had yet, as far as it takes it. */
+  /** Gives a reader as many unread bytes as it accepts. */
   feed(reader: LogReader): void {
     for (;;) {
       const piece = this.pieceAt(reader.offset);
@@ -201,7 +201,7 @@ export class StreamLog {
     }
   }
 
-  /** Gives all readers what is new, and drops what nobody needs. */
+  /** Feeds all readers, then drops the pieces that are not needed. */
   feedAll(): void {
     for (const reader of this.readers) this.feed(reader);
     this.trim();
