@@ -11,8 +11,8 @@ export type CommitPoint = {
   /** With `min-sync-replicas`: whether all changes of a slot are committed; with -1, of any. */
   isSlotCommitted(slot: number): boolean;
   /**
-   * The journal has lately given up writes that it had not committed, so `isCommitted` proves
-   * nothing. Ask after `isCommitted`.
+   * The journal recently abandoned uncommitted writes, so `isCommitted` proves nothing. Check this
+   * after `isCommitted`.
    */
   readonly hasAbandoned: boolean;
   /** Many times a second, between commands. */

@@ -1,7 +1,7 @@
 /**
- * What every part of a server reads on its thread: store, settings, tables in shared memory, the
- * reply under way. Data only. A part that must call back declares a host type with what it needs
- * (`LockHost`, `SessionHost`), so that none knows the whole thread.
+ * The state shared by all parts of a server thread: store, settings, tables in shared memory and
+ * the current reply. Data only. A part that needs callbacks declares a narrow host type
+ * (`LockHost`, `SessionHost`), so no part depends on the whole thread.
  */
 
 import { newReplicationView, type ReplicationView } from "../commands/server/replication-host.ts";
@@ -85,14 +85,14 @@ export class ThreadContext implements Server {
   readonly replicationStatus: ReplicationStatus;
   readonly topology: Topology | null;
   readonly cluster: ClusterMap | null;
-  /** Whichever of the two there is. */
+  /** `topology` or `cluster`, whichever exists. */
   readonly router: Router | null;
   readonly groups: GroupMap | null;
   readonly random: RandomSource;
   readonly status: ServerStatus;
   readonly controlLog: ControlLog<ControlEntry>;
   readonly log: (level: string, text: string) => void;
-  /** The replies of the turn under way. */
+  /** The current turn's replies. */
   readonly reply: Reply = new Reply();
   readonly gate: Gate = new Gate();
   readonly syncGuard: SyncGuard = new SyncGuard(this);
@@ -100,7 +100,7 @@ export class ThreadContext implements Server {
   stats: Stats;
   commandStats: CommandStats;
   replication: ReplicationView;
-  /** Of the journal that this thread has last written to; null if there never was one. */
+  /** Belongs to the journal that this thread last wrote to; null if there has been none. */
   commitPoint: CommitPoint | null = null;
   /** The process is about to end, and its data must stay as it is. */
   isFrozen = false;
@@ -118,7 +118,7 @@ export class ThreadContext implements Server {
   private ownerPort = -1;
   private readonly allStats: readonly Stats[];
   private readonly allCommandStats: readonly CommandStats[];
-  /** What `port` was set to at the start; its listener is in `status`. */
+  /** The configured `port` at startup. `status` has the port actually bound. */
   private readonly portAtStart: number;
 
   constructor(parts: ContextParts) {
@@ -176,7 +176,9 @@ export class ThreadContext implements Server {
     this.commandStats = parts.commandStats[parts.thread]!;
   }
 
-  /** Counts what follows for an owner's port, or for this thread's share of the others (-1). */
+  /**
+   * Selects the statistics rows of an owner's port, or with -1 this thread's rows for other ports.
+   */
   countFor(ownerPort: number): void {
     this.ownerPort = ownerPort;
     const row = portRow(this.threads, this.thread, ownerPort);
@@ -186,7 +188,7 @@ export class ThreadContext implements Server {
     this.commandStats = this.allCommandStats[row]!;
   }
 
-  /** Serves other sessions in the middle of a turn, which then goes on with its own rows. */
+  /** Serves other sessions in the middle of a turn, then restores the turn's rows and protocol. */
   keepingRows(run: () => void): void {
     const { ownerPort } = this;
     const { proto } = this.reply;
@@ -217,7 +219,7 @@ export class ThreadContext implements Server {
     return port === this.portAtStart ? this.status.tcpPort : port;
   }
 
-  /** Whether lines about single connections are asked for. */
+  /** Whether the log level includes lines about individual connections. */
   get isTalkative(): boolean {
     const { logLevel } = this.config;
     return logLevel === "verbose" || logLevel === "debug";

@@ -1,4 +1,4 @@
-/** Deletes many keys without making anybody wait for long. */
+/** Deletes many keys without blocking clients for long. */
 
 import type { Database } from "../keyspace/database.ts";
 import type { ShardLocks } from "../keyspace/flush.ts";
@@ -18,7 +18,7 @@ export type DropHost = {
 };
 
 /**
- * Deletes the chosen keys, a few under each lock, and tells the journal. Nobody may add such keys
+ * Deletes the chosen keys, a few per lock, and logs the deletions. No such keys may be added
  * meanwhile.
  */
 export function dropKeys(store: Store, choice: KeyChoice, host: DropHost, done: () => void): void {

@@ -1,6 +1,6 @@
 /**
- * Other servers that this one talks to as a client, for MIGRATE. A connection is kept for a while,
- * and has one request under way at a time.
+ * Client connections to other servers, for MIGRATE. Each is kept for a while, and handles one
+ * request at a time.
  */
 import { latin1 } from "../base/bytes.ts";
 import type { PeerAnswer, PeerRequest, PeersHost } from "../commands/generic/host.ts";
@@ -19,7 +19,7 @@ export class Peers implements PeersHost {
   readonly soon: PeersHost["soon"];
   readonly #network: Network;
   readonly #after: After;
-  /** Connections that nobody uses, by address. */
+  /** Idle connections, by address. */
   readonly #idle = new Map<string, Peer[]>();
 
   constructor(network: Network, after: After, soon: PeersHost["soon"]) {
@@ -86,10 +86,10 @@ class Peer implements LinkHandler {
   #database = NO_DATABASE;
   #text = "";
   #lines: string[] = [];
-  /** Lines in front of those that were asked for: the answers to AUTH and SELECT. */
+  /** The number of replies to AUTH and SELECT that precede the requested ones. */
   #before = 0;
   #wanted = 0;
-  /** Of an array, those that are still to come. */
+  /** Elements still to come in the current array. */
   #elements = 0;
   #done: ((answer: PeerAnswer, hasEnded: boolean) => void) | null = null;
   #stopWaiting: () => void = () => {};
@@ -153,8 +153,8 @@ class Peer implements LinkHandler {
   }
 
   /**
-   * One line for each reply. The only bulk strings here are the IDs that XADD returns, and the only
-   * arrays those of EXEC, for which an error among their elements stands.
+   * Keeps one line per reply. The only bulk strings here are XADD's IDs. The only arrays come from
+   * EXEC, and an error among their elements replaces the whole reply.
    */
   #take(line: string): void {
     if (/^\$\d/.test(line)) return;
@@ -167,7 +167,7 @@ class Peer implements LinkHandler {
     if (line.startsWith("-")) this.#lines[this.#lines.length - 1] = line;
   }
 
-  /** What was refused at the start was not done at all. */
+  /** If AUTH or SELECT was refused, every command reports that error. */
   #answer(failed: PeerAnswer["failed"], hasEnded: boolean): void {
     const done = this.#done;
     this.#done = null;

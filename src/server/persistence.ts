@@ -1,4 +1,4 @@
-/** What a thread asks of the room that keeps the dataset in files: `journal` makes it. */
+/** A thread's interface to persistence, implemented in `journal`. */
 import type { PersistenceHost } from "../commands/server/host.ts";
 import type { ReplicationView } from "../commands/server/replication-host.ts";
 import type { Change } from "../config/config.ts";
@@ -14,17 +14,17 @@ import type { SharedLoad } from "./threads/control-entry.ts";
 
 export type Persistence = PersistenceHost & {
   /**
-   * Loads the dataset that was saved last and calls back with null, or with the reason why the
-   * server must not start. Clients are answered -LOADING meanwhile, and during `prepare`.
+   * Loads the last saved dataset, and calls back with null or the reason why the server must not
+   * start. Clients get -LOADING meanwhile, and during `prepare`.
    */
   load(done: (problem: string | null) => void, prepare?: () => void): void;
-  /** Many times a second, on one thread: what is due by the clock. */
+  /** Runs timed work. Called many times a second, on one thread. */
   tick(): void;
-  /** Changes go to this ring from now on, which a thread reads; null: to none. */
+  /** Sends future changes to this ring, which `thread` reads. Null stops logging. */
   attach(ring: SharedArrayBuffer | null, thread: number): void;
   /** The configuration or the role may have changed. */
   careChanged(): void;
-  /** The ring as of now, for a thread that comes late. */
+  /** The current ring, for a thread that joins late. */
   attached(): { ring: SharedArrayBuffer | null; thread: number };
   /** This thread has changes for which the ring had no room. */
   readonly isFlushing: boolean;
@@ -37,16 +37,16 @@ export type Persistence = PersistenceHost & {
   rung(): void;
 };
 
-/** What every thread is told. */
+/** Settings that are broadcast to every thread. */
 export type SharedReasons = {
-  /** Begins or ends to refuse commands for a reason; see gate.ts. */
+  /** Starts or stops refusing commands for a reason; see gate.ts. */
   setReason(reason: number, on: boolean, text?: string): void;
   setJournal(ring: SharedArrayBuffer | null, thread: number): void;
   shareLoad(load: SharedLoad, thread: number): void;
   /** This thread has changed a reason of its own gate. */
   careChanged(): void;
   freeze(on: boolean): void;
-  /** Tells every thread what is new about replication. */
+  /** Broadcasts changes in replication state. */
   changeReplication(changes: Partial<ReplicationView>): void;
   publishConfig(changes: Change[]): void;
 };
@@ -57,30 +57,30 @@ export type PersistenceParts = Devices & {
   readonly dispatcher: Dispatcher;
   readonly settings: SharedReasons;
   readonly waiting: Waiting;
-  /** Calls run to their end before the event loop comes again. */
+  /** Calls finish without returning to the event loop. */
   readonly isBlocking: boolean;
   /** Runs something on this thread once the current turn is over. */
   soon(run: () => void): void;
-  /** Like `soon`, after so many milliseconds. */
+  /** Like `soon`, but after a delay. */
   after(ms: number, run: () => void): void;
-  /** Makes a thread call `rung`; this one, once the current turn is over. */
+  /** Makes a thread call `rung`. This thread does so after the current turn. */
   ring(thread: number): void;
   /** Lets sessions that wait for room in the journal try again. */
   resume(): void;
   /** Says whether changes of this thread wait for room in the journal. */
   setUnflushed?(isOn: boolean): void;
-  /** Starts a thread that runs what `MakeStoreReader` makes; null where there can be none. */
+  /** Starts a side thread that runs a `MakeStoreReader` handler; null if that is not possible. */
   startReader<Work, Reply>(): SideThread<Work, Reply> | null;
 };
 
-/** What a side thread has of the store. */
+/** A side thread's access to the store. */
 export type ReaderParts = {
   readonly store: Store;
   readonly locks: ShardLocks;
   sleep(ms: number): void;
 };
 
-/** Makes what answers the requests to a side thread. */
+/** Creates a side thread's request handler. */
 export type MakeStoreReader = (parts: ReaderParts) => (work: never) => unknown;
 
 export type MakePersistence = (parts: PersistenceParts) => Persistence;

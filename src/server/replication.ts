@@ -1,4 +1,4 @@
-/** What a thread asks of the room that replicates the dataset: `replication` makes it. */
+/** A thread's interface to replication, implemented in `replication`. */
 import type { ReplicationHost } from "../commands/server/replication-host.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Persistence, PersistenceParts } from "./persistence.ts";
@@ -12,7 +12,7 @@ export type Replication = ReplicationHost & {
   tick(): void;
   /** The dataset is loaded: begins to follow the primary that the configuration names. */
   begin(): void;
-  /** What is sent to replicas is sent, as far as they take it, and the links are closed. */
+  /** Sends replicas as much pending data as they accept, and closes the links. */
   end(): void;
 };
 
@@ -30,7 +30,7 @@ export type StreamClients = {
 export type ReplicationParts = PersistenceParts & {
   readonly persistence: Persistence;
   readonly clients: StreamClients;
-  /** Questions to the thread that keeps the journal, and what this one answers. */
+  /** `journal` calls the journal's thread; `rpcServer` answers calls to this thread. */
   readonly journal: RpcClient;
   readonly rpcServer: RpcServer;
 };

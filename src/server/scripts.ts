@@ -1,4 +1,4 @@
-/** What the dispatcher and the room that runs scripts ask of each other: `script` makes it. */
+/** The interface between the dispatcher and the script engine, which is implemented in `script`. */
 import type { Args } from "../base/args.ts";
 import type { Command } from "../commands/command.ts";
 import type { FunctionsHost, ScriptsHost } from "../commands/scripting/host.ts";
@@ -8,30 +8,30 @@ import type { ThreadContext } from "./context.ts";
 
 /** A script or function that is ready to run. */
 export type Script = {
-  /** What messages call it: its SHA-1, or the function's name. */
+  /** The name used in messages: its SHA-1, or the function's name. */
   readonly name: string;
   readonly isFunction: boolean;
   /** It is known to touch only its declared keys. */
   readonly isConfined?: boolean;
-  /** Null for a script that says nothing of itself: it may do what scripts always could. */
+  /** Null for a script that declares no flags, and so runs under the legacy rules. */
   readonly flags: ReadonlySet<string> | null;
 };
 
 /** What a running script asks of the dispatcher. */
 export type ScriptCaller = {
-  /** Runs one command. Its reply is all that `reply` has then. False if the script must end. */
+  /** Runs one command, leaving only its reply in `reply`. False if the script must end. */
   call(args: Args, reply: Reply): boolean;
   /** Whether the user may run a command; null if there is none of this name. */
   mayCall(args: Args): boolean | null;
   /** Called now and then. True if the script must end. */
   mustEnd(): boolean;
-  /** Whether what is changed from now on is told to the journal. */
+  /** Sets whether further changes are written to the journal. */
   setTelling(isTelling: boolean): void;
 };
 
 export type ScriptEngine = ScriptsHost & {
   readonly functions: FunctionsHost;
-  /** What a call of EVAL, FCALL and their like is to run, or the error. */
+  /** The script for a call to EVAL, FCALL or a variant, or an error. */
   find(command: Command, args: Args, isHttp: boolean): Script | string;
   /** The flags of what `find` would find; undefined if it would find nothing. */
   flagsOf(command: Command, args: Args): Script["flags"] | undefined;

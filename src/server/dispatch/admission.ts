@@ -1,6 +1,6 @@
 /**
- * What stands before a command on the slow path of the dispatcher: rights, MONITOR, subscriptions,
- * the gate, a pause, and the queue of a transaction, in the order in which Redis looks at them.
+ * The checks before a command on the dispatcher's slow path, in Redis's order: permissions,
+ * MONITOR, subscriptions, the gate, pauses and transaction queueing.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -34,7 +34,7 @@ import type { DispatchLocks } from "./shard-locks.ts";
 import type { PauseGate } from "./slow-path.ts";
 import { FOLLOWED_KEYS, usesData } from "./sync-guard.ts";
 
-/** The command is to run: no outcome yet. */
+/** The command may run, and has no outcome yet. */
 export const PASSED = -1;
 
 /** Commands of the keyspace, which a session that monitors or replicates may not use. */
@@ -48,7 +48,7 @@ const RUN_AT_ONCE: ReadonlySet<string> = new Set([
   "quit",
   "reset",
 ]);
-/** What a client may say in RESP2 while it subscribes to something. */
+/** Commands allowed for a subscribed RESP2 client. */
 const FOR_LISTENERS: ReadonlySet<string> = new Set([
   "ping",
   "subscribe",
@@ -84,7 +84,7 @@ export class Admission {
     this.parts = parts;
   }
 
-  /** `PASSED`, or what became of a command that does not run now. */
+  /** Returns `PASSED`, or the outcome of a command that does not run now. */
   decide(session: Session, command: Command, args: Args, reply: Reply): number {
     const { context, exec, host, pause } = this.parts;
     if (session.isSentinel === true && !isSentinelCommand((command.container ?? command).name)) {
@@ -109,7 +109,7 @@ export class Admission {
     }
     // A Sentinel answers whatever the state of the data.
     if (session.isSentinel === true) return PASSED;
-    // What visits one shard after another and has begun goes on.
+    // A shard-by-shard command that has already started is allowed to finish.
     const isNew = session.progress === null;
     const refusal =
       isNew && !session.isApplying ? this.refusalOfServer(session, command, args) : null;
@@ -127,7 +127,7 @@ export class Admission {
         session.node >= 0 &&
         session.isPausable;
       if (isUndecided && pause.holds(exec.flagBitsOf(session, command, flagBits))) return POSTPONED;
-      // Redis: a replica leads to its primary who wants to write.
+      // As in Redis, a replica redirects writes to its primary.
       if (!this.refusesBeforePause(session, command, args, reply)) {
         this.refuseUser(session, command, reply, refusal);
       }
@@ -167,7 +167,7 @@ export class Admission {
     if (!session.isPausable || session.node < 0 || !command.hasKeys) return false;
     nested.findKeys(command, args);
     if (nested.keys.count === 0) return false;
-    // For a write the redirect alone decides: the slot may change between two looks.
+    // For a write only the redirect decides: the slot may change between two checks.
     return (flagBits & FLAG_WRITE) !== 0 || cluster.isOwn(args.slot[nested.keys.at[0]!]!);
   }
 
@@ -217,7 +217,7 @@ export class Admission {
   private refusalOfServer(session: Session, command: Command, args: Args): string | null {
     const { context, exec } = this.parts;
     const flagBits = exec.flagBitsOfCall(command, args);
-    // In a cluster, EXEC leads to the new primary by itself.
+    // In a cluster, EXEC does its own redirect to the new primary.
     const isRedirected = session.node >= 0 && context.topology?.isUp !== true;
     const bits = isRedirected ? flagBits : exec.flagBitsOf(session, command, flagBits);
     // A call of the embedded store cannot wait for the end of a FAILOVER, and would be lost in it.
@@ -274,7 +274,7 @@ export class Admission {
     else breakTransaction(session);
   }
 
-  /** Between MULTI and EXEC. What would be refused now is, and EXEC aborts then. */
+  /** Queues a command after MULTI. If it is refused instead, EXEC will abort. */
   private enqueue(
     session: Session,
     transaction: Transaction,
@@ -303,7 +303,7 @@ export class Admission {
     return DONE;
   }
 
-  /** As the redirect of a command that is run: a slot on its way is locked and looked at. */
+  /** Redirects as if the command ran now, locking a migrating slot to inspect its keys. */
   private redirectQueued(session: Session, command: Command, args: Args): string | null {
     const { context, locks, nested } = this.parts;
     const { keys } = nested;
@@ -312,7 +312,7 @@ export class Admission {
     const slot = args.slot[keys.at[0]!]!;
     if (context.cluster?.isOpen(slot) !== true) return null;
     let found: string | null = null;
-    // EXEC looks again: who does not get the lock now learns it then.
+    // If the lock is unavailable now, EXEC repeats the check anyway.
     locks.withShard(context.store.shardOf(slot), command.id, () => {
       found = nested.lockedRedirect(session, command, args);
     });
@@ -320,8 +320,8 @@ export class Admission {
   }
 
   /**
-   * Redis: what would be refused anyway does not wait for the end of a pause, but for lack of
-   * memory nothing is refused while it lasts.
+   * As in Redis, a command that would be refused anyway does not wait for a pause to end. During a
+   * pause, though, nothing is refused for lack of memory.
    */
   private refusesBeforePause(
     session: Session,
@@ -348,7 +348,7 @@ export class Admission {
   }
 }
 
-/** What the client said is no request that could be queued. */
+/** Makes EXEC abort, because the client sent a request that cannot be queued. */
 export function breakTransaction({ transaction }: Session): void {
   if (transaction.isOpen) transaction.isBroken = true;
 }
@@ -367,7 +367,7 @@ function notForListeners({ name }: Command): string {
   );
 }
 
-/** Redis: all but these wait for EXEC. */
+/** As in Redis, all commands except RUN_AT_ONCE wait for EXEC. */
 function isQueued({ name }: Command): boolean {
   return !RUN_AT_ONCE.has(name);
 }

@@ -19,10 +19,10 @@ const MOST = PREFETCHED_MAX;
 const WIDTH = 32;
 const ARGS_MAX = 15;
 
-/** EVAL, EVALSHA and FCALL have it after the script and the number of keys. */
+/** In EVAL, EVALSHA and FCALL, the first key follows the script and the key count. */
 const FIRST_SCRIPT_KEY = 3;
 
-/** The argument that is worth prefetching, if the request has so many; 0 for none. */
+/** The index of the argument worth prefetching, or 0 for none. The request may be shorter. */
 function likelyKeyOf({ isDirect, keyFirst, locks }: Command): number {
   if (isDirect) return 1;
   return locks === LOCKS_SCRIPT ? FIRST_SCRIPT_KEY : keyFirst;
@@ -45,7 +45,7 @@ export class Ahead {
     this.context = context;
   }
 
-  /** A view of a chunk of input. The static read buffer of the links has one for good. */
+  /** A view of an input chunk, cached so that the links' static read buffer reuses it. */
   viewOf(chunk: Uint8Array): DataView {
     if (chunk !== this.lastChunk) {
       this.lastChunk = chunk;
@@ -113,8 +113,8 @@ export class Ahead {
   }
 
   /**
-   * True if the request at `at` has the same words in front of its key as the one before it, and
-   * arguments as long: then its places are known. For up to three arguments.
+   * True if the request at `at` matches the previous one up to its key and has the same argument
+   * lengths, so its positions are known without parsing. Handles up to three arguments.
    */
   private isAlike(view: DataView, at: number, end: number, to: number): boolean {
     const { places } = this;

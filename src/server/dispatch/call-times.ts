@@ -1,9 +1,8 @@
 /**
- * What is done with the time that a call took: statistics, histogram, and, if it was long enough,
- * an entry of the slow log and a sample for LATENCY. Also how often calls are timed at all.
+ * Records call durations in the statistics and histogram and, for slow calls, in the slow log and
+ * LATENCY. Also decides how often calls are timed.
  *
- * The time is that of running: waiting for locks, and the time that a session was parked, are not
- * in it.
+ * Durations exclude time spent waiting for locks or parked.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -22,21 +21,21 @@ const SLOW_COMMANDS = statIndex("slow_commands");
 const SLOW_MS = statIndex("slow_commands_ms");
 const SLOW_MS_MAX = statIndex("slow_commands_ms_max");
 
-/** Whoever wants to see calls as short as this wants all of them timed. */
+/** With a slow log threshold below this, every call is timed. */
 const SAMPLED_USEC = 1000;
-/** A fast command that took longer was interrupted; the calls that it stands for were not. */
+/** A fast command that took longer was interrupted, unlike the calls that its sample represents. */
 const FAST_USEC_MAX = 20;
 
-/** Who is shown as the client of a slow call. */
+/** The client shown for a slow call. */
 export type SlowCaller = { readonly remote: string; readonly name: string };
 
 export class CallTimes {
-  /** Of so many calls of a fast command one is timed. */
+  /** One in this many calls of a fast command is timed. */
   sampleEvery: number = SAMPLE_EVERY;
   /** Sizes above which COMMANDLOG takes a call. */
   largeRequestBytes: number = Number.POSITIVE_INFINITY;
   largeReplyBytes: number = Number.POSITIVE_INFINITY;
-  /** Shortest calls that are looked at twice. */
+  /** The lower of the slow log and LATENCY thresholds. */
   private noticedUsec = Number.POSITIVE_INFINITY;
   private slowUsec = Number.POSITIVE_INFINITY;
   private latencyMs = Number.POSITIVE_INFINITY;
@@ -48,7 +47,7 @@ export class CallTimes {
     this.context = context;
   }
 
-  /** True if it is not as before who is timed, or what for. */
+  /** True if the sampling rate or the tracking changed. */
   configure(config: Config): boolean {
     const before = [this.sampleEvery, this.tracks];
     const { slowlogUsec, slowlogLength, latencyThresholdMs } = config;
@@ -66,9 +65,9 @@ export class CallTimes {
   }
 
   /**
-   * Lets go of what is beyond `slowlog-max-len`, on the thread that has set it: others may come to
-   * it late, after more was logged under a newer setting. As in Redis, which does so when it logs
-   * CONFIG SET, a log that is off keeps what it has.
+   * Drops entries beyond `slowlog-max-len`. Only the thread that set it does this: others may see
+   * the change late, after more was logged under a newer setting. A disabled log keeps its entries,
+   * as in Redis, which trims when it logs the CONFIG SET.
    */
   trimSlowLog(): void {
     if (this.slowUsec === Number.POSITIVE_INFINITY) return;
@@ -76,8 +75,8 @@ export class CallTimes {
   }
 
   /**
-   * A call took `ms` milliseconds and stands for `weight` calls. True if that is to be logged as
-   * slow.
+   * Records a call that took `ms` and represents `weight` calls. True if it belongs in the slow
+   * log.
    */
   record(command: Command, ms: number, weight: number): boolean {
     const { context } = this;
@@ -93,7 +92,7 @@ export class CallTimes {
     return usec >= this.slowUsec && (command.flagBits & FLAG_SKIP_SLOWLOG) === 0;
   }
 
-  /** Charges the first key's slot, and notes that key of one call in SAMPLE_EVERY for HOTKEYS. */
+  /** Charges the first key's slot, and samples that key for HOTKEYS once in SAMPLE_EVERY calls. */
   sampleKey({ keyFirst, container, name }: Command, args: Args, ms: number, weight: number): void {
     // Tools that watch a key, as with MEMORY USAGE, must not make it hot.
     if (container !== null || name === "type" || name === "pttl") return;
@@ -155,7 +154,7 @@ export class CallTimes {
     return { unixSeconds, usec, words, address: session.remote, clientName: cString(session.name) };
   }
 
-  /** Something else than a command took so long. */
+  /** Records the duration of an event other than a command. */
   event(event: LatencyEvent, ms: number): void {
     if (ms >= this.latencyMs) this.sample(event, ms);
   }

@@ -40,14 +40,14 @@ import { ScriptCalls } from "./script-calls.ts";
 import type { MonitorTap, PauseGate } from "./slow-path.ts";
 import { usesData } from "./sync-guard.ts";
 
-/** The clock is read again after so many commands of one batch. */
+/** Commands between clock reads within a batch. */
 const CLOCK_EVERY = 64;
 
-/** How those are shown who run commands inside of others. */
+/** How MONITOR and the slow log show the caller of a nested command. */
 type Caller = { readonly inMonitor: string; readonly inSlowLog: SlowCaller };
 const SCRIPT: Caller = { inMonitor: "lua", inSlowLog: { remote: "", name: "" } };
 
-/** What is to be counted of a call whose answer comes later. */
+/** The statistics of a blocked call, recorded once it is answered. */
 type BlockedCall = { command: Command; ms: number; words: readonly string[] };
 
 const FLAGS_NOT_SHOWN: number = FLAG_ADMIN | FLAG_SKIP_MONITOR;
@@ -60,9 +60,9 @@ export type DispatcherParts = LockedParts & {
 };
 
 export class Dispatcher extends LockedCalls {
-  /** Clients are paused, somebody monitors, or hot keys are tracked. */
+  /** Clients are paused, MONITOR is active, or hot keys are tracked. */
   private isWatching = false;
-  /** There is something about the session that runs: see `Session.careChanged`. */
+  /** The current session needs the slow path: see `Session.careChanged`. */
   private isSpecial = false;
   private readonly pause: PauseGate;
   private readonly monitors: MonitorTap;
@@ -73,7 +73,7 @@ export class Dispatcher extends LockedCalls {
   private readonly naming: Naming;
   private readonly admission: Admission;
   private readonly scripts: ScriptCalls;
-  /** The request under way, until monitors have its line. */
+  /** The current request, until it has been shown to monitors. */
   private unshown: { readonly command: Command; readonly args: Args } | null = null;
   private sinceClock = 0;
   /** Calls until the next timed one, by command. */
@@ -115,7 +115,7 @@ export class Dispatcher extends LockedCalls {
     this.samples.fill(0);
   }
 
-  /** Runs the request in `args` and writes its reply. One that is long is timed in any case. */
+  /** Runs the request in `args` and writes its reply. Long requests are always timed. */
   execute(session: Session, args: Args, reply: Reply, isLong = false): number {
     const { context } = this;
     const { controlLog } = context;
@@ -149,7 +149,7 @@ export class Dispatcher extends LockedCalls {
     return outcome;
   }
 
-  /** True for what may be slow, and for one of every so many calls of any other command. */
+  /** True for commands that may be slow, and for one in `sampleEvery` calls of the others. */
   private isTimed(command: Command): boolean {
     const left = this.samples[command.id]! - 1;
     this.samples[command.id] = left;
@@ -158,7 +158,7 @@ export class Dispatcher extends LockedCalls {
     return true;
   }
 
-  /** How many calls one that is timed stands for. */
+  /** How many calls a timed call represents. */
   private weightOf(command: Command, isLong: boolean): number {
     return isLong || command.isAlwaysTimed ? 1 : this.times.sampleEvery;
   }
@@ -208,7 +208,7 @@ export class Dispatcher extends LockedCalls {
     return DONE;
   }
 
-  /** The request that ran last and its reply had so many bytes: COMMANDLOG takes large ones. */
+  /** Adds the last request to COMMANDLOG if it or its reply was large. */
   measured(
     session: Session,
     args: Args,
@@ -224,7 +224,7 @@ export class Dispatcher extends LockedCalls {
     times.logLarge(session, requestBytes, replyBytes, shownWords(command, args, bigHeads));
   }
 
-  /** A command that has waited has its answer, with so many errors in it. */
+  /** Counts a blocked command once it has its reply, which contains `errors` errors. */
   unblocked(session: Session, errors: number): void {
     const { command, ms, words } = session.progress as BlockedCall;
     session.progress = null;
@@ -234,7 +234,7 @@ export class Dispatcher extends LockedCalls {
     this.count();
   }
 
-  /** As the rest of `execute`, while `isSlowPath`. */
+  /** The rest of `execute` when `isSlowPath` is set. */
   private runSlowPath(
     session: Session,
     command: Command,
@@ -282,7 +282,7 @@ export class Dispatcher extends LockedCalls {
     const { monitors, unshown } = this;
     if (unshown === null) return;
     this.unshown = null;
-    // The commands of a transaction have taken the place of what was prepared for EXEC.
+    // The transaction's commands have overwritten the line prepared for EXEC.
     if (unshown.command.locks === LOCKS_QUEUED) monitors.prepare(unshown.command, unshown.args);
     monitors.ran(session);
   }
@@ -316,7 +316,7 @@ export class Dispatcher extends LockedCalls {
     context.store.isHiding = isKeeping && (command.flagBits & FLAG_WRITE) === 0;
   }
 
-  /** A command of a transaction, below the locks of all. */
+  /** Runs one command of a transaction, under the transaction's locks. */
   runNested(session: Session, command: Command, args: Args, reply: Reply): void {
     const forbidden = refusalInExec(session, command, args);
     if (forbidden === null) this.runInside(session, command, args, reply, null);

@@ -1,7 +1,6 @@
 /**
- * Commands that visit one shard after another, each under its own lock, and may see half of a
- * change that spans shards. One that finds a lock taken stops there, and goes on when its session
- * is resumed.
+ * Commands that visit the shards one lock at a time, and so may see half of a change that spans
+ * shards. If a lock is busy, the command stops there and continues when its session resumes.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -21,7 +20,7 @@ import type { DispatchLocks } from "./shard-locks.ts";
 const LAST_SLOT = SLOTS - 1;
 const FEW_KEYS = 16;
 
-/** How far such a command has come, and how long it has run. */
+/** A command's progress, and its run time so far. */
 export type EachProgress = { state: unknown; shard: number; spentMs: number };
 
 export class EachShard {
@@ -33,7 +32,7 @@ export class EachShard {
     this.locks = locks;
   }
 
-  /** Returns -1 when the reply is written, else the shard whose lock was not had, or NOT_QUIET. */
+  /** Returns -1 once the reply is written, else the shard whose lock was busy, or NOT_QUIET. */
   run(session: Session, command: Command, db: Database, args: Args, reply: Reply): number {
     const { each } = command;
     const { context, locks } = this;
@@ -62,7 +61,7 @@ export class EachShard {
     setScope(context, session, db);
     while (progress.shard <= last) {
       const { shard } = progress;
-      // Such a part costs less than to time it.
+      // Timing such a part would cost more than running it.
       const isBrief = !session.isNested && (isFast || (isRead && db.shardKeys(shard) <= FEW_KEYS));
       each.prepare?.(state);
       if (isBrief && !locks.holds(shard) && locks.brief.tryShard(shard, recorded)) {
@@ -110,7 +109,7 @@ export class EachShard {
   }
 }
 
-/** Shows a command the slots that its session sees, and those that are its node's own. */
+/** Sets the slots visible to the session, and the slots that its node owns. */
 export function setScope(context: ThreadContext, session: Session, db: Database): void {
   const { topology, config } = context;
   const node = session.node < 0 ? undefined : topology?.nodes[session.node];

@@ -1,6 +1,6 @@
 /**
  * EXEC: takes the locks of all queued commands and watched keys at once, and runs the commands
- * below them. If a lock is not had nothing has run, and the same EXEC is tried again.
+ * under them. If a lock is unavailable, nothing has run yet and the EXEC is retried.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -46,7 +46,7 @@ import { beginsWrites, Route, routingOf } from "./routing.ts";
 import type { Serving } from "./serving.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
-/** A transaction has these only if all of its commands have. */
+/** A transaction has these flags only if all its commands do. */
 const FLAGS_OF_ALL: number = FLAG_STALE | FLAG_LOADING;
 
 /** What the dispatcher does around each command of a transaction. */
@@ -54,7 +54,7 @@ export type ExecHost = {
   afterLockedRun(session: Session): void;
   /** Runs one of the queued commands, with statistics, slow log and MONITOR. */
   runNested(session: Session, command: Command, args: Args, reply: Reply): void;
-  /** The session waits for a lock: an outcome. */
+  /** Handles an unavailable lock, and returns the outcome. */
   wait(session: Session, command: Command, reply: Reply, shard: number): number;
 };
 
@@ -75,7 +75,7 @@ export class Exec {
     this.parts = parts;
   }
 
-  /** Redis: a script that declares flags counts as a command with those. */
+  /** As in Redis, a script that declares flags is treated as a command with those flags. */
   flagBitsOfCall(command: Command, args: Args): number {
     const { flagBits, locks } = command;
     const flags = locks === LOCKS_SCRIPT ? this.parts.engine.flagsOf(command, args) : undefined;
@@ -88,7 +88,7 @@ export class Exec {
     );
   }
 
-  /** Flags of a command and, if it is EXEC, of what was queued for it. */
+  /** A command's flags, combined for EXEC with those of the queued commands. */
   flagBitsOf(
     { transaction }: Session,
     command: Command,
@@ -163,7 +163,7 @@ export class Exec {
     return DONE;
   }
 
-  /** Says which shards are needed; false if all are. */
+  /** Marks the shards that the transaction needs; false if it needs all of them. */
   private wantLocks(transaction: Transaction): boolean {
     const { context, locks, nested } = this.parts;
     locks.wantNone();
@@ -187,7 +187,7 @@ export class Exec {
     return areKnown;
   }
 
-  /** What the main thread is asked, if that is all there is to the transaction. */
+  /** The transaction's orders for the main thread, or null if it contains anything else. */
   private ordersOf(transaction: Transaction): (ClusterOrder | string)[] | null {
     const { count, watches } = transaction;
     if (this.parts.context.cluster === null || count === 0 || watches.length > 0) return null;
@@ -201,7 +201,9 @@ export class Exec {
     return orders;
   }
 
-  /** MIGRATE is sending a key away that would be changed, or must end before a pause. */
+  /**
+   * True if MIGRATE holds a key that the transaction would change, or must finish before a pause.
+   */
   private mustWait(session: Session, transaction: Transaction): boolean {
     const { context, nested } = this.parts;
     const db = context.store.databases[session.db]!;
@@ -215,7 +217,7 @@ export class Exec {
     return false;
   }
 
-  /** A transaction is served where its keys are, all of them, or nowhere. */
+  /** A transaction runs only on a node that has all its keys. */
   private redirect(session: Session, transaction: Transaction): string | null {
     const { context, nested } = this.parts;
     if (context.router === null || session.node < 0) return null;

@@ -1,16 +1,16 @@
 /**
- * Reasons for which the whole server refuses some commands for a while. The control log tells every
- * thread of them; while there is one, commands take the longer path.
+ * Reasons why the whole server refuses some commands for a while. The control log announces them to
+ * every thread. While any holds, commands take the slow path.
  */
 import type { Command } from "../../commands/command.ts";
 import { FLAG_LOADING, FLAG_READONLY, FLAG_STALE, FLAG_WRITE } from "../../commands/flags.ts";
 
 export const LOADING = 1;
-/** A replica loads a snapshot beside the data that it serves. */
+/** A replica is loading a snapshot while still serving its old data. */
 export const ASYNC_LOADING = 2;
 /** This server follows another, and clients may not write. */
 export const READONLY = 4;
-/** It is not level with its primary, and must not answer with old data. */
+/** This replica is out of sync with its primary, and must not serve stale data. */
 export const STALE = 8;
 /** Writes need more replicas than there are. */
 export const NO_REPLICAS = 32;
@@ -18,7 +18,7 @@ export const NO_REPLICAS = 32;
 export const SNAPSHOT_FAILS = 64;
 /** The append-only file cannot be written. */
 export const LOG_FAILS = 128;
-/** A script is past its time, and `script-busy-scope` is "process". */
+/** A script has exceeded its time limit, and `script-busy-scope` is "process". */
 export const BUSY = 1024;
 /** This replica has a bound on the age of its data. */
 export const AGING = 4096;
@@ -38,14 +38,14 @@ const TOO_OLD_ERROR = "STALE replica is stale; read the primary or raise replica
 const LOADING_ERROR = "LOADING Redis is loading the dataset in memory";
 
 export class Gate {
-  /** Sum of the reasons that hold. */
+  /** Bit mask of the active reasons. */
   reasons = 0;
-  /** What is answered for a reason that comes with its own text. */
+  /** Error replies for the reasons that have their own text. */
   private readonly errors: Map<number, string> = new Map();
-  /** NO_REPLICAS says that a number is wanted, and this whether there are fewer now. */
+  /** Whether there are too few replicas now. NO_REPLICAS only says that a minimum is set. */
   lacksReplicas: () => boolean = () => false;
   lacksSyncReplicas: () => boolean = () => false;
-  /** AGING says that there is a bound, and this whether it is passed now. */
+  /** Whether the data is too old now. AGING only says that a limit is set. */
   isTooOld: () => boolean = () => false;
 
   get isLoading(): boolean {
@@ -56,7 +56,7 @@ export class Gate {
     return (this.reasons & ASYNC_LOADING) !== 0;
   }
 
-  /** A reason that every thread finds by itself. */
+  /** Sets or clears a reason that each thread detects by itself. */
   hold(reason: number, isOn: boolean): void {
     this.reasons = isOn ? this.reasons | reason : this.reasons & ~reason;
   }
@@ -66,10 +66,10 @@ export class Gate {
     this.errors.set(reason, text);
   }
 
-  /** What is answered to a command instead of running it, or null. */
+  /** The error that refuses a command, or null. */
   refusal(command: Command, flagBits: number = command.flagBits): string | null {
     const { reasons } = this;
-    // Redis: who asks whether the server is well is told.
+    // As in Redis, PING reports disk errors too, for health checks.
     const isWrite = (flagBits & FLAG_WRITE) !== 0;
     const isRefusedByDisk = isWrite || command.name === "ping";
     if ((reasons & DISK) !== 0 && isRefusedByDisk) {

@@ -1,6 +1,5 @@
 /**
- * Whether this member of a quorum may run a command, by the election groups of the keys that it
- * writes.
+ * Whether this quorum member may run a command, based on the election groups of the written keys.
  */
 import type { Args } from "../../base/args.ts";
 import { type Command, LOCKS_QUEUED, LOCKS_SCRIPT } from "../../commands/command.ts";
@@ -16,7 +15,7 @@ const COPYING = "LOADING This member is copying the scope from its writer";
 const ON_ALL_KEYS: ReadonlySet<string> = new Set(["flushall", "flushdb", "swapdb"]);
 const keys = new KeyList();
 
-/** The error to answer with, or null. EXEC is judged by all that was queued for it. */
+/** The error reply, or null. For EXEC, all queued commands are checked. */
 export function groupRefusal(
   context: ThreadContext,
   session: Session,

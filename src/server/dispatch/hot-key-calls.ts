@@ -18,7 +18,7 @@ export class HotKeyCalls {
     this.context = context;
   }
 
-  /** The keys of a call share its cost equally. One in a transaction is in the total of EXEC. */
+  /** A call's keys share its cost equally. A nested call is already counted in EXEC's total. */
   record(command: Command, args: Args, ms: number, replyBytes: number, isNested: boolean): void {
     const { active, keys } = this;
     const { random, store } = this.context;

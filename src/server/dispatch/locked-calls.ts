@@ -71,7 +71,7 @@ export type LockedParts = {
 export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
   /** Last command that was run or refused; -1 for an unknown one. */
   lastCommand = -1;
-  /** Commands take the longer path, because of the server's state or of the session that runs. */
+  /** Commands take the slow path, because of the state of the server or the current session. */
   isSlowPath = false;
   protected readonly events: ClientEvents;
   protected readonly context: ThreadContext;
@@ -88,7 +88,7 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
   private readonly running: RunningScript;
   protected commandsRun = 0;
   private keyedRun = 0;
-  /** The request under way was refused before it ran. */
+  /** The current request was refused before it ran. */
   private wasRefused = false;
 
   constructor({ context, events, locks, memory, pause, running, waiting }: LockedParts) {
@@ -192,8 +192,8 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
   }
 
   /**
-   * A command with one key for which there is no memory to reserve. Where keys were deleted it may
-   * use what these left in spans that others are in: it changes nothing if that is not enough.
+   * Runs a single-key command when no memory can be reserved. It may use the holes that deleted
+   * keys left in partly used spans, and changes nothing if those are not enough.
    */
   private runInHoles(session: Session, command: Command, args: Args, reply: Reply): number {
     const { memory } = this;
@@ -210,8 +210,8 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
   }
 
   /**
-   * A command with keys was put off for a copy of a big string, which is made now that no lock is
-   * held, or has used one. It was admitted, and it has counted its time; else it begins anew.
+   * Handles a command that needs, or has just used, a copy of a big string. The copy is made here,
+   * with no lock held. The command then starts over, except that it is not admitted or timed again.
    */
   private runWithCopy(session: Session, command: Command, args: Args, reply: Reply): number {
     const { context, copy, locks } = this;
@@ -227,12 +227,12 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
       locks.wantKeys(this.nested.keys, args);
       outcome = this.runLocked(session, command, db, args, reply, LOCKS_KEYS);
     }
-    // What was made before a wait for a lock is used after it.
+    // A copy made before a wait for a lock is kept for the retry.
     if (outcome === DONE || copy.block === 0) copy.finish();
     return outcome;
   }
 
-  /** Another command has the lock, maybe a script that goes on and on. */
+  /** Another command holds the lock, possibly a runaway script. */
   wait(session: Session, command: Command, reply: Reply, shard: number): number {
     // The primary does not send a refused write again.
     const mayBeBusy = !session.isApplying && (command.flagBits & FLAG_ALLOW_BUSY) === 0;
@@ -357,7 +357,7 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     if (command !== null) this.context.commandStats.rejected(command.id);
   }
 
-  /** Refuses what is not counted as a call after that. */
+  /** Like `refuse`, for a call that will not reach `ran`. */
   refuseNested(command: Command | null, reply: Reply, text: string): void {
     this.refuse(command, reply, text);
     this.wasRefused = false;
@@ -367,7 +367,7 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
   protected ran(command: Command, errors: number, reply: Reply = this.context.reply): boolean {
     if (errors !== 0) {
       if (this.wasRefused) {
-        // It was counted as rejected and is no call.
+        // Already counted as rejected, so it does not count as a call.
         this.wasRefused = false;
         return false;
       }
@@ -387,7 +387,7 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     stats.addErrors(reply.lastErrorCode, errors);
   }
 
-  /** Adds what the turn did to the statistics of the session that it ran for. Returns its calls. */
+  /** Adds the turn's counts to its session's statistics rows. Returns the number of calls. */
   count(): number {
     const { stats } = this.context;
     const { commandsRun } = this;
@@ -404,7 +404,7 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     return commandsRun;
   }
 
-  /** Shows the most that was done under one lock. */
+  /** Publishes the most work done under one lock. */
   countWork(): void {
     const { context, work } = this;
     const { stats } = context;

@@ -1,21 +1,21 @@
 /**
- * The gate for memory: what a command needs is admitted, makes room for itself, waits, or is
- * refused with -OOM. One for each thread, over counters that all threads share.
+ * Memory admission: a command is admitted, makes room for itself, waits, or is refused with -OOM.
+ * Each thread has its own gate, over counters that all threads share.
  *
  *   in use     bytes in blocks of the heap without the roots of databases: INFO used_memory
- *   received   bytes of unfinished requests, beside what the heap holds of them
- *   reserved   what requests under way may still allocate, as far as that is much
+ *   received   bytes of unfinished requests, excluding their heap blocks
+ *   reserved   bytes that large requests in progress may still allocate
  *   room       maxmemory - in use - received - reserved
  *
- * A request is admitted if there is room for it. If not, garbage is freed, then keys that have
- * expired, then keys are evicted, for as long as `maxmemory-eviction-tenacity` gives a command.
- * When that time is up, Redis runs the command all the same, over the limit; here it may only come
- * a little over it (BAND), and else its session is parked while the thread goes on evicting between
- * the turns of others. When there is nothing to evict the command is refused.
+ * A request is admitted if there is room. If not, the gate frees garbage, then expired keys, then
+ * evicts keys, for as long as `maxmemory-eviction-tenacity` allows a command. When that time is up,
+ * Redis runs the command over the limit anyway. Here it may overshoot only a little (BAND);
+ * otherwise its session is parked while the thread keeps evicting between other sessions' turns. If
+ * there is nothing to evict, the command is refused.
  *
- * Adding the counters of all shards up costs more than a SET. So a thread that has looked admits
- * small requests unseen until it has allocated so much (`allowance`), of which all threads together
- * have a thousandth of maxmemory; and a thread that evicts makes room for some more requests.
+ * Summing the counters of all shards costs more than a SET. So after a check, a thread admits small
+ * requests unchecked until it has used its `allowance`. All allowances together are a thousandth of
+ * maxmemory. A thread that evicts also makes room for a few more requests.
  */
 
 import type { Config } from "../../config/config.ts";
@@ -42,30 +42,30 @@ import {
 import { statIndex } from "../../observe/counters.ts";
 import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
 
-/** Beside the request itself, what a command may take from the heap's spans. */
+/** Span bytes that a command may need in addition to its request. */
 const RESERVE_BYTES = 1 << 20;
-/** What tables may grow by for a request, beside its bytes. */
+/** Allowance for table growth per request, in addition to the request's bytes. */
 const GROWTH_BYTES = 1024;
-/** Of maxmemory, how far commands may come over it while keys are evicted: a 200th. */
+/** Overshoot allowed during eviction: maxmemory / 200. */
 const BAND = 200;
-/** Of maxmemory, what all threads together admit unseen: a 1024th. */
+/** Total that all threads may admit unchecked: maxmemory / 1024. */
 const UNSEEN = 1024;
-/** Of the spans in use, what is free within them if it is worth trying: a 16th. */
+/** Holes are worth trying once 1/16 of the space in used spans is free. */
 const HOLES_MIN = 16;
-/** Between two rounds over all shards for empty spans, unless much was freed; remote frees. */
+/** The pause between sweeps for empty spans, unless much was freed; and remote frees per trim. */
 const TRIM_PAUSE_MS = 100;
 const TRIMMED_FREES = 512;
-/** Most bytes that are evicted beyond what is needed, so that the next requests find room. */
+/** Limit on the extra bytes evicted to make room for the next requests. */
 const SLACK_BYTES_MAX = 4096;
-/** Most keys that are evicted at a stretch, however much time there is. */
+/** Limit on the keys evicted in one round, however much time is left. */
 export const SLICE_KEYS_MAX = 2048;
-/** Slots, segments and records that are looked at in a stretch, but for its last step. */
+/** Limit on the slots, segments and records visited in one round. The last step may exceed it. */
 export const SLICE_VISITS_MAX = 32_768;
-/** Redis looks at the clock after so many keys. */
+/** Keys evicted between clock reads, as in Redis. */
 const KEYS_BETWEEN_LOOKS = 16;
-/** Records of garbage freed before the room is looked at. */
+/** Garbage records freed between checks for room. */
 const GARBAGE_SLICE = 64;
-/** Tries without a lock or a key before the rest is left for later. */
+/** Failed attempts to get a lock or a key before the round gives up. */
 const FAILURES_MAX = 4;
 
 /** Outcomes of `makeRoom`. */
@@ -81,28 +81,28 @@ const SLICE_BYTES = statIndex("eviction_slice_max_bytes");
 const EXCEEDED_MS = statIndex("eviction_exceeded_ms");
 
 export type MemoryHost = {
-  /** Whoever is told LATER tries again at once, without any turn of the event loop. */
+  /** A caller that gets LATER retries at once, without returning to the event loop. */
   readonly isBlocking: boolean;
   /** Bytes of unfinished requests of all threads that are not in the heap. */
   receivedBytes(): number;
   /** Runs something on this thread once the current turn is over. */
   soon(run: () => void): void;
-  /** What a tick does first. */
+  /** Prepares the thread for background work, as at the start of a tick. */
   enter(): void;
   /** Lets parked sessions try again. */
   resume(): void;
-  /** A round of eviction took so long. */
+  /** Reports the duration of an eviction round. */
   evicted(ms: number): void;
-  /** One word, for the units that this thread has reserved: it may end before it returns them. */
+  /** One word with this thread's reserved units, in case the thread ends before releasing them. */
   readonly reservation: Int32Array;
 };
 
 export class MemoryGate {
-  /** Nothing is evicted or refused: a pause. */
+  /** During a pause, nothing is evicted or refused. */
   isPaused = false;
   /** Changes to followed scopes pass whatever the limit: only their writers can evict them. */
   admitsApplied = false;
-  /** The commands of this server's log or of its primary have happened, so none is refused. */
+  /** Commands from the log or the primary have already happened, so they are never refused. */
   exemptsApplied = false;
   /** How often keys of arriving slots were refused. */
   importsRefused = 0;
@@ -119,29 +119,31 @@ export class MemoryGate {
   /** The most that the heap can grow to; infinite if no key may be evicted for its sake. */
   private heapBytes = Number.POSITIVE_INFINITY;
   private band = 0;
-  /** The largest request that is admitted unseen, and that needs no reservation. */
+  /** The largest request that is admitted without a check or a reservation. */
   private smallMax = 0;
   private slack = 0;
   private timeLimitMs = 0;
-  /** Bytes that may be allocated unseen, and what this thread had allocated when it last looked. */
+  /**
+   * Bytes that may be allocated unchecked, and this thread's allocation count at the last check.
+   */
   private allowance = Number.POSITIVE_INFINITY;
   private allocatedBefore = 0;
-  /** Units reserved for the request under way, and for the largest that waits. */
+  /** Units reserved for the current request, and for the largest waiting one. */
   private reserved = 0;
   private held = 0;
   private isHeldAgain = false;
   /** The least that a waiting session needs, in bytes. */
   private leastWanted = Number.POSITIVE_INFINITY;
-  /** This turn of the event loop has had its time for eviction. */
+  /** This turn of the event loop has used up its eviction time. */
   private isSpent = false;
   private isScheduled = false;
-  /** When shards were last trimmed, and what was in use then. */
+  /** When shards were last trimmed, and the bytes in use then. */
   private trimmedMs = Number.NEGATIVE_INFINITY;
   private trimmedUsed = 0;
   /** Keys that the last round evicted, their bytes, and whether it freed anything at all. */
   private removed = 0;
   private removedBytes = 0;
-  /** What this thread had visited when the round began. */
+  /** This thread's visit count when the round began. */
   private visitedBefore = 0;
   private hasFreed = false;
   /** Room that the last round left. */
@@ -209,12 +211,11 @@ export class MemoryGate {
     return this.roomLeft;
   }
 
-  /** What is in use and received. */
   private taken(): number {
     return this.used() + this.host.receivedBytes();
   }
 
-  /** Admits a command whose arguments have so many bytes that have no block of the heap yet. */
+  /** Admits a command; `bytes` is the size of its arguments that are not in the heap yet. */
   admit(bytes: number): number {
     return this.isImporting ? this.admitImport(bytes, false) : this.admitCommand(bytes);
   }
@@ -233,8 +234,8 @@ export class MemoryGate {
   }
 
   /**
-   * Admits a block for a long argument, before anybody knows what command it is of: if there is
-   * nothing to evict the command may still be one that needs no memory.
+   * Admits a block for a long argument before its command is known. Even with nothing to evict it
+   * is admitted, since the command may need no memory.
    */
   admitArgument(bytes: number): number {
     return this.isImporting ? this.admitImport(bytes, true) : this.admitBlock(bytes);
@@ -243,7 +244,7 @@ export class MemoryGate {
   private admitBlock(bytes: number): number {
     if (bytes > this.maxmemory && !(this.exemptsApplied && this.store.isApplying)) return REFUSED;
     this.release();
-    // Chunks for it are made with it, since its spans must be neighbours.
+    // Its chunks are created together with the block, since its spans must be contiguous.
     const { pool } = this.store.heap;
     const most = bytes + SPAN_BYTES;
     if (!pool.allows(most) && this.reserveOfGarbage(most, () => pool.allows(most)) === LATER) {
@@ -255,7 +256,7 @@ export class MemoryGate {
     return verdict === REFUSED ? ADMITTED : verdict;
   }
 
-  /** The free spans of a full heap may all be apart. A cache evicts until enough are in a row. */
+  /** A full heap's free spans may be scattered. A cache evicts until enough are contiguous. */
   private evictForRun(bytes: number): number {
     const { heap, isApplying } = this.store;
     const isCache = this.heapBytes !== Number.POSITIVE_INFINITY;
@@ -283,7 +284,7 @@ export class MemoryGate {
     return verdict;
   }
 
-  /** What was reserved has been allocated, or never will be. */
+  /** Releases the reservation: the memory has been allocated by now, or never will be. */
   release(): void {
     if (this.reserved === 0) return;
     const units = this.reserved;
@@ -297,7 +298,7 @@ export class MemoryGate {
     this.host.reservation[0] = this.reserved + this.held;
   }
 
-  /** True if it was for want of spans that a command was refused, and much is free within them. */
+  /** True if a command was refused for lack of spans, but the used spans have much free space. */
   hasHoles(bytes: number): boolean {
     if (this.store.heap.pool.reserve(mostOf(bytes))) return false;
     const taken = this.control[H_SPANS_USED]! * SPAN_BYTES;
@@ -305,8 +306,8 @@ export class MemoryGate {
   }
 
   /**
-   * Makes room for bytes that the heap has no spans for, whatever maxmemory says, by freeing what
-   * was flushed. There is as much time for it as for eviction; then the session waits.
+   * Frees flushed data when the heap is out of spans, regardless of maxmemory. This has the same
+   * time limit as eviction, after which the session waits.
    */
   private reserveOfGarbage(bytes: number, isThere: () => boolean): number {
     const began = this.clock.monotonicMs();
@@ -323,7 +324,7 @@ export class MemoryGate {
     return isThere() ? ADMITTED : REFUSED;
   }
 
-  /** Gives back the spans that shards keep for what comes next, if there may be some. */
+  /** Releases the empty spans that shards keep for reuse, if there may be any. */
   private trimShards(): void {
     const { heap, shards } = this.store;
     const now = this.clock.monotonicMs();
@@ -339,7 +340,7 @@ export class MemoryGate {
   private admitSlowly(need: number): number {
     if (this.isPaused || (this.admitsApplied && this.store.isApplying)) return ADMITTED;
     const units = Math.ceil(need / UNIT_BYTES);
-    // It may be the one for which so much is held.
+    // This may be the request that `held` is reserved for.
     if (units >= this.held) this.unhold();
     const isSmall = need <= this.smallMax;
     if (!isSmall) {
@@ -371,7 +372,7 @@ export class MemoryGate {
     return LATER;
   }
 
-  /** Keeps what a request needs reserved while its session waits, so that small ones let it by. */
+  /** Keeps a waiting request's reservation, so that small requests cannot starve it. */
   private wait(need: number): void {
     if (this.reserved !== 0 && this.held === 0) {
       this.held = this.reserved;
@@ -393,7 +394,7 @@ export class MemoryGate {
     this.reserve(-units);
   }
 
-  /** Makes room for `wanted` bytes beside what is reserved, within the time of a command. */
+  /** Makes room for `wanted` bytes on top of the reservations, within a command's time limit. */
   private makeRoom(wanted: number): number {
     this.roomLeft = this.room();
     if (this.roomLeft >= wanted) {
@@ -444,7 +445,7 @@ export class MemoryGate {
         looks = unlooked >= KEYS_BETWEEN_LOOKS || this.removed >= SLICE_KEYS_MAX;
       }
       if (missing > 0 && !looks) continue;
-      // Others may have freed some as well.
+      // Other threads may have freed memory too.
       missing = goal - this.poll();
       if (missing <= 0) return ENOUGH;
       unlooked = 0;
@@ -452,7 +453,7 @@ export class MemoryGate {
     }
   }
 
-  /** Bounded by what was done too: a clock says nothing of a thread that did not run. */
+  /** Work bounds a round too: elapsed time says nothing about a thread that was not running. */
   private isRoundOver(began: number): boolean {
     return (
       this.removed >= SLICE_KEYS_MAX ||
@@ -465,7 +466,7 @@ export class MemoryGate {
     return (this.store.heap.work.visitedTotal - this.visitedBefore) | 0;
   }
 
-  /** True if some garbage was freed, and the rest is to be looked at again. */
+  /** True if some garbage was freed. */
   private freesGarbage(): boolean {
     if (!hasGarbage(this.store)) return false;
     return freeGarbageSlice(this.store, this.locks, GARBAGE_SLICE) > 0;
@@ -480,11 +481,11 @@ export class MemoryGate {
 
   private outcomeOfNothing(wanted: number): number {
     if (this.poll() >= wanted) return ENOUGH;
-    // What others are freeing, or is behind a lock, is room soon.
+    // Garbage that is locked, or that other threads are freeing, will make room soon.
     return hasGarbage(this.store) ? TIME_IS_UP : NOTHING_TO_EVICT;
   }
 
-  /** Goes on evicting between the turns of sessions, until there is room or nothing to evict. */
+  /** Keeps evicting between session turns, until there is room or nothing left to evict. */
   private goOnSoon(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
@@ -506,7 +507,7 @@ export class MemoryGate {
     this.host.resume();
   }
 
-  /** Many times a second: what no command came by to do. */
+  /** Does the work that no command has triggered. Called many times a second. */
   tick(): void {
     if (this.held !== 0 && !this.isHeldAgain) this.unhold();
     this.isHeldAgain = false;
@@ -520,13 +521,13 @@ export class MemoryGate {
     this.goOnSoon();
   }
 
-  /** Milliseconds for which more than maxmemory has been in use, 0 if it is not. */
+  /** How many milliseconds usage has been above maxmemory; 0 if it is within the limit. */
   exceededForMs(): number {
     const since = Atomics.load(this.control, H_EXCEEDED_SINCE);
     return since === 0 ? 0 : Math.max(0, (this.milliseconds() - since) | 0);
   }
 
-  /** Forgets since when; for CONFIG RESETSTAT. */
+  /** Resets `exceededForMs`, for CONFIG RESETSTAT. */
   resetExceeded(): void {
     Atomics.store(this.control, H_EXCEEDED_SINCE, 0);
   }
@@ -549,12 +550,12 @@ export class MemoryGate {
   }
 }
 
-/** What a command whose arguments have so many bytes may allocate in spans. */
+/** The most span bytes that a command with `bytes` of arguments may allocate. */
 function mostOf(bytes: number): number {
   return bytes * 2 + RESERVE_BYTES;
 }
 
-/** Redis's time for eviction in a command, by tenacity: 0.5 ms for 10, endless for 100. */
+/** Redis's eviction time limit per command, by tenacity: 0.5 ms for 10, unlimited for 100. */
 export function evictionTimeMs(tenacity: number): number {
   if (tenacity <= 10) return tenacity * 0.05;
   return tenacity < 100 ? 0.5 * 1.15 ** (tenacity - 10) : Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-/** Finds the command that a request names, and whether it may be called so. */
+/** Resolves a request's command, and checks its arity and whether it is protected. */
 import type { Args } from "../../base/args.ts";
 import { type Command, LOCKS_CONTAINER } from "../../commands/command.ts";
 import { FLAG_PROTECTED } from "../../commands/flags.ts";
@@ -23,7 +23,7 @@ export class Naming {
     this.host = host;
   }
 
-  /** The command that is meant, or null with the error written. */
+  /** Returns the command, or writes an error and returns null. */
   check(session: Session, named: Command | null, args: Args, reply: Reply): Command | null {
     const { commands } = this.context;
     let command = named;
@@ -76,7 +76,7 @@ export class Naming {
   }
 }
 
-/** A browser that was led to the port: Redis closes without a reply. */
+/** Detects a browser that was pointed at this port. Redis closes it without a reply. */
 export function isHttp(args: Args): boolean {
   return args.is(0, "POST") || args.is(0, "HOST:");
 }

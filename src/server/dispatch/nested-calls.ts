@@ -1,6 +1,6 @@
 /**
- * Commands within EXEC or a script: they run below the locks that were taken for all of them, and
- * nothing waits, is evicted or is put off any more.
+ * Commands within EXEC or a script. They run under the enclosing command's locks, and never wait,
+ * evict or defer work.
  */
 import type { Args } from "../../base/args.ts";
 import { keySlot } from "../../base/crc16.ts";
@@ -39,13 +39,13 @@ export function lockSetOf(command: Command, args: Args): number {
   return command.locks === LOCKS_DYNAMIC ? command.locksFor(args) : command.locks;
 }
 
-/** INFO, MEMORY STATS and their like look at shards from within. */
+/** Commands such as INFO and MEMORY STATS visit shards from within their handlers. */
 export function mayVisitShards(command: Command): boolean {
   return command.spec.group === "server" && (command.flagBits & FLAG_FAST) === 0;
 }
 
 export class NestedCalls {
-  /** Of the request that `findKeys` was called for last. */
+  /** The result of the last `findKeys`. */
   readonly keys: KeyList = new KeyList();
   private readonly context: ThreadContext;
   private readonly each: EachShard;
@@ -98,10 +98,10 @@ export class NestedCalls {
     return cluster === null || keys.count === 0 || cluster.isOpen(args.slot[keys.at[0]!]!);
   }
 
-  /** A client that keeps values is about to run this command, and holds its locks. */
+  /** Tracks the keys that a caching client is about to read. Their locks are held. */
   remember(session: Session, command: Command, args: Args): void {
     if ((command.flagBits & FLAG_READONLY) === 0 || !command.hasKeys) return;
-    // Of a script, the commands that it calls count.
+    // For a script, the commands that it calls are tracked instead.
     if (command.locks === LOCKS_SCRIPT || lockSetOf(command, args) === LOCKS_NONE) return;
     this.findKeys(command, args);
     this.context.services.tracking.remember(session, args, this.keys);
@@ -121,7 +121,7 @@ export class NestedCalls {
     return redirectOfKeys(this.context, session, args, this.keys, routingOf(session, command));
   }
 
-  /** The same with the keys' shards locked. */
+  /** Like `redirect`, but with the keys' shards locked. */
   lockedRedirect(session: Session, command: Command, args: Args): string | null {
     const { context, keys } = this;
     const redirect = this.redirect(session, command, args);
@@ -132,8 +132,8 @@ export class NestedCalls {
   }
 
   /**
-   * Runs a command whose shards are locked and whose keys are served here: those of a transaction
-   * are looked at before the first of its commands changes any.
+   * Runs a command whose shards are locked and whose keys are served here. A transaction's keys are
+   * all routed before its first command changes any.
    */
   run(session: Session, command: Command, args: Args, reply: Reply): void {
     const locks = lockSetOf(command, args);
@@ -141,7 +141,7 @@ export class NestedCalls {
     this.runPlaced(session, command, locks, args, reply);
   }
 
-  /** As `run`, for a command with this lock set whose keys were found and are here. */
+  /** Like `run`, but the lock set is known and `findKeys` has been called. */
   runPlaced(session: Session, command: Command, locks: number, args: Args, reply: Reply): void {
     const { context } = this;
     if (locks === LOCKS_NONE) {

@@ -1,11 +1,11 @@
-/** What became of a request. */
+/** The outcomes of a request. */
 export const DONE = 0;
-/** A lock or memory was not had: run the same request again when the session is resumed. */
+/** No lock, or no memory: retry when the session resumes. */
 export const PARKED = 1;
-/** Clients are paused: run the same request again when that is over. */
+/** Clients are paused: retry when the pause ends. */
 export const POSTPONED = 2;
 /**
- * Something was published between the checks and the locks: run the same request again at once. So
- * whoever has published that writes are to stop, and has had every lock since, has seen the last.
+ * The control log changed between the checks and the locks: retry at once. So a thread that
+ * publishes a stop to writes and then takes every lock knows that no more writes will run.
  */
 export const AGAIN = 3;

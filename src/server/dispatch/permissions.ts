@@ -20,7 +20,7 @@ export function mustLogIn({
   return !isAuthenticated && !server.services.users.initial.isOpen;
 }
 
-/** What is answered to a request that the user may not send, or null. */
+/** The error for a request that the user may not send, or null. */
 export function refusalFor(session: Session, command: Command, args: Args): string | null {
   if (mustLogIn(session) && (command.flagBits & FLAG_NO_AUTH) === 0) return NOAUTH;
   const text = denialOf(session, command, args, session.transaction.isOpen ? "multi" : "toplevel");
@@ -42,7 +42,7 @@ export function refusalInExec(session: Session, command: Command, args: Args): s
   );
 }
 
-/** As `refusalFor`, for a command that a script calls. */
+/** Like `refusalFor`, for a command that a script calls. */
 export function refusalInScript(session: Session, command: Command, args: Args): string | null {
   const text = denialOf(session, command, args, "lua");
   return text === null ? null : `ERR ACL failure in script: ${text}`;
@@ -51,7 +51,7 @@ export function refusalInScript(session: Session, command: Command, args: Args):
 function denialOf(session: Session, command: Command, args: Args, where: string): string | null {
   const { server, user } = session;
   if (user.isFree) return null;
-  // For the log, also of what this command goes on to call.
+  // Recorded for ACL LOG, including entries caused by this command's nested calls.
   if (!session.isNested) server.clients.setLast(session.row, server.store.clock.unixMs, command.id);
   const users = server.services.users as Users;
   const denial = users.deny(user as User, command, args);

@@ -1,6 +1,6 @@
 /**
- * Commands that are answered only once the writes under way are over, those of scripts and of
- * MIGRATE included, and count in the replication offset.
+ * Commands that reply only once all running writes, including scripts and MIGRATE, have finished
+ * and count in the replication offset.
  */
 import type { Args } from "../../base/args.ts";
 import type { Session } from "../../commands/session.ts";
@@ -12,7 +12,9 @@ import type { ThreadContext } from "../context.ts";
 import { LOG_FAILS } from "./gate.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
-/** In place of a shard: a released lock, a MIGRATE that ends, a commit or a tick resumes it. */
+/**
+ * Returned instead of a shard. A lock release, finished MIGRATE, commit or tick resumes the call.
+ */
 export const NOT_QUIET = -2;
 
 type Call = {
@@ -23,10 +25,10 @@ type Call = {
   readonly reply: Reply;
 };
 
-/** `place` is where the journal ended when all was quiet; null before that. */
+/** `place` is the journal's tail once all writes had finished; null until then. */
 type Progress = { state: unknown; place: number | null; spentMs: number };
 
-/** Returns -1 when the reply is written, else the lock that was not had, or NOT_QUIET. */
+/** Returns -1 once the reply is written, else the lock that was busy, or NOT_QUIET. */
 export function runWhenQuiet(context: ThreadContext, locks: DispatchLocks, call: Call): number {
   const { args, db, each, reply, session } = call;
   // A transaction has waited for the writes already, and holds all locks.
@@ -36,7 +38,7 @@ export function runWhenQuiet(context: ThreadContext, locks: DispatchLocks, call:
   }
   const isResumed = session.progress !== null;
   if (!isResumed) {
-    // A running script may have the command refused with -BUSY, so nothing begins beside one.
+    // A running script may cause a -BUSY refusal, so the command starts only when none runs.
     locks.wantNone();
     locks.wantAllScripts();
     const failed = locks.acquire();
@@ -67,7 +69,7 @@ function isQuiet(
     locks.wantAll();
     const failed = locks.acquire();
     if (failed >= 0) {
-      // It has begun, so it is not refused any more.
+      // The command has started, so it cannot be refused now.
       locks.park(failed);
       return false;
     }
@@ -78,7 +80,7 @@ function isQuiet(
     locks.release();
   }
   const { place } = progress;
-  // A direct call of the embedded store would keep its thread from doing what it waits for.
+  // A direct call to the embedded store would block the very thread that it waits for.
   return !session.mayBlock || (place !== null && isInOffset(context, place, hasAsked));
 }
 

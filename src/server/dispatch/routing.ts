@@ -1,6 +1,6 @@
 /**
- * Whether this node serves the keys of a request: asked before the locks, where slots on their way
- * pass, and under them, where those are decided by the keys that are here.
+ * Whether this node serves a request's keys. Checked before locking, when migrating slots pass, and
+ * again under the locks, when a migrating slot is decided by which keys are present.
  */
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
@@ -21,8 +21,8 @@ export function routingOf(session: Session, { routing }: Command): number {
 }
 
 /**
- * The error that sends the client elsewhere, or null. The first key's slot decides; where keys of
- * several slots are refused, that is said first, whoever owns them.
+ * The error that redirects the client, or null. The first key's slot decides. If cross-slot
+ * requests are refused, that error comes first, regardless of who owns the slots.
  */
 export function redirectOfKeys(
   context: ThreadContext,
@@ -34,7 +34,7 @@ export function redirectOfKeys(
   const { config, router } = context;
   if (router === null || session.node < 0 || keys.count === 0) return null;
   const slot = args.slot[keys.at[0]!]!;
-  // One process has all slots, so a transaction or a script that has begun here goes on here.
+  // One process has all slots, so a transaction or script that started here continues here.
   const hasBegun = session.isNested || session.transaction.isOpen;
   if (config.ownersCrossSlot && hasBegun && router.isUp) return null;
   if (!config.ownersCrossSlot && !keys.areInOneSlot(args)) {
@@ -63,8 +63,7 @@ function logCrossSlot({ config, log }: ThreadContext, args: Args, keys: KeyList)
 }
 
 /**
- * As `redirectOfKeys`, with the keys' shards locked, for several requests that are served together
- * or not at all.
+ * Like `redirectOfKeys`, but under the locks, for requests that are served together or not at all.
  */
 export class Route {
   private readonly context: ThreadContext;
@@ -73,7 +72,7 @@ export class Route {
   private routing = 0;
   private keys = 0;
   private here = 0;
-  /** The first key, as argument 1, for as long as no other has been named. */
+  /** The first key, stored as argument 1, until a different key is seen. */
   private onlyKey: Args | null = null;
 
   constructor(context: ThreadContext, session: Session) {
@@ -81,13 +80,11 @@ export class Route {
     this.session = session;
   }
 
-  /**
-   * Takes the keys of a request into account. Returns an error that nothing can change any more.
-   */
+  /** Adds a request's keys. Returns an error if it is final, whatever requests follow. */
   add(args: Args, keys: KeyList, routing: number): string | null {
     const { context, session } = this;
     const { cluster, config } = context;
-    // What comes from a file or a primary was routed when it first ran.
+    // A command from a file or a primary was routed when it first ran.
     if (keys.count === 0 || session.node < 0) return null;
     const slot = args.slot[keys.at[0]!]!;
     const refusal = redirectOfKeys(context, session, args, keys, routing);
@@ -106,7 +103,7 @@ export class Route {
     return null;
   }
 
-  /** The error for all of them, or null. */
+  /** The error for all the requests together, or null. */
   decide(): string | null {
     const { here, keys, routing, slot } = this;
     if (keys === 0) return null;
@@ -114,7 +111,7 @@ export class Route {
   }
 }
 
-/** As `Route`, for a request whose one key is argument 1. */
+/** Like `Route`, for a request whose only key is argument 1. */
 export function lockedRedirectOfKey(
   context: ThreadContext,
   session: Session,

@@ -1,7 +1,6 @@
 /**
- * The script that a thread runs, as all threads see it: one word of bits. While one is past its
- * time, commands that wait for a lock are answered -BUSY, and it can be killed as long as it has
- * written nothing.
+ * The state of a thread's running script, shared as one word of flags. Once a script exceeds its
+ * time limit, commands waiting for a lock get -BUSY, and it can be killed unless it has written.
  */
 import type { Args } from "../../base/args.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
@@ -28,13 +27,13 @@ export function isScriptLate(control: Int32Array): boolean {
   return Atomics.load(control, H_LATE_SCRIPTS) > 0;
 }
 
-/** A number for the run of a script that is under way on a thread, 0 if there is none. */
+/** Identifies a thread's current script run; 0 if there is none. */
 export function scriptRunOn(control: Int32Array, thread: number): number {
   const state = Atomics.load(control, stateWord(thread));
   return state === 0 ? 0 : (state >>> RUN_SHIFT) + 1;
 }
 
-/** Kills the scripts that are past their time and have written nothing. False if there is none. */
+/** Kills the overdue scripts that have not written. False if there are none. */
 export function killLateReads(control: Int32Array, threads: number): boolean {
   let hasKilled = false;
   for (let thread = 0; thread < threads; thread++) {
@@ -68,9 +67,9 @@ const SHOWN_BYTES = 128;
 export type RunningParts = {
   readonly context: ThreadContext;
   readonly tables: SideTables;
-  /** Calls run to their end before the event loop comes again, so that nobody can kill a script. */
+  /** Calls finish without returning to the event loop, so no client can kill a script. */
   readonly isBlocking: boolean;
-  /** Makes the other threads answer those that wait. */
+  /** Wakes the other threads to answer their waiting clients. */
   ringAll(): void;
   /** Answers the clients of this thread, most of them with this error. */
   serveOwn(busy: string): void;
@@ -81,7 +80,7 @@ export type RunningParts = {
 export class RunningScript implements RunningHost {
   private readonly parts: RunningParts;
   private readonly control: Int32Array;
-  /** Of this thread. */
+  /** The index of this thread's state word. */
   private readonly word: number;
   private beganMs = 0;
   private servedMs = 0;
@@ -96,7 +95,7 @@ export class RunningScript implements RunningHost {
     this.word = stateWord(parts.context.thread);
   }
 
-  /** Its locks are held. */
+  /** The script's locks must be held. */
   begin(name: string, isFunction: boolean, args: Args): void {
     this.name = name;
     this.args = args;
@@ -126,7 +125,7 @@ export class RunningScript implements RunningHost {
     this.parts.ringAll();
   }
 
-  /** Writes down which function runs, for other threads. */
+  /** Publishes the running function for other threads. */
   private tell(): void {
     const { beganMs, name } = this;
     const args = this.args!;
@@ -134,7 +133,7 @@ export class RunningScript implements RunningHost {
     const { context, tables } = this.parts;
     const text = latin1Bytes(JSON.stringify({ beganMs, name, words }));
     tables.lock();
-    // Without memory for it nobody sees it.
+    // If memory is short, the function is simply not shown.
     tables.addText(SIDE_RUNNING, rowOf(context.thread), 0, text);
     tables.unlock();
   }
@@ -154,7 +153,6 @@ export class RunningScript implements RunningHost {
     return { name, words, ms: Math.floor(context.store.clock.monotonicMs() - beganMs) };
   }
 
-  /** True if the script must end. */
   mustEnd(): boolean {
     const { context, isBlocking, ringAll } = this.parts;
     const state = Atomics.load(this.control, this.word);
@@ -206,7 +204,7 @@ export class RunningScript implements RunningHost {
     return null;
   }
 
-  /** Kills all that are past their time and may be killed. It fails only if there is none. */
+  /** Kills all overdue scripts that can be killed. Fails only if there are none. */
   kill(isFunction: boolean): string | null {
     let problem: string | null = NOTBUSY;
     for (let thread = 0; thread < this.parts.context.threads; thread++) {

@@ -1,7 +1,7 @@
 /**
- * EVAL, FCALL and their like: takes the script lock and the shards of the declared keys, and runs
- * what the script calls below them. Shards of other keys are taken when they are touched, and all
- * are kept until the end. So a script is atomic, though nobody knows before what it will do.
+ * EVAL, FCALL and their variants: takes the script lock and the shards of the declared keys, and
+ * runs the script's calls under them. Other shards are locked on first use, and all locks are held
+ * until the end. So a script is atomic even though its keys are not known in advance.
  *
  * A script that is known to stay within its declared keys does without the script lock.
  */
@@ -42,7 +42,7 @@ import type { Serving } from "./serving.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 const MINUS = 45;
-/** For a script that was wrongly taken for confined: waiting could deadlock. */
+/** The error for a script wrongly classified as confined: waiting could deadlock. */
 const UNDECLARED = "ERR Script attempted to access an undeclared key";
 const FLAGS_CHANGING: number = FLAG_WRITE | FLAG_MAY_REPLICATE;
 
@@ -52,9 +52,9 @@ export type ScriptCallsHost = {
   runInScript(session: Session, command: Command, args: Args, reply: Reply): void;
   /** Counts a command as refused, and writes why. */
   refuseNested(command: Command | null, reply: Reply, text: string): void;
-  /** The session waits for a lock: an outcome. */
+  /** Handles an unavailable lock, and returns the outcome. */
   wait(session: Session, command: Command, reply: Reply, shard: number): number;
-  /** MONITOR shows a script before what it calls. */
+  /** MONITOR shows a script before the commands that it calls. */
   show(session: Session, command: Command, args: Args): void;
 };
 
@@ -72,7 +72,7 @@ export type ScriptCallsParts = {
 export class ScriptCalls implements ScriptCaller {
   private readonly parts: ScriptCallsParts;
   private readonly keys: ScriptKeys;
-  // Of the script that runs.
+  // The running script's session.
   private session: Session | null = null;
   private isReadOnly = false;
   private hasWritten = false;
@@ -108,7 +108,7 @@ export class ScriptCalls implements ScriptCaller {
       host.show(session, command, args);
       return DONE;
     }
-    // One runaway script must not be joined by others, until no thread is left.
+    // No script starts during a runaway one, or they could occupy every thread.
     if (!session.isApplying && running.refusal() !== null)
       return host.wait(session, command, reply, 0);
     const verdict = memory.admit(args.plainBytes());
@@ -149,7 +149,9 @@ export class ScriptCalls implements ScriptCaller {
     return DONE;
   }
 
-  /** Whoever changes libraries holds every shard, so any will do. Returns as `acquire` does. */
+  /**
+   * A library change holds every shard, so locking any one waits it out. Returns like `acquire`.
+   */
   private passLibraryChanges(): number {
     const { locks } = this.parts;
     locks.wantNone();
@@ -159,7 +161,7 @@ export class ScriptCalls implements ScriptCaller {
     return failed;
   }
 
-  /** As `run`, for a script in EXEC, which has the locks. */
+  /** Like `run`, for a script inside EXEC, which already holds the locks. */
   runInExec(session: Session, command: Command, args: Args, reply: Reply): void {
     const { host, nested, engine } = this.parts;
     nested.findKeys(command, args);
@@ -205,7 +207,7 @@ export class ScriptCalls implements ScriptCaller {
     running.begin(script.name, script.isFunction, args);
     const { errors, length } = reply;
     engine.run(script, args, this, reply);
-    // An error of a command that ends the script is counted once, but both have failed.
+    // A command's error that ends the script counts as one error, but as two failed calls.
     if (reply.errors === errors && reply.buffer[length] === MINUS)
       context.commandStats.failed(command.id);
     running.end();
@@ -218,9 +220,7 @@ export class ScriptCalls implements ScriptCaller {
     session.publish();
   }
 
-  /**
-   * Why a script may not run at all. One that says nothing of itself is refused command by command.
-   */
+  /** Why a script may not run at all. A script without flags is checked command by command. */
   private refusalOf(
     flags: ReadonlySet<string> | null,
     isReadCommand: boolean,
@@ -314,7 +314,7 @@ export class ScriptCalls implements ScriptCaller {
     return args.is(1, "PROTOCOL") || args.is(1, "SLEEP");
   }
 
-  /** Finds the keys of a call and takes the shards that it needs. False if one was not had. */
+  /** Finds a call's keys and locks their shards. False if a lock was unavailable. */
   private takeLocks(command: Command, args: Args): boolean {
     const { context, locks, nested } = this.parts;
     const { keys } = nested;

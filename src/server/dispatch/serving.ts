@@ -1,7 +1,6 @@
 /**
- * Gives clients that wait what has come for them: right after the change of a key, under the same
- * locks, so that nobody else ever sees it. The client that has waited longest goes first, of
- * whatever thread it is.
+ * Serves blocked clients right after their key changes, under the same locks, so no other client
+ * sees the data in between. The longest-waiting client goes first, whichever thread it is on.
  */
 
 import { Args } from "../../base/args.ts";
@@ -20,7 +19,7 @@ import { READONLY } from "./gate.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 import type { PauseGate } from "./slow-path.ts";
 
-/** What became of the first of those that wait. */
+/** The outcomes of serving one waiter. */
 const SERVED = 0;
 const PASSED_OVER = 1;
 /** Another shard is needed, and is locked, or another thread has claimed the client. */
@@ -36,7 +35,7 @@ export class Serving {
   private readonly events: ClientEvents;
   private readonly args: Args = new Args();
   private readonly reply: Reply = new Reply();
-  /** A shard that was locked for a key that was changed by serving another, or -1. */
+  /** An extra shard, locked because serving a waiter changed one of its keys; or -1. */
   private alsoHeld = -1;
 
   constructor(
@@ -51,15 +50,12 @@ export class Serving {
     this.locks = locks;
   }
 
-  /**
-   * Serves those that wait for keys that have changed. `held` is a locked shard, or -1: see
-   * `locks`.
-   */
+  /** Serves the waiters of changed keys. `held` is a locked shard, or -1 if `locks` tracks them. */
   run(held: number): void {
     const { blockCopy, ready } = this.context.store;
     const wasOff = blockCopy.isOff;
     blockCopy.isOff = true;
-    // What is served may put something into other keys: they come behind.
+    // Serving may make more keys ready, which are appended to the list.
     for (let n = 0; n < ready.length; n++) this.serveKey(ready[n]!, held);
     ready.length = 0;
     blockCopy.isOff = wasOff;
@@ -84,7 +80,7 @@ export class Serving {
     return shard === held || shard === this.alsoHeld || this.locks.holds(shard);
   }
 
-  /** Another shard is needed, which is locked for long. */
+  /** Retries later, because a required shard is still locked. */
   private later(key: ReadyKey, shard: number): void {
     const slot = key.args.slot[1]!;
     const run = (): void => {
@@ -98,7 +94,9 @@ export class Serving {
     this.context.leftOvers.push({ shard, run });
   }
 
-  /** Serving may write, and outside a command no admission has held it back for a hand-over. */
+  /**
+   * Serving may write, and outside a command there is no admission check to stop it in a hand-over.
+   */
   isPaused(slot: number): boolean {
     return this.pause.holds(FLAG_WRITE) || this.context.cluster?.isHeld?.(slot) === true;
   }
@@ -132,7 +130,7 @@ export class Serving {
       else before = p;
       p = next;
     }
-    // The clients' own threads take the row away, once these have left their other queues.
+    // The clients' own threads remove the row, once the clients have left their other queues.
   }
 
   /** Why a waiter must not change the key in argument `i`, or null. */
@@ -153,7 +151,8 @@ export class Serving {
     if (!isReady(db, db.find(key.args, 1))) return PASSED_OVER;
     const id = waiters.idOf(p);
     const thread = waiters.threadOf(p);
-    // Only its own thread can tell. Another one's client has what was popped for it put back.
+    // Only a client's own thread knows if it has left. Elsewhere, the popped data is put back
+    // later.
     if (isWrite && thread === context.thread && services.clients.hasLeft(id)) return PASSED_OVER;
     waiters.load(p, args);
     const at = waiters.keyOf(p);

@@ -1,14 +1,13 @@
 /**
- * The shard locks of one thread: those of the command under way, taken in ascending order, and
- * single ones for background work. Nothing else of a thread takes them but the dispatcher's path
- * for one key.
+ * One thread's shard locks: the current command's, taken in ascending order, and single locks for
+ * background work. Only the dispatcher's single-key path takes shard locks elsewhere.
  *
- * Waiting can fail: when a lock is not had within PATIENCE_MS, everything taken is given back.
- * Whoever wanted it may leave a mark at the shard, whose release then rings this thread.
+ * Waiting can fail: if a lock is not acquired within PATIENCE_MS, all locks are released. The
+ * caller may then mark the shard, so that its release wakes this thread.
  *
- * A script that may touch undeclared keys first takes the script lock. Its holder may take more
- * shards while it has some, in any order, and does not give up: there is only one, and all others
- * do. A confined script takes the lock of its thread instead, for which only a barrier competes.
+ * A script that may touch undeclared keys first takes the script lock. Its holder may lock more
+ * shards in any order and never backs off; this is safe because all other threads do. A confined
+ * script takes its thread's lock instead, for which only a barrier competes.
  */
 import type { Args } from "../../base/args.ts";
 import { assert } from "../../base/assert.ts";
@@ -39,7 +38,7 @@ import type { ThreadContext } from "../context.ts";
 
 /** Longest wait for a lock. */
 const PATIENCE_MS = 1;
-/** In the place of a shard, added to the line of a lock of scripts. */
+/** Added to a script lock's line to distinguish it from a shard number. */
 const SCRIPTS = 1 << 30;
 const NO_LINES: readonly number[] = [];
 const SCRIPT_LOCK: readonly number[] = [H_SCRIPT_LOCK];
@@ -51,23 +50,23 @@ const WAIT_USEC = statIndex("lock_wait_usec");
 const HOLD_MAX = statIndex("lock_hold_max_usec");
 
 export type LockHost = {
-  /** They are committed before a lock is released: the next holder's events must follow them. */
+  /** Events are committed before a lock is released, so they precede the next holder's. */
   readonly events: { readonly hasPending: boolean; commit(): void };
-  /** A lock was released that threads of this mask (modulo 32) have sessions parked behind. */
+  /** Wakes the threads in `mask` (modulo 32), which have sessions parked on a released lock. */
   ringParked(mask: number): void;
 };
 
 export class DispatchLocks implements ShardLocks {
   /**
-   * No other thread takes locks, so plain writes do for the shards of commands. Turned off
-   * between turns, and before any other thread begins.
+   * No other thread takes locks, so commands can lock shards with plain writes. Turned off between
+   * turns, before any other thread starts.
    */
   isAlone: boolean;
-  /** Locks taken since the dispatcher has counted them. */
+  /** Locks taken since the dispatcher last counted. */
   taken = 0;
   /**
-   * For steps of which each looks at a few keys: they cost less than to time them. Whoever does
-   * many of them times them together.
+   * Untimed locks, for steps so short that timing would cost more than the step. A caller that
+   * takes many steps times them together.
    */
   readonly brief: ShardLocks = { tryShard: (shard, run) => this.tryBriefly(shard, run) };
   private readonly context: ThreadContext;
@@ -76,13 +75,13 @@ export class DispatchLocks implements ShardLocks {
   private readonly waiting: Waiting;
   private readonly counters: LockCounters;
   private readonly marks: Uint8Array;
-  /** Shards of the command under way, ascending. */
+  /** The current command's shards, in ascending order. */
   private readonly list: Int32Array;
   private count = 0;
   private sharers = 0;
-  /** Those of the list are held: what visits one of them from within does so at once. */
+  /** The shards in `list` are held, so nested calls can visit them without locking. */
   private isHolding = false;
-  /** The locks of scripts that the command under way takes before its shards. */
+  /** The script locks that the current command takes before its shards. */
   private scriptLines: readonly number[] = NO_LINES;
   private readonly ownScriptLine: readonly number[];
   private readonly allScriptLines: readonly number[];
@@ -101,13 +100,13 @@ export class DispatchLocks implements ShardLocks {
     this.allScriptLines = [H_SCRIPT_LOCK, ...rows];
   }
 
-  /** A side thread begins or ends to take locks. Called between turns. */
+  /** A side thread starts or stops taking locks. Called between turns. */
   share(isOn: boolean): void {
     this.sharers += isOn ? 1 : -1;
     this.isAlone = this.context.threads === 1 && this.sharers === 0;
   }
 
-  /** The next command wants no shards yet. */
+  /** Clears the wanted locks for the next command. */
   wantNone(): void {
     const { list, marks } = this;
     for (let n = 0; n < this.count; n++) marks[list[n]!] = 0;
@@ -115,7 +114,7 @@ export class DispatchLocks implements ShardLocks {
     this.scriptLines = NO_LINES;
   }
 
-  /** The script lock too. */
+  /** Adds the script lock to the wanted locks. */
   wantScripts(): void {
     this.scriptLines = SCRIPT_LOCK;
   }
@@ -128,7 +127,7 @@ export class DispatchLocks implements ShardLocks {
     this.scriptLines = isSerial ? SCRIPT_LOCK : this.ownScriptLine;
   }
 
-  /** What keeps the scripts of all threads from running. */
+  /** Wants every script lock, which keeps scripts from running on any thread. */
   wantAllScripts(): void {
     this.scriptLines = this.allScriptLines;
   }
@@ -137,7 +136,7 @@ export class DispatchLocks implements ShardLocks {
     for (let shard = 0; shard < this.context.shards; shard++) this.want(shard);
   }
 
-  /** One more, if it is not wanted yet. */
+  /** Adds a shard to the wanted locks, unless it is there already. */
   want(shard: number): void {
     const { marks, list } = this;
     if (marks[shard] !== 0) return;
@@ -147,13 +146,12 @@ export class DispatchLocks implements ShardLocks {
     list[at] = shard;
   }
 
-  /** The shards of these keys. */
   wantKeys(keys: KeyList, args: Args): void {
     const { store } = this.context;
     for (let k = 0; k < keys.count; k++) this.want(store.shardOf(args.slot[keys.at[k]!]!));
   }
 
-  /** Takes all that are wanted. Returns -1, or what was not had with none held: see `park`. */
+  /** Takes all wanted locks and returns -1, or takes none and returns the lock to `park` on. */
   acquire(): number {
     const { context, control, list, scriptLines } = this;
     for (let n = 0; n < scriptLines.length; n++) {
@@ -189,7 +187,7 @@ export class DispatchLocks implements ShardLocks {
     for (let n = count - 1; n >= 0; n--) this.releaseLine(this.scriptLines[n]!);
   }
 
-  /** Time has stood still for a transaction, and goes on for what follows under its locks. */
+  /** Refreshes the time, frozen during a transaction, for further work under the same locks. */
   renewTime(): void {
     const { store } = this.context;
     store.clock.refresh();
@@ -219,7 +217,7 @@ export class DispatchLocks implements ShardLocks {
     return true;
   }
 
-  /** True if the command under way has locked this shard with others. */
+  /** True if this shard is in the current command's set of held locks. */
   holds(shard: number): boolean {
     return this.isHolding && this.marks[shard] !== 0;
   }
@@ -246,7 +244,7 @@ export class DispatchLocks implements ShardLocks {
     return tryAcquire(this.control, line, this.context.thread) || this.waitFor(line);
   }
 
-  /** A lock that was found taken; false if it is not had within PATIENCE_MS. */
+  /** Waits for a contended lock; false if it is not acquired within PATIENCE_MS. */
   acquireSlowly(shard: number): boolean {
     return this.waitFor(shardRow(shard));
   }
@@ -260,7 +258,7 @@ export class DispatchLocks implements ShardLocks {
     return got;
   }
 
-  /** Makes sessions of all threads that are parked try again. */
+  /** Makes the parked sessions of all threads retry. */
   resumeAll(): void {
     this.host.ringParked(-1);
   }
@@ -270,7 +268,7 @@ export class DispatchLocks implements ShardLocks {
     this.host.ringParked(1 << (this.context.thread & 31));
   }
 
-  /** Leaves a mark at what was not had, so that its release rings this thread. */
+  /** Marks the unavailable lock, so that its release wakes this thread. */
   park(shard: number): void {
     const line = shard >= SCRIPTS ? shard - SCRIPTS : shardRow(shard);
     park(this.control, line, this.context.thread);
@@ -278,7 +276,7 @@ export class DispatchLocks implements ShardLocks {
     if (tryAcquire(this.control, line, this.context.thread)) this.releaseLine(line);
   }
 
-  /** Runs something under one shard's lock; false if it is not had within PATIENCE_MS. */
+  /** Calls `run` under one shard's lock; false if it is not acquired within PATIENCE_MS. */
   withShard(shard: number, command: number, run: () => void): boolean {
     if (this.holds(shard)) {
       run();
@@ -293,7 +291,7 @@ export class DispatchLocks implements ShardLocks {
     return true;
   }
 
-  /** As `withShard`, but gives up at once when the lock is taken. For work that can wait. */
+  /** Like `withShard`, but gives up at once if the lock is busy. For work that can wait. */
   tryShard(shard: number, run: () => void): boolean {
     assert(!this.isHolding, "background work within a command");
     if (!tryAcquire(this.control, shardRow(shard), this.context.thread)) return false;
@@ -332,7 +330,7 @@ export class DispatchLocks implements ShardLocks {
     this.releaseOne(shard);
   }
 
-  /** The version of the settings is judged once, now that the lock is held. */
+  /** Checks for stale settings once, now that the lock is held. */
   private runInBackground(run: () => void): void {
     const { controlLog, store } = this.context;
     const { hasStaleSettings } = store;
@@ -341,7 +339,7 @@ export class DispatchLocks implements ShardLocks {
     store.hasStaleSettings = hasStaleSettings;
   }
 
-  /** Marks all shards of the command under way; see `record`. */
+  /** Calls `record` for each of the current command's shards. */
   recordAll(command: number): void {
     for (let n = 0; n < this.count; n++) {
       this.record(shardRow(this.list[n]!), command, NO_SLOT);

@@ -28,7 +28,7 @@ type GuardContext = {
 
 /** How long commands wait for a new primary to gather its replicas, before they are refused. */
 const TAKEOVER_MS = 2000;
-/** The same in a cluster after their loss. They may have left for a new primary, not yet known. */
+/** The wait after a cluster primary loses its replicas, which may have moved to a new primary. */
 const LOSS_MS = 500;
 const UNCONFIRMED = "NOREPLICAS Not enough good replicas to confirm the data.";
 const CHANGING_OWNER = "NOREPLICAS The scope is changing its owner.";
@@ -158,7 +158,7 @@ export class SyncGuard {
     return isOutdated || this.isNew ? CHANGING_OWNER : UNCONFIRMED;
   }
 
-  /** The error for a command that reads a slot, or with -1 any, or null. */
+  /** The error for a command that reads `slot` (-1: any slot), or null. */
   readRefusal(command: Command, slot: number): string | null {
     const { commitPoint } = this.context;
     if (slot === FOLLOWED_KEYS) return null;
@@ -169,7 +169,7 @@ export class SyncGuard {
     return mustWait && this.lacksReplicas ? UNCONFIRMED : null;
   }
 
-  /** A command has read a slot, or with -1 any: its reply waits for the changes that it saw. */
+  /** Makes the reply to a read of `slot` (-1: any slot) wait for the changes that it saw. */
   afterRead(slot: number): void {
     const { commitPoint: point, store } = this.context;
     if (slot === FOLLOWED_KEYS) return;

@@ -1,6 +1,6 @@
 /**
- * Bytes that wait, in one buffer that doubles: what a session has read while it could run nothing.
- * They are handed over as a whole.
+ * Input that a session read while it could not run requests. It is kept in one buffer that doubles
+ * as needed, and is handed over all at once.
  */
 const NO_BYTES = new Uint8Array(0);
 
@@ -14,7 +14,7 @@ export class Backlog {
     this.leastBytes = leastBytes;
   }
 
-  /** Bytes of memory that are taken. */
+  /** Bytes allocated. */
   get capacity(): number {
     return this.bytes.length;
   }
@@ -31,7 +31,7 @@ export class Backlog {
     this.length = needed;
   }
 
-  /** Gives up the buffer; `length` must be read before. */
+  /** Hands over the buffer and resets `length`, so read that first. */
   take(): Uint8Array {
     const { bytes } = this;
     this.bytes = NO_BYTES;

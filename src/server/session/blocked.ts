@@ -1,9 +1,9 @@
 /**
- * The sessions of one thread whose command waits for something to happen, WAIT for replicas, and
- * what ends that other than what they wait for: the command's own time, and CLIENT UNBLOCK, which
- * leaves a word in the client's row and rings the thread.
+ * One thread's sessions that are blocked on an event, as WAIT is on replicas. Also handles the
+ * other ways a block ends: the timeout, and CLIENT UNBLOCK, which sets a word in the client's row
+ * and wakes the thread.
  *
- * A session that is blocked runs nothing and goes on reading, as one that CLIENT PAUSE holds up.
+ * A blocked session runs nothing but keeps reading, like one held by CLIENT PAUSE.
  */
 
 import { Args } from "../../base/args.ts";
@@ -15,7 +15,7 @@ import { DEMOTED } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 
-/** The longest time that a timer takes. */
+/** The longest delay that a timer accepts. */
 const TIMER_MS_MAX = 0x7fffffff;
 const POLL_MS = 100;
 const UNBLOCKED = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
@@ -23,7 +23,7 @@ const UNBLOCKED = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 const BLOCKED = statIndex("blocked_clients");
 const TIMED = statIndex("clients_in_timeout_table");
 
-/** A session, as its waiting needs it. */
+/** The part of a session that blocking needs. */
 export type BlockedClient = {
   readonly id: number;
   readonly row: number;
@@ -33,12 +33,12 @@ export type BlockedClient = {
 };
 
 export type BlockedHost = {
-  /** Runs something on this thread after so many milliseconds; what is returned prevents it. */
+  /** Calls `run` on this thread after `ms`. Returns a function that cancels it. */
   after(ms: number, run: () => void): () => void;
   readClock(): void;
 };
 
-/** The end is one of the monotonic clock: the system's may be set meanwhile. */
+/** `endMs` uses the monotonic clock, since the system clock may be adjusted. */
 type Entry = {
   readonly block: Block;
   readonly endMs: number;
@@ -76,7 +76,7 @@ export class BlockedSessions {
     this.host = host;
   }
 
-  /** The command under way, of this session, waits. */
+  /** Blocks the session's current command. */
   add(session: BlockedClient, block: Block): void {
     const { context } = this;
     const endMs = context.store.clock.monotonicMs() + block.forMs;
@@ -99,7 +99,7 @@ export class BlockedSessions {
     });
   }
 
-  /** It waits no more: it has its answer, or is over. Counts for the session's port. */
+  /** Removes a session that was answered or closed. Statistics go to the session's port. */
   remove(session: BlockedClient): void {
     const { context } = this;
     const entry = this.entries.get(session);
@@ -124,12 +124,12 @@ export class BlockedSessions {
   private timeIsUp(session: BlockedClient, entry: Entry): void {
     const { context } = this;
     this.host.readClock();
-    // Timers are of whole milliseconds, and a long time is waited for in parts.
+    // Timers round to whole milliseconds, and a long timeout takes several timers.
     if (context.store.clock.monotonicMs() < entry.endMs) this.arm(session, entry);
     else this.answer(session, entry);
   }
 
-  /** Answers those that somebody has asked to be unblocked. */
+  /** Checks every blocked session for CLIENT UNBLOCK or a failure. */
   pollAll(): void {
     for (const session of this.entries.keys()) this.poll(session);
   }
@@ -164,7 +164,9 @@ export class BlockedSessions {
     if (entry !== undefined) this.answer(session, entry);
   }
 
-  /** What it waits for has come: nothing else ends its wait. False if something has. */
+  /**
+   * Marks the session as served, so nothing else ends its wait. False if the wait is already over.
+   */
   claim(session: BlockedClient): boolean {
     const entry = this.entries.get(session);
     if (entry === undefined) return false;
@@ -178,12 +180,13 @@ export class BlockedSessions {
     const { block } = entry;
     const asked = this.context.clients.cancelBlocked(session.row);
     if (asked < 0) {
-      // Its answer is on the way, or it waits on after all.
+      // The client is claimed: either its reply is on the way, or it will turn out to be still
+      // blocked.
       entry.cancelTimer();
       entry.cancelTimer = this.host.after(1, () => this.answer(session, entry));
       return;
     }
-    // Who was answered that it gets the error must see it get that, though its time was up as well.
+    // A successful CLIENT UNBLOCK ERROR must deliver the error, even if the timeout also expired.
     if (entry.isDismissed) {
       session.unblock((reply: Reply) => {
         reply.error(DEMOTED);

@@ -1,7 +1,7 @@
 /**
- * Answers the clients of a thread whose script is past its time. The event loop stands still, so
- * the script's budget check comes here, and the responder reads the sockets itself. It has its own
- * buffers: those of the thread hold the script's request and reply.
+ * Answers a thread's clients while its script is overdue. The event loop is blocked, so the
+ * script's budget check calls the responder, which reads the sockets itself. It has its own
+ * buffers, since the thread's buffers hold the script's request and reply.
  *
  * It runs only commands that are allowed while busy and need no lock, SCRIPT KILL above all, and
  * answers -BUSY to others. What it cannot handle stays in the session's backlog for later.
@@ -18,7 +18,7 @@ import { isHttp } from "../dispatch/naming.ts";
 import { refusalFor } from "../dispatch/permissions.ts";
 import type { ClientSession } from "./client-session.ts";
 
-/** The responder reads no more from a session that has so much waiting. */
+/** The responder stops reading from a session whose backlog reaches this size. */
 const READ_BYTES = 16384;
 const LF = 10;
 const STAR = 42;
@@ -34,7 +34,7 @@ export class BusyResponder {
     const { input, link } = session;
     const { backlog } = input;
     if (!session.isBetweenRequests) return;
-    // Before the look at the output: a relayed link learns by reading what it has sent.
+    // Read before checking the output: a relayed link only learns what was sent by reading.
     const read = backlog.length < READ_BYTES ? (link.readNow?.(buffer) ?? 0) : 0;
     backlog.keep(buffer, 0, Math.max(0, read));
     const { length } = backlog;
@@ -95,8 +95,8 @@ export class BusyResponder {
 }
 
 /**
- * Gives back the place of a client that has left, or health checks would use up `maxclients`. One
- * that has left something in the store waits for the end of the script.
+ * Frees a disconnected client's place, or health checks would use up `maxclients`. A client with
+ * state in the store must wait for the script to end.
  */
 function free(session: ClientSession): void {
   const { isMonitoring, subscriptions, tracking, transaction } = session;

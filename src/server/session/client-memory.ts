@@ -1,11 +1,10 @@
 /**
- * Memory that clients take, and `maxmemory-clients`: when all of them take more, the largest are
- * disconnected, those of a class of sizes before those of the next smaller one, as in Redis 7.
+ * Tracks client memory and enforces `maxmemory-clients`. Over the limit, clients are disconnected
+ * by size class, largest first, as in Redis 7.
  *
- * Each thread keeps a sum in shared memory that only it writes, so that any thread sees at once
- * whether there is too much. One that does looks at the rows of all clients, of whatever thread,
- * and condemns as many as need to go. They are gone for everybody at that moment; their own threads
- * are rung and close them.
+ * Each thread writes its own sum to shared memory, so any thread can check the total at once. A
+ * thread that finds it too high scans the client rows of all threads and condemns as many clients
+ * as needed. All threads treat them as gone at once; their own threads are woken to close them.
  */
 import { CLIENT_MEMORY_MIN } from "../../limits.ts";
 import { CLIENT_BYTES, type ClientSize, type ClientTable } from "../../observe/client-table.ts";
@@ -14,14 +13,14 @@ import { CLIENT_BYTES, type ClientSize, type ClientTable } from "../../observe/c
 const CLASS_BITS_MIN = 15;
 const CLASS_BITS_MAX = 33;
 
-/** Doubles of a thread's row: a cache line, of which two are used. */
+/** Doubles per thread's row: one cache line. Only two are used. */
 const ROW_DOUBLES = 16;
-/** Of all that clients take, the bytes that `maxmemory` counts: requests and subscriptions. */
+/** Index of the client bytes that count toward `maxmemory`: requests and subscriptions. */
 const REQUESTS = 1;
 
-/** What this knows of a session. */
+/** The part of a session that memory accounting needs. */
 export type MemoryClient = {
-  /** Bytes that are counted for it, and those of its requests; kept for this file. */
+  /** The bytes counted for the session in total, and for its requests. Maintained by this file. */
   memoryBytes: number;
   requestBytes: number;
 };
@@ -30,7 +29,7 @@ export type MemoryHost = {
   readonly thread: number;
   readonly threads: number;
   readonly clients: ClientTable;
-  /** Has a client closed that was condemned. */
+  /** Asks a condemned client's thread to close it. */
   closeKilled(client: ClientSize): void;
   log(level: "warning", text: string): void;
 };
@@ -48,7 +47,7 @@ export class ClientMemory {
   /** Word 0: thread that evicts, plus 1. */
   private readonly i32: Int32Array;
   private readonly own: number;
-  /** The limit cannot be held, which has been logged. */
+  /** Eviction could not meet the limit, and the warning has been logged. */
   private isHelpless = false;
 
   constructor(buffer: SharedArrayBuffer, host: MemoryHost) {
@@ -65,14 +64,14 @@ export class ClientMemory {
     return bytes;
   }
 
-  /** Of those, bytes of unfinished requests and subscriptions, beside what the heap holds of them. */
+  /** The part of the total in unfinished requests and subscriptions, excluding heap blocks. */
   requests(): number {
     let bytes = 0;
     for (let t = 0; t < this.host.threads; t++) bytes += this.f64[rowAt(t) + REQUESTS]!;
     return bytes;
   }
 
-  /** 0: no limit. What is too small to talk to the server is raised. */
+  /** 0 means no limit. A limit too small to talk to the server is raised to the minimum. */
   setLimit(bytes: number): void {
     const limit = bytes === 0 ? 0 : Math.max(bytes, CLIENT_MEMORY_MIN);
     if (limit === this.limit) return;
@@ -82,7 +81,7 @@ export class ClientMemory {
   }
 
   /**
-   * A session takes `bytes` beside what every one takes, of them `requests` for an unfinished one.
+   * Records a session's `bytes` above the fixed overhead, including `requests` bytes of requests.
    */
   update(session: MemoryClient, bytes: number, requests: number): void {
     const now = CLIENT_BYTES + bytes;
@@ -98,20 +97,20 @@ export class ClientMemory {
     session.requestBytes = bytes;
   }
 
-  /** The session is over. */
+  /** Stops counting a closed session. */
   forget(session: MemoryClient): void {
     this.updateRequests(session, 0);
     this.f64[this.own] = this.f64[this.own]! - session.memoryBytes;
     session.memoryBytes = 0;
   }
 
-  /** Condemns the largest clients if all take too much. */
+  /** Condemns the largest clients if the total has reached the limit. */
   evict(): void {
     if (!this.isLimited || this.total() < this.limit) {
       this.isHelpless = false;
       return;
     }
-    // One at a time, or both would see to the same excess.
+    // One thread at a time, or two would evict for the same excess.
     if (Atomics.compareExchange(this.i32, 0, 0, this.host.thread + 1) !== 0) return;
     const condemned = this.condemn();
     Atomics.store(this.i32, 0, 0);
@@ -149,7 +148,7 @@ function largestFirst(sizes: readonly ClientSize[]): ClientSize[] {
     .sort((a, b) => classOf(CLIENT_BYTES + b.bytes) - classOf(CLIENT_BYTES + a.bytes));
 }
 
-/** Class of so many bytes: by the bits of the number, as Redis has it. */
+/** The size class, from the bit length of `bytes`, as in Redis. */
 export function classOf(bytes: number): number {
   const bits = bytes >= 2 ** 32 ? CLASS_BITS_MAX : 32 - Math.clz32(bytes);
   return Math.min(Math.max(bits, CLASS_BITS_MIN), CLASS_BITS_MAX) - CLASS_BITS_MIN;

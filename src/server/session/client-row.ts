@@ -1,6 +1,6 @@
 /**
- * The row of the client table that shows a session to all threads: what it is, what it last did,
- * and how much memory it holds. The session says when that has changed.
+ * A session's row in the client table, visible to all threads: its identity, last command and
+ * memory use. The session calls these methods after a change.
  */
 
 import type { Session } from "../../commands/session.ts";
@@ -146,7 +146,7 @@ export class SessionRow {
     });
   }
 
-  /** What every turn changes. */
+  /** Publishes the fields that change on every turn. */
   publishUse(): void {
     const { session, link } = this;
     if (session.phase === "closed") return;

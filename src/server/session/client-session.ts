@@ -2,10 +2,10 @@
  * One connection: takes bytes from its link, runs the requests in them in order, and writes all
  * replies of a turn at once.
  *
- * Its life is one field, `phase`, and why it runs nothing is another, `waitsFor`. Beside that it
- * stops while it has more output than it may hold. It goes on reading meanwhile, so that it sees
- * its client vanish, and because a client may send a whole pipeline before it reads: up to
- * client-query-buffer-limit. Only while it waits for the server does it soon stop reading.
+ * `phase` holds its lifecycle state, and `waitsFor` the reason it is not running requests. It also
+ * stops while it has too much pending output. It keeps reading meanwhile, up to
+ * client-query-buffer-limit, both to notice a disconnect and because a client may send a whole
+ * pipeline before reading. It stops reading early only while it waits for the server.
  */
 
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
@@ -35,11 +35,11 @@ const QUERY_LIMIT = statIndex("query_limit_disconnections");
 const PROTOCOL_ERRORS = statIndex("protocol_errors");
 const BLOCKED = statIndex("blocked_clients");
 const EVICTED = statIndex("evicted_clients");
-/** How long a silent client keeps room for a request, as in Redis. */
+/** How long an idle client keeps its request buffer, as in Redis. */
 const KEEP_BUFFER_MS = 2000;
-/** Bytes of a request that is too long which the log shows. */
+/** How many bytes of an oversized request are logged. */
 const SHOWN_BYTES = 64;
-/** Input that is kept while nothing can be run, before reading stops: many may wait at once. */
+/** Input buffered by a waiting session before reading stops. Small, since many may wait at once. */
 const INPUT_KEPT_BYTES = 128 << 10;
 /** `hasLeft` looks for the end of the input after at most this many bytes. */
 const lookAhead = new Uint8Array(16 << 10);
@@ -111,7 +111,7 @@ export class ClientSession
     }
   }
 
-  /** Runs what can be run of bytes `start..end` and writes the replies. */
+  /** Runs as much of `start..end` as possible and writes the replies. */
   private turn(chunk: Uint8Array, start: number, end: number): void {
     const { host, server } = this;
     const { dispatcher } = host;
@@ -139,7 +139,7 @@ export class ClientSession
     this.lastCommand = dispatcher.lastCommand;
     this.totals[2] += dispatcher.count();
     if (at < end && !this.isClosing) this.keep(chunk, at, end);
-    // Before the reply: who has it may ask another thread what this client did.
+    // Publish first: a client that has the reply may ask another thread about this session.
     this.shown.publishUse();
     this.output.flush();
     this.isRunning = false;
@@ -192,7 +192,7 @@ export class ClientSession
     if (!this.isClosing && !this.isStream) this.pushes.writeTo(reply, this);
   }
 
-  /** Its user may not go on. The reply under way is still sent. */
+  /** Closes a session whose user has lost access. The current reply is still sent. */
   closeForUser(): void {
     if (this.isRunning) this.closeAfterReply();
     else this.destroy();
@@ -208,7 +208,7 @@ export class ClientSession
     this.hasAfterRequestWork = true;
     return (write) => {
       this.wait("nothing");
-      // Answered at once, the reply is one of the turn's.
+      // An immediate answer joins the current turn's replies.
       if (this.isRunning) {
         write(this.server.reply);
         return;
@@ -219,7 +219,7 @@ export class ClientSession
     };
   }
 
-  /** Sends a reply that was put off, and goes on. */
+  /** Sends a deferred reply and resumes. */
   private answer(write: (reply: Reply) => void): void {
     const { reply } = this.server;
     this.server.countFor(this.ownerPort);
@@ -239,7 +239,7 @@ export class ClientSession
     this.host.blocked.add(this, block);
   }
 
-  /** Ends a block; `write` writes the answer. Not within a turn, whose replies are written then. */
+  /** Ends a block with the reply from `write`. Do not call it within a turn: it flushes replies. */
   unblock(write: (reply: Reply) => void): void {
     this.host.events.take();
     this.sendDue();
@@ -290,7 +290,7 @@ export class ClientSession
     return false;
   }
 
-  /** Sends bytes that answer no request, together with others, and before the next turn. */
+  /** Queues a push message. Queued messages are sent together, before the next turn. */
   queuePush(bytes: Uint8Array): void {
     if (this.isClosing || this.phase === "linkGone") return;
     if (this.pushes.messages.push(bytes) > 1) return;
@@ -307,7 +307,7 @@ export class ClientSession
     this.output.carriesMessages();
   }
 
-  /** Sends what has come since the last turn. */
+  /** Sends the output queued since the last turn. */
   sendDue(): void {
     this.pushes.sendTo(this);
   }
@@ -325,7 +325,7 @@ export class ClientSession
       this.wait("lock");
       this.host.parked(this);
     } else if (this.phase !== "open") {
-      // Redis: what a client wants that does not wait for the end of a pause is not done.
+      // As in Redis, a client that leaves during a pause does not get its request run.
       this.giveUp();
     } else {
       this.wait("pause");
@@ -335,7 +335,7 @@ export class ClientSession
     }
   }
 
-  /** What is not run by now never will be. */
+  /** Abandons the requests that have not run yet. */
   private giveUp(): void {
     if (this.phase === "leaving") {
       this.advance("closing");
@@ -350,7 +350,7 @@ export class ClientSession
     }
   }
 
-  /** The pause is over, or another one. */
+  /** The pause has ended or changed. */
   endPostponed(): void {
     if (this.waitsFor !== "pause") return;
     this.server.countFor(this.ownerPort);
@@ -376,8 +376,8 @@ export class ClientSession
   }
 
   /**
-   * Keeps bytes for later. While the session waits for a lock or a reply, it stops reading before
-   * they are too many, which slows the client down.
+   * Buffers input for later. While the session waits for a lock or a reply, it stops reading once
+   * the buffer is large, which slows the client down.
    */
   private keep(chunk: Uint8Array, start: number, end: number): void {
     const { backlog } = this.input;
@@ -405,7 +405,7 @@ export class ClientSession
     this.destroy();
   }
 
-  /** Goes on with what waits, once nothing holds the session up. */
+  /** Runs the buffered requests, unless the session is still stopped. */
   resume(): void {
     if (this.isClosing) return;
     if (this.waitsFor === "lock") this.wait("nothing");
@@ -424,7 +424,7 @@ export class ClientSession
     if (!isWaiting && !this.isClosing && this.phase !== "linkGone") this.resumeReading();
   }
 
-  /** Somebody has asked for it, or clients take too much memory. */
+  /** Closes a session that was killed, or evicted to free client memory. */
   closeKilled(): void {
     if (this.phase === "closed") return;
     if (this.server.clients.isEvicted(this.row)) {
@@ -435,7 +435,7 @@ export class ClientSession
     this.destroy();
   }
 
-  /** Idle time and output limits, which must hold for a client that does nothing as well. */
+  /** Enforces the idle timeout and output limits, which also apply to inactive clients. */
   everySecond(unixMs: number, timeoutSeconds: number): void {
     if (this.output.everySecond()) this.lastUseMs = unixMs;
     if (this.hasWork) return;
@@ -486,7 +486,7 @@ export class ClientSession
     else if (!this.isClosing) this.advance("closing");
   }
 
-  /** Gives everything back; the session is over. */
+  /** Ends the session and releases its resources. */
   private finish(): void {
     this.advance("closed");
     this.input.release();

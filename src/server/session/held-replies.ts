@@ -24,7 +24,7 @@ const LOOPED_BYTES = 128;
 const KEPT_ENTRIES = 4096;
 /** With at least this many replies, a commit that needs an fsync waits one more turn. */
 const GROUP_MIN = 4;
-/** How long replies wait for a file that fails or replicas that are missing: for one more try. */
+/** How long replies wait for a failing file or missing replicas: long enough for one retry. */
 const FAILING_MS = 2000;
 
 const SYNC_WAITS = statIndex("sync_waits");
@@ -43,7 +43,7 @@ export type HeldHost = {
 export type HeldTarget = {
   /** True if the buffer may be used again at once. */
   sendHeld(bytes: Uint8Array, length: number): boolean;
-  /** An entry of so many bytes was sent. True if the session was paused and needs `goOn`. */
+  /** An entry of length `bytes` was sent. True if the session was paused and needs `goOn`. */
   released(bytes: number): boolean;
   goOn(): void;
   /** Closes the connection, as the client cannot be told whether a write will last. False if gone. */
@@ -72,13 +72,13 @@ export class HeldReplies {
   private count = 0;
   private bytes: Uint8Array = new Uint8Array(0);
   private length = 0;
-  /** A reply is written from here, where a link can keep it. */
+  /** The buffer that replies are written from. A link may keep it. */
   private outgoing: Uint8Array | null = null;
   /** `deferred`: it was due a turn ago, and is due after this one. */
   private nextCommit: "none" | "due" | "deferred" = "none";
-  /** Since when replies wait for a failing file or missing replicas; -1 while none do. */
+  /** When replies began waiting for a failing file or missing replicas; -1 if none are. */
   private failingSinceMs = -1;
-  /** Barriers are numbered: the last one that an entry needs, that was begun, that was passed. */
+  /** The numbers of the last barrier that an entry needs, the last begun and the last passed. */
   private wantedBarrier = 0;
   private begunBarrier = 0;
   private passedBarrier = 0;
@@ -96,7 +96,7 @@ export class HeldReplies {
   get isBehind(): boolean {
     const point = this.context.commitPoint;
     if (point === null) return false;
-    // One more reply for the commit of this turn costs less than the atomic reads.
+    // Adding a reply to this turn's commit is cheaper than the atomic reads.
     return this.isCommitDue || !point.isCommitted(point.tail) || point.hasAbandoned;
   }
 
@@ -123,7 +123,7 @@ export class HeldReplies {
     this.commitSoon();
   }
 
-  /** What a message that answers no request must wait for. */
+  /** What a push message must wait for. */
   get awaitedByMessages(): Awaited {
     const { commitPoint: point, syncGuard, threads } = this.context;
     if (point === null || syncGuard.needed === 0) return "nothing";
@@ -149,7 +149,7 @@ export class HeldReplies {
     this.add(target, awaited, length, null);
   }
 
-  /** Like `hold`, for output of so many bytes that a function sends. */
+  /** Like `hold`, for `length` bytes of output that `send` writes. */
   holdCall(target: HeldTarget, awaited: Awaited, length: number, send: () => void): void {
     this.add(target, awaited, length, send);
   }
@@ -283,7 +283,7 @@ export class HeldReplies {
     if (entry.target!.abandon() && syncGuard.needed > 0) stats.add(SYNC_CLOSED, 1);
   }
 
-  /** `at` is where the next bytes in the shared buffer are, before and after. */
+  /** `at` is the current offset in the shared buffer. Returns the next one. */
   private send(entry: Entry, at: number): number {
     const { length, send } = entry;
     const target = entry.target!;
@@ -335,8 +335,9 @@ export class HeldReplies {
   }
 
   /**
-   * An error would say that the write did not happen, and waiting on would keep the client from its
-   * reads. On a new connection it can read, and its writes get -MISCONF or -NOREPLICAS.
+   * Closes the waiting clients. An error would imply that the write did not happen, and further
+   * waiting would block their reads. After reconnecting they can read, and their writes get
+   * -MISCONF or -NOREPLICAS.
    */
   abandonAll(why: string): void {
     this.context.log("warning", `Closing the clients whose writes ${why}.`);

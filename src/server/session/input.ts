@@ -20,17 +20,16 @@ export class SessionInput {
     return !this.hasRequest && this.backlog.length === 0;
   }
 
-  /** Bytes that are taken for it. */
+  /** Bytes allocated for input. */
   get capacity(): number {
     return this.parser.capacity + this.backlog.capacity;
   }
 
-  /** Bytes of it that are in no argument yet. */
+  /** Bytes not yet parsed into arguments. */
   get unparsed(): number {
     return this.backlog.length + this.parser.unparsed;
   }
 
-  /** Gives all of it back. */
   release(): void {
     this.hasRequest = false;
     this.parser.release();

@@ -1,16 +1,16 @@
 /**
  * One line of MONITOR, as bytes: `+<seconds>.<microseconds> [<db> <address>] "<word>" ...`.
  *
- * The words must be read before the command runs, since a long argument may belong to the keyspace
- * afterwards; the time and the database are those after it. So the words are written first, with
- * room before them for the rest.
+ * The words must be read before the command runs, since the keyspace may take over a long argument.
+ * The time and database are read afterwards. So the words are written first, leaving room for the
+ * prefix.
  */
 import type { Args } from "../../base/args.ts";
 import { MONITOR_LINE_MAX } from "../../limits.ts";
 
 /** Room for the time, the database and the longest address. */
 const PREFIX_BYTES = 512;
-/** A buffer that grew beyond this is given up. */
+/** A buffer that grew beyond this is released. */
 const KEEP_BYTES = 65536;
 
 const QUOTE = 34;
@@ -42,14 +42,14 @@ export class MonitorLine {
   start = 0;
   end = 0;
 
-  /** Writes the words but for the `hidden` ones. False if the line would be too long. */
+  /** Writes the words, redacting the `hidden` ones. False if the line would be too long. */
   words(args: Args, hidden: readonly number[]): boolean {
     let most = PREFIX_BYTES + 2;
     for (let i = 0; i < args.count; i++) {
       most += Math.max(REDACTED.length, 4 * args.length(i)) + 3;
     }
     if (most > this.bytes.length) {
-      // Seldom is every byte escaped.
+      // The estimate assumed that every byte is escaped, which is rare.
       most = PREFIX_BYTES + 2 + this.count(args);
       if (most > MONITOR_LINE_MAX) return false;
       if (most > this.bytes.length) this.bytes = new Uint8Array(most);
@@ -67,7 +67,7 @@ export class MonitorLine {
     return true;
   }
 
-  /** Bytes of the words at most, those not shown included. */
+  /** An upper bound on the escaped size of the words, including hidden ones. */
   private count(args: Args): number {
     let bytes = 0;
     for (let i = 0; i < args.count; i++) {
@@ -111,7 +111,7 @@ export class MonitorLine {
     return from + text.length;
   }
 
-  /** Puts what goes before the words in its place. */
+  /** Writes the prefix in front of the words. */
   prefix(unixMicros: number, db: number, address: string): void {
     const seconds = Math.floor(unixMicros / 1e6);
     const micros = String(unixMicros - seconds * 1e6).padStart(6, "0");
@@ -120,7 +120,7 @@ export class MonitorLine {
     this.text(this.start, text);
   }
 
-  /** Gives up a buffer that a long line has made large. */
+  /** Releases a buffer that grew for a long line. */
   shrink(): void {
     if (this.bytes.length > KEEP_BYTES) this.bytes = new Uint8Array(KEEP_BYTES);
   }

@@ -1,7 +1,7 @@
 /**
- * MONITOR: every session that asked for it is sent each command that any thread runs. A line is an
- * event of its command, for each thread with such sessions. The control log says which those are,
- * so a command that is sent after MONITOR was answered is shown, whatever its connection.
+ * MONITOR: sends every command from any thread to each monitoring session. A command emits its line
+ * as an event to each thread that has monitors. The control log announces those threads, so any
+ * command sent after MONITOR's reply is shown, on any connection.
  */
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
@@ -24,13 +24,13 @@ export type MonitorClient = {
 };
 
 export class Monitors {
-  /** Somebody monitors, on whatever thread. */
+  /** Some thread has a monitor. */
   isOn = false;
   private readonly context: ThreadContext;
   private readonly events: ClientEvents;
   /** Sessions of this thread. */
   private readonly sessions: Set<MonitorClient> = new Set();
-  /** Sessions of each thread. */
+  /** The number of monitors on each thread. */
   private readonly counts: Int32Array;
   private readonly line: MonitorLine = new MonitorLine();
   /** The line of the command that runs is too long. */
@@ -55,9 +55,9 @@ export class Monitors {
     this.isTooLong = !this.line.words(args, command.spec.hidden?.(args) ?? NONE);
   }
 
-  /** The command that was prepared has run; `caller` is shown where there would be an address. */
+  /** The prepared command has run. `caller` is shown in place of the address. */
   ran(session: Session, caller?: string): void {
-    // RESET may have ended the last one.
+    // RESET may have ended the last monitor.
     if (!this.isOn) return;
     const { context, counts, events } = this;
     const line = this.isTooLong ? null : this.finishLine(session, caller);
@@ -79,7 +79,7 @@ export class Monitors {
   }
 
   join(session: MonitorClient): void {
-    // What ran before is not for it.
+    // The new monitor must not see earlier commands.
     this.events.take();
     this.sessions.add(session);
     this.publish(this.context.thread, this.sessions.size);
@@ -95,12 +95,12 @@ export class Monitors {
     this.context.controlLog.publish({ kind: "monitors", thread, sessions });
   }
 
-  /** Threads that are gone monitor nothing. */
+  /** Clears the monitor counts of threads that have ended. */
   forget(isGone: (thread: number) => boolean): void {
     for (const { thread } of this.all()) if (isGone(thread)) this.publish(thread, 0);
   }
 
-  /** The threads that have sessions that monitor. */
+  /** The threads that have monitors. */
   all(): { thread: number; sessions: number }[] {
     const found: { thread: number; sessions: number }[] = [];
     for (const [thread, sessions] of this.counts.entries()) {
@@ -109,7 +109,7 @@ export class Monitors {
     return found;
   }
 
-  /** The control log: so many sessions of a thread monitor. */
+  /** Applies a thread's monitor count from the control log. */
   count(thread: number, sessions: number): void {
     this.counts[thread] = sessions;
     this.isOn = this.counts.some((count) => count > 0);

@@ -1,14 +1,14 @@
 /**
- * Whether a client leaves more output untaken than `client-output-buffer-limit` lets its class:
- * the hard limit holds at once, the soft one when it has been reached for so many whole seconds.
+ * Checks a client's pending output against its class's `client-output-buffer-limit`. The hard limit
+ * applies at once, the soft limit after the configured number of whole seconds.
  */
 import type { OutputLimit } from "../../config/config.ts";
 
 export class OutputWatch {
-  /** Unix second since which the soft limit has been reached, 0 if it is not. */
+  /** The Unix time in seconds when the soft limit was reached; 0 while below it. */
   private softSince = 0;
 
-  /** True if the client must go. */
+  /** True if the client must be closed. */
   isOver(limit: OutputLimit, pendingBytes: number, unixMs: number): boolean {
     const { hardBytes, softBytes, softSeconds } = limit;
     if (hardBytes !== 0 && pendingBytes >= hardBytes) return true;

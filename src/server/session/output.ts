@@ -1,7 +1,7 @@
 /**
- * What a session sends: the replies of a turn in one write, long ones in pieces as they come, and
- * lines that answer nothing. The limits of the client's class hold for all of it: Redis counts what
- * does not fit the client's first buffer, so a reply that is over the limit is not sent at all.
+ * A session's output: a turn's replies in one write, long replies in pieces, and push messages. The
+ * limits of the client's class apply to all of it. Redis counts everything that overflows the
+ * client's first buffer, so a reply over the limit is not sent at all.
  *
  * The reply to a write goes by way of `HeldReplies`, and so does everything that follows it.
  */
@@ -17,7 +17,7 @@ import type { Awaited, HeldReplies, HeldTarget } from "./held-replies.ts";
 import { OutputWatch } from "./output-limit.ts";
 import type { Phase } from "./phase.ts";
 
-/** Redis has room for so many bytes of replies before it counts any. */
+/** Redis buffers this many reply bytes before it counts any. */
 const UNCOUNTED_BYTES = 16384;
 /** A session with more unsent output than this runs nothing until it has drained. */
 const OUTPUT_PAUSE_BYTES: number = 4 << 20;
@@ -26,7 +26,7 @@ const NET_OUTPUT = statIndex("net_output_bytes");
 const WRITES = statIndex("writes_processed");
 const OUTPUT_LIMIT = statIndex("output_limit_disconnections");
 
-/** The session, as its output needs it. */
+/** The part of a session that its output needs. */
 export type OutputOwner = {
   readonly server: ThreadContext;
   readonly kind: number;
@@ -41,7 +41,7 @@ export type OutputOwner = {
 };
 
 export class SessionOutput implements HeldTarget {
-  /** There is more to send than the session may go on with. */
+  /** Too much output is pending for the session to continue. */
   isPaused = false;
   private readonly owner: OutputOwner;
   private readonly link: Link;
@@ -78,7 +78,7 @@ export class SessionOutput implements HeldTarget {
     return this.owner.phase === "closed";
   }
 
-  /** Redis: a master has the limits of a normal client. */
+  /** As in Redis, a primary has the limits of a normal client. */
   private get limit(): OutputLimit {
     const { kind, server } = this.owner;
     const { config } = server;
@@ -210,10 +210,7 @@ export class SessionOutput implements HeldTarget {
     this.held.holdCall(this, "nothing", 0, () => this.isClosed || this.link.end());
   }
 
-  /**
-   * Sends bytes that answer no request. True if they may be changed at once; if not, they belong to
-   * the link.
-   */
+  /** Sends a push message. True if `bytes` may be reused at once; otherwise the link owns them. */
   push(bytes: Uint8Array, start: number, end: number): boolean {
     const { link, owner } = this;
     const { stats } = owner.server;
@@ -250,7 +247,9 @@ export class SessionOutput implements HeldTarget {
     owner.destroy();
   }
 
-  /** Limits hold for a client that does nothing too. True if it has taken some since last time. */
+  /**
+   * Applies the limits to inactive clients too. True if the client has read since the last call.
+   */
   everySecond(): boolean {
     const pending = this.link.pending();
     if (pending === 0) return false;

@@ -1,29 +1,31 @@
 /**
- * CLIENT PAUSE as one thread knows it: until when, what of, and the sessions here that wait for its
- * end. Every thread is told of each change in the same order, by the control log, with the time at
- * which it was made; so all come to the same state whenever they are told. Times are of the
- * monotonic clock: where the system's is set meanwhile, a pause ends neither early nor late.
+ * One thread's view of CLIENT PAUSE: its deadline, its mode and the sessions waiting for it to end.
+ * The control log gives every thread the same timestamped changes in the same order, so all reach
+ * the same state whenever they apply them. Times are monotonic, so adjusting the system clock does
+ * not move the end of a pause.
  *
- * While it lasts no key expires or is evicted: what is past its time is hidden and stays.
+ * No key is removed by expiry or eviction during a pause. Expired keys are only hidden.
  */
 import { FLAG_MAY_REPLICATE, FLAG_WRITE } from "../../commands/flags.ts";
 
-/** What a session that waits is told. */
+/** A session that is waiting for a pause to end. */
 export type Postponed = { endPostponed(): void };
 
 export type PauseHost = {
   nowMs(): number;
-  /** Called when one that was on has ended, and sessions may wait for that: see `release`. */
+  /** Called when a pause ends, since sessions may be waiting: see `release`. */
   ended(): void;
 };
 
 export class Pause {
   isOn = false;
-  /** Whatever writes waits, without an end of its own: the process is about to save and end. */
+  /** Writes wait indefinitely, because the process is about to save and exit. */
   isFrozen = false;
   /** Writes wait for the end of a FAILOVER; CLIENT UNPAUSE does not end that. */
   isFailingOver = false;
-  /** Writes wait for a change of primary until then, whatever clients say; 0: they do not. */
+  /**
+   * Writes wait for a change of primary until this time, despite CLIENT UNPAUSE; 0 if they do not.
+   */
   heldUntilMs = 0;
   private isAll = false;
   private endMs = 0;
@@ -35,8 +37,8 @@ export class Pause {
   }
 
   /**
-   * CLIENT PAUSE at `nowMs`. Redis: of two pauses the later end holds, and all is more than writes;
-   * one without a time (0) has no end of its own.
+   * Applies a CLIENT PAUSE made at `nowMs`. As in Redis, the later deadline wins, and ALL overrides
+   * WRITE. An `endMs` of 0 adds no deadline.
    */
   begin(nowMs: number, endMs: number, isAll: boolean): void {
     const before = this.endMs > nowMs ? this.endMs : 0;
@@ -76,12 +78,14 @@ export class Pause {
     if (this.heldUntilMs > 0 && nowMs >= this.heldUntilMs) this.holdWrites(0);
   }
 
-  /** What `begin` brings about elsewhere; an end in the past is none. */
+  /**
+   * The arguments for `begin` that recreate this pause on another thread. A past end means none.
+   */
   get state(): { endMs: number; isAll: boolean } {
     return { endMs: this.endMs, isAll: this.isAll };
   }
 
-  /** True if a command with these flags must wait for the end. */
+  /** True if a command with these flags must wait for the pause to end. */
   holds(flagBits: number): boolean {
     this.endIfOver();
     if (this.endMs > 0 && this.isAll) return true;
@@ -95,7 +99,7 @@ export class Pause {
     this.waiting.add(session);
   }
 
-  /** The session is over. */
+  /** Removes a closed session. */
   forget(session: Postponed): void {
     this.waiting.delete(session);
   }
@@ -104,7 +108,7 @@ export class Pause {
     return this.waiting.size > 0;
   }
 
-  /** Lets all that wait go on, in the order in which they came; each may come to wait again. */
+  /** Resumes the waiting sessions in arrival order. Each may be postponed again. */
   release(): void {
     const sessions = [...this.waiting];
     this.waiting.clear();

@@ -1,6 +1,6 @@
-/** What a session is in, in two fields: how far its life is, and what it waits for. */
+/** A session's state, in two fields: its lifecycle phase and what it is waiting for. */
 
-/** The life of a connection. It only moves forward, and may leave phases out. */
+/** A connection's lifecycle. It only moves forward, and may skip phases. */
 export type Phase =
   | "open"
   /** The client sends nothing more. What it sent is run, then the session ends. */
@@ -22,11 +22,11 @@ export function comesAfter(phase: Phase, other: Phase): boolean {
 /** Why the next request is not run. */
 export type WaitsFor =
   | "nothing"
-  /** A lock was not had, or no memory: the same request is tried again. */
+  /** No lock, or no memory: the request will be retried. */
   | "lock"
   /** CLIENT PAUSE must end. */
   | "pause"
-  /** The command under way has put its reply off. */
+  /** The current command has deferred its reply. */
   | "reply"
-  /** The command under way waits for something to happen, and may run out of time. */
+  /** The current command is blocked on an event, and may time out. */
   | "event";

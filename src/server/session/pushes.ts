@@ -1,11 +1,11 @@
-/** What comes for a session from outside of its own turn, and is sent when no turn is under way. */
+/** Output that reaches a session outside its own turn, and is sent between turns. */
 import { latin1 } from "../../base/bytes.ts";
 import type { Reply } from "../../protocol/reply.ts";
 
 const MINUS = 45;
 const JOINED_BYTES = 1 << 16;
 
-/** Where the messages of one session after another are joined for a write. */
+/** A buffer, shared by all sessions, for joining messages into one write. */
 let joined: Uint8Array | null = null;
 
 export type PushTarget = {
@@ -20,7 +20,7 @@ export type PushTarget = {
 };
 
 export class Pushes {
-  /** They answer no request. All who get a message share its bytes, which never change. */
+  /** Push messages. All recipients share a message's bytes, which never change. */
   readonly messages: Uint8Array[] = [];
   /** The finished reply to the command that waited, and the messages that came before it. */
   served: { readonly reply: Uint8Array; readonly earlier: readonly Uint8Array[] } | null = null;
@@ -76,7 +76,7 @@ function sendAll(messages: readonly Uint8Array[], target: PushTarget): void {
 
 function sendJoined(length: number, target: PushTarget): void {
   if (length === 0) return;
-  // A link that is behind keeps what it is given, which must not be a whole buffer for a few bytes.
+  // A backed-up link keeps its input, so give it a copy rather than the whole buffer.
   if (target.outputBytes > 0) target.send(joined!.slice(0, length), 0, length);
   else if (!target.send(joined!, 0, length)) joined = null;
 }

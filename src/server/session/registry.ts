@@ -1,7 +1,6 @@
 /**
- * The connections of one thread: lets them in, keeps those that wait for a lock, and closes those
- * that were killed, take too much memory or do nothing. What a session needs of its thread it finds
- * here.
+ * One thread's connections: admits them, tracks those waiting for a lock, and closes those that are
+ * killed, idle or using too much memory. It is also a session's interface to its thread.
  */
 
 import { APPLICATION, type Users } from "../../acl/users.ts";
@@ -46,7 +45,7 @@ const PARKED = statIndex("parked_sessions");
 const ID_BYTES = 8;
 /** A served reply: the id, the database, the place in `PUT_BACK` or -1, and the reply. */
 const SERVED_AT = ID_BYTES + 8;
-/** After so many failed logins, each further one delays the next command of its connection. */
+/** After this many failed logins, each further failure delays the connection's next command. */
 const FREE_LOGINS = 10;
 const LOGIN_DELAY_MS = 100;
 
@@ -57,7 +56,7 @@ const HTTP_WARNING =
 const HTTP_WARNING_EVERY_MS = 60_000;
 
 export type RegistryHost = {
-  /** Runs something on this thread after so many milliseconds; what is returned prevents it. */
+  /** Calls `run` on this thread after `ms`. Returns a function that cancels it. */
   after(ms: number, run: () => void): () => void;
   /** Runs something on this thread once the current turn is over. */
   soon(run: () => void): void;
@@ -93,7 +92,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   isInTurn = false;
   hasTurnHooks = false;
   private readonly parkedSessions: ClientSession[] = [];
-  /** Sessions that something must be sent to. */
+  /** Sessions with output to send. */
   private readonly dueSessions: ClientSession[] = [];
   private readonly pushedSessions: ClientSession[] = [];
   private readonly unclaimed: Unclaimed;
@@ -155,7 +154,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     isUnix: boolean,
     isOutgoing = false,
   ): ClientSession | null {
-    // It was on its way from another thread, and nobody would close it.
+    // Nothing else would close a connection that was still in transit from another thread.
     if (this.isEnding) {
       link.destroy();
       return null;
@@ -182,7 +181,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     store.clock.refresh();
     const session = new ClientSession(this, link, { id: clients.nextId(), row, ownerPort, isUnix });
     this.sessions.set(session.id, session);
-    // One right after the other: whoever passes connections adds up what is here and on its way.
+    // Keep these two together: the acceptor adds up current and in-transit connections.
     context.stats.add(CURRENT, 1);
     context.stats.add(ARRIVED, 1);
     if (context.isTalkative) context.log("verbose", acceptedLine(link, isUnix));
@@ -197,7 +196,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     link.end();
   }
 
-  /** A connection was passed to this thread and did not survive it; it counts as arrived. */
+  /** Counts a connection as arrived although it was lost on its way to this thread. */
   lost(ownerPort: number): void {
     this.context.countFor(ownerPort);
     this.context.stats.add(ARRIVED, 1);
@@ -247,7 +246,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.mailboxes.post(thread, MAIL_UNBLOCK, bytesOf(id), ID_BYTES);
   }
 
-  /** Answers a client whose command waits, of whatever thread, with a finished reply. */
+  /** Sends a finished reply to a blocked client on any thread. */
   serve({ thread, id }: ClientPlace, reply: Uint8Array, popped?: Popped, position?: number): void {
     const isOwn = thread === this.context.thread;
     const bytes = new Uint8Array(SERVED_AT + reply.length);
@@ -334,7 +333,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return this.dueSessions.length > 0 && !this.isSending;
   }
 
-  /** A session that is served goes on, and may serve others: they come after it, in this loop. */
+  /** A served session resumes and may serve others, which this loop then handles too. */
   sendDue(): void {
     const { dueSessions } = this;
     this.isSending = true;
@@ -352,7 +351,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.sendPushed();
   }
 
-  /** A script of this thread is past its time. */
+  /** Called while this thread's script is overdue. */
   serveWhileBusy(busy: string): void {
     if (this.responder === null) {
       this.responder = new BusyResponder();
@@ -373,7 +372,9 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.clientMemory.evict();
   }
 
-  /** Looks at every client for what mail has told already: a net, for the tick. */
+  /**
+   * A safety net for the tick: checks every client for kills and unblocks, which mail also reports.
+   */
   pollAll(): void {
     const { clients } = this.context;
     for (const session of this.sessions.values()) {
@@ -383,8 +384,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   /**
-   * A user has come, gone or changed: closes its sessions if it is gone, and those that listen to
-   * channels that it may not use.
+   * A user was added, removed or changed. Closes its sessions if it was removed, or if they
+   * subscribe to channels that it may not use.
    */
   userChanged(name: string): void {
     const users = this.context.services.users as Users;
@@ -399,7 +400,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       if (isHeard) session.careChanged();
       else session.closeForUser();
     }
-    // Not from here: the turn of ACL SETUSER may be under way.
+    // Deferred: the turn that ran ACL SETUSER may still be in progress.
     this.host.soon(() => this.recheckBlocked(name));
   }
 
@@ -413,7 +414,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     }
   }
 
-  /** Checks idle time and limits of output. Returns how many clients were in use meanwhile. */
+  /**
+   * Checks idle timeouts and output limits. Returns how many clients were active in the last
+   * second.
+   */
   everySecond(): number {
     const { config, store } = this.context;
     let active = 0;
@@ -425,7 +429,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return active;
   }
 
-  /** Answers what was received and closes all. */
+  /** Answers the requests already received and closes all sessions. */
   end(): void {
     this.isEnding = true;
     // The mail may hold the only copy of what was popped for a client.
@@ -434,14 +438,14 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     if (!this.isInTurn) this.held.commit();
   }
 
-  /** As `end`, but subscribers, Sentinel clients, replicas and the embedding program stay. */
+  /** Like `end`, but keeps subscribers, Sentinel clients, replicas and the embedding program. */
   closeOrdinary(): void {
     for (const session of this.sessions.values())
       if (session.kind === CLASS_NORMAL && !session.isSentinel && session.user !== APPLICATION)
         session.end();
   }
 
-  /** Once a minute, so that it fills no log. */
+  /** Warns at most once a minute, to avoid flooding the log. */
   warnOfHttp(remote: string): void {
     const now = this.context.store.clock.unixMs;
     if (now - this.warnedOfHttpMs < HTTP_WARNING_EVERY_MS) return;

@@ -1,21 +1,21 @@
 /**
- * CLIENT REPLY of one session: whether replies are sent (ON), thrown away until ON (OFF), or thrown
- * away for the next request (SKIP). What Redis does in the corners holds:
+ * A session's CLIENT REPLY mode: replies are sent (ON), discarded until ON (OFF), or discarded for
+ * the next request (SKIP). The edge cases match Redis:
  *
- *   - the mode after a command decides about its own reply, so ON answers and OFF does not;
- *   - any next request uses a SKIP up, an empty one, a refused one and another SKIP too;
- *   - OFF is stronger than SKIP; RESET ends OFF, but its own reply can be skipped.
+ *   - the mode after a command applies to its own reply, so ON answers and OFF does not;
+ *   - any request consumes a SKIP, even an empty one, a refused one or another SKIP;
+ *   - OFF overrides SKIP; RESET ends OFF, but its own reply can be skipped.
  */
 import type { ReplySetting } from "../../commands/session.ts";
 
 export class ReplyMode {
-  /** The reply of the request that ends now, and lines of MONITOR, are thrown away. */
+  /** Discard the current request's reply, and MONITOR lines. */
   isMuted = false;
   private isOff = false;
   private skips = false;
   private skipsNext = false;
 
-  /** Something is not as it is for most clients. */
+  /** Replies are muted, or the next one will be. */
   get isUnusual(): boolean {
     return this.isMuted || this.skipsNext;
   }
@@ -37,7 +37,6 @@ export class ReplyMode {
     this.isMuted = this.skips;
   }
 
-  /** A request has ended. */
   requestDone(): void {
     this.skips = this.skipsNext;
     this.skipsNext = false;

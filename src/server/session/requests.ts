@@ -1,7 +1,7 @@
 /**
- * Runs the requests in a read, in order. Whole ordinary requests take one of two fast ways: long
- * reads are read ahead, others scanned one by one. The parser has everything else: requests that
- * are cut, inline, long or malformed.
+ * Runs the requests of one read in order. Complete, ordinary requests take one of two fast paths:
+ * long reads use read-ahead, and short ones are scanned one by one. The parser handles the rest:
+ * partial, inline, long and malformed requests.
  */
 
 import { Args } from "../../base/args.ts";
@@ -20,17 +20,17 @@ import { AGAIN, DONE, PARKED } from "../dispatch/outcome.ts";
 import type { SessionInput } from "./input.ts";
 import { sizeRefusal } from "./request-size.ts";
 
-/** In a read of more bytes, requests are read ahead. */
+/** Reads longer than this use read-ahead. */
 const AHEAD_BYTES = 128;
 /** Output of one turn is written in pieces of about this size. */
 const WRITE_PIECE_BYTES = 1 << 20;
 
-/** A session, as the running of its requests needs it. */
+/** The part of a session that the runner needs. */
 export type RequestSession = Session & {
   readonly input: SessionInput;
   /** Nothing more is run. */
   readonly isClosing: boolean;
-  /** `requestDone` must be called behind each request. */
+  /** `requestDone` must be called after each request. */
   readonly hasAfterRequestWork: boolean;
   /** False if nothing may be run now. `mark` is where the request's reply begins. */
   requestDone(reply: Reply, mark: number): boolean;
@@ -39,7 +39,7 @@ export type RequestSession = Session & {
   /** Writes the replies so far. True if the session must stop until they have drained. */
   flush(): boolean;
   protocolError(reply: Reply): void;
-  /** More than client-query-buffer-limit has come of a request, which bytes `start..end` show. */
+  /** A request has exceeded client-query-buffer-limit. `start..end` is a sample for the log. */
   overQueryLimit(source: Uint8Array, start: number, end: number): void;
 };
 
@@ -56,7 +56,7 @@ export class RequestRunner {
     this.limits = limits;
   }
 
-  /** Runs what can be run of bytes `start..end`. Returns the index of the first one not taken. */
+  /** Runs as much of `start..end` as possible. Returns the index of the first unconsumed byte. */
   run(
     session: RequestSession,
     chunk: Uint8Array,
@@ -171,7 +171,7 @@ function isLong(reply: Reply): boolean {
   return sizeOf(reply) > WRITE_PIECE_BYTES;
 }
 
-/** Of a request that the parser holds. */
+/** Only for a request that the parser holds. */
 function isLongRequest(args: Args): boolean {
   if (args.bigs !== null) return true;
   return args.end[args.count - 1]! - args.start[0]! > BIG_ARGUMENT_BYTES;

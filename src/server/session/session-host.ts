@@ -1,4 +1,4 @@
-/** What a session gets: from its thread, and of its own connection. */
+/** What a session is created with: its thread's services and its connection's details. */
 import type { ParserLimits } from "../../protocol/parser.ts";
 import type { ClientEvents } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
@@ -22,25 +22,27 @@ export type SessionHost<S> = {
   readonly blocked: BlockedSessions;
   /** A turn of some session is under way. */
   isInTurn: boolean;
-  /** There is something to do before and after each turn: maxmemory-clients. */
+  /** `beforeTurn` and `afterTurn` must be called, to enforce maxmemory-clients. */
   readonly hasTurnHooks: boolean;
   /** A session is about to run what it has received; it may be closed instead. */
   beforeTurn(session: S): void;
   afterTurn(): void;
-  /** It waits for a lock or memory; `resume` is called when it is worth another try. */
+  /** The session is waiting for a lock or memory. `resume` is called when a retry may succeed. */
   parked(session: S): void;
-  /** It waits for the end of a pause; `endPostponed` is called then. */
+  /** The session is waiting for a pause to end, when `endPostponed` is called. */
   postponed(session: S): void;
-  /** Something must be sent to it, by `sendDue`, when no turn is under way. */
+  /** The session has output for `sendDue` to send between turns. */
   due(session: S): void;
   readonly hasDue: boolean;
   sendDue(): void;
-  /** As `due`, for messages: they gather until the event loop has served all who are ready. */
+  /**
+   * Like `due`, for messages, which accumulate until the event loop has served all ready clients.
+   */
   pushed(session: S): void;
   /** Sends clients what other threads have mailed for them. */
   deliverMail(): void;
   closed(session: S): void;
-  /** A browser was led to the port. */
+  /** Warns that a browser was pointed at this port. */
   warnOfHttp(remote: string): void;
 };
 

@@ -1,4 +1,4 @@
-/** What a client is, and what its commands have set: data that commands read. */
+/** A client's identity and settings: the data that commands read. */
 
 import type { TrackingOptions } from "../../commands/connection/host.ts";
 import { Subscriptions } from "../../commands/pubsub/host.ts";
@@ -82,7 +82,7 @@ export class SessionState {
     return slot >= firstSlot && slot <= lastSlot;
   }
 
-  /** RESET: as a new client has it, but for the name of its library. */
+  /** RESET: restores a new client's state, except for the library name. */
   protected resetState(): void {
     this.kind = CLASS_NORMAL;
     const { initial } = this.server.services.users;

@@ -1,6 +1,6 @@
 /**
- * Where a connection stands, what follows from that, and how others are told of it. Nothing here
- * runs a request or ends the connection: `ClientSession` does.
+ * A connection's state, the properties derived from it, and how it is published. Running requests
+ * and ending the connection are left to `ClientSession`.
  */
 import { assert } from "../../base/assert.ts";
 import { clientLine } from "../../commands/connection/client-line.ts";
@@ -29,18 +29,18 @@ export abstract class SessionStatus extends SessionState {
   lastCommand = -1;
   phase: Phase = "open";
   waitsFor: WaitsFor = "nothing";
-  /** The client has sent much that could not be run yet, and is not read from. */
+  /** Reading has stopped because too much input is waiting to run. */
   isReadingPaused = false;
   /** It waits, is muted, or listens. */
   hasAfterRequestWork = false;
   /** It subscribes, tracks or monitors: pushes take their place among its replies. */
   protected isListening = false;
   readonly input: SessionInput;
-  /** The dispatcher must look closer at its commands. */
+  /** The session's commands need the slow path. */
   protected isSpecial = false;
   /** Its turn is under way. */
   protected isRunning = false;
-  /** Who hears of the stream to a replica. */
+  /** The listener for a replication stream's events. */
   protected streamEvents: StreamEvents | null = null;
   readonly link: Link;
   protected readonly replies: ReplyMode = new ReplyMode();
@@ -60,7 +60,7 @@ export abstract class SessionStatus extends SessionState {
     this.phase = to;
   }
 
-  /** Begins to wait for something, or ends that. */
+  /** Starts a wait, or ends it with "nothing". */
   protected wait(what: WaitsFor): void {
     const isFree = this.waitsFor === "nothing";
     assert(isFree !== (what === "nothing"), "a session waits for one thing at a time");
@@ -81,7 +81,7 @@ export abstract class SessionStatus extends SessionState {
     return this.waitsFor === "event";
   }
 
-  /** It may wait for long: it is not waited for, should its client leave. */
+  /** The wait may be long, so it is abandoned if the client leaves. */
   protected get isHeldUp(): boolean {
     return this.waitsFor === "pause" || this.waitsFor === "event";
   }
@@ -97,7 +97,7 @@ export abstract class SessionStatus extends SessionState {
     this.shown.publishFlags();
   }
 
-  /** Something that was received has not been run to its end. */
+  /** Some received request has not finished. */
   protected get hasWork(): boolean {
     return this.waitsFor !== "nothing" || !this.input.isEmpty;
   }
@@ -106,7 +106,7 @@ export abstract class SessionStatus extends SessionState {
     return this.replies.isMuted;
   }
 
-  /** Redis: the answers of SUBSCRIBE and its like are pushes, which CLIENT REPLY does not mute. */
+  /** As in Redis, replies to the SUBSCRIBE family are pushes, which CLIENT REPLY does not mute. */
   protected get hasPushed(): boolean {
     const command = this.server.commands.list[this.host.dispatcher.lastCommand];
     return this.isRunning && command?.changesSubscriptions === true;
@@ -128,12 +128,12 @@ export abstract class SessionStatus extends SessionState {
     );
   }
 
-  /** Redis: who only listens is not closed for being silent. */
+  /** As in Redis, the idle timeout does not apply to clients that only listen. */
   protected get mayBeIdle(): boolean {
     return !this.isMonitoring && this.subscriptions.isEmpty && this.streamEvents === null;
   }
 
-  /** Bytes taken for what was received and is not run. */
+  /** Bytes allocated for input that has not run yet. */
   get inputBytes(): number {
     return this.input.capacity;
   }
@@ -205,30 +205,32 @@ export abstract class SessionStatus extends SessionState {
     this.shown.publish();
   }
 
-  /** Before it is counted as blocked: who sees the count sees in which command, too. */
+  /**
+   * Call this before counting the session as blocked, so its command is visible when the count is.
+   */
   protected showHeldUp(): void {
     this.lastCommand = this.host.dispatcher.lastCommand;
     this.shown.publishUse();
     this.shown.publishFlags();
   }
 
-  /** The line of CLIENT LIST, for the log, with bytes of replies that are on no link yet. */
+  /** The CLIENT LIST line, for the log. `unwritten` adds reply bytes not yet given to the link. */
   describe(unwritten = 0): string {
     const own = this.server.clients.read(this.row);
     if (own === null) return `id=${this.id}`;
-    // The row says what was so before the turn under way.
+    // The row does not reflect the current turn yet.
     own.command = this.isRunning ? this.host.dispatcher.lastCommand : this.lastCommand;
     own.outputBytes = this.link.pending() + unwritten;
     own.queryBytes = this.input.unparsed;
     return clientLine(this.server, own);
   }
 
-  /** Logs what befell this client, if lines about single clients are asked for. */
+  /** Logs an event about this client, if the log level is verbose enough. */
   protected tell(line: (client: string) => string): void {
     if (this.server.isTalkative) this.server.log("verbose", line(this.describe()));
   }
 
-  /** Sends lines that answer no request. True if the bytes may be used again at once. */
+  /** Sends push messages. True if the bytes may be reused at once. */
   send(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.isClosing || this.phase === "linkGone" || this.isStream) return true;
     this.server.countFor(this.ownerPort);
@@ -258,7 +260,7 @@ export abstract class SessionStatus extends SessionState {
   }
 
   stream(bytes: Uint8Array, start: number, end: number): boolean {
-    // CLIENT KILL on another thread holds from its reply on, though its bell may ring later.
+    // CLIENT KILL on another thread takes effect with its reply, even if this thread wakes later.
     if (this.phase !== "open" || this.server.clients.isKilled(this.row, this.id)) return true;
     this.server.countFor(this.ownerPort);
     this.server.stats.add(REPLICA_OUTPUT, end - start);

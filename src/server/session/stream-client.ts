@@ -1,4 +1,4 @@
-/** A session as the room sees it that replicates the dataset. */
+/** Replication's view of a session. */
 import type { SessionUser } from "../../commands/server/host.ts";
 import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
 import type { Phase } from "./phase.ts";
@@ -13,18 +13,16 @@ export type StreamClient = {
   readonly transitBytes: number;
   /** True if `bytes` may be changed afterwards. */
   stream(bytes: Uint8Array, start: number, end: number): boolean;
-  /** `kind` is its class in CLIENT LIST: a replica, unless said. */
+  /** `kind` is its class in CLIENT LIST; replica by default. */
   beginStream(events: StreamEvents, kind?: number): void;
-  /**
-   * The descriptor, for another thread: this one hears nothing of it any more. Null if it has none.
-   */
+  /** Detaches the descriptor for use on another thread. Null if there is none. */
   giveAway(): AcceptedHandle | string | null;
   readonly phase: Phase;
   readonly local: string;
   readonly isUnix: boolean;
   /** Answers with an error, and closes. */
   refuse(error: string): void;
-  /** Closes it: it takes too little of what it must get. */
+  /** Closes a connection that is reading too slowly. */
   closeForLoss(): void;
   /** Closes once all is sent. */
   end(): void;
@@ -33,7 +31,7 @@ export type StreamClient = {
 };
 
 export type StreamEvents = {
-  /** All that was sent is on its way. */
+  /** The output buffer has drained. */
   drained(): void;
   /** A request has come, if only the empty line of a replica that is loading. */
   heard?(): void;

@@ -1,7 +1,7 @@
 /**
- * Puts back what another thread has popped for a blocked client that had gone by then. It does so
- * as a client of its own, so that the write is checked, journalled and offered to the next waiter
- * like any other.
+ * Puts back elements that another thread popped for a blocked client that had already left. It acts
+ * as a client itself, so the write is checked, logged and offered to the next waiter like any
+ * other.
  */
 import { APPLICATION } from "../../acl/users.ts";
 import { latin1 } from "../../base/bytes.ts";
@@ -68,7 +68,7 @@ export class Unclaimed {
   }
 }
 
-/** The bulk strings and doubles of a reply, out of their arrays. */
+/** The bulk strings and doubles in a reply, flattened. */
 function stringsOf(reply: string): string[] {
   const strings: string[] = [];
   for (let at = 0; at < reply.length; ) {
@@ -83,7 +83,7 @@ function stringsOf(reply: string): string[] {
   return strings;
 }
 
-/** A link that takes one reply, and looks at it only for an error. */
+/** A link that takes one reply, and only checks it for an error. */
 function linkFor(failed: (error: string) => void, end: () => void): Link {
   const write = (source: Uint8Array, from: number, to: number): boolean => {
     const error = /^-(.*)/m.exec(latin1(source, from, to));

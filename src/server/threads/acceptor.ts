@@ -42,9 +42,9 @@ import {
 import { belongsOnFirstThread } from "./placement.ts";
 import type { SharedState } from "./shared-state.ts";
 
-/** How often a connection waits a millisecond for a script before its thread counts as stuck. */
+/** How many 1 ms waits for a script a connection makes before the thread counts as stuck. */
 const SCRIPT_WAITS_MAX = 50;
-/** Connections in the pipe to a thread. The least fit into `DESCRIPTORS_PER_THREAD`. */
+/** Bounds on the connections in a thread's pipe. The minimum fits in `DESCRIPTORS_PER_THREAD`. */
 export const WINDOW_MIN = 4;
 const WINDOW_MAX = 256;
 const REJECTED = statIndex("connections_rejected");
@@ -68,7 +68,7 @@ export type AcceptorParts = {
   readonly shared: SharedState;
   readonly isShortOfProcessors: boolean;
   hasJournal(): boolean;
-  /** Those beyond `maxclients`. */
+  /** Descriptors available beyond `maxclients`. */
   readonly spareDescriptors: number;
   adopt(thread: number, adoption: Adoption): void;
   /** On the portable I/O path, takes every connection in place of the pipes. */
@@ -78,7 +78,7 @@ export type AcceptorParts = {
 };
 
 export class Acceptor {
-  /** Where it listens for the plain port now; main's directives learn of a change later. */
+  /** The plain port's current endpoint. The main thread's config sees a change only later. */
   plain: { port: number; bind: readonly string[] } = { port: 0, bind: [] };
   /** `http-port` as bound; 0 if there is none. */
   httpPort = 0;
@@ -95,7 +95,7 @@ export class Acceptor {
   private readonly watched: Set<number> = new Set();
   /** Connections that came before the threads could take them. */
   private readonly early: [Purpose, AcceptedHandle][] = [];
-  /** How many wait for the end of a script. */
+  /** Connections waiting for a script to end. */
   private delayed = 0;
   /** Connections that there are descriptors for, besides those in the pipes. */
   private connectionsMax: number;
@@ -104,7 +104,7 @@ export class Acceptor {
   constructor(parts: AcceptorParts) {
     const { control, owners, stats, threads } = parts.shared;
     this.parts = parts;
-    // The journal's row, in which nobody else counts connections.
+    // Uses the journal's row, where nothing else counts connections.
     this.stats = new Stats(stats, allRows(threads, owners), threads);
     this.connectionsMax = parts.config.maxclients + parts.spareDescriptors;
     this.control = new Int32Array(control);
@@ -117,7 +117,7 @@ export class Acceptor {
     this.httpPort = bound.find(({ isHttp, isTls }) => isHttp && !isTls)?.listener.port ?? 0;
   }
 
-  /** The plain ones; without any, those for TLS. */
+  /** The owners' plain ports, or their TLS ports if there are none. */
   ownerPorts(): number[] {
     const ports: number[] = [];
     for (const { isTls, owner, listener } of this.bound)
@@ -125,7 +125,7 @@ export class Acceptor {
     return ports;
   }
 
-  /** The pipes to all threads are there. */
+  /** Called once the pipes to all threads are connected. */
   open(senders: readonly HandleSender[]): void {
     const spare = Math.floor(this.parts.spareDescriptors / senders.length);
     // A connection in a pipe takes two descriptors.
@@ -216,7 +216,7 @@ export class Acceptor {
       });
       return;
     }
-    // Those of owners arrive in rows of their own, and nobody chooses where they go.
+    // Connections to owners' ports are counted in their own rows, and are not balanced.
     if (owner < 0) this.passed[thread]!++;
     const passed = passedAs(purpose);
     const descriptor = handle.fd ?? -1;
@@ -265,7 +265,7 @@ export class Acceptor {
     for (;;) {
       const arrived = this.stats.of(thread, "connections_arrived");
       const current = this.stats.of(thread, "connections_current");
-      // One that arrived meanwhile would be in both or in neither.
+      // A connection that arrived between the reads would be counted twice or not at all.
       if (this.stats.of(thread, "connections_arrived") !== arrived) continue;
       // The thread may have accepted some by itself.
       this.passed[thread] = Math.max(this.passed[thread]!, arrived);
@@ -273,7 +273,7 @@ export class Acceptor {
     }
   }
 
-  /** CONFIG SET of `port`, `tls-port` or `bind`; one after another. */
+  /** Applies CONFIG SET of `port`, `tls-port` or `bind`, one change at a time. */
   move(endpoint: ListenEndpoint, done: (error: ListenError | null) => void): void {
     this.moves = this.moves.then(() => this.moveBoth(endpoint)).then(done);
   }
@@ -352,7 +352,7 @@ export class Acceptor {
     return this.attempt(async () => void this.bound.push(...(await bind(plan))));
   }
 
-  /** Null, or what the log was told. */
+  /** Returns null, or the error that was logged. */
   private async attempt(bind: () => Promise<void>): Promise<string | null> {
     try {
       await bind();

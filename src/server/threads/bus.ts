@@ -1,7 +1,7 @@
 /**
- * One thread's end of the channel that carries the control log and new chunks to all threads, in
- * one order. What is posted before a word in shared memory is raised can be taken by whoever sees
- * the word, at once and without an event loop.
+ * One thread's end of the channel that carries the control log and new chunks to all threads, in a
+ * single order. The sender posts a message, then raises a word in shared memory. Any thread that
+ * sees the word can take the message at once, without its event loop.
  */
 import type { ChunkMessage } from "../../memory/pool.ts";
 import type { ControlEntry } from "./control-entry.ts";
@@ -59,7 +59,7 @@ export class Bus {
     return this.control.splice(0);
   }
 
-  /** Lets go of what nobody has taken. */
+  /** Drops the unread messages. */
   clear(): void {
     this.chunks.length = 0;
     this.control.length = 0;

@@ -1,4 +1,4 @@
-/** Between the threads and the node of a Redis Cluster that the main thread has. */
+/** The interface between the server threads and the Redis Cluster node on the main thread. */
 
 import type { ClusterAnswer, ClusterOrder } from "../../commands/cluster/host.ts";
 import type { QuorumAnswer, QuorumOrder } from "../../commands/quorum/host.ts";
@@ -8,20 +8,20 @@ import type { ControlEntry } from "./control-entry.ts";
 import type { Topic } from "./rpc.ts";
 import type { ShardJob } from "./shard-jobs.ts";
 
-/** A message to the clients of other nodes, or from one of them to those of this. */
+/** A published message, going to or coming from other nodes. */
 export type Spread = {
   readonly channel: Uint8Array;
   readonly message: Uint8Array;
   readonly isSharded: boolean;
 };
 
-/** To main: what CLUSTER asks. */
+/** To main: requests from the CLUSTER command. */
 export const CLUSTER: Topic<ClusterOrder, ClusterAnswer> = { name: "cluster" };
-/** To main, where it has a member of a quorum instead. */
+/** To main, when it runs a quorum member instead. */
 export const QUORUM: Topic<QuorumOrder, QuorumAnswer> = { name: "quorum" };
 /** Both ways, in the order in which they were published. */
 export const SPREAD: Topic<readonly Spread[], null> = { name: "spread" };
-/** To the first thread: returns how many keys it was about. */
+/** To the first thread: runs a job and returns its key count. */
 export const JOB: Topic<ShardJob, number> = { name: "job" };
 
 /** To main, before a shutdown: answered when a replica has taken over, or none can. */
@@ -54,9 +54,9 @@ export type ClusterThreads = {
   killLateReads(): void;
   /** See `nodeLeases`. */
   readonly leases: Float64Array;
-  /** Until when writes are acknowledged. */
+  /** The deadline for acknowledging writes. */
   readonly tenure: Pick<SharedTenure, "countLoss" | "setEnd">;
 };
 
-/** Where the node is, as bound. */
+/** The node's bound ports. */
 export type ClusterEndpoint = { readonly port: number; readonly busPort: number };

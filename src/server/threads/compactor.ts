@@ -1,7 +1,7 @@
 /**
- * When a thread compacts its shards. A pass goes through all spans from the highest to the lowest.
- * New slabs take the lowest free spans, so the freed ones are neighbours and can hold long values.
- * If too many gaps are left after that, the pass goes on with the elements of hashes and sets.
+ * Schedules compaction of a thread's shards. A pass visits all spans from highest to lowest. New
+ * slabs take the lowest free spans, so the freed spans are contiguous and can hold long values. If
+ * too many gaps remain, the pass continues with the elements of hashes and sets.
  */
 import { ownerIfSparse, vacateSpan } from "../../keyspace/compaction.ts";
 import { ElementCompaction } from "../../keyspace/element-compaction.ts";
@@ -20,7 +20,7 @@ import {
   shardRow,
 } from "../../memory/layout.ts";
 
-/** A pass begins once the gaps have grown by a 16th of what is in use, and by this much. */
+/** A pass starts once the gaps have grown by both this much and 1/16 of the memory in use. */
 const GROWTH_BYTES_MIN = 8 << 20;
 const GROWTH_SHARE = 16;
 /** A pass that frees fewer spans has met gaps that it cannot close. */
@@ -34,7 +34,7 @@ export class Compactor {
   /** The pass goes on below this span of this chunk; -1 between passes. */
   private chunk = -1;
   private span = 0;
-  /** The walks that this pass has left; null while it is at the spans. */
+  /** This pass's remaining element walks; null while it is still visiting spans. */
   private walks: ElementCompaction[] | null = null;
   private freedSpans = 0;
   /** Bytes of gaps that a pass could not close. */
@@ -46,7 +46,7 @@ export class Compactor {
     this.isOwn = isOwn;
   }
 
-  /** Works for about this long. True if it could go on at once. */
+  /** Works for about `budgetMs`. True if more work is ready. */
   run(budgetMs: number): boolean {
     const { clock, control } = this.store;
     // Nothing moves during a snapshot, and a pass without effect would put the next one off.
@@ -98,7 +98,7 @@ export class Compactor {
     return true;
   }
 
-  /** False if the span is none of this thread's sparse ones. */
+  /** False unless the span is sparse and belongs to this thread. */
   private visit(span: number): boolean {
     const { store } = this;
     const shard = ownerIfSparse(store, span);

@@ -1,4 +1,4 @@
-/** What the control log carries: changes of what is not keys, which every thread applies. */
+/** The control log's entries: changes to state other than keys, which every thread applies. */
 
 import type { SlotRange } from "../../base/slot-ranges.ts";
 import type { ReplicationView } from "../../commands/server/replication-host.ts";
@@ -18,29 +18,28 @@ export type SharedLoad = {
 export type ControlEntry =
   | { kind: "config"; changes: Change[] }
   | { kind: "active-expire"; on: boolean }
-  /** Rules for a user, in the order in which they count; it is made if there is none. */
+  /** Applies rules to a user in order, creating the user if needed. */
   | { kind: "user"; name: string; rules: readonly string[] }
   | { kind: "user-gone"; name: string }
-  /** The slots of the migration under way: their keys are not all here yet; commands wait. */
+  /** Migrating slots. `isArriving`: their keys are not all here yet. `isHeld`: commands wait. */
   | { kind: "slots-move"; ranges: readonly SlotRange[]; isArriving: boolean; isHeld: boolean }
   | { kind: "cron-paused"; on: boolean }
   | { kind: "debug-in-scripts"; on: boolean }
-  /** What is new about replication. */
   | { kind: "replication"; changes: Partial<ReplicationView> }
-  /** A reason to refuse commands holds, or does not any more; see gate.ts. */
+  /** Sets or clears a reason to refuse commands; see gate.ts. */
   | { kind: "reason"; reason: number; on: boolean; text: string }
-  /** Changes go to this ring, which a thread reads; null: to none. */
+  /** Changes go to this ring, which `thread` reads. Null stops logging. */
   | { kind: "journal"; ring: SharedArrayBuffer | null; thread: number }
-  /** The other threads are to help this one with a load. */
+  /** Asks the other threads to help `thread` with a load. */
   | { kind: "load"; load: SharedLoad; thread: number }
-  /** Commands that write wait, since the process is about to end, or do not any more. */
+  /** Holds writes because the process is about to exit, or releases them. */
   | { kind: "freeze"; on: boolean }
   /** See `oom-score.ts`. */
   | { kind: "oom-score"; before: number | null }
   /** Statistics were set to zero. */
   | { kind: "stats-reset" }
   | { kind: "hot-keys"; tracking: HotKeyTracking | null }
-  /** Times of the monotonic clock, which is the same in all threads. */
+  /** Times use the monotonic clock, which all threads share. */
   | { kind: "pause"; nowMs: number; endMs: number; isAll: boolean }
   | { kind: "unpause" }
   /** A node that is losing slots, or was just elected, holds writes until then; 0 ends that. */
@@ -49,9 +48,9 @@ export type ControlEntry =
   | { kind: "cluster"; nodes: readonly ClusterRow[] }
   /** Who writes what among the members of a quorum. */
   | { kind: "groups"; view: GroupsView }
-  /** This member has lost the primary's role, and its clients are to look for the new one. */
+  /** This member has lost the primary role, so its clients must find the new primary. */
   | { kind: "close-clients" }
-  /** Slots that this shard had, and another has now. */
+  /** Slots that have moved from this shard to another. */
   | { kind: "slots-left"; slots: readonly number[] }
-  /** So many sessions of a thread run MONITOR. */
+  /** The number of sessions running MONITOR on a thread. */
   | { kind: "monitors"; thread: number; sessions: number };

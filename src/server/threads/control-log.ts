@@ -1,10 +1,10 @@
 /**
- * One thread's end of the control log: changes of what is not keys, which all threads apply in one
- * order. A change is posted to every thread and only then is the serial in shared memory raised; a
- * thread whose own serial is behind takes what was posted, at once and without its event loop.
+ * One thread's end of the control log: changes to state other than keys, which all threads apply in
+ * the same order. The publisher posts a change to every thread, then raises the serial in shared
+ * memory. A thread whose serial is behind takes the changes at once, without its event loop.
  *
- * So what was published before a request was sent is applied before the request is run, on whatever
- * connection it comes.
+ * So a change published before a request is sent is applied before that request runs, on any
+ * connection.
  */
 import { H_CONTROL_SERIAL } from "../../memory/layout.ts";
 
@@ -21,7 +21,7 @@ export class ControlLog<Entry> {
   private readonly control: Int32Array;
   private readonly channel: ControlChannel<Entry>;
   private readonly apply: (entry: Entry) => void;
-  /** From the first on: a thread that starts late finds what it has missed in its channel. */
+  /** Starts at 0: a thread that starts late finds the entries it missed in its channel. */
   serial = 0;
 
   constructor(control: Int32Array, channel: ControlChannel<Entry>, apply: (entry: Entry) => void) {
@@ -31,7 +31,7 @@ export class ControlLog<Entry> {
   }
 
   isBehind(): boolean {
-    // A plain read: the request that must see an entry came by way of the system, after it.
+    // A plain read suffices: a request that must see an entry arrived after it, via the kernel.
     return this.control[H_CONTROL_SERIAL] !== this.serial;
   }
 
@@ -44,7 +44,7 @@ export class ControlLog<Entry> {
 
   publish(entry: Entry): void {
     this.channel.ordered(() => {
-      // Whoever publishes has taken all that was published before: one order for all.
+      // The publisher first applies all earlier entries, so every thread sees the same order.
       if (this.isBehind()) this.take();
       this.channel.postControl(entry);
       this.serial = Atomics.add(this.control, H_CONTROL_SERIAL, 1) + 1;

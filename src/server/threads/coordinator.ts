@@ -1,7 +1,7 @@
 /**
- * The part of the main thread that decides: it answers the threads' questions and holds the member,
- * which speaks for this server among others. It knows nothing of real threads, so a node that runs
- * in one thread has the same object.
+ * The main thread's decision logic: it answers the threads' questions and holds the member, which
+ * represents this server in a cluster or quorum. It does not depend on real threads, so a
+ * single-threaded node uses the same object.
  */
 
 import type { BusPort } from "../../config/bus-port.ts";

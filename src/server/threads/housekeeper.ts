@@ -1,14 +1,14 @@
 /**
- * When a thread keeps house: a tick `hz` times a second, a slow one once a second, and in between
- * the part of a tick that was not finished. `turn` does what is due and says after how many
- * milliseconds to call it again: a timer does so in a real thread, the simulator by its own clock.
+ * Schedules a thread's housekeeping: a tick `hz` times a second, a slow tick once a second, and
+ * unfinished tick work in between. A timer calls `turn` in a real thread; the simulator calls it by
+ * its own clock.
  */
 const SECOND_MS = 1000;
-/** Pause of a thread that is behind with expiry or freeing: it gives them a fourth of its time. */
+/** The pause when a thread is behind on expiry or freeing, which then get a quarter of its time. */
 const CATCH_UP_MS = 3;
 
 export type Household = {
-  /** True if more is due than was done. */
+  /** True if work remains. */
   tick(): boolean;
   catchUp(): boolean;
   slowTick(): void;
@@ -31,7 +31,7 @@ export class Housekeeper {
     this.slowAt = now + SECOND_MS;
   }
 
-  /** Does what is due. Returns after how many milliseconds it wants to be called again. */
+  /** Does the work that is due. Returns the milliseconds until the next call. */
   turn(): number {
     const { house } = this;
     const began = house.nowMs();

@@ -1,7 +1,7 @@
 /**
- * The share of one thread in the work that no command asks for: expiry, freeing what was flushed,
- * compaction, giving back empty pages. Each shard has one thread that looks after it; each slice of
- * work runs under one shard's lock, and what is behind a taken lock waits for the next time.
+ * One thread's share of the background work: expiry, freeing flushed data, compaction and releasing
+ * empty pages. Each shard is maintained by one thread. Each slice of work runs under one shard's
+ * lock, and a locked shard is skipped until next time.
  */
 import { expireSlice, isExpiryDue } from "../../keyspace/expiry.ts";
 import { freeGarbageSlice, hasGarbage } from "../../keyspace/flush.ts";
@@ -17,10 +17,10 @@ import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { Compactor } from "./compactor.ts";
 
-/** Records freed or expired under one lock, and locks taken in one tick. */
+/** Records freed or expired under one lock. */
 const SLICE_RECORDS = 512;
 const BUDGET_MS = 1;
-/** For what is done once in a while. */
+/** The budget for infrequent work. */
 const LONG_BUDGET_MS = 5;
 
 const EXPIRE_USEC = statIndex("expire_cycle_usec");
@@ -36,7 +36,7 @@ export class Housekeeping {
   private readonly dispatcher: Dispatcher;
   private readonly compactor: Compactor;
   private expiryShard: number;
-  /** Shards that this thread looks after: this one and every so many on. */
+  /** This thread maintains every `shareStep`th shard, starting at `shareFirst`. */
   private shareFirst: number;
   private shareStep: number;
   private peakSpans = 0;
@@ -66,7 +66,7 @@ export class Housekeeping {
     return this.shareFirst < this.context.shards;
   }
 
-  /** True for one thread of all: what is to be done once is done by it. */
+  /** True for the one thread that does the server-wide work. */
   get isFirst(): boolean {
     return this.shareFirst === 0;
   }
@@ -97,7 +97,7 @@ export class Housekeeping {
     return isBehind;
   }
 
-  /** Removes what is due of a shard, under as many locks as it takes. True if there is more. */
+  /** Removes a slice of a shard's expired keys, relocking as needed. True if more may be due. */
   private expireOf(shard: number): boolean {
     const { dispatcher } = this;
     const { store } = this.context;
@@ -113,7 +113,7 @@ export class Housekeeping {
     return left === 0;
   }
 
-  /** True if there is more of what was flushed. */
+  /** True if the time ran out while freeing flushed data. */
   freeGarbage(isLong: boolean): boolean {
     if (!this.isKeeper) return false;
     const { dispatcher } = this;
@@ -122,7 +122,7 @@ export class Housekeeping {
     const budgetMs = isLong ? LONG_BUDGET_MS : BUDGET_MS;
     const began = clock.monotonicMs();
     while (hasGarbage(store)) {
-      // What others are at, or is behind a lock, waits for the next tick.
+      // Garbage that is locked, or that other threads are freeing, waits for the next tick.
       if (freeGarbageSlice(store, dispatcher.locks, SLICE_RECORDS) === 0) return false;
       if (clock.monotonicMs() - began > budgetMs) return true;
     }
@@ -163,7 +163,7 @@ export class Housekeeping {
     stats.set(TRACKED_ITEMS, this.isFirst ? store.control[H_TRACKED_ITEMS]! : 0);
   }
 
-  /** Gives back what is empty; of shards with many remote frees, what there is time for. */
+  /** Releases empty pages. Shards with many remote frees are trimmed as far as time allows. */
   trim(): void {
     const { dispatcher } = this;
     const { shards, store } = this.context;

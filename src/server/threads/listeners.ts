@@ -1,6 +1,4 @@
-/**
- * What a process listens on, bound by the supervisor before anything serves.
- */
+/** The process's listeners, which the supervisor binds before any thread serves. */
 
 import type { Server } from "node:net";
 import { busPortOf } from "../../config/bus-port.ts";
@@ -13,7 +11,7 @@ import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
 import { OWNER_PORT_TRIES, OWNER_PORTS_FROM, OWNER_PORTS_TO } from "../../limits.ts";
 import type { Member, MemberPlan } from "./coordinator.ts";
 
-/** What a listener is for: an owner's port, or -1. */
+/** A listener's purpose. `owner` is -1 unless it is an owner's port. */
 export type Purpose = {
   readonly owner: number;
   readonly isUnix: boolean;
@@ -24,7 +22,7 @@ export type Purpose = {
 
 export type Bound = Purpose & { readonly listener: Listener };
 
-/** Connections, from the moment that one can arrive. */
+/** Receives connections, which may arrive as soon as the port is bound. */
 export type Connected = (purpose: Purpose, handle: AcceptedHandle) => void;
 
 /** A start error: one line for the user. */
@@ -32,7 +30,7 @@ export class BindError extends Error {}
 
 export type Opened = { readonly port: number; close(): void };
 
-/** The listener of a server of Node's. */
+/** Starts a Node server listening. */
 function listenFor(
   server: Server,
   host: string,
@@ -155,10 +153,10 @@ async function bindOwners(
   return bound;
 }
 
-/** Finds `count` free ports in a row by holding them until all are had. */
+/** Finds `count` consecutive free ports, holding each until all are bound. */
 async function bindOwnersAnywhere(plan: BindPlan, count: number): Promise<Bound[]> {
   for (let tries = 0; tries < OWNER_PORT_TRIES; tries++) {
-    // Below the ports that the system gives to outgoing connections, where long runs are rare.
+    // Stay below the ephemeral range, in which long runs of free ports are rare.
     const first = OWNER_PORTS_FROM + entropy.below(OWNER_PORTS_TO - count - OWNER_PORTS_FROM);
     try {
       return await bindOwners(plan, first, count);
@@ -190,7 +188,7 @@ async function bindUnix(config: Config, connected: Connected): Promise<Bound> {
   }
 }
 
-/** The plain port, 0 to have one chosen. */
+/** Binds the plain port; 0 lets the system choose. */
 export function bindPlain(plan: BindPlan, port: number): Promise<Bound[]> {
   return bindClientPort(plan, "port", port, -1);
 }
@@ -223,13 +221,13 @@ export async function bindSentinel(plan: BindPlan): Promise<Bound[]> {
 export type BindAll = {
   readonly config: Config;
   readonly connected: Connected;
-  /** Makes what listens on the admin port, null if there is none. */
+  /** Creates the admin port's server; null if there is no admin port. */
   readonly makeAdmin: (() => Server) | null;
   /** Listens for the cluster bus, null if there is none. Throws the system's error. */
   readonly bus: (MemberPlan & Member) | null;
 };
 
-/** Binds all that the configuration names for clients. */
+/** Binds all configured client listeners. */
 async function bindClients(wanted: BindAll, bound: Bound[]): Promise<void> {
   const { config, connected } = wanted;
   const { bind } = config;
@@ -280,7 +278,7 @@ async function bindBus({ config, bus }: BindAll): Promise<number> {
   return first!.port;
 }
 
-/** Binds all that the configuration names, or throws BindError with nothing left bound. */
+/** Binds all configured listeners, or throws BindError with nothing left bound. */
 export async function bindAll(wanted: BindAll): Promise<BoundAll> {
   const { config, makeAdmin } = wanted;
   const clients: Bound[] = [];

@@ -1,6 +1,6 @@
 /**
- * What the log shows at the start. Redis's picture holds the process id and the port in the same
- * words, and test suites look for them there.
+ * The startup banner. It shows the process id and port in Redis's wording, because test suites look
+ * for them there.
  */
 
 export type LogoInfo = {
@@ -13,7 +13,7 @@ export type LogoInfo = {
   processId: number;
 };
 
-/** The picture, with line ends. */
+/** The banner, including line endings. */
 export function logo(info: LogoInfo): string {
   const { version, redisVersion, mode, port, processId } = info;
   return `

@@ -1,6 +1,6 @@
 /**
- * What the event loop of a thread has done, for INFO: looked at many times a second, so that a
- * sample says something about a single turn of the loop too.
+ * A thread's event loop statistics for INFO. Sampled many times a second, so that a sample also
+ * approximates a single turn of the loop.
  */
 import type { LoopUse } from "../../env/env.ts";
 import { type Stats, statIndex } from "../../observe/counters.ts";

@@ -59,7 +59,7 @@ export function openTracking(
     receive(bytes, id) {
       const session = sessions.get(id);
       if (session?.proto === 3) session.queuePush(bytes);
-      // In RESP2 only a subscriber expects what it has not asked for.
+      // In RESP2 only a subscriber expects unsolicited messages.
       else if (session?.subscriptions.isEmpty === false)
         session.queuePush(invalidationMessageOf(bytes));
     },

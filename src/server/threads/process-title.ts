@@ -1,4 +1,4 @@
-/** What a list of processes shows: the directive `proc-title-template`, its variables put in. */
+/** The process title: `proc-title-template` with its variables expanded. */
 import type { Config } from "../../config/config.ts";
 
 const PROGRAM = "zerohop";

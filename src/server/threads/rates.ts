@@ -1,6 +1,6 @@
 /**
- * What happened in the last second, for the fields of INFO that are called instantaneous. Each
- * thread looks at the rows that it writes itself: its own and those of its owner ports.
+ * Rates over the last second, for INFO's `instantaneous` fields. Each thread samples the rows that
+ * it writes: its own and those of its owner ports.
  */
 import { type StatName, type Stats, statIndex } from "../../observe/counters.ts";
 

@@ -1,6 +1,6 @@
 /**
- * The largest buffers that a client of this thread has had in the last seconds, one look a second,
- * as INFO shows them. Redis keeps as many seconds.
+ * The largest recent client buffers on this thread, for INFO. Sampled once a second, over the same
+ * window as in Redis.
  */
 const SECONDS = 8;
 

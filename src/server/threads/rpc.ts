@@ -1,6 +1,6 @@
 /**
- * Questions to another thread: a worker asks main, or the journal thread, what it cannot decide or
- * do itself. Each is answered once, in any order. A command that asks holds its session meanwhile:
+ * Calls between threads: a worker asks main or the journal thread for what it cannot decide or do
+ * itself. Each question is answered once, in any order. A command holds its session while it waits:
  *
  *   const answer = session.hold();
  *   thread.main.ask(LISTEN, place, (error) => answer((reply) => ...));
@@ -14,14 +14,14 @@ import type { ListenEndpoint, ListenError } from "../../commands/server/host.ts"
 import { MAIL_ANSWER, MAIL_QUESTION } from "../../memory/mail-kinds.ts";
 import type { Mailboxes } from "../../memory/mailbox.ts";
 
-/** What may be asked; both ends name it. */
+/** A kind of question, shared by both ends. */
 export type Topic<Question, Answer> = {
   readonly name: string;
-  /** For the compiler alone. */
+  /** Used only for type checking. */
   readonly types?: (question: Question) => Answer;
 };
 
-/** To main: listens for the plain port somewhere else; see `ProcessHost.listenOn`. */
+/** To main: moves the plain port's listener; see `ProcessHost.listenOn`. */
 export const LISTEN: Topic<ListenEndpoint, ListenError | null> = { name: "listen" };
 
 export type Question = {
@@ -61,7 +61,7 @@ type Answering = (question: unknown, done: (answer: unknown) => void, thread: nu
 export class RpcServer {
   private readonly topics: Map<string, Answering> = new Map();
 
-  /** From now on `answer` deals with a topic: it calls `done` once, at any time. */
+  /** Registers a topic's handler, which must call `done` once, at any time. */
   on<Q, A>(
     topic: Topic<Q, A>,
     answer: (question: Q, done: (answer: A) => void, thread: number) => void,
@@ -81,7 +81,7 @@ export class RpcServer {
   }
 }
 
-/** Asks another thread by mail, and lets `rpcServer` answer what this one is asked. */
+/** Returns a client that calls thread `to` by mail, and routes incoming calls to `rpcServer`. */
 export function askByMail(mailboxes: Mailboxes, to: number, rpcServer: RpcServer): RpcClient {
   const post = (thread: number, kind: number, message: Question | Answer): void => {
     const bytes = latin1Bytes(JSON.stringify(message));

@@ -66,7 +66,7 @@ export class ServerThread {
   /** Questions to main, and to the journal thread. */
   readonly main: RpcClient;
   readonly journal: RpcClient;
-  /** What other threads ask this one. */
+  /** Answers calls from other threads. */
   readonly rpcServer: RpcServer = new RpcServer();
   readonly housekeeper: Housekeeper;
   private readonly sideTables: SideTables;
@@ -232,7 +232,7 @@ export class ServerThread {
     };
   }
 
-  /** What other threads, and other nodes by way of main, ask of this one. */
+  /** Registers the handlers for calls from other threads, and from other nodes via main. */
   private openJobs(channels: Channels, locks: DispatchLocks): void {
     const soon = (run: () => void): void => this.host.soon(run);
     const jobs = new ShardJobs(this.context, {
@@ -266,12 +266,12 @@ export class ServerThread {
     });
   }
 
-  /** What commands may ask for; `parts` are those that the thread itself does not need. */
   private openIndexes(): Indexes {
     const { config, store } = this.context;
     return (store.indexes = new Indexes(store, this.sideTables, config, readContent));
   }
 
+  /** The services for commands. `parts` are those that the thread itself does not need. */
   private services(
     parts: Pick<
       Services,
@@ -325,7 +325,7 @@ export class ServerThread {
     });
   }
 
-  /** Neither the journal nor the replies that wait for it stand still for a script. */
+  /** Keeps the journal, and the replies waiting for it, moving while a script runs. */
   private commitWithinScript(): void {
     const { context, registry } = this;
     const { commitPoint } = context;
@@ -341,7 +341,7 @@ export class ServerThread {
     for (let other = 0; other < threads; other++) if (other !== thread) this.host.ring(other);
   }
 
-  /** Passes a message on to other nodes, with all others of this turn. */
+  /** Forwards a message to other nodes, batched with the others from this turn. */
   private spread(message: Spread): void {
     if (this.published.push(message) > 1) return;
     this.host.soon(() => this.main.ask(SPREAD, this.published.splice(0), () => {}));
@@ -363,7 +363,7 @@ export class ServerThread {
   private pauseEnded(): void {
     const { host, registry, settings } = this;
     settings.careChanged();
-    // Not from here: a turn may be under way.
+    // Deferred: a turn may be in progress.
     if (registry.pause.hasWaiting) host.soon(() => registry.pause.release());
   }
 
@@ -422,8 +422,8 @@ export class ServerThread {
   }
 
   /**
-   * Housekeeping, many times a second: expiry, lazy freeing, timeouts. True if more is due than was
-   * done: `catchUp` must be called soon.
+   * Housekeeping, many times a second: expiry, lazy freeing, timeouts. True if work remains, in
+   * which case `catchUp` must be called soon.
    */
   tick(): boolean {
     const { dispatcher, host, registry } = this;
@@ -459,7 +459,7 @@ export class ServerThread {
     return isBehind || hasGarbage || hasGaps || isIndexing;
   }
 
-  /** The part of a tick that may be behind. True if it still is. */
+  /** Continues a tick's unfinished work. True if some still remains. */
   catchUp(): boolean {
     if (this.registry.isEnding || !this.keepsHouse) return false;
     this.enterTick();
@@ -469,7 +469,7 @@ export class ServerThread {
     return this.expireDue() || hasGarbage || hasGaps || isIndexing;
   }
 
-  /** Keys stay as they are while the dataset is loaded. */
+  /** Housekeeping leaves keys alone while the dataset is loading. */
   private get keepsHouse(): boolean {
     return !this.settings.isCronPaused && (this.context.gate.reasons & LOADING) === 0;
   }
@@ -496,12 +496,12 @@ export class ServerThread {
     this.house.keepAll(isKeeper);
   }
 
-  /** True if there are more keys to expire now; none does in a pause. */
+  /** True if there are more keys to expire now. No key expires during a pause. */
   private expireDue(): boolean {
     return !this.registry.pause.isOn && this.house.expireDue();
   }
 
-  /** Once a second: idle clients, empty pages, figures that cost something. */
+  /** Once a second: idle clients, empty pages and expensive statistics. */
   slowTick(): void {
     const { context, dispatcher, host, recent, registry } = this;
     if (this.settings.isCronPaused) return;
@@ -510,7 +510,7 @@ export class ServerThread {
     this.house.trim();
     this.house.notePeak();
     if (host.mayRenewHeap === true && this.house.isFirst) this.sideTables.renewHeap();
-    // Closing idle clients may have counted for another row.
+    // Closing idle clients may have selected another statistics row.
     context.countFor(-1);
     dispatcher.countWork();
     const { stats } = context;

@@ -1,6 +1,6 @@
 /**
- * What all threads must agree on and is not keys: publishes changes to the control log, and applies
- * those that any thread has published to the parts of this one.
+ * State other than keys that all threads must agree on. Publishes changes to the control log, and
+ * applies every thread's changes to this thread.
  */
 
 import type { Users } from "../../acl/users.ts";
@@ -50,7 +50,7 @@ export type SettingsParts = {
   };
 };
 
-/** Where this thread tells its changes to: see `Persistence`. */
+/** Where this thread sends its changes: see `Persistence`. */
 type JournalEnd = {
   careChanged(): void;
   joinLoad(load: SharedLoad): void;
@@ -168,9 +168,7 @@ export class ThreadSettings implements SettingsHost {
     else this.parts.context.allowsDebugInScripts = on;
   }
 
-  /**
-   * What the control log came to: entries that bring a thread that comes late to the same state.
-   */
+  /** Control log entries that bring a late-joining thread to the current state. */
   state(): ControlEntry[] {
     const { context, house, registry, users } = this.parts;
     const { monitors, pause } = registry;
@@ -211,7 +209,7 @@ export class ThreadSettings implements SettingsHost {
     this.careChanged();
   }
 
-  /** Returns to the short path after HOTKEYS STOP, or when the duration is over. */
+  /** Returns to the fast path after HOTKEYS STOP, or when the duration is over. */
   endHotKeysIfOver(): void {
     const { context, dispatcher } = this.parts;
     const { active } = dispatcher.hotKeys;
@@ -286,7 +284,7 @@ export class ThreadSettings implements SettingsHost {
     if (clientMemory.isLimited) host.soon(() => clientMemory.evict());
   }
 
-  /** With `script-busy-scope process`, a script past its time stops this thread's clients too. */
+  /** With `script-busy-scope process`, an overdue script stops this thread's clients too. */
   lookAtScript(): void {
     const { gate, services } = this.parts.context;
     const isBusy = services.running.refusalOfAll() !== null;
@@ -295,7 +293,7 @@ export class ThreadSettings implements SettingsHost {
     this.careChanged();
   }
 
-  /** Whether commands and turns must take the longer path may have changed. */
+  /** Recomputes whether commands and turns need the slow path. */
   careChanged(): void {
     this.findReasons();
     this.persistence?.careChanged();
@@ -313,7 +311,7 @@ export class ThreadSettings implements SettingsHost {
     if (!pause.isOn) context.store.isHiding = context.keepsKeys;
     const isLoading = (context.gate.reasons & LOADING) !== 0;
     dispatcher.memory.exemptsApplied = isReplica || isLoading || context.groups !== null;
-    // Calls of an embedded store go on in a pause, so their limit does too.
+    // An embedded store's calls continue during a pause, so the memory limit still applies.
     dispatcher.memory.isPaused =
       (pause.isOn && host.isBlocking !== true) ||
       pause.isFailingOver ||
@@ -322,7 +320,7 @@ export class ThreadSettings implements SettingsHost {
     registry.hasTurnHooks = clientMemory.isLimited;
   }
 
-  /** Those that follow from the configuration and from what is known of replication. */
+  /** Sets the gate reasons that follow from the configuration and the replication state. */
   private findReasons(): void {
     const { config, gate, replication, replicationStatus, syncGuard } = this.parts.context;
     const { primary } = replication;
@@ -376,12 +374,12 @@ export class ThreadSettings implements SettingsHost {
     this.publish({ kind: "debug-in-scripts", on });
   }
 
-  /** Begins or ends to refuse commands for a reason. */
+  /** Starts or stops refusing commands for a reason. */
   setReason(reason: number, on: boolean, text = ""): void {
     this.publish({ kind: "reason", reason, on, text });
   }
 
-  /** Every thread tells its changes to this ring from now on, which `thread` reads. */
+  /** Makes every thread send its changes to this ring, which `thread` reads. */
   setJournal(ring: SharedArrayBuffer | null, thread: number): void {
     this.publish({ kind: "journal", ring, thread });
   }
@@ -390,7 +388,7 @@ export class ThreadSettings implements SettingsHost {
     this.publish({ kind: "load", load, thread });
   }
 
-  /** Lets commands that write wait, on every thread, or go on. */
+  /** Holds or releases writes on every thread. */
   freeze(on: boolean): void {
     this.publish({ kind: "freeze", on });
   }
@@ -402,7 +400,7 @@ export class ThreadSettings implements SettingsHost {
     this.changeReplication({ id, previousId: NO_ID, previousEnd: -1 });
   }
 
-  /** Tells every thread what is new about replication. */
+  /** Broadcasts changes in replication state. */
   changeReplication(changes: Partial<ReplicationView>): void {
     this.publish({ kind: "replication", changes });
   }

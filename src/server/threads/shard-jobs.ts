@@ -1,7 +1,7 @@
 /**
- * Work on slots that the main thread asks for, since it never takes a shard's lock: one job after
- * another, shard by shard, on one thread. A shard that is taken is tried again a moment later.
- * Deleting keys can take long, so only later jobs about the same slots wait for that.
+ * Runs slot jobs for the main thread, which never takes shard locks. Jobs run in order, shard by
+ * shard, on one thread; a locked shard is retried shortly. Deleting keys can be slow, so it delays
+ * only later jobs for the same slots.
  */
 
 import { isAnyMigrating } from "../../keyspace/held.ts";
@@ -40,7 +40,7 @@ export class ShardJobs {
   private readonly host: JobHost;
   private readonly emptying: Set<KeyChoice> = new Set();
   private readonly tasks: Task[] = [];
-  /** Steps of the first task that are left. */
+  /** The first task's remaining steps. */
   private steps: Step[] = [];
   private keys = 0;
 
@@ -101,7 +101,7 @@ export class ShardJobs {
       host.after(LOADING_MS, () => this.empty(choice, done));
       return;
     }
-    // A replica has the keys that its primary sends, whatever it has lost before.
+    // A replica keeps the keys that its primary sends, even in slots that it lost earlier.
     const hasSlot = (slot: number): boolean =>
       context.replication.primary === null && choice.hasSlot(slot);
     dropKeys(context.store, { ...choice, hasSlot }, host, () => {

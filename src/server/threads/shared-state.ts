@@ -38,7 +38,9 @@ import { SlowLog, slowLogBytes } from "../../observe/slow-log.ts";
 import { eventQueueBytes } from "../../pubsub/event-queues.ts";
 import { clientMemoryBytes } from "../session/client-memory.ts";
 
-/** From this size on, malloc maps pages lazily and returns them; less is cleared, and kept. */
+/**
+ * From this size up, malloc maps pages lazily and returns them. It zeroes and keeps smaller blocks.
+ */
 const MAPPED_BYTES = 32 << 20;
 
 export type SharedState = {
@@ -80,7 +82,7 @@ export type SharedOptions = {
   unixMs: number;
   random: RandomSource;
   checked: boolean;
-  /** Sizes other than those of a server: of the slow log, and of the ring of each mailbox. */
+  /** Overrides for the default sizes of the slow log and of each mailbox's ring. */
   slowLogBytes?: number;
   ringBytes?: number;
   /** The process may make thousands of these, one after another. */
@@ -140,8 +142,8 @@ function fileStatus(unixMs: number): SharedArrayBuffer {
 export type Chunks = ReturnType<ChunkPool["snapshot"]>;
 
 /**
- * The chunks that the threads start with, made before any of them, so that a machine without memory
- * is told at the start: then null.
+ * Allocates the initial chunks before any thread starts, so that a lack of memory is reported at
+ * startup. Returns null in that case.
  */
 export function firstChunk(
   shared: SharedState,

@@ -1,4 +1,4 @@
-/** This server's place among others, as the main thread reads it off the control log. */
+/** This server's role and membership, as the main thread sees them in the control log. */
 import {
   newReplicationView,
   type ReplicationView,
@@ -15,7 +15,7 @@ export class Standing {
   groups: GroupsView | null = null;
   /** The replies to writes wait for a file or for replicas. */
   hasJournal = false;
-  /** The link to a primary has been up since the start. */
+  /** The link to a primary has been up at least once since startup. */
   hasLinked = false;
   /** Its files say that it belonged to a cluster or quorum before this start. */
   wasMember = false;

@@ -1,6 +1,6 @@
 /**
- * A side thread with a view of the store and no clients, for work that would hold them up: the walk
- * of a snapshot. It takes shard locks like any thread, and knows no settings.
+ * A side thread with a view of the store and no clients, for work that would delay clients: walking
+ * a snapshot. It takes shard locks like any thread, but does not follow the settings.
  */
 import { VALUE_TYPES } from "../../commands/value-types.ts";
 import { openChannel } from "../../env/channel.ts";
@@ -33,7 +33,7 @@ export type ReaderStart = {
   readonly databases: number;
 };
 
-/** The chunks come with the first request, when the thread can miss no later one. */
+/** The chunks are sent with the first request. By then the thread cannot miss any later ones. */
 type Request = { readonly chunks: Chunks | null; readonly work: unknown };
 
 export function startStoreReader<Work, Reply>(
@@ -62,7 +62,7 @@ export function runStoreReader(start: ReaderStart, makeReader: MakeStoreReader):
   const read = makeReader({ store, locks: shardLocks(start.shared, store), sleep: block });
   answerRequests(({ chunks, work }: Request) => {
     if (chunks !== null) store.heap.pool.adopt(chunks);
-    // They would pile up.
+    // Discard the control entries, which would otherwise pile up.
     bus.takeControl();
     return read(work as never);
   });

@@ -46,7 +46,7 @@ import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./work
 /** How long a shutdown waits for replies under way. */
 const DRAIN_MS = 5000;
 
-/** What answers on the admin port. */
+/** The service behind the admin port. */
 export type AdminPort = {
   /** A server that does not listen yet; one for each address. */
   makeServer(): Server;
@@ -54,7 +54,7 @@ export type AdminPort = {
   chunksChanged(): void;
 };
 
-/** What the admin port is told of the process. */
+/** The admin port's view of the process. */
 export type AdminView = {
   notReady(): string | null;
   nodes(): readonly TopologyNode[] | null;
@@ -69,7 +69,7 @@ export type Plan = {
   threadUrl: URL;
   renames: Renames;
   isShortOfProcessors: boolean;
-  /** Those beyond `maxclients`. */
+  /** Descriptors available beyond `maxclients`. */
   spareDescriptors: number;
   /** The portable I/O path, which has one thread. */
   isPortable: boolean;
@@ -78,7 +78,7 @@ export type Plan = {
   nodes(ownerPorts: number[]): TopologyNode[] | null;
   /** There is a dataset to load. */
   hasDataset(): boolean;
-  /** Everything is bound, and nobody is served yet. */
+  /** Called once all ports are bound, before any client is served. */
   bound(): void;
   /** Every thread has started, though the dataset may still be loading. */
   threadsServe(): void;
@@ -362,7 +362,7 @@ export class Supervisor {
     };
   }
 
-  /** Looks into the channel too: a chunk may be there before its event. */
+  /** Drains the channel first: a chunk may arrive before its event fires. */
   private nextChunk(): ChunkMessage | null {
     this.drainChannel();
     return this.chunkMessages.shift() ?? null;
@@ -389,7 +389,7 @@ export class Supervisor {
     if (this.plan.openAdmin !== null) this.chunkMessages.push(message.message);
     const { buffer, chunk } = message.message;
     if (buffer !== null) return;
-    // The plan holds on to the first chunk, and the messages that announced them to the others.
+    // The plan references the first chunk; the others are referenced by their announcements.
     if (chunk === 0) this.plan.chunks.chunks.length = 0;
     this.collectSoon();
   }
@@ -409,9 +409,7 @@ export class Supervisor {
     process.exit(1);
   }
 
-  /**
-   * A signal asks for the end: the first thread saves what is to be saved, and then asks for it.
-   */
+  /** Handles a shutdown signal: the first thread saves if needed, then requests the shutdown. */
   prepareEnd(signal: string): void {
     this.log("warning", `Received ${signal} scheduling shutdown...`);
     const first = this.threads[0];
@@ -425,7 +423,9 @@ export class Supervisor {
     );
   }
 
-  /** A runaway read on the first thread would keep it from the order, and from a primary's stream. */
+  /**
+   * Kills a runaway read that would block the first thread's shutdown order and replication stream.
+   */
   private freeFirst(): void {
     const control = new Int32Array(this.plan.shared.control);
     const run = scriptRunOn(control, 0);
@@ -436,7 +436,7 @@ export class Supervisor {
     });
   }
 
-  /** Ends the process once what is under way has been answered. */
+  /** Ends the process once the requests in progress have been answered. */
   end(reason: string): void {
     if (this.isEnding) return;
     this.isEnding = true;
@@ -458,7 +458,7 @@ export class Supervisor {
     abortProcess();
   }
 
-  /** On standard error, and in the log where that is a file. */
+  /** Writes to standard error, and to the log file if there is one. */
   private logFailure(text: string): void {
     if (this.config.logfile !== "") this.log("warning", text);
     process.stderr.write(`zerohop: ${text}\n`);

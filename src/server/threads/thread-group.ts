@@ -1,6 +1,6 @@
 /**
- * Any number of "threads" and their main thread in one: the same objects as real threads have.
- * Doorbells, questions and answers are tasks that the host runs soon.
+ * Runs any number of server "threads" and their main thread on one real thread, using the same
+ * objects as real threads do. Doorbells, questions and answers are tasks that the host schedules.
  */
 import type { ServerStatus } from "../../commands/session.ts";
 import type { CommandTable } from "../../commands/table.ts";
@@ -19,7 +19,7 @@ import type { Subsystems, ThreadHost } from "./thread-parts.ts";
 
 export type GroupOptions = {
   commands: CommandTable;
-  /** Main's own, which follows CONFIG SET. Each thread gets a copy. */
+  /** The main thread's config, which follows CONFIG SET. Each thread gets a copy. */
   config: Config;
   clock: Clock;
   random: RandomSource;
@@ -29,7 +29,7 @@ export type GroupOptions = {
   shared: SharedState;
 };
 
-/** How one thread is called, and what it calls. */
+/** One thread's scheduler and devices. */
 export type ThreadWorld = Pick<ThreadHost, "after" | "devices" | "soon">;
 
 export type GroupHost = Pick<ThreadHost, "log" | "shutdown" | "sleep"> & {

@@ -19,9 +19,9 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     ring(thread: number): void;
     /** Runs something on this thread once the current turn is over. */
     soon(run: () => void): void;
-    /** Like `soon`, after so many milliseconds; calling what is returned prevents it. */
+    /** Like `soon`, but after a delay. Returns a function that cancels it. */
     after(ms: number, run: () => void): () => void;
-    /** Calls run to their end before the event loop comes again: they wait by trying again. */
+    /** Calls finish without returning to the event loop, so they wait by retrying. */
     readonly isBlocking?: true;
     /** See `SettingsHost`. */
     canLog?(): boolean;
@@ -32,7 +32,7 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     /** See `PersistenceParts`. */
     setUnflushed?(isOn: boolean): void;
     readonly startReader?: PersistenceParts["startReader"];
-    /** Takes new connections although the event loop stands still. */
+    /** Accepts new connections while the event loop is blocked. */
     acceptNow?(): void;
     log(level: string, text: string): void;
     heapUsed(): number;

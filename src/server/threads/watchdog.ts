@@ -1,14 +1,14 @@
 /**
- * Names locks that are held for long: their shards, the thread that holds them, how long. It only
- * reads: a lock with the same owner at two polls in a row, between which its shard recorded no
- * command, has been held all the while. What a thread holds is one line, however many shards it is.
+ * Reports long-held locks with their shards, thread and duration, one line per thread. It only
+ * reads: a lock counts as held throughout if two consecutive polls see the same owner and the shard
+ * recorded no command in between.
  */
 import { COMMAND_NAMES } from "../../commands/names.ts";
 import { H_SHARDS, LOCK_OWNER, S_RECORDER_AT, shardRow } from "../../memory/layout.ts";
 import { recordedCommand } from "./flight-recorder.ts";
 
 export const WATCH_MS = 100;
-/** Polls in a row before a line is written: a long but lawful command fills no log. */
+/** Consecutive polls before a report, so that slow but legitimate commands do not flood the log. */
 const POLLS = 10;
 
 export class Watchdog {

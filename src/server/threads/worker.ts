@@ -2,8 +2,8 @@
  * A real thread of the server: a worker with an event loop, its end of the bus, its doorbell, and
  * the connections that the supervisor hands to it.
  *
- * An exception here is a fault of ours: if it left a lock held the others would wait for ever, so
- * the flight recorder goes to standard error and the process ends with SIGABRT.
+ * An uncaught exception here is a bug, and a lock left held would block the other threads forever.
+ * So the flight recorder is written to standard error and the process ends with SIGABRT.
  */
 
 import { writeSync } from "node:fs";
@@ -77,7 +77,7 @@ import type { HttpAcceptor, Subsystems, ThreadHost } from "./thread-parts.ts";
 const LEAVE_MS = 5;
 
 export type ThreadStart = {
-  /** Of this thread's bundle. */
+  /** The URL of this thread's bundle. */
   url: string;
   shared: SharedState;
   chunks: { version: number; chunks: ChunkMessage[] };
@@ -90,7 +90,7 @@ export type ThreadStart = {
   renames: Renames;
 };
 
-/** Second message to a thread: what is only known once everything is bound. */
+/** A thread's second message, with the details known only once all ports are bound. */
 export type ThreadServe = {
   kind: "serve";
   config: Change[];
@@ -106,7 +106,7 @@ export type ThreadServe = {
 export type ThreadOrder =
   | { kind: "end" }
   | ({ kind: "adopt" } & Adoption)
-  /** To the first thread: saves what is to be saved, and answers "shutdown". */
+  /** To the first thread: saves if needed, and answers "shutdown". */
   | { kind: "prepare-end"; options: EndOptions; reason: string }
   | { kind: "question"; question: Question }
   /** Closes its listeners of the plain port and answers "closed". */
@@ -114,12 +114,12 @@ export type ThreadOrder =
   | { kind: "answer"; answer: Answer };
 
 export type ToSupervisor =
-  /** It cannot serve; nothing of what threads share was touched. */
+  /** The thread cannot serve, and has not touched any shared state. */
   | { kind: "failed"; reason: string }
   /** The configuration is wrong in a way that only a thread can see. */
   | { kind: "refused"; reason: string }
   | { kind: "serving" }
-  /** The dataset is loaded; or why it cannot be. */
+  /** Loading has finished; `problem` says why if it failed. */
   | { kind: "loaded"; problem: string | null }
   | { kind: "shutdown" }
   | { kind: "question"; question: Question }
@@ -195,7 +195,7 @@ class WorkerThread implements ThreadHost {
     this.config.apply(start.config);
     this.devices = systemWorld(this.config.tcpKeepalive);
     this.config.file = start.configFile;
-    // While the thread is idle its event loop takes messages off the channel before anybody asks.
+    // An idle thread receives messages as events, so the bus must keep them until they are needed.
     this.channel = openChannel(start.channel, (message) => this.bus.accept(message));
     this.bus = new Bus(this.channel);
     if ("token" in start.clients) {
@@ -311,7 +311,7 @@ class WorkerThread implements ThreadHost {
     registry.refuse(new SocketLink(handle, null, 0));
   }
 
-  /** What was passed did not arrive: there was no descriptor for it. */
+  /** A passed handle was lost because no descriptor was available. */
   private lost(server: ServerThread, kind: number, owner: number): void {
     if (kind === PASS_LISTENER) {
       this.log("warning", "A listener was lost: too many open files");
@@ -400,7 +400,7 @@ class WorkerThread implements ThreadHost {
   ordered(run: () => void): void {
     const { thread } = this.start;
     while (!acquire(this.control, H_CONTROL_LOCK, thread, systemWaiting, 1000, this.counters)) {
-      // Held for microseconds only; its owner waits for a core.
+      // The lock is held for microseconds only, so its holder must be waiting for a core.
     }
     run();
     release(this.control, H_CONTROL_LOCK);
@@ -453,7 +453,7 @@ class WorkerThread implements ThreadHost {
 
   startReader<Work, Reply>(): SideThread<Work, Reply> | null {
     const { channel, shared, url } = this.start;
-    // A port, on the portable path, has room for no third thread.
+    // The portable path uses a port, which cannot connect a third thread.
     if (typeof channel !== "string") return null;
     const start = {
       isReader: true,
