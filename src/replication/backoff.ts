@@ -11,7 +11,7 @@ function doubled(ms: number, leastMs: number, mostMs: number): number {
 export class Backoff {
   waitMs = 0;
   private readonly config: Config;
-  /** The last wait for unsupported data. Other failures in between do not shorten the next. */
+  /** The last wait caused by unsupported data. Other failures in between do not reset it. */
   private refusedMs = 0;
 
   constructor(config: Config) {
@@ -29,7 +29,7 @@ export class Backoff {
     this.waitMs = doubled(this.waitMs, leastMs, this.config.number("repl-reconnect-max-ms"));
   }
 
-  /** The next attempt costs the source a whole copy. */
+  /** Waits the maximum, since the next attempt costs the source a full copy. */
   failedCopy(): void {
     this.waitMs = this.config.number("repl-reconnect-max-ms");
   }

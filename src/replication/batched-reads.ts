@@ -10,9 +10,9 @@
 const BATCH_MS = 4;
 /** About 5,000 short writes a second. */
 const DENSE_BYTES_PER_MS = 300;
-/** A read of this size is a batch already, and may have more after it. */
+/** A read this large is already a batch, and more data may follow. */
 const LARGE_READ_BYTES = 16384;
-/** Batching begins after this much in small reads: more than `SocketDrain` takes for a backlog. */
+/** Bytes of small reads before batching begins. Above `SocketDrain`'s backlog threshold. */
 const LEAD_BYTES = 32768;
 
 export type BatchedLink = {
@@ -74,7 +74,7 @@ export class BatchedReads {
     this.leadBytes = LEAD_BYTES;
   }
 
-  /** Somebody waits for the stream, and probably will again: no batches for a whole tick. */
+  /** Suspends batching for a whole tick: the stream is needed now, and probably will be again. */
   interrupt(): void {
     this.restart();
     this.heldTicks = 2;

@@ -1,4 +1,4 @@
-/** The wait of a shutdown for the replicas, and for the followers of this member's scopes. */
+/** Makes a shutdown wait for the replicas, and for the followers of this member's scopes. */
 
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import type { Topic } from "../server/threads/rpc.ts";

@@ -1,8 +1,8 @@
-/** Sends a file to a client, as fast as the client takes it. */
+/** Sends a file to a client, as fast as the client reads it. */
 import type { InputFile } from "../env/disk.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
 
-/** Bytes on their way to a replica, beyond which it is sent no more until some arrive. */
+/** Sending to a replica pauses while this many bytes are queued for it. */
 export const UNSENT_MOST: number = 1 << 20;
 const PIECE_BYTES = 1 << 18;
 
@@ -39,9 +39,9 @@ export class FileTransfer {
     });
   }
 
-  /** The client is gone, or has all. */
+  /** The client has disconnected, or the whole file is sent. */
   stop(): void {
-    // What is being read closes the file itself.
+    // During a read, the read's callback closes the file.
     if (this.state === "idle") this.file.close();
     this.state = "over";
   }

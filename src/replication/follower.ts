@@ -1,7 +1,7 @@
 /**
- * This server as a replica: connects to its primary again and again, takes the snapshot and the
- * stream, and says how far it is. Between two connections it keeps what it has, and asks for what
- * is missing.
+ * This server as a replica: connects and reconnects to its primary, applies the snapshot and the
+ * stream, and acknowledges its offset. It keeps its data across connections, and asks only for the
+ * missing part.
  */
 
 import { assert } from "../base/assert.ts";
@@ -25,10 +25,10 @@ import { Upstream, type UpstreamHost } from "./upstream.ts";
 
 const REPL_INPUT = statIndex("net_repl_input_bytes");
 const SECOND_MS = 1000;
-/** Bytes that wait to be run, beyond which the primary has to keep them. */
+/** Reading from the primary pauses while more than this many bytes wait to be applied. */
 const WAITING_BYTES_MAX: number = 32 << 20;
 
-/** A link that ends leads from any state to "connect". */
+/** In addition, any state returns to "connect" when the link ends. */
 const NEXT_STATES: Readonly<Record<UpstreamState, readonly UpstreamState[]>> = {
   connect: ["connecting"],
   connecting: ["handshake"],
@@ -39,9 +39,9 @@ const NEXT_STATES: Readonly<Record<UpstreamState, readonly UpstreamState[]>> = {
 
 /** What `min-sync-replicas` demands of a link. */
 export type FollowerTerms = {
-  /** The name under which this replica acknowledges unasked; null if it does not. */
+  /** The ID under which this replica sends unsolicited acknowledgements; null if it sends none. */
   readonly id: string | null;
-  /** A link may acknowledge only while this stays as it was when the link was opened. */
+  /** A link may acknowledge only if this key has not changed since the link opened. */
   readonly promiseKey: string;
   accepts(offer: SyncOffer | null): boolean;
   /** The log continues that of the primary from here on. */
@@ -51,7 +51,7 @@ export type FollowerTerms = {
 export type FollowerHost = {
   readonly terms: FollowerTerms;
   readonly clients: StreamClients;
-  /** A replica of this server wants heartbeats, which only the first primary can send. */
+  /** A replica of this server wants heartbeats, which only the primary atop the chain can send. */
   passesHeartbeats(): boolean;
   /** See `Journal.stamp`. */
   stamp(): void;
@@ -59,23 +59,21 @@ export type FollowerHost = {
   /** See `Journal.filedOffset`. */
   filedOffset(): number;
   readonly switchover: { readonly isPromoting: boolean; answered(isAccepted: boolean): void };
-  /** The stream goes on where it broke off, in `database` and without a SELECT. */
+  /** The stream resumes where it stopped, in `database` and without a SELECT. */
   resumed(): void;
-  /** The history has another name from here on: that of the primary. */
+  /** The history continues under the primary's ID. */
   renamed(id: string): void;
-  /**
-   * All data is about to go. Until it is replaced nobody has a history in common with this server.
-   */
+  /** All data is about to be deleted. Until it is replaced, no server shares this one's history. */
   emptied(): void;
-  /** The data is that at an offset of the primary's history, where the log begins anew. */
+  /** The data now matches this offset of the primary's history, and the log restarts there. */
   replaced(id: string, offset: number): void;
-  /** Its place in that history is noted too, so a new base file has it. */
+  /** The new position is recorded too, so a new base file will include it. */
   refilled(): void;
   /** More of the stream has run. */
   advanced(): void;
   /** The loaded snapshot becomes this server's own. Returns the error, or null. */
   keep(file: ReceivedFile): string | null;
-  /** The stream of a primary begins; null: the data is no primary's any more. */
+  /** A primary's stream begins. With null, the data has stopped being a copy of any primary. */
   sourceChanged(source: Source | null): void;
 };
 
@@ -94,14 +92,14 @@ export class Follower implements UpstreamHost {
   private batches: BatchedReads | null = null;
   private giveUp: () => void = () => {};
   private hideRow: () => void = () => {};
-  /** Where the data was at the start of the process. */
+  /** The position of the data when the process started. */
   restored: Position | null = null;
   /** The primary that the data was last replicated from. */
   source: Source | null = null;
-  /** A history that is known to have all the data that is here. */
+  /** A history that is known to contain all local data. */
   containedIn = "";
   private applier: StreamApplier | null = null;
-  /** The database that the stream was in when it broke off. */
+  /** The stream's selected database when the link was lost. */
   lastDatabase = 0;
   private loader: SnapshotLoader | null = null;
   private triedMs = Number.NEGATIVE_INFINITY;
@@ -113,11 +111,11 @@ export class Follower implements UpstreamHost {
    * failed. Resuming before that command would fail again, and repeat part of its transaction.
    */
   private hasDiverged = false;
-  /** Null unless the primary of this link takes acknowledgements that it has not asked for. */
+  /** Null unless this link's primary accepts unsolicited acknowledgements. */
   private offer: SyncOffer | null = null;
   private promiseKey = "";
   private acknowledgedOffset = -1;
-  /** The unsupported feature of the primary that has ended the last sync. */
+  /** The unsupported feature of the primary that made the last sync fail. */
   private unsupported: string | null = null;
 
   constructor(parts: JournalDeps, host: FollowerHost) {
@@ -128,7 +126,7 @@ export class Follower implements UpstreamHost {
     this.acknowledgeSoon = this.socketDrain.deferring(() => this.sendOffset());
   }
 
-  /** The database of the stream while it comes, else -1. */
+  /** The stream's selected database; -1 when not following a primary. */
   get database(): number {
     if (this.endpoint === null) return -1;
     return this.state === "sync"
@@ -158,7 +156,7 @@ export class Follower implements UpstreamHost {
     return this.applier?.isBusy === true;
   }
 
-  /** That part waits for a lock, or is the rest of a link that has ended. */
+  /** The unapplied part is waiting for a lock, or is left over from a closed link. */
   get isHeldUp(): boolean {
     return this.isBusy && (this.applier!.isStuck || this.upstream?.isOver === true);
   }
@@ -173,14 +171,14 @@ export class Follower implements UpstreamHost {
     return this.loader?.isReceived === true;
   }
 
-  /** Lets the link go on under the current promise. False if there is no stream to go on with. */
+  /** Keeps the link under the current promise. False if it is not streaming. */
   keepLink(): boolean {
     if (this.endpoint === null || this.state !== "connected") return false;
     this.promiseKey = this.host.terms.promiseKey;
     return true;
   }
 
-  /** Gives up the link, and opens another at once. */
+  /** Closes the link and reconnects immediately. */
   reconnect(): void {
     if (this.endpoint === null || this.isReplacing) return;
     this.close();
@@ -216,7 +214,7 @@ export class Follower implements UpstreamHost {
     this.parts.context.replicationStatus.set("has_primary_data", hasData ? 1 : 0);
   }
 
-  /** Follows nobody any more. What has run is in the log. */
+  /** Stops following. Every applied command is in the log. */
   stop(): void {
     this.close();
     this.endpoint = null;
@@ -322,7 +320,7 @@ export class Follower implements UpstreamHost {
 
   lost(reason: string): void {
     const { applier } = this;
-    // What has come was acknowledged to clients, so the link counts as up until that has run.
+    // Clients were told that the received writes succeeded, so the link stays up until they run.
     this.whenApplied(() => {
       if (this.applier === applier) this.disconnect(reason);
     });
@@ -452,7 +450,7 @@ export class Follower implements UpstreamHost {
   }
 
   snapshot(): void {
-    // After what was read already the primary keeps the stream.
+    // Stop reading: the primary buffers the rest of the stream during the load.
     this.upstream!.pause(true);
     this.parts.context.replicationStatus.set("loads_snapshot", 1);
     this.loader!.received();
@@ -463,7 +461,7 @@ export class Follower implements UpstreamHost {
     const upstream = this.upstream!;
     const isContained =
       (id === this.source?.id || id === this.containedIn) && offset >= this.host.log().end;
-    // An operator has chosen the primary of any other replica.
+    // Outside a cluster or quorum, an operator chose the primary.
     const isElected = cluster !== null || groups !== null;
     const mayLose = isElected && !isContained && hasKeys(this.parts);
     return new SnapshotLoader(this.parts, id, {
@@ -513,7 +511,8 @@ export class Follower implements UpstreamHost {
   }
 
   /**
-   * Not in the middle of a backlog: see `SocketDrain`. With TLS, that comes in short records too.
+   * Defers the answer while there may be a backlog: see `SocketDrain`. With TLS a short read proves
+   * nothing, since a backlog also arrives in short records.
    */
   answerGetAck(): void {
     this.batches?.interrupt();
@@ -522,7 +521,7 @@ export class Follower implements UpstreamHost {
     else this.acknowledgeSoon();
   }
 
-  /** Tells a primary with `min-sync-replicas` at once if more of its writes are kept here. */
+  /** With `min-sync-replicas`, acknowledges newly stored writes immediately. */
   confirm(): void {
     if (this.offer === null || this.state !== "connected") return;
     if (this.host.filedOffset() === this.acknowledgedOffset) return;

@@ -1,7 +1,7 @@
 /**
- * Brings replicas to where the log can go on, with one snapshot for all who wait. The snapshot
- * begins with all shards locked, so that the log splits exactly there: what is in front of that
- * offset is in the snapshot, what comes behind is kept.
+ * Full syncs, with one snapshot shared by all waiting replicas. The snapshot begins with all shards
+ * locked, so it splits the log at an exact offset: earlier writes are in the snapshot, and the log
+ * keeps the later ones.
  *
  *   $EOF:<40 bytes>\r\n <snapshot> <40 bytes>   while it is taken, with `repl-diskless-sync`
  *   $<bytes>\r\n <snapshot>                     from a temporary file
@@ -25,11 +25,11 @@ const ALIVE_EVERY_MS = 1000;
 
 export type FullSyncHost = {
   readonly journal: () => Journal;
-  /** The database that the stream of our own primary is in; -1 without one. */
+  /** The selected database of our own primary's stream; -1 without a primary. */
   readonly streamDatabase: () => number;
-  /** How far a replica is has changed. */
+  /** A replica's sync state has changed. */
   changed(): void;
-  /** It has the whole snapshot. */
+  /** The whole snapshot has been sent to the replica. */
   synced(replica: Replica): void;
 };
 
@@ -46,7 +46,7 @@ export class FullSync {
   private files = 0;
   /** Replicas whose snapshot is being taken. */
   private saving: readonly Replica[] = [];
-  /** The last snapshot ran out of memory for changed keys. A file may take the next one faster. */
+  /** The last snapshot ran out of memory for changed keys. Writing to a file may be faster. */
   private wasTooSlow = false;
 
   constructor(parts: JournalDeps, host: FullSyncHost) {
@@ -73,7 +73,7 @@ export class FullSync {
     return isTaken && !this.wasTooSlow && this.parts.context.config.flag("repl-diskless-sync");
   }
 
-  /** Redis: only a snapshot that is not kept waits for others who may want it. */
+  /** As in Redis, only a diskless sync waits for more replicas to join. */
   private get isDue(): boolean {
     const { config, isFrozen, groups } = this.parts.context;
     if (this.waiting.size === 0 || this.saving.length > 0 || this.isGivenUp) return false;
@@ -193,7 +193,7 @@ export class FullSync {
       path,
       isBase: false,
       begun: (to) => this.split(to, () => {}),
-      // The same way as in `split`, so that the file comes after the offset.
+      // Deferred as in `split`, so that the file is sent after the offset.
       done: (problem) => journal.mark(() => soon(() => saved(problem))),
     });
   }

@@ -1,14 +1,14 @@
 /**
- * Orders the copies of a cluster shard. Offsets compare only within one history: a primary that
- * was deposed, or has gone on from older files, leaves copies that are further in a history which
- * it has abandoned. So a primary begins a generation whenever it names a new history, and the name
- * tells the replicas, in hexadecimal digits:
+ * Orders the copies of a cluster shard. Offsets are comparable only within one history: a primary
+ * that was deposed, or restarted from older files, leaves copies that are further along in an
+ * abandoned history. So a primary begins a generation whenever it names a new history, and encodes
+ * the generation in that name, in hexadecimal digits:
  *
  *   6 a constant | 6 config epoch | 11 Unix milliseconds | 12 the offset it begins at | 5 random
  *
- * The epoch orders the primaries of a shard, and the time the starts of one of them. Redis names
- * its histories at random. A replica dates such a history by its own first link, and keeps a part
- * of the name, by which copies of it recognize each other.
+ * The epoch orders the primaries of a shard, and the time orders the restarts of one primary. Redis
+ * names its histories at random. A replica dates such a history by its own first link, and keeps
+ * part of the name, so that copies of the same history can recognize each other.
  */
 
 import type { JournalDeps } from "../journal/journal-deps.ts";
@@ -31,8 +31,9 @@ export type ShardStatus = {
 };
 
 /**
- * How a node goes on after its start. A primary is "alone" in its shard, or its data may differ
- * from that of its peers and is of a "new" generation, or it is known not to and of the "same".
+ * How a node continues after startup. A primary is "alone" if its shard has no other node.
+ * Otherwise its generation is "new" if its data may differ from its peers', and the "same" if it
+ * cannot.
  */
 export type Recovered = "replica" | "alone" | "new" | "same";
 
@@ -43,7 +44,7 @@ export function numberOf(id: string): number {
   return Number.parseInt(id.slice(0, 12), 16) + 1;
 }
 
-/** The greatest number of so many digits stands for all beyond it. */
+/** Clamps `n` to the largest number that fits in `digits` digits. */
 function hex(n: number, digits: number): string {
   return Math.min(n, 16 ** digits - 1)
     .toString(16)
@@ -73,7 +74,7 @@ export class Generations {
   /** Null outside of a cluster. */
   private status: ShardStatus | null = null;
   private current: Generation | null = null;
-  /** That of the primary, which a replica's data is of once it has reached `start`. */
+  /** The primary's generation. A replica's data joins it on reaching `start`. */
   private next: (Generation & { readonly start: number }) | null = null;
   private readonly rankWatch: RankWatch = new RankWatch();
 
@@ -88,7 +89,7 @@ export class Generations {
     this.status = status;
     if (status.beginsGeneration && this.isLeading) this.host.rename();
     if (last === null || last.shard === shard) return;
-    // After CLUSTER RESET the epochs of the last shard count no more.
+    // After CLUSTER RESET, the epochs of the old shard do not count.
     if (status.primary === null && this.isLeading) this.host.rename();
     if (status.primary === null || status.primary !== last.primary) return;
     // A new replica may link before it has heard the ID of its primary's shard.
@@ -110,7 +111,7 @@ export class Generations {
     this.show();
   }
 
-  /** Names a new history. That of a cluster's primary begins a generation, unless told not to. */
+  /** Names a new history. On a cluster primary this begins a generation, if `isNew`. */
   newId(isNew = true): string {
     const random = newHistoryId(this.parts.context.random);
     if (this.status === null || !this.isLeading) return random;

@@ -1,7 +1,6 @@
 /**
- * What a replica says to its primary before the data comes, and what it makes of the answers: lines
- * in, requests out. Each request waits for the answer to the last one, since a redis-server refuses
- * PSYNC while it has something to send.
+ * The replica's side of the handshake with its primary: reply lines in, requests out. Each request
+ * waits for the previous reply, since redis-server refuses PSYNC while it has pending output.
  */
 
 import type { WantedPart } from "../commands/server/replication-host.ts";
@@ -11,17 +10,17 @@ import { requestBytes } from "../protocol/request.ts";
 export type Introduction = {
   /** See `loginWords`. */
   readonly login: readonly string[];
-  /** Where this server listens, and the address it wants to be shown with, "" for its own. */
+  /** This server's port, and the address to announce ("" for the connection's own). */
   readonly port: number;
   readonly address: string;
-  /** Its shard owners, and who hears of the primary's; null without any. */
+  /** This server's shard owners, and a callback for the primary's; null if it has none. */
   readonly owners: { readonly announced: string; heard(theirs: string): void } | null;
   readonly name: string;
   /** Its ID in a cluster. */
   readonly nodeId?: string | undefined;
-  /** For `min-sync-replicas`: its id, and who judges the primary's answer, null for a refusal. */
+  /** For `min-sync-replicas`: this server's ID, and a check of the offer (null if refused). */
   readonly sync?: { readonly id: string; heard(offer: SyncOffer | null): boolean } | null;
-  /** What it has already. */
+  /** The history and offset that this server already has. */
   readonly has: WantedPart;
 };
 
@@ -29,18 +28,18 @@ export type Introduction = {
 export type SyncOffer = { readonly term: number; readonly start: number; readonly end: number };
 
 export type Agreement =
-  /** All there is comes, and then what follows this offset. */
+  /** The primary sends a snapshot, then the stream from this offset. */
   | { readonly kind: "full"; readonly id: string; readonly offset: number }
-  /** What is missing comes; the history may have another name from here on. */
+  /** The primary sends only the missing part. The history may continue under a new ID. */
   | { readonly kind: "partial"; readonly id: string }
   | { readonly kind: "failed"; readonly reason: string };
 
-/** Null for an answer that is good; else why the primary cannot be followed. */
+/** Returns null for an acceptable reply, or the reason why the primary cannot be followed. */
 type Check = (line: string) => string | null;
 
 type Step = { readonly words: readonly string[]; readonly check: Check };
 
-/** Redis: who wants a password says so to PING, and is there. */
+/** As in Redis, an authentication error in reply to PING still shows that the primary is alive. */
 function isThere(line: string): string | null {
   const isGood =
     line.startsWith("+") || /^-(?:NOAUTH|NOPERM|ERR operation not permitted)/.test(line);
@@ -51,12 +50,12 @@ function isLetIn(line: string): string | null {
   return line.startsWith("-") ? `Unable to AUTH to MASTER: ${line}` : null;
 }
 
-/** An older primary may not know an option, and does without. */
+/** Accepts any reply: an older primary may not know an option, and works without it. */
 function anything(): null {
   return null;
 }
 
-/** The arguments of AUTH towards another server; none without a password. */
+/** The AUTH arguments for logging in to another server; empty without a password. */
 export function loginWords(config: Config): string[] {
   const [user, password] = [config.text("masteruser"), config.text("masterauth")];
   if (password === "") {
@@ -110,7 +109,7 @@ export class Handshake {
     return requestBytes(this.steps[0]!.words);
   }
 
-  /** Takes an answer; returns the next request, or what was agreed upon. */
+  /** Takes a reply; returns the next request, or the outcome of the handshake. */
   answer(line: string): Uint8Array | Agreement {
     const step = this.steps.shift();
     if (step === undefined) return this.agree(line);

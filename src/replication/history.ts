@@ -1,7 +1,7 @@
 /**
- * Which history of the data a server is in. Two servers with the same id have had the same bytes up
- * to the lower of their offsets; a server that was promoted goes on under a new id, and remembers
- * up to where the old one holds for it.
+ * Replication histories. Two servers with the same ID have seen the same bytes up to the lower of
+ * their offsets. A promoted server continues under a new ID, and remembers the offset up to which
+ * the old ID is valid.
  */
 import { NO_ID, type ReplicationView } from "../commands/server/replication-host.ts";
 import type { RandomSource } from "../env/env.ts";
@@ -14,7 +14,7 @@ export function newHistoryId(random: RandomSource): string {
   return id;
 }
 
-/** True if who has had `offset` bytes of a history may go on with ours. */
+/** True if a replica with `offset` bytes of history `id` may continue with ours. */
 export function isCommon(view: ReplicationView, id: string, offset: number): boolean {
   const wanted = id.toLowerCase();
   if (wanted === view.id) return true;

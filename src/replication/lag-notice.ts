@@ -15,7 +15,7 @@ export class LagNotice {
   request: (() => void) | null = null;
   private readonly status: ReplicationStatus;
   private readonly replicas: ReadonlyMap<number, Replica>;
-  /** What was sent to replicas that are gone. */
+  /** The sent offsets of disconnected replicas. */
   private lost: number[] = [];
 
   constructor(status: ReplicationStatus, replicas: ReadonlyMap<number, Replica>) {

@@ -26,9 +26,9 @@ export class LiveTransfer implements Transfer {
   private readonly parts: JournalDeps;
   private readonly plan: LivePlan;
   private readonly writer: RdbWriter;
-  /** Empty until the replicas were told that the snapshot comes. */
+  /** Empty until the snapshot has been announced to the replicas. */
   private replicas: readonly Replica[] = [];
-  /** The snapshot waits for this until the writer's bytes are sent. */
+  /** Resumes the snapshot once the writer's bytes are sent. */
   private flushed: Done | null = null;
   private sentBytes = 0;
 
@@ -96,7 +96,7 @@ export class LiveTransfer implements Transfer {
     return true;
   }
 
-  /** The others may have waited for the replica that is gone. */
+  /** The remaining replicas may have been waiting for the one that left. */
   stop(): void {
     this.parts.soon(() => this.advance());
   }

@@ -1,6 +1,6 @@
 /**
- * This server as a primary: lets replicas in, sends them what they lack, and knows how far each is.
- * On the thread that keeps the journal.
+ * This server as a primary: accepts replicas, sends them the data they lack, and tracks their
+ * offsets. Runs on the journal's thread.
  */
 
 import { latin1Bytes } from "../base/bytes.ts";
@@ -34,7 +34,7 @@ const SYNC_REFUSED = statIndex("sync_partial_err");
 
 const PING: Uint8Array = latin1Bytes("*1\r\n$4\r\nPING\r\n");
 const GETACK: Uint8Array = latin1Bytes("*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n");
-/** PINGs for a replica with a bound on staleness, and how long its wish for them holds. */
+/** The PING interval for a replica with a staleness limit, and how long its request stays valid. */
 const HEARTBEAT_MS = 250;
 const HEARTBEAT_WISH_MS = 10_000;
 const NO_LINK = "NOMASTERLINK Can't SYNC while not connected with my master";
@@ -46,10 +46,10 @@ export type PrimaryHost = {
   streamDatabase(): number;
   /** Writes wait for a change of primary. */
   isHandingOver(): boolean;
-  /** A replica has said how far it is. */
+  /** A replica has acknowledged an offset. */
   heard(): void;
   lead(): void;
-  /** Names a history that begins. */
+  /** Returns the ID for a new history. */
   newId(): string;
 };
 
@@ -59,13 +59,13 @@ export class Primary implements ReplicationLimits {
   readonly watcher: LogWatcher;
   readonly lagNotice: LagNotice;
   readonly syncReplicas: SyncReplicas;
-  /** With scopes, it decides in place of `syncReplicas`. */
+  /** Replaces `syncReplicas` on a member with scopes. */
   scopeSync: ScopeSync | null = null;
   private readonly parts: JournalDeps;
   private readonly host: PrimaryHost;
   private readonly fullSync: FullSync;
   private pingedMs = 0;
-  /** When the last replica went, 0 while there is one. */
+  /** When the last replica disconnected; 0 while any is connected. */
   private aloneSinceMs = 0;
   private heartbeatsUntilMs = 0;
 
@@ -193,7 +193,7 @@ export class Primary implements ReplicationLimits {
     return [...this.replicas.values()].filter(({ state }) => state === "online");
   }
 
-  /** A replica gets the stream. In a quorum, only members count. */
+  /** Some replica is receiving the stream. In a quorum, only members count. */
   get isFollowed(): boolean {
     const members = this.parts.context.groups?.roster.members;
     return [...this.replicas.values()].some(
@@ -222,7 +222,7 @@ export class Primary implements ReplicationLimits {
     this.progress.pollSoon();
   }
 
-  /** From the first replica on there is a log, and a history that has a name of its own. */
+  /** Ensures that there is a backlog. The first replica creates it, with a new history ID. */
   keepBacklog(): Journal {
     const { context, settings } = this.parts;
     this.aloneSinceMs = this.replicas.size === 0 ? this.nowMs : 0;
@@ -363,7 +363,7 @@ export class Primary implements ReplicationLimits {
     for (const { client } of [...this.replicas.values()]) client.destroy();
   }
 
-  /** Tells every thread which replicas there are. */
+  /** Publishes the list of replicas to all threads. */
   private show(): void {
     this.parts.settings.changeReplication({
       replicas: [...this.replicas.values()].map(({ shown }) => shown),
@@ -406,7 +406,7 @@ export class Primary implements ReplicationLimits {
     return failover !== "no-failover" || this.host.isHandingOver() || this.isUnelected;
   }
 
-  /** The wait of a shutdown for replicas is over. */
+  /** A shutdown has stopped waiting for replicas. */
   giveUpSyncs(): void {
     this.fullSync.isGivenUp = true;
   }
@@ -415,7 +415,7 @@ export class Primary implements ReplicationLimits {
     return this.fullSync.isGivenUp;
   }
 
-  /** A replica passes its primary's stream on as it is, even while it does not follow. */
+  /** False on a replica, which forwards its primary's stream unchanged, even while disconnected. */
   private get ownsStream(): boolean {
     return this.parts.context.replication.primary === null;
   }
@@ -456,7 +456,7 @@ export class Primary implements ReplicationLimits {
     this.countGood();
   }
 
-  /** Closes a replica that says nothing, or lacks more than the log may keep for it. */
+  /** Closes a replica that is silent, or lags by more than its output buffer limit. */
   private check(replica: Replica, silentMs: number): void {
     const { config, log, replicationStatus: status, store } = this.parts.context;
     const { client, row, state } = replica;

@@ -1,6 +1,6 @@
 /**
- * Who has which offset: one table of the replicas and feeds that follow this server, on the thread
- * that keeps the journal. Callers choose who counts and what a lost follower means, and wait with
+ * The acknowledged offsets of the replicas and feeds that follow this server, in one table on the
+ * journal's thread. Callers decide which followers count and what losing one means, and wait with
  * `when`. Other threads read the offsets that count for WAIT from `ReplicationStatus`.
  */
 import { assert } from "../base/assert.ts";
@@ -20,7 +20,7 @@ export type Downstream = { readonly kind: "replica" | "scope" | "slots" };
 type Row = {
   /** The offset that it has acknowledged; -1 while it has no whole copy. */
   offset: number;
-  /** When it last advanced, or lacked nothing. */
+  /** When the follower last advanced, or was fully caught up. */
   keptUpMs: number;
 };
 
@@ -94,7 +94,7 @@ export class Progress {
     return sorted[needed - 1]!;
   }
 
-  /** It has a whole copy, and has advanced or been level within `min-replicas-max-lag`. */
+  /** The follower has a full copy, and advanced or was caught up within `min-replicas-max-lag`. */
   keepsUp(follower: Downstream | undefined): boolean {
     const row = follower && this.rows.get(follower);
     if (row === undefined || row.offset < 0) return false;

@@ -1,4 +1,4 @@
-/** Whose copy is best: the one order by which clusters, quorums and terms compare data. */
+/** The single ordering by which clusters, quorums and terms decide which copy is best. */
 import { assert } from "../base/assert.ts";
 
 /**
@@ -6,7 +6,7 @@ import { assert } from "../base/assert.ts";
  * those as offsets, so they also fix the order: any logged command outranks them all.
  */
 const UNMEASURED = {
-  /** Files of an earlier release that record no offset, of a follower and of the owner. */
+  /** A follower's or the owner's files from an earlier release, which record no offset. */
   "unknown-follower": -2,
   "unknown-owner": -1,
   /** Keys of no history, such as those that a standalone server brings into a quorum. */

@@ -1,24 +1,24 @@
 /**
- * The file that takes the snapshot of a full sync. Once it is loaded it takes the place of this
- * server's own snapshot, so that a restart does not go back to the data from before the sync.
+ * The file that receives the snapshot of a full sync. Once loaded, it replaces this server's own
+ * snapshot, so that a restart does not go back to the data from before the sync.
  */
 import type { OutputFile } from "../env/disk.ts";
 import type { JournalDeps } from "../journal/journal-deps.ts";
 import { NOTES_FACT } from "../journal/position-notes.ts";
 import { FILE_END_BYTES, fileEndWithFact } from "../rdb/file.ts";
 
-/** Follows a snapshot of unknown size. */
+/** The length of the mark that ends a snapshot of unknown size. */
 const MARK_BYTES = 40;
 
-/** Whether a full sync through a file leaves this server a snapshot. */
+/** Whether a disk-based full sync leaves this server with a snapshot file. */
 export function keepsSyncFiles({ context, disk, isBlocking, pathOf }: JournalDeps): boolean {
   const { cluster, config, groups } = context;
   const name = config.text("dbfilename");
   if (name === "") return false;
   if (config.text("save") !== "") return true;
   if (config.flag("rdb-del-sync-files")) return false;
-  // The embedded store makes no file unasked. Members of a cluster or quorum that restart without
-  // data wait for the others, whereas with an old snapshot they would elect each other.
+  // The embedded store creates no file unless asked. Members of a cluster or quorum that restart
+  // without data wait for the others, whereas with an old snapshot they would elect each other.
   return (!isBlocking && (cluster ?? groups) === null) || disk.sizeOf(pathOf(name)) !== 0;
 }
 
@@ -29,7 +29,7 @@ export class ReceivedFile {
   private markBytes = 0;
   private last: Uint8Array = new Uint8Array(0);
   private problem: string | null = null;
-  /** Null unless a sync is under way. */
+  /** Callbacks waiting for the fsync; null if none is running. */
   private afterSync: (() => void)[] | null = null;
 
   constructor(parts: JournalDeps) {
@@ -39,7 +39,7 @@ export class ReceivedFile {
     this.isKept = keepsSyncFiles(parts);
   }
 
-  /** Where the bytes go, or why they cannot. `size` is -1 if it is not known. */
+  /** Returns the output file, or an error. `size` is -1 if unknown. */
   open(size: number): OutputFile | string {
     const opened = this.parts.disk.openOutput(this.path, 0);
     if (!opened.ok) return opened.error;
@@ -57,7 +57,7 @@ export class ReceivedFile {
     };
   }
 
-  /** The load begins. Meanwhile the file goes to the disk, so that `finish` hardly blocks. */
+  /** Called when loading begins. Syncs the file meanwhile, so that `finish` barely blocks. */
   loading(size: number): void {
     const opened = this.isKept ? this.parts.disk.openOutput(this.path, size) : null;
     if (opened === null) this.remove();
@@ -77,7 +77,9 @@ export class ReceivedFile {
     else this.afterSync.push(run);
   }
 
-  /** Makes it a snapshot on the disk, with a member's position notes. Returns the error, or null. */
+  /**
+   * Completes the snapshot on disk, adding a member's position notes. Returns the error, or null.
+   */
   finish(notes: string | null): string | null {
     if (this.problem !== null) return this.problem;
     const { disk } = this.parts;

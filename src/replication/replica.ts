@@ -33,11 +33,11 @@ export class Replica implements LogReader, Downstream {
   readonly mustHaveAll = true;
   hasCopied = true;
   state: ReplicaState = "wait_bgsave";
-  /** It gets changes. After a snapshot of unknown length it must say first that it has that. */
+  /** The replica is sent changes. After a snapshot of unknown length, it must acknowledge first. */
   isStreaming = false;
   readonly client: StreamClient;
   readonly options: ReplicaOptions;
-  /** It came by SYNC and is told no offset. */
+  /** The replica used SYNC, so it is not sent an offset. */
   readonly isOld: boolean;
   /** Its row in `ReplicationStatus`. */
   readonly row: number;
@@ -65,7 +65,7 @@ export class Replica implements LogReader, Downstream {
     return client.remote.slice(0, client.remote.lastIndexOf(":")).replace(/^\[|\]$/g, "");
   }
 
-  /** As the log shows it. */
+  /** The name used in log messages. */
   get name(): string {
     const { address, client, options } = this;
     if (options.port === 0) return `client id #${client.id}`;
@@ -89,7 +89,7 @@ export class Replica implements LogReader, Downstream {
     return last - start;
   }
 
-  /** Up to here the kernel has the log for it, or is about to. */
+  /** The offset up to which the log has been, or is about to be, handed to the kernel. */
   get sentOffset(): number {
     const { client, isStreaming, offset } = this;
     return isStreaming && client.transitBytes === 0 ? offset - client.outputBytes : offset;

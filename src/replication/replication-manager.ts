@@ -43,12 +43,12 @@ import { Waiters } from "./waits.ts";
 
 const RECOVERING = "NOMASTERLINK Can't SYNC until the replicas have reported their offsets";
 
-/** Follows another server, or nobody (null). */
+/** Follows another server; null stops following. */
 export const FOLLOW: Topic<{ readonly host: string; readonly port: number } | null, null> = {
   name: "follow",
 };
 
-/** Follows nobody at once, and drops the rest of the stream: all keys are about to be deleted. */
+/** Stops following at once and drops the rest of the stream: all keys are about to be deleted. */
 export const DETACH: Topic<null, null> = { name: "detach" };
 
 /** Like `FOLLOW`, but answers false and keeps the link if it follows that server already. */
@@ -56,7 +56,7 @@ export const REPLICA_OF: Topic<Endpoint, boolean> = { name: "replica-of" };
 
 /** Answered once the stream that has reached this machine has run. */
 export const APPLIED: Topic<null, null> = { name: "applied" };
-/** The same for the streams of scopes too. */
+/** Like `APPLIED`, but also waits for the streams of scopes. */
 export const ALL_APPLIED: Topic<null, null> = { name: "all applied" };
 
 /** A cluster node may serve syncs. */
@@ -68,7 +68,7 @@ export type Restored = {
   readonly isEmpty: boolean;
   /** The offset by which the files rank. */
   readonly offset: number;
-  /** They end with what this server had as a replica. */
+  /** This server was a replica when it last wrote the files. */
   readonly isReplicated: boolean;
   /** The replication ID in files without position notes, such as those of Redis; else null. */
   readonly foreignId: string | null;
@@ -103,7 +103,7 @@ export class ReplicationManager {
   private readonly generations: Generations;
   /** Changes of role that wait until the dataset is loaded. */
   private readonly orders: (() => void)[] = [];
-  /** How many of them wait until the stream that was received before them has run. */
+  /** The number of orders that are waiting for the stream received before them to be applied. */
   private earlyOrders = 0;
   private groupStreams: readonly GroupStream[] = [];
   private wholeStream: WholeStream | null = null;
@@ -293,7 +293,7 @@ export class ReplicationManager {
       // Without a log, writes would not count against the data of a replica that is away.
       if (as === "new") this.primary.keepBacklog();
       this.generations.isLeading = true;
-      // No replica knows the present name, so the one before it stays good for a partial resync.
+      // No replica knows the current ID, so the previous one stays valid for a partial resync.
       if (this.journal !== null) this.changeHistory({ id: this.generations.newId(as !== "same") });
       this.thawRank();
     }
@@ -313,7 +313,7 @@ export class ReplicationManager {
     });
   }
 
-  /** The operator may promote a replica next, so that must have been sent the last write here. */
+  /** The operator may promote a replica next, so the last local write must have been sent to it. */
   private whenDemoted(done: () => void): void {
     if (this.follower.isStopped) this.files.afterInFlightWrites(() => this.findOffset(done));
     else done();
@@ -325,7 +325,7 @@ export class ReplicationManager {
     for (const order of this.orders.splice(0)) order();
   }
 
-  /** The dataset is loaded: goes on with the history that its files name. */
+  /** Called once the dataset is loaded. Resumes the history recorded in its files. */
   resume(): void {
     const { position, restored } = this.persistence;
     const { groups } = this.parts.context;
@@ -476,13 +476,13 @@ export class ReplicationManager {
     return this.parts.context.replicationStatus.rankedOffset(this.logEnd());
   }
 
-  /** The log is this primary's history, or that of the follower's source, so its end ranks it. */
+  /** Ranks by the log's end again: the log is now this primary's history, or its source's. */
   private thawRank(): void {
     this.parts.context.replicationStatus.set("frozen_offset", -1);
     this.persistence.journals.current?.notes?.noteSource(this.follower.source);
   }
 
-  /** Like `lead`, but the history gets a new name even if this server has followed nobody. */
+  /** Like `lead`, but the history gets a new ID even if this server was not a replica. */
   beginHistory(): void {
     const { context } = this.parts;
     this.primary.keepBacklog();
@@ -499,7 +499,7 @@ export class ReplicationManager {
     return this.persistence.journals.of("replication");
   }
 
-  /** Calls back with the offset after all that was changed until now. */
+  /** Calls back with the offset after all changes so far. */
   findOffset(found: (offset: number) => void): void {
     this.persistence.journals.findOffset(found);
   }
@@ -508,7 +508,7 @@ export class ReplicationManager {
     this.parts.settings.changeReplication(changes);
   }
 
-  /** What follows has another name; up to here it is the same as under the last one. */
+  /** Continues the history under a new ID. The old ID stays valid up to the current offset. */
   private renameHistory(id: string): void {
     const previousEnd = this.journal!.log.end + 1;
     this.changeHistory({ id, previousId: this.parts.context.replication.id, previousEnd });
@@ -516,7 +516,7 @@ export class ReplicationManager {
     this.primary.closeAll();
   }
 
-  /** Becomes a replica, or that of another primary. */
+  /** Becomes a replica, or switches to another primary. */
   follow(endpoint: { readonly host: string; readonly port: number }): void {
     const { context, settings } = this.parts;
     const { follower } = this;
@@ -543,7 +543,7 @@ export class ReplicationManager {
       return;
     }
     this.forgetOwnWrites();
-    // From now on the log has what the primary says; first it must have all that was written here.
+    // From now on the log mirrors the primary's stream, but all local writes must reach it first.
     settings.setJournal(null, context.thread);
     this.files.locked(
       () => journal.mark(begin),
@@ -551,7 +551,7 @@ export class ReplicationManager {
     );
   }
 
-  /** Follows nobody any more: the data is this server's, and its history has a name of its own. */
+  /** Stops following and becomes a primary, under a new history ID. */
   lead(): void {
     const { context, settings } = this.parts;
     if (context.replication.primary === null) return;

@@ -1,6 +1,6 @@
 /**
- * Replication as one thread of a server has it. The thread that keeps the journal does the work;
- * the others bring it connections and questions.
+ * The per-thread interface to replication. The journal's thread does the work; the other threads
+ * forward connections and requests to it.
  */
 
 import type {
@@ -42,7 +42,7 @@ class ThreadReplication implements Replication {
   private readonly parts: ReplicationParts;
   private readonly waits: Waits;
   private readonly socketSender: SocketSender;
-  /** Null on all threads but one. */
+  /** Null except on the journal's thread. */
   private readonly manager: ReplicationManager | null;
 
   constructor(parts: ReplicationParts) {

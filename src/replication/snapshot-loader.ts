@@ -1,12 +1,11 @@
 /**
- * Puts the snapshot of a primary in the place of all the data that there is. `repl-diskless-load`
- * chooses the way:
+ * Replaces the whole dataset with a primary's snapshot. `repl-diskless-load` selects the method:
  *
  *   disabled      into a file; then the old data goes and the file is loaded
  *   on-empty-db   straight from the socket if there is nothing to lose, else as above
  *   swapdb        straight from the socket into staged databases, which are swapped in at the end
  *
- * A load that breaks off leaves the old data or none, never a part of the new.
+ * An interrupted load leaves the old data or none, never part of the new data.
  */
 import type { InputFile, OutputFile } from "../env/disk.ts";
 import { FileFeed } from "../journal/file-feed.ts";
@@ -23,18 +22,18 @@ import { MemoryPipe } from "./memory-pipe.ts";
 import { ReceivedFile } from "./received-file.ts";
 
 export type LoadHost = {
-  /** The old data is about to go. */
+  /** The old data is about to be deleted. */
   emptied(): void;
-  /** With the database that the stream after the snapshot begins in. Not called after `stop`. */
+  /** `database` is the one selected when the stream begins. Not called after `stop`. */
   done(error: string | null, database: number): void;
 };
 
 export class SnapshotLoader {
-  /** All bytes have come, so the primary has nothing to say until they are loaded. */
+  /** All bytes have arrived, so nothing is expected from the primary until they are loaded. */
   isReceived = false;
   private readonly parts: JournalDeps;
   private readonly host: LoadHost;
-  /** It takes the snapshot first; null without one. */
+  /** Receives the snapshot before it is loaded; null for a diskless load. */
   readonly file: ReceivedFile | null;
   /** Empty unless the snapshot is loaded beside the old data. */
   private readonly staged: readonly Database[];
@@ -48,7 +47,7 @@ export class SnapshotLoader {
   /** The last key is loaded, and the mark after it has not come yet. */
   private awaitsMark = false;
 
-  /** `id` names the history that the snapshot is of. */
+  /** `id` is the snapshot's history. */
   constructor(parts: JournalDeps, id: string, host: LoadHost) {
     const { config, replication, groups, store } = parts.context;
     this.parts = parts;
@@ -84,7 +83,7 @@ export class SnapshotLoader {
     return libraries.length === 0 && !store.databases.some((db) => db.hasKeys());
   }
 
-  /** Where the snapshot's bytes go, or why they cannot. `size` is -1 if it is not known. */
+  /** Returns the output for the snapshot's bytes, or an error. `size` is -1 if unknown. */
   open(size: number): OutputFile | string {
     if (this.file !== null) {
       const opened = this.file.open(size);
@@ -97,7 +96,7 @@ export class SnapshotLoader {
     return pipe.output;
   }
 
-  /** The output has got the last byte, and is closed. */
+  /** The last byte is written, and the output is closed. */
   received(): void {
     const { disk } = this.parts;
     this.isReceived = true;
@@ -115,7 +114,7 @@ export class SnapshotLoader {
     this.host.done(error, this.database);
   }
 
-  /** The link is gone. `loading_since` tells when what was loaded is gone too. */
+  /** The link is lost. `loading_since` returns to 0 once the partly loaded data is discarded. */
   stop(): void {
     this.isStopped = true;
     this.loader.problem = "the link to the master is gone";
@@ -132,7 +131,7 @@ export class SnapshotLoader {
     files.set("loaded_bytes", 0);
     this.showLoading(true);
     const taker = new RdbTaker(parts, this.loader, parts.locked);
-    // The primary says when a key goes.
+    // The primary decides when a key expires.
     taker.keepsExpired = true;
     if (this.staged.length === 0) taker.beforeKeys = (goOn) => this.empty(goOn);
     new FileFeed(file, taker, (error) => {
@@ -175,7 +174,9 @@ export class SnapshotLoader {
     });
   }
 
-  /** Makes what was loaded the dataset. All shards are locked. Returns what is wrong, or null. */
+  /**
+   * Installs the loaded data as the dataset, with all shards locked. Returns the error, or null.
+   */
   private adopt(): string | null {
     const { context } = this.parts;
     const { keys } = this.loader;

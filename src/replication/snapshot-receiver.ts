@@ -1,18 +1,18 @@
 /**
- * Takes the snapshot that a primary sends into a file. Either its length is known, or it ends with
- * a mark that was said before; the mark goes into the file too, where nobody reads that far.
+ * Writes a primary's snapshot to a file. Either its length is known, or it ends with a mark
+ * announced in advance. The mark is written to the file too, but the loader never reads that far.
  */
 import { equalBytes, latin1Bytes } from "../base/bytes.ts";
 import type { OutputFile } from "../env/disk.ts";
 
-/** Bytes that wait for the disk, beyond which the primary has to. */
+/** Reading from the primary pauses while more than this many bytes wait for the disk. */
 const WAITING_MOST: number = 8 << 20;
 
 export type ReceiverHost = {
-  /** The disk is behind: send no more; or it has caught up: go on. */
+  /** Pauses reading while the disk is behind, and resumes once it has caught up. */
   pause(isOn: boolean): void;
   received(bytes: number): void;
-  /** All is in the file, which is closed; or why it is not. */
+  /** Called once the file is complete and closed, or with the error. */
   done(error: string | null): void;
 };
 
@@ -20,7 +20,7 @@ export class SnapshotReceiver {
   private readonly file: OutputFile;
   private readonly host: ReceiverHost;
   private readonly mark: Uint8Array;
-  /** The last bytes, as many as the mark has. */
+  /** The most recent bytes, up to the length of the mark. */
   private last: Uint8Array = new Uint8Array(0);
   private left: number;
   private readonly waiting: Uint8Array[] = [];
@@ -29,7 +29,7 @@ export class SnapshotReceiver {
   private isPaused = false;
   private state: "open" | "complete" | "over" = "open";
 
-  /** `head` is what stands after the "$". */
+  /** `head` is the text after the "$". */
   constructor(head: string, file: OutputFile, host: ReceiverHost) {
     const mark = /^EOF:(.{40})$/.exec(head)?.[1];
     this.left = mark === undefined ? Number(head) : Number.POSITIVE_INFINITY;
@@ -96,11 +96,10 @@ export class SnapshotReceiver {
     this.host.done(error);
   }
 
-  /** Takes no more. */
   stop(): void {
     if (this.state === "over") return;
     this.state = "over";
-    // What is being written closes the file itself.
+    // During a write, the write's callback closes the file.
     if (!this.isWriting) this.file.close();
   }
 }

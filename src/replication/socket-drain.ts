@@ -6,9 +6,9 @@
  */
 import type { JournalDeps } from "../journal/journal-deps.ts";
 
-/** A poll that brings less has emptied the socket. */
+/** A poll that reads fewer bytes than this has emptied the socket. */
 const BACKLOG_BYTES = 16384;
-/** A living primary may keep the socket full; reading what two kernels hold takes less. */
+/** A live primary may keep the socket full forever. Draining both kernels' buffers takes less. */
 const LIMIT_MS = 1000;
 
 export class SocketDrain {
@@ -17,7 +17,7 @@ export class SocketDrain {
   private bytes = 0;
   private lastBytes = 0;
 
-  /** `beforePoll` must see to it that the next poll reads the socket. */
+  /** `beforePoll` must ensure that the next poll reads the socket. */
   constructor(parts: JournalDeps, beforePoll: () => void = () => {}) {
     this.parts = parts;
     this.beforePoll = beforePoll;
@@ -46,11 +46,13 @@ export class SocketDrain {
         else done();
       });
     };
-    // A poll lies between two such calls, but not always before the first.
+    // The loop always polls between two `soon` callbacks, but not always before the first.
     soon(poll);
   }
 
-  /** A function that has `run` called after `whenRead`: once for all its calls until then. */
+  /**
+   * Returns a function that schedules `run` through `whenRead`. Calls made meanwhile are merged.
+   */
   deferring(run: () => void): () => void {
     let isDue = false;
     const end = (): void => {

@@ -1,7 +1,6 @@
 /**
- * Brings connections of replicas to the thread that keeps the journal. The descriptor goes through
- * a pipe, which is made for the first one, and what is known of the replica by mail; either may
- * come first.
+ * Passes replica connections to the journal's thread. The descriptor goes through a pipe, created
+ * on first use, and the replica's details go by mail. Either may arrive first.
  */
 import type { ReplicaOptions, WantedPart } from "../commands/server/replication-host.ts";
 import {
@@ -14,13 +13,13 @@ import {
 import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import type { RpcClient, RpcServer, Topic } from "../server/threads/rpc.ts";
 
-/** Numbers of connections that a pipe can carry. */
+/** The range of connection numbers that a pipe can carry. */
 const NUMBERS = 1 << 15;
 
 export type NewReplica = {
   readonly wanted: WantedPart | null;
   readonly options: ReplicaOptions;
-  /** Of the unix socket it came by; "" for TCP. */
+  /** The path of the Unix socket that accepted the connection; "" for TCP. */
   readonly path: string;
 };
 
@@ -29,7 +28,7 @@ type Numbered = NewReplica & { readonly number: number };
 const PIPE: Topic<Ticket, null> = { name: "replica-pipe" };
 const REPLICA: Topic<Numbered, null> = { name: "replica" };
 
-/** The end of any other thread. */
+/** The sending end, on any thread except the journal's. */
 export class SocketSender {
   private readonly journal: RpcClient;
   private sender: HandleSender | null = null;
@@ -61,7 +60,7 @@ export class SocketSender {
   }
 }
 
-/** The end of the thread that keeps the journal. */
+/** The receiving end, on the journal's thread. */
 export function receiveReplicas(
   rpcServer: RpcServer,
   received: (handle: AcceptedHandle, replica: NewReplica) => void,

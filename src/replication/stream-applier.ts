@@ -1,6 +1,6 @@
 /**
- * Runs the stream of a primary here. What has run goes into the log as it came, byte for byte, so
- * that offsets here and there are the same; a transaction counts once it has ended.
+ * Applies a primary's stream. Applied commands are appended to the log byte for byte, so offsets
+ * match the primary's. A transaction counts only once it has ended.
  */
 import { LogApplier } from "../journal/apply.ts";
 import { ApplySession } from "../journal/apply-session.ts";
@@ -12,32 +12,32 @@ const BUDGET_MS = 5;
 const RETRY_MS = 1;
 const DISK_RETRY_MS = 100;
 
-/** Bytes up to `end`, with the indices of the first ones that have not run and are not logged. */
+/** Bytes up to `end`. `run` and `logged` index the first unapplied and the first unlogged byte. */
 type Piece = { bytes: Uint8Array; view: DataView; end: number; run: number; logged: number };
 
 export class StreamApplier {
   /** Received and not run yet. */
   waitingBytes = 0;
-  /** The last turn has ended at a lock. */
+  /** The last turn stopped at a lock. */
   isStuck = false;
-  /** Called when more has run, and the file has it. */
+  /** Called when more commands have been applied and passed to the file. */
   advanced: () => void = () => {};
   private readonly parts: JournalDeps;
   private readonly log: StreamLog;
   private readonly failed: (reason: string) => void;
   private readonly session: ApplySession;
   private readonly applier: LogApplier;
-  /** Of what has run in part, too: the rest of it is to be logged. */
+  /** Received pieces. Each stays here until all of it is applied and logged. */
   private readonly pieces: Piece[] = [];
-  /** Index of the first piece that is not run to its end. */
+  /** Index of the first piece that is not fully applied. */
   private next = 0;
   private logged = 0;
-  /** The session's, except while own writes are filed in front of the last command. */
+  /** The session's database, except while local writes are filed ahead of the last command. */
   private appliedDatabase: number;
-  /** The last command has run, and stays out of the log until earlier own writes are filed. */
+  /** The last command has run, but stays out of the log until earlier local writes are filed. */
   private awaitsOwnWrites = false;
   private receivedBytes = 0;
-  /** Of `whenApplied`, with the bytes that had come by then. */
+  /** Pending `whenApplied` callbacks, each with `receivedBytes` at the time of the call. */
   private readonly waits: { readonly bytes: number; readonly done: () => void }[] = [];
   private state: "waiting" | "running" | "scheduled" | "idle" | "over" = "waiting";
 
@@ -57,7 +57,7 @@ export class StreamApplier {
     this.applier = new LogApplier({
       dispatcher,
       session: this.session,
-      // Only its own clients can give a replica a reason to refuse a write.
+      // A replicated write may fail only if this replica's own clients can change the data.
       mayDiffer: () => !context.config.flag("replica-read-only"),
       mustWait: () => this.awaitsOwnWrites,
       ran: () => this.ran(),
@@ -87,12 +87,12 @@ export class StreamApplier {
     this.log.interleaving!.takeLater();
   }
 
-  /** The database that the stream is in. */
+  /** The stream's selected database. */
   get database(): number {
     return this.appliedDatabase;
   }
 
-  /** From now on it runs what has come and comes. */
+  /** Starts applying the stream, beginning with any bytes already received. */
   begin(database: number): void {
     this.session.db = database;
     this.appliedDatabase = database;
@@ -120,18 +120,18 @@ export class StreamApplier {
     else this.parts.after(ms, again);
   }
 
-  /** Something that has come is yet to run, as when it waits for a lock. */
+  /** Some received commands have yet to run, for example because they wait for a lock. */
   get isBusy(): boolean {
     return (this.state === "running" || this.state === "scheduled") && !this.isFileFailing;
   }
 
-  /** Calls back once all that has come so far has run, or never will; at once if it has. */
+  /** Calls back once everything received so far has run, or never will; at once if it has. */
   whenApplied(done: () => void): void {
     if (this.isBusy) this.waits.push({ bytes: this.receivedBytes, done });
     else done();
   }
 
-  /** Later, since those who wait may stop this applier. */
+  /** Defers the callbacks, since they may stop this applier. */
   private endWaits(): void {
     const { waits } = this;
     const takenBytes = this.receivedBytes - this.waitingBytes;
@@ -183,12 +183,12 @@ export class StreamApplier {
   private rest(): void {
     const { replicationStatus: status } = this.parts.context;
     this.state = "idle";
-    // A read that ends within a command has more after it.
+    // If a read ends in the middle of a command, more data is on its way.
     if (this.logged > 0 && this.applier.isWhole)
       status.set("level_at", status.get("primary_heard_at"));
   }
 
-  /** Returns when to go on, -1 if all has run. */
+  /** Returns the delay in milliseconds before continuing, or -1 if everything has run. */
   private runPieces(endMs: number): number {
     const { replicationStatus: status, stats, store } = this.parts.context;
     const { clock } = store;
@@ -200,7 +200,7 @@ export class StreamApplier {
       status.set("dirty_logged", status.get("dirty_logged") + stats.own(DIRTY) - dirty);
       this.waitingBytes -= piece.run - run;
       if (this.applier.problem !== "") return -1;
-      // A lock was not had.
+      // A lock was not available.
       if (piece.run < end || this.applier.isStuck) return RETRY_MS;
       this.next++;
       if (this.awaitsOwnWrites) return RETRY_MS;
@@ -210,7 +210,7 @@ export class StreamApplier {
     return -1;
   }
 
-  /** Brings what has run into the log. */
+  /** Appends the applied bytes to the log. */
   logRun(): void {
     const { applier, log, pieces } = this;
     while (this.logged < applier.applied && !this.awaitsOwnWrites) {
@@ -226,7 +226,7 @@ export class StreamApplier {
     }
   }
 
-  /** Runs what has arrived, as far as locks and own writes allow. What has run is in the log. */
+  /** Applies and logs the received commands, as far as locks and local writes allow, then stops. */
   stop(): void {
     const { interleaving } = this.log;
     do {
@@ -246,7 +246,7 @@ export class StreamApplier {
   }
 }
 
-/** Gives a piece its own copy of what is not logged yet. */
+/** Gives a piece its own copy of its unlogged bytes. */
 function keepRest(piece: Piece): void {
   const { bytes, end, logged } = piece;
   piece.bytes = new Uint8Array(bytes.subarray(logged, end));

@@ -1,6 +1,6 @@
-/** What a primary may have that no retry gets past: arrays, vector sets and modules. */
+/** Features of a primary that make every sync fail: arrays, vector sets and modules. */
 
-/** Names the feature for which a snapshot or a command of the stream has failed; else null. */
+/** Names the feature that made a snapshot or a replicated command fail, or returns null. */
 export function unsupportedIn(reason: string): string | null {
   const moduleType = /a value of the module type ([\w-]+)/.exec(reason)?.[1];
   if (moduleType === "vectorset") return "vector sets";

@@ -1,6 +1,6 @@
 /**
- * One connection to a primary, from the first word on: the handshake, the snapshot, the stream.
- * What is received goes to the host; once it is lost, or given up, it is over.
+ * One connection to a primary: the handshake, the snapshot, then the stream. Received data goes to
+ * the host. A connection that is lost or stopped is never reused.
  */
 
 import { latin1, latin1Bytes } from "../base/bytes.ts";
@@ -19,10 +19,10 @@ export type UpstreamHost = {
   /** Something was received. */
   heard(): void;
   agreed(how: Agreement): void;
-  /** A file for the snapshot, or why there is none. Its size is -1 if it is not known. */
+  /** Returns a file for the snapshot, or an error. `size` is -1 if unknown. */
   openFile(size: number): OutputFile | string;
   received(bytes: number): void;
-  /** All of it is in the file. `stream` may be called before. */
+  /** The whole snapshot is in the file. `stream` may be called before this. */
   snapshot(): void;
   /** `bytes` are valid only during the call. */
   stream(bytes: Uint8Array, start: number, end: number): void;
@@ -86,7 +86,7 @@ export class Upstream implements LinkHandler {
     if (found < 0) return end;
     const line = this.line.replace(/\r$/, "");
     this.line = "";
-    // An empty one says that the primary is alive.
+    // An empty line is the primary's keepalive.
     if (line !== "") this.answer(line);
     return at + 1;
   }
@@ -132,7 +132,7 @@ export class Upstream implements LinkHandler {
     this.stage = "snapshot";
   }
 
-  /** So much has run here, and so much is on the disk (-1: nothing is kept there). */
+  /** Reports the applied offset, and the offset synced to disk (-1 if nothing is persisted). */
   acknowledge(applied: number, synced: number, wantsHeartbeats: boolean): void {
     const words = ["REPLCONF", "ACK", String(applied)];
     if (synced >= 0) words.push("FACK", String(synced));
@@ -140,12 +140,11 @@ export class Upstream implements LinkHandler {
     if (this.stage === "stream") this.send(requestBytes(words));
   }
 
-  /** While the snapshot is loaded, the primary hears that somebody is there. */
+  /** Sends the primary a keepalive while the snapshot loads. */
   showLife(): void {
     this.send(NEWLINE);
   }
 
-  /** Stops reading, or goes on. */
   pause(isOn: boolean): void {
     if (this.isOver) return;
     if (isOn) this.link.pause();

@@ -14,18 +14,18 @@ import { NO_LIMIT, type Progress } from "./progress.ts";
 export type Demand = {
   readonly replicas: number;
   readonly files: number;
-  /** Replicas count once it is on their disk. */
+  /** A replica counts only once the write is on its disk. */
   readonly ofFiles: boolean;
 };
 
-/** The offset after all that was changed until now. */
+/** The offset after all changes so far. */
 export const OFFSET: Topic<null, number> = { name: "wait-offset" };
 
 type Waiter = {
   readonly demand: Demand;
   /** -1 until it is known. */
   offset: number;
-  /** Off the journal's thread, the number of its request for the offset. */
+  /** The number of this waiter's request for the offset. Unused on the journal's thread. */
   request: number;
   readonly reached: () => void;
 };
@@ -44,7 +44,7 @@ export function countReplicas(context: ThreadContext, offset: number, ofFiles: b
   return count;
 }
 
-/** 1 if the append-only file has the log up to an offset on the disk. */
+/** 1 if the append-only file is synced up to this offset, otherwise 0. */
 export function countFiles({ config, replicationStatus }: ThreadContext, offset: number): number {
   return config.flag("appendonly") && replicationStatus.get("log_synced") >= offset ? 1 : 0;
 }
@@ -126,11 +126,11 @@ export type WaitersHost = {
   readonly ring: (thread: number) => void;
 };
 
-/** The side of the thread that keeps the journal. */
+/** The part that runs on the journal's thread. */
 export class Waiters {
   private readonly context: ThreadContext;
   private readonly host: WaitersHost;
-  /** The last request of another thread that was seen. */
+  /** The last request seen from another thread. */
   private request = 0;
 
   constructor(context: ThreadContext, rpcServer: RpcServer, host: WaitersHost) {

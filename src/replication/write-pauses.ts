@@ -12,7 +12,7 @@ export class WritePauses {
     this.threads = threads;
   }
 
-  /** Writes wait until the result is called, at most until this moment of the monotonic clock. */
+  /** Pauses writes until the returned function is called, or until `endMs` (monotonic clock). */
   add(endMs: number = Number.MAX_SAFE_INTEGER): () => void {
     const pause = { endMs };
     this.pauses.add(pause);

@@ -8,9 +8,9 @@ import { choiceOf, type Filter, type Position, parseSubscription } from "./filte
 import { FilteredReplica, type FollowPlan } from "./filtered-replica.ts";
 
 export class Copies {
-  /** The error for a replica that must not have these keys from here, or null. */
+  /** Returns an error if the replica may not copy these keys from this server, or null. */
   refusal: (filter: Filter, name: string) => string | null = () => null;
-  /** Called when a replica has said how far it is. */
+  /** Called when a replica acknowledges an offset. */
   heard: () => void = () => {};
   private readonly parts: JournalDeps;
   private readonly source: FeedSource;
@@ -33,7 +33,7 @@ export class Copies {
     return replica;
   }
 
-  /** Calls back once all that has reached this machine has run, for every filtered replica here. */
+  /** Calls back once every filtered replica here has applied all data that reached this machine. */
   whenApplied(done: () => void, [first, ...rest]: FilteredReplica[] = this.replicas): void {
     if (first === undefined) done();
     else first.whenApplied(() => this.whenApplied(done, rest));
@@ -51,7 +51,7 @@ export class Copies {
     afterInFlightWrites(() => journal.mark(found));
   }
 
-  /** Deletes the keys of a filter that nobody follows or writes here any more. */
+  /** Deletes the keys of a filter that this server has stopped following or writing. */
   drop(filter: Filter, done: () => void): void {
     dropKeys(this.parts.context.store, choiceOf(filter), this.parts, done);
   }
@@ -93,7 +93,7 @@ export class Copies {
     for (const replica of this.replicas) replica.tick();
   }
 
-  /** The server becomes a replica as a whole. */
+  /** Called when the whole server becomes a replica. */
   closeAll(): void {
     for (const feed of this.feeds) feed.close();
     for (const replica of this.replicas) replica.stop();

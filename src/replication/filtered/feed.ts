@@ -34,7 +34,7 @@ const HEARTBEAT_MS = 1000;
 
 export type FeedSource = {
   readonly progress: Progress;
-  /** Starts the journal if need be, and renews the life of its backlog. */
+  /** Starts the journal if needed, and restarts the backlog's TTL. */
   keepBacklog(): Journal;
   /** A shutdown has ended its wait for replicas. */
   readonly hasGivenUpSyncs: boolean;
@@ -58,7 +58,7 @@ export class Feed implements LogReader, Downstream {
   private sieve: Sieve | null = null;
   private whenDrained: (() => void) | null = null;
   private siftedBytes = 0;
-  /** `offset` when nothing was last seen in transit. */
+  /** The value of `offset` the last time no bytes were in transit. */
   private sentOffset = 0;
   /** +CURRENT is due at this offset. */
   private currentAt: number = Number.POSITIVE_INFINITY;
@@ -250,7 +250,9 @@ export class Feed implements LogReader, Downstream {
     this.journal.commit();
   }
 
-  /** Frames do not map to offsets of the log, so all that is not confirmed sent counts. */
+  /**
+   * Frames do not map to log offsets, so everything counts as unsent until it is known to be sent.
+   */
   unsentFrom(): number {
     if (this.state !== "streaming") return Number.POSITIVE_INFINITY;
     if (this.client.transitBytes > 0) return this.sentOffset;

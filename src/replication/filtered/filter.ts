@@ -27,7 +27,7 @@ export const EVERYWHERE_NOTE = "#EVERYWHERE ";
 
 export type Filter =
   | { readonly kind: "slots"; readonly ranges: readonly SlotRange[] }
-  /** Inverse: all other keys, and what belongs to no key (functions, published messages). */
+  /** `isInverse` selects all other keys, plus keyless data (functions, published messages). */
   | {
       readonly kind: "prefixes";
       readonly prefixes: readonly string[];
@@ -42,13 +42,16 @@ export type Subscription = {
   readonly filter: Filter;
   /** What the source calls this replica. */
   readonly name: string;
-  /** The replica has the keys as of here; null if it needs a copy. */
+  /** The position of the replica's keys; null if it needs a copy. */
   readonly from: Position | null;
-  /** It applies FLUSHDB, FLUSHALL and SWAPDB to its keys alone. Else they cost it a new copy. */
+  /**
+   * The replica can apply FLUSHDB, FLUSHALL and SWAPDB to just its keys. Otherwise they force a new
+   * copy.
+   */
   readonly runsFlushes?: boolean;
-  /** With slots: `namesOf` its own libraries. A copy brings those that use none of them. */
+  /** For slots: `namesOf` the replica's libraries. A copy skips libraries that clash with them. */
   readonly takenNames?: readonly string[];
-  /** It has search indexes, which a copy must replace even if the source never had any. */
+  /** The replica has search indexes, which a copy must replace even if the source never had any. */
   readonly hasIndexes?: boolean;
 };
 
@@ -76,7 +79,7 @@ export function takesKeyless(filter: Filter): boolean {
   return filter.kind === "prefixes" && filter.isInverse;
 }
 
-/** True if they are those of all scopes, and of the keys outside them. */
+/** True if the filters cover every scope and the keys outside all scopes. */
 export function coverAllKeys(filters: readonly Filter[]): boolean {
   const scopes = filters.filter((filter) => filter.kind === "prefixes");
   const taken = scopes.flatMap(({ isInverse, prefixes }) => (isInverse ? [] : prefixes));
@@ -85,7 +88,7 @@ export function coverAllKeys(filters: readonly Filter[]): boolean {
   );
 }
 
-/** Null if the text is no subscription. */
+/** Null if the text is not a valid subscription. */
 export function parseSubscription(text: string): Subscription | null {
   try {
     const { filter, from, hasIndexes, name, runsFlushes, takenNames } = JSON.parse(
@@ -108,7 +111,7 @@ export function parseSubscription(text: string): Subscription | null {
     };
     return Array.isArray(takenNames) ? { ...subscription, takenNames } : subscription;
   } catch {
-    // No JSON, or a member is missing.
+    // Invalid JSON, or a field is missing.
     return null;
   }
 }

@@ -29,7 +29,7 @@ import { type Frame, SourceLink } from "./source-link.ts";
 const TURN_MS = 1;
 const RETRY_MS = 1;
 const HEARTBEAT_MS = 1000;
-/** With this many bytes of frames waiting, the source has to keep the rest. */
+/** Reading from the source pauses while more than this many bytes of frames are queued. */
 const WAITING_BYTES_MAX: number = 4 << 20;
 
 /** The commands that build all keys as of a position. */
@@ -41,15 +41,15 @@ export type FollowPlan = Subscription & {
   changed?(): void;
   /** True if a new copy would replace keys that are worth keeping. */
   hasOldCopy?(): boolean;
-  /** Stores a copy that was held until whole. After an error the old keys stay, and it asks anew. */
+  /** Stores a complete staged copy. On error the old keys stay, and the replica asks again. */
   keepCopy?(copy: WholeCopy, done: Done): void;
-  /** The keys are about to make room for a copy. */
+  /** Called before the old keys are deleted to make room for a copy. */
   beforeDrop?(goOn: () => void): void;
   /** `position` has changed, and with `hasChanged` the keys too. It is not acknowledged yet. */
   advanced?(hasChanged: boolean): void;
   /** After `advanced`: a FLUSHALL has run, or a copy is whole. Acknowledged only after `saved`. */
   replaced?(saved: () => void): void;
-  /** It has all that the source had when this link began. Only with `min-sync-replicas`. */
+  /** The replica has everything the source had when the link opened. `min-sync-replicas` only. */
   caughtUp?(): void;
   /** Calls back once the changes so far may be acknowledged, or with the reason why not. */
   whenKept?(done: Done): void;
@@ -57,7 +57,7 @@ export type FollowPlan = Subscription & {
 
 export class FilteredReplica {
   state: "connecting" | "copying" | "streaming" | "stopped" = "connecting";
-  /** The keys here are the source's as of this place in its log; null without a whole copy. */
+  /** The position in the source's log that the local keys match; null without a complete copy. */
   position: Position | null;
   /** Why the last connection ended; "" once another one works. */
   problem = "";
@@ -80,18 +80,18 @@ export class FilteredReplica {
   private waitingBytes = 0;
   /** Bytes of the first frame that have run. */
   private ranBytes = 0;
-  /** Where the last FLUSHALL is that the plan has not been told of. */
+  /** Where the last FLUSHALL is, if it has not been reported to the plan yet. */
   private flush: "none" | "in this frame" | "before position" = "none";
   /** The offset before each change that `replaced` has yet to save; -1 for a copy. */
   private readonly unsaved: number[] = [];
-  /** The last turn has ended at a lock, or at a rendezvous. */
+  /** The last turn stopped at a lock or a rendezvous. */
   private isStuck = false;
-  /** Takes the turn after that one, however often it is called. */
+  /** Retries the stuck turn. Only the first call has an effect. */
   private retry: (() => void) | null = null;
   private waiters: { readonly offset: number; readonly done: () => void }[] = [];
   /** Frames that have ever been queued. */
   private queued = 0;
-  /** The callers of `whenRun`, with the frames that had been queued by then. */
+  /** Pending `whenRun` callbacks, each with the value of `queued` at the time of the call. */
   private readonly runWaits: { readonly queued: number; readonly done: () => void }[] = [];
   private heardMs = Number.NEGATIVE_INFINITY;
   private saidMs = 0;
@@ -119,7 +119,7 @@ export class FilteredReplica {
     return this.parts.context.store.clock.monotonicMs();
   }
 
-  /** Frames wait for a lock, or are the rest of a link that has ended. */
+  /** Frames are waiting for a lock, or are left over from a closed link. */
   get isHeldUp(): boolean {
     return this.frames.length > 0 && (this.isStuck || this.link === null);
   }
@@ -142,13 +142,16 @@ export class FilteredReplica {
     });
   }
 
-  /** Calls `done` once the keys are as of this offset of the source's log, or newer. */
+  /** Calls `done` once the keys have reached this offset of the source's log. */
   whenAt(offset: number, done: () => void): void {
     if (this.position !== null && this.position.offset >= offset) done();
     else this.waiters.push({ offset, done });
   }
 
-  /** Ends the link and keeps the keys. `done`: all that had arrived has run; `position` is final. */
+  /**
+   * Closes the link and keeps the keys. Calls `done` once all received frames are applied and
+   * `position` is final.
+   */
   stop(done: () => void = () => {}): void {
     this.state = "stopped";
     this.waiters = [];
@@ -156,9 +159,9 @@ export class FilteredReplica {
     this.whenRun(done);
   }
 
-  /** Calls back once all that has reached this machine has run. */
+  /** Calls back once all data that has reached this machine is applied. */
   whenApplied(done: () => void): void {
-    // With many frames waiting, the link is not read.
+    // Empty the queue first: a long one pauses the link.
     this.whenRun(() => this.whenRead(() => this.whenRun(done)));
   }
 
@@ -297,7 +300,7 @@ export class FilteredReplica {
     this.bytes += commands.length;
   }
 
-  /** A turn is due for as long as there are frames. */
+  /** A turn is always scheduled while the queue is not empty. */
   private enqueue(frame: Frame): void {
     this.waitingBytes += frame.commands.length;
     this.link?.pause(this.waitingBytes > WAITING_BYTES_MAX);
@@ -322,7 +325,7 @@ export class FilteredReplica {
     }
     if (this.position !== position) {
       plan.advanced?.(this.waitingBytes !== waitingBytes || position === null);
-      // Without a link `showState` does not tell that the copy is whole.
+      // Without a link, `showState` does not report that the copy is complete.
       if (position === null && this.link === null) plan.changed?.();
     }
     const isFlushed = this.flush === "before position";

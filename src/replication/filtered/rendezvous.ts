@@ -1,7 +1,7 @@
 /**
- * The stream of each scope brings a FLUSHDB, FLUSHALL or SWAPDB for its own keys, which takes time
- * for every key. If the streams of all keys stop in front of it, one of them can run it on whole
- * databases, at once, and the others skip it. The result is the same, so none waits for long.
+ * Each scope's stream applies a FLUSHDB, FLUSHALL or SWAPDB to its own keys, one key at a time. If
+ * the streams that stop at the command cover all keys, one of them runs it on whole databases in
+ * one step, and the others skip it. The result is the same either way, so no stream waits long.
  */
 import { ALL_KEYS, type KeyChoice, NO_KEYS } from "../../keyspace/key-choice.ts";
 import { choiceOf, coverAllKeys, type Filter, type Position } from "./filter.ts";
@@ -10,7 +10,7 @@ const WAIT_MS = 1000;
 
 export type Stream = {
   readonly filter: Filter;
-  /** Of all streams of this server, this one included. */
+  /** The rendezvous of every stream on this server, including this one. */
   all(): readonly Rendezvous[];
   /** Null if the stream has no whole copy, or cannot advance. */
   position(): Position | null;
@@ -21,14 +21,14 @@ export type Stream = {
 
 type Stop = { readonly offset: number; readonly sinceMs: number; hasRun: boolean };
 
-/** One stream's part in it. */
+/** One stream's side of the rendezvous. */
 export class Rendezvous {
-  /** The keys that the next command applies to, if it is one on whole databases. */
+  /** The keys that the next command applies to, if it is a database-wide command. */
   choice: KeyChoice;
   private readonly own: KeyChoice;
   private readonly stream: Stream;
   private stop: Stop | null = null;
-  /** The offset of the last such command that this stream has run for its own keys. */
+  /** The offset of the last database-wide command that this stream ran on just its own keys. */
   private aloneAt = -1;
 
   constructor(stream: Stream) {
@@ -37,7 +37,7 @@ export class Rendezvous {
     this.choice = this.own;
   }
 
-  /** The next command is such a one, at this offset of the source's log. */
+  /** The next command is database-wide, and is at this offset of the source's log. */
   arrive(offset: number): void {
     this.stop = { offset, sinceMs: this.stream.nowMs(), hasRun: false };
   }
@@ -57,7 +57,7 @@ export class Rendezvous {
     return false;
   }
 
-  /** The streams that are at this offset or may come soon, so none that has yet to pass `aloneAt`. */
+  /** The streams at this offset or likely to reach it soon: excludes any not yet past `aloneAt`. */
   private expectedAt(offset: number): Rendezvous[] {
     const id = this.stream.position()?.id;
     return this.stream.all().filter(({ aloneAt, stop, stream }) => {

@@ -1,4 +1,4 @@
-/** Picks the commands about a filter's keys from the bytes of this server's log. */
+/** Extracts the commands that affect a filter's keys from this server's log. */
 import { Args } from "../../base/args.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
@@ -15,7 +15,7 @@ const CR = 13;
 const ZERO = 48;
 const STAR = 42;
 const MULTI: Uint8Array = requestBytes(["MULTI"]);
-/** These treat each of their keys by itself, so a part of the request is a request. */
+/** These commands treat each key independently, so they can be split by key. */
 const DIVISIBLE: ReadonlySet<string> = new Set(["mset", "msetnx", "json.mset", "del", "unlink"]);
 const CHANGES_ALL: ReadonlySet<string> = new Set(["flushall", "flushdb", "swapdb"]);
 
@@ -37,7 +37,7 @@ export class Sieve {
   /** Offset of the first byte of the input, and the index of the next one to read. */
   private inputOffset: number;
   private at = 0;
-  /** Bytes of the output that belong in front of `offset`. */
+  /** Output bytes that come from the log before `offset`. */
   private wholeBytes = 0;
   private inputDatabase: number;
   private outputDatabase = -1;

@@ -40,7 +40,7 @@ export const IMPORT: Topic<
 > = {
   name: "import",
 };
-/** To the source: see `Copies.here`. */
+/** Sent to the source: see `Copies.here`. */
 export const HERE: Topic<null, Position> = { name: "here" };
 
 const NO_ROOM: ImportError = {
@@ -54,10 +54,10 @@ export class SlotImport {
   private readonly durability: Durability;
   private replica: FilteredReplica | null = null;
   private answer: ((error: ImportError | null) => void) | null = null;
-  /** What has ended the attempt, if that happened between two orders. */
+  /** The error that ended the attempt, if it occurred between two orders. */
   private error: ImportError | null = null;
   private flushes = 0;
-  /** Of the order under way. */
+  /** The replicas that the current order needs online. */
   private neededReplicas: readonly string[] = [];
 
   constructor(parts: JournalDeps, copies: Copies, durability: Durability) {
@@ -100,7 +100,7 @@ export class SlotImport {
     }
     this.flushes = Atomics.load(context.store.control, H_FLUSHES);
     const { importsRefused } = dispatcher.memory;
-    // With a whole copy, a lost link goes on by itself.
+    // Once the copy is complete, the replica resumes a lost link by itself.
     const changed = (): void => {
       if (replica.position !== null || replica.problem === "") return;
       const isFull = dispatcher.memory.importsRefused !== importsRefused;

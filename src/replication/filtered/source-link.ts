@@ -24,7 +24,7 @@ export type SourceEvents = {
 export class SourceLink implements LinkHandler {
   private readonly link: Link;
   private readonly events: SourceEvents;
-  /** Requests of the handshake that wait for the +OK of the one before. */
+  /** The remaining handshake requests. Each is sent after the +OK for the one before. */
   private readonly requests: string[][];
   private line = "";
   private frame: Frame | null = null;

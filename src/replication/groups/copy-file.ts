@@ -1,7 +1,8 @@
 /**
- * A new copy of a scope replaces the old one key by key, in the member's files too. So it is first
- * written to a file of its own, which stays until those have all of it. A start that finds half a
- * copy in them applies this file again. It has one annotation, and then the commands:
+ * A new copy of a scope replaces the old one key by key, in memory and in the member's data files.
+ * So the copy is first written to its own file, which stays until the data files contain all of it.
+ * If startup finds a partial copy, it applies this file again. The file holds one annotation,
+ * followed by the commands:
  *
  *   #ZH-COPY <generation> <offset> <bytes of the commands> [!]<prefixes>
  *
@@ -40,10 +41,10 @@ export class CopyFile {
   private readonly files: JournalDeps;
   private readonly journal: () => Journal;
   private readonly name: string;
-  /** New files and calls of `release`; each cancels the removal that is pending. */
+  /** Counts new files and calls of `release`; each cancels any pending removal. */
   private uses = 0;
 
-  /** `key` is that of the group's note. */
+  /** `key` identifies the group's note. */
   constructor(files: JournalDeps, journal: () => Journal, key: string) {
     this.files = files;
     this.journal = journal;
@@ -66,7 +67,7 @@ export class CopyFile {
     this.files.disk.remove(this.temporary);
   }
 
-  /** Calls back once the copy is on the disk, or cannot be. */
+  /** Calls back once the copy is on disk, or with the error. */
   write(
     { filter, generation, offset }: CopyHeader,
     pieces: readonly Uint8Array[],
@@ -114,8 +115,8 @@ export class CopyFile {
   }
 
   /**
-   * The scope is whole, and noted so. Removes the file once that is durable: in the append-only
-   * file, or without one, when `isInSnapshot` says so.
+   * Call when the scope is complete and its note says so. Removes the file once that is durable: in
+   * the append-only file or, without one, when `isInSnapshot` returns true.
    */
   release(isInSnapshot: () => boolean): void {
     const { after, context, disk } = this.files;

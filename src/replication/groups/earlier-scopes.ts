@@ -18,7 +18,7 @@ import type { ScopeSnapshots } from "./scope-snapshots.ts";
 
 /** `isRetired`: a new group may have changed its keys, so it is neither served nor replaced. */
 export type Part = Position & { readonly isRetired: boolean };
-/** By the key of an earlier scope, also one without a copy here, or `OUTSIDE`. */
+/** Keyed by `OUTSIDE` or by an earlier scope's key, even if this member has no copy of it. */
 export type Parts = Readonly<Record<string, Part>>;
 
 /** Replaces this member's copy of a removed scope by a better one. */
@@ -41,9 +41,11 @@ export type EarlierHost = {
 export const OUTSIDE = "outside";
 /** The key of the note of an undivided dataset. */
 export const WHOLE_KEY: string = keyOf("");
-/** Begins the key of a note that must not describe a group, should its prefix come back. */
+/** Prefixes a note's key, so that the note is not used for a group if its scope is added again. */
 const RETIRED = "old";
-/** Begins the key of a note which says only that a group is not new: it may never get another. */
+/**
+ * Prefixes the key of a note that only marks a group as not new. It may be the group's only note.
+ */
 const KNOWN = "has";
 /** Like `KNOWN`, but the group is still ranked by the earlier ones. */
 const PENDING = "new";
@@ -56,7 +58,7 @@ export function scopeKey(prefix: string): string {
   return keyOf(`${prefix}*`);
 }
 
-/** With other prefixes, other keys are outside them, and so have another note. */
+/** Different prefixes leave different keys outside them, so each list gets its own note. */
 export function outsideKey(prefixes: readonly string[]): string {
   return scopeKey("") + keyOf(prefixes.join());
 }
@@ -97,10 +99,10 @@ export class EarlierScopes {
       const offset = extent === "log" ? end : extent;
       const hasNext = next !== undefined && end >= next.offset;
       const latest = hasNext ? next.generation : generation;
-      // As a number, since other groups move the end of the log.
+      // Store a fixed offset, since other groups advance the end of the log.
       this.restorePart(key, offset === "torn" ? null : { generation: latest, offset });
     }
-    // Keys that were copied or written under later prefixes have replaced what is retired.
+    // Keys that were copied or written under later prefixes have replaced the retired parts.
     const isLater = (key: string): boolean => /^[0-9a-f]+$/.test(key) && partOf(key) === OUTSIDE;
     const earlier = [...this.earlier.keys()];
     if (earlier.some(isLater)) for (const key of earlier.filter(isRetired)) this.forget(key);
@@ -113,7 +115,7 @@ export class EarlierScopes {
     this.noted("");
   }
 
-  /** Null stands for half a copy. */
+  /** A null position means a partial copy. */
   private restorePart(key: string, position: Position | null): void {
     const file = this.copyFileOf(key);
     file.removeUnfinished();
@@ -124,7 +126,7 @@ export class EarlierScopes {
     }
   }
 
-  /** A copy that the last process began is being finished, which is a part of loading. */
+  /** Finishing a copy that the previous process began. This counts as loading. */
   get isRecovering(): boolean {
     return this.recoveries > 0;
   }
@@ -155,7 +157,7 @@ export class EarlierScopes {
     this.copyFileOf(key).release(this.host.snapshots.outdated(saved));
   }
 
-  /** Undefined unless they rank the group whose note has this key. */
+  /** The parts that rank the group with this note key; undefined if they do not rank it. */
   partsFor(key: string): Parts | undefined {
     if (this.earlier.size === 0 || !this.unnoted.has(key) || this.isRecovering) return undefined;
     const parts: Record<string, Part> = {};
@@ -167,7 +169,7 @@ export class EarlierScopes {
     return parts;
   }
 
-  /** True for the name of a member that fetches, while the earlier scopes are unchanged here. */
+  /** True if `name` is a fetching member and the earlier scopes are unchanged here. */
   admits(name: string): boolean {
     return name.startsWith(FETCHER) && this.isUnchanged && !this.isRecovering;
   }

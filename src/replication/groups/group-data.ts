@@ -17,7 +17,7 @@ export type { Position };
 
 /** Where an owner's history begins. A member whose data is at `base` follows it without a copy. */
 export type Origin = {
-  /** The owner's log, and the beginning in it. */
+  /** The ID of the owner's log; `start` is where the history begins in it. */
   readonly id: string;
   readonly start: Position;
   readonly base: Position;
@@ -33,7 +33,7 @@ export type DataOrder =
   | { readonly kind: "close" }
   /** Stops following and deletes the group's keys. */
   | { readonly kind: "drop" }
-  /** Both change nothing; "settle" answers once every write that has begun is in the log. */
+  /** Neither changes anything. "settle" answers once every write in flight is in the log. */
   | { readonly kind: "look" | "settle" }
   /** Like "look", but answers once the data is durable here, or with `isUnsafe`. */
   | { readonly kind: "secure" }
@@ -46,17 +46,17 @@ export type Holding = Position & {
   readonly origin: Origin | null;
   /** A copy has replaced some of the keys and is not finished. */
   readonly isTorn: boolean;
-  /** The append-only files still hold what was there before the last copy. */
+  /** The append-only files still hold the data from before the last copy. */
   readonly hasOldFiles: boolean;
   /**
-   * Keys from the files that belong to no generation: those of an earlier release or of a single
-   * server are "unnoted", and "foreign" ones are known to be of none.
+   * Loaded keys without a generation: "unnoted" if they come from an earlier release or a
+   * standalone server, "foreign" if they are known to belong to no generation.
    */
   readonly unranked: "none" | "unnoted" | "foreign";
-  /** What has arrived of the last copy. */
+  /** Keys and bytes of the last copy received so far. */
   readonly keys: number;
   readonly bytes: number;
-  /** For `min-sync-replicas`: the member has all that it ever acknowledged. */
+  /** For `min-sync-replicas`: the member has every write that it ever acknowledged. */
   readonly isIntact?: boolean;
   /** For `min-sync-replicas`, while a scope is served here: enough members have this offset. */
   readonly confirmed?: number;
@@ -77,14 +77,14 @@ export const GROUP_DATA: Topic<{ readonly group: number; readonly order: DataOrd
 
 /** The replicated history of one group's keys. */
 export type GroupStream = {
-  /** Of its note in the files. */
+  /** The key of the group's note in the files. */
   readonly key: string;
   /** The files are loaded, and had these notes. */
   restore(notes: ReadonlyMap<string, GroupNote>): void;
   holding(): Holding;
-  /** It has received more than `holding` says, and cannot apply that at once. */
+  /** The stream has received more than `holding` reports, and cannot apply it yet. */
   readonly isHeldUp: boolean;
-  /** It leads, and its next write would go to another member at once. */
+  /** This member leads, and its next write would go to another member immediately. */
   readonly isFollowed: boolean;
   /** Calls back once the socket from the owner has been read, so that `isHeldUp` is current. */
   whenRead(done: () => void): void;
@@ -133,7 +133,7 @@ export function serveGroups(
   rpcServer.on(GROUP_DATA, ({ group, order }, answer) => {
     const stream = streams[group]!;
     const done = (holding: Holding): void => {
-      // Half a copy whose rest is already on this machine may turn out to be the best one.
+      // A partial copy may turn out to be the best one if the rest has already arrived.
       const isFinishing = earlier.isRecovering || (holding.isTorn && stream.isHeldUp);
       const isLoading = parts.context.gate.isLoading || isFinishing;
       const state = isLoading ? "loading" : stream.isHeldUp ? "held up" : "ready";

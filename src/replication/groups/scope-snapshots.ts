@@ -1,12 +1,12 @@
 /**
- * With save points, a whole replica has a FLUSHALL and a full sync in its snapshot at once. This
- * does the same for followed scopes, which get neither as such.
+ * With save points, an ordinary replica updates its snapshot right after a FLUSHALL or a full sync.
+ * This does the same for followed scopes, which receive neither in that form.
  */
 import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
 import { SLOTS } from "../../limits.ts";
 
-/** Up to so much data is saved with all shards locked, and more in the background. */
+/** Datasets up to this size are saved with all shards locked, larger ones in the background. */
 const LOCKED_BYTES_MAX: number = 8 << 20;
 const RETRY_MS = 100;
 
@@ -16,10 +16,10 @@ export class ScopeSnapshots {
   private isDue = false;
   /** A snapshot is about to be written or begun. */
   private isPreparing = false;
-  /** Calls of `outdated` so far, and the callbacks of the last ones, which no snapshot has yet. */
+  /** Counts calls of `outdated`. `waiting` holds the callbacks of those not yet in a snapshot. */
   private changes = 0;
   private readonly waiting: (() => void)[] = [];
-  /** So many of the changes are known to be in the snapshot on the disk. */
+  /** The number of changes known to be in the snapshot on disk. */
   private savedChanges = 0;
 
   constructor(files: JournalDeps, journal: () => Journal) {
@@ -28,9 +28,9 @@ export class ScopeSnapshots {
   }
 
   /**
-   * The keys of a scope were flushed, or replaced by a copy. Its position is noted already. Calls
-   * back, in order, once a snapshot has that, or if none can be written now. The function that is
-   * returned tells whether one has been written.
+   * Call after a scope's keys were flushed or replaced by a copy, and its position was noted. Calls
+   * back, in order, once a snapshot includes the change, or if none can be written now. The
+   * returned function tells whether such a snapshot has been written.
    */
   outdated(done: () => void): () => boolean {
     const changes = ++this.changes;
@@ -49,14 +49,14 @@ export class ScopeSnapshots {
     for (const done of waiting.splice(0, waiting.length - (this.changes - changes))) done();
   }
 
-  /** The last scope that had only half a copy may be whole now. */
+  /** Saves if a snapshot is due: the last partial copy may be complete by now. */
   poll(): void {
     if (!this.isDue || this.isPreparing) return;
     const { changes } = this;
     const { context, locked, soon } = this.files;
     const { config, replication } = context;
     if (config.text("save") === "" || config.text("dbfilename") === "") this.isDue = false;
-    // Half a copy lasts as long as its scope has no owner, which must not hold up other scopes.
+    // A copy stays partial while its scope has no owner, which must not hold up other scopes.
     if (!this.isDue || replication.tornGroups.length > 0) {
       this.release(changes);
       return;
@@ -83,7 +83,7 @@ export class ScopeSnapshots {
 
   private mayWrite(): boolean {
     const { isFrozen, replication } = this.files.context;
-    // Half a copy must not take the place of the whole one in the file.
+    // A partial copy must not overwrite the complete one in the file.
     const isTorn = replication.tornGroups.length > 0;
     this.isDue ||= isTorn;
     return !isFrozen && !isTorn;
@@ -101,7 +101,7 @@ export class ScopeSnapshots {
 
   private saveInBackground(changes: number): void {
     const { config, files, services } = this.files.context;
-    // The append-only file has the change, and is the one that a start loads.
+    // The append-only file has the change, and startup loads that file.
     if (config.flag("appendonly") || !this.mayWrite()) this.release(changes);
     else if (files.get("saving_since") === 0)
       services.persistence.save((error) => {

@@ -22,9 +22,9 @@ import { CopyFile } from "./copy-file.ts";
 import type { DataOrder, GroupStream, Holding, Origin, Position } from "./group-data.ts";
 import type { ScopeSnapshots } from "./scope-snapshots.ts";
 
-/** After a hand-over, a follower has this long to get the last writes; else it copies anew. */
+/** After a hand-over, a follower has this long to get the last writes, or it needs a new copy. */
 const LINGER_MS = 250;
-/** A place in no log: it asks for a copy, and stays the replica's position until that begins. */
+/** A position in no log. It requests a copy, and the replica keeps it until the copy begins. */
 const NOWHERE: LogPosition = { id: "", offset: -1, database: 0 };
 
 export type ScopeParts = {
@@ -60,7 +60,7 @@ export class ScopeStream implements GroupStream {
   /** Null unless this member owns the scope with `min-sync-replicas`. */
   term: ScopeTerm | null = null;
   syncState: ScopeState = "idle";
-  /** It has all that it ever acknowledged: it was elected, or has caught up since its start. */
+  /** This member has every write it acknowledged: since startup, it was elected or caught up. */
   private isIntact = false;
   private readonly parts: ScopeParts;
   private role: Role = { kind: "idle" };
@@ -69,7 +69,7 @@ export class ScopeStream implements GroupStream {
   private unranked: Holding["unranked"] = "none";
   private notedGeneration = 0;
   private readonly copyFile: CopyFile;
-  /** Null unless the copy that the last process began is being finished; then what waits for it. */
+  /** Callbacks waiting for the previous process's copy to be finished; null if not recovering. */
   private afterRecovery: (() => void)[] | null = null;
   private readonly rankWatch: RankWatch = new RankWatch();
 
@@ -116,7 +116,7 @@ export class ScopeStream implements GroupStream {
   }
 
   private replaced(saved: () => void): void {
-    // The note must be that of the new position, and no thread may take the scope for torn.
+    // Before the snapshot, note the new position and tell all threads that the scope is not torn.
     this.note();
     this.parts.changed();
     this.copyFile.release(this.parts.snapshots.outdated(saved));
@@ -139,7 +139,7 @@ export class ScopeStream implements GroupStream {
     return this.kept.at === null;
   }
 
-  /** True for the name of a follower of this group in the generation that this member leads. */
+  /** True if `name` is a follower of this group, in the generation that this member leads. */
   private serves(name: string): boolean {
     const { role } = this;
     return role.kind === "leading" && name.endsWith(this.nameOf("", role.origin));
@@ -233,8 +233,8 @@ export class ScopeStream implements GroupStream {
   }
 
   /**
-   * The writes of other scopes move this one's offset on, here and on its followers. If no
-   * successor comes, that must end, or no vote would find the candidate's offset current.
+   * Writes to other scopes advance this scope's offset, here and on its followers. If no successor
+   * appears, that must stop, or every voter would find the candidate's offset out of date.
    */
   private restLater(): void {
     const { changed, copies, files } = this.parts;
@@ -309,7 +309,7 @@ export class ScopeStream implements GroupStream {
 
   private lead(epoch: number, final: Position | null, done: () => void): void {
     const own = this.position;
-    // No command is one byte long, so no follower is taken to be level with inexact data.
+    // No command is one byte long, so adding 1 keeps any follower from matching an inexact offset.
     const base = this.before.at?.id === "" ? { ...own, offset: own.offset + 1 } : own;
     const isFinal =
       final !== null && final.generation === own.generation && own.offset >= final.offset;

@@ -1,4 +1,6 @@
-/** The streams of all groups of a member with scopes, and what every thread must know of them. */
+/**
+ * Opens a stream for each group of a member with scopes, and publishes their state to all threads.
+ */
 
 import type { Journal } from "../../journal/journal.ts";
 import type { JournalDeps } from "../../journal/journal-deps.ts";
@@ -20,7 +22,7 @@ export type ScopesHost = {
   readonly journal: Journal | null;
   logEnd(): number;
   noteGroup(key: string, note: GroupNote): void;
-  /** A follower has come further. */
+  /** A follower has advanced. */
   heard(): void;
 };
 
@@ -76,7 +78,7 @@ export function openScopeStreams(
 }
 
 /**
- * For WAIT, a member has an offset when it has it of every group that is owned here. Without a
+ * For WAIT, a member has reached an offset when it has done so in every group owned here. Without a
  * lease nothing counts, since the follower may have voted for a member that lacks the write.
  */
 function showAcknowledged(

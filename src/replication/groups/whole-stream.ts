@@ -1,8 +1,8 @@
 /**
- * The one group of a quorum without scopes: the whole dataset, replicated by PSYNC. The data is of
- * a primary's generation once it is in that primary's history and has all that the primary began
- * with. The id alone is not enough: a partial resync renames the history before it brings the
- * missing bytes, and such a member must not outvote one that has them.
+ * The one group of a quorum without scopes: the whole dataset, replicated by PSYNC. The data
+ * belongs to a primary's generation once it is in that primary's history and has all that the
+ * primary began with. The id alone is not enough: a partial resync renames the history before it
+ * brings the missing bytes, and such a member must not outvote one that has them.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -25,12 +25,12 @@ export type WholeHost = {
   rankedOffset(): number;
   findOffset(found: () => void): void;
   whenRead(done: () => void): void;
-  /** Calls back once the primary's stream has run, as far as it has come. */
+  /** Calls back once everything received from the primary is applied. */
   whenApplied(done: () => void): void;
   follow(endpoint: Endpoint): void;
-  /** Follows nobody, under a new id. */
+  /** Stops following, and continues under a new ID. */
   beginHistory(): void;
-  /** The history of this id has all the data that is here. */
+  /** The history with this ID contains all local data. */
   containedIn(id: string): void;
   noteGroup(key: string, note: GroupNote): void;
 };
@@ -39,7 +39,7 @@ export class WholeStream implements GroupStream {
   readonly key: string = WHOLE_KEY;
   private readonly parts: JournalDeps;
   private readonly host: WholeHost;
-  /** Of the last primary, which may be this member. */
+  /** The origin of the last primary, which may be this member. */
   private origin: Origin | null = null;
   private note: GroupNote = { generation: 0, extent: "log" };
   private unranked: Holding["unranked"] = "none";
@@ -111,7 +111,7 @@ export class WholeStream implements GroupStream {
     done();
   }
 
-  /** The history may have become that of the origin. */
+  /** The data may have joined the origin's history. */
   linked(): void {
     this.rankWatch.allowFall("history changed");
     const { origin } = this;

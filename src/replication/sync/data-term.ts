@@ -1,7 +1,7 @@
 /**
- * The term that a cluster node's data belongs to, kept in the notes of its files. Data is of a term
- * once it has all that the term's primary began with. Until then it ranks as it did before, so what
- * a node adds to its log without a term, such as expiries, never raises its rank.
+ * The term that a cluster node's data belongs to, kept in the notes of its files. Data joins a term
+ * once it includes everything the term's primary began with. Until then it keeps its old rank, so
+ * entries that a node logs outside a term, such as expiries, never raise its rank.
  */
 
 import { type GroupNote, keyOf } from "../../journal/position-notes.ts";
@@ -14,10 +14,10 @@ export type DataTermHost = {
 
 export class DataTerm {
   private readonly host: DataTermHost;
-  /** Stands for the shard that the data is of; empty for none. */
+  /** Identifies the shard that the data belongs to; empty for none. */
   private key = "";
   private before: Position = NOTHING;
-  /** Where the term begins that the log is in. */
+  /** The start of the log's current term. */
   private start: Position | null = null;
 
   constructor(host: DataTermHost) {
@@ -44,14 +44,14 @@ export class DataTerm {
     return start !== null && offset >= start.offset ? { ...start, offset } : this.before;
   }
 
-  /** From now on the log is that of a term which has begun at `offset`. */
+  /** From now on the log belongs to this term, which began at `offset`. */
   enter(shard: string, term: number, offset: number): void {
     if (!this.isOf(shard)) this.forget();
     this.key = keyOf(shard);
     this.keep(this.position, { generation: term, offset });
   }
 
-  /** What comes into the log from now on is of no term. */
+  /** Log entries from now on belong to no term. */
   leave(): void {
     if (this.start !== null) this.keep(this.position, null);
   }

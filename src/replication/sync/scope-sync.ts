@@ -28,7 +28,7 @@ export class ScopeSync {
     return safe;
   }
 
-  /** A follower has come further, a scope has changed its state, or time has passed. */
+  /** Call when a follower has advanced, a scope has changed state, or time has passed. */
   update(): void {
     const { context, ring, settings } = this.files;
     const { replicationStatus: status, groups } = context;

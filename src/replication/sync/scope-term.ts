@@ -23,7 +23,7 @@ export type ScopeTermParts = {
 };
 
 export class ScopeTerm {
-  /** Enough members have the scope as of this offset. */
+  /** Enough members have the scope up to this offset. */
   confirmed = -1;
   /** Members that count, and answer in time. */
   good = 0;
@@ -48,13 +48,13 @@ export class ScopeTerm {
     if (groups.leaseLeftMs(group) === 0) return;
     const ids = groups.roster.members
       .map(({ id }) => id)
-      // A member that may have voted could acknowledge a write that its vote has not weighed.
+      // A member that may have voted could acknowledge a write that its vote did not account for.
       .filter((id) => groups.hasPromiseOf(id, group));
     this.good = ids.filter((id) => progress.keepsUp(feedOf(id))).length;
     this.confirmed = Math.max(this.confirmed, progress.reachedBy(ids, syncGuard.needed, feedOf));
   }
 
-  /** The log has the scope's last write. Clients must not hear of one that is not confirmed. */
+  /** Call once the scope's last write is logged. Clients must not see an unconfirmed write. */
   end(): void {
     if (this.isServing && this.hasUnconfirmed()) this.parts.journal().closeWaiting();
   }

@@ -13,9 +13,11 @@ import type { Replica } from "../replica.ts";
 import type { SyncSet } from "./topics.ts";
 
 export class SyncReplicas {
-  /** Called when a replica has come further, or time has passed. */
+  /** Called when a replica has advanced, or time has passed. */
   onProgress: () => void = () => {};
-  /** Of an elected primary: a write is committed once it satisfies each. Without any, none is. */
+  /**
+   * On an elected primary, a write commits once it satisfies every set. With no sets, none does.
+   */
   sets: readonly SyncSet[] = [];
   /** Whether a member's acknowledgements count now. */
   isPromised: (id: string) => boolean = () => true;
@@ -30,7 +32,7 @@ export class SyncReplicas {
   /** The newest connection of each replica that has acknowledged something. */
   private readonly linked: Map<string, Replica> = new Map();
   private linkedIds: string[] = [];
-  /** Those of them that answer in time. */
+  /** The linked replicas that answer in time. */
   private good: string[] = [];
 
   constructor(

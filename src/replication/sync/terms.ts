@@ -46,11 +46,11 @@ export class Terms implements FollowerTerms {
   private readonly data: DataTerm;
   private shard = "";
   private promised = 0;
-  /** From this offset on the log has all that this node ever acknowledged. */
+  /** Once the log reaches this offset, it has every write that this node ever acknowledged. */
   private intactFrom: number = Number.POSITIVE_INFINITY;
   private isRestored = false;
   private question: OpenQuestion | null = null;
-  /** Sets that were proposed in this term. */
+  /** The number of sets proposed in this term. */
   private changes = 0;
 
   constructor(parts: JournalDeps, host: TermsHost) {
@@ -81,7 +81,7 @@ export class Terms implements FollowerTerms {
     const { syncReplicas } = primary;
     const { members, self } = groups.roster;
     const others = members.filter((member) => member !== self).map(({ id }) => id);
-    // A member that may have voted could acknowledge a write that its vote has not weighed.
+    // A member that may have voted could acknowledge a write that its vote did not account for.
     syncReplicas.isPromised = (id) =>
       groups.leaseLeftMs(PRIMARY_GROUP) > 0 && groups.hasPromiseOf(id, PRIMARY_GROUP);
     syncReplicas.onProgress = () => {
@@ -117,7 +117,7 @@ export class Terms implements FollowerTerms {
     return this.promised === 0 ? "" : `${this.shard} ${this.promised}`;
   }
 
-  /** A primary without a term promises nothing, and is followed as ever. */
+  /** A primary without a term promises nothing, and is followed as usual. */
   accepts(offer: SyncOffer | null): boolean {
     return offer === null || offer.term === 0 || offer.term === this.promised;
   }
@@ -200,7 +200,7 @@ export class Terms implements FollowerTerms {
     };
     context.controlLog.take();
     this.host.primary.keepBacklog();
-    // What was written before the directive was set belongs to the start of the term.
+    // Writes from before the directive was set belong to the start of the term.
     this.parts.afterInFlightWrites(() => this.host.findOffset(() => soon(begin)));
   }
 

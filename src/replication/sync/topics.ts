@@ -1,14 +1,17 @@
-/** What a node of a cluster asks the thread that keeps the journal about `min-sync-replicas`. */
+/** Requests about `min-sync-replicas` from a cluster node to the journal's thread. */
 
 import type { Topic } from "../../server/threads/rpc.ts";
 import type { Position } from "../rank.ts";
 
-/** A write satisfies a set once so many of its members have acknowledged it. */
+/** A write satisfies a set once `needed` of its members have acknowledged it. */
 export type SyncSet = { readonly needed: number; readonly members: readonly string[] };
 
 /** The rank of a node's data, whose generation is a term. */
 export type DataReport = Position & {
-  /** It has all that it ever acknowledged: it has not restarted or been emptied, or has caught up. */
+  /**
+   * The node has every write that it ever acknowledged: either it has not been restarted or
+   * emptied, or it has caught up since.
+   */
   readonly isIntact: boolean;
 };
 
