@@ -1,4 +1,4 @@
-/** What the node on the main thread answers to CLUSTER. */
+/** Answers the CLUSTER subcommands, on the main thread. */
 
 import type { ClusterAnswer, ClusterOrder } from "../commands/cluster/host.ts";
 import type { ClusterBus } from "./bus/bus.ts";
@@ -13,9 +13,9 @@ export type Answering = {
   readonly bus: ClusterBus;
   /** Slot migrations under way. */
   readonly migrations: number;
-  /** Counts the keys of a slot; null: of all. */
+  /** Counts the keys in a slot, or with null in all slots. */
   count(slot: number | null, counted: (keys: number) => void): void;
-  /** Calls back once all threads go by what they were told before. */
+  /** Calls back once all threads have applied the updates sent so far. */
   settled(then: () => void): void;
   done(answer: ClusterAnswer): void;
 };
@@ -137,7 +137,7 @@ function giveSlot(slot: number, id: string, to: Answering): void {
   const give = (keys: number): void => setSlot(to, (node) => node.giveSlot(slot, id, keys));
   // redis-cli tells the new owner first, so the bus has usually brought the news by now.
   if (isGiven(view, slot, id)) to.settled(() => to.done(OK));
-  // Only the owner's keys can stand in the way.
+  // Keys prevent the change only if this node owns the slot.
   else if (view.myself.hasSlot(slot)) to.count(slot, give);
   else give(0);
 }

@@ -1,4 +1,4 @@
-/** What this node's data counts for in an election. */
+/** How this node's data ranks in an election. */
 import type { ReplicationStatus } from "../observe/replication-status.ts";
 import { numberOf } from "../replication/generation.ts";
 import type { Restored } from "../replication/replication-manager.ts";
@@ -6,15 +6,17 @@ import type { ReportedRank } from "./state/reported-rank.ts";
 import type { View } from "./state/view.ts";
 
 const NOTHING: ReportedRank = { generation: [0, 0, 0], offset: 0 };
-/** Files of Redis do not say when their history began. On its primary they count as the latest. */
+/** Redis's files do not date their history. On the primary that loads them, they rank as latest. */
 const LATEST_MS: number = 2 ** 52;
 
 export class DataRank {
   /** Changes of role that the journal's thread has not made yet. */
   roleChanges = 0;
-  /** What the files had at the start; null while they are loaded. */
+  /** What the files held at startup; null while they are loading. */
   restored: Restored | null = null;
-  /** The offset at which this primary has shut down: the last process's, until this one ends. */
+  /**
+   * The offset at which this primary shut down: the previous process's, until `ended` is called.
+   */
   private endOffset: number | undefined;
   private hasEnded = false;
   private readonly view: View;
@@ -31,7 +33,7 @@ export class DataRank {
     const { myself } = this.view;
     const offset = this.restored === null ? 0 : status.rankedOffset();
     const shard = status.get("generation_shard");
-    // A replica's data may be of the shard that it was in before.
+    // A replica's data may belong to its previous shard.
     const isFromPrimary = this.roleChanges === 0 && status.get("has_primary_data") !== 0;
     const isOfShard = isFromPrimary || shard === numberOf(myself.shardId);
     if (myself.isReplica && (shard === 0 || !isOfShard || this.isFlushed)) return NOTHING;
@@ -43,23 +45,23 @@ export class DataRank {
     return { generation: [epoch, ms, status.get("generation_history")], offset };
   }
 
-  /** Of a replica: one of its own clients has flushed it since its last full sync. */
+  /** A client has flushed this replica since its last full sync. */
   get isFlushed(): boolean {
     return this.status.get("was_flushed") !== 0;
   }
 
-  /** Of a primary that has restarted: its files are all but certain to lack its last writes. */
+  /** True if a restarted primary's files almost certainly lack its last writes. */
   hasStaleFiles(isLogged: boolean): boolean {
     const { restored } = this;
     return restored?.isReplicated === true || (!isLogged && restored?.offset !== this.endOffset);
   }
 
-  /** For nodes.conf. A crash leaves none there. */
+  /** Saved in nodes.conf at shutdown, so it is absent after a crash. */
   get finalOffset(): number | undefined {
     return this.hasEnded && this.view.shardPeers.length > 0 ? this.endOffset : undefined;
   }
 
-  /** Nothing is written any more. */
+  /** Called at shutdown, after the last write. */
   ended(): void {
     this.hasEnded = true;
     if (!this.isRecovering) this.endOffset = this.status.get("log_end");

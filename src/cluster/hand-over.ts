@@ -17,11 +17,11 @@ function isReachable(node: ClusterNode): boolean {
   return node.outbound !== null && node.isWorking;
 }
 
-/** The best first. What a replica said last may be old, so it decides itself whether it is fit. */
+/** Best first. A replica's last report may be stale, so it decides for itself whether it is fit. */
 function candidates(view: View): ClusterNode[] {
   const compare = view.rankOrder();
   const members = view.syncRecordOf(view.myself)?.members;
-  // One that does not count for `min-sync-replicas` may have to write a base before it can serve.
+  // A replica outside the synchronous set may have to write a base file before it can serve.
   const isBehind = (node: ClusterNode): number =>
     Number(node.says(MESSAGE_FINAL | MESSAGE_LOADING) || members?.includes(node.id) === false);
   return view.myself.replicas
@@ -66,7 +66,7 @@ export function handOver(
   poll();
 }
 
-/** On a replica whose primary has asked. */
+/** Runs on a replica whose primary has asked it to take over. */
 export function takeOver(state: ClusterState, primary: ClusterNode): void {
   const { host, myself, settings } = state.view;
   const isFit = host.isReplicating() && host.dataState() !== "loading" && !host.data?.isFlushed;

@@ -1,6 +1,6 @@
 /**
- * This process as a node of a Redis Cluster, on its main thread: joins the rules of `state/` and
- * the bus to the directives, the file and the threads.
+ * This process as a Redis Cluster node, on the main thread: connects the rules in `state/` and the
+ * bus to the configuration, nodes.conf and the other threads.
  */
 
 import type { ClusterAnswer, ClusterOrder } from "../commands/cluster/host.ts";
@@ -86,24 +86,24 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private readonly view: View;
   readonly data: DataRank;
   private readonly rows: SlotRows;
-  /** Null until the state is made, which calls this host already. */
+  /** Null while the state is being constructed, which already calls this host. */
   private readonly migrations: Migrations | null = null;
-  /** Slots whose keys go once the threads have stopped serving them, and no stream brings more. */
+  /** Slots to empty once the threads have stopped serving them and no stream can add keys. */
   private lost: number[] = [];
-  /** The last that the journal's thread was told to follow. */
+  /** The node that the journal's thread was last told to follow. */
   private followed: ClusterNode | null = null;
-  /** The Unix time of its last link to an earlier primary of this shard; 0 for none. */
+  /** The Unix time of this node's last link to an earlier primary of its shard; 0 for none. */
   private earlierLinkMs = 0;
-  /** Until then nobody can have taken the place of this primary. */
+  /** No other node can have replaced this primary before the lease ends. */
   private lease: LeaseEnd = NO_LEASE;
   private readonly tenure: Tenure;
-  /** All keys go, whatever a record says. */
+  /** All keys must be deleted, whatever the shard's record says. */
   private isEmptying = false;
   /** The claim has changed to agree with the record, and the threads may not know yet. */
   private isRestoringClaim = false;
   private readonly pause: WritePause;
   private streamWaits = 0;
-  /** What the journal's thread was last told of the shard. */
+  /** The shard status last sent to the journal's thread. */
   private toldShard = "";
 
   constructor(parts: MemberParts) {
@@ -155,7 +155,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   offsetAnnounced(offset: number): void {
     const { status } = this.parts;
-    // A node that has lost its slots has nobody to tell, and its last writes must not wait.
+    // A demoted node has no replicas to notify, and its last writes must not wait.
     status.set("announced_offset", this.view.myself.isPrimary ? offset : status.get("log_end"));
   }
 
@@ -290,7 +290,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   primarySilenceMs(): number {
     if (this.view.myself.isPrimary) return 0;
-    // Without the data of this primary, the link has been down since 1970.
+    // Without this primary's data the timestamp is 0, so the link counts as down since 1970.
     const since = this.isReplicating() ? "primary_heard_at" : "primary_down_since";
     return this.clock.unixMs - this.parts.status.get(since);
   }
@@ -352,7 +352,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     else this.parts.threads.ask(FOLLOW, endpoint, changed);
   }
 
-  /** A replica that has taken over goes on applying what it has received before this is true. */
+  /** False on a promoted replica until it has applied the stream that it received. */
   private get isLeading(): boolean {
     return this.followed === null && this.data.roleChanges === 0;
   }
@@ -382,7 +382,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.isEmptying = false;
   }
 
-  /** The lost slots whose keys may go now. */
+  /** Returns the lost slots whose keys may be deleted now. */
   private takeLost(isBack: (slot: number) => boolean): number[] {
     if (this.lost.length === 0) return [];
     const { myself, slots } = this.view;
@@ -402,11 +402,11 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     return running?.state === "handoff" && !recorded.isOn;
   }
 
-  /** Threads stop by themselves at the end of the lease, should this one be held up. */
+  /** The threads stop serving at the end of the lease by themselves, in case this thread stalls. */
   private serve(): void {
     const { lease, tenure } = this;
     const { isOk, myself } = this.view;
-    // The cluster may be down for the slots of others, which does not end the lease.
+    // The cluster may be down because of other nodes' slots, which does not end the lease.
     if (!myself.isVoter) tenure.end(this, true);
     else if (isOk || tenure.holds(this)) tenure.renew(this, lease);
     tenure.tick();
@@ -426,7 +426,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   pauseWrites(forMs: number, paused: () => void): void {
     const { threads } = this.parts;
     this.pause.beginFailover(this.clock.monotonicMs() + forMs);
-    // What was changed before is in the log then.
+    // By the time `paused` runs, all earlier changes are in the log.
     threads.run({ kind: "visit" }, () => threads.ask(OFFSET, null, paused));
   }
 
@@ -441,7 +441,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   deliver(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void {
-    // Copies: a view takes all of its buffer along.
+    // Copy the bytes: sending a view would send its whole buffer.
     const { threads } = this.parts;
     threads.deliver({ channel: channel.slice(), message: message.slice(), isSharded });
   }

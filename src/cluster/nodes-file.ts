@@ -3,8 +3,8 @@
  * five times for each slot, so those saves are appended to the log until the file is next replaced.
  * So is a save that must outlive the process before the disk has synced the new file.
  *
- * A record of the log is a line `<length> <sum>` and a whole text of nodes.conf. The sum is the
- * SHA-1 of the file's text followed by the record's, so a log is void beside any other nodes.conf.
+ * A log record is a line `<length> <sum>`, then the full text of nodes.conf. The sum is the SHA-1
+ * of the file's text followed by the record's, so a log is invalid with any other nodes.conf.
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import { sha1Hex } from "../base/sha1.ts";
@@ -14,7 +14,7 @@ import type { Save } from "./state/host.ts";
 
 const RECORDS_MAX = 100;
 
-/** `base` is the text of the file at `path`, and outlives the machine. */
+/** `base` is the text of the file at `path`, which is synced to disk. */
 type Log = { readonly path: string; readonly base: string; file: DiskFile | null; records: number };
 
 export function logOf(path: string): string {
@@ -25,13 +25,13 @@ function sumOf(base: string, text: string): string {
   return sha1Hex(latin1Bytes(base + text));
 }
 
-/** The text that was saved last, from those of the file and its log. */
+/** The most recently saved text, given the contents of the file and of its log. */
 export function lastSaved(base: string, log: string): string {
   let last = base;
   const head = /(\d+) ([0-9a-f]{40})\n/g;
   for (let found = head.exec(log); found !== null; found = head.exec(log)) {
     const text = log.slice(head.lastIndex, head.lastIndex + Number(found[1]));
-    // It is torn or damaged. Each record is a whole text, so a later one still counts.
+    // Skip a torn or damaged record. Each holds the full text, so later ones are still valid.
     if (sumOf(base, text) !== found[2]) continue;
     head.lastIndex += text.length;
     last = text;

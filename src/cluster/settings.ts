@@ -2,7 +2,7 @@ import type { Config } from "../config/config.ts";
 import type { ClusterEndpoint } from "../server/threads/cluster-port.ts";
 import type { ClusterSettings } from "./state/host.ts";
 
-/** The directives as the rules read them; they follow CONFIG SET. */
+/** A live view of the cluster directives, so that CONFIG SET takes effect. */
 export function settingsOf(config: Config, endpoint: ClusterEndpoint): ClusterSettings {
   return {
     get nodeTimeoutMs() {

@@ -1,6 +1,6 @@
 /**
- * Tells the threads who is known and who owns what. In the rows of slots a node is a number, which
- * it keeps as long as it is known; this process is 0.
+ * Publishes the known nodes and the slot owners to the threads. Slot rows refer to a node by an
+ * index, which it keeps for as long as it is known; this node is 0.
  */
 import { assert } from "../base/assert.ts";
 import { SLOTS } from "../limits.ts";
@@ -31,7 +31,7 @@ export class SlotRows {
   readonly #own = new Uint8Array(SLOTS);
   /** The primary and the shard that `#own` is for. */
   #ownOf = "";
-  /** What the threads were told last. */
+  /** The node list last sent to the threads. */
   #told = "";
   /** Callbacks that wait for the newest change of rows; null once the threads have it. */
   #waiting: (() => void)[] | null = null;
@@ -41,7 +41,7 @@ export class SlotRows {
     this.#threads = threads;
   }
 
-  /** Replicas are announced once they have data, of which no message makes a change. */
+  /** Replicas are announced once they have data. No message flags that change, so this polls. */
   poll(): void {
     const { all } = this.#view.nodes;
     const ready = all.map((node) => this.#offsetOf(node) > 0).join();
@@ -50,7 +50,7 @@ export class SlotRows {
     this.update([]);
   }
 
-  /** Nodes first: a thread that meets a number must be able to find out whose it is. */
+  /** Publishes the nodes first, so that a thread can resolve every index in the rows. */
   update(slots: readonly number[]): void {
     const { all } = this.#view.nodes;
     for (const [node, index] of this.#indices) {
@@ -117,7 +117,9 @@ export class SlotRows {
     if (left.length > 0) this.#threads.publish({ kind: "slots-left", slots: left });
   }
 
-  /** Notes whose a run is, and returns the slots of it that this shard has just lost. */
+  /**
+   * Records whether this shard owns a run, and returns the slots in it that the shard just lost.
+   */
   #leaving({ first, end }: Pick<RowRun, "first" | "end">): number[] {
     const { slots, myself } = this.#view;
     const owner = slots.ownerOf(first);
@@ -136,7 +138,7 @@ export class SlotRows {
     const known = this.#indices.get(node);
     if (known !== undefined) return known;
     assert(this.#taken.size < INDICES, "too many nodes");
-    // One that was given up is used again as late as possible: a row may still have it.
+    // Reuse a freed index as late as possible: a row may still refer to it.
     do this.#next = (this.#next + 1) % INDICES;
     while (this.#taken.has(this.#next));
     this.#taken.add(this.#next);

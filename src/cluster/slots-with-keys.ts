@@ -2,7 +2,7 @@
 import { SLOTS } from "../limits.ts";
 import type { ClusterThreads } from "../server/threads/cluster-port.ts";
 
-/** Slots that are asked about at once; it divides the number of slots. */
+/** Slots queried at a time. Must divide the number of slots. */
 const BATCH = 256;
 
 export function findSlotsWithKeys(threads: ClusterThreads, done: (slots: number[]) => void): void {

@@ -1,7 +1,7 @@
 /**
- * Makes clients' writes wait while slots change hands. The threads route by rows that the first
- * thread changes, and a long command can keep it from that. A write that ran by the old rows would
- * be acknowledged here, and never reach the new owner.
+ * Pauses clients' writes while slots change hands. The threads route by rows that the first thread
+ * updates, and a long command can delay the update. A write routed by the old rows would be
+ * acknowledged here, but never reach the new owner.
  */
 
 import type { Timers } from "../env/env.ts";
@@ -38,7 +38,7 @@ export class WritePause {
     this.whenRerouted(this.resumeAfterFailover);
   }
 
-  /** Pauses until the threads route by what the current step of the cluster's state decides. */
+  /** Pauses until the threads' routing reflects the current step of the cluster state. */
   untilRerouted(then: () => void): void {
     const resume = this.pauses.add();
     this.whenRerouted(() => {

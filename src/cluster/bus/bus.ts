@@ -1,6 +1,6 @@
 /**
- * The cluster bus: a connection to every node that has an address, those that others open, and a
- * clock for the rules of `state/`.
+ * The cluster bus: an outbound connection to every node with an address, the inbound connections,
+ * and the timer that drives `state/`.
  */
 
 import type { Link, LinkHandler, Timers } from "../../env/env.ts";
@@ -13,22 +13,22 @@ import { NODE_HANDSHAKE } from "./packet.ts";
 
 const TICK_MS = 100;
 const HURRY_MS = 5;
-/** A node that cannot be connected is tried again at the next tick, then less and less often. */
+/** A failed connection is retried at the next tick, then with backoff up to this limit. */
 const RETRY_MS_MAX = 1000;
-/** Part of the node timeout after which an attempt is given up. */
+/** The fraction of the node timeout after which a connection attempt is abandoned. */
 const ATTEMPT_SHARE = 0.5;
 
 type Attempt = {
   readonly ip: string;
   readonly port: number;
   sinceMs: number;
-  /** Null while none is under way. */
+  /** Cancels the attempt; null if none is in progress. */
   giveUp: (() => void) | null;
   waitMs: number;
 };
 
 export class ClusterBus implements ConnectionListener {
-  /** Connections that were closed because the other side did not take what it was sent. */
+  /** The number of connections closed because the peer did not read fast enough. */
   overflows = 0;
   readonly #state: ClusterState;
   readonly #network: Network;
@@ -47,7 +47,7 @@ export class ClusterBus implements ConnectionListener {
     this.#stopTicks = timers.every(TICK_MS, () => this.#tick());
   }
 
-  /** Another node has connected: what `Network.listen` calls. */
+  /** Called by `Network.listen` when another node connects. */
   accept(link: Link): LinkHandler {
     return this.#add(link, true);
   }
@@ -58,7 +58,7 @@ export class ClusterBus implements ConnectionListener {
     for (const connection of this.#connections) connection.close();
   }
 
-  /** Connections with nodes that are known, for CLUSTER LINKS. */
+  /** Connections to known nodes, for CLUSTER LINKS. */
   get links(): readonly BusConnection[] {
     return [...this.#connections].filter(({ node }) => node !== null);
   }
@@ -66,7 +66,7 @@ export class ClusterBus implements ConnectionListener {
   receive(connection: BusConnection, message: Uint8Array): void {
     this.#state.receive(connection, message);
     this.#hurry();
-    // Who speaks to this node can be connected too.
+    // A node that sends messages is probably reachable, so retry without backoff.
     const { node } = connection;
     const attempt = node?.outbound === null ? this.#attempts.get(node) : undefined;
     if (attempt !== undefined) attempt.waitMs = 0;

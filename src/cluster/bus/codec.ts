@@ -1,6 +1,6 @@
 /**
- * Messages of the cluster bus as bytes: those of Redis 7.0 to 7.4 and of Valkey 8. Integers are
- * big-endian; texts are filled up with zeros.
+ * The wire format of the cluster bus, as in Redis 7.0 to 7.4 and Valkey 8. Integers are big-endian;
+ * strings are padded with zeros.
  *
  *      0  "RCmb" | u32 length of the whole message | u16 version, 1 | u16 port
  *     12  u16 kind | u16 gossip entries | u64 current epoch | u64 config epoch | u64 offset
@@ -21,7 +21,7 @@
  *                 u16 flags | u16 other port | 2 unused
  *   extension:    u32 length with these 8 bytes, a multiple of 8 | u16 type | 2 unused | data
  *
- * Types of extensions above 3 mean different things to Redis and to Valkey. Nobody here sends them.
+ * Extension types above 3 mean different things to Redis and Valkey, so we never send them.
  */
 import { latin1, latin1Bytes, writeLatin1 } from "../../base/bytes.ts";
 import { BUS_MESSAGE_BYTES_MAX, EPOCH_MAX, SLOTS } from "../../limits.ts";
@@ -61,7 +61,7 @@ const MODULE_HEAD_BYTES = 13;
 
 const ID = /^[a-z0-9]{40}$/;
 const NOTHING = new Uint8Array(0);
-/** What CLUSTER NODES and nodes.conf could not hold in one field. */
+/** Characters that a field of CLUSTER NODES or nodes.conf cannot hold. */
 const UNFIT = /[^\x21-\x7e]|[,"'\\=]/;
 
 export function isNodeId(text: string): boolean {
@@ -69,8 +69,8 @@ export function isNodeId(text: string): boolean {
 }
 
 /**
- * Length of the message that begins at `start`, 0 if too little of it is there to tell, -1 if these
- * are no messages: then the connection has no future.
+ * The length of the message at `start`. Returns 0 if more bytes are needed to tell, and -1 if the
+ * bytes are not a message, in which case the connection must be closed.
  */
 export function messageLength(buf: Uint8Array, start: number, end: number): number {
   if (end - start < FRAME_BYTES) return 0;
@@ -80,14 +80,14 @@ export function messageLength(buf: Uint8Array, start: number, end: number): numb
   return isMessage && length <= BUS_MESSAGE_BYTES_MAX ? length : -1;
 }
 
-/** For the counters of CLUSTER INFO; undefined if nobody here knows the kind. */
+/** For the counters of CLUSTER INFO; undefined for an unknown kind. */
 export function kindOf(bytes: Uint8Array): PacketKind | undefined {
   return PACKET_KINDS[(bytes[12]! << 8) | bytes[13]!];
 }
 
 /**
- * Null for a message that is damaged, that is for a module, or of an unknown kind or version. The
- * result has views of `bytes`.
+ * Null for a message that is damaged, is for another module, or has an unknown kind or version. The
+ * result holds views into `bytes`.
  */
 export function decode(bytes: Uint8Array): Packet | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -194,11 +194,11 @@ function decodePing(
     extensionsAt,
     hasExtensions ? view.getUint16(2214) : 0,
   );
-  // One damaged id says that the sender's memory is: nothing that it tells of others counts.
+  // A damaged ID suggests that the sender's memory is corrupt, so ignore all its gossip.
   return extensions === null ? null : { kind, gossip: isWhole ? gossip : [], extensions };
 }
 
-/** Null unless they end where the message does. */
+/** Null unless the extensions end exactly at the end of the message. */
 function decodeExtensions(
   bytes: Uint8Array,
   view: DataView,
@@ -266,7 +266,7 @@ export function encode({ header, body }: Packet): Uint8Array {
   return bytes;
 }
 
-/** Of a ping: one part for each gossip entry, then one for each extension. */
+/** A ping has one part for each gossip entry, then one for each extension. */
 function bodyParts(body: Body): Uint8Array[] {
   switch (body.kind) {
     case "ping":
@@ -311,7 +311,7 @@ function gossipPart(entry: GossipEntry): Uint8Array {
   return bytes;
 }
 
-/** In Redis's order. A text ends with a zero. */
+/** In Redis's order. Names are zero-terminated. */
 function extensionParts(extensions: Extensions): Uint8Array[] {
   const { hostname, nodename, forgotten, shardId } = extensions;
   const parts: Uint8Array[] = [];
@@ -343,12 +343,12 @@ function text(bytes: Uint8Array, at: number, room: number): string {
   return latin1(bytes, at, end);
 }
 
-/** Names with blanks or commas would break the files and replies that list them: none instead. */
+/** Drops a name with blanks or commas, which would break the files and replies that list it. */
 function fitting(name: string): string {
   return UNFIT.test(name) ? "" : name;
 }
 
-/** Not exact from 2^53 on. */
+/** Loses precision at 2^53 and above. */
 function readU64(view: DataView, at: number): number {
   return view.getUint32(at) * 0x100000000 + view.getUint32(at + 4);
 }

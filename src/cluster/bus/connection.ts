@@ -1,13 +1,12 @@
-/** One connection of the bus over a link: bytes to whole messages, and back. */
+/** One bus connection: splits incoming bytes into messages, and sends outgoing ones. */
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { BusLink, ClusterNode } from "../state/node.ts";
 import { messageLength } from "./codec.ts";
 
-/** What a connection tells of itself. */
 export type ConnectionListener = {
   /** The bytes are valid during the call. */
   receive(connection: BusConnection, message: Uint8Array): void;
-  /** It is gone, whoever has closed it. */
+  /** Called whichever side closed the connection. */
   closed(connection: BusConnection): void;
 };
 
@@ -22,7 +21,7 @@ export class BusConnection implements BusLink, LinkHandler {
   readonly remoteIp: string;
   readonly #link: Link;
   readonly #listener: ConnectionListener;
-  /** What has come of a message that is not whole. */
+  /** The bytes of an incomplete message. */
   #kept = NOTHING;
   #keptBytes = 0;
   #isClosed = false;
@@ -40,7 +39,7 @@ export class BusConnection implements BusLink, LinkHandler {
     if (!this.#isClosed) this.#link.write(message, 0, message.length);
   }
 
-  /** Bytes that the other side has not taken yet. */
+  /** Bytes that are queued for sending. */
   get pending(): number {
     return this.#link.pending();
   }
@@ -66,11 +65,11 @@ export class BusConnection implements BusLink, LinkHandler {
     else this.#keep(bytes, at, end);
   }
 
-  /** Appends to what is kept. Room comes with the bytes, not with the length that they claim. */
+  /** Appends to the buffer, which grows with the bytes received, not with the claimed length. */
   #keep(bytes: Uint8Array, start: number, end: number): void {
     const length = this.#keptBytes + end - start;
     if (length === 0) {
-      // A long message leaves no buffer behind.
+      // Release the buffer after a long message.
       if (this.#kept.length > KEPT_BYTES_MAX) this.#kept = NOTHING;
       return;
     }
@@ -95,7 +94,7 @@ export class BusConnection implements BusLink, LinkHandler {
   }
 }
 
-/** "127.0.0.1:6379" and "[::1]:6379" without the port and the brackets; "?" is no address. */
+/** Strips the port and brackets from "127.0.0.1:6379" or "[::1]:6379". An unknown "?" gives "". */
 function hostOf(address: string): string {
   const host = address.slice(0, address.lastIndexOf(":"));
   if (host === "?") return "";

@@ -1,8 +1,8 @@
 /**
- * Tells a dead process from silence. The kernel closes the connections of a process that has ended
- * and refuses new ones; a stopped process, a dead machine and a cut network refuse nothing. After
- * the end of a bus link, the proof is a refusal at the bus port, and a moment later one more there
- * and one at the client port.
+ * Distinguishes a dead process from a silent one. The kernel closes a dead process's connections
+ * and refuses new ones; a stopped process, a dead machine and a broken network refuse nothing.
+ * After a bus link ends, the proof is three refusals: one at the bus port, a second there a moment
+ * later, and one at the client port.
  */
 import type { Timers } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";

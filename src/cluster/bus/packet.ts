@@ -1,6 +1,6 @@
-/** A message of the cluster bus as an object: what `codec.ts` reads and writes. */
+/** The decoded form of a cluster bus message; `codec.ts` reads and writes it. */
 
-/** Bits of a node's flags, as they travel. Redis's words for them are in `state/node-text.ts`. */
+/** Node flags, as on the wire. Redis's names for them are in `state/nodes-conf.ts`. */
 export const NODE_PRIMARY = 1;
 export const NODE_REPLICA = 2;
 /** The sender cannot reach it. */
@@ -13,24 +13,24 @@ export const NODE_HANDSHAKE = 32;
 export const NODE_NOADDR = 64;
 /** The next connection begins with MEET. */
 export const NODE_MEET = 128;
-/** Replicas without work may move to this primary. */
+/** Spare replicas may migrate to this primary. */
 export const NODE_MIGRATE_TO = 256;
 /** A replica that never stands for election. */
 export const NODE_NOFAILOVER = 512;
 
 /** Bits of the message flags. */
 export const MESSAGE_PAUSED = 1;
-/** A vote is wanted although the primary is up. */
+/** Requests a vote even though the primary is up. */
 export const MESSAGE_FORCEACK = 2;
 /** The sender understands extensions of pings. */
 export const MESSAGE_EXTENSIONS = 4;
-/** The third byte of the flags, which Redis ignores. The sender keeps to the flags that follow. */
+/** The third byte of the flags, which Redis ignores. The sender supports the flags below. */
 export const MESSAGE_ZEROHOP: number = 1 << 16;
-/** A vote is wanted from those who have found the primary's ports closed. */
+/** Requests a vote from nodes that have found the primary's ports closed. */
 export const MESSAGE_CRASH: number = 2 << 16;
 /** The sender is loading a dataset, so its offset may rise. */
 export const MESSAGE_LOADING: number = 4 << 16;
-/** The sender is a replica whose link is down, and has applied all that came by it. */
+/** The sender is a replica whose link is down, and has applied everything it received. */
 export const MESSAGE_FINAL: number = 8 << 16;
 /** The sender is a replica whose data is recent enough to stand for election. */
 export const MESSAGE_RECENT: number = 16 << 16;
@@ -38,12 +38,12 @@ export const MESSAGE_RECENT: number = 16 << 16;
 export const MESSAGE_YIELDING: number = 32 << 16;
 /** In a ping or pong: the receiver counts as failed, so the sender may vote for its replica. */
 export const MESSAGE_NO_LEASE: number = 64 << 16;
-/** In a ping or pong: the sender has voted for a replica of the receiver, and that is silent. */
+/** In a ping or pong: the sender voted for a replica of the receiver that has since been silent. */
 export const MESSAGE_OPEN_VOTE: number = 128 << 16;
-/** The same bit from a replica: it has won an election, and is saving that before it claims. */
+/** The same bit from a replica: it won an election, and is saving that before claiming slots. */
 export const MESSAGE_ELECTED: number = 128 << 16;
 
-/** Kinds by their number on the wire, in the words of CLUSTER INFO. */
+/** Indexed by wire number, and named as in CLUSTER INFO. */
 export const PACKET_KINDS = [
   "ping",
   "pong",
@@ -65,20 +65,20 @@ export type Header = {
   readonly sender: string;
   /** NODE_*. */
   readonly flags: number;
-  /** Announced address; empty: the one that the connection comes from. */
+  /** The announced address; if empty, use the connection's source address. */
   readonly ip: string;
-  /** The port for clients: of TLS if the bus uses TLS. */
+  /** The client port: the TLS one if the bus uses TLS. */
   readonly port: number;
-  /** The port for clients of the other kind; 0: none. */
+  /** The other client port (plain or TLS); 0 for none. */
   readonly otherPort: number;
   readonly busPort: number;
   readonly currentEpoch: number;
-  /** These three are its primary's if the sender is a replica. */
+  /** If the sender is a replica, this field and the next two describe its primary. */
   readonly configEpoch: number;
   readonly slots: Uint8Array;
-  /** Id of its primary; empty if it is one. */
+  /** The ID of the sender's primary; empty if the sender is a primary. */
   readonly replicaOf: string;
-  /** These two are its `Rank`. */
+  /** `offset` and `generation` make up the sender's `Rank`. */
   readonly offset: number;
   readonly generation: readonly [epoch: number, ms: number, history: number] | null;
   /** The sender thinks that the cluster is down. */

@@ -12,9 +12,9 @@ import type { ClusterNode } from "../state/node.ts";
 import type { Term } from "../sync/term.ts";
 import { FAILING_OVER, NOT_RUNNING, Task } from "./task.ts";
 
-/** A round of catching up that is this short is short enough for clients to wait for. */
+/** Once a catch-up round is this short, clients can afford to wait for the hand-over. */
 const LEVEL_MS = 5;
-/** The hand-over begins, too, after this many rounds that gained nothing on the writers. */
+/** The hand-over also begins after this many rounds that did not gain on the writers. */
 const VAIN_ROUNDS = 3;
 const GAIN = 0.8;
 const HEARTBEAT_MS = 500;
@@ -30,7 +30,7 @@ export class ImportTask extends Task {
   readonly operation = "import";
   /** Null between attempts. */
   private source: ClusterNode | null = null;
-  /** When the next attempt or heartbeat is due; never while the threads finish or clean up. */
+  /** When the next attempt or heartbeat is due; Infinity while the threads finish or clean up. */
   private dueMs = 0;
   /** After this the source may have taken the slots back. */
   private claimByMs = 0;
@@ -131,8 +131,8 @@ export class ImportTask extends Task {
   }
 
   /**
-   * A ZeroHop node that is busy and another kind of server both answer ERR. Only the first knows
-   * the next step, and only with it can another attempt succeed.
+   * A busy ZeroHop node and another kind of server both answer ERR. Retrying helps only with
+   * ZeroHop, so probe with ALIVE, which other servers do not know.
    */
   private failUnlessForeign(why: string): void {
     const heard = (line: string): void => {
@@ -156,13 +156,13 @@ export class ImportTask extends Task {
     );
   }
 
-  /** One that is elected without the keys would own the slots all the same. */
+  /** The replicas that need the keys: one elected without them would still own the slots. */
   private get eligibleReplicas(): string[] {
     const { recorded, state } = this.host;
     // With `min-sync-replicas`, such a replica cannot win.
     if (recorded.isOn) return [];
     const { view } = state;
-    // One that has failed may come back and stand, unless it has restarted or its data is too old.
+    // A failed replica may come back and stand, unless it has restarted or its data is too old.
     const mayReturn = (one: ClusterNode): boolean =>
       !one.is(NODE_FAIL) || view.isRecent(view.nowMs - one.heardMs);
     const isEligible = (one: ClusterNode): boolean =>
@@ -244,7 +244,7 @@ export class ImportTask extends Task {
     this.giveUp();
   }
 
-  /** Frees the source, and drops what has arrived. */
+  /** Releases the source, and deletes the keys received so far. */
   private giveUp(): void {
     const { host, source } = this;
     const { view } = host.state;

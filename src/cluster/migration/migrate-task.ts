@@ -10,7 +10,7 @@ const SILENCE_MS_MIN = 5000;
 
 export class MigrateTask extends Task {
   readonly operation = "migrate";
-  /** When the destination last spoke of this task. */
+  /** When the destination last sent a message about this task. */
   heardMs: number;
   private heldMs = 0;
   /** The slots are not taken back from a silent destination before this. */
@@ -108,7 +108,7 @@ export class MigrateTask extends Task {
     this.release(state);
   }
 
-  /** Waiting commands go on once the threads know who owns the slots. */
+  /** Waiting commands resume once the threads know who owns the slots. */
   private release(state: "failed" | "canceled" | "completed"): void {
     this.host.threads.run({ kind: "rows", rows: [] }, () => {
       if (this.state === "handoff") this.pauseMs = this.host.state.view.nowMs - this.heldMs;

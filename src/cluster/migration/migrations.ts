@@ -87,7 +87,7 @@ export class Migrations implements TaskHost {
 
   private begin<T extends Task>(task: T): T {
     this.running = task;
-    // Until an import is complete, the source has the keys that count.
+    // Until an import is complete, the source's keys are authoritative.
     const { view } = this.state;
     if (task instanceof ImportTask)
       view.release(task.slots.filter((slot) => !view.myself.hasSlot(slot)));
@@ -112,7 +112,7 @@ export class Migrations implements TaskHost {
     if (this.recorded.isOn && this.running === null) this.recorded.tidy();
   }
 
-  /** At the start of a term: holds the slots of an undecided hand-over. False until it does. */
+  /** At the start of a term, holds the slots of an undecided hand-over. False until it has. */
   resumeHandOver(): boolean {
     const { running } = this;
     const move = this.recorded.undecided;
@@ -252,7 +252,7 @@ export class Migrations implements TaskHost {
       if (refusal === null) this.beginDurably(new MigrateTask(this, move), status("OK"), done);
       else done(error(refusal));
     } else {
-      // Of two nodes that import from each other, one must give way.
+      // If two nodes import from each other, one must give way.
       const isMutual =
         running.move.source === move.dest && running.state === "failed" && myself.id < move.dest;
       if (isMutual || running.move.dest === move.dest)

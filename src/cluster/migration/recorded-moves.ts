@@ -3,10 +3,10 @@
  * so the records of their shards decide who owns the slots, and the claims on the bus follow:
  *
  * - The source records `giving` before it answers HOLD. From then on every primary of its shard
- *   holds the slots until the serving primary of the other shard has told the outcome, or that
+ *   holds the slots until the serving primary of the other shard has reported the outcome, or that
  *   whole shard is forgotten.
- * - The destination records `gained` once the keys are committed, and only then claims. From then on
- *   every primary of its shard claims them, and outbids any claim of the source.
+ * - The destination records `gained` once the keys are committed, and only then claims. From then
+ *   on every primary of its shard claims them, and outbids any claim of the source.
  * - The source records `lost`, so that no later primary of its shard claims them again.
  *
  * Keys are deleted only by a serving primary, which knows all this.
@@ -34,7 +34,7 @@ function joined(ranges: readonly SlotRange[], others: readonly SlotRange[]): Slo
 export class RecordedMoves {
   private readonly state: ClusterState;
   private readonly threads: ClusterThreads;
-  /** Slots whose keys go once this node serves. */
+  /** Slots to empty once this node serves. */
   private readonly doomed: Set<number> = new Set();
   /** The last attempt that the destination has given up for good. */
   private aborted = "";
@@ -54,7 +54,7 @@ export class RecordedMoves {
     return sync?.isServing ? sync.term : null;
   }
 
-  /** Null until this node's term has one in force. */
+  /** Null until this node's term has a record in force. */
   private get record(): ShardRecord | null {
     const term = this.state.sync?.term;
     return term?.isRecorded ? term.record : null;
@@ -104,7 +104,7 @@ export class RecordedMoves {
     return this.state.view.syncRecordOf(source)?.giving?.attempt === attempt;
   }
 
-  /** On the serving destination. With false, the next term decides. */
+  /** Records the gain, on the serving destination. If `done` gets false, the next term decides. */
   gain(ranges: readonly SlotRange[], done: (isRecorded: boolean) => void): void {
     const { gained, lost } = this.record!;
     this.amend({ gained: joined(gained, ranges), lost: without(lost, ranges) }, done);
@@ -129,7 +129,7 @@ export class RecordedMoves {
     return primaries.find(({ isVoter }) => isVoter) ?? primaries[0] ?? nodes.find(dest);
   }
 
-  /** An operator has had all nodes of the destination's shard forgotten, and its claim with them. */
+  /** An operator has made the cluster forget the destination's whole shard, and so its claim. */
   get isDestinationForgotten(): boolean {
     const shard = this.record?.giving?.shard;
     return shard !== undefined && !this.state.view.nodes.all.some((one) => one.shardId === shard);

@@ -1,4 +1,4 @@
-/** `migrations.meta`: the task that goes on after a restart. */
+/** `migrations.meta`: the task to resume after a restart. */
 
 import { formatRanges, parseRanges } from "../../base/slot-ranges.ts";
 import type { Move } from "../../commands/cluster/host.ts";
@@ -30,7 +30,7 @@ export function readMove(config: Config, disk: Disk): Move | string | null {
 export class TaskFile {
   private readonly config: Config;
   private readonly disk: Disk;
-  /** The first is under way. */
+  /** A queue; the first write is in progress. */
   private readonly writes: { readonly move: Move | null; readonly done: Done }[] = [];
 
   constructor(config: Config, disk: Disk) {

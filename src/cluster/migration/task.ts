@@ -5,7 +5,7 @@
  *   OFFSET   the source says where its log ends; repeated until the destination is close behind
  *   HOLD     the source stops serving the slots and says its last offset. Once it is there, the
  *            destination claims them on the bus under a new epoch, and the source drops its keys
- *   ALIVE    both ends learn that the other is still at it
+ *   ALIVE    both ends learn that the other is still working
  *   ABORT    the attempt will never claim the slots; CANCEL: nor will another
  *
  * The source stops before the destination starts, and never goes on by a timeout alone: it asks the
@@ -26,7 +26,7 @@ import type { RecordedMoves } from "./recorded-moves.ts";
 export const NOT_RUNNING = "ERR the task is not running";
 export const FAILING_OVER = "a manual failover is in progress";
 
-/** Redis's words. */
+/** The state names that Redis uses. */
 export type TaskState =
   | "none"
   | "connecting"
@@ -47,7 +47,7 @@ export type TaskHost = {
   readonly recorded: RecordedMoves;
   /** False on a replica, and on one that has taken over until it has applied its stream. */
   isLeading(): boolean;
-  /** `done` gets the line that the node answers, or an error line that says why there is none. */
+  /** `done` gets the node's reply line, or an error line if it does not answer. */
   say(node: ClusterNode, step: SyncStep, move: Move, done?: (line: string) => void): void;
   /** The running task is over, and another may begin. */
   ended(): void;

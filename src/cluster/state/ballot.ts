@@ -13,9 +13,11 @@ import type { ConfigFile } from "./config-file.ts";
 import { type ClusterNode, hasBit } from "./node.ts";
 import type { View } from "./view.ts";
 
-/** In node timeouts: how long votes are waited for, and between votes for two siblings. */
+/**
+ * In node timeouts: how long a candidate waits for votes, and the gap between votes for siblings.
+ */
 export const VOTE_TIMEOUTS = 2;
-/** A candidate asks again rather than win with older votes. Until then its primary stays failed. */
+/** A candidate asks again rather than win with older votes. Meanwhile its primary stays failed. */
 export const VOTE_FRESH_MS = 1000;
 /** How long a request waits for proof of the crash. */
 const PROOF_MS = 2000;
@@ -36,7 +38,7 @@ export class Ballot {
     this.#file = file;
   }
 
-  /** A replica asks for a vote. It gets one once the file says so. */
+  /** Handles a vote request. The vote is sent only after it is saved. */
   asked(candidate: ClusterNode, header: Header): void {
     const view = this.#view;
     if (!view.myself.isVoter) return;
@@ -58,7 +60,7 @@ export class Ballot {
       if (error !== null) return;
       view.host.log("notice", `This node votes for ${candidate.id} in epoch ${epoch}`);
       this.#sync?.tellRecords(candidate);
-      // The epoch may be another by now, and this vote is not for that.
+      // The current epoch may have changed since, so name the one that the vote is for.
       this.#busSender.answer(candidate, { kind: "auth-ack" }, { currentEpoch: epoch });
     });
   }
@@ -131,7 +133,7 @@ export class Ballot {
       if (!hasBit(header.slots, slot) || slots.isFree(slot)) continue;
       const owner = slots.ownerOf(slot)!;
       if (owner.configEpoch > header.configEpoch) {
-        // Its primary cannot tell it any more, and no sibling with less data gets a vote.
+        // Its failed primary cannot correct it, and no sibling with less data gets a vote.
         this.#busSender.correct(candidate, owner);
         return `slot ${slot} has an owner of epoch ${owner.configEpoch}`;
       }

@@ -1,7 +1,7 @@
 /**
  * Whether a node that is about to lead its shard must wait, because another may have a better copy.
  * That node is a primary that has restarted, or a replica whose primary has failed. The rules are
- * pure functions of plain values; all times are of the monotonic clock.
+ * pure functions of plain values; all times are from the monotonic clock.
  */
 import { CLUSTER_REJOIN_MS_MIN, CLUSTER_START_MS } from "../../limits.ts";
 import { MESSAGE_FINAL, MESSAGE_LOADING, MESSAGE_RECENT, NODE_FAIL } from "../bus/packet.ts";

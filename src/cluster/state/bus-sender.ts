@@ -1,8 +1,8 @@
 /**
- * What this node says to others.
+ * Builds and sends this node's bus messages.
  *
- * A claim that is not in the file must not be heard by anybody: after a crash this node would know
- * nothing of it. So messages carry the claim as it was when `refresh` was called last.
+ * No node may hear a claim before it is saved, since this node would forget it in a crash. So
+ * messages carry the claim as of the last `refresh`.
  */
 import { encode } from "../bus/codec.ts";
 import {
@@ -29,9 +29,9 @@ import {
 import type { BusLink, ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
-/** Entries of a ping beside those about nodes that cannot be reached. */
+/** The minimum number of gossip entries in a ping, not counting unreachable nodes. */
 const GOSSIP_LEAST = 3;
-/** Part of the nodes that a ping tells of. */
+/** The fraction of all nodes that a ping gossips about. */
 const GOSSIP_SHARE = 0.1;
 
 type Claim = { flags: number; configEpoch: number; slots: Uint8Array; replicaOf: string };
@@ -50,7 +50,7 @@ export class BusSender {
     this.#claim = claimOf(view);
   }
 
-  /** From here on messages carry the claim as the view has it. */
+  /** From now on, messages carry the view's current claim. */
   refresh(): void {
     this.#claim = claimOf(this.#view);
   }
@@ -67,7 +67,7 @@ export class BusSender {
     this.#send(link, { kind, gossip, extensions: this.#extensionsFor(node) }, { messageFlags });
   }
 
-  /** Tells nodes of the claim at once, by a PONG that nobody has asked for. */
+  /** Announces the claim immediately, with an unsolicited PONG. */
   announce(to: readonly ClusterNode[] = this.#view.nodes.all): void {
     for (const { outbound, flags } of to) {
       if (outbound !== null && (flags & NODE_HANDSHAKE) === 0) this.ping(outbound, "pong");
@@ -79,7 +79,7 @@ export class BusSender {
     if (node.outbound !== null) this.#send(node.outbound, body, special);
   }
 
-  /** To a node that has asked: it has a link of its own, even if it was met a moment ago. */
+  /** Replies to a node. One that was only just met may have just its inbound link. */
   answer(node: ClusterNode, body: Body, special: Special = {}): void {
     const link = node.outbound ?? node.inbound;
     if (link !== null) this.#send(link, body, special);
@@ -169,7 +169,7 @@ function claimOf({ myself }: View): Claim {
   };
 }
 
-/** Some nodes at random, and all that this node cannot reach: so majorities are found quickly. */
+/** Some random nodes, plus all unreachable ones, so that a majority agrees on failures quickly. */
 function chooseGossip(view: View, receiver: ClusterNode | null): GossipEntry[] {
   const { all, myself } = view.nodes;
   const wanted = Math.min(
@@ -177,7 +177,7 @@ function chooseGossip(view: View, receiver: ClusterNode | null): GossipEntry[] {
     all.length - 2,
   );
   const chosen = new Set<ClusterNode>();
-  // The header says everything about the sender, and nobody believes others about itself.
+  // The header already describes the sender, and a node ignores gossip about itself.
   const isTold = (node: ClusterNode): boolean =>
     node !== myself && node !== receiver && !node.is(NODE_HANDSHAKE);
   for (let tries = wanted * 3; tries > 0 && chosen.size < wanted; tries--) {

@@ -1,6 +1,6 @@
 /**
- * Who owns which slot, by what others say of themselves. Every primary claims its slots under its
- * config epoch, and the greater epoch wins. A replica says what its primary claims.
+ * Derives slot ownership from the claims of other nodes. Every primary claims its slots under its
+ * config epoch, and the higher epoch wins. A replica repeats its primary's claim.
  */
 import { equalBytes } from "../../base/bytes.ts";
 import type { Body, Header } from "../bus/packet.ts";
@@ -21,7 +21,7 @@ export class Claims {
   readonly #moveNotices: SlotMoveNotices;
   readonly #manual: ManualFailover;
   readonly #sync: ShardSync | null;
-  /** Since when a node has sent nothing but headers that seem outdated. */
+  /** When each node's current run of seemingly outdated headers began. */
   readonly #doubtedMs = new WeakMap<ClusterNode, number>();
 
   constructor(
@@ -39,7 +39,7 @@ export class Claims {
     this.#role = role;
   }
 
-  /** What the header of a ping says of its sender's role, epoch and slots. */
+  /** Applies the sender's role, epoch and slots from a header. */
   heard(sender: ClusterNode, header: Header): void {
     if (this.#isOutdated(sender, header)) return;
     this.#noteRole(sender, header);
@@ -52,7 +52,7 @@ export class Claims {
     this.#resolveCollision(sender, header);
   }
 
-  /** Another node says what a third one claims. */
+  /** Handles an UPDATE, in which one node reports another's claim. */
   update(body: Body & { kind: "update" }): void {
     const view = this.#view;
     const node = view.nodes.find(body.id);
@@ -64,7 +64,7 @@ export class Claims {
       slotsBeyond(body.slots, node.slots).some((slot) => mine.hasSlot(slot));
     if (node.configEpoch === body.configEpoch && (!isOutbid || node === view.myself)) return;
     if (node === view.myself) {
-      // Its file was older than what others know: they would not believe its claim.
+      // This node's file had an older epoch than others know, so they would reject its claim.
       node.configEpoch = body.configEpoch;
       this.#role.claim(false);
       return;
@@ -77,8 +77,8 @@ export class Claims {
   }
 
   /**
-   * Two nodes have two links, so a message from before the sender's election may come after one
-   * from afterwards. Only a node that has lost its promotion goes on saying so.
+   * Each pair of nodes has two links, so a message sent before an election may arrive after a later
+   * one. Only a node that really lost its promotion keeps calling itself a replica.
    */
   #isOutdated(sender: ClusterNode, { configEpoch, replicaOf }: Header): boolean {
     const { nodes, nowMs, settings } = this.#view;
@@ -130,7 +130,7 @@ export class Claims {
     view.slots.moveAll(sender, isFailover ? primary : null);
   }
 
-  /** Gives `node` the slots that it claims, unless a greater epoch has them. */
+  /** Gives `node` the slots that it claims, unless their owner's epoch is at least as high. */
   #apply(node: ClusterNode, configEpoch: number, claimed: Uint8Array): void {
     const { slots, myself } = this.#view;
     const mine = myself.speaksFor;
@@ -173,7 +173,7 @@ export class Claims {
     }
   }
 
-  /** The node has replaced the source of this slot's keys, and had not heard that they all left. */
+  /** `node` replaced the source of this slot's keys, without knowing that they had all moved. */
   #wasImportedFrom(node: ClusterNode, slot: number): boolean {
     const { host, imported, myself, nowMs, settings, slots } = this.#view;
     const move = imported.get(slot);
@@ -184,7 +184,7 @@ export class Claims {
     return isSuccessor && node.shardId !== myself.shardId && !isLeaving;
   }
 
-  /** With `min-sync-replicas`: the records say that the node claims a slot that it has given here. */
+  /** With `min-sync-replicas`: the records show that `node` gave the claimed slot to this shard. */
   #wasMovedFrom(node: ClusterNode, slot: number): boolean {
     const { myself } = this.#view;
     const [own, theirs] = [this.#view.syncRecordOf(myself), this.#view.syncRecordOf(node)];
@@ -260,7 +260,7 @@ export class Claims {
     for (const owner of owners) this.#busSender.correct(sender, owner);
   }
 
-  /** Of two primaries with one epoch the one with the smaller id takes a new one. */
+  /** If two primaries share an epoch, the one with the smaller ID takes a new one. */
   #resolveCollision(sender: ClusterNode, header: Header): void {
     const { myself, host } = this.#view;
     if (!myself.isPrimary || !sender.isPrimary || header.configEpoch !== myself.configEpoch) return;

@@ -1,7 +1,7 @@
 /**
- * One node of a Redis Cluster, without sockets, files, timers and clock: messages, links and ticks
- * come in, messages and orders to the host go out. Each way in ends in `#settle`, which brings the
- * cluster's health, nodes.conf and the rest of the process up to date.
+ * One Redis Cluster node, without sockets, files, timers or a clock: messages, links and ticks come
+ * in; messages and orders to the host go out. Every entry point ends in `#settle`, which updates
+ * the cluster's health, nodes.conf and the rest of the process.
  */
 import { decode, kindOf } from "../bus/codec.ts";
 import {
@@ -64,7 +64,7 @@ export class ClusterState {
   readonly #gossip: Gossip;
   readonly #pings: Pings;
   readonly #migration: ReplicaMigration;
-  /** Run at the end of the first step after which the threads are told of all claims. */
+  /** Callbacks to run once all claims are saved and the threads have been told of them. */
   readonly #whenClaimed: (() => void)[] = [];
   #wasOk = false;
   /** A step of `sync` may claim slots, which settles again. */
@@ -124,7 +124,7 @@ export class ClusterState {
     this.#settle();
   }
 
-  /** Goes on with a failover: while clients wait for one, a tick is a long time. */
+  /** Advances a failover between ticks, since clients are waiting for it. */
   hurry(): void {
     this.manual.progress();
     if (!this.manual.isStanding && !this.election.isUrgent) return;
@@ -132,7 +132,7 @@ export class ClusterState {
     this.#settle();
   }
 
-  /** Runs what the host has to tell, outside of any other step. */
+  /** Runs a callback from the host as a step of its own. Not for use within another step. */
   enter(run: () => void): void {
     run();
     this.#settle();
@@ -142,13 +142,13 @@ export class ClusterState {
     this.#pings.announceOffset();
   }
 
-  /** Calls back once nodes.conf has all that this node believes, or cannot be written. */
+  /** Calls back once the current view is saved to nodes.conf, or the write has failed. */
   whenSaved(then: () => void): void {
     this.file.persistOrder(then, false);
     this.#settle();
   }
 
-  /** Runs one of `operations`. Answers once nodes.conf has the change, or with what is wrong. */
+  /** Runs one of `operations`. Answers once nodes.conf has the change, or with the error. */
   order(
     run: (operations: Operations) => Refusal,
     answer: (error: Refusal) => void,
@@ -172,7 +172,7 @@ export class ClusterState {
     else this.#whenClaimed.push(then);
   }
 
-  /** Takes these slots too, under a new epoch beyond `epoch`. `then`: the claim is durable. */
+  /** Adds these slots under a new epoch above `epoch`. Calls `then` once the claim is durable. */
   claimSlots(slots: readonly number[], epoch: number, then: () => void): void {
     const { view } = this;
     for (const slot of slots) view.slots.assign(slot, view.myself);
@@ -194,7 +194,7 @@ export class ClusterState {
     this.#settle();
   }
 
-  /** What the directives say about this node. */
+  /** Updates this node's address, names and flags from the configuration. */
   #introduceMyself(): void {
     const { myself, settings } = this.view;
     const { ip, hostname, nodename, tcpPort, tlsPort, busPort, replicaNoFailover } = settings;
@@ -206,7 +206,7 @@ export class ClusterState {
     this.view.changed();
   }
 
-  /** A connection to `node` is open. The first ping tells whether it is the one we think. */
+  /** A connection to `node` has opened. The first ping verifies the node's identity. */
   opened(node: ClusterNode, link: BusLink): void {
     link.node = node;
     node.outbound = link;
@@ -232,7 +232,7 @@ export class ClusterState {
     if (node?.inbound === link) node.inbound = null;
   }
 
-  /** A whole message has come. Its bytes may be reused afterwards. */
+  /** Handles a complete message. The caller may reuse its bytes afterwards. */
   receive(link: BusLink, message: Uint8Array): void {
     const kind = kindOf(message);
     if (kind !== undefined) this.received[PACKET_KINDS.indexOf(kind)]!++;
@@ -261,13 +261,13 @@ export class ClusterState {
     else if (link.node?.is(NODE_HANDSHAKE)) this.view.remove(link.node);
   }
 
-  /** The node that speaks; null if it is not known, or is not the one that the link leads to. */
+  /** The sender; null if it is unknown, or is not the node expected on this link. */
   #senderOf(link: BusLink, header: Header, isPing: boolean): ClusterNode | null {
     const sender = this.view.nodes.find(header.sender);
     const expected = link.node;
     if (expected === sender) return sender;
     if (expected === null) {
-      // Its last connection is dead, whether we know it yet or not.
+      // Its previous connection is dead, even if we have not noticed yet.
       sender!.inbound?.close();
       sender!.inbound = link;
       link.node = sender;
@@ -279,7 +279,7 @@ export class ClusterState {
     link.close();
     this.closed(link);
     if (!link.isInbound) {
-      // Another node has its address. It is silent until it says where it is.
+      // Another node has taken its address. It is unreachable until it announces a new one.
       Object.assign(expected, { ip: "", tcpPort: 0, tlsPort: 0, busPort: 0 });
       expected.flags |= NODE_NOADDR;
       this.view.changed();
@@ -287,7 +287,7 @@ export class ClusterState {
     return null;
   }
 
-  /** A node that was known by its address says its id. */
+  /** A node known only by its address has sent its ID. */
   #finishHandshake(
     link: BusLink,
     met: ClusterNode,
@@ -347,7 +347,7 @@ export class ClusterState {
     this.#gossip.heardExtensions(sender, body.extensions);
   }
 
-  /** Who meets this node has its official address, so the connection's own end has it too. */
+  /** A MEET is sent to this node's official address, so the link's local end reveals it. */
   #learnOwnAddress(link: BusLink, kind: PingBody["kind"]): void {
     const { myself, settings } = this.view;
     if (settings.ip !== "" || link.localIp === "" || link.localIp === myself.ip) return;
@@ -356,7 +356,7 @@ export class ClusterState {
     this.view.changed();
   }
 
-  /** A stranger wants to get to know this node: it is asked who it is, on a connection to it. */
+  /** An unknown node has sent MEET: starts a handshake to learn its identity. */
   #metBy(link: BusLink, header: Header): void {
     const ip = header.ip === "" ? link.remoteIp : header.ip;
     if (ip === "" || this.view.nodes.isMeeting(ip, header.port, header.busPort)) return;
@@ -379,7 +379,7 @@ export class ClusterState {
         this.#host.deliver(body.channel, body.message, body.kind === "publishshard");
         break;
       case "auth-req":
-        // It may have been another's replica at its last ping.
+        // It may have had a different primary at its last ping.
         this.#claims.heard(sender, header);
         this.#ballot.asked(sender, header);
         break;
@@ -405,7 +405,7 @@ export class ClusterState {
     }
   }
 
-  /** Brings everything up to date that follows from what this node believes. */
+  /** Updates everything that depends on the view. */
   #settle(): void {
     const { view, file } = this;
     if (!this.#isSyncStepping) {
@@ -420,7 +420,7 @@ export class ClusterState {
     file.flush(hasChanged);
     const isHeld = file.unsavedClaims > 0;
     if (hasChanged && !isHeld) this.busSender.refresh();
-    // Slots that are lost are lost at once; those that are won are served once that is durable.
+    // Lost slots take effect at once; new slots are served only once the claim is durable.
     const slots = view.slots.takeChanged(isHeld ? view.myself : null);
     if (!hasChanged && slots.length === 0 && view.isOk === this.#wasOk) return;
     this.#wasOk = view.isOk;

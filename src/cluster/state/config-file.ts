@@ -1,29 +1,29 @@
 /**
- * Keeps nodes.conf level with what this node believes, one write at a time. What must outlive a
- * crash before anybody hears of it waits here: votes, epochs, slots that were won.
+ * Keeps nodes.conf in step with the view, one write at a time. Votes, epochs and new slots wait
+ * here, since they must be able to survive a crash before any other node hears of them.
  */
 import { formatNodesConf } from "./nodes-conf.ts";
 import type { View } from "./view.ts";
 
-/** After an error of the disk. */
+/** The delay after a disk error. */
 const RETRY_MS = 1000;
-/** In a reshard one write follows another, so those that nobody waits for stand back this long. */
+/** A reshard causes a stream of writes, so a write that nothing waits for is delayed this long. */
 const LAZY_MS = 100;
 
-/** Gets null, or the error of the system. */
+/** Gets null, or the system error. */
 type Written = (error: string | null) => void;
 
 export class ConfigFile {
-  /** Claims of this node that are not in the file: nobody may hear of them. */
+  /** This node's claims that are not saved yet, and so must not be announced. */
   unsavedClaims = 0;
   readonly #view: View;
-  /** Called after each write, once all that waited for it has been told. */
+  /** Called after each write, once all its callbacks have run. */
   readonly #afterWrite: () => void;
   #waiting: Written[] = [];
   #isWriting = false;
-  /** Somebody waits for more than the end of this process: for that of the machine. */
+  /** A caller needs the next write to survive a power loss, not just a process crash. */
   #mustSync = false;
-  /** The orders among those that wait. Only SETSLOT is frequent. */
+  /** The kind of operator commands that wait for the next write. Only SETSLOT is frequent. */
   #orders: "none" | "frequent" | "other" = "none";
   #isStale = false;
   #retryAtMs = 0;
@@ -35,21 +35,21 @@ export class ConfigFile {
     this.#afterWrite = afterWrite;
   }
 
-  /** Calls `written` once what the view says now would outlive the machine. */
+  /** Calls `written` once the current view is synced to disk. */
   persist(written: Written): void {
     this.#isStale = true;
     this.#mustSync = true;
     this.#waiting.push(written);
   }
 
-  /** For an operator. What nobody has heard of yet need only outlive this process. */
+  /** For an operator's command. An unannounced change only has to survive a process crash. */
   persistOrder(written: Written, isFrequent: boolean): void {
     this.#isStale = true;
     this.#orders = isFrequent && this.#orders !== "other" ? "frequent" : "other";
     this.#waiting.push(written);
   }
 
-  /** Like `persist`, for a claim of this node. It is tried until the disk takes it. */
+  /** Like `persist`, for a claim of this node. Retries until the write succeeds. */
   persistClaim(then: () => void): void {
     this.unsavedClaims++;
     const written: Written = (error) => {
@@ -75,15 +75,15 @@ export class ConfigFile {
     const roles = all.map(({ flags, primary }) => `${flags} ${primary?.id}`).join();
     const part = `${myself.slotCount} ${myself.configEpoch} ${roles}`;
     const saved = this.#saved;
-    // Without a new peer or address, this node might never find the cluster again. Without its new
-    // role, it would start as a primary with the data of a replica.
+    // Some changes cannot wait. If it lost a new peer or address, this node might never find the
+    // cluster again. If it lost its new role, it would start as a primary with a replica's data.
     const mayWait = place === saved.place && (saved.wasAwaited || part === saved.part);
     if (waiting.length === 0 && mayWait && nowMs < saved.atMs + LAZY_MS) return;
     this.#saved = { atMs: nowMs, wasAwaited: waiting.length > 0, place, part };
     this.#waiting = [];
     const mustSync = this.#mustSync;
     const isFrequent = this.#orders === "frequent";
-    // The file itself follows once the orders pause.
+    // Frequent saves go to the log; nodes.conf itself is rewritten once they pause.
     this.#isStale = isFrequent;
     this.#isWriting = true;
     this.#mustSync = false;

@@ -4,8 +4,8 @@
  * epoch, so only one candidate can get a majority. The epoch is the winner's claim to the slots.
  *
  * It does not wait for the node timeout if the primary's process has provably ended, its own link
- * was up until then, and every sibling is dead or has told a final offset that is no greater. Each
- * voter wants proof of its own (`ballot.ts`), which Redis cannot give.
+ * was up until then, and every sibling is dead or has reported a final offset that is no greater.
+ * Each voter wants proof of its own (`ballot.ts`), which Redis cannot give.
  */
 
 import {
@@ -30,15 +30,17 @@ import type { View } from "./view.ts";
 
 /** Gives every node time to hear that the primary has failed. */
 const DELAY_MS = 500;
-/** Siblings seldom stand at the same time. */
+/** Makes it unlikely that siblings stand at the same time. */
 const DELAY_RANDOM_MS = 500;
 /** For each sibling that has more of the data. */
 const DELAY_RANK_MS = 1000;
-/** After a crash: the wait for each sibling that has as much and wins the tie. */
+/** After a crash: the wait for each sibling that has equal data and wins the tie. */
 const CRASH_DELAY_MS = 500;
-/** One crash ends both links, but two threads may notice that so far apart. */
+/**
+ * A crash ends the bus and replication links together, but their threads may notice this far apart.
+ */
 const LINKS_APART_MS = 250;
-/** Between two questions to the siblings. */
+/** The interval between pings that ask the siblings for their offsets. */
 const ASK_AGAIN_MS = 20;
 const TIMEOUT_MS_MIN = 2000;
 
@@ -74,7 +76,7 @@ export class Election {
   readonly #manual: ManualFailover;
   readonly #role: Role;
   readonly #sync: ShardSync | null;
-  /** When this node stands, or stood last. */
+  /** When this node's next election starts, or its last one started. */
   #startMs = Number.NEGATIVE_INFINITY;
   #rank = 0;
   #askedMs = Number.NEGATIVE_INFINITY;
@@ -82,7 +84,7 @@ export class Election {
   #epoch = 0;
   /** The primary's config epoch in that request. */
   #claimedEpoch = 0;
-  /** When the votes that are asked for become too old, and how long they have for that. */
+  /** When the requested votes expire, and how long they stay fresh. */
   #staleMs = 0;
   #freshMs: number = VOTE_FRESH_MS;
   readonly #votes = new Set<ClusterNode>();
@@ -104,7 +106,6 @@ export class Election {
     this.#role = role;
   }
 
-  /** A vote for this node. */
   gotVote(voter: ClusterNode, header: Header): void {
     if (this.#epoch === 0 || !voter.isVoter || header.currentEpoch < this.#epoch) return;
     this.#votes.add(voter);
@@ -116,7 +117,7 @@ export class Election {
     return this.#causeNow === "crash" && (this.#cause !== "crash" || this.#epoch === 0);
   }
 
-  /** How many other replicas of its primary have told of more data than this one has. */
+  /** The number of siblings that have reported more data than this node has. */
   get betterSiblings(): number {
     const { myself } = this.#view;
     const siblings = myself.primary === null ? [] : this.#siblings(myself.primary);
@@ -139,7 +140,7 @@ export class Election {
     return voters.length >= quorum && lostMs !== 0 && (wasLinked || host.isReplicating());
   }
 
-  /** Goes on with the election as far as it can. */
+  /** Advances the election as far as possible. */
   step(): void {
     const { host, myself } = this.#view;
     const isGone = myself.primary?.is(NODE_FAIL) || Boolean(myself.primary?.crashedMs);
@@ -193,7 +194,7 @@ export class Election {
     }
   }
 
-  /** Siblings stand as soon as this node's data is ranked. To join them would split the votes. */
+  /** Siblings stand as soon as this node's data is ranked. Standing too would split the votes. */
   #courtesyMs(primary: ClusterNode): number {
     const isAwaited = this.#siblings(primary).some(({ willStand }) => willStand);
     return isAwaited && this.#view.host.dataState() === "loading" ? DELAY_MS : 0;
@@ -233,9 +234,9 @@ export class Election {
   }
 
   /**
-   * A replica that has restarted does not know the age of its data. It is recent enough if it is
-   * no less than that of a sibling that has been eligible since the failure, or more than that of
-   * a primary that yields.
+   * A restarted replica does not know the age of its data. The data counts as recent if it ranks at
+   * least as high as a sibling that has been eligible since the failure, or higher than a primary
+   * that yields.
    */
   #isBestOfRecent(primary: ClusterNode): boolean {
     const { rank } = this.#view;
@@ -255,7 +256,7 @@ export class Election {
     return primary.replicas.filter((replica) => replica !== this.#view.myself);
   }
 
-  /** The answers tell their offsets. */
+  /** Pings the siblings, whose answers carry their offsets. */
   #askSiblings(siblings: readonly ClusterNode[]): void {
     const { nowMs } = this.#view;
     if (nowMs - this.#askedMs < ASK_AGAIN_MS) return;
@@ -264,14 +265,14 @@ export class Election {
       if (outbound !== null && pingSentMs === 0) this.#busSender.ping(outbound, "ping");
   }
 
-  /** Without a majority a silent primary is never even called failed. */
+  /** Without a majority, a silent primary is never even marked as failed. */
   #whyNotFailed(): Obstacle {
     const { nodes, quorum } = this.#view;
     const voters = nodes.all.filter((node) => node.isVoter && node.isWorking);
     return voters.length < quorum ? "no-majority" : "none";
   }
 
-  /** After a crash: no node that is left has more data than this one, or can get more. */
+  /** After a crash: no surviving node has more data than this one, or can get more. */
   #hasAllLeft(primary: ClusterNode): boolean {
     const { host } = this.#view;
     const living = this.#siblings(primary).filter(({ crashedMs }) => crashedMs === 0);

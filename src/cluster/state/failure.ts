@@ -1,7 +1,7 @@
 /**
- * Who cannot be reached. This node alone says PFAIL: a ping has gone unanswered for the node
- * timeout. A majority of the voters, counted from what they say in their pings, makes it FAIL, and
- * everybody is told.
+ * Failure detection. This node marks another PFAIL on its own, when a ping goes unanswered for the
+ * node timeout. Once a majority of voters report the same in their pings, it marks that node FAIL
+ * and broadcasts the failure.
  */
 import { MESSAGE_LOADING, MESSAGE_YIELDING, NODE_FAIL, NODE_PFAIL } from "../bus/packet.ts";
 import { VOTE_FRESH_MS } from "./ballot.ts";
@@ -9,7 +9,7 @@ import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
-/** In node timeouts: how long a voter's word counts, and how long a failed primary stays failed. */
+/** In node timeouts: how long a report is valid, and how long a failed primary stays failed. */
 const REPORT_TIMEOUTS = 2;
 const UNDO_TIMEOUTS = 2;
 
@@ -41,7 +41,7 @@ export class FailureDetector {
     return node.reports.size;
   }
 
-  /** Anything that comes from a node says that it is alive, not answers alone. */
+  /** Any message proves that a node is alive, not only an answer to a ping. */
   heard(node: ClusterNode): void {
     node.crashedMs = 0;
     node.heardMs = this.#view.nowMs;
@@ -77,7 +77,7 @@ export class FailureDetector {
     this.#tellOfLease(node);
   }
 
-  /** The reports may be older than the last answer that this node has given it; see `Health`. */
+  /** The reports may predate this node's last answer, which extended the lease; see `Health`. */
   #tellOfLease(node: ClusterNode): void {
     if (this.#view.myself.isVoter && node.isVoter && node.isZeroHop)
       this.#busSender.announce([node]);
@@ -89,7 +89,7 @@ export class FailureDetector {
     node.pongMs = nowMs;
     node.confirmedMs = node.pingSentMs || node.confirmedMs;
     node.pingSentMs = 0;
-    // Not before its slots would have been taken, and it would have heard of that.
+    // Wait long enough for a replica to have taken its slots, and for it to have heard so.
     const isTooEarly = nowMs - node.failedMs <= settings.nodeTimeoutMs * UNDO_TIMEOUTS;
     const hasJustVoted = node.vote !== null && nowMs - node.vote.atMs < 2 * VOTE_FRESH_MS;
     if (!node.is(NODE_FAIL) || hasJustVoted) return;
@@ -101,7 +101,7 @@ export class FailureDetector {
     const { replicas } = node;
     if (!this.#view.myself.isVoter || !node.isZeroHop || replicas.length === 0) return false;
     const compare = this.#view.rankOrder(node);
-    // One that has as much, but cannot stand, is no reason to wait.
+    // A replica with equal data that cannot stand is no reason to wait.
     const isBeaten = (one: ClusterNode): boolean =>
       one.isContender ? compare(node, one) > 0 : compare(node, one) >= 0;
     return !node.says(MESSAGE_LOADING | MESSAGE_YIELDING) && replicas.every(isBeaten);

@@ -1,4 +1,4 @@
-/** What pings say about third nodes, and about their sender beside the header. */
+/** Handles the gossip about other nodes in a ping, and the sender's extensions. */
 
 import {
   type Extensions,
@@ -16,7 +16,7 @@ import type { FailureDetector } from "./failure.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
-/** What a node that this one does not know may be, by hearsay. */
+/** The flags that are accepted from gossip about an unknown node. */
 const FLAGS_BY_HEARSAY: number =
   NODE_PRIMARY | NODE_REPLICA | NODE_PFAIL | NODE_FAIL | NODE_MIGRATE_TO | NODE_NOFAILOVER;
 /** How far another node's clock may be ahead. */
@@ -24,7 +24,7 @@ const CLOCK_MARGIN_MS = 500;
 
 export type Address = Pick<ClusterNode, "ip" | "tcpPort" | "tlsPort" | "busPort">;
 
-/** The address that a message tells. With `tlsCluster` its first port is the one for TLS. */
+/** The address in a message. With `tlsCluster`, its first port is the TLS port. */
 export function addressIn(
   { port, otherPort, busPort }: Pick<GossipEntry, "port" | "otherPort" | "busPort">,
   ip: string,
@@ -63,7 +63,7 @@ export class Gossip {
       if (node === nodes.myself || (entry.flags & NODE_HANDSHAKE) !== 0) continue;
       if (node !== null) this.#heardOf(node, sender, entry);
       else if (hasPlace(entry) && !nodes.isForgotten(entry.id, nowMs)) {
-        // A handshake would not do: somebody else may have that address by now.
+        // A handshake would be wrong: another node may have that address by now.
         const added = this.#view.meet(entry.flags & FLAGS_BY_HEARSAY, entry.id);
         if (added.is(NODE_FAIL)) added.failedMs = nowMs;
         Object.assign(added, addressIn(entry, entry.ip, this.#view.settings.tlsCluster));
@@ -77,7 +77,7 @@ export class Gossip {
     this.#failures.report(node, sender, isFailing);
     if (isFailing) return;
     if (node.pingSentMs === 0 && this.#failures.countReports(node) === 0) {
-      // Another's ping is as good as ours, so each node need not ping all the time.
+      // A pong to another node counts as one to us, which saves pings.
       const agoMs = view.host.clock.unixMs - entry.pongReceived * 1000;
       const isPast = agoMs >= -CLOCK_MARGIN_MS;
       if (isPast) node.pongMs = Math.max(node.pongMs, view.nowMs - Math.max(agoMs, 0));
@@ -86,7 +86,7 @@ export class Gossip {
     if (!node.isWorking && hasPlace(entry) && !hasAddress(node, address)) this.moved(node, address);
   }
 
-  /** A node has another address: the next connection goes there. */
+  /** Changes a node's address; the next connection uses the new one. */
   moved(node: ClusterNode, address: Address): void {
     const view = this.#view;
     Object.assign(node, address);

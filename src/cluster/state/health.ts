@@ -2,17 +2,17 @@
  * Whether this node serves keys: every slot has an owner that works, and this node can reach a
  * majority of the voters.
  *
- * Nobody calls a primary failed who has heard of it within the node timeout. So a primary that
- * writes only until the timeout has passed since it sent the pings that a majority has answered
- * has stopped before it can be replaced. That end is its lease. A voter that has been told of a
- * failure answers pings again before it stops voting for the replicas, so it says which answers
- * do not count.
+ * No node marks a primary failed within a node timeout of hearing from it. So the primary's lease
+ * ends one node timeout after it sent the pings that a majority answered, and it stops writing
+ * before it can be replaced. A voter that was told of a failure may answer pings while it would
+ * still vote for a replica, so it flags the answers that must not count.
  *
- * A primary that comes back, or out of a minority, waits before it serves: somebody may have its
- * slots, and must have time to say so. A new node has nothing to wait for.
+ * A primary that restarts, or rejoins the majority, waits before it serves: another node may have
+ * its slots, and needs time to say so. A new node has nothing to wait for.
  *
- * A wall clock that is set ahead looks like a sleep, which ends the lease. That costs only a round
- * trip if a majority answers in the epoch from before: any winner would have raised it on one.
+ * Setting the wall clock forward looks like a sleep, which ends the lease. That costs only a round
+ * trip if a majority answers in the same epoch as before, since any election would have raised the
+ * epoch on at least one of them.
  */
 import {
   CLUSTER_REJOIN_MS_MAX,
@@ -28,9 +28,11 @@ const isVoter = (node: ClusterNode): boolean => node.isVoter;
 
 export class Health {
   readonly #view: View;
-  /** When this node came back from its file. */
+  /** When this node restarted from nodes.conf. */
   readonly #restartedMs: number;
-  /** When it last knew no other node. Nobody can call it failed for a node timeout from then. */
+  /**
+   * When this node last knew no other. It cannot be marked failed for a node timeout after that.
+   */
   #aloneMs = Number.NEGATIVE_INFINITY;
 
   /** The current epoch before the last sleep, until a majority has answered again; else null. */
@@ -44,7 +46,7 @@ export class Health {
     this.#restartedMs = isNew ? Number.NEGATIVE_INFINITY : view.nowMs;
   }
 
-  /** A ping or a pong has come. */
+  /** Handles a ping or a pong. */
   heard(sender: ClusterNode, { messageFlags, replicaOf }: Header): void {
     const deniesLease = (messageFlags & MESSAGE_NO_LEASE) !== 0;
     const hasOpenVote = replicaOf === "" && (messageFlags & MESSAGE_OPEN_VOTE) !== 0;
@@ -53,7 +55,7 @@ export class Health {
     Object.assign(sender, { deniesLease, hasOpenVote });
   }
 
-  /** Notices a sleep, which makes pings to all voters due. */
+  /** Detects that the machine has slept, after which all voters must be pinged. */
   pollClock(): void {
     const { currentEpoch, nodes, nowMs, sleeps } = this.#view;
     const hasLostLease = sleeps.poll() && nowMs >= this.#leaseEnd(nodes.all.filter(isVoter));
@@ -74,8 +76,8 @@ export class Health {
     const hasMajority = this.#hasMajority(voters);
     if (nodes.all.length === 1) this.#aloneMs = nowMs;
     const isJoining = nowMs - this.#aloneMs < settings.nodeTimeoutMs;
-    // Where nobody has had a slot yet, nobody can have taken one over.
-    // A node that has just started has had no time to hear from anybody, and waits anyway.
+    // If no node has slots yet, none can have been taken over. A node that has just started has had
+    // no time to hear from the others, and waits anyway.
     const isStarting = nowMs - this.#restartedMs < CLUSTER_START_MS / 2;
     if (!hasMajority && voters.length > 0 && !isJoining && !isStarting) this.#delayRejoin();
     const served = nodes.all.reduce(

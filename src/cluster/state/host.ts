@@ -1,4 +1,4 @@
-/** What the rules of the cluster need of the process, and what they order it to do. */
+/** The interface between the cluster rules and the process that hosts them. */
 import type { Clock, RandomSource } from "../../env/env.ts";
 import type { Recovered } from "../../replication/generation.ts";
 import type { SyncHost } from "../sync/host.ts";
@@ -6,9 +6,9 @@ import type { ClusterNode } from "./node.ts";
 import type { ReportedRank } from "./reported-rank.ts";
 
 export type Save = {
-  /** It must outlive the machine too. */
+  /** The save must survive a power loss too. */
   readonly mustSync: boolean;
-  /** Many more are likely to follow. It is enough that the next start finds it. */
+  /** Many more saves are likely to follow. It is enough that the next startup finds this one. */
   readonly isFrequent: boolean;
 };
 
@@ -26,11 +26,11 @@ export type ClusterSettings = {
   readonly migrationBarrier: number;
   readonly allowReplicaMigration: boolean;
   readonly requireFullCoverage: boolean;
-  /** Bytes that may wait for another node before the connection is closed; 0: any number. */
+  /** Bytes that may be queued for a node before its connection is closed; 0 for no limit. */
   readonly linkBufferLimit: number;
   /** The bus and the first port of a node use TLS. */
   readonly tlsCluster: boolean;
-  /** Announced address; empty: others see where this node's connections come from. */
+  /** The announced address; if empty, others use the source address of this node's connections. */
   readonly ip: string;
   readonly hostname: string;
   readonly nodename: string;
@@ -56,56 +56,54 @@ export type ClusterHost = {
   newId(): string;
   log(level: "debug" | "verbose" | "notice" | "warning", text: string): void;
 
-  /** "unranked": the files have keys and do not tell their offset. */
+  /** "unranked": the files have keys but record no offset. */
   dataState(): "loading" | "unranked" | "ready";
-  /** Of a primary that has restarted: its files are all but certain to lack its last writes. */
+  /** True if a restarted primary's files almost certainly lack its last writes. */
   hasStaleFiles?(): boolean;
   /** No replica has data that this node lost in its restart: they may sync with it. */
   recovered(as: Recovered): void;
   /** What this primary writes from now on outranks the data of all earlier epochs. */
   beginGeneration?(): void;
-  /** Bytes of the replication stream that this node has of its shard. */
+  /** This node's offset in its shard's replication stream. */
   replicationOffset(): number;
   /** The replicas were told on the bus that this node has the stream up to here. */
   offsetAnnounced(offset: number): void;
-  /** How long nothing has come from the primary; 0 on a primary. */
+  /** The time since the primary last sent anything; 0 on a primary. */
   primarySilenceMs(): number;
   /** The same, but a link to an earlier primary of the shard counts too. */
   dataAgeMs?(): number;
   /** When the link to the primary ended, by the monotonic clock; 0 if there has been none. */
   linkEndedMs(): number;
-  /** Ends the read-only scripts that are past their time, and may hold up the primary's stream. */
+  /** Kills overdue read-only scripts, which may be holding up the primary's stream. */
   killLateReads?(): void;
-  /** False once the link to the primary has ended and all that came by it is applied. */
+  /** False once the link to the primary has ended and everything received is applied. */
   isReplicating(): boolean;
-  /** The data is "loading" until all that has come from the primary is applied. Then calls back. */
+  /** Calls back once the received stream is applied. Until then the data is "loading". */
   awaitStream?(then: () => void): void;
 
-  /** It holds slots for a destination that may claim them at any moment. */
+  /** This node is holding slots for a destination that may claim them at any moment. */
   isHandingSlotsOver?(): boolean;
 
-  /** Saves nodes.conf. `done` is called once it outlives this process, or with the error. */
+  /** Saves nodes.conf. Calls `done` once it would survive a process crash, or with the error. */
   save(text: string, how: Save, done: (error: string | null) => void): void;
-  /** Replicate this node; null: be a primary. Said again when the address changes. */
+  /** Replicates `primary`, or with null becomes a primary. Called again if the address changes. */
   follow(primary: ClusterNode | null, dropsData?: boolean): void;
   /** A primary must not take writes after this moment of the monotonic clock. */
   leaseUntil(endMs: number): void;
-  /** The writers of a lost lease are being closed, and new ones would be closed with them. */
+  /** Clients that wrote under a lost lease are being closed, and new writers would be too. */
   isClosingWriters?(): boolean;
-  /** Owner or state of these slots has changed, or what is known of the nodes. */
+  /** The owner or state of these slots has changed, or the node table has. */
   changed(slots: readonly number[]): void;
-  /** This node has lost these slots: what is left of their keys must go. */
+  /** This node has lost these slots, so their remaining keys must be deleted. */
   drop(slots: readonly number[]): void;
   /** Delete all keys. */
   empty(): void;
-  /**
-   * Clients' writes wait until `resumeWrites`, or for so long. `paused`: the last one has ended.
-   */
+  /** Pauses writes until `resumeWrites`, at most `forMs`. Calls `paused` after the last write. */
   pauseWrites(forMs: number, paused: () => void): void;
   resumeWrites(): void;
   /**
    * Another node has claimed slots that this one takes writes for. `isDeposed`: a replica has taken
-   * over without waiting for the last of them.
+   * over without waiting for the last writes.
    */
   losesSlots?(isDeposed: boolean): void;
   /** This node's primary is about to shut down, or cannot write its log. */

@@ -4,7 +4,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
-/** `overflows`: connections closed since the other side did not take what it was sent. */
+/** `overflows` counts connections closed because the peer did not read fast enough. */
 export function infoText(state: ClusterState, overflows: number, migrations = 0): string {
   const { view } = state;
   const { all, myself } = view.nodes;
@@ -42,7 +42,7 @@ function orphanLines({ election, view }: ClusterState): string[] {
   return endedMs === 0 ? lines : [...lines, `cluster_link_down_seconds:${seconds}`];
 }
 
-/** Kinds that never came are left out. */
+/** Omits kinds whose count is 0. */
 function messageLines(way: "sent" | "received", counts: readonly number[]): string[] {
   const lines = PACKET_KINDS.map((kind, i) => `cluster_stats_messages_${kind}_${way}:${counts[i]}`);
   const total = counts.reduce((sum, count) => sum + count, 0);

@@ -3,7 +3,7 @@
  * primary does, and pings the replica with the end of its stream. Once the replica has everything
  * up to there it stands for election, and the voters elect it although its primary is up.
  *
- * The primary's claim must stand still meanwhile: one under a new epoch would win the shard back
+ * The primary's claim must not change meanwhile: a claim under a new epoch would win the shard back
  * after the replica has taken writes. So those pings wait for slots that are changing hands.
  */
 import { CLUSTER_MANUAL_FAILOVER_MS, CLUSTER_PAUSE_MS } from "../../limits.ts";
@@ -32,7 +32,7 @@ export class ManualFailover {
   #endsMs = 0;
   /** On the replica: where the primary's stream ends; -1: not told yet. */
   #primaryOffset = -1;
-  /** On the primary: who wants to take over. */
+  /** On the primary: the replica that wants to take over. */
   #replica: ClusterNode | null = null;
 
   constructor(view: View, busSender: BusSender, file: ConfigFile) {
@@ -51,7 +51,7 @@ export class ManualFailover {
     return this.#replica !== null;
   }
 
-  /** On a replica, by command. With `force` nobody asks the primary. */
+  /** Starts a failover on a replica. With `force`, the primary is not asked. */
   begin(primary: ClusterNode, force: boolean): void {
     this.end();
     this.#endsMs = this.#view.nowMs + CLUSTER_MANUAL_FAILOVER_MS;
@@ -59,7 +59,7 @@ export class ManualFailover {
     if (!force) this.#busSender.tell(primary, { kind: "mfstart" });
   }
 
-  /** On the primary: one of its replicas asks. */
+  /** On the primary: pauses writes at a replica's request. */
   pauseFor(replica: ClusterNode): void {
     this.end();
     this.#endsMs = this.#view.nowMs + CLUSTER_MANUAL_FAILOVER_MS;
@@ -73,7 +73,7 @@ export class ManualFailover {
     });
   }
 
-  /** On a replica: what its primary says. */
+  /** On a replica: takes the final offset from its paused primary's header. */
   heard(sender: ClusterNode, header: Header): void {
     const isPaused = (header.messageFlags & MESSAGE_PAUSED) !== 0;
     if (!this.isCatchingUp || !isPaused || this.#primaryOffset !== -1) return;
@@ -82,23 +82,24 @@ export class ManualFailover {
     this.progress();
   }
 
-  /** On a replica: clients of the primary wait until it has all that they have written. */
+  /** On a replica: the primary's clients are waiting for it to receive all their writes. */
   get isCatchingUp(): boolean {
     return this.#phase === "catchingUp";
   }
 
-  /** On a replica: looks whether it has. */
+  /** On a replica: checks whether it has caught up. */
   progress(): void {
     const { host } = this.#view;
-    // Before the first sync the offset is of another history, and 0 like that of a quiet primary.
+    // Before the first sync the offset belongs to another history, and could match an idle
+    // primary's 0.
     if (!this.isCatchingUp || this.#primaryOffset === -1 || !host.isReplicating()) return;
-    // A WAIT on the primary moves the offset on, with no write.
+    // A WAIT on the primary advances the offset without a write.
     if (host.replicationOffset() >= this.#primaryOffset) this.#phase = "standing";
   }
 
   step(): void {
     if (this.#phase === "none") return;
-    // The replica may have won in the last moment.
+    // The replica may have won at the last moment.
     const { mayBeReplaced, openVotes } = this.#view.myself;
     const isAwaited = this.isPausing && openVotes.size > 0 && !mayBeReplaced;
     if (this.#view.nowMs > this.#endsMs && !isAwaited) {

@@ -15,12 +15,12 @@ import type { ReportedRank } from "./reported-rank.ts";
  * answers come back on the same connection.
  */
 export type BusLink = {
-  /** Whom it leads to. Null for an accepted one until a node that is known speaks on it. */
+  /** The peer. Null on an inbound link until a known node sends a message on it. */
   node: ClusterNode | null;
   readonly isInbound: boolean;
   /** When it was opened, by the monotonic clock. */
   readonly sinceMs: number;
-  /** Addresses without ports; empty if the system does not tell them. */
+  /** Addresses without ports; empty if the system does not report them. */
   readonly localIp: string;
   readonly remoteIp: string;
   send(message: Uint8Array): void;
@@ -31,13 +31,13 @@ export type Vote = {
   readonly candidate: ClusterNode;
   readonly epoch: number;
   readonly atMs: number;
-  /** The candidate should have told the outcome by now. */
+  /** The candidate should have reported the outcome by now. */
   isOverdue: boolean;
 };
 
-/** Times are those of the monotonic clock, in milliseconds; 0 is never. */
+/** Times are milliseconds on the monotonic clock; 0 means never. */
 export class ClusterNode {
-  /** Of a node in handshake: a random one, until it says its own. */
+  /** Random during the handshake, until the node sends its real ID. */
   id: string;
   /** NODE_*. */
   flags: number;
@@ -49,9 +49,9 @@ export class ClusterNode {
   tlsPort = 0;
   busPort = 0;
   hostname = "";
-  /** A name for people. */
+  /** A human-readable name. */
   nodename = "";
-  /** Of a primary: how new its claim to its slots is. */
+  /** For a primary: the epoch of its claim to its slots. */
   configEpoch = 0;
   /** Slot n is bit n & 7 of byte n >> 3, as on the wire. Changed by the slot table only. */
   readonly slots: Uint8Array = new Uint8Array(SLOTS / 8);
@@ -59,21 +59,21 @@ export class ClusterNode {
   /** Null for a primary, and for a replica whose primary is not known. */
   primary: ClusterNode | null = null;
   replicas: ClusterNode[] = [];
-  /** These two are its `ReportedRank`. */
+  /** `offset` and `generation` make up its `ReportedRank`. */
   offset = 0;
   generation: ReportedRank["generation"] = null;
   readonly createdMs: number;
-  /** Since when it owes an answer; 0: it has answered all pings. */
+  /** When the oldest unanswered ping was sent; 0 if all are answered. */
   pingSentMs = 0;
-  /** When it last answered this node, or another that says so. */
+  /** When it last answered this node or, according to gossip, another node. */
   pongMs = 0;
-  /** When the last ping was sent that it has answered: it has heard of this node since. */
+  /** When the last answered ping was sent. It has heard from this node since then. */
   confirmedMs = 0;
   /** Its last ping or pong has said that it may vote for a replica of this node. */
   deniesLease = false;
-  /** Likewise: that it has voted for one, and does not know who has won. */
+  /** Its last ping or pong said that it voted for such a replica, and does not know the outcome. */
   hasOpenVote = false;
-  /** When anything came from it. */
+  /** When its last message of any kind arrived. */
   heardMs = 0;
   failedMs = 0;
   /** When this node got proof that its process had ended; 0 once it speaks again. */
@@ -82,19 +82,19 @@ export class ClusterNode {
   lostMs = 0;
   /** MESSAGE_* of its last message. */
   messageFlags = 0;
-  /** While it says MESSAGE_LOADING: since when. */
+  /** When it began to report MESSAGE_LOADING; valid only while it does. */
   loadingMs = 0;
-  /** Of a failed primary: how long this node has put off its election for a sibling. */
+  /** For a failed primary: how long this node has deferred its election for a sibling. */
   deferredMs = 0;
-  /** Of a failed primary: the least data with which a sibling of this node has been eligible. */
+  /** For a failed primary: the lowest rank at which a sibling of this node has been eligible. */
   eligibleRank: ReportedRank | null = null;
   /** This node's last vote for one of its replicas. */
   vote: Vote | null = null;
   /** By candidate: those votes whose outcome this node has not heard. See `open-votes.ts`. */
   readonly openVotes: Map<ClusterNode, Vote> = new Map();
-  /** Since when it has slots and no replica that works. */
+  /** When it was left with slots but no working replica. */
   orphanedMs = 0;
-  /** Primaries that cannot reach it, with the time of their last word. */
+  /** Primaries that cannot reach it, with the time of their last report. */
   readonly reports: Map<ClusterNode, number> = new Map();
   knowsExtensions = false;
   outbound: BusLink | null = null;
@@ -124,7 +124,7 @@ export class ClusterNode {
     return this.isWorking && this.crashedMs === 0 && !this.is(NODE_NOFAILOVER);
   }
 
-  /** A contender that stands if it has the most data. One of Redis might never do so. */
+  /** A contender that is sure to stand if it has the most data. A Redis node might never do so. */
   get willStand(): boolean {
     return this.isContender && this.isZeroHop;
   }
@@ -136,7 +136,7 @@ export class ClusterNode {
     );
   }
 
-  /** One of its replicas may have won unheard, with this node's vote. */
+  /** One of its replicas may have won with this node's vote, and not announced it. */
   get mayBeReplaced(): boolean {
     for (const vote of this.openVotes.values()) if (vote.isOverdue) return true;
     return false;

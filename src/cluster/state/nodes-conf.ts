@@ -1,5 +1,5 @@
 /**
- * nodes.conf, the memory of a node, in Redis's own format: a line for each node and one of epochs.
+ * nodes.conf, a node's saved state, in Redis's format: one line per node, and one for the epochs.
  *
  *   <id> <ip>:<port>@<bus port>,<hostname>,tls-port=<port>[,nodename=<name>],shard-id=<id>
  *     <flags> <id of its primary or -> <ping sent> <pong received> <config epoch> <connected>
@@ -32,7 +32,7 @@ import type { ClusterNode } from "./node.ts";
 import type { OwnedRange } from "./slots.ts";
 import type { View } from "./view.ts";
 
-/** In Redis's words and order. */
+/** Redis's names, in Redis's order. */
 const FLAG_NAMES: readonly (readonly [name: string, flag: number])[] = [
   ["myself", NODE_MYSELF],
   ["master", NODE_PRIMARY],
@@ -66,7 +66,7 @@ export type SavedNode = {
   hasAnswered: boolean;
   configEpoch: number;
   slots: number[];
-  /** Slots that this node gives away or takes in, with the other node's id. */
+  /** Slots that this node is migrating or importing, with the other node's ID. */
   migrating: (readonly [slot: number, id: string])[];
   importing: (readonly [slot: number, id: string])[];
 };
@@ -84,8 +84,8 @@ export type SavedCluster = {
 };
 
 export function formatNodesConf(view: View): string {
-  // A slot stands beside an epoch only if it was claimed under it. After a restart, any other would
-  // outbid its real owner.
+  // Save a slot only with the epoch it was claimed under. Otherwise it would outbid its real owner
+  // after a restart.
   const ranges = slotTexts(view.slots.claimedRanges());
   let text = "";
   for (const node of view.nodes.all) {
@@ -173,7 +173,7 @@ function openSlots({ slots: { migrating, importing } }: View): string {
   return text;
 }
 
-/** Returns what is wrong with the file, if anything. `tlsCluster`: old files name the TLS port. */
+/** Returns the contents, or an error. With `tlsCluster`, the port in old files is the TLS port. */
 export function parseNodesConf(text: string, tlsCluster: boolean): SavedCluster | string {
   const saved: SavedCluster = { nodes: [], currentEpoch: 0, lastVoteEpoch: 0, released: [] };
   for (const [index, line] of text.split("\n").entries()) {
@@ -276,7 +276,7 @@ function readAddress(text: string, node: SavedNode, tlsCluster: boolean): boolea
     if (equals < 1) return false;
     named.set(field.slice(0, equals), field.slice(equals + 1));
   }
-  // The port that is not named is the one in front. Old files name none.
+  // The address holds whichever port has no named field. Old files have no named fields.
   const isTls = named.has("tcp-port") || (tlsCluster && !named.has("tls-port"));
   node.tcpPort = isTls ? Number(named.get("tcp-port") ?? 0) : port;
   node.tlsPort = isTls ? port : Number(named.get("tls-port") ?? 0);

@@ -1,8 +1,8 @@
 /**
- * Who is known, and who replicates whom. This node is among them from the start.
+ * The known nodes, always including this one, and which of them replicate which.
  *
- * A node that was forgotten is not learned of again for a minute: until all others have been told
- * to forget it, they go on speaking of it.
+ * A forgotten node cannot be added again for a minute, since other nodes keep gossiping about it
+ * until they have all been told to forget it.
  */
 import { assert } from "../../base/assert.ts";
 import { CLUSTER_FORGET_MS } from "../../limits.ts";
@@ -11,13 +11,13 @@ import type { ClusterNode } from "./node.ts";
 
 export class NodeTable {
   readonly myself: ClusterNode;
-  /** All, this one too. */
+  /** Includes this node. */
   readonly all: ClusterNode[] = [];
   readonly #byId = new Map<string, ClusterNode>();
   /** Ids with the time until which they stay forgotten. */
   readonly #forgotten = new Map<string, number>();
 
-  /** All that this process was ever told to forget. */
+  /** Every ID that this process was told to forget. */
   readonly removed: Set<string> = new Set();
 
   constructor(myself: ClusterNode) {
@@ -35,7 +35,7 @@ export class NodeTable {
     this.all.push(node);
   }
 
-  /** Its slots must have been taken away. */
+  /** The node must have no slots. */
   remove(node: ClusterNode): void {
     assert(node !== this.myself && node.slotCount === 0, `node ${node.id} cannot be removed`);
     for (const replica of node.replicas) replica.primary = null;
@@ -54,7 +54,7 @@ export class NodeTable {
     this.#byId.set(id, node);
   }
 
-  /** Makes `node` a replica of `primary`, or of nobody. Its flags are the caller's business. */
+  /** Sets or clears the primary of `node`. The caller must update the node's flags. */
   attach(node: ClusterNode, primary: ClusterNode | null): void {
     const old = node.primary;
     if (old === primary) return;
@@ -89,7 +89,7 @@ export class NodeTable {
     return this.forgotten(nowMs).some((entry) => entry.id === id);
   }
 
-  /** What others must forget too, and for how long. */
+  /** The nodes that others must forget too, and for how long. */
   forgotten(nowMs: number): { id: string; seconds: number }[] {
     const entries: { id: string; seconds: number }[] = [];
     for (const [id, untilMs] of this.#forgotten) {

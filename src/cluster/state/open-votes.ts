@@ -3,10 +3,11 @@
  * before it could say so. If its old primary served again, the winner would depose it later, and
  * all writes in between would be lost.
  *
- * So a voter gives the old primary no lease until it has heard from the candidate again, and
- * the primary does not vote in other shards. If that takes a node timeout, the primary outbids the
- * possible winner with a new epoch. For that, a majority without the primary itself must answer and
- * know of no winner: the winner, who would count itself instead, can have had no majority then.
+ * So a voter gives the old primary no lease until it hears from the candidate again, and the
+ * primary does not vote in other shards. If that lasts a node timeout, the primary outbids the
+ * possible winner with a new epoch. First, a majority that excludes the primary must answer and
+ * know of no winner. That proves that the winner, which counts itself in the primary's place,
+ * cannot have had a majority.
  *
  * Open votes are in nodes.conf, in the write that each vote waits for anyway.
  */
@@ -19,7 +20,7 @@ import type { ClusterNode, Vote } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
 
-/** How long a message may be under way, and an answer be waited for. */
+/** The time allowed for a message in transit, and for an answer. */
 const TRANSIT_MS = 300;
 
 export class OpenVotes {
@@ -27,7 +28,9 @@ export class OpenVotes {
   readonly #busSender: BusSender;
   readonly #role: Role;
   readonly #manual: ManualFailover;
-  /** When no voter had an open vote against this node, and when no majority vouched for it. */
+  /**
+   * When this node last had no open vote against it, and last lacked a majority vouching for it.
+   */
   #trustedMs: number;
   #unvouchedMs: number;
 

@@ -1,6 +1,6 @@
 /**
- * What the subcommands of CLUSTER do. Each returns the error that Redis answers, or null. Whoever
- * calls counts keys beforehand and answers once nodes.conf has the change: `ClusterState.order`.
+ * The CLUSTER subcommands. Each returns Redis's error reply, or null. The caller counts keys
+ * beforehand, and answers once nodes.conf has the change: see `ClusterState.order`.
  */
 import { normalIp } from "../../base/ip-address.ts";
 import { PORT_MAX, SLOTS } from "../../limits.ts";
@@ -13,7 +13,7 @@ import type { ClusterNode } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
 
-/** Null: done. */
+/** Null means success. */
 export type Refusal = string | null;
 
 const NOT_A_PRIMARY = "ERR Target node is not a master";
@@ -66,7 +66,7 @@ export class Operations {
     return null;
   }
 
-  /** First and last slots in turn; null for a word that is none. All change, or none. */
+  /** `ends` alternates first and last slots, with null for an invalid argument. All or nothing. */
   changeSlots(ends: readonly (number | null)[], isAdded: boolean): Refusal {
     const { slots, myself } = this.#view;
     const chosen = new Set<number>();

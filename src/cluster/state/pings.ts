@@ -1,4 +1,4 @@
-/** Whom this node pings, and when it gives up waiting: for a connection, a handshake, an answer. */
+/** Decides which nodes to ping, and when a connection, a handshake or an answer has timed out. */
 import { CLUSTER_HANDSHAKE_MS_MIN } from "../../limits.ts";
 import { NODE_HANDSHAKE } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
@@ -6,7 +6,7 @@ import type { FailureDetector } from "./failure.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
-/** Every so many ticks the node is pinged that was heard of longest ago, of some at random. */
+/** At this interval, picks a few random nodes and pings the one with the oldest pong. */
 const RANDOM_PING_TICKS = 10;
 const RANDOM_PING_CHOICE = 5;
 
@@ -23,7 +23,7 @@ export class Pings {
     this.#failures = failures;
   }
 
-  /** `isLate`: what others have sent in the meantime has not been read yet, so nobody is judged. */
+  /** `isLate`: this node stalled and may have unread messages, so it marks no node as failing. */
   tick(isLate: boolean): void {
     const { nodes, nowMs, settings, myself } = this.#view;
     this.#ticks++;
@@ -41,7 +41,7 @@ export class Pings {
     }
   }
 
-  /** After a crash, a replica that lacks what the primary has told of knows that it lags. */
+  /** Tells the replicas this primary's offset, so that after a crash they know whether they lag. */
   announceOffset(): void {
     const { host, myself } = this.#view;
     const offset = host.replicationOffset();
@@ -72,7 +72,7 @@ export class Pings {
     }
     const halfMs = settings.nodeTimeoutMs / 2;
     if (pingSentMs === 0) {
-      // Of voters every node needs their own word: see `Health`.
+      // Gossip is not enough for a voter, which must answer directly: see `Health`.
       const lastMs = node.isVoter ? sleeps.backdate(node.confirmedMs) : node.pongMs;
       const isDue = nowMs - lastMs > (settings.pingIntervalMs || halfMs);
       if (isDue) this.#busSender.ping(outbound, "ping");
@@ -80,7 +80,7 @@ export class Pings {
       nowMs - outbound.sinceMs > settings.nodeTimeoutMs &&
       nowMs - Math.max(pingSentMs, node.heardMs) > halfMs
     ) {
-      // The node may be well and the connection dead: another one is opened.
+      // The connection may be dead while the node is fine, so reconnect.
       outbound.close();
       node.outbound = null;
     }

@@ -1,6 +1,6 @@
 /**
- * A replica goes where it is needed: to a primary that has lost all its replicas, from one that has
- * the most. Of those that could go, the one with the smallest id does.
+ * Moves a replica from a primary with the most replicas to one that has lost all of its own. The
+ * candidate with the smallest ID moves.
  */
 import { CLUSTER_ORPHANED_MS } from "../../limits.ts";
 import { NODE_FAIL, NODE_MIGRATE_TO } from "../bus/packet.ts";

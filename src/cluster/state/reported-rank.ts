@@ -6,7 +6,7 @@ type Generation = readonly [epoch: number, ms: number, history: number];
 export type ReportedRank = {
   /** `history` is 0 unless Redis has named the history. Null for a Redis node. */
   readonly generation: Generation | null;
-  /** Bytes of the replication stream that it has. */
+  /** The node's offset in the replication stream. */
   readonly offset: number;
 };
 
@@ -24,7 +24,7 @@ function rankAt([generation, startedMs]: Generation, offset: number): Rank {
  * get that date from the others, since comparing them pair by pair could go in circles:
  *
  * - Each replica dates a history of Redis by its own first link. The latest date holds for all.
- * - A node of Redis tells no history. If it has any data, it counts as in the shard's latest.
+ * - A Redis node reports no history. If it has data, it counts as part of the shard's latest one.
  */
 export function rankOrder(copies: readonly ReportedRank[]): RankOrder {
   const latestFirst = copies

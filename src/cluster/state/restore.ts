@@ -1,4 +1,4 @@
-/** What a node believes when it starts: what nodes.conf says, or nothing but itself. */
+/** A node's view at startup: restored from nodes.conf, or containing only itself. */
 import { NODE_FAIL, NODE_MYSELF, NODE_PRIMARY } from "../bus/packet.ts";
 import type { ClusterHost } from "./host.ts";
 import { ClusterNode } from "./node.ts";
@@ -48,7 +48,7 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
   return view;
 }
 
-/** A node that only others' lines name is learned of again by gossip. */
+/** A node that is mentioned but has no line of its own is rediscovered through gossip. */
 function restoreTies(view: View, line: SavedNode): void {
   const node = view.nodes.find(line.id)!;
   const primary = view.nodes.find(line.primaryId);

@@ -28,7 +28,7 @@ export class Role {
     this.#manual = manual;
   }
 
-  /** Becomes a replica of `primary`, or changes its primary. Has no slots. */
+  /** Becomes a replica of `primary`, or switches primaries. This node must have no slots. */
   follow(primary: ClusterNode): void {
     const { myself, slots, host } = this.#view;
     assert(primary !== myself, "a node cannot replicate itself");
@@ -39,7 +39,7 @@ export class Role {
     this.#manual.end();
     host.log("notice", `This node is a replica of ${primary.id}`);
     host.follow(primary);
-    // Nobody votes for a replica without knowing whose it is.
+    // No node votes for a replica without knowing its primary.
     this.#announce();
   }
 
@@ -61,7 +61,9 @@ export class Role {
     });
   }
 
-  /** Has new slots, or the newest claim of all: an epoch that nobody was asked for. */
+  /**
+   * Saves and announces this node's claim. `takesEpoch`: under a new epoch, without an election.
+   */
   claim(takesEpoch: boolean, durable: () => void = () => {}): void {
     const view = this.#view;
     if (takesEpoch) {

@@ -2,7 +2,7 @@
  * What a replica must know of its primary's slot moves before it takes over. The stream brings the
  * keys, but not why they come or go, so the primary tells its replicas on the bus:
  *
- * - its open slots, so that a move key by key goes on after a failover;
+ * - its open slots, so that a key-by-key move continues after a failover;
  * - in which slots keys are outdated copies once another shard owns them. The replica keeps this in
  *   nodes.conf, since it may miss a move while it is down;
  * - that it has lost slots. It deletes their keys only when the replicas know, or one that took
@@ -40,7 +40,7 @@ function parseMoves(text: string): Moves | null {
 export class SlotMoveNotices {
   readonly #view: View;
   readonly #busSender: BusSender;
-  /** On a primary: what it would tell now, or "" if that must be found anew. */
+  /** On a primary: the cached notice, or "" if it must be rebuilt. */
   #text = "";
   readonly #told = new WeakMap<BusLink, string>();
   /** On a primary: the replicas that still claim these lost slots for it. */
@@ -101,7 +101,10 @@ export class SlotMoveNotices {
     if (strays.length > 0) host.drop(strays);
   }
 
-  /** At the end of every step. A claim that is not saved must not be told, nor what follows. */
+  /**
+   * Runs at the end of every step. Sends no notice while a claim is unsaved, as that would reveal
+   * it.
+   */
   step(hasUnsavedClaims: boolean): void {
     const view = this.#view;
     const { myself } = view;
@@ -145,7 +148,7 @@ export class SlotMoveNotices {
     };
   }
 
-  /** An open slot goes on with the node that has replaced the one at its other end. */
+  /** After a failover at the other end of an open slot, the move continues with the new primary. */
   #followFailovers(): void {
     const { myself, nodes, slots } = this.#view;
     const successorOf = (node: ClusterNode): ClusterNode => {

@@ -1,6 +1,6 @@
 /**
- * Which node owns which slot, and which slots this node gives away or takes in. A slot that changes
- * in any of these is noted for whoever keeps the rows of `topology/slot-map.ts`.
+ * The owner of each slot, and the slots that this node is migrating or importing. Changed slots are
+ * recorded, so that the rows of `topology/slot-map.ts` can be updated.
  */
 import { assert } from "../../base/assert.ts";
 import { SLOTS } from "../../limits.ts";
@@ -16,9 +16,9 @@ export class SlotTable {
   /** Slots that have changed since `takeChanged`; a slot may be listed twice. */
   #changed: number[] = [];
   readonly #owners: (ClusterNode | null)[] = new Array(SLOTS).fill(null);
-  /** 1 where a slot has another owner than the one before it, and after the last slot. */
+  /** 1 where a slot's owner differs from the previous slot's, and after the last slot. */
   readonly #borders = new Uint8Array(SLOTS + 1).fill(1, SLOTS);
-  /** Slots whose owner does not claim them any more. They stay its until another claims them. */
+  /** Slots that their owner has stopped claiming. It keeps them until another node claims them. */
   readonly #abandoned = new Set<number>();
 
   ownerOf(slot: number): ClusterNode | null {
@@ -76,12 +76,12 @@ export class SlotTable {
     return node.slotCount - abandoned.length;
   }
 
-  /** Whether anybody may take this slot, however old the claim is. */
+  /** Whether any node may take this slot, however old its claim is. */
   isFree(slot: number): boolean {
     return this.ownerOf(slot) === null || this.#abandoned.has(slot);
   }
 
-  /** The slots that a node claims for itself, as a bitmap of its own. */
+  /** A new bitmap of the slots that a node still claims. */
   claimsOf(node: ClusterNode): Uint8Array {
     const claims = node.slots.slice();
     for (const slot of this.#abandoned) setBit(claims, slot, false);
@@ -107,7 +107,7 @@ export class SlotTable {
     for (const slot of [...this.importing.keys()]) this.setImporting(slot, null);
   }
 
-  /** Ends what is under way with a node that goes. */
+  /** Closes the slot moves to and from a node that is being removed. */
   closeWith(node: ClusterNode): void {
     for (const [slot, other] of [...this.migrating])
       if (other === node) this.setMigrating(slot, null);

@@ -1,7 +1,7 @@
 /**
- * What this node believes of the cluster. The rules beside this file read and change it; whatever
- * they change ends in `changed`, so that the file, the cluster's health and the rest of the process
- * follow at the end of the step.
+ * This node's view of the cluster. The rules in this folder read and modify it, and call `changed`
+ * after each modification, so that nodes.conf, the cluster's health and the rest of the process are
+ * updated at the end of the step.
  */
 import { assert } from "../../base/assert.ts";
 import type { SlotRange } from "../../base/slot-ranges.ts";
@@ -28,11 +28,11 @@ export class View {
    */
   readonly released: Set<number> = new Set();
   /**
-   * Of a replica: slots whose keys are outdated once another shard owns them. See
+   * On a replica: slots whose keys are outdated once another shard owns them. See
    * `SlotMoveNotices`.
    */
   expendable: readonly SlotRange[] = [];
-  /** Slots that have come key by key: from whom, and when. */
+  /** Slots that were imported key by key, with their source and the time. */
   readonly imported: Map<number, { from: ClusterNode; shardId: string; atMs: number }> = new Map();
   /** By shard id, for `min-sync-replicas`. */
   readonly shardEntries: Map<string, ShardEntry> = new Map();
@@ -42,13 +42,13 @@ export class View {
   isOk = false;
   /** This primary holds clients' writes back, so that a replica can take over. */
   isPaused = false;
-  /** Of a primary after a restart: see `Recovery`. */
+  /** The state of a restarted primary: see `Recovery`. */
   recovery: "waiting" | "yielding" | "done" = "waiting";
   /** The IDs of the nodes that the recovery waits for. */
   recoveryAwaits: readonly string[] = [];
-  /** A primary that was among a minority does not serve before this moment: see `Health`. */
+  /** A primary that was in a minority does not serve before this time: see `Health`. */
   rejoinEndMs: number = Number.NEGATIVE_INFINITY;
-  /** Something is not in the file yet, nor in the judgement of the cluster's health. */
+  /** A change has yet to reach nodes.conf and the health check. */
   isChanged = true;
   #currentEpoch = 0;
   #lastVoteEpoch = 0;
@@ -59,7 +59,7 @@ export class View {
     this.sleeps = new SleepWatch(host.clock, SLEEP_TOLERANCE_MS);
   }
 
-  /** The greatest epoch that anybody has spoken of. */
+  /** The highest epoch that this node has seen. */
   get currentEpoch(): number {
     return this.#currentEpoch;
   }
@@ -102,15 +102,17 @@ export class View {
     return Math.floor(this.voters / 2) + 1;
   }
 
-  /** Of a replica: its link was up as recently as `cluster-replica-validity-factor` demands. */
+  /** On a replica: its link was up as recently as `cluster-replica-validity-factor` requires. */
   get hasRecentData(): boolean {
-    // No replica has heard anything while the election was put off.
+    // Time spent deferring the election does not count: no replica received data meanwhile.
     const deferredMs = this.myself.primary?.deferredMs ?? 0;
     const ageMs = this.host.dataAgeMs?.() ?? this.host.primarySilenceMs();
     return this.isRecent(ageMs - deferredMs);
   }
 
-  /** Whether a replica may stand with data of this age. It takes a timeout to find a failure. */
+  /**
+   * Whether a replica may stand with data this old. Allows a node timeout to detect the failure.
+   */
   isRecent(ageMs: number): boolean {
     const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = this.settings;
     const mostMs = replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
@@ -122,7 +124,7 @@ export class View {
     return host.data?.rank ?? { generation: null, offset: host.replicationOffset() };
   }
 
-  /** Compares copies of a node's shard, by default of this one's. */
+  /** Orders the copies of a node's shard; by default, this node's shard. */
   rankOrder({ shardId }: ClusterNode = this.myself): RankOrder {
     const { myself, nodes } = this;
     const shard = nodes.all.filter((node) => node.shardId === shardId);
@@ -134,7 +136,7 @@ export class View {
     return this.rankOrder()(node, this.rank);
   }
 
-  /** Its replicas, the primary that it has replaced, and the replicas still listed under that. */
+  /** This primary's replicas, the primary it replaced, and any replicas still listed under that. */
   get shardPeers(): ClusterNode[] {
     const { myself, nodes } = this;
     const isPeer = (node: ClusterNode): boolean =>
@@ -150,8 +152,9 @@ export class View {
   }
 
   /**
-   * The nodes of a record that an operator has had the cluster forget, and so given up their
-   * copies. Only the record's primary is sure to have known every one that is missing.
+   * The nodes of a record that an operator has removed from the cluster, giving up their copies.
+   * Only the record's primary is sure to have known them all, so only it can assume that an unknown
+   * node was removed.
    */
   forgottenOf({ members, primary }: ShardRecord): string[] {
     const { myself, nodes } = this;
@@ -169,7 +172,7 @@ export class View {
     this.isChanged = true;
   }
 
-  /** The Unix time of a moment of the monotonic clock, in milliseconds; 0 stays 0. */
+  /** Converts a monotonic time to Unix milliseconds; 0 stays 0. */
   unixMs(ms: number): number {
     if (ms === 0) return 0;
     return Math.round(this.host.clock.unixMs - (this.nowMs - ms));

@@ -1,6 +1,6 @@
 /**
  * This node as a keeper of records and as a witness. It promises terms, confirms records and
- * reports its data, and says nothing before nodes.conf has it.
+ * reports its data, but answers only once nodes.conf has the entry.
  *
  * Confirming a record gives its primary a lease: until that ends, or the primary has crashed or
  * stepped down, a voter promises nobody else a term.
@@ -20,7 +20,7 @@ export class Acceptor {
   readonly #file: ConfigFile;
   readonly #host: SyncHost;
   readonly #unsaved = new WeakSet<ShardEntry>();
-  /** By shard: when the last lease ends. One from before a restart is not known. */
+  /** When each shard's latest lease ends. Leases granted before a restart are unknown. */
   readonly #leases = new Map<string, number>();
   readonly #forgottenLeaseMs: number;
   /** The promise that the journal's thread was last told of. */
@@ -74,7 +74,7 @@ export class Acceptor {
     });
   }
 
-  /** Keeps the journal's thread to what this node has promised in its own shard. */
+  /** Passes this node's promise for its own shard to the journal's thread, which enforces it. */
   tellPromise(): void {
     const { shardId } = this.#view.myself;
     const { promised } = this.entryOf(shardId);
@@ -86,7 +86,7 @@ export class Acceptor {
     });
   }
 
-  /** Finds how far this node's data of a shard goes. The entry is durable. */
+  /** Reports the rank of this node's data for a shard. The entry must be durable. */
   inspect(entry: ShardEntry, hasBegun: boolean, done: (report: DataReport | null) => void): void {
     const shard = this.#view.myself.shardId;
     const about = entry.shard;
@@ -143,7 +143,7 @@ export class Acceptor {
       this.#busSender.answer(to, { kind: "module", text: formatMessage({ kind: "tell", entry }) });
   }
 
-  /** Drops the entries of shards that have no node any more. */
+  /** Drops the entries of shards with no nodes left. */
   prune(): void {
     const { nodes, shardEntries } = this.#view;
     for (const { leader, record, shard } of shardEntries.values()) {

@@ -8,14 +8,14 @@ import type {
 import type { LeaseEnd } from "../../topology/lease.ts";
 
 export type SyncHost = {
-  /** The directive. */
+  /** The value of `min-sync-replicas`. */
   readonly needed: number;
   promise(promise: TermPromise, done: (report: DataReport | null) => void): void;
   begin(term: number, done: (hasBegun: boolean) => void): void;
   nextSet(question: SetQuestion, done: (set: SyncSet | null) => void): void;
   /** This primary may serve until then. */
   leaseUntil(end: LeaseEnd): void;
-  /** Brings slots and keys in line with the record. False until the threads go by it. */
+  /** Brings slots and keys in line with the record. False until the threads have applied that. */
   settleMoves(): boolean;
   /** At each tick. */
   tidyMoves(): void;

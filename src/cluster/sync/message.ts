@@ -10,7 +10,7 @@ export type SyncMessage = {
   | { readonly kind: "record"; readonly sentMs: number; readonly leaseMs: number }
   /** The answer to "record": the entry is in my file. `sentMs` is 0 for a refusal. */
   | { readonly kind: "recorded"; readonly sentMs: number }
-  /** The answer to "prepare" and "inquire": the entry is in my file, and my data goes so far. */
+  /** The answer to "prepare" and "inquire": the entry is in my file, and this is my data's rank. */
   | { readonly kind: "report"; readonly report: DataReport | null }
   /** "tell" passes an entry on; "yield" asks a replica with more data to take over. */
   | { readonly kind: "inquire" | "tell" | "yield" }

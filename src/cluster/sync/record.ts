@@ -16,12 +16,12 @@ import type { DataReport, SyncSet } from "../../replication/sync/topics.ts";
 /** A hand-over of slots to a shard, whose outcome is not recorded yet. */
 export type Giving = Omit<Move, "source"> & { readonly shard: string };
 
-/** Written by the primary of a term. Every acknowledged write is on it, and satisfies the set. */
+/** Written by a term's primary. Every acknowledged write is on that node, and satisfies the set. */
 export type ShardRecord = SyncSet & {
   readonly term: number;
   readonly version: number;
   readonly primary: string;
-  /** Slots that moves have brought and taken, whatever the claims on the bus say. */
+  /** Slots gained and lost through moves, regardless of the claims on the bus. */
   readonly gained: readonly SlotRange[];
   readonly lost: readonly SlotRange[];
   readonly giving: Giving | null;
@@ -29,7 +29,7 @@ export type ShardRecord = SyncSet & {
 
 export type ShardEntry = {
   readonly shard: string;
-  /** No record of an earlier term is confirmed any more. */
+  /** Records of terms before this one are refused. */
   readonly promised: number;
   readonly leader: string;
   readonly record: ShardRecord | null;
@@ -55,10 +55,10 @@ export function hasSlot(ranges: readonly SlotRange[], slot: number): boolean {
 }
 
 /**
- * Whether data that is no less than `own` has every acknowledged write. Each such write is on the
- * record's primary and on `needed` members. For every choice of those, a witness must be intact, or
- * else all must be witnesses, since not all copies may be destroyed. A witness has reported no more
- * than `own`.
+ * Whether data that ranks at least `own` has every acknowledged write. Each such write is on the
+ * record's primary and on `needed` members. A witness is a node that reported no more than `own`.
+ * Every possible set of holders must include an intact witness, or consist only of witnesses, since
+ * at least one copy is assumed to survive.
  */
 export function isVouchedFor(
   own: DataReport,

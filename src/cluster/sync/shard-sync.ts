@@ -1,7 +1,7 @@
 /**
- * `min-sync-replicas` in a cluster. Safety rests on the terms of a primary (`term.ts`), whoever the
- * election has chosen. So that an election seldom chooses a node that must then yield, a replica
- * stands only if the nodes of the record vouch for its data, and voters elect only those nodes.
+ * `min-sync-replicas` in a cluster. Safety rests on the primary's terms (`term.ts`), whichever node
+ * is elected. A replica stands only if the record's nodes vouch for its data, and voters elect only
+ * those nodes, so a winner rarely has to yield.
  *
  * While no shard has the directive, nothing here sends or saves anything.
  */
@@ -18,7 +18,7 @@ import type { SyncMessage } from "./message.ts";
 import { isVouchedFor, NO_DATA } from "./record.ts";
 import { Term } from "./term.ts";
 
-/** Between two inquiries of a candidate, and the pause after which their answers are outdated. */
+/** The interval between a candidate's inquiries, and the gap after which the answers are stale. */
 const INQUIRE_MS = 20;
 const OUTDATED_MS = 500;
 
@@ -41,12 +41,12 @@ export type ShardSyncParts = {
 };
 
 export class ShardSync {
-  /** Null unless this node is a primary that has one. */
+  /** Null unless this node is a primary with a term. */
   term: Term | null = null;
   readonly #parts: ShardSyncParts;
   readonly #view: View;
   readonly #acceptor: Acceptor;
-  /** The greatest term that another node was found to be promised. */
+  /** The highest term known to be promised to another node. */
   #rival = 0;
   /** A term that has failed is followed by another at the next tick. */
   #mayBegin = true;
@@ -78,7 +78,9 @@ export class ShardSync {
     );
   }
 
-  /** This replica has never counted and has no link, while its primary is alive with the data. */
+  /**
+   * This replica is not in the record and has no link, while its primary is alive with the data.
+   */
   get wouldEmptyShard(): boolean {
     const { host, myself } = this.#view;
     const record = this.#view.syncRecordOf(myself);
@@ -179,7 +181,10 @@ export class ShardSync {
     else this.#reports.set(id, report);
   }
 
-  /** Of a replica whose shard has a record: whether it has every acknowledged write. It asks. */
+  /**
+   * On a replica whose shard has a record: whether it has every acknowledged write. Also sends the
+   * inquiries that establish this.
+   */
   mayStand(): boolean {
     const { myself, nowMs } = this.#view;
     const record = this.#view.syncRecordOf(myself)!;

@@ -2,13 +2,13 @@
  * One term of a primary with `min-sync-replicas`. A primary needs a new one after an election and
  * after a restart, and serves nothing until it has gone through all phases:
  *
- *   preparing  The voters promise the term and tell the newest record. That record's nodes promise
+ *   preparing  The voters promise the term and send the newest record. That record's nodes promise
  *              it too, which ends their acknowledgements of earlier terms, and report their data.
  *              If one has more than they can vouch for here, it is asked to take over.
  *   beginning  The journal marks the start of the term, and takes replicas.
  *   gathering  Enough replicas get the log up to that start, and the voters record them as the set.
- *   settling   Slot moves that the record tells of are resumed.
- *   serving    The voters confirm the record again and again, which is the lease for reads.
+ *   settling   Slot moves in the record are resumed.
+ *   serving    The voters keep confirming the record, which is the lease for reads.
  *
  * The voters are the primaries of the other shards. A record needs half of them, a promise more
  * than half, so the next term finds every record that was in force.
@@ -22,10 +22,13 @@ import type { Acceptor } from "./acceptor.ts";
 import type { SyncHost } from "./host.ts";
 import { isVouchedFor, NO_DATA, type ShardEntry, type ShardRecord } from "./record.ts";
 
-/** Of the node timeout: the lease that is asked for, the part that is used, and the heartbeat. */
+/**
+ * Fractions of the node timeout, which is the lease requested: the part that the primary uses, and
+ * the heartbeat interval.
+ */
 const LEASE_SHARE = 0.9;
 const HEARTBEAT_SHARE = 0.25;
-/** How long a term may wait before the log says what for. */
+/** How long a term may wait before the reason is logged. */
 const SILENT_MS = 1000;
 
 type Phase =
@@ -50,7 +53,7 @@ export type TermParts = {
 export class Term {
   readonly number: number;
   readonly shard: string;
-  /** It only records that the directive is 0. */
+  /** This term only records that the directive is 0. */
   readonly isOff: boolean;
   /** Null until the term has a set. */
   record: ShardRecord | null = null;
@@ -65,7 +68,7 @@ export class Term {
   #amendments: Amendment[] = [];
   #isSaved = false;
   #heartbeatMs = 0;
-  /** The set that the journal goes by, how many there were, and what it was last asked. */
+  /** The set that the journal uses, the number of sets so far, and the last question sent to it. */
   #set: SyncSet | null = null;
   #changes = 0;
   #asked = "";
@@ -143,7 +146,7 @@ export class Term {
     for (const { done } of this.#amendments.splice(0)) done(false);
   }
 
-  /** Repeats what has not been answered. */
+  /** Repeats unanswered requests. */
   tick(): void {
     if (this.record !== null) this.#spreadRecord();
     else if (this.#phase === "preparing" || this.#phase === "gathering") this.#prepare();
@@ -158,7 +161,7 @@ export class Term {
     this.#logWait();
   }
 
-  /** Goes on as far as it can. */
+  /** Advances the term as far as possible. */
   step(): void {
     if (this.#phase === "preparing" && this.#isPromised && this.#hasAllWrites) this.#begin();
     const version = this.#isSaved ? this.#byHalf((confirmed) => confirmed.version) : 0;
@@ -171,7 +174,7 @@ export class Term {
     }
   }
 
-  /** Asks the journal for the next set. The lease comes first, since this wakes the commands. */
+  /** Asks the journal for the next set. Publish the lease first: this wakes waiting commands. */
   askForSet(): void {
     const isOpen = this.#phase === "gathering" || this.#phase === "serving";
     if (!isOpen || this.isOff || this.#isChangingSet) return;
@@ -363,7 +366,7 @@ export class Term {
     });
   }
 
-  /** To every node, since any may become a voter. */
+  /** Sends the record to every node, since any may become a voter. */
   #spreadRecord(): void {
     const { acceptor } = this.#parts;
     const { myself, nodes, nowMs, settings } = this.#view;
