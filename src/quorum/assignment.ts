@@ -13,7 +13,7 @@ export type SavedMove = Move & { readonly listed: string };
 
 const NO_MOVE: Move = { epoch: 0, writer: "", from: "" };
 
-/** Why a member must not start: `scopes` was changed against a move. */
+/** Returns an error if `scopes` was edited to contradict a move. The member must not start then. */
 export function contradiction(group: ListedGroup, file: GroupFile<SavedMove>): string | null {
   const saved = file.get(group.prefix);
   if (saved === null || saved.writer === "" || group.writer === "") return null;
@@ -35,7 +35,7 @@ export class Assignment {
     this.move = (group.writer === "" ? null : file.get(group.prefix)) ?? NO_MOVE;
     // A scope whose writer was taken off the list returns to the configured one.
     if (!ids.includes(this.move.writer)) this.move = { ...this.move, writer: "" };
-    // The configuration has caught up with the move: a later change of it must count again.
+    // The configuration now matches the move, so later configuration changes must apply again.
     if (this.move.writer !== "" && this.move.writer === group.writer)
       this.save(this.move, () => {});
   }

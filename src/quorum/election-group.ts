@@ -28,7 +28,7 @@ export type SavedGroup = Vote & {
   readonly hasLed: boolean;
   /** The group has had an owner, so there may be data even if this member has none. */
   readonly wasOwned?: boolean;
-  /** Its files have had position notes, so the offset in any without them is another server's. */
+  /** This member's files have had position notes, so a file without them has a foreign offset. */
   readonly hadNotes?: boolean;
 };
 
@@ -40,14 +40,14 @@ export type GroupParts = {
   readonly votes: GroupFile<SavedGroup>;
   /** This group's part of `GroupsView.leases`. */
   readonly lease: Float64Array;
-  /** From where it has the members' promises for this group. */
+  /** The same array, starting at the members' promises for this group. */
   readonly promises: Float64Array;
   readonly tenure: Tenure;
   readonly clock: Clock;
   readonly random: RandomSource;
   /** False with `replica-priority 0`. */
   mayBePrimary(): boolean;
-  /** Of this member's keys outside all scopes. */
+  /** The generation of this member's keys outside all scopes. */
   primaryGeneration(): number;
   /** The members that are loading and cannot say so. */
   silentlyLoading(): string[];
@@ -57,8 +57,8 @@ export type GroupParts = {
   send(to: string, message: GroupMessage): void;
   order(order: DataOrder, done: (report: Report) => void): void;
   /**
-   * Makes writes wait until the result is called, or for so long. Null in an embedded store, whose
-   * calls cannot wait for a follower: that links through the caller's event loop.
+   * Pauses writes until the returned function is called, or for `limitMs`. Null in an embedded
+   * store: its calls cannot wait for a follower, which connects through the caller's event loop.
    */
   readonly pauseWrites: ((limitMs: number) => () => void) | null;
   /** Tells every thread of the group's row at once, if it has changed. */
@@ -66,9 +66,9 @@ export type GroupParts = {
   log(text: string): void;
 };
 
-/** A group stays closed this long for a first follower. */
+/** The longest that a group stays closed while it waits for its first follower. */
 const LINK_MS = 1000;
-/** A pause for that is shorter, as it holds up the member's other groups too. */
+/** A write pause for the same purpose is shorter, as it holds up the member's other groups too. */
 const PAUSE_MS = 500;
 const NEW_GROUP: SavedGroup = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
 
@@ -96,24 +96,24 @@ export class ElectionGroup implements ElectionHost {
   private known: Rank = NOTHING;
   /** A member stands and votes only when its data is ready. */
   private data: Report["state"] = "loading";
-  /** Since the last report of data that was not held up, in whole heartbeats. */
+  /** Time since the last report in which the data was not held up, in heartbeat steps. */
   private delayMs = 0;
   private readonly loading: LoadingMembers;
-  /** It was elected only to hand its data over. */
+  /** This member was elected only to hand its data over. */
   private wasElectedToStandIn = false;
-  /** An operator has accepted the loss of what the missing members have. */
+  /** An operator has accepted the loss of the missing members' data. */
   acceptsLoss = false;
   isIntact = false;
   private isTorn = false;
-  /** Where the history of the last owner begins, which may be this member. */
+  /** The last owner, which may be this member, and where its history begins. */
   private leaderTerm: { readonly owner: string; readonly origin: Origin } | null = null;
-  /** The generation that the data was told to follow; 0 for none, -1 if it must yet be told. */
+  /** The generation that the data was told to follow; 0 for none, -1 if an order is still due. */
   private followed = 0;
-  /** Null unless the data is ranked by the scopes that there were before. */
+  /** Null unless the data is ranked by the earlier scopes. */
   private scopeChange: ScopeChange | null = null;
   /** The members that the election waits for, and how to end that; empty for none. */
   waitText = "";
-  /** A generation from before the prefix was removed for a time; 0 for none. */
+  /** A generation from before the prefix was removed and added again; 0 for none. */
   private outdated = 0;
   /** The last write of an owner that resigned in favour of this member. */
   private final: Position | null = null;
@@ -169,7 +169,7 @@ export class ElectionGroup implements ElectionHost {
     if (this.isRanked || this.election.phase !== "follower") this.election.tick();
     else if (this.data === "loading" || this.delayMs < this.parts.delayLimitMs())
       this.broadcast(this.loading.heartbeat(this.election.epoch));
-    // An election waits for the data, and the data perhaps for a script.
+    // The election is waiting for the data, which may be waiting for a script.
     if (!this.isRanked && !this.election.hasPrimary) this.parts.killLateReads();
     this.delayMs += this.parts.settings.heartbeatMs;
     this.spreadOrigin();
@@ -185,7 +185,9 @@ export class ElectionGroup implements ElectionHost {
     });
   }
 
-  /** False if more may have arrived than `rank` says, as while the first thread is busy. */
+  /**
+   * False if more may have arrived than `rank` says, for example while the first thread is busy.
+   */
   private get isRanked(): boolean {
     const hasCopy = this.known.generation > 0 || this.followed > 0;
     const isCurrent = this.delayMs < this.parts.settings.downAfterMs / 2;
@@ -276,7 +278,7 @@ export class ElectionGroup implements ElectionHost {
     if (isBehind && !this.isPrimaryGroup) this.outdated ||= this.known.generation;
   }
 
-  /** A vote must weigh every write that this member has acknowledged. */
+  /** A vote must account for every write that this member has acknowledged. */
   private weigh(vote: () => void): void {
     const { heartbeatMs, syncReplicas } = this.parts.settings;
     const askedMs = this.clock.monotonicMs();
@@ -287,7 +289,7 @@ export class ElectionGroup implements ElectionHost {
     });
   }
 
-  /** Gives the data an order and notes how far it is then. */
+  /** Sends an order to the journal's thread, and records the position that it reports. */
   order(order: DataOrder, done: (holding: Holding) => void = () => {}): void {
     this.parts.order(order, (holding) => {
       const { generation, hasOldFiles, isTorn } = holding;
@@ -313,7 +315,7 @@ export class ElectionGroup implements ElectionHost {
       this.scopeChange = null;
       return;
     }
-    // A member that does not follow this group may have keys of it.
+    // A member that does not follow this group may still have some of its keys.
     if (this.scopeChange === null && this.followed === 0) this.followed = -1;
     this.scopeChange ??= new ScopeChange(this.parts.roster, this, (id) =>
       this.election.isAlive(id),
@@ -327,10 +329,10 @@ export class ElectionGroup implements ElectionHost {
     if (unranked === "none") return NOTHING;
     const { roster } = this.parts;
     const { saved } = this;
-    // A server that brings its files into a new quorum ranks before the empty members.
+    // A server that brings its files into a new quorum outranks the empty members.
     if (unranked === "foreign" || saved.generation === 0)
       return { generation: 0, offset: "foreign" };
-    // Files of an earlier release tell their offset only after a shutdown, and not for scopes.
+    // Files of an earlier release record their offset only at shutdown, and never for scopes.
     const isKnown = roster.groups.length === 1 && offset > 0 && !saved.hadNotes;
     const unknown = saved.hasLed ? "unknown-owner" : "unknown-follower";
     return { generation: saved.generation, offset: isKnown ? offset : unknown };
@@ -384,7 +386,7 @@ export class ElectionGroup implements ElectionHost {
     return this.parts.assignment.writer;
   }
 
-  /** Half a copy must never replace the whole one that a member which is down still has. */
+  /** A partial copy must never replace the complete one on a member that is down. */
   isEligible(): boolean {
     return this.isCandidate() && !this.isTorn;
   }
@@ -400,7 +402,7 @@ export class ElectionGroup implements ElectionHost {
 
   lead(epoch: number, isHandOver: boolean): void {
     // An owner that is confirmed in a new epoch continues its history. With `min-sync-replicas` it
-    // must outrank whoever was elected in between.
+    // must outrank any member elected in between.
     if (this.stage !== "closed" && !this.parts.settings.syncReplicas) return;
     const promotion = ++this.promotions;
     this.advance("promoting");
@@ -429,9 +431,9 @@ export class ElectionGroup implements ElectionHost {
   }
 
   /**
-   * Until a member follows, writes would have one copy only. They wait in a pause where they can.
-   * The group stays closed instead after a hand-over, whose clients already wait or retry, and in
-   * an embedded store.
+   * Until a member follows, writes would have only one copy, so they are paused. In two cases the
+   * group stays closed instead: after a hand-over, when clients are already waiting or retrying,
+   * and in an embedded store.
    */
   private awaitFirstFollower(isHandOver: boolean, promoted: () => void): void {
     const { pauseWrites, settings } = this.parts;
@@ -454,7 +456,7 @@ export class ElectionGroup implements ElectionHost {
 
   leaseUntil(end: LeaseEnd): void {
     const { promises, roster, settings } = this.parts;
-    // The promises of a new epoch must not count for followers of the history before it.
+    // The promises of a new epoch must not count for followers of the previous history.
     const isLeading = this.stage === "promoted" || this.stage === "open";
     const { lease } = this.election;
     if (settings.syncReplicas)
@@ -508,7 +510,7 @@ export class ElectionGroup implements ElectionHost {
     this.steer();
     this.order({ kind: "look" }, ({ keys, bytes }) => {
       const { known } = this;
-      // The owner resigns on this report, so it names only what is durable here.
+      // The owner resigns based on this report, so it must cover only durable data.
       this.parts.order({ kind: "secure" }, ({ isUnsafe }) => {
         const about = { isWriter: assignment.writer === settings.id, isOpen: this.isHeld };
         this.send(to, { verb: "HAS", rank: isUnsafe ? NOTHING : known, keys, bytes, ...about });

@@ -8,15 +8,15 @@
  *   started may have forgotten whom it heard, so it votes for nobody for as long.
  * - The primary's lease (`lease.ts`) ends before the promises that it rests on.
  *
- * What keeps the best copy: nobody stands or votes for less data than they have, or than a member
- * has that they heard within `downAfterMs`. If that member must not be the primary, it is elected
- * as a stand-in, which takes no writes and hands its data over.
+ * What keeps the best copy: no member stands with, or votes for, less data than it has itself or
+ * than any member heard within `downAfterMs` has. If the member with the best copy must not be the
+ * primary, it is elected as a stand-in, which takes no writes and hands its data over.
  *
  * With `min-sync-replicas` N, an acknowledged write is on N + 1 members. So a candidate also needs
- * the votes of all but N members that are intact, or else of all members.
+ * votes from intact members, at least the member count minus N, or else from every member.
  *
- * A primary that meets a higher epoch while its lease holds stands again, in a higher one still. So
- * a member that stood in vain comes back under the primary that there is.
+ * A primary that sees a higher epoch while its lease holds stands again, in an even higher one.
+ * This brings a member that lost an election back under the current primary.
  *
  * A primary that resigns drops its lease first, which releases the promises: its target may be
  * elected at once, but only in the very next epoch, in which nobody else can have been promised.
@@ -35,7 +35,7 @@ export type Vote = { readonly epoch: number; readonly votedFor: string };
 
 export type ElectionSettings = LeaseTimes & {
   readonly id: string;
-  /** All members but this one. */
+  /** All members except this one. */
   readonly others: readonly string[];
   readonly electionTimeoutMs: number;
   /** `min-sync-replicas`. */
@@ -51,15 +51,15 @@ export type ElectionHost = {
   rank(): Rank;
   /** False: this member votes, but never takes writes. */
   isEligible(): boolean;
-  /** Its data is whole, so it can hand it over. */
+  /** This member's data is complete, so it can be handed over. */
   mayStandIn(): boolean;
   /** True for a member that is eligible as soon as it has a whole copy. */
   isNamed(id: string): boolean;
   /** The group has had an owner, so some member may have data. */
   readonly wasOwned?: boolean;
-  /** For `min-sync-replicas`: this member has all that it ever acknowledged. */
+  /** For `min-sync-replicas`: this member has every write that it ever acknowledged. */
   readonly isIntact?: boolean;
-  /** It must not stand yet, whatever its rank. */
+  /** This member must not stand yet, whatever its rank. */
   readonly isGathering?: boolean;
   /** The members that are up, but cannot rank their data yet. */
   readonly loadingIds?: readonly string[];
@@ -86,7 +86,7 @@ type Peer = {
   readonly mayStand: boolean;
 };
 
-/** A candidate waits at most so many election timeouts for votes. */
+/** A candidate waits at most this many election timeouts for votes. */
 const PATIENCE_MAX = 8;
 
 export class Election {
@@ -95,9 +95,9 @@ export class Election {
   phase: Phase = "follower";
   /** Empty: not known. */
   primary = "";
-  /** Why the last vote could not be kept. */
+  /** Why the last vote could not be saved. */
   diskError: string | null = null;
-  /** From standing to winning. */
+  /** The duration of the last election, from standing to winning. */
   lastElectionMs = 0;
   lastReason = "";
   /** With `min-sync-replicas`: the last attempt had a majority, but needed these members too. */
@@ -108,18 +108,18 @@ export class Election {
   private readonly host: ElectionHost;
   private readonly majority: number;
   private readonly startedMs: number;
-  /** When the promise began that forbids to vote for others. */
+  /** The start of this member's promise not to vote for another candidate. */
   private primaryHeardMs: number;
   /** The votes, each with whether its member is intact. */
   private accepted = new Map<string, boolean>();
   private phaseSinceMs = 0;
   private nextTryMs = 0;
   private isSaving = false;
-  /** In election timeouts. It grows while votes do not come, as the voters' disks may be slow. */
+  /** In election timeouts. Doubles after each failed election, as the voters' disks may be slow. */
   private patience = 1;
   /** The epoch in which this member stands as a transfer target. */
   private targetEpoch = 0;
-  /** The highest epoch that any member is in: a candidate must be beyond it. */
+  /** The highest epoch seen from any member. A candidate must exceed it. */
   private highestEpoch: number;
 
   constructor(settings: ElectionSettings, host: ElectionHost, vote: Vote) {
@@ -182,7 +182,7 @@ export class Election {
     }
   }
 
-  /** It stands as the target of a primary that has resigned. */
+  /** This member is standing as the successor of a primary that resigned. */
   get isSucceeding(): boolean {
     return this.phase === "candidate" && this.epoch === this.targetEpoch;
   }
@@ -214,16 +214,16 @@ export class Election {
     );
   }
 
-  /** Gives up for good what this member leads in this epoch. False if it leads nothing. */
+  /** Gives up the leadership of this epoch for good. False if this member is not the leader. */
   resign(): boolean {
     if (this.phase !== "leader") return false;
-    // The target gets as long as any primary before this member stands again.
+    // Give the target as much time as any primary before this member stands again.
     this.primaryHeardMs = this.host.clock.monotonicMs();
     this.yieldTo(null);
     return true;
   }
 
-  /** Members that were heard within the time after which one counts as down, this one included. */
+  /** Counts the members heard within `downAfterMs`, including this one. */
   countAlive(): number {
     const since = this.host.clock.monotonicMs() - this.settings.downAfterMs;
     let alive = 1;
@@ -293,7 +293,7 @@ export class Election {
     if (this.isSaving || epoch < this.epoch) return;
     const accept = this.vote(epoch, false);
     if (epoch === this.epoch) {
-      // The first answer may be lost.
+      // The first answer may have been lost.
       if (this.votedFor === from && this.diskError === null) this.host.send(from, accept);
       return;
     }
@@ -337,7 +337,7 @@ export class Election {
     return [...this.peers].filter(([, { heardMs }]) => now - heardMs < this.settings.downAfterMs);
   }
 
-  /** The members that a candidate must wait for; by default, that this member must. */
+  /** The members that a candidate must wait for. The default candidate is this member. */
   awaited(
     candidate: string = this.settings.id,
     rank: Rank = this.host.rank(),
@@ -368,7 +368,7 @@ export class Election {
     return silence > downAfterMs + electionTimeoutMs || this.winsTies(now);
   }
 
-  /** A live member could take writes, but lacks data that is here. */
+  /** A live member could take writes, but lacks data that this one has. */
   private isNeededAsStandIn(now: number): boolean {
     const { host } = this;
     const lacksData = ([id, { isEligible, rank }]: [string, Peer]): boolean =>
@@ -376,14 +376,14 @@ export class Election {
     return host.mayStandIn() && this.livePeers(now).some(lacksData);
   }
 
-  /** Among those with as much data: eligible members, then the favourite, then the first name. */
+  /** With equal data, eligible members win, then the favourite, then the smallest ID. */
   private winsTies(now: number): boolean {
     const { host } = this;
     const tieKey = (id: string, isEligible: boolean): string =>
       `${isEligible ? 0 : 1}${id === host.favourite() ? "" : id}`;
     const { downAfterMs, heartbeatMs } = this.settings;
     const own = tieKey(this.settings.id, host.isEligible());
-    // Operators count on who wins the very first election, so a short stall must not decide it.
+    // Operators expect a predictable first election, so a short stall must not decide it.
     const patienceMs = this.highestEpoch === 0 ? downAfterMs : 3 * heartbeatMs;
     for (const [id, { heardMs, isEligible, mayStand, rank }] of this.peers) {
       if (!mayStand || now - heardMs > patienceMs) continue;
@@ -481,7 +481,7 @@ export class Election {
     this.accepted = new Map([[this.settings.id, this.isIntact]]);
   }
 
-  /** What this member has decided last is on disk. */
+  /** This member's last vote is on disk. */
   private isSettled(): boolean {
     return !this.isSaving && this.diskError === null;
   }

@@ -1,11 +1,10 @@
 /**
- * Until when a primary may write. A member that answers a heartbeat promises not to vote for
- * anybody else for `downAfterMs`, counted from when it heard it. The primary counts from when it
- * sent it, and stops two heartbeats and a twentieth earlier, which is room for clocks that run
- * unevenly.
+ * How long a primary may write. A member that answers a heartbeat promises not to vote for another
+ * member for `downAfterMs`, counted from receipt. The primary counts from when it sent the
+ * heartbeat, and stops earlier by two heartbeats plus 5%, to allow for clock drift.
  *
- * Answers to heartbeats from before a sleep of the machine do not count (`topology/lease.ts`). Each
- * of the two clocks may be wrong by one of the two heartbeats.
+ * Answers to heartbeats sent before the machine slept do not count (`topology/lease.ts`). The
+ * margin allows each of the two clocks to be off by one heartbeat.
  */
 import type { Clock } from "../env/env.ts";
 import { hasEnded, type LeaseEnd, NO_LEASE, SleepWatch } from "../topology/lease.ts";
@@ -21,7 +20,7 @@ export class Lease {
   private readonly clock: Clock;
   private readonly lengthMs: number;
   private readonly sleeps: SleepWatch;
-  /** Answers of other members that are needed. */
+  /** The number of other members that must answer. */
   private readonly needed: number;
   /** By member: when the last heartbeat that it answered was sent. */
   private readonly answered = new Map<string, number>();
@@ -51,7 +50,7 @@ export class Lease {
     if (latest !== undefined) this.extend(latest);
   }
 
-  /** Until when this one member's promise is sure to hold, by the monotonic clock; 0 for none. */
+  /** The monotonic time until which this member's promise is sure to hold; 0 for none. */
   promiseEnd(member: string): number {
     const sentMs = this.answered.get(member);
     return sentMs === undefined ? 0 : sentMs + this.lengthMs;
@@ -63,7 +62,7 @@ export class Lease {
     if (this.needed === 0) this.extend(this.clock.monotonicMs());
   }
 
-  /** Ends it; only answers to later heartbeats begin a new one. */
+  /** Ends the lease; only answers to later heartbeats begin a new one. */
   drop(): void {
     this.end = NO_LEASE;
     this.answered.clear();

@@ -22,11 +22,11 @@ export type ProbeParts = {
   readonly network: Pick<Network, "connect">;
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly downAfterMs: number;
-  /** The longest wait for one load: a store that is stopped within it looks no different. */
+  /** The longest wait for one load, since a store that is stopped mid-load looks the same. */
   limitMs(): number;
 };
 
-/** One connection to a port, and what has come of it. */
+/** One connection attempt to a port, and its outcome. */
 class Dial {
   state: "connecting" | "silent" | "answered" | "refused" | "unreachable" = "connecting";
   pings = 0;
@@ -61,7 +61,7 @@ class Dial {
     return this.state === "refused" || this.state === "unreachable";
   }
 
-  /** Any server answers it, and a machine that has restarted resets the connection. */
+  /** Any running server answers a PING, and a machine that has restarted resets the connection. */
   ping(): void {
     this.pings++;
     if (this.link?.pending() === 0) this.link.write(PING, 0, PING.length);
@@ -99,7 +99,7 @@ export class LoadProbe {
     this.quorum = this.renewed(this.quorum, this.member.quorumPort);
   }
 
-  /** The member has spoken for itself, or this one is stopping. */
+  /** Called when the member has sent a message, or this one is stopping. */
   reset(): void {
     this.quorum?.close();
     this.client?.close();

@@ -1,7 +1,7 @@
 /**
  * The members that are loading their files or a full sync, or whose stream waits for a slow
- * command. Any of them may have the best copy, so an election waits for them: but not for one that
- * crashes in one load after another.
+ * command. Any of them may have the best copy, so an election waits for them, except for a member
+ * that keeps crashing while it loads.
  */
 
 import type { Clock } from "../env/env.ts";
@@ -29,7 +29,7 @@ export class LoadingMembers {
     return { verb: "HB", epoch, answers: LOADING, rank, isEligible: false };
   }
 
-  /** True if the message says nothing but that its sender is loading. */
+  /** True if the message only says that its sender is loading. */
   heard(from: string, message: GroupMessage): boolean {
     if (message.verb !== "HB") return false;
     if (message.answers !== LOADING) {

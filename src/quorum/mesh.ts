@@ -5,8 +5,8 @@
  *   PROOF <HMAC of both ids and both nonces under quorum-secret> <shared settings>
  *
  * The dialler proves itself first, so a stranger who connects learns nothing about the secret.
- * Shared settings are those that leases and majorities rest on: members in which they differ stay
- * apart.
+ * Leases and majorities depend on the shared settings, so members that disagree on them do not
+ * link.
  */
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { ListedMember, Roster } from "../config/roster.ts";
@@ -22,7 +22,7 @@ export type MeshParts = {
   readonly roster: Roster;
   readonly secret: string;
   readonly sharedSettings: string;
-  /** A link that is silent for this long is made anew. */
+  /** A link that is silent for this long is reopened. */
   readonly silenceMs: number;
   readonly network: Network;
   readonly clock: Clock;
@@ -42,7 +42,7 @@ type Wire = {
 };
 
 export class Mesh {
-  /** Why a member was turned away the last time, by its id. */
+  /** Why each member was last refused, by ID. */
   readonly problems: Map<string, string> = new Map();
   private readonly parts: MeshParts;
   private readonly wires = new Set<Wire>();
@@ -57,14 +57,14 @@ export class Mesh {
     return this.open.has(id);
   }
 
-  /** Drops the message if there is no link: every message is sent again until it has its effect. */
+  /** Drops the message if there is no link: every message is repeated until it takes effect. */
   send(to: string, group: number, message: GroupMessage): void {
     const wire = this.open.get(to);
     if (wire !== undefined) this.write(wire, messageWords(group, message));
   }
 
   accept(link: Link): LinkHandler {
-    // The oldest stranger makes room, so that idle connections cannot lock members out.
+    // Close the oldest unauthenticated link, so that idle connections cannot lock members out.
     if (this.wires.size >= QUORUM_LINKS_MAX) {
       this.close([...this.wires].find(({ stage }) => stage !== "open")!);
     }

@@ -6,16 +6,16 @@ import type { Rank } from "../replication/rank.ts";
 export type { Position };
 
 export const NO_ANSWER = -1;
-/** No answer, and the sender stands in if it has the most data. Older members take it for none. */
+/** The sender will stand in if it has the most data. Older members read this as `NO_ANSWER`. */
 export const WOULD_STAND_IN = -2;
-/** No answer, and a Sentinel client was sent to the receiver. Older members take it for none. */
+/** A Sentinel client was sent to the receiver. Older members read this as `NO_ANSWER`. */
 export const SENTINEL_CLIENT = -3;
 /**
- * No answer, and the sender is loading its data, or a slow command holds up its stream. Its offset
- * counts these heartbeats since its start. Older members take it for one that cannot be elected.
+ * The sender is loading its data, or a slow command holds up its stream. Its offset counts these
+ * heartbeats since startup. Older members read this as `NO_ANSWER` from an ineligible member.
  */
 export const LOADING = -4;
-/** No answer, and a client asks the receiver to hand over. Older members take it for none. */
+/** A client asks the receiver to hand over. Older members read this as `NO_ANSWER`. */
 export const SENTINEL_FAILOVER = -5;
 
 export type ElectionMessage =
@@ -42,9 +42,9 @@ export type ElectionMessage =
   | { readonly verb: "OFFER"; readonly epoch: number; readonly rank: Rank }
   /** To the target: I have given up the lease of this epoch, and wrote nothing after `position`. */
   | { readonly verb: "RESIGN"; readonly epoch: number; readonly position: Position }
-  /** Like OFFER, from the target of the primary of the epoch before. */
+  /** Like OFFER, but from the successor chosen by the previous epoch's primary. */
   | { readonly verb: "SUCCEED"; readonly epoch: number }
-  /** The answer to PREVOTE, OFFER and SUCCEED: yes. There is no answer for no. */
+  /** A yes to PREVOTE, OFFER or SUCCEED. A member that refuses sends nothing. */
   | { readonly verb: "ACCEPT"; readonly epoch: number; readonly isTrial: boolean }
   /** Like ACCEPT, with `min-sync-replicas`, from a member that may have lost data. */
   | { readonly verb: "ASSENT"; readonly epoch: number; readonly isTrial: boolean };
@@ -52,12 +52,12 @@ export type ElectionMessage =
 /** The last MOVE-SCOPE of a scope. An empty writer stands for the configured one. */
 export type Move = { readonly epoch: number; readonly writer: string; readonly from: string };
 
-/** How far the target of a hand-over is. */
+/** The progress of a hand-over's target. */
 export type Progress = {
   readonly rank: Rank;
   readonly keys: number;
   readonly bytes: number;
-  /** It knows itself as the scope's writer. */
+  /** The target knows that it is the scope's writer. */
   readonly isWriter: boolean;
   /** It takes writes. */
   readonly isOpen: boolean;
@@ -72,5 +72,5 @@ export type GroupMessage =
   /** To the target of a hand-over: follow me, and answer with HAS. */
   | { readonly verb: "COPY" }
   | ({ readonly verb: "HAS" } & Progress)
-  /** After a change of the prefixes (see scope-change.ts). With `asks`, it wants the same back. */
+  /** Sent after the prefixes change (see scope-change.ts). `asks` requests the receiver's parts. */
   | { readonly verb: "EARLIER"; readonly parts: string; readonly asks: boolean };

@@ -5,7 +5,7 @@ import { isLocalAddress } from "../server/session/protected-mode.ts";
 
 const IPV4 = /^[\d.]+$/;
 
-/** An address in one spelling, whatever its zone, case and zeros. */
+/** Normalizes an address: its zone, case and zeros. */
 function canonical(host: string): string {
   const bare = host.replace(/%.*/, "").replace(/^::ffff:(?=[\d.]+$)/i, "");
   const url = `http://[${bare}]`;
@@ -18,7 +18,7 @@ export function admitsToQuorum(config: Config, { members }: Roster, remote: stri
   if (!config.protectedMode || !isProtected || isLocalAddress(remote)) return true;
   const from = canonical(remote.replace(/:\d+$/, "").replace(/^\[|\]$/g, ""));
   return members.some(({ host }) => {
-    // A name may stand for any address, and for another one after a restart.
+    // A host name may resolve to any address, and to a different one after a restart.
     if (!IPV4.test(host) && !host.includes(":")) return host !== "localhost";
     return canonical(host) === from;
   });

@@ -1,6 +1,6 @@
 /**
- * This process as a member of a quorum, on its main thread: joins the groups to the directives, the
- * files, the other members and the threads.
+ * This process as a quorum member, on the main thread: connects the groups to the configuration,
+ * the files, the other members and the threads.
  */
 
 import type { QuorumAnswer, QuorumOrder, Shown } from "../commands/quorum/host.ts";
@@ -56,7 +56,7 @@ const ROLES = {
   candidate: "candidate",
 } as const;
 
-/** What the member kept in `dir`, or why it must not start. */
+/** The member's saved state from `dir`, or the reason why it must not start. */
 export function readQuorumFiles(config: Config, disk: Disk): QuorumFiles | string {
   const pathOf = (name: string): string => config.host.resolvePath(config.dir, name);
   const votes = new GroupFile<SavedGroup>(disk, () => pathOf("elect.meta"));
@@ -95,7 +95,7 @@ export class QuorumMember {
   private readonly leases: Float64Array;
   private readonly tenure: Tenure;
   private readonly stopTicks: () => void;
-  /** What the threads were told last, for each group. */
+  /** The state last sent to the threads, for each group. */
   private readonly shown: string[] = [];
   private isStopped = false;
   private hasRefused = false;
@@ -270,7 +270,7 @@ export class QuorumMember {
     this.tenure.tick();
   }
 
-  /** Tells the threads of all groups if this one has changed. */
+  /** If this group has changed, publishes all groups to the threads. */
   private show(group: number): void {
     const { leases, groups } = this;
     const election = this.electionStatus();

@@ -1,9 +1,10 @@
 /**
- * Who may be the first owner of a group after a prefix was added to `scopes` or removed. Its keys
- * come from several earlier groups, and the latest copy of each may be on another member. So all
- * members tell each other their parts. The one with the latest keys outside those scopes
- * copies the removed scopes that others have more of, and only then stands. A scope that it does
- * not list was merged before its data began, and is only on members that have missed that change.
+ * Decides which member may first own a group after a prefix was added to or removed from `scopes`.
+ * The group's keys come from several earlier groups, whose latest copies may be on different
+ * members, so all members exchange their parts. The member with the latest keys outside those
+ * scopes fetches any removed scope of which another has a better copy, and only then stands. A
+ * scope that it does not list was merged before its data began, and remains only on members that
+ * missed that change.
  */
 import type { Roster } from "../config/roster.ts";
 import {
@@ -59,14 +60,14 @@ export class ScopeChange {
     this.heard.set(from, parts);
   }
 
-  /** The members that have yet to tell their parts. */
+  /** The members that have not reported their parts yet. */
   get missing(): string[] {
     const { members, self } = this.roster;
     const others = members.filter((member) => member !== self).map(({ id }) => id);
     return others.filter((id) => !this.heard.has(id) && !this.isExcused(id));
   }
 
-  /** The parts that others have more of, the latest first. */
+  /** The parts of which other members have a better copy, latest first. */
   private get lacks(): Lack[] {
     return [...this.heard]
       .filter(([id]) => !this.isExcused(id))
@@ -81,7 +82,8 @@ export class ScopeChange {
   private counts({ key, position }: Lack): boolean {
     const own = this.own[key];
     if (own === undefined) return false;
-    // What cannot be copied is on a member that has stood before, unless that has lost its files.
+    // A retired part cannot be copied. A member that stood earlier has it, unless it lost its
+    // files.
     return !((own.isRetired || position.isRetired) && this.operator.acceptsLoss);
   }
 
@@ -90,13 +92,13 @@ export class ScopeChange {
     return this.missing.length === 0 && this.lacks.length === 0;
   }
 
-  /** Epochs of the primary's group go on across the change; those of a new group begin anew. */
+  /** The primary group's epochs continue across the change; a new group's start over. */
   rank(isPrimaryGroup: boolean): Rank {
     const { generation } = (isPrimaryGroup && this.own[OUTSIDE]) || NOTHING;
     return { generation, offset: this.isComplete ? "complete" : "incomplete" };
   }
 
-  /** What to copy next, or null. `prefixes` are all that this member has known. */
+  /** The next part to copy, or null. `prefixes` lists every prefix this member has known. */
   nextFetch(prefixes: readonly string[]): Fetch | null {
     const { lacks } = this;
     if (this.missing.length > 0 || lacks.some(({ key }) => key === OUTSIDE)) return null;

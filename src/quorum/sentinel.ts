@@ -1,4 +1,4 @@
-/** What a member does for clients that take it for a Redis Sentinel. */
+/** Serves clients that treat this member as a Redis Sentinel. */
 
 import { latin1Bytes } from "../base/bytes.ts";
 import type { QuorumAnswer, SentinelTopic, Shown } from "../commands/quorum/host.ts";
@@ -14,7 +14,7 @@ import { type GroupMessage, SENTINEL_CLIENT, SENTINEL_FAILOVER } from "./message
 export type SentinelParts = {
   readonly config: Config;
   readonly roster: Roster;
-  /** The primary's. */
+  /** The group that elects the primary. */
   readonly group: ElectionGroup;
   readonly threads: Pick<ClusterThreads, "publish" | "deliver">;
   absence(id: string): string | null;
@@ -29,11 +29,11 @@ const NO_REPLICA = "NOGOODSLAVE No suitable replica to promote";
 
 export class Sentinel {
   private readonly parts: SentinelParts;
-  /** The last one that was known, or that a client was told. */
+  /** The last known primary, or the guess that a client was given. */
   private primary: ListedMember | null = null;
   /** Clients were told that this member is the primary, since it last followed another. */
   private hasClients = false;
-  /** Subscribers were told that these are down: a role and a member's id. */
+  /** The instances reported to subscribers as down, each as a role and a member ID. */
   private readonly down: Set<string> = new Set();
 
   constructor(parts: SentinelParts) {
@@ -80,7 +80,7 @@ export class Sentinel {
     if (this.hasClients) this.parts.threads.publish({ kind: "close-clients" });
   }
 
-  /** Publishes Sentinel's events to this member's subscribers: all that `describe` has changed in. */
+  /** Publishes a Sentinel event to this member's subscribers for each change in `describe`. */
   announce(): void {
     const { config, roster, group } = this.parts;
     const old = this.primary;
@@ -148,7 +148,7 @@ export class Sentinel {
     return election.hasPrimary && election.primary === primary.id && this.isUp(primary);
   }
 
-  /** One that does not have the primary's data yet counts as down, so that nobody reads from it. */
+  /** A replica without the primary's data counts as down, so that no client reads from it. */
   private isReplicaUp(replica: ListedMember): boolean {
     return this.isUp(replica) && (this.rankOf(replica)?.generation ?? 0) > 0;
   }

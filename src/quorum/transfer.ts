@@ -20,7 +20,7 @@ import type { GroupMessage, Position, Progress } from "./message.ts";
 const STATES = ["copying", "quiescing", "committing", "resigned", "committed", "aborted"] as const;
 export type TransferState = (typeof STATES)[number];
 
-/** While copying, the target counts as level when it lags by no more than one such interval. */
+/** While copying, the target counts as caught up if it lags by at most this interval. */
 const COPYING_POLL_MS = 10;
 const QUIESCED_POLL_MS = 1;
 
@@ -58,7 +58,7 @@ export class Transfer {
   state: TransferState = "copying";
   /** The target's last report. */
   progress: Progress | null = null;
-  /** How long nobody took writes. */
+  /** How long no member accepted writes. */
   silenceMs = 0;
   error = "";
   private readonly group: TransferredGroup;
@@ -67,7 +67,9 @@ export class Transfer {
   private heardMs: number;
   private quiescedMs = 0;
   private resignedMs = 0;
-  /** What the target must have for the next step; null while the data is being asked. */
+  /**
+   * The position that the target must reach for the next step; null while it is being looked up.
+   */
   private goal: Position | null = null;
   /** See `Holding.confirmed`. Writes after it would cost their clients the connection. */
   private confirmed = 0;
@@ -91,7 +93,9 @@ export class Transfer {
     return this.state === "copying" || this.state === "quiescing";
   }
 
-  /** The target while writes are refused for its sake. FAILOVER pauses them instead. */
+  /**
+   * The target, while the hand-over makes this member refuse writes. FAILOVER pauses them instead.
+   */
   get target(): string {
     const { plan, state } = this;
     return this.isRunning && state !== "copying" && plan.kind !== "failover" ? plan.to : "";

@@ -40,7 +40,7 @@ export class Transfers {
   private readonly parts: TransfersParts;
   private readonly jobs: Job[] = [];
   private begun = 0;
-  /** After a return has failed, the next one waits until then. */
+  /** The earliest time at which a failed return is retried. */
   private readonly nextReturnMs = new Map<ElectionGroup, number>();
 
   constructor(parts: TransfersParts) {

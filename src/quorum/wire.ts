@@ -43,7 +43,7 @@ export function messageWords(group: number, message: GroupMessage): string[] {
   return words;
 }
 
-/** Null for an unknown verb, a wrong number of words or a word that should be a number. */
+/** Null for an unknown verb, a wrong word count or an invalid number. */
 export function parseMessage(
   words: readonly string[],
 ): { group: number; message: GroupMessage } | null {
@@ -71,7 +71,7 @@ export function parseMessage(
 export class WordReader {
   private rest = "";
 
-  /** The arrays that are whole by now; null if the stream is malformed or an array is too long. */
+  /** Returns the complete arrays; null if the stream is malformed or an array is too long. */
   read(text: string): string[][] | null {
     const lines = (this.rest + text).split("\r\n");
     const whole = lines.length - 1;
