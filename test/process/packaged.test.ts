@@ -62,7 +62,7 @@ test("hardened files may name commands that are not here", needsOurs(), async (t
   const options = { aclfile, requirepass: "pw", "rename-command": ["MODULE", "M"], threads: 1 };
   const server = await startZeroHop(options);
   const client = await server.connect();
-  assert.equal(show((await client.call("M", "LIST")).reply), "*[]");
+  assert.match(show((await client.call("M", "LIST")).reply), /^\*\[.*"ReJSON".*"search"/);
   assert.match(show((await client.call("ACL", "LIST")).reply), /-module -@array -commandlog/);
   assert.match(await ask(server, "ACL SETUSER shop -flushal"), /Unknown command/);
   assert.match(await ask(server, "ACL SETUSER shop db=1"), /Syntax error/);
