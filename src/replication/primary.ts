@@ -272,12 +272,12 @@ export class Primary implements ReplicationLimits {
     for (let thread = 0; thread < context.threads; thread++) ring(thread);
   }
 
-  /** Frees the backlog after `repl-backlog-ttl` without a replica. */
+  /** Frees the backlog after `repl-backlog-ttl` without a replica or a feed. */
   private dropBacklog(): void {
     const { context, settings } = this.parts;
     const ttlMs = context.config.number("repl-backlog-ttl") * 1000;
     const isKept = ttlMs === 0 || context.replication.primary !== null || this.aloneSinceMs === 0;
-    if (context.syncGuard.needed > 0) return;
+    if (context.syncGuard.needed > 0 || this.progress.followers.length > 0) return;
     if (isKept || context.groups !== null || this.nowMs - this.aloneSinceMs < ttlMs) return;
     this.aloneSinceMs = 0;
     const id = newHistoryId(context.random);
