@@ -11,10 +11,12 @@ import { discord, found } from "./cluster.ts";
 const [KEY, OTHER] = ["{b}", "{c}"];
 const SLOT = slotOf(KEY);
 
-function cluster() {
+function cluster(more: Record<string, string | number> = {}) {
   const stage = new Stage("moves");
   const directives = { "cluster-enabled": "yes", "cluster-node-timeout": 1000, appendonly: "yes" };
-  const servers = [1, 2, 3, 4, 5, 6].map((n) => new SimServer(stage, n, directives));
+  const servers = [1, 2, 3, 4, 5, 6].map(
+    (n) => new SimServer(stage, n, { ...directives, ...more }),
+  );
   found(stage, servers);
   stage.until(() => unlinked(servers) ?? discord(servers));
   stage.time.run(500);
@@ -193,6 +195,31 @@ test("a restarted node that has heard only the source of a move leaves the slot 
   assert.equal(count(dest), "1");
   assert.equal(writer(KEY), dest);
   stage.until(() => discord(servers));
+});
+
+test("a move outlasts a stall of its source that is longer than repl-backlog-ttl", () => {
+  const all = cluster({ appendonly: "no", "cluster-node-timeout": 5000, "repl-backlog-ttl": 1 });
+  const { dest, destReplica, source, sourceReplica, stage } = all;
+  sourceReplica.kill();
+  source.ask("SET", KEY, "old");
+  destReplica.pause();
+  importSlot(dest);
+  stage.time.run(300);
+  source.pause();
+  stage.time.run(1300);
+  source.resume();
+  stage.time.run(300);
+  assert.equal(source.ask("SET", KEY, "new"), "OK");
+  destReplica.resume();
+  untilState(stage, dest, "completed");
+  assert.equal(dest.ask("GET", KEY), "new");
+});
+
+test("a replica takes no slots", () => {
+  const { dest, sourceReplica } = cluster();
+  sourceReplica.ask("CLUSTER", "DELSLOTS", SLOT);
+  assert.match(String(sourceReplica.ask("CLUSTER", "ADDSLOTS", SLOT)), /^-ERR .*masters/);
+  assert.equal(sourceReplica.ask("CLUSTER", "REPLICATE", idOf(dest)), "OK");
 });
 
 test("a replica that takes over without the news of a move still has the keys", () => {

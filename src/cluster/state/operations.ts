@@ -83,6 +83,7 @@ export class Operations {
         chosen.add(slot);
       }
     }
+    if (isAdded && myself.isReplica) return "ERR Please use ADDSLOTS only with masters.";
     for (const slot of chosen) {
       slots.setImporting(slot, null);
       slots.assign(slot, isAdded ? myself : null);
