@@ -12,10 +12,13 @@ export class Noise {
   private readonly random: Random;
   private readonly calls: WriteCalls;
   private readonly databases: number;
+  private readonly hasModules: boolean;
 
-  constructor(random: Random, databases: number) {
+  /** Without `hasModules`, the calls suit a Redis that lacks JSON and search. */
+  constructor(random: Random, databases: number, hasModules = true) {
+    this.hasModules = hasModules;
     this.random = random;
-    this.calls = new WriteCalls(random);
+    this.calls = new WriteCalls(random, hasModules);
     this.databases = databases;
   }
 
@@ -30,7 +33,7 @@ export class Noise {
   private next(lane: string, database: number): Argument[][] {
     const { random } = this;
     if (random.chance(0.005)) return [this.changeOfFunctions()];
-    if (database === 0 && random.chance(0.3)) return [indexCall(random, lane)];
+    if (this.hasModules && database === 0 && random.chance(0.3)) return [indexCall(random, lane)];
     const words = this.calls.next(Date.now());
     const command = this.calls.addPrefix(words, `${lane}noise:`);
     if (command === null) return [];

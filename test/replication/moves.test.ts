@@ -33,7 +33,7 @@ class Writer {
   private readonly lacks: RegExp;
 
   constructor(seed: number, databases: number, lacks: RegExp) {
-    this.noise = new Noise(new Random(seed), databases);
+    this.noise = new Noise(new Random(seed), databases, false);
     this.noise.mayFlushAll = false;
     this.lacks = lacks;
   }
