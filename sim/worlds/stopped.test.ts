@@ -123,3 +123,15 @@ test("cluster: a primary that has long been cut off answers writes without keys"
   stage.time.run(3500);
   assert.equal(primary.askWithin(50, ["FUNCTION", "FLUSH"]), "OK");
 });
+
+test("cluster: a script that loses the lease before its first write can be sent again", () => {
+  const { primary, stage } = shard({});
+  const line = primary.open(1);
+  const script = `redis.log(redis.LOG_WARNING, '${STALL}') return redis.call('SET', '{b}2', 1)`;
+  primary.stall(line, [["EVAL", script, 1, "{b}1"]], () => {
+    stage.cut((from, to) => from === primary || to === primary);
+    stage.time.run(3500);
+  });
+  stage.time.run(500);
+  assert.match(String(line.values), /^-TRYAGAIN /);
+});

@@ -16,6 +16,7 @@ import { redirectOfKeys, routingOf } from "./routing.ts";
 export const SCRIPT_CROSSSLOT =
   "ERR Script attempted to access keys that do not hash to the same slot";
 const NON_LOCAL = "ERR Script attempted to access a non local key in a cluster node";
+const INTERRUPTED = "TRYAGAIN This node stopped serving the slot before the script wrote anything";
 const MIGRATING = "TRYAGAIN Script attempted to change an undeclared key that MIGRATE is sending";
 
 /** Position of the first declared key in EVAL, FCALL and their variants. */
@@ -43,7 +44,9 @@ export class ScriptKeys {
     // FLUSHALL would change slots that are being handed over.
     if (keys.count === 0) return isWrite && cluster?.isHeld ? NON_LOCAL : null;
     const redirect = redirectOfKeys(this.context, session, args, keys, routingOf(session, command));
-    if (redirect !== null) return redirect === CROSSSLOT ? SCRIPT_CROSSSLOT : NON_LOCAL;
+    if (redirect === CROSSSLOT) return SCRIPT_CROSSSLOT;
+    if (redirect !== null)
+      return this.isInterrupted(args.slot[keys.at[0]!]!) ? INTERRUPTED : NON_LOCAL;
     const db = store.databases[session.db]!;
     const mayHaveMoved = session.node >= 0 && (command.routing & ROUTE_CHANNEL) === 0;
     for (let k = 0; k < keys.count; k++) {
@@ -56,6 +59,14 @@ export class ScriptKeys {
       if (isWrite && isKeyMigrating(db, args, i)) return MIGRATING;
     }
     return null;
+  }
+
+  /** The script was admitted for this slot, and has changed no key, so a retry is safe. */
+  private isInterrupted(slot: number): boolean {
+    const { cluster, mustFinish } = this.context;
+    return (
+      cluster !== null && !mustFinish && this.declared > 0 && slot === this.script!.slot[FIRST_KEY]
+    );
   }
 
   /** Declared keys were routed to this node when the script started. */
