@@ -51,7 +51,9 @@ test(`every job whose add returned is completed (${seedText(seed)})`, needsOurs(
   // If its ready check meets a cluster that is down, ioredis never settles `connect()`, with Redis
   // too. A worker that reconnects during a failover would wait for that for ever.
   const redisOptions = { maxRetriesPerRequest: null };
-  const connection = new Cluster(seeds, { enableReadyCheck: false, redisOptions });
+  // By default it gives up after 16 redirects, and BullMQ then marks a finished job as failed.
+  const patience = { maxRedirections: 1000, retryDelayOnMoved: 50 };
+  const connection = new Cluster(seeds, { enableReadyCheck: false, redisOptions, ...patience });
   const options = { connection, prefix: LANE };
   const queue = new Queue("jobs", options);
   const stalls = { lockDuration: 5000, stalledInterval: 2000, maxStalledCount: 1000 };
@@ -91,7 +93,9 @@ test(`every job whose add returned is completed (${seedText(seed)})`, needsOurs(
   await deployment.until(async () => {
     const completed = new Set(await queue.getRanges(["completed"], 0, -1));
     const missing = added.filter((id) => !completed.has(id));
-    return missing.length === 0 ? null : `not completed: ${missing.slice(0, 10)}`;
+    if (missing.length === 0) return null;
+    const first = await queue.getJob(missing[0]!);
+    return `not completed: ${missing.slice(0, 10)} (${first ? first.failedReason : "lost"})`;
   });
   t.diagnostic(`${added.length} of ${last} jobs were added through ${FAILOVERS} failovers`);
   assert.ok(added.length > FAILOVERS);
