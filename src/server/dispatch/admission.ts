@@ -22,6 +22,7 @@ import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ROUTE_WRITES } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
+import type { CallCounts } from "./call-counts.ts";
 import type { Exec } from "./exec.ts";
 import { JOURNAL_FULL } from "./gate.ts";
 import { areFollowed, groupRefusal } from "./group-check.ts";
@@ -71,10 +72,7 @@ export type AdmissionParts = {
   readonly nested: NestedCalls;
   readonly exec: Exec;
   readonly pause: PauseGate;
-  readonly host: {
-    /** Counts a command as refused, and writes why. */
-    refuseNested(command: Command, reply: Reply, text: string): void;
-  };
+  readonly counts: CallCounts;
 };
 
 export class Admission {
@@ -86,9 +84,9 @@ export class Admission {
 
   /** Returns `PASSED`, or the outcome of a command that does not run now. */
   decide(session: Session, command: Command, args: Args, reply: Reply): number {
-    const { context, exec, host, pause } = this.parts;
+    const { context, counts, exec, pause } = this.parts;
     if (session.isSentinel === true && !isSentinelCommand((command.container ?? command).name)) {
-      host.refuseNested(command, reply, unknownCommand(args));
+      counts.refuseNested(command, reply, unknownCommand(args));
       return DONE;
     }
     const flagBits = exec.flagBitsOfCall(command, args);
@@ -98,12 +96,12 @@ export class Admission {
       return DONE;
     }
     if ((session.isMonitoring || session.isStream) && (flagBits & FLAGS_KEYSPACE) !== 0) {
-      host.refuseNested(command, reply, "ERR Replica can't interact with the keyspace");
+      counts.refuseNested(command, reply, "ERR Replica can't interact with the keyspace");
       breakTransaction(session);
       return DONE;
     }
     if (session.proto === 2 && !session.subscriptions.isEmpty && !FOR_LISTENERS.has(command.name)) {
-      host.refuseNested(command, reply, notForListeners(command));
+      counts.refuseNested(command, reply, notForListeners(command));
       breakTransaction(session);
       return DONE;
     }
@@ -269,7 +267,7 @@ export class Admission {
 
   private refuseUser(session: Session, command: Command, reply: Reply, text: string): void {
     const isExec = command.name === "exec";
-    this.parts.host.refuseNested(command, reply, isExec ? ABORTED + text : text);
+    this.parts.counts.refuseNested(command, reply, isExec ? ABORTED + text : text);
     if (isExec) endTransaction(session);
     else breakTransaction(session);
   }
@@ -282,7 +280,7 @@ export class Admission {
     args: Args,
     reply: Reply,
   ): number {
-    const { host, memory, nested } = this.parts;
+    const { counts, memory, nested } = this.parts;
     let refusal = (command.flagBits & FLAG_NO_MULTI) === 0 ? null : NOT_IN_MULTI;
     if (refusal === null && command.hasKeys) {
       nested.findKeys(command, args);
@@ -298,7 +296,7 @@ export class Admission {
       reply.simple("QUEUED");
       return DONE;
     }
-    host.refuseNested(command, reply, refusal);
+    counts.refuseNested(command, reply, refusal);
     transaction.isBroken = true;
     return DONE;
   }
@@ -330,7 +328,7 @@ export class Admission {
     reply: Reply,
   ): boolean {
     if (session.node < 0 || !command.hasKeys) return false;
-    const { context, exec, host, nested } = this.parts;
+    const { context, counts, exec, nested } = this.parts;
     // A script may declare that it writes.
     const writes = (exec.flagBitsOfCall(command, args) & FLAG_WRITE) === 0 ? 0 : ROUTE_WRITES;
     nested.findKeys(command, args);
@@ -342,7 +340,7 @@ export class Admission {
       routingOf(session, command) | writes,
     );
     if (redirect === null) return false;
-    host.refuseNested(command, reply, redirect);
+    counts.refuseNested(command, reply, redirect);
     breakTransaction(session);
     return true;
   }

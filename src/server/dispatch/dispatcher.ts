@@ -18,25 +18,33 @@ import {
   FLAG_SLOW_CLOCK,
   FLAG_WRITE,
 } from "../../commands/flags.ts";
+import type { ShardsHost } from "../../commands/server/host.ts";
 import type { Session } from "../../commands/session.ts";
 import type { Config } from "../../config/config.ts";
-import type { LockCounters } from "../../memory/lock.ts";
+import type { LockCounters, Waiting } from "../../memory/lock.ts";
 import { headsOfBigs, slowLogWords } from "../../observe/slow-log.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import type { ClientEvents } from "../../pubsub/client-events.ts";
+import type { ThreadContext } from "../context.ts";
 import type { ScriptEngine } from "../scripts.ts";
 import { Admission, breakTransaction, endAsking, PASSED } from "./admission.ts";
+import { CallCounts } from "./call-counts.ts";
 import type { CallTimes, SlowCaller } from "./call-times.ts";
-import type { EachProgress } from "./each.ts";
+import { type EachProgress, EachShard } from "./each.ts";
 import { Exec } from "./exec.ts";
 import { HotKeyCalls } from "./hot-key-calls.ts";
-import { LockedCalls, type LockedParts } from "./locked-calls.ts";
+import { LockedCalls } from "./locked-calls.ts";
+import type { MemoryGate } from "./memory-gate.ts";
 import { Naming } from "./naming.ts";
-import { lockSetOf } from "./nested-calls.ts";
+import { lockSetOf, NestedCalls } from "./nested-calls.ts";
 import { DONE, PARKED } from "./outcome.ts";
 import { refusalInExec } from "./permissions.ts";
+import type { RunningScript } from "./running-script.ts";
 import { ScriptCalls } from "./script-calls.ts";
+import { Serving } from "./serving.ts";
+import type { DispatchLocks } from "./shard-locks.ts";
 import type { MonitorTap, PauseGate } from "./slow-path.ts";
 import { usesData } from "./sync-guard.ts";
 
@@ -52,14 +60,34 @@ type BlockedCall = { command: Command; ms: number; words: readonly string[] };
 
 const FLAGS_NOT_SHOWN: number = FLAG_ADMIN | FLAG_SKIP_MONITOR;
 
-export type DispatcherParts = LockedParts & {
+export type DispatcherParts = {
+  readonly context: ThreadContext;
+  readonly events: ClientEvents;
+  readonly locks: DispatchLocks;
+  readonly memory: MemoryGate;
+  readonly pause: PauseGate;
+  readonly waiting: Waiting;
+  readonly running: RunningScript;
   readonly times: CallTimes;
   readonly monitors: MonitorTap;
   readonly counters: LockCounters;
   readonly scripts: ScriptEngine;
 };
 
-export class Dispatcher extends LockedCalls {
+export class Dispatcher implements ShardsHost {
+  /** Last command that was run or refused; -1 for an unknown one. */
+  lastCommand = -1;
+  /** Commands take the slow path, because of the state of the server or the current session. */
+  isSlowPath = false;
+  readonly counts: CallCounts;
+  readonly locks: DispatchLocks;
+  readonly memory: MemoryGate;
+  readonly serving: Serving;
+  private readonly context: ThreadContext;
+  private readonly events: ClientEvents;
+  private readonly waiting: Waiting;
+  private readonly locked: LockedCalls;
+  private readonly nested: NestedCalls;
   /** Clients are paused, MONITOR is active, or hot keys are tracked. */
   private isWatching = false;
   /** The current session needs the slow path: see `Session.careChanged`. */
@@ -80,17 +108,26 @@ export class Dispatcher extends LockedCalls {
   private readonly samples: Int32Array;
 
   constructor(parts: DispatcherParts) {
-    super(parts);
-    const { nested, serving } = this;
-    const { context } = parts;
+    const { context, events, locks } = parts;
+    this.context = context;
+    this.events = events;
+    this.locks = locks;
+    this.memory = parts.memory;
+    this.waiting = parts.waiting;
     this.pause = parts.pause;
     this.monitors = parts.monitors;
     this.counters = parts.counters;
     this.times = parts.times;
     this.hotKeys = new HotKeyCalls(context);
-    const common = { ...parts, nested, serving, engine: parts.scripts, host: this };
-    this.exec = new Exec(common);
-    this.scripts = new ScriptCalls(common);
+    const each = new EachShard(context, locks);
+    this.counts = new CallCounts(context, locks);
+    this.nested = new NestedCalls(context, each);
+    this.serving = new Serving(context, locks, parts.pause, events);
+    const { counts, nested, serving } = this;
+    const common = { ...parts, counts, each, nested, serving, engine: parts.scripts, host: this };
+    this.locked = new LockedCalls(common);
+    this.exec = new Exec({ ...common, locked: this.locked });
+    this.scripts = new ScriptCalls({ ...common, locked: this.locked });
     this.naming = new Naming(context, this);
     this.admission = new Admission({ ...common, exec: this.exec });
     this.samples = new Int32Array(context.commands.list.length);
@@ -143,9 +180,9 @@ export class Dispatcher extends LockedCalls {
     }
     const before = reply.errors;
     const outcome = direct
-      ? this.runOneKey(session, command, args, reply)
+      ? this.locked.runOneKey(session, command, args, reply)
       : this.run(session, command, args, reply);
-    if (outcome === DONE) this.ran(command, reply.errors - before);
+    if (outcome === DONE) this.counts.ran(command, reply.errors - before);
     return outcome;
   }
 
@@ -166,7 +203,7 @@ export class Dispatcher extends LockedCalls {
   private runUntimed(session: Session, command: Command, args: Args, reply: Reply): number {
     const before = reply.errors;
     const outcome = this.run(session, command, args, reply);
-    if (outcome === DONE) this.ran(command, reply.errors - before);
+    if (outcome === DONE) this.counts.ran(command, reply.errors - before);
     return outcome;
   }
 
@@ -197,7 +234,7 @@ export class Dispatcher extends LockedCalls {
       session.progress = { command, ms, words } satisfies BlockedCall;
       return DONE;
     }
-    if (this.ran(command, reply.errors - before)) {
+    if (this.counts.ran(command, reply.errors - before)) {
       this.times.sampleKey(command, args, ms, weight);
       this.hotKeys.record(command, args, ms, reply.length + reply.sharedBytes - sent, false);
       if (this.times.record(command, spentMs + ms, weight)) {
@@ -228,7 +265,7 @@ export class Dispatcher extends LockedCalls {
   unblocked(session: Session, errors: number): void {
     const { command, ms, words } = session.progress as BlockedCall;
     session.progress = null;
-    if (this.ran(command, errors) && this.times.record(command, ms, 1)) {
+    if (this.counts.ran(command, errors) && this.times.record(command, ms, 1)) {
       this.times.log(session, ms, words);
     }
     this.count();
@@ -252,7 +289,7 @@ export class Dispatcher extends LockedCalls {
       monitors.prepare(command, args);
       this.unshown = { command, args };
     }
-    const before = this.commandsRun;
+    const before = this.counts.commandsRun;
     const { tracking } = context.services;
     if (session.tracking !== null) tracking.writer = session.id;
     const mustTime = isLong || this.hotKeys.active !== null;
@@ -267,18 +304,18 @@ export class Dispatcher extends LockedCalls {
     if (isGuarded) context.syncGuard.afterRead(slot);
     if (outcome === DONE && !session.transaction.isOpen && command.name !== "client|caching")
       session.caching = null;
-    if (this.commandsRun !== before || session.isBlocked) this.afterLockedRun(session);
+    if (this.counts.commandsRun !== before || session.isBlocked) this.afterLockedRun(session);
     this.unshown = null;
     this.events.commit();
     return outcome;
   }
 
-  override beforeLockedRun(session: Session, command: Command, args: Args, reply: Reply): void {
+  beforeLockedRun(session: Session, command: Command, args: Args, reply: Reply): void {
     session.writeEvents?.(reply);
     if (session.tracking !== null) this.nested.remember(session, command, args);
   }
 
-  override afterLockedRun(session: Session): void {
+  afterLockedRun(session: Session): void {
     const { monitors, unshown } = this;
     if (unshown === null) return;
     this.unshown = null;
@@ -298,7 +335,7 @@ export class Dispatcher extends LockedCalls {
       const verdict = this.memory.admit(args.plainBytes());
       if (verdict === LATER) return PARKED;
       if (verdict !== ADMITTED) {
-        this.refuse(command, reply, OOM);
+        this.counts.refuse(command, reply, OOM);
         return DONE;
       }
     }
@@ -320,7 +357,7 @@ export class Dispatcher extends LockedCalls {
   runNested(session: Session, command: Command, args: Args, reply: Reply): void {
     const forbidden = refusalInExec(session, command, args);
     if (forbidden === null) this.runInside(session, command, args, reply, null);
-    else this.refuseNested(command, reply, forbidden);
+    else this.counts.refuseNested(command, reply, forbidden);
   }
 
   runInScript(session: Session, command: Command, args: Args, reply: Reply): void {
@@ -355,7 +392,7 @@ export class Dispatcher extends LockedCalls {
     if (isTracked)
       this.hotKeys.record(command, args, ms, reply.length + reply.sharedBytes - sent, true);
     if (isTimed) this.times.sampleKey(command, args, ms, weight);
-    const isCounted = this.ran(command, reply.errors - before, reply) && isTimed;
+    const isCounted = this.counts.ran(command, reply.errors - before, reply) && isTimed;
     if (isCounted && this.times.record(command, ms, weight)) {
       this.times.log(caller?.inSlowLog ?? session, ms, shownWords(command, args, bigHeads));
     }
@@ -367,6 +404,23 @@ export class Dispatcher extends LockedCalls {
     if (!monitors.isOn) return;
     monitors.prepare(command, args);
     monitors.ran(session);
+  }
+
+  /** Ends a turn: publishes its counts and events. Returns the number of calls. */
+  count(): number {
+    const calls = this.counts.publish();
+    this.memory.release();
+    this.context.services.tracking.flush();
+    this.events.commit();
+    return calls;
+  }
+
+  resumeAll(): void {
+    this.locks.resumeAll();
+  }
+
+  withShard(shard: number, run: () => void): boolean {
+    return this.locks.withShard(shard, this.lastCommand, run);
   }
 
   serveSlot(slot: number, run: () => void): void {
@@ -395,10 +449,10 @@ export class Dispatcher extends LockedCalls {
     }
     if (locks === LOCKS_QUEUED) return this.exec.run(session, command, reply);
     if (locks === LOCKS_SCRIPT) return this.scripts.run(session, command, args, reply);
-    if (command.isDirect) return this.runOneKey(session, command, args, reply);
+    if (command.isDirect) return this.locked.runOneKey(session, command, args, reply);
     const db = this.context.store.databases[session.db]!;
     const set = locks === LOCKS_DYNAMIC ? command.locksFor(args) : locks;
-    return this.runOther(session, command, db, args, reply, set);
+    return this.locked.runOther(session, command, db, args, reply, set);
   }
 }
 

@@ -33,6 +33,7 @@ import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { ScriptEngine } from "../scripts.ts";
+import type { LockedCalls } from "./locked-calls.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import {
   changesLibraries,
@@ -54,8 +55,6 @@ export type ExecHost = {
   afterLockedRun(session: Session): void;
   /** Runs one of the queued commands, with statistics, slow log and MONITOR. */
   runNested(session: Session, command: Command, args: Args, reply: Reply): void;
-  /** Handles an unavailable lock, and returns the outcome. */
-  wait(session: Session, command: Command, reply: Reply, shard: number): number;
 };
 
 export type ExecParts = {
@@ -65,6 +64,7 @@ export type ExecParts = {
   readonly nested: NestedCalls;
   readonly serving: Serving;
   readonly engine: ScriptEngine;
+  readonly locked: Pick<LockedCalls, "wait">;
   readonly host: ExecHost;
 };
 
@@ -117,7 +117,7 @@ export class Exec {
       reply.error("EXECABORT Transaction discarded because of previous errors.");
       return DONE;
     }
-    const { context, host, locks, serving } = this.parts;
+    const { context, host, locked, locks, serving } = this.parts;
     const orders = this.ordersOf(transaction);
     if (orders !== null) {
       endTransaction(session);
@@ -136,7 +136,7 @@ export class Exec {
       return DONE;
     }
     const failed = locks.acquire();
-    if (failed >= 0) return host.wait(session, command, reply, failed);
+    if (failed >= 0) return locked.wait(session, command, reply, failed);
     if (context.controlLog.isBehind()) {
       locks.release();
       return AGAIN;

@@ -1,6 +1,6 @@
 /**
- * The lower half of the dispatcher: checks topology and memory, takes a command's locks, checks the
- * topology again, runs the handler and counts the call. No lock outlives one command.
+ * Runs a command under its locks: checks topology and memory, takes the locks, checks the topology
+ * again and calls the handler. No lock outlives one command.
  *
  * Waiting for a lock can fail. Then all locks are released and the caller parks the session behind
  * that shard, so a slow command stops its own shards and nobody else.
@@ -18,7 +18,6 @@ import {
   LOCKS_QUEUED,
 } from "../../commands/command.ts";
 import { FLAG_ALLOW_BUSY, FLAG_DENYOOM, FLAG_WRITE } from "../../commands/flags.ts";
-import type { ShardsHost } from "../../commands/server/host.ts";
 import type { Session } from "../../commands/session.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import type { BlockCopy } from "../../keyspace/big-string-copy.ts";
@@ -28,91 +27,80 @@ import { KEEPING } from "../../keyspace/kept-values.ts";
 import { Prefetch } from "../../keyspace/prefetch.ts";
 import { H_HELD, S_INTEREST, shardRow } from "../../memory/layout.ts";
 import { acquireAlone, releaseAlone, tryAcquire, type Waiting } from "../../memory/lock.ts";
-import type { Work } from "../../memory/work.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import type { ClientEvents } from "../../pubsub/client-events.ts";
 import { redirectOf } from "../../topology/redirect.ts";
 import { ROUTE_MIGRATE } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
 import { ABORTED } from "./admission.ts";
-import { EachShard, setScope } from "./each.ts";
+import type { CallCounts } from "./call-counts.ts";
+import { type EachShard, setScope } from "./each.ts";
 import type { MemoryGate } from "./memory-gate.ts";
-import { changesLibraries, isForKeys, NestedCalls } from "./nested-calls.ts";
+import { changesLibraries, isForKeys, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
 import { NOT_QUIET } from "./quiet.ts";
 import { lockedRedirectOfKey, routingOf } from "./routing.ts";
 import type { RunningScript } from "./running-script.ts";
-import { Serving } from "./serving.ts";
+import type { Serving } from "./serving.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
-import type { PauseGate } from "./slow-path.ts";
 
-const COMMANDS = statIndex("commands_processed");
-const KEYED_LOCAL = statIndex("keyed_commands_local");
-const ACQUISITIONS = statIndex("lock_acquisitions");
 const HOLD_MAX = statIndex("lock_hold_max_usec");
-const ERRORS = statIndex("error_replies");
-const BYTES_COPIED_MAX = statIndex("work_bytes_copied_max");
-const ENTRIES_MOVED_MAX = statIndex("work_entries_moved_max");
-const ELEMENTS_VISITED_MAX = statIndex("work_elements_visited_max");
+
+export type LockedHost = {
+  /** The two hooks are called only while this is set. */
+  readonly isSlowPath: boolean;
+  /** The command has its locks, and is about to run. */
+  beforeLockedRun(session: Session, command: Command, args: Args, reply: Reply): void;
+  /** The command has run, and still has its locks. */
+  afterLockedRun(session: Session): void;
+};
 
 export type LockedParts = {
   readonly context: ThreadContext;
-  readonly events: ClientEvents;
+  readonly counts: CallCounts;
+  readonly each: EachShard;
+  readonly host: LockedHost;
   readonly locks: DispatchLocks;
   readonly memory: MemoryGate;
-  readonly pause: PauseGate;
-  readonly waiting: Waiting;
+  readonly nested: NestedCalls;
   readonly running: RunningScript;
+  readonly serving: Serving;
+  readonly waiting: Waiting;
 };
 
-export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
-  /** Last command that was run or refused; -1 for an unknown one. */
-  lastCommand = -1;
-  /** Commands take the slow path, because of the state of the server or the current session. */
-  isSlowPath = false;
-  protected readonly events: ClientEvents;
-  protected readonly context: ThreadContext;
-  private readonly control: Int32Array;
-  protected readonly waiting: Waiting;
-  private readonly work: Work;
-  private readonly copy: BlockCopy;
-  readonly locks: DispatchLocks;
-  readonly memory: MemoryGate;
+export class LockedCalls {
+  private readonly context: ThreadContext;
+  private readonly counts: CallCounts;
   private readonly each: EachShard;
-  private readonly prefetch: Prefetch = new Prefetch();
-  protected readonly nested: NestedCalls;
-  readonly serving: Serving;
+  private readonly host: LockedHost;
+  private readonly locks: DispatchLocks;
+  private readonly memory: MemoryGate;
+  private readonly nested: NestedCalls;
   private readonly running: RunningScript;
-  protected commandsRun = 0;
-  private keyedRun = 0;
-  /** The current request was refused before it ran. */
-  private wasRefused = false;
+  private readonly serving: Serving;
+  private readonly waiting: Waiting;
+  private readonly control: Int32Array;
+  private readonly copy: BlockCopy;
+  private readonly prefetch: Prefetch = new Prefetch();
 
-  constructor({ context, events, locks, memory, pause, running, waiting }: LockedParts) {
-    this.events = events;
-    this.context = context;
-    this.locks = locks;
-    this.memory = memory;
-    this.running = running;
-    this.waiting = waiting;
-    this.control = context.store.control;
-    this.work = context.store.heap.work;
-    this.copy = context.store.blockCopy;
-    this.each = new EachShard(context, locks);
-    this.nested = new NestedCalls(context, this.each);
-    this.serving = new Serving(context, locks, pause, events);
+  constructor(parts: LockedParts) {
+    this.context = parts.context;
+    this.counts = parts.counts;
+    this.each = parts.each;
+    this.host = parts.host;
+    this.locks = parts.locks;
+    this.memory = parts.memory;
+    this.nested = parts.nested;
+    this.running = parts.running;
+    this.serving = parts.serving;
+    this.waiting = parts.waiting;
+    this.control = parts.context.store.control;
+    this.copy = parts.context.store.blockCopy;
   }
 
-  /** On the slow path: the command has its locks, and is about to run. */
-  abstract beforeLockedRun(session: Session, command: Command, args: Args, reply: Reply): void;
-
-  /** On the slow path: the command has run, and still has its locks. */
-  abstract afterLockedRun(session: Session): void;
-
-  protected runOneKey(session: Session, command: Command, args: Args, reply: Reply): number {
+  runOneKey(session: Session, command: Command, args: Args, reply: Reply): number {
     const { context, control, locks } = this;
     if (!args.isPlaced) {
       const start = args.start[1]!;
@@ -126,7 +114,7 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     if (router !== null) {
       const redirect = redirectOf(router, session, slot, routing);
       if (redirect !== null) {
-        this.refuse(command, reply, redirect);
+        this.counts.refuse(command, reply, redirect);
         return DONE;
       }
     }
@@ -152,7 +140,7 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     if (router !== null) {
       const redirect = lockedRedirectOfKey(context, session, args, routing);
       if (redirect !== null) {
-        this.refuse(command, reply, redirect);
+        this.counts.refuse(command, reply, redirect);
         locks.releaseOne(shard);
         return DONE;
       }
@@ -167,14 +155,14 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     if ((control[line + S_INTEREST]! & KEEPING) !== 0 && (command.flagBits & FLAG_WRITE) !== 0) {
       context.store.kept.keep(db.index, args, 1);
     }
-    if (this.isSlowPath) this.runObserved(session, command, db, args, reply);
+    if (this.host.isSlowPath) this.runObserved(session, command, db, args, reply);
     else command.runData(db, args, reply, session);
     const { effects, ready } = context.store;
     if (effects !== null) effects.commit(command.id, db.index, slot, args);
     if (ready.length > 0) this.serving.run(shard);
     if (alone) releaseAlone(control, line);
     else locks.releaseOne(shard);
-    this.keyedRun++;
+    this.counts.keyedRun++;
     locks.taken++;
     return this.copy.isDue ? this.runWithCopy(session, command, args, reply) : DONE;
   }
@@ -186,9 +174,9 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     args: Args,
     reply: Reply,
   ): void {
-    this.beforeLockedRun(session, command, args, reply);
+    this.host.beforeLockedRun(session, command, args, reply);
     command.runData(db, args, reply, session);
-    if (!this.copy.isWanted) this.afterLockedRun(session);
+    if (!this.copy.isWanted) this.host.afterLockedRun(session);
   }
 
   /**
@@ -200,7 +188,7 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     const { store } = this.context;
     const { pool } = store.heap;
     if (pool.isSealed || !memory.hasHoles(args.plainBytes())) {
-      this.refuse(command, reply, OOM);
+      this.counts.refuse(command, reply, OOM);
       return DONE;
     }
     pool.isSealed = true;
@@ -218,8 +206,8 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     const db = context.store.databases[session.db]!;
     let outcome = DONE;
     while (copy.isWanted) {
-      this.keyedRun--;
-      this.work.settle(command.isBounded);
+      this.counts.keyedRun--;
+      context.store.heap.work.settle(command.isBounded);
       copy.make();
       setScope(this.context, session, db);
       this.nested.findKeys(command, args);
@@ -244,11 +232,11 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     session.progress = null;
     if (command.locks === LOCKS_QUEUED) endTransaction(session);
     const text = command.locks === LOCKS_QUEUED ? `${ABORTED}${busy}` : busy;
-    this.refuse(command, reply, text);
+    this.counts.refuse(command, reply, text);
     return DONE;
   }
 
-  protected runOther(
+  runOther(
     session: Session,
     command: Command,
     db: Database,
@@ -272,7 +260,7 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
       this.nested.findKeys(command, args);
       const redirect = this.nested.redirect(session, command, args);
       if (redirect !== null) {
-        this.refuse(command, reply, redirect);
+        this.counts.refuse(command, reply, redirect);
         return DONE;
       }
     }
@@ -293,7 +281,7 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
       const verdict = this.memory.admit(args.plainBytes());
       if (verdict === LATER) return PARKED;
       if (verdict !== ADMITTED) {
-        this.refuse(command, reply, OOM);
+        this.counts.refuse(command, reply, OOM);
         return DONE;
       }
     }
@@ -329,88 +317,16 @@ export abstract class LockedCalls implements Omit<ShardsHost, "serveSlot"> {
     if (redirect === null) {
       const began = lockSet === LOCKS_ALL ? this.waiting.now() : 0;
       if (command.hasKeys) this.nested.keepKeys(command, db, args);
-      if (this.isSlowPath) this.runObserved(session, command, db, args, reply);
+      if (this.host.isSlowPath) this.runObserved(session, command, db, args, reply);
       else command.runData(db, args, reply, session);
       context.store.effects?.commit(command.id, db.index, this.nested.slotOf(lockSet, args), args);
       if (context.store.ready.length > 0) this.serving.run(-1);
       if (began !== 0) context.stats.max(HOLD_MAX, (this.waiting.now() - began) * 1000);
-      if (lockSet === LOCKS_KEYS) this.keyedRun++;
+      if (lockSet === LOCKS_KEYS) this.counts.keyedRun++;
     } else {
-      this.refuse(command, reply, redirect);
+      this.counts.refuse(command, reply, redirect);
     }
     locks.release();
     return DONE;
-  }
-
-  resumeAll(): void {
-    this.locks.resumeAll();
-  }
-
-  withShard(shard: number, run: () => void): boolean {
-    return this.locks.withShard(shard, this.lastCommand, run);
-  }
-
-  protected refuse(command: Command | null, reply: Reply, text: string): void {
-    reply.error(text);
-    this.countErrors(1, reply);
-    this.wasRefused = true;
-    if (command !== null) this.context.commandStats.rejected(command.id);
-  }
-
-  /** Like `refuse`, for a call that will not reach `ran`. */
-  refuseNested(command: Command | null, reply: Reply, text: string): void {
-    this.refuse(command, reply, text);
-    this.wasRefused = false;
-  }
-
-  /** Counts a call; false if it was refused before it ran. */
-  protected ran(command: Command, errors: number, reply: Reply = this.context.reply): boolean {
-    if (errors !== 0) {
-      if (this.wasRefused) {
-        // Already counted as rejected, so it does not count as a call.
-        this.wasRefused = false;
-        return false;
-      }
-      this.countErrors(errors, reply);
-      this.context.commandStats.failed(command.id);
-    }
-    if (this.work.isUsed) this.work.settle(command.isBounded);
-    this.commandsRun++;
-    this.context.commandStats.called(command.id);
-    return true;
-  }
-
-  /** Counts error replies under the code of the last one. */
-  private countErrors(errors: number, reply: Reply): void {
-    const { stats } = this.context;
-    stats.add(ERRORS, errors);
-    stats.addErrors(reply.lastErrorCode, errors);
-  }
-
-  /** Adds the turn's counts to its session's statistics rows. Returns the number of calls. */
-  count(): number {
-    const { stats } = this.context;
-    const { commandsRun } = this;
-    stats.add(COMMANDS, this.commandsRun);
-    stats.add(KEYED_LOCAL, this.keyedRun);
-    stats.add(ACQUISITIONS, this.locks.taken);
-    this.countWork();
-    this.commandsRun = 0;
-    this.keyedRun = 0;
-    this.locks.taken = 0;
-    this.memory.release();
-    this.context.services.tracking.flush();
-    this.events.commit();
-    return commandsRun;
-  }
-
-  /** Publishes the most work done under one lock. */
-  countWork(): void {
-    const { context, work } = this;
-    const { stats } = context;
-    stats.max(BYTES_COPIED_MAX, work.bytesCopiedMax);
-    stats.max(ENTRIES_MOVED_MAX, work.entriesMovedMax);
-    stats.max(ELEMENTS_VISITED_MAX, work.elementsVisitedMax);
-    work.clear();
   }
 }

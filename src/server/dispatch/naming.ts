@@ -6,12 +6,12 @@ import type { Session } from "../../commands/session.ts";
 import { unknownCommand, unknownSubcommand, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
+import type { CallCounts } from "./call-counts.ts";
 
 export type NamingHost = {
   /** Last command that was run or refused; -1 for an unknown one. */
   lastCommand: number;
-  /** Counts a command as refused, and writes why. */
-  refuseNested(command: Command | null, reply: Reply, text: string): void;
+  readonly counts: CallCounts;
 };
 
 export class Naming {
@@ -71,7 +71,7 @@ export class Naming {
   }
 
   private refuse(command: Command | null, reply: Reply, text: string): null {
-    this.host.refuseNested(command, reply, text);
+    this.host.counts.refuseNested(command, reply, text);
     return null;
   }
 }

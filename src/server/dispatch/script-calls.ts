@@ -29,8 +29,10 @@ import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Script, ScriptCaller, ScriptEngine } from "../scripts.ts";
+import type { CallCounts } from "./call-counts.ts";
 import { STALE } from "./gate.ts";
 import { groupRefusal } from "./group-check.ts";
+import type { LockedCalls } from "./locked-calls.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
@@ -50,10 +52,6 @@ const FLAGS_CHANGING: number = FLAG_WRITE | FLAG_MAY_REPLICATE;
 export type ScriptCallsHost = {
   /** Runs a command of a script, whose keys were found and whose shards are locked. */
   runInScript(session: Session, command: Command, args: Args, reply: Reply): void;
-  /** Counts a command as refused, and writes why. */
-  refuseNested(command: Command | null, reply: Reply, text: string): void;
-  /** Handles an unavailable lock, and returns the outcome. */
-  wait(session: Session, command: Command, reply: Reply, shard: number): number;
   /** MONITOR shows a script before the commands that it calls. */
   show(session: Session, command: Command, args: Args): void;
 };
@@ -66,6 +64,8 @@ export type ScriptCallsParts = {
   readonly serving: Serving;
   readonly running: RunningScript;
   readonly engine: ScriptEngine;
+  readonly counts: CallCounts;
+  readonly locked: Pick<LockedCalls, "wait">;
   readonly host: ScriptCallsHost;
 };
 
@@ -88,11 +88,12 @@ export class ScriptCalls implements ScriptCaller {
   }
 
   run(session: Session, command: Command, args: Args, reply: Reply): number {
-    const { context, host, locks, memory, nested, engine, running, serving } = this.parts;
+    const { context, counts, engine, host, locked, locks, memory, nested, running, serving } =
+      this.parts;
     nested.findKeys(command, args);
     const redirect = nested.redirect(session, command, args);
     if (redirect !== null) {
-      host.refuseNested(command, reply, redirect);
+      counts.refuseNested(command, reply, redirect);
       return DONE;
     }
     const libraries = context.store.control[H_LIBRARIES];
@@ -101,7 +102,7 @@ export class ScriptCalls implements ScriptCaller {
       // A transaction may have deleted the library, and be about to load it again.
       if (command.name.startsWith("fcall")) {
         const failed = this.passLibraryChanges();
-        if (failed >= 0) return host.wait(session, command, reply, failed);
+        if (failed >= 0) return locked.wait(session, command, reply, failed);
         if (context.store.control[H_LIBRARIES] !== libraries) return AGAIN;
       }
       reply.error(script);
@@ -110,7 +111,7 @@ export class ScriptCalls implements ScriptCaller {
     }
     // No script starts during a runaway one, or they could occupy every thread.
     if (!session.isApplying && running.refusal() !== null)
-      return host.wait(session, command, reply, 0);
+      return locked.wait(session, command, reply, 0);
     const verdict = memory.admit(args.plainBytes());
     if (verdict === LATER) return PARKED;
     locks.wantNone();
@@ -118,7 +119,7 @@ export class ScriptCalls implements ScriptCaller {
     else locks.wantScripts();
     locks.wantKeys(nested.keys, args);
     const failed = locks.acquire();
-    if (failed >= 0) return host.wait(session, command, reply, failed);
+    if (failed >= 0) return locked.wait(session, command, reply, failed);
     if (context.controlLog.isBehind() || context.store.control[H_LIBRARIES] !== libraries) {
       locks.release();
       return AGAIN;
@@ -135,7 +136,7 @@ export class ScriptCalls implements ScriptCaller {
     const moved = nested.lockedRedirect(session, command, args);
     if (moved !== null) {
       locks.release();
-      host.refuseNested(command, reply, moved);
+      counts.refuseNested(command, reply, moved);
       return DONE;
     }
     session.writeEvents?.(reply);
@@ -163,7 +164,7 @@ export class ScriptCalls implements ScriptCaller {
 
   /** Like `run`, for a script inside EXEC, which already holds the locks. */
   runInExec(session: Session, command: Command, args: Args, reply: Reply): void {
-    const { host, nested, engine } = this.parts;
+    const { engine, host, nested } = this.parts;
     nested.findKeys(command, args);
     const redirect = nested.redirect(session, command, args);
     const script = redirect ?? engine.find(command, args, session.isHttp === true);
@@ -183,7 +184,7 @@ export class ScriptCalls implements ScriptCaller {
     reply: Reply,
     isOutOfMemory: boolean,
   ): void {
-    const { context, host, nested, engine, running } = this.parts;
+    const { context, engine, host, nested, running } = this.parts;
     const { flags } = script;
     const isReadCommand = (command.flagBits & FLAG_READONLY) !== 0;
     const refusal = this.refusalOf(flags, isReadCommand, isOutOfMemory);
@@ -237,19 +238,19 @@ export class ScriptCalls implements ScriptCaller {
   }
 
   call(args: Args, reply: Reply): boolean {
-    const { context, host, locks, nested, running } = this.parts;
+    const { context, counts, host, locks, nested, running } = this.parts;
     const command = this.commandOf(args);
     const refusal =
       command === null
         ? "ERR Unknown Redis command called from script"
         : this.refusalOfCall(command, args);
     if (command === null || refusal !== null) {
-      host.refuseNested(command, reply, refusal!);
+      counts.refuseNested(command, reply, refusal!);
       return true;
     }
     while (!this.takeLocks(command, args)) {
       if (!locks.mayTakeMore) {
-        host.refuseNested(command, reply, UNDECLARED);
+        counts.refuseNested(command, reply, UNDECLARED);
         return true;
       }
       // The shard's holder may be an endless script, and this thread must still answer.
@@ -262,7 +263,7 @@ export class ScriptCalls implements ScriptCaller {
     const problem =
       this.keys.refusal(this.session!, command, args, nested.keys) ?? this.crossesSlots(args);
     if (problem !== null) {
-      host.refuseNested(command, reply, problem);
+      counts.refuseNested(command, reply, problem);
       return true;
     }
     context.mustFinish ||= beginsWrites(context, command);

@@ -141,7 +141,7 @@ export class RequestRunner {
     if (args.count > 0) {
       const refusal = parser.outOfMemory ? OOM : sizeRefusal(session.server.commands, args);
       if (refusal !== null) {
-        this.dispatcher.refuseNested(null, reply, refusal);
+        this.dispatcher.counts.refuseNested(null, reply, refusal);
         breakTransaction(session);
         if (session.isAsking) endAsking(session, null);
       } else {

@@ -512,7 +512,7 @@ export class ServerThread {
     if (host.mayRenewHeap === true && this.house.isFirst) this.sideTables.renewHeap();
     // Closing idle clients may have selected another statistics row.
     context.countFor(-1);
-    dispatcher.countWork();
+    dispatcher.counts.publishWork();
     const { stats } = context;
     stats.set(HEAP_USED, host.heapUsed());
     stats.set(ACTIVE_CLIENTS, activeClients);
