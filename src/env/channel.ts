@@ -5,7 +5,7 @@
 import {
   BroadcastChannel,
   MessageChannel,
-  type MessagePort,
+  MessagePort,
   receiveMessageOnPort,
 } from "node:worker_threads";
 import { isNode } from "./runtime.ts";
@@ -29,6 +29,22 @@ export function openPorts(): [ThreadPort, ThreadPort] {
 export const canBroadcast: boolean = isNode;
 
 /**
+ * From Node 22 on, `onmessage` wraps each message in a `MessageEvent`, and loads all of `fetch` for
+ * the first: a stall of tens of milliseconds on each thread. The port underneath needs no event.
+ */
+function listenToBroadcasts<Message>(
+  channel: BroadcastChannel,
+  arrived: (message: Message) => void,
+): void {
+  const fields = Object.getOwnPropertySymbols(channel).map((key): unknown =>
+    Reflect.get(channel, key),
+  );
+  const port = isNode ? fields.find((field) => field instanceof MessagePort) : undefined;
+  if (port === undefined) channel.onmessage = (event) => arrived((event as { data: Message }).data);
+  else port.removeAllListeners("message").on("message", arrived);
+}
+
+/**
  * Opens the channel to all threads that have the same name open, or to the other end of a port.
  * `arrived` is called from the event loop, with the messages that were not taken.
  */
@@ -38,9 +54,7 @@ export function openChannel<Message>(
 ): ThreadChannel<Message> {
   const isNamed = typeof to === "string";
   const port = isNamed ? (new BroadcastChannel(to) as unknown as MessagePort) : to;
-  if (isNamed)
-    (port as unknown as BroadcastChannel).onmessage = (event) =>
-      arrived((event as { data: Message }).data);
+  if (isNamed) listenToBroadcasts(port as unknown as BroadcastChannel, arrived);
   else port.on("message", arrived);
   // Setting the handler made it hold the thread.
   port.unref();
