@@ -5,7 +5,6 @@
 
 import { existsSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { setFlagsFromString } from "node:v8";
 import { COMMAND_NAMES } from "../commands/names.ts";
 import { CommandNames } from "../commands/renames.ts";
 import type { Config } from "../config/config.ts";
@@ -29,6 +28,7 @@ import {
 } from "../env/service-manager.ts";
 import { hasFastPath, ioSettingError } from "../env/sockets/io-path.ts";
 import { makeSharedBuffer, SystemClock, systemRandom, systemWaiting } from "../env/system.ts";
+import { tuneCompilers } from "../env/v8-flags.ts";
 import { makeWasmMemory } from "../env/webassembly.ts";
 import { systemWorld } from "../env/world.ts";
 import {
@@ -331,16 +331,6 @@ function takeSignals(supervisor: Supervisor): void {
   process.on("SIGUSR1", () => undefined);
 }
 
-/**
- * V8 stops inlining into a function at 920 bytes of bytecode. The path of a command is longer, and
- * a twentieth faster in one piece. Flags are the process's, so the threads have them too. They are
- * set once the threads are up, since other flags invalidate the code cache, also Node's own.
- */
-const V8_FLAGS = [
-  "--max-inlined-bytecode-size-cumulative=3000",
-  "--max-inlined-bytecode-size=1000",
-];
-
 function defaultSaveNotice(config: Config): string {
   return (
     `The configuration has no save line, so the default save points apply (${config.text("save")}). ` +
@@ -418,7 +408,7 @@ export async function main(bundles: Bundles): Promise<void> {
     member,
     threadsServe() {
       bundles.saveCache();
-      for (const flag of V8_FLAGS) setFlagsFromString(flag);
+      tuneCompilers();
     },
     hasDataset: () => config.flag("appendonly") || existsSync(toPath(config.text("dbfilename"))),
     bound() {
