@@ -21,7 +21,7 @@ const USER_AT = 11;
 const SYSTEM_AT = 12;
 
 /** The main thread has the number of the process. */
-function mainThread(): CpuTime | null {
+function readMainThread(): CpuTime | null {
   try {
     const stat = readFileSync(`/proc/self/task/${process.pid}/stat`, "latin1");
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
@@ -33,6 +33,16 @@ function mainThread(): CpuTime | null {
     // Not Linux, or there is no descriptor left.
     return null;
   }
+}
+
+let lastRead: { readonly atMs: number; readonly time: CpuTime | null } | null = null;
+
+/** The file is read at most once a tick, since it says nothing new in between. */
+function mainThread(): CpuTime | null {
+  const atMs = 1000 * process.uptime();
+  if (lastRead === null || atMs - lastRead.atMs >= 1000 / TICKS_PER_SECOND)
+    lastRead = { atMs, time: readMainThread() };
+  return lastRead.time;
 }
 
 let residentBytes = 0;
