@@ -9,6 +9,7 @@ import { cpu } from "./rows/cpu.ts";
 import { embedded } from "./rows/embedded.ts";
 import { eviction } from "./rows/eviction.ts";
 import { floor } from "./rows/floor.ts";
+import { fresh } from "./rows/fresh.ts";
 import { http } from "./rows/http.ts";
 import { json } from "./rows/json.ts";
 import { memory } from "./rows/memory.ts";
@@ -34,6 +35,7 @@ export const ROWS: readonly Row[] = [
   scripts,
   sessions,
   bullmq,
+  fresh,
   socketless,
   http,
   memory,

@@ -12,12 +12,11 @@ import { planServer, type ServerPlan } from "../server.ts";
 import { inTurns, MissingFigure } from "../stats.ts";
 import { formatCount } from "../table.ts";
 import { standBy, until } from "./bystander.ts";
+import { clusterPlans, formCluster, HOST } from "./cluster.ts";
 
 /** Milliseconds by name. */
 type Figures = Record<string, number>;
 
-const HOST = "127.0.0.1";
-const SLOT_RANGES = ["0 5460", "5461 10922", "10923 16383"];
 const CLUSTER_KEYS_MAX = 100_000;
 const SETS_AT_ONCE = 1000;
 /** Else the first snapshot would be charged with compiling the client's commands. */
@@ -80,29 +79,9 @@ async function measureDataset(options: Options, kind: Subject): Promise<Figures>
   });
 }
 
-/** Returns the IDs of the nodes. */
-async function formCluster(nodes: readonly Target[]): Promise<string[]> {
-  const ask = async ({ control }: Target, line: string): Promise<string> =>
-    String(await control.call("CLUSTER", ...line.split(" ")));
-  for (const [i, node] of nodes.entries()) {
-    await ask(node, `SET-CONFIG-EPOCH ${i + 1}`);
-    await ask(node, `ADDSLOTSRANGE ${SLOT_RANGES[i]}`);
-    for (const { server } of nodes.slice(0, i))
-      await ask(node, `MEET ${HOST} ${server.port} ${server.port + 1}`);
-  }
-  for (const node of nodes)
-    await until("the cluster is up", async () => /state:ok/.test(await ask(node, "INFO")));
-  return Promise.all(nodes.map((node) => ask(node, "MYID")));
-}
-
 function measureReshard(options: Options, kind: Subject, slots: number): Promise<Figures> {
   const keys = Math.min(options.keys[0]!, CLUSTER_KEYS_MAX);
-  const plan: ServerPlan = {
-    ...planOf(options, kind),
-    extra: (port) => ["--cluster-enabled", "yes", "--cluster-port", String(port + 1)],
-    morePorts: 1,
-  };
-  return withTargets([plan, plan, plan], async (nodes) => {
+  return withTargets(clusterPlans(planOf(options, kind)), async (nodes) => {
     const [from, to] = await formCluster(nodes);
     const { port } = nodes[0]!.server;
     const words = `--cluster reshard ${HOST}:${port} --cluster-from ${from} --cluster-to ${to}`;
