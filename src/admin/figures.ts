@@ -238,15 +238,15 @@ function readParts(db: Database, nodes: readonly TopologyNode[]): DatabaseParts 
   db.scopeFirst = 0;
   db.scopeLast = SLOTS - 1;
   const bytes = new Float64Array(SLOTS);
-  for (let slot = 0; slot < SLOTS; slot++) bytes[slot] = db.slotBytes(slot);
+  for (let slot = 0; slot < SLOTS; slot++) bytes[slot] = db.tables.slotBytes(slot);
   const bytesOf = (first: number, last: number): number => {
     let total = 0;
     for (let slot = first; slot <= last; slot++) total += bytes[slot]!;
     return total;
   };
   const shards = Array.from({ length: store.shards }, (_, shard) => ({
-    keys: db.shardKeys(shard),
-    expires: db.shardExpires(shard),
+    keys: db.tables.shardKeys(shard),
+    expires: db.tables.shardExpires(shard),
     bytes: bytesOf(store.firstSlot(shard), store.firstSlot(shard + 1) - 1),
   }));
   const owners = nodes.map(({ firstSlot, lastSlot }) => {

@@ -58,9 +58,12 @@ function unitsOfDatabase(db: Database, blocks: Set<number>): number {
   const keys = new Array<number>(store.shards).fill(0);
   const expires = new Array<number>(store.shards).fill(0);
   for (let slot = 0; slot < SLOTS; slot++) {
-    const root = db.rootOf(slot);
+    const root = db.tables.rootOf(slot);
     if (root === 0) {
-      assert(db.slotBytes(slot) === 0, `slot ${slot} is empty and has ${db.slotBytes(slot)} bytes`);
+      assert(
+        db.tables.slotBytes(slot) === 0,
+        `slot ${slot} is empty and has ${db.tables.slotBytes(slot)} bytes`,
+      );
       continue;
     }
     const found = checkSlot(db, slot, root, blocks);
@@ -70,8 +73,8 @@ function unitsOfDatabase(db: Database, blocks: Set<number>): number {
     units += found.units;
   }
   for (let shard = 0; shard < store.shards; shard++) {
-    assert(db.shardKeys(shard) === keys[shard], `shard ${shard}: keys`);
-    assert(db.shardExpires(shard) === expires[shard], `shard ${shard}: expires`);
+    assert(db.tables.shardKeys(shard) === keys[shard], `shard ${shard}: keys`);
+    assert(db.tables.shardExpires(shard) === expires[shard], `shard ${shard}: expires`);
   }
   return units;
 }
@@ -111,7 +114,7 @@ function checkSlot(db: Database, slot: number, root: number, blocks: Set<number>
   });
   assert(table.count(root) === found.keys, `slot ${slot}: count`);
   assert(table.expires(root) === found.expires, `slot ${slot}: expires`);
-  assert(db.slotBytes(slot) === recordUnits * 8, `slot ${slot}: bytes`);
+  assert(db.tables.slotBytes(slot) === recordUnits * 8, `slot ${slot}: bytes`);
   found.units += recordUnits;
   return found;
 }
@@ -134,7 +137,7 @@ function checkRecord(db: Database, slot: number, p: number): void {
   const end = at + db.keyLength(p);
   assert(keySlot(u8, at, end) === slot, "a key in another slot's table");
   const there = table.find(
-    db.rootOf(slot),
+    db.tables.rootOf(slot),
     table.hash(db.viewOf(p), at, end),
     db.viewOf(p),
     at,

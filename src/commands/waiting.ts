@@ -145,7 +145,7 @@ function wakeIfDue(
     server.services.shards.serveSlot(key.slot[1]!, () => {
       if (store.hasStaleSettings || isKeyHeld(db, key, 1)) return;
       const p = db.find(key, 1);
-      if (p !== 0 && isDue(db, p)) db.wake(key, 1);
+      if (p !== 0 && isDue(db, p)) db.changes.wake(key, 1);
     });
   }
 }

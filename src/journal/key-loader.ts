@@ -1,10 +1,11 @@
 /** Adds the keys of an RDB file to the store, one at a time. The key's shard must be locked. */
 import { Args } from "../base/args.ts";
-import type { Database, ValueType } from "../keyspace/database.ts";
+import type { Database } from "../keyspace/database.ts";
 import { outdateIndexes } from "../keyspace/index-hooks.ts";
 import { dropLoaded, linkLoaded } from "../keyspace/link-loaded.ts";
 import { LOAD_MORE, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../keyspace/loaded-value.ts";
 import type { Store } from "../keyspace/store.ts";
+import type { ValueType } from "../keyspace/value-type.ts";
 import { SLOTS } from "../limits.ts";
 import type { KeyHead } from "../rdb/file.ts";
 import type { RdbReader } from "../rdb/reader.ts";
@@ -95,7 +96,7 @@ export class KeyLoader {
       return true;
     }
     const slot = args.slot[KEY]!;
-    const isFirst = db.rootOf(slot) === 0;
+    const isFirst = db.tables.rootOf(slot) === 0;
     const p = linkLoaded(db, args, KEY, db.find(args, KEY), value, expiryMs);
     if (p === 0) {
       this.problem = NO_MEMORY;
@@ -104,7 +105,7 @@ export class KeyLoader {
     if (db === db.databases[0]) outdateIndexes(store.control, shard);
     db.restoreAccess(p, head.idleSeconds, head.frequency);
     this.keys++;
-    if (isFirst) db.reserveKeys(slot, keysPerSlot(head.expectedKeys));
+    if (isFirst) db.tables.reserveKeys(slot, keysPerSlot(head.expectedKeys));
     return true;
   }
 }

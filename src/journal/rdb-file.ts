@@ -122,14 +122,14 @@ export function emptyStore(
   for (const db of store.databases) {
     db.scopeFirst = 0;
     db.scopeLast = SLOTS - 1;
-    if (!db.isMade()) continue;
-    db.changesAll(0);
+    if (!db.tables.attach()) continue;
+    db.changes.allKeys(0);
     emptyDatabase(db);
   }
   for (const twin of staged) {
     const db = store.databases[twin.index]!;
-    db.changesAll(0, twin);
-    db.swapWith(twin);
+    db.changes.allKeys(0, twin);
+    db.tables.swapWith(twin.tables);
   }
   // No command made this change, so the journal must not attribute it to the next one.
   store.changes = changes;

@@ -11,13 +11,13 @@ export function saveAll(store: Store, to: RdbWriter, drain: () => void): void {
     let keys = 0;
     let expires = 0;
     for (let shard = 0; shard < store.shards; shard++) {
-      keys += db.shardKeys(shard);
-      expires += db.shardExpires(shard);
+      keys += db.tables.shardKeys(shard);
+      expires += db.tables.shardExpires(shard);
     }
     if (keys === 0) continue;
     writeDatabase(to, db.index, keys, expires);
     for (let slot = 0; slot < 16384; slot++) {
-      eachRecord(store.table, db.rootOf(slot), (p) => {
+      eachRecord(store.table, db.tables.rootOf(slot), (p) => {
         saveKey(db, p, to);
         drain();
       });

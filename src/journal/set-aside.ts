@@ -13,7 +13,7 @@ import type { SnapshotFile } from "./snapshot-file.ts";
 const FOLDER = "discarded";
 
 export function hasKeys({ context }: JournalDeps): boolean {
-  return context.store.databases.some((db) => db.hasKeys());
+  return context.store.databases.some((db) => db.tables.hasKeys());
 }
 
 function report({ context }: JournalDeps, what: string, path: string, error: string | null): void {

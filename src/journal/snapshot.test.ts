@@ -75,7 +75,7 @@ function flushSomeSlots(t: TestStore, random: Random): void {
   const db = t.store.databases[random.below(2)]!;
   db.scopeFirst = random.below(SLOTS);
   db.scopeLast = random.between(db.scopeFirst, SLOTS - 1);
-  db.changesAll(keysInScope(db));
+  db.changes.allKeys(keysInScope(db));
   emptyDatabase(db);
   [db.scopeFirst, db.scopeLast] = [0, SLOTS - 1];
 }

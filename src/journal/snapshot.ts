@@ -12,7 +12,7 @@
 import type { ViewedRange } from "../base/byte-range.ts";
 import { keySlot } from "../base/crc16.ts";
 import { bigStart, pin, unpin } from "../keyspace/big-string.ts";
-import { type Database, SAVED } from "../keyspace/database.ts";
+import type { Database } from "../keyspace/database.ts";
 import { addGarbage, type ShardLocks } from "../keyspace/flush.ts";
 import { holdForSnapshot } from "../keyspace/held.ts";
 import {
@@ -25,6 +25,7 @@ import {
 import { ALL_KEYS, type KeyChoice } from "../keyspace/key-choice.ts";
 import { beginValue, saveKey, saveKeyHead } from "../keyspace/save-key.ts";
 import type { Store } from "../keyspace/store.ts";
+import { SAVED } from "../keyspace/value-type.ts";
 import {
   CHUNK_SHIFT,
   H_KEPT_MAX,
@@ -435,8 +436,8 @@ export class Snapshot {
     let keys = 0;
     let expires = 0;
     for (let shard = 0; shard < this.store.shards; shard++) {
-      keys += db.shardKeys(shard);
-      expires += db.shardExpires(shard);
+      keys += db.tables.shardKeys(shard);
+      expires += db.tables.shardExpires(shard);
     }
     writeDatabase(to, index, keys, expires);
   }

@@ -7,9 +7,10 @@ import { scratchViewedRange, type ViewedRange } from "../base/byte-range.ts";
 import { keySlot } from "../base/crc16.ts";
 import { H_FLUSHES, S_INTEREST, S_TRACKED, shardRow } from "../memory/layout.ts";
 import { statIndex } from "../observe/counters.ts";
+import type { StoreContext } from "./context.ts";
+import type { Database } from "./database.ts";
 import { INDEXED, outdateIndexes } from "./index-hooks.ts";
 import { I_FIRST, INTEREST_KEYS } from "./interest.ts";
-import { RecordStorage } from "./record-storage.ts";
 
 export const DIRTY: number = statIndex("dirty");
 
@@ -17,17 +18,26 @@ export const DIRTY: number = statIndex("dirty");
 const OVERWRITES_FIRST = /^set$|(?<!^re)store$/;
 const OVERWRITES_LAST: ReadonlySet<string> = new Set(["rename_to", "copy_to", "restore"]);
 
-export abstract class Changes extends RecordStorage {
-  private readonly key: ViewedRange = scratchViewedRange();
+export class Changes {
+  private readonly db: Database;
+  private readonly store: StoreContext;
+  private readonly index: number;
+  private readonly range: ViewedRange = scratchViewedRange();
+
+  constructor(db: Database) {
+    this.db = db;
+    this.store = db.store;
+    this.index = db.index;
+  }
 
   /**
    * The key in argument `i` changed: `event` is the name of the key event, empty for none, `also`
    * of the one that Redis sends after it for the same change ("expire" where SET has a time), else
    * empty. Called once for each changed key.
    */
-  changed(event: string, args: Args, i: number, also = ""): void {
+  key(event: string, args: Args, i: number, also = ""): void {
     this.store.stats.add(DIRTY, 1);
-    this.changedToo(event, args, i, also);
+    this.secondKey(event, args, i, also);
   }
 
   /** Redis: a value that arrives whole is a new key, even where it takes the place of `old`. */
@@ -36,31 +46,31 @@ export abstract class Changes extends RecordStorage {
   }
 
   /** Something changed that belongs to no key: a library of functions, or an index. */
-  changedNoKey(): void {
+  withoutKey(): void {
     this.store.stats.add(DIRTY, 1);
     this.store.changes++;
   }
 
-  /** The second key of the change that `changed` was just called for: RENAME is one change. */
-  changedToo(event: string, args: Args, i: number, also = ""): void {
+  /** The second key of the change that `key` was just called for: RENAME is one change. */
+  secondKey(event: string, args: Args, i: number, also = ""): void {
     const { store } = this;
     store.changes++;
     // PFCOUNT has no event: it only renews a cache, and the key stays the primary's.
     if (store.ownKeys !== null && !store.isApplying && event !== "")
       store.ownKeys.written(this.index, args, i);
-    this.notes(event, args, i, also);
+    this.notify(event, args, i, also);
   }
 
-  /** The change that `changed` was just called for counts as so many more: a list of members. */
-  changedMore(elements: number): void {
+  /** The change that `key` was just called for counts as so many more: a list of members. */
+  addCount(elements: number): void {
     this.store.stats.add(DIRTY, elements);
   }
 
   /**
    * The groups of the stream in argument `i` changed, which WATCH does not see. `event` is as for
-   * `changed`, or empty where no key event tells of it; it counts as so many changes.
+   * `key`, or empty where no key event tells of it; it counts as so many changes.
    */
-  changedBeside(event: string, args: Args, i: number, changes = 1): void {
+  streamGroups(event: string, args: Args, i: number, changes = 1): void {
     const { store } = this;
     store.stats.add(DIRTY, changes);
     store.changes++;
@@ -80,13 +90,13 @@ export abstract class Changes extends RecordStorage {
   }
 
   /** Tells all who are interested in the key in argument `i`. */
-  protected notes(event: string, args: Args, i: number, also: string): void {
+  notify(event: string, args: Args, i: number, also: string): void {
     const { store } = this;
     const shard = store.shardOf(args.slot[i]!);
     if (store.heap.isChecked) store.kept.check(this.index, args, i);
     const interest = store.control[shardRow(shard) + S_INTEREST]!;
     if ((interest & (INTEREST_KEYS | INDEXED)) !== 0) {
-      const { key } = this;
+      const key = this.range;
       key.source = args.source(i);
       key.view = args.viewOf(i);
       key.start = args.start[i]!;
@@ -106,34 +116,53 @@ export abstract class Changes extends RecordStorage {
   }
 
   /** Sends "overwritten" and "type_changed" if the key in argument `i` had a value before. */
-  protected abstract tellOverwrite(args: Args, i: number): void;
+  private tellOverwrite(args: Args, i: number): void {
+    const { writtenArgument, writtenType } = this.store;
+    if (writtenArgument !== i || writtenType === "") return;
+    this.tellOf("overwritten", args, i);
+    // Not `find`: a value whose time has passed must not expire before its change is told.
+    const root = this.db.tables.cells[this.db.tables.base + args.slot[i]!]!;
+    const p =
+      root === 0
+        ? 0
+        : this.store.table.find(root, args.hash[i]!, args.viewOf(i), args.start[i]!, args.end[i]!);
+    if (p !== 0 && this.db.typeOf(p).name !== writtenType) this.tellOf("type_changed", args, i);
+  }
+
+  /** An event that is no change. */
+  tellOf(event: string, args: Args, i: number): void {
+    const { listener } = this.store;
+    if (listener === null) return;
+    listener.changed(this.index, event, args.source(i), args.start[i]!, args.end[i]!, "");
+  }
 
   /**
    * So many keys are about to change that nobody names one by one: all in the scope. With `other`,
    * the two databases are exchanged. All shards are locked.
    */
-  changesAll(keys: number, other: Changes | null = null): void {
+  allKeys(keys: number, other: Database | null = null): void {
     const { store } = this;
     Atomics.add(store.control, H_FLUSHES, 1);
     store.stats.add(DIRTY, keys);
     store.changes++;
-    const last = store.shardOf(this.scopeLast);
+    const last = store.shardOf(this.db.scopeLast);
     const tracked = store.control[shardRow(last) + S_TRACKED]!;
     // The names stay when databases are exchanged: Redis tells nobody.
     if (tracked !== 0 && other === null)
-      store.tracker?.changedAll(store.shardOf(this.scopeFirst), last);
-    for (let shard = store.shardOf(this.scopeFirst); shard <= last; shard++) {
+      store.tracker?.changedAll(store.shardOf(this.db.scopeFirst), last);
+    for (let shard = store.shardOf(this.db.scopeFirst); shard <= last; shard++) {
       if (this.index === 0) outdateIndexes(store.control, shard);
       if ((store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) === 0) continue;
       store.interest.eachKey(shard, this.index, (row, key) => {
         // A watched key that has expired since has changed; one that arrives expired changes
         // nothing.
-        if (!this.has(key, true) && other?.has(key, false) !== true) return;
+        if (!this.has(key, true) && other?.changes.has(key, false) !== true) return;
         if (store.interest.raise(row)) this.ready(key);
       });
     }
     // Last, because it takes the keys out of the database.
-    if (other === null && keys > 0) store.kept.keepAll(this.index, this.scopeFirst, this.scopeLast);
+    if (other === null && keys > 0)
+      store.kept.keepAll(this.index, this.db.scopeFirst, this.db.scopeLast);
   }
 
   private ready({ source, start, end }: ViewedRange): void {
@@ -150,17 +179,23 @@ export abstract class Changes extends RecordStorage {
   private has({ source, view, start, end }: ViewedRange, countsExpired: boolean): boolean {
     const { table } = this.store;
     const slot = keySlot(source, start, end);
-    if (slot < this.scopeFirst || slot > this.scopeLast) return false;
-    const p = table.find(this.rootOf(slot), table.hash(view, start, end), view, start, end);
-    const expiry = p === 0 || countsExpired ? 0 : this.expiryOf(p);
+    if (slot < this.db.scopeFirst || slot > this.db.scopeLast) return false;
+    const p = table.find(
+      this.db.tables.rootOf(slot),
+      table.hash(view, start, end),
+      view,
+      start,
+      end,
+    );
+    const expiry = p === 0 || countsExpired ? 0 : this.db.expiryOf(p);
     return p !== 0 && (expiry === 0 || expiry >= this.store.now);
   }
 
   /**
    * Redis: a key that expires or is evicted is told of, but is no change that a save is due for.
    */
-  protected removes(event: string, p: number, slot: number): void {
-    const { store, key } = this;
+  removing(event: string, p: number, slot: number): void {
+    const { store, range: key } = this;
     store.kept.keepRecord(this.index, slot, p);
     const shard = store.shardOf(slot);
     const interest = store.control[shardRow(shard) + S_INTEREST]!;
@@ -168,10 +203,10 @@ export abstract class Changes extends RecordStorage {
     const tracked = store.control[shardRow(shard) + S_TRACKED]!;
     const isSilent = store.listener === null && store.effects === null && tracked === 0;
     if (!hasInterest && isSilent) return;
-    key.source = this.bytesOf(p);
-    key.view = this.viewOf(p);
-    key.start = this.keyAt(p);
-    key.end = key.start + this.keyLength(p);
+    key.source = this.db.bytesOf(p);
+    key.view = this.db.viewOf(p);
+    key.start = this.db.keyAt(p);
+    key.end = key.start + this.db.keyLength(p);
     if (tracked !== 0) store.tracker?.changed(shard, key, false);
     store.effects?.removed(this.index, slot, key.source, key.start, key.end);
     if ((interest & INDEXED) !== 0 && this.index === 0) store.indexes!.changed(shard, key, true);

@@ -73,7 +73,7 @@ export function vacateSpan(store: Store, shard: number, span: number): void {
   if (store.control[H_SNAPSHOT] !== 0 || ownerIfSparse(store, span) !== shard) return;
   const { heap, table } = store;
   const words = heap.i32[span >>> CHUNK_SHIFT]!;
-  const databases = store.databases.filter((db) => db.isMade());
+  const databases = store.databases.filter((db) => db.tables.attach());
   // An allocation may take back what other threads have freed, and with it a whole slab. Only the
   // slabs of records are sure to last, so these are found first.
   const records: { p: number; units: number; db: Database }[] = [];
@@ -118,6 +118,12 @@ function findsRecord(db: Database, shard: number, p: number, units: number): boo
   if (store.shardOf(slot) !== shard) return false;
   const view = db.viewOf(p);
   return (
-    store.table.find(db.rootOf(slot), store.table.hash(view, start, end), view, start, end) === p
+    store.table.find(
+      db.tables.rootOf(slot),
+      store.table.hash(view, start, end),
+      view,
+      start,
+      end,
+    ) === p
   );
 }

@@ -16,7 +16,7 @@ const MIB = 1024 * 1024;
 /** Frees all that a database had, as the walk over the garbage does. */
 function empty(t: TestStore, db: Database): void {
   const { store } = t;
-  const pointer = db.detachRoots();
+  const pointer = db.tables.detachRoots();
   const cells = store.heap.i32[pointer >>> CHUNK_SHIFT]!;
   const base = (pointer & 0x7ffffff) << 1;
   for (let slot = 0; slot < 16384; slot++) {
@@ -65,7 +65,7 @@ test("roots that come again at the same place of a new chunk are taken for what 
   const blocks = fill();
   assert.equal(a.call("SET", "k", "old"), OK);
   assert.equal(b.call("GET", "k"), bulk("old"));
-  const before = a.db.rootOf(0);
+  const before = a.db.tables.rootOf(0);
   // One block keeps the first chunk.
   for (const p of blocks.slice(1)) a.heap.freeLarge(p);
   empty(a, a.db);
@@ -73,7 +73,7 @@ test("roots that come again at the same place of a new chunk are taken for what 
   assert.equal(a.heap.u8[1]?.length, 0, "the second chunk is gone");
   fill();
   assert.equal(a.call("SET", "k", "new"), OK);
-  assert.equal(a.db.rootOf(0), before);
+  assert.equal(a.db.tables.rootOf(0), before);
   assert.equal(b.call("GET", "k"), bulk("new"));
 });
 
@@ -82,23 +82,23 @@ test("freeing the records of a flushed database leaves the counts of the new one
   const big = "b".repeat(100_000);
   t.call("SET", "k", big);
   const { db, store } = t;
-  const pointer = db.detachRoots();
+  const pointer = db.tables.detachRoots();
   t.call("SET", "k", big);
   const slot = 7629;
-  const bytes = db.slotBytes(slot);
+  const bytes = db.tables.slotBytes(slot);
   assert.ok(bytes > 100_000);
   const cells = store.heap.i32[pointer >>> CHUNK_SHIFT]!;
   const cell = ((pointer & 0x7ffffff) << 1) + slot;
   dismantle(store.table, 0, cells, cell, 10, (p) => db.freeRecord(0, p));
   freeRoots(store.heap, pointer);
-  assert.equal(db.slotBytes(slot), bytes);
+  assert.equal(db.tables.slotBytes(slot), bytes);
   t.check();
 });
 
 test("bytes of a range of slots are those of its slots", () => {
   const t = new TestStore({ commands: STRING_COMMANDS });
   const { db } = t;
-  assert.equal(db.slotRangeBytes(0, 16383), 0);
+  assert.equal(db.tables.slotRangeBytes(0, 16383), 0);
   for (let i = 0; i < 200; i++) t.call("SET", `key:${i}`, "x".repeat(i));
   for (const [first, last] of [
     [0, 16383],
@@ -107,10 +107,10 @@ test("bytes of a range of slots are those of its slots", () => {
     [100, 9000],
   ] as const) {
     let bytes = 0;
-    for (let slot = first; slot <= last; slot++) bytes += db.slotBytes(slot);
-    assert.equal(db.slotRangeBytes(first, last), bytes, `${first}-${last}`);
+    for (let slot = first; slot <= last; slot++) bytes += db.tables.slotBytes(slot);
+    assert.equal(db.tables.slotRangeBytes(first, last), bytes, `${first}-${last}`);
   }
-  assert.ok(db.slotRangeBytes(0, 16383) > 20_000);
+  assert.ok(db.tables.slotRangeBytes(0, 16383) > 20_000);
 });
 
 test("a key that expires is told of and counted as expired, but is no change", () => {
@@ -168,7 +168,7 @@ test("the string commands refuse what is no string", () => {
 
 function firstRecord(t: TestStore, slot: number): number {
   let found = 0;
-  eachRecord(t.store.table, t.db.rootOf(slot), (p) => {
+  eachRecord(t.store.table, t.db.tables.rootOf(slot), (p) => {
     found = p;
   });
   return found;

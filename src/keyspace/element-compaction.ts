@@ -43,9 +43,9 @@ export class ElementCompaction {
     const db = store.databases[this.database]!;
     const end = store.firstSlot(shard + 1);
     const records: number[] = [];
-    if (db.shardKeys(shard) === 0) this.slot = end;
+    if (db.tables.shardKeys(shard) === 0) this.slot = end;
     while (this.slot < end && records.length < KEYS_PER_STEP) {
-      const root = db.rootOf(this.slot);
+      const root = db.tables.rootOf(this.slot);
       const next = scanTable(store.table, root, this.hash, KEYS_PER_STEP, (p) => records.push(p));
       this.hash = next % HASH_END;
       if (next === HASH_END) this.slot++;

@@ -27,7 +27,7 @@ function slice(t: TestStore, shard: number, limit: number): number {
 function keysLeft(t: TestStore): number {
   let keys = 0;
   for (const db of t.store.databases) {
-    for (let shard = 0; shard < t.store.shards; shard++) keys += db.shardKeys(shard);
+    for (let shard = 0; shard < t.store.shards; shard++) keys += db.tables.shardKeys(shard);
   }
   return keys;
 }

@@ -178,12 +178,12 @@ export function isSwept(store: StoreContext, shard: number, ms: number): boolean
 function walkDatabase(db: Database, shard: number, walk: Walk): boolean {
   const { store } = db;
   const { table } = store;
-  const expires = db.shardExpires(shard);
+  const expires = db.tables.shardExpires(shard);
   if (expires === 0) setAverage(db, shard, 0);
-  if (expires === 0 && db.elementExpiry(shard) === NONE_EXPIRE) return true;
+  if (expires === 0 && db.tables.elementExpiry(shard) === NONE_EXPIRE) return true;
   const first = store.firstSlot(shard);
-  if (walk.slot === first && walk.hash === 0 && db.elementExpiry(shard) !== NONE_EXPIRE) {
-    db.setElementExpiry(shard, NONE_MET);
+  if (walk.slot === first && walk.hash === 0 && db.tables.elementExpiry(shard) !== NONE_EXPIRE) {
+    db.tables.setElementExpiry(shard, NONE_MET);
   }
   const last = store.firstSlot(shard + 1) - 1;
   walk.waits = expires > EXACT_KEYS_MAX && !walk.isExact;
@@ -196,13 +196,13 @@ function walkDatabase(db: Database, shard: number, walk: Walk): boolean {
   walk.sampleOf = 0;
   let isDone = true;
   while (walk.slot <= last && isDone) {
-    const inSlot = table.expires(db.rootOf(walk.slot));
+    const inSlot = table.expires(db.tables.rootOf(walk.slot));
     walk.visits--;
     if (inSlot > 0) {
       walk.sampleOf += inSlot;
       if (store.random.below(walk.sampleOf) < inSlot) walk.sampleSlot = walk.slot;
     }
-    if (inSlot > 0 || db.elementExpiry(shard) !== NONE_EXPIRE) {
+    if (inSlot > 0 || db.tables.elementExpiry(shard) !== NONE_EXPIRE) {
       isDone = walkSlot(db, seconds, secondsOf, walk);
     }
     if (isDone) {
@@ -212,7 +212,8 @@ function walkDatabase(db: Database, shard: number, walk: Walk): boolean {
     }
   }
   if (walk.sampleSlot >= 0) sample(db, shard, walk.sampleSlot);
-  if (isDone && db.elementExpiry(shard) === NONE_MET) db.setElementExpiry(shard, NONE_EXPIRE);
+  if (isDone && db.tables.elementExpiry(shard) === NONE_MET)
+    db.tables.setElementExpiry(shard, NONE_EXPIRE);
   return isDone;
 }
 
@@ -226,7 +227,7 @@ function walkSlot(
   const { table } = db.store;
   const { work } = table;
   while (walk.hash < HASH_END) {
-    const root = db.rootOf(walk.slot);
+    const root = db.tables.rootOf(walk.slot);
     if (root === 0) return true;
     if (walk.visits <= 0 || walk.removals === 0 || !work.mayRemove) return false;
     due.hash = walk.hash;
@@ -261,7 +262,7 @@ function walkSlot(
  */
 function noteElements(db: Database, slot: number): void {
   const shard = db.store.shardOf(slot);
-  if (db.elementExpiry(shard) === NONE_MET) db.setElementExpiry(shard, SOME_EXPIRE);
+  if (db.tables.elementExpiry(shard) === NONE_MET) db.tables.setElementExpiry(shard, SOME_EXPIRE);
 }
 
 /** Unix milliseconds at which a record or the first element of its value expires, 0 if never. */
@@ -284,7 +285,7 @@ function leave(db: Database, walk: Walk): void {
 /** Lets a few keys of a slot bear on the average time to live of its shard. */
 function sample(db: Database, shard: number, slot: number): void {
   const { store } = db;
-  const root = db.rootOf(slot);
+  const root = db.tables.rootOf(slot);
   let count = 0;
   let sum = 0;
   for (let draw = 0; draw < SAMPLE_DRAWS; draw++) {
@@ -301,15 +302,15 @@ function sample(db: Database, shard: number, slot: number): void {
 }
 
 function average(db: Database, shard: number): number {
-  const { cells, cell } = db.cell(0);
+  const { cells, cell } = db.tables.cell(0);
   const at = cell + ROOT_COUNTERS_AT + shard * COUNTER_WORDS;
   const low = cells[at + C_TTL_LOW]! >>> 0;
   return cells[at + C_TTL_HIGH]! * 2 ** 32 + low;
 }
 
 function setAverage(db: Database, shard: number, ms: number): void {
-  if (db.shardKeys(shard) === 0) return;
-  const { cells, cell } = db.cell(0);
+  if (db.tables.shardKeys(shard) === 0) return;
+  const { cells, cell } = db.tables.cell(0);
   const at = cell + ROOT_COUNTERS_AT + shard * COUNTER_WORDS;
   const whole = Math.min(Math.round(ms), TTL_MAX);
   cells[at + C_TTL_LOW] = (whole % 2 ** 32) | 0;
@@ -326,7 +327,7 @@ export function averageTimeToLive(db: Database): number {
   let sum = 0;
   const last = store.shardOf(db.scopeLast);
   for (let shard = store.shardOf(db.scopeFirst); shard <= last; shard++) {
-    const expires = db.shardExpires(shard);
+    const expires = db.tables.shardExpires(shard);
     if (expires === 0) continue;
     const ms = average(db, shard);
     if (ms === 0) continue;

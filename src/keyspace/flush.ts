@@ -63,7 +63,7 @@ export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MA
   const keys = keysInScope(db);
   const isSmall = keys <= atOnceMax;
   let pointer = 0;
-  if (isWhole) pointer = db.detachRoots();
+  if (isWhole) pointer = db.tables.detachRoots();
   else if (!isSmall) pointer = detachSlots(db);
   if (pointer !== 0 && !isSmall) {
     if (store.control[H_GARBAGE] === 0) ageSlabs(db);
@@ -101,7 +101,7 @@ function detachSlots(db: Database): number {
   if (pointer === 0) return 0;
   const { cells, base } = rootsAt(store, pointer);
   for (let slot = db.scopeFirst; slot <= db.scopeLast; slot++) {
-    cells[base + slot] = db.detachSlot(slot);
+    cells[base + slot] = db.tables.detachSlot(slot);
   }
   return pointer;
 }
@@ -110,7 +110,7 @@ function detachSlots(db: Database): number {
 function freeSlots(db: Database): void {
   const cell = new Int32Array(1);
   for (let slot = db.scopeFirst; slot <= db.scopeLast; slot++) {
-    cell[0] = db.detachSlot(slot);
+    cell[0] = db.tables.detachSlot(slot);
     freeSlot(db, slot, cell, 0, Number.POSITIVE_INFINITY);
   }
 }

@@ -33,17 +33,17 @@ function link(
   const { kind, length, block } = value;
   value.block = 0;
   if (isBig(kind)) {
-    const p = db.write(args, i, old, kind, length, expiryMs);
+    const p = db.writer.write(args, i, old, kind, length, expiryMs);
     if (p === 0) db.store.heap.freeLarge(block);
-    else db.adoptBig(args, i, p, block);
+    else db.writer.adoptBig(args, i, p, block);
     return p;
   }
   if (block !== 0) {
-    const p = db.writeValue(args, i, old, block, expiryMs);
+    const p = db.writer.writeValue(args, i, old, block, expiryMs);
     if (p === 0) db.dropUnlinked(db.store.shardOf(args.slot[i]!), block);
     return p;
   }
-  const p = db.write(args, i, old, kind, length, expiryMs);
+  const p = db.writer.write(args, i, old, kind, length, expiryMs);
   if (p === 0) return 0;
   copyBytes(db.bytesOf(p), db.viewOf(p), db.valueAt(p), value.small, value.view, 0, length);
   return p;

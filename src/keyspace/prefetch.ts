@@ -27,7 +27,7 @@ export class Prefetch {
 
   /** Prefetches the first `count` keys of `slots` and `hashes`. */
   keys(db: Database, count: number): void {
-    db.rootsOf(this.slots, this.records, count);
+    db.tables.rootsOf(this.slots, this.records, count);
     db.store.table.warm(this.records, this.hashes, this.places, count);
   }
 

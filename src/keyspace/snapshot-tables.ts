@@ -64,12 +64,14 @@ export class SnapshotTables {
   }
 
   hasTables(origin: number): boolean {
-    return this.control[wordOf(origin, DB_RETAINED)] !== 0 || this.databaseOf(origin).isMade();
+    return (
+      this.control[wordOf(origin, DB_RETAINED)] !== 0 || this.databaseOf(origin).tables.attach()
+    );
   }
 
   /** The root of the table that the snapshot walks for a slot. */
   rootOf(origin: number, slot: number): number {
-    return this.retainedRoot(origin, slot) || this.databaseOf(origin).rootOf(slot);
+    return this.retainedRoot(origin, slot) || this.databaseOf(origin).tables.rootOf(slot);
   }
 
   /** Not 0 if the slot was flushed: no client can change the snapshot's table any more. */
@@ -83,14 +85,14 @@ export class SnapshotTables {
   retain(db: Database, slot: number): boolean {
     const { control, heap, shards, table } = this.store;
     const origin = this.originOf(db.index);
-    if (db.rootOf(slot) === 0 || this.retainedRoot(origin, slot) !== 0) return true;
+    if (db.tables.rootOf(slot) === 0 || this.retainedRoot(origin, slot) !== 0) return true;
     const block = control[wordOf(origin, DB_RETAINED)] || makeRoots(heap, shards);
     if (block === 0) return false;
     control[wordOf(origin, DB_RETAINED)] = block;
-    Atomics.add(control, H_RETAINED_UNITS, db.slotBytes(slot) / 8);
+    Atomics.add(control, H_RETAINED_UNITS, db.tables.slotBytes(slot) / 8);
     const cells = heap.i32[block >>> CHUNK_SHIFT]!;
     const base = (block & UNIT_MASK) << 1;
-    const root = db.detachSlot(slot);
+    const root = db.tables.detachSlot(slot);
     cells[base + slot] = root;
     cells[base + KEYS_AT] = cells[base + KEYS_AT]! + table.count(root);
     return true;

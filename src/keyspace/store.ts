@@ -4,8 +4,9 @@
  */
 
 import { StoreContext, type StoreOptions } from "./context.ts";
-import { Database, type ValueType } from "./database.ts";
+import { Database } from "./database.ts";
 import { KeptValues } from "./kept-values.ts";
+import type { ValueType } from "./value-type.ts";
 
 export class Store extends StoreContext {
   declare kept: KeptValues;
@@ -29,6 +30,6 @@ export class Store extends StoreContext {
     this.kept.forgetViews();
     this.tracker?.forgetViews();
     this.indexes?.forgetViews();
-    for (const db of this.databases) db.forgetViews();
+    for (const db of this.databases) db.tables.forgetViews();
   }
 }

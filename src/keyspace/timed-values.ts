@@ -10,7 +10,7 @@ export const TIMED_SAMPLE_KEYS = 128;
 /** Of the database's scope in a locked shard. */
 export function countTimedValues(db: Database, shard: number): number {
   const { below, table } = db.store;
-  const keysPerSample = Math.max(1, db.shardKeys(shard) / TIMED_SAMPLE_KEYS);
+  const keysPerSample = Math.max(1, db.tables.shardKeys(shard) / TIMED_SAMPLE_KEYS);
   let timed = 0;
   let unsampled = 0;
   const visit = (p: number): void => {
@@ -18,12 +18,12 @@ export function countTimedValues(db: Database, shard: number): number {
   };
   for (let slot = firstSlotOf(db, shard); slot <= lastSlotOf(db, shard); slot++) {
     if (keysPerSample === 1) {
-      eachRecord(table, db.rootOf(slot), visit);
+      eachRecord(table, db.tables.rootOf(slot), visit);
       continue;
     }
     unsampled += keysOfSlot(db, slot);
     for (; unsampled >= keysPerSample; unsampled -= keysPerSample)
-      visit(randomRecord(table, db.rootOf(slot), below));
+      visit(randomRecord(table, db.tables.rootOf(slot), below));
   }
   return Math.round(timed * keysPerSample);
 }

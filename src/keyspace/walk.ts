@@ -15,7 +15,7 @@ export function lastSlotOf(db: Database, shard: number): number {
 
 /** Root of a slot's table as clients see it. */
 export function shownRoot(db: Database, slot: number): number {
-  return db.store.isArriving?.(slot) ? 0 : db.rootOf(slot);
+  return db.store.isArriving?.(slot) ? 0 : db.tables.rootOf(slot);
 }
 
 /** Keys of one slot, expired ones that nobody met included. */
@@ -28,7 +28,7 @@ export function keysOfShard(db: Database, shard: number): number {
   const first = firstSlotOf(db, shard);
   const last = lastSlotOf(db, shard);
   const isWhole = first === db.store.firstSlot(shard) && last === db.store.firstSlot(shard + 1) - 1;
-  if (isWhole && db.store.isArriving === null) return db.shardKeys(shard);
+  if (isWhole && db.store.isArriving === null) return db.tables.shardKeys(shard);
   let keys = 0;
   for (let slot = first; slot <= last; slot++) keys += keysOfSlot(db, slot);
   return keys;

@@ -80,7 +80,7 @@ export class SnapshotLoader {
     const { services, store } = this.parts.context;
     const libraries = [...services.functions.libraries()];
     if (services.indexes.catalog.all.length > 0) return false;
-    return libraries.length === 0 && !store.databases.some((db) => db.hasKeys());
+    return libraries.length === 0 && !store.databases.some((db) => db.tables.hasKeys());
   }
 
   /** Returns the output for the snapshot's bytes, or an error. `size` is -1 if unknown. */
@@ -200,7 +200,7 @@ export class SnapshotLoader {
     const { context, dispatcher } = this.parts;
     const { store } = context;
     const { changes } = store;
-    for (const db of store.databases) if (db.isMade()) db.changesAll(0, db);
+    for (const db of store.databases) if (db.tables.attach()) db.changes.allKeys(0, db);
     store.changes = changes;
     dispatcher.serving.run(-1);
   }

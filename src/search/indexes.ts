@@ -136,7 +136,13 @@ export class Indexes implements IndexHooks {
 
   recordOf(key: string): number {
     const { end, source, view } = this.memory.bytesOf(key);
-    return this.memory.rows.find(this.db.rootOf(keySlot(source, 0, end)), source, view, 0, end);
+    return this.memory.rows.find(
+      this.db.tables.rootOf(keySlot(source, 0, end)),
+      source,
+      view,
+      0,
+      end,
+    );
   }
 
   /** Makes the cache misses of the first few records overlap. Needs no lock. */
@@ -150,7 +156,7 @@ export class Indexes implements IndexHooks {
       roots[n] = keySlot(source, 0, end);
       hashes[n] = memory.rows.table.hash(view, 0, end);
     }
-    db.rootsOf(roots, roots, count);
+    db.tables.rootsOf(roots, roots, count);
     memory.rows.table.warm(roots, hashes, new Int32Array(count), count);
   }
 
@@ -226,11 +232,11 @@ export class Indexes implements IndexHooks {
   nextKeys(shard: number, definition: Definition, cursor: KeyCursor): string[] | null {
     const { db, memory, store } = this;
     const last = definition.slot < 0 ? store.firstSlot(shard + 1) - 1 : definition.slot;
-    const slot = db.nextSlot(cursor.slot, last);
+    const slot = db.tables.nextSlot(cursor.slot, last);
     if (slot > last) return null;
     const keys: string[] = [];
     const from = slot === cursor.slot ? cursor.hash : 0;
-    const next = scanTable(store.table, db.rootOf(slot), from, KEYS_PER_STEP, (p) => {
+    const next = scanTable(store.table, db.tables.rootOf(slot), from, KEYS_PER_STEP, (p) => {
       const start = db.keyAt(p);
       if (hasPrefix(definition, db.bytesOf(p), start, start + db.keyLength(p)))
         keys.push(memory.nameOf(p));

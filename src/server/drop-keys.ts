@@ -27,10 +27,10 @@ export function dropKeys(store: Store, choice: KeyChoice, host: DropHost, done: 
   const dropSome = (): void => {
     const db = store.databases[index]!;
     const stop = Math.min(store.firstSlot(store.shardOf(slot) + 1), end);
-    if (!db.isMade()) slot = SLOTS;
+    if (!db.tables.attach()) slot = SLOTS;
     for (let met = 0; slot < stop && met < KEYS_PER_LOCK; ) {
       const found: number[] = [];
-      const root = choice.hasSlot(slot) ? db.rootOf(slot) : 0;
+      const root = choice.hasSlot(slot) ? db.tables.rootOf(slot) : 0;
       hash = scanTable(store.table, root, hash, KEYS_PER_LOCK, (p) => found.push(p));
       for (const p of found) if (isNamed(choice, db, p)) db.drop(p, slot);
       met += found.length;
@@ -39,7 +39,7 @@ export function dropKeys(store: Store, choice: KeyChoice, host: DropHost, done: 
   };
   const turn = (): void => {
     for (let n = 0; n < LOCKS_PER_TURN; n++) {
-      if (!store.databases[index]!.isMade()) slot = SLOTS;
+      if (!store.databases[index]!.tables.attach()) slot = SLOTS;
       while (slot < end && !choice.hasSlot(slot)) slot++;
       if (slot >= end) {
         [index, slot, hash] = [index + 1, first, 0];

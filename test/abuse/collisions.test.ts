@@ -78,7 +78,7 @@ function costsOf(load: Load): Costs {
   all((n) => ["EXISTS", `${load.key(n)}!`], ":0\r\n");
   let segments = 0;
   for (let slot = 0; slot < SLOTS; slot++) {
-    const root = store.databases[0]?.rootOf(slot) ?? 0;
+    const root = store.databases[0]?.tables.rootOf(slot) ?? 0;
     eachSegment(table, root, () => segments++);
   }
   all((n) => ["DEL", load.key(n)], ":1\r\n");

@@ -4,7 +4,7 @@ import type { Args } from "../../base/args.ts";
 import { copyLong } from "../../base/bytes.ts";
 import { BLOCK_BYTES, workspace } from "../../kernels/instance.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { OOM, SYNTAX_ERROR, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { STRING_RAW } from "../../structures/record.ts";
@@ -150,11 +150,11 @@ export const BITOP: CommandSpec = {
         return;
       }
       if (NEWER.includes(operation)) tellBytes(db, args, 2, result);
-      db.changed("set", args, 2);
+      db.changes.key("set", args, 2);
     } else if (old !== 0) {
       db.remove(args, 2, old);
       if (NEWER.includes(operation)) tellDeletion(db, args, 2);
-      db.changed("del", args, 2);
+      db.changes.key("del", args, 2);
     }
     reply.integer(result.length);
   },

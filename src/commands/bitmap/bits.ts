@@ -220,6 +220,6 @@ export const SETBIT: CommandSpec = {
     if (old === bit && !made.hasGrown) return;
     stretched.source[stretched.start + Math.floor(offset / 8)]! ^=
       (old ^ bit) << (7 - (offset % 8));
-    db.changed("setbit", args, 1);
+    db.changes.key("setbit", args, 1);
   },
 };

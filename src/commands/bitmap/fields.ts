@@ -154,8 +154,8 @@ export function runBitfield(db: Database, args: Args, isReadOnly: boolean, reply
   const range = writes.length === 0 ? found : stretched;
   const changes = runAll(range, operations, hasGrown, reply);
   if (changes === 0 && !hasGrown) return;
-  db.changed("setbit", args, 1);
-  db.changedMore(changes - 1);
+  db.changes.key("setbit", args, 1);
+  db.changes.addCount(changes - 1);
 }
 
 /** Returns how many fields have changed; in a string that has grown, all that are written. */

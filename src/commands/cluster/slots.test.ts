@@ -133,7 +133,7 @@ describe("SLOT-STATS", () => {
 
   test("a range of slots, in both protocols", () => {
     store.calls("SET foo 1", "SET {foo}1 22");
-    const bytes = store.db.slotBytes(FOO);
+    const bytes = store.db.tables.slotBytes(FOO);
     assert.ok(bytes > 0);
     const figures = (keys: number, used: number): string =>
       `$9\r\nkey-count\r\n:${keys}\r\n$12\r\nmemory-bytes\r\n:${used}\r\n$8\r\ncpu-usec\r\n:0\r\n`;

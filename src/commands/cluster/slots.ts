@@ -159,8 +159,8 @@ function partOfStats(db: Database, shard: number, stats: SlotStats): void {
   const first = Math.max(stats.first, db.ownFirst, store.firstSlot(shard));
   const last = Math.min(stats.last, db.ownLast, store.firstSlot(shard + 1) - 1);
   for (let slot = first; slot <= last; slot++) {
-    keys[slot] = store.table.count(db.rootOf(slot));
-    bytes[slot] = db.slotBytes(slot);
+    keys[slot] = store.table.count(db.tables.rootOf(slot));
+    bytes[slot] = db.tables.slotBytes(slot);
   }
 }
 

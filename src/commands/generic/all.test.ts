@@ -387,7 +387,7 @@ for (const shards of SHARD_COUNTS) {
 
     test("MEMORY USAGE is what the key takes", () => {
       const t = keyStore({ shards });
-      const used = (): number => t.db.slotBytes(12182);
+      const used = (): number => t.db.tables.slotBytes(12182);
       t.call("SET", "foo", "bar");
       assert.equal(t.call("MEMORY", "USAGE", "foo"), integer(used() + 5));
       t.call("SET", "foo", "x".repeat(BIG));

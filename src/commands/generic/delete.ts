@@ -13,7 +13,7 @@ function deleteKeys(db: Database, args: Args, reply: Reply): void {
     const p = db.find(args, i);
     if (p === 0) continue;
     db.remove(args, i, p);
-    db.changed("del", args, i);
+    db.changes.key("del", args, i);
     deleted++;
   }
   reply.integer(deleted);

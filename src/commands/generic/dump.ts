@@ -9,11 +9,12 @@
 
 import type { Args } from "../../base/args.ts";
 import { addInt64, fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
-import { type Database, SAVED } from "../../keyspace/database.ts";
+import type { Database } from "../../keyspace/database.ts";
 import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
 import { LOAD_BAD, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { beginValue } from "../../keyspace/save-key.ts";
+import { SAVED } from "../../keyspace/value-type.ts";
 import { EXPIRY_MS_MAX } from "../../limits.ts";
 import { BUSYKEY, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -189,7 +190,7 @@ function restore(db: Database, args: Args, reply: Reply): void {
     if (old !== 0) {
       db.remove(args, 1, old);
       tellDeletion(db, args, 1);
-      db.changed("del", args, 1);
+      db.changes.key("del", args, 1);
     }
     reply.ok();
     return;
@@ -203,8 +204,8 @@ function restore(db: Database, args: Args, reply: Reply): void {
   if (expiry !== NO_EXPIRY_MS && !options.isAbsolute) {
     tellRequest(db, args, "RESTORE", args.count, ["ABSTTL"], new Map([[TTL, expiry]]));
   }
-  db.replacedWhole(args, 1, old);
-  db.changed("restore", args, 1);
+  db.changes.replacedWhole(args, 1, old);
+  db.changes.key("restore", args, 1);
   reply.ok();
 }
 

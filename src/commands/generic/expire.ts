@@ -8,7 +8,7 @@
 import type { Args } from "../../base/args.ts";
 import { addInt64, fromNumber, int64, int64ToNumber, scaleInt64 } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { EXPIRY_MS_MAX } from "../../limits.ts";
 import { invalidExpire, OOM, unsupportedOption } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -97,10 +97,10 @@ function expire(db: Database, args: Args, unit: Unit, reply: Reply): void {
   if (expiry <= db.store.now) {
     db.remove(args, 1, p);
     tellDeletion(db, args, 1);
-    db.changed("del", args, 1);
-  } else if (db.setExpiry(args, 1, p, expiry) !== 0) {
+    db.changes.key("del", args, 1);
+  } else if (db.writer.setExpiry(args, 1, p, expiry) !== 0) {
     tellExpiry(db, args, 1, expiry);
-    db.changed("expire", args, 1);
+    db.changes.key("expire", args, 1);
   } else {
     reply.error(OOM);
     return;
@@ -177,10 +177,10 @@ export const PERSIST: CommandSpec = {
     const p = db.findWrite(args, 1);
     if (p === 0 || db.expiryOf(p) === 0) {
       reply.integer(0);
-    } else if (db.setExpiry(args, 1, p, NO_EXPIRY_MS) === 0) {
+    } else if (db.writer.setExpiry(args, 1, p, NO_EXPIRY_MS) === 0) {
       reply.error(OOM);
     } else {
-      db.changed("persist", args, 1);
+      db.changes.key("persist", args, 1);
       reply.integer(1);
     }
   },

@@ -22,8 +22,8 @@ function randomSlot(db: Database): number {
   let shard = firstShard;
   for (; n >= keysOfShard(db, shard); shard++) n -= keysOfShard(db, shard);
   const last = lastSlotOf(db, shard);
-  let slot = db.nextSlot(firstSlotOf(db, shard), last);
-  for (; slot < last && n >= keysOfSlot(db, slot); slot = db.nextSlot(slot + 1, last)) {
+  let slot = db.tables.nextSlot(firstSlotOf(db, shard), last);
+  for (; slot < last && n >= keysOfSlot(db, slot); slot = db.tables.nextSlot(slot + 1, last)) {
     n -= keysOfSlot(db, slot);
   }
   return slot;
@@ -45,7 +45,7 @@ export const RANDOMKEY: CommandSpec = {
     let hidden = 0;
     // Redis: a key drawn whose time has passed is removed, and another drawn.
     for (let slot = randomSlot(db); slot >= 0; slot = randomSlot(db)) {
-      const p = randomRecord(table, db.rootOf(slot), (n) => random.below(n));
+      const p = randomRecord(table, db.tables.rootOf(slot), (n) => random.below(n));
       if (db.expireIfDue(p, slot)) continue;
       // While none is removed, there may be no other.
       if (isExpired(db, p) && ++hidden < HIDDEN_DRAWS_MAX) continue;

@@ -61,11 +61,11 @@ export function moveRecord(
   const kind = from.kindOf(p);
   const expiry = from.expiryOf(p);
   const q = isLarge(kind)
-    ? to.writeValue(args, j, old, from.blockOf(p), expiry)
-    : to.write(args, j, old, kind, from.valueLength(p), expiry);
+    ? to.writer.writeValue(args, j, old, from.blockOf(p), expiry)
+    : to.writer.write(args, j, old, kind, from.valueLength(p), expiry);
   if (q === 0) return false;
-  if (isBig(kind)) to.adoptBig(args, j, q, from.takeBlock(args, i, p));
-  else if (isLarge(kind)) from.takeBlock(args, i, p);
+  if (isBig(kind)) to.writer.adoptBig(args, j, q, from.writer.takeBlock(args, i, p));
+  else if (isLarge(kind)) from.writer.takeBlock(args, i, p);
   else copyValue(from, p, to, q);
   to.noteElements(args, j, q);
   // Redis: under its new name it was never used.
@@ -95,10 +95,10 @@ function copyRecord(
     const shard = to.store.shardOf(args.slot[j]!);
     const head = from.typeOf(p).copy!(from, from.blockOf(p), shard);
     if (head === 0) return NO_MEMORY;
-    q = to.writeValue(args, j, old, head, expiry);
+    q = to.writer.writeValue(args, j, old, head, expiry);
     if (q === 0) to.dropUnlinked(shard, head);
   } else {
-    q = to.write(args, j, old, kind, from.valueLength(p), expiry);
+    q = to.writer.write(args, j, old, kind, from.valueLength(p), expiry);
     if (q !== 0) copyValue(from, p, to, q);
   }
   if (q === 0) return NO_MEMORY;
@@ -122,13 +122,13 @@ function copyBig(
   if (!isMade && blockCopy.want(source, length, length, length)) return PUT_OFF;
   const block = isMade ? blockCopy.block : copyBlock(heap, source, length);
   if (block === 0) return NO_MEMORY;
-  const q = to.write(args, j, old, from.kindOf(p), length, from.expiryOf(p));
+  const q = to.writer.write(args, j, old, from.kindOf(p), length, from.expiryOf(p));
   if (q === 0) {
     if (!isMade) heap.freeLarge(block);
     return NO_MEMORY;
   }
   if (isMade) blockCopy.take();
-  to.adoptBig(args, j, q, block);
+  to.writer.adoptBig(args, j, q, block);
   to.setAccess(q, to.store.newAccess);
   return WRITTEN;
 }
@@ -164,9 +164,9 @@ function renameOrReply(db: Database, args: Args, isOnlyNew: boolean, reply: Repl
     reply.error(OOM);
     return false;
   }
-  db.replacedWhole(args, 2, old);
-  db.changed("rename_from", args, 1);
-  db.changedToo("rename_to", args, 2);
+  db.changes.replacedWhole(args, 2, old);
+  db.changes.key("rename_from", args, 1);
+  db.changes.secondKey("rename_to", args, 2);
   return true;
 }
 
@@ -251,8 +251,8 @@ export const MOVE: CommandSpec = {
       reply.error(OOM);
       return;
     }
-    db.changed("move_from", args, 1);
-    to.changedToo("move_to", args, 1);
+    db.changes.key("move_from", args, 1);
+    to.changes.secondKey("move_to", args, 1);
     reply.integer(1);
   },
 };
@@ -315,8 +315,8 @@ export const COPY: CommandSpec = {
       reply.error(OOM);
       return;
     }
-    to.replacedWhole(args, 2, old);
-    to.changed("copy_to", args, 2);
+    to.changes.replacedWhole(args, 2, old);
+    to.changes.key("copy_to", args, 2);
     reply.integer(1);
   },
 };

@@ -53,7 +53,7 @@ export class Page {
       const root = shownRoot(db, this.slot);
       const next = root === 0 ? HASH_END : this.take(db, root);
       if (next >= HASH_END)
-        this.slot = this.isFull ? this.slot + 1 : db.nextSlot(this.slot + 1, last);
+        this.slot = this.isFull ? this.slot + 1 : db.tables.nextSlot(this.slot + 1, last);
       this.hash = next >= HASH_END ? 0 : next;
     }
   }
@@ -132,7 +132,7 @@ export const SCAN: CommandSpec = {
     if (page.slot > db.scopeLast) return "stop";
     const only = page.options.glob?.slot ?? -1;
     const last = lastSlotOf(db, shard);
-    if (db.shardKeys(shard) === 0) {
+    if (db.tables.shardKeys(shard) === 0) {
       page.slot = last + 1;
       page.hash = 0;
     } else {
@@ -167,7 +167,7 @@ class Matches {
   walk(db: Database, shard: number, first: number, last: number): boolean {
     const { table } = db.store;
     const visit = (p: number): void => this.visit(db, p);
-    let unseen = db.shardKeys(shard);
+    let unseen = db.tables.shardKeys(shard);
     this.slot = Math.max(this.slot, first);
     for (let left = KEYS_VISITS_MAX; this.slot <= last; ) {
       const root = shownRoot(db, this.slot);
@@ -178,7 +178,7 @@ class Matches {
         table.work.visited(1 + count);
         left -= count;
         unseen -= count;
-        this.slot = unseen === 0 ? last + 1 : db.nextSlot(this.slot + 1, last);
+        this.slot = unseen === 0 ? last + 1 : db.tables.nextSlot(this.slot + 1, last);
       } else {
         // Keys of one slot, that of a hash tag: by pages, in an order that lasts.
         const next = scanTable(table, root, this.hash, KEYS_VISITS_MAX, visit);
@@ -216,7 +216,7 @@ export const KEYS: CommandSpec = {
   prepare: (state) => (state as Matches).keys.prepare(),
   part(db, shard, state) {
     const matches = state as Matches;
-    if (db.shardKeys(shard) === 0) return "next";
+    if (db.tables.shardKeys(shard) === 0) return "next";
     const { slot: only } = matches.glob;
     let first = firstSlotOf(db, shard);
     let last = lastSlotOf(db, shard);

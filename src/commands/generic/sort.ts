@@ -5,10 +5,11 @@
  */
 
 import type { Args } from "../../base/args.ts";
-import type { Database, ValueType } from "../../keyspace/database.ts";
+import type { Database } from "../../keyspace/database.ts";
 import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
 import { LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import type { ValueType } from "../../keyspace/value-type.ts";
 import { OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { KeySpec } from "../grammar.ts";
@@ -115,11 +116,11 @@ function store(
   if (length === 0) {
     if (old !== 0) {
       db.remove(args, destination, old);
-      db.changed("del", args, destination);
+      db.changes.key("del", args, destination);
     }
   } else if (isBuilt && linkLoaded(db, args, destination, old, list, NO_EXPIRY_MS) !== 0) {
-    db.changed("sortstore", args, destination);
-    db.changedMore(length - 1);
+    db.changes.key("sortstore", args, destination);
+    db.changes.addCount(length - 1);
   } else {
     reply.error(OOM);
     return;

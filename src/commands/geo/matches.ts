@@ -104,7 +104,7 @@ export class Matches {
     }
     ranking.sort();
     if (storeOrReply(this.db, args, to, ranking, event, reply)) {
-      this.db.changedMore(ranking.count - 1);
+      this.db.changes.addCount(ranking.count - 1);
     }
   }
 }

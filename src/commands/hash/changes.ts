@@ -78,15 +78,15 @@ export class TimeChanges {
     if (changed.length > 0) {
       tellTimes(db, args, ms, changed);
       for (const i of changed) nameField(db, args, i);
-      db.changed(ms === 0 ? "hpersist" : "hexpire", args, KEY);
+      db.changes.key(ms === 0 ? "hpersist" : "hexpire", args, KEY);
       // Redis: HPERSIST is one change.
-      if (ms !== 0) db.changedMore(changed.length - 1);
+      if (ms !== 0) db.changes.addCount(changed.length - 1);
     }
     if (removed.length > 0) {
       this.tellRemoved(db, args);
       for (const i of removed) nameField(db, args, i);
-      db.changed("hdel", args, KEY, isGone ? "del" : "");
-      db.changedMore(removed.length - 1);
+      db.changes.key("hdel", args, KEY, isGone ? "del" : "");
+      db.changes.addCount(removed.length - 1);
     }
   }
 

@@ -174,8 +174,8 @@ function setFields(db: Database, args: Args, found: number, reply: Reply): void 
     if (ms === 0) tellFields(db, args, first, i);
     else tellTimedFields(db, args, first, i, ms);
     nameFields(db, args, first, i);
-    db.changed("hset", args, KEY, ms > 0 ? "hexpire" : "");
-    db.changedMore((i - first) / 2 - 1);
+    db.changes.key("hset", args, KEY, ms > 0 ? "hexpire" : "");
+    db.changes.addCount((i - first) / 2 - 1);
   }
   if (i === options.end) reply.integer(1);
   else reply.error(OOM);

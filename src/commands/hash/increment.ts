@@ -67,7 +67,7 @@ export const HINCRBY: CommandSpec = {
       return;
     }
     nameField(db, args, 2);
-    db.changed("hincrby", args, KEY);
+    db.changes.key("hincrby", args, KEY);
     reply.int64(sumHi, sumLo);
   },
 };
@@ -122,7 +122,7 @@ export const HINCRBYFLOAT: CommandSpec = {
     const ms = db.store.effects === null ? 0 : fieldTime(db, q, findArgument(db, args, q, 2));
     if (ms !== 0) tellTimes(db, args, ms, [2]);
     nameField(db, args, 2);
-    db.changed("hincrbyfloat", args, KEY);
+    db.changes.key("hincrbyfloat", args, KEY);
     reply.text(text);
   },
 };

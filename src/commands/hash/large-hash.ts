@@ -13,7 +13,7 @@ import { copyReference, entryBlock, linkEntry, unlinkBlock } from "../../keyspac
 import type { Database } from "../../keyspace/database.ts";
 import { addElement, beginElements, removeElement } from "../../keyspace/elements.ts";
 import { headAt, settleValue, V_COUNT, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
-import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { type Entry, EntryText, entryEnd, entryInteger } from "../../structures/entry.ts";
 import { FIELD, HASH_PACK_TIMED } from "../../structures/record.ts";
@@ -50,7 +50,7 @@ export function addLarge(db: Database, args: Args, p: number, value: Entry, ms: 
   if (field === 0) return false;
   writeValue(db, field, value);
   noteTime(db.store, head, ms);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   return true;
 }
 
@@ -82,7 +82,7 @@ export function replaceLarge(
   if (other === 0) return false;
   unlinkBlock(heap, block);
   writeValue(db, other, value);
-  db.settle(args.slot[KEY]!, head, before);
+  db.writer.settle(args.slot[KEY]!, head, before);
   return true;
 }
 
@@ -98,7 +98,7 @@ export function setLargeTime(
   const head = db.blockOf(p);
   const before = heap.balance;
   if (change(db, args, head, field, elements.valueLength(field), ms) === 0) return false;
-  db.settle(args.slot[KEY]!, head, before);
+  db.writer.settle(args.slot[KEY]!, head, before);
   return true;
 }
 
@@ -131,7 +131,7 @@ export function removeLarge(db: Database, args: Args, p: number, field: number):
   const before = heap.balance;
   unlinkBlock(heap, entryBlock(elements.bytesOf(field), elements.valueAt(field)));
   removeElement(db.store, db.store.shardOf(slot), head, field);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
 }
 
 /**
@@ -153,7 +153,7 @@ export function makeLarge(db: Database, args: Args, p: number): number {
   }
   settleValue(heap, head, before);
   const expiry = p === 0 ? NO_EXPIRY_MS : KEEP_EXPIRY;
-  const q = isDone ? db.writeValue(args, KEY, p, head, expiry) : 0;
+  const q = isDone ? db.writer.writeValue(args, KEY, p, head, expiry) : 0;
   if (q === 0) db.dropUnlinked(shard, head);
   return q;
 }

@@ -12,7 +12,7 @@ import type { Args } from "../../base/args.ts";
 import { copyBytes, copyLong, moveBytes } from "../../base/bytes.ts";
 import { fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { SMALL_BYTES_MAX } from "../../keyspace/thresholds.ts";
 import {
   ENTRY_EXTRA_BYTES,
@@ -101,7 +101,7 @@ export function createPacked(
   const kind = ms === 0 ? HASH_PACK : HASH_PACK_TIMED;
   const timeBytes = ms === 0 ? 0 : encodeTime(ms);
   const length = FIRST_ENTRY + name.length + value.length + timeBytes;
-  const p = db.write(args, KEY, 0, kind, length, NO_EXPIRY_MS);
+  const p = db.writer.write(args, KEY, 0, kind, length, NO_EXPIRY_MS);
   if (p === 0) return 0;
   setCount(db, p, 1);
   writeEntry(db, p, FIRST_ENTRY, name);
@@ -130,7 +130,7 @@ export function createFromArguments(
     if (isName && argument.find(stage, stageView, FIRST_ENTRY, length, 2) >= 0) return NOT_PACKED;
     length = argument.write(stage, stageView, length);
   }
-  const p = db.write(args, KEY, 0, HASH_PACK, length, NO_EXPIRY_MS);
+  const p = db.writer.write(args, KEY, 0, HASH_PACK, length, NO_EXPIRY_MS);
   if (p === 0) return 0;
   setCount(db, p, (args.count - first) / 2);
   const to = db.valueAt(p) + FIRST_ENTRY;
@@ -166,7 +166,7 @@ export function addPacked(
 ): number {
   const end = db.valueLength(p);
   const timeBytes = isTimed(db, p) ? encodeTime(ms) : 0;
-  const q = db.splice(args, KEY, p, end, 0, name.length + value.length + timeBytes);
+  const q = db.writer.splice(args, KEY, p, end, 0, name.length + value.length + timeBytes);
   if (q === 0) return 0;
   writeEntry(db, q, end, name);
   writeValue(db, q, end + name.length, value);
@@ -189,7 +189,7 @@ export function replacePacked(
   const beforeMs = packedTime(db, p, place);
   const length = packedEnd(db, p, place) - place;
   const newLength = value.length + (isTimed(db, p) ? encodeTime(ms) : 0);
-  const q = length === newLength ? p : db.splice(args, KEY, p, place, length, newLength);
+  const q = length === newLength ? p : db.writer.splice(args, KEY, p, place, length, newLength);
   if (q === 0) return 0;
   writeValue(db, q, place, value);
   if (ms !== beforeMs) sortIn(db, q, place, ms);
@@ -199,7 +199,7 @@ export function replacePacked(
 /** Removes the field at `place`, which is not the only one. Returns the record. */
 export function removePacked(db: Database, args: Args, p: number, place: number): number {
   const from = packedName(db, p, place);
-  const q = db.splice(args, KEY, p, from, packedEnd(db, p, place) - from, 0);
+  const q = db.writer.splice(args, KEY, p, from, packedEnd(db, p, place) - from, 0);
   setCount(db, q, packedCount(db, q) - 1);
   return q;
 }
@@ -213,7 +213,7 @@ export function removeFirst(
   count: number,
 ): number {
   const bytes = packedEnd(db, p, place) - FIRST_ENTRY;
-  const q = db.splice(args, KEY, p, FIRST_ENTRY, bytes, 0);
+  const q = db.writer.splice(args, KEY, p, FIRST_ENTRY, bytes, 0);
   setCount(db, q, packedCount(db, q) - count);
   return q;
 }
@@ -240,7 +240,7 @@ export function makeTimed(db: Database, args: Args, p: number): number {
     length += time.length;
     at = end;
   }
-  const q = db.write(args, KEY, p, HASH_PACK_TIMED, length, KEEP_EXPIRY);
+  const q = db.writer.write(args, KEY, p, HASH_PACK_TIMED, length, KEEP_EXPIRY);
   if (q === 0) return 0;
   setCount(db, q, count);
   const to = db.valueAt(q) + FIRST_ENTRY;
@@ -261,7 +261,7 @@ export function setPackedTime(
   const at = entryEnd(db.bytesOf(p), start + place) - start;
   const length = packedEnd(db, p, place) - at;
   const newLength = encodeTime(ms);
-  const q = length === newLength ? p : db.splice(args, KEY, p, at, length, newLength);
+  const q = length === newLength ? p : db.writer.splice(args, KEY, p, at, length, newLength);
   if (q === 0) return 0;
   writeEntry(db, q, at, time);
   sortIn(db, q, place, ms);

@@ -8,9 +8,9 @@ import { sealPayload } from "../../../test/support/payload.ts";
 import { parseReply, textOf } from "../../../test/support/resp-parser.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
-import { SAVED } from "../../keyspace/database.ts";
 import { V_COUNT, valueWord } from "../../keyspace/large-value.ts";
 import { LOAD_MORE, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
+import { SAVED } from "../../keyspace/value-type.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { ziplist, zipmap } from "../../rdb/old-encodings-test-support.ts";
 import { RdbReader } from "../../rdb/reader.ts";
@@ -191,7 +191,7 @@ test("a large hash is saved and loaded in steps", () => {
   t.call("HSET", "h", ...Array.from({ length: 10_000 }, (_, i) => `word:${i}`));
   t.call("HPEXPIREAT", "h", TIME, "FIELDS", "2", "word:0", "word:9998");
   let p = 0;
-  eachRecord(context.table, db.rootOf(keySlot(latin1Bytes("h"), 0, 1)), (record) => {
+  eachRecord(context.table, db.tables.rootOf(keySlot(latin1Bytes("h"), 0, 1)), (record) => {
     p = record;
   });
   const writer = new RdbWriter();

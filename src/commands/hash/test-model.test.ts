@@ -289,7 +289,7 @@ not ${JSON.stringify(expected.slice(0, 200))} of ${expected.length}`);
     this.t.heap.refuseEvery = 0;
     for (const key of KEYS) this.t.call("HDEL", key, ...this.names);
     this.t.check();
-    assert.equal(this.t.db.shardKeys(0), 0);
+    assert.equal(this.t.db.tables.shardKeys(0), 0);
   }
 
   walk(): void {

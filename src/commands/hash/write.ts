@@ -43,8 +43,8 @@ function setFields(db: Database, args: Args, reply: Reply): number {
       if (i > 2) {
         tellFields(db, args, 2, i);
         nameFields(db, args, 2, i);
-        db.changed("hset", args, KEY);
-        db.changedMore((i - 2) / 2 - 1);
+        db.changes.key("hset", args, KEY);
+        db.changes.addCount((i - 2) / 2 - 1);
       }
       reply.error(OOM);
       return -1;
@@ -52,8 +52,8 @@ function setFields(db: Database, args: Args, reply: Reply): number {
     p = q;
   }
   nameFields(db, args, 2, args.count);
-  db.changed("hset", args, KEY);
-  db.changedMore(args.count / 2 - 2);
+  db.changes.key("hset", args, KEY);
+  db.changes.addCount(args.count / 2 - 2);
   return hashLength(db, p) - before;
 }
 
@@ -78,8 +78,8 @@ export const HDEL: CommandSpec = {
       removed++;
     }
     if (removed > 0) {
-      db.changed("hdel", args, KEY, p === 0 ? "del" : "");
-      db.changedMore(removed - 1);
+      db.changes.key("hdel", args, KEY, p === 0 ? "del" : "");
+      db.changes.addCount(removed - 1);
     }
     reply.integer(removed);
   },
@@ -131,7 +131,7 @@ export const HSETNX: CommandSpec = {
       reply.error(OOM);
     } else {
       nameField(db, args, 2);
-      db.changed("hset", args, KEY);
+      db.changes.key("hset", args, KEY);
       reply.integer(1);
     }
   },

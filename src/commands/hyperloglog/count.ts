@@ -66,7 +66,7 @@ function countOne(db: Database, args: Args, reply: Reply): void {
   const count = estimate(registers);
   // It is short enough to lie in the record itself.
   keepCount(found.source, found.start, count);
-  db.changed("", args, 1);
+  db.changes.key("", args, 1);
   reply.integer(count);
 }
 
@@ -82,8 +82,8 @@ function addToDense(db: Database, args: Args, reply: Reply): void {
   }
   if (changes > 0) {
     makeStale(source, start);
-    db.changed("pfadd", args, 1);
-    db.changedMore(changes - 1);
+    db.changes.key("pfadd", args, 1);
+    db.changes.addCount(changes - 1);
   }
   reply.integer(changes > 0 ? 1 : 0);
 }
@@ -130,8 +130,8 @@ export const PFADD: CommandSpec = {
         reply.error(OOM);
         return;
       }
-      db.changed("pfadd", args, 1);
-      db.changedMore(changes - 1);
+      db.changes.key("pfadd", args, 1);
+      db.changes.addCount(changes - 1);
     }
     reply.integer(changes > 0 ? 1 : 0);
   },
@@ -185,7 +185,7 @@ export const PFMERGE: CommandSpec = {
       reply.error(OOM);
       return;
     }
-    db.changed("pfadd", args, 1);
+    db.changes.key("pfadd", args, 1);
     reply.ok();
   },
 };

@@ -32,7 +32,7 @@ function makeDenseOrReply(db: Database, args: Args, p: number, reply: Reply): bo
   if (!change.toDense()) reply.error(INVALID);
   else if (!change.write(db, args, 2, p, false)) reply.error(OOM);
   else {
-    db.changed("", args, 2);
+    db.changes.key("", args, 2);
     return true;
   }
   return null;

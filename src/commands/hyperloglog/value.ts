@@ -3,7 +3,7 @@
 import type { Args } from "../../base/args.ts";
 import { copyLong } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { STRING_RAW } from "../../structures/record.ts";

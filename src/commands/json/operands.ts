@@ -58,7 +58,7 @@ export function commit(
   event: string,
 ): Failure {
   if (!storeDocument(db, args, i, old, doc)) return OOM;
-  db.changed(event, args, i);
+  db.changes.key(event, args, i);
   return undefined;
 }
 

@@ -9,7 +9,7 @@ import type { ByteRange } from "../../base/byte-range.ts";
 import { copyLong } from "../../base/bytes.ts";
 import { bigStart, makeBigBlock } from "../../keyspace/big-string.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { JSON_BIG, JSON_TEXT } from "../../structures/record.ts";
@@ -51,14 +51,14 @@ export function storeDocument(
   const length = doc.end - doc.start;
   heap.work.copied(length);
   if (length <= BIG_STRING_BYTES) {
-    const p = db.write(args, i, old, JSON_TEXT, length, KEEP_EXPIRY);
+    const p = db.writer.write(args, i, old, JSON_TEXT, length, KEEP_EXPIRY);
     if (p !== 0) copyLong(db.bytesOf(p), db.valueAt(p), doc.source, doc.start, length);
     return p !== 0;
   }
   const block = blockWith(db, doc);
   if (block === 0) return false;
-  const p = db.write(args, i, old, JSON_BIG, length, KEEP_EXPIRY);
+  const p = db.writer.write(args, i, old, JSON_BIG, length, KEEP_EXPIRY);
   if (p === 0) heap.freeLarge(block);
-  else db.adoptBig(args, i, p, block);
+  else db.writer.adoptBig(args, i, p, block);
   return p !== 0;
 }

@@ -180,7 +180,7 @@ export const JSON_DEL: CommandSpec = jsonCommand({
     if (doc !== null && !isEmpty(doc))
       return commit(db, args, 1, p, doc, "json.del") ?? void reply.integer(count);
     db.remove(args, 1, p);
-    db.changed("json.del", args, 1);
+    db.changes.key("json.del", args, 1);
     return void reply.integer(count);
   },
 });

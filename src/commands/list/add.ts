@@ -7,7 +7,7 @@ import { copyBytes, moveBytes } from "../../base/bytes.ts";
 import { dropEntry, linkEntry, takeArgument } from "../../keyspace/big-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { makeValue, settleValue, V_COUNT, valueWord } from "../../keyspace/large-value.ts";
-import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { FULL } from "../../structures/end-block.ts";
@@ -85,12 +85,12 @@ function addToPack(
   let length = count;
   let q = 0;
   if (p === 0) {
-    q = db.write(args, i, 0, LIST_PACK, COUNT_BYTES + entry.length, NO_EXPIRY_MS);
+    q = db.writer.write(args, i, 0, LIST_PACK, COUNT_BYTES + entry.length, NO_EXPIRY_MS);
   } else {
     openRun(db, p, 0);
     at = positionInRun(Math.min(index, run.count)) - db.valueAt(p);
     length += run.count;
-    q = db.splice(args, i, p, at, 0, entry.length);
+    q = db.writer.splice(args, i, p, at, 0, entry.length);
   }
   if (q === 0) return 0;
   writeToPack(db, q, at, length);
@@ -122,7 +122,7 @@ function addToLarge(
         : addArgument(db, args, j, shard, head, index);
     if (!isDone) break;
   }
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   if (added === to - from) return valueWord(heap, head, V_COUNT);
   removeEnd(db, args, i, p, index === 0, added);
   return 0;
@@ -138,7 +138,7 @@ function makeLarge(db: Database, args: Args, i: number, p: number): number {
   const isFilled = p === 0 || copyPack(db, shard, head, p);
   settleValue(heap, head, before);
   const expiry = p === 0 ? NO_EXPIRY_MS : KEEP_EXPIRY;
-  const q = isFilled ? db.writeValue(args, i, p, head, expiry) : 0;
+  const q = isFilled ? db.writer.writeValue(args, i, p, head, expiry) : 0;
   if (q === 0) db.dropUnlinked(shard, head);
   return q;
 }
@@ -242,7 +242,7 @@ function replaceInPack(
   removed: number,
 ): boolean {
   const offset = at - db.valueAt(p);
-  const q = db.splice(args, i, p, offset, removed, entry.length);
+  const q = db.writer.splice(args, i, p, offset, removed, entry.length);
   if (q === 0) return false;
   writeToPack(db, q, offset, listLength(db, q));
   return true;
@@ -264,7 +264,7 @@ function replaceInBlock(
   if (block === 0 || block === FULL) return block;
   writeToGap(db, head, block);
   addEntryBytes(heap, head, -removed);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   return block;
 }
 
@@ -277,7 +277,7 @@ export function rotate(db: Database, args: Args, i: number, p: number, fromLeft:
     const slot = args.slot[i]!;
     const before = heap.balance;
     const isDone = insertEntry(db, db.store.shardOf(slot), head, fromLeft ? AFTER_ALL : 0);
-    db.settle(slot, head, before);
+    db.writer.settle(slot, head, before);
     if (!isDone) return false;
     passTaken(db, args, i, p, fromLeft);
     removeEnd(db, args, i, p, fromLeft, 1);

@@ -59,5 +59,5 @@ test("one element in or out of a long list moves little, wherever it is", () => 
   t.call("DEL", "l");
   freeGarbage(t.store);
   t.check();
-  assert.equal(t.db.shardKeys(0), 0);
+  assert.equal(t.db.tables.shardKeys(0), 0);
 });

@@ -52,8 +52,8 @@ function popHere(
     else replyFromEnd(db, p, count, reply);
     also = removeEnds(db, args, i, p, isLeft ? count : 0, isLeft ? 0 : count);
   }
-  db.changed(isLeft ? "lpop" : "rpop", args, i, also);
-  db.changedMore(count - 1);
+  db.changes.key(isLeft ? "lpop" : "rpop", args, i, also);
+  db.changes.addCount(count - 1);
 }
 
 function pop(db: Database, args: Args, isLeft: boolean, reply: Reply): void {
@@ -199,7 +199,7 @@ export function moveOrReply(
       return true;
     }
     replyEntry(db.store.heap, entry.bytes, entry.view, 0, reply);
-    db.changed(pushed, args, 2, popped);
+    db.changes.key(pushed, args, 2, popped);
   } else {
     const to = db.findWrite(args, 2);
     if (to !== 0 && !isList(db, to)) {
@@ -211,11 +211,11 @@ export function moveOrReply(
       return true;
     }
     replyEntry(db.store.heap, entry.bytes, entry.view, 0, reply);
-    db.changed(pushed, args, 2);
+    db.changes.key(pushed, args, 2);
     const from = db.find(args, 1);
     passTaken(db, args, 1, from, fromLeft);
     const also = removeEnds(db, args, 1, from, fromLeft ? 1 : 0, fromLeft ? 0 : 1);
-    db.changedToo(popped, args, 1, also);
+    db.changes.secondKey(popped, args, 1, also);
   }
   return true;
 }

@@ -26,8 +26,8 @@ function push(db: Database, args: Args, isLeft: boolean, makesList: boolean, rep
     reply.error(OOM);
     return;
   }
-  db.changed(isLeft ? "lpush" : "rpush", args, 1);
-  db.changedMore(args.count - ELEMENTS - 1);
+  db.changes.key(isLeft ? "lpush" : "rpush", args, 1);
+  db.changes.addCount(args.count - ELEMENTS - 1);
   reply.integer(length);
 }
 

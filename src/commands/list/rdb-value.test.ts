@@ -7,9 +7,9 @@ import { describe, test } from "node:test";
 import { sealPayload } from "../../../test/support/payload.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
-import { SAVED } from "../../keyspace/database.ts";
 import { V_COUNT, valueWord } from "../../keyspace/large-value.ts";
 import { LOAD_MORE, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
+import { SAVED } from "../../keyspace/value-type.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { ziplist } from "../../rdb/old-encodings-test-support.ts";
 import { RdbReader } from "../../rdb/reader.ts";
@@ -142,7 +142,7 @@ test("a long list is saved and loaded in steps", () => {
   const { db, heap } = t;
   t.call("RPUSH", "l", ...Array.from({ length: 5000 }, (_, i) => `element:${i}`));
   let p = 0;
-  eachRecord(t.store.table, db.rootOf(keySlot(latin1Bytes("l"), 0, 1)), (record) => {
+  eachRecord(t.store.table, db.tables.rootOf(keySlot(latin1Bytes("l"), 0, 1)), (record) => {
     p = record;
   });
   const writer = new RdbWriter();

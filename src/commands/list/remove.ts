@@ -4,7 +4,7 @@ import { assert } from "../../base/assert.ts";
 import { moveBytes } from "../../base/bytes.ts";
 import { entryBlock, passEntry, unlinkBlock } from "../../keyspace/big-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { entryEnd, isReference } from "../../structures/entry.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";
@@ -40,7 +40,7 @@ function removeOpen(
   const { head } = run;
   if (head === 0) {
     const rest = run.count - count;
-    const q = db.splice(args, i, p, from - db.valueAt(p), to - from, 0);
+    const q = db.writer.splice(args, i, p, from - db.valueAt(p), to - from, 0);
     assert(q !== 0, "a small list needs memory to shrink");
     db.viewOf(q).setUint16(db.valueAt(q), rest, true);
     return q;
@@ -52,7 +52,7 @@ function removeOpen(
   spliceOpen(db, shard, head, from, to - from, 0, -count);
   tidyOpen(db, shard, head);
   addEntryBytes(heap, head, from - to);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   return p;
 }
 
@@ -80,7 +80,7 @@ export function passTaken(db: Database, args: Args, i: number, p: number, isLeft
 function settleReference(db: Database, args: Args, i: number, p: number, before: number): void {
   const head = db.blockOf(p);
   addEntryBytes(db.store.heap, head, -BIG_STRING_BYTES);
-  db.settle(args.slot[i]!, head, before);
+  db.writer.settle(args.slot[i]!, head, before);
 }
 
 /** Removes the element at a position in the open run, which is not the only one of the list. */
@@ -210,7 +210,7 @@ export function settleEncoding(db: Database, args: Args, i: number, p: number): 
   if (isQuicklist(heap, head) || entryBytesOf(heap, head) > PACK_AGAIN_MAX) return;
   const count = listLength(db, p);
   gatherElements(db, p);
-  const q = db.write(args, i, p, LIST_PACK, COUNT_BYTES + entry.length, KEEP_EXPIRY);
+  const q = db.writer.write(args, i, p, LIST_PACK, COUNT_BYTES + entry.length, KEEP_EXPIRY);
   // Without memory for it the list stays large.
   if (q !== 0) writeToPack(db, q, COUNT_BYTES, count);
 }

@@ -70,7 +70,7 @@ export const LINSERT: CommandSpec = {
       reply.error(OOM);
       return;
     }
-    db.changed("linsert", args, 1);
+    db.changes.key("linsert", args, 1);
     reply.integer(length);
   },
 };
@@ -100,8 +100,8 @@ export const LREM: CommandSpec = {
     const isEmpty = listLength(db, rest) === 0;
     if (isEmpty) db.remove(args, 1, rest);
     else settleEncoding(db, args, 1, rest);
-    db.changed("lrem", args, 1, isEmpty ? "del" : "");
-    db.changedMore(removed - 1);
+    db.changes.key("lrem", args, 1, isEmpty ? "del" : "");
+    db.changes.addCount(removed - 1);
   },
 };
 
@@ -136,7 +136,7 @@ export const LSET: CommandSpec = {
       return;
     }
     settleEncoding(db, args, 1, db.find(args, 1));
-    db.changed("lset", args, 1);
+    db.changes.key("lset", args, 1);
     reply.ok();
   },
 };
@@ -161,8 +161,8 @@ export const LTRIM: CommandSpec = {
       clipRange(length);
       const right = length - range.end;
       const also = removeEnds(db, args, 1, p, range.start, right);
-      db.changed("ltrim", args, 1, also);
-      db.changedMore(range.start + right - 1);
+      db.changes.key("ltrim", args, 1, also);
+      db.changes.addCount(range.start + right - 1);
     }
     reply.ok();
   },

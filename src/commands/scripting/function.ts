@@ -64,7 +64,7 @@ const FUNCTION_LOAD: CommandSpec = {
       reply.error(loaded.error);
       return;
     }
-    db.changedNoKey();
+    db.changes.withoutKey();
     reply.text(loaded.name);
   },
 };
@@ -80,7 +80,7 @@ const FUNCTION_DELETE: CommandSpec = {
   locks: "all",
   run(db, args, reply, session) {
     if (session.server.services.functions.delete(args.text(2))) {
-      db.changedNoKey();
+      db.changes.withoutKey();
       reply.ok();
     } else reply.error(NO_LIBRARY);
   },
@@ -105,7 +105,7 @@ const FUNCTION_FLUSH: CommandSpec = {
       return;
     }
     session.server.services.functions.flush();
-    db.changedNoKey();
+    db.changes.withoutKey();
     reply.ok();
   },
 };
@@ -144,7 +144,7 @@ const FUNCTION_RESTORE: CommandSpec = {
       reply.error(problem);
       return;
     }
-    db.changedNoKey();
+    db.changes.withoutKey();
     reply.ok();
   },
 };

@@ -126,7 +126,7 @@ function deleteKeys(
         if (db.find(args, 1) === 0) continue;
         tellDeletions(db, [p]);
         db.remove(args, 1, p);
-        db.changed("del", args, 1);
+        db.changes.key("del", args, 1);
       }
     }
   }
@@ -228,7 +228,7 @@ function command(edit: Edit, meta: Meta, isLenient = false): CommandSpec {
           words: wordsOfRequest(args),
         };
         if (!indexes.define(edit(change, indexes.catalog.all))) return;
-        db.changedNoKey();
+        db.changes.withoutKey();
         if (!session.isNested) indexes.settle();
       });
       if (outcome instanceof Refusal) reply.error(outcome.text);

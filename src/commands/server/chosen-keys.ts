@@ -31,17 +31,17 @@ export function flushChosen(
 ): void {
   const { kept, table } = selected.store;
   const args = new KeyArgs();
-  for (const db of databases.filter((one) => one.isMade())) {
+  for (const db of databases.filter((one) => one.tables.attach())) {
     tellSelect(db);
     for (let slot = 0; slot < SLOTS; slot++) {
-      if (!choice.hasSlot(slot) || db.rootOf(slot) === 0) continue;
+      if (!choice.hasSlot(slot) || db.tables.rootOf(slot) === 0) continue;
       const records = chosenRecords(db, slot, choice);
       tellDeletions(db, records);
       for (const p of records) {
         args.setKey(db, p, slot, table.hashOf(p));
         kept.keep(db.index, args, KEY);
         db.remove(args, KEY, db.find(args, KEY));
-        db.changed("", args, KEY);
+        db.changes.key("", args, KEY);
       }
     }
   }
@@ -50,7 +50,7 @@ export function flushChosen(
   const hasIndexes = databases[0]!.index === 0 && choice.hasName(args.buffer, 0, 0);
   if (hasIndexes && selected.store.indexes?.dropAll()) {
     selected.store.effects?.command("FT._RESTORE", 2).text(NO_INDEXES);
-    selected.changedNoKey();
+    selected.changes.withoutKey();
   }
 }
 
@@ -64,7 +64,7 @@ export function swapChosen(
   const swap = new Swap(a, b, choice);
   let hasRoom = true;
   for (let slot = 0; slot < SLOTS && hasRoom && a !== b; slot++) {
-    if (choice.hasSlot(slot) && (a.rootOf(slot) !== 0 || b.rootOf(slot) !== 0))
+    if (choice.hasSlot(slot) && (a.tables.rootOf(slot) !== 0 || b.tables.rootOf(slot) !== 0))
       hasRoom = swap.swapSlot(slot);
   }
   tellSelect(selected);
@@ -150,8 +150,8 @@ class Swap {
     kept.keep(from.index, args, i);
     kept.keep(to.index, args, j);
     if (!moveRecord(args, from, i, from.find(args, i), to, j, to.find(args, j))) return false;
-    if (i === KEY) from.changed("", args, KEY);
-    if (j === KEY) to.changedToo("", args, KEY);
+    if (i === KEY) from.changes.key("", args, KEY);
+    if (j === KEY) to.changes.secondKey("", args, KEY);
     if (effects === null) return true;
     if (this.told !== from) tellSelect(from);
     this.told = from;

@@ -54,7 +54,7 @@ function isFlushOrReply(args: Args, reply: Reply): boolean {
 /** Redis: a flush drops the search indexes. One of a single shard owner's keys does not. */
 function dropIndexes(db: Database): void {
   const isWhole = db.scopeFirst === 0 && db.scopeLast === SLOTS - 1;
-  if (isWhole && db.store.indexes?.dropAll()) db.changedNoKey();
+  if (isWhole && db.store.indexes?.dropAll()) db.changes.withoutKey();
 }
 
 export const FLUSHDB: CommandSpec = {
@@ -80,7 +80,7 @@ export const FLUSHDB: CommandSpec = {
       return;
     }
     tellFlush(db, [db]);
-    db.changesAll(keysInScope(db));
+    db.changes.allKeys(keysInScope(db));
     emptyDatabase(db);
     if (db.index === 0) dropIndexes(db);
     reply.ok();
@@ -116,7 +116,7 @@ export const FLUSHALL: CommandSpec = {
     }
     tellFlushAll(db);
     for (const each of db.databases) {
-      each.changesAll(keysInScope(each));
+      each.changes.allKeys(keysInScope(each));
       atOnceMax -= Math.min(emptyDatabase(each, atOnceMax), atOnceMax);
     }
     dropIndexes(db);
@@ -155,10 +155,10 @@ export const SWAPDB: CommandSpec = {
       else reply.error(OOM);
       return;
     }
-    first.changesAll(1, second);
-    second.changesAll(0, first);
+    first.changes.allKeys(1, second);
+    second.changes.allKeys(0, first);
     db.store.kept.tables.swap(a, b);
-    first.swapWith(second);
+    first.tables.swapWith(second.tables);
     reply.ok();
   },
 };

@@ -8,7 +8,7 @@ import { checkHeap } from "../../keyspace/check/heap-check.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { Digest } from "../../keyspace/digest.ts";
 import { NO_COMMAND } from "../../keyspace/effects.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { CHUNK_BYTES_MAX, SLOTS, UNIT_BYTES } from "../../limits.ts";
 import { NO_SUCH_KEY, OOM, unknownSubcommandOrArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -42,7 +42,13 @@ function replyHeapCheck(db: Database, _args: Args, reply: Reply): void {
 /** Redis shows a key that has expired, too, and leaves it where it is. */
 function replyObject(db: Database, args: Args, reply: Reply): void {
   const { view, start, end } = args.range(KEY);
-  const p = db.store.table.find(db.rootOf(args.slot[KEY]!), args.hash[KEY]!, view, start, end);
+  const p = db.store.table.find(
+    db.tables.rootOf(args.slot[KEY]!),
+    args.hash[KEY]!,
+    view,
+    start,
+    end,
+  );
   if (p === 0) {
     reply.error(NO_SUCH_KEY);
     return;
@@ -97,8 +103,12 @@ function addDatabase(db: Database, all: Digest): void {
   new DataView(index.buffer).setUint32(0, db.index);
   all.mix(index);
   const last = SLOTS - 1;
-  for (let slot = db.nextSlot(0, last); slot <= last; slot = db.nextSlot(slot + 1, last)) {
-    eachRecord(db.store.table, db.rootOf(slot), (p) => {
+  for (
+    let slot = db.tables.nextSlot(0, last);
+    slot <= last;
+    slot = db.tables.nextSlot(slot + 1, last)
+  ) {
+    eachRecord(db.store.table, db.tables.rootOf(slot), (p) => {
       const digest = new Digest();
       const at = db.keyAt(p);
       digest.mix(db.bytesOf(p).slice(at, at + db.keyLength(p)));
@@ -110,7 +120,7 @@ function addDatabase(db: Database, all: Digest): void {
 
 function replyDigest(db: Database, _args: Args, reply: Reply): void {
   const all = new Digest();
-  for (const each of db.databases) if (each.hasKeys()) addDatabase(each, all);
+  for (const each of db.databases) if (each.tables.hasKeys()) addDatabase(each, all);
   reply.simple(all.text);
 }
 
@@ -136,7 +146,7 @@ function replyTables(db: Database, args: Args, reply: Reply): void {
   const { table } = db.store;
   const sum = { places: 0, keys: 0, expires: 0, segments: 0, slots: 0 };
   for (let slot = 0; slot < SLOTS; slot++) {
-    const root = wanted.rootOf(slot);
+    const root = wanted.tables.rootOf(slot);
     if (root === 0) continue;
     sum.slots++;
     eachSegment(table, root, (segment) => {
@@ -188,7 +198,7 @@ function addSample(db: Database, request: Args, prefix: string, n: number, size:
   if (db.find(request, 1) !== 0) return true;
   db.store.kept.keep(db.index, request, 1);
   if (!setString(db, request, 1, 2, 0, NO_EXPIRY_MS)) return false;
-  db.changed("set", request, 1);
+  db.changes.key("set", request, 1);
   const { effects } = db.store;
   if (effects === null) return true;
   const words = effects.command("SET", 3);

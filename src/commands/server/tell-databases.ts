@@ -13,7 +13,7 @@ const KEYS_PER_DEL = 1024;
 
 export function recordsOf(db: Database, slot: number): number[] {
   const records: number[] = [];
-  eachRecord(db.store.table, db.rootOf(slot), (p) => records.push(p));
+  eachRecord(db.store.table, db.tables.rootOf(slot), (p) => records.push(p));
   return records;
 }
 
@@ -38,7 +38,7 @@ export function tellDeletions(db: Database, records: readonly number[]): void {
 export function tellFlush(selected: Database, databases: readonly Database[]): boolean {
   const { scopeFirst, scopeLast, store } = selected;
   if (store.effects === null || (scopeFirst === 0 && scopeLast === SLOTS - 1)) return false;
-  for (const db of databases.filter((one) => one.isMade())) {
+  for (const db of databases.filter((one) => one.tables.attach())) {
     tellSelect(db);
     for (let slot = scopeFirst; slot <= scopeLast; slot++) tellDeletions(db, recordsOf(db, slot));
   }

@@ -43,7 +43,7 @@ export function writePack(
     count++;
   }
   stageView.setUint16(0, count, true);
-  const p = db.write(args, key, old, SET_PACK, at, expiryMs);
+  const p = db.writer.write(args, key, old, SET_PACK, at, expiryMs);
   if (p === 0) return 0;
   copyBytes(db.bytesOf(p), db.viewOf(p), db.valueAt(p), stage, stageView, 0, at);
   return p;
@@ -65,7 +65,7 @@ export function writeInts(
   ints: SortedInts,
   expiryMs: number,
 ): number {
-  const p = db.write(args, key, old, SET_INTS, ints.bytes, expiryMs);
+  const p = db.writer.write(args, key, old, SET_INTS, ints.bytes, expiryMs);
   if (p !== 0) ints.write(db.viewOf(p), db.valueAt(p));
   return p;
 }
@@ -84,7 +84,7 @@ export function writeLarge(
   const shard = db.store.shardOf(args.slot[key]!);
   const head = makeLarge(db, shard, members, last, room);
   if (head === 0) return 0;
-  const p = db.writeValue(args, key, old, head, expiryMs);
+  const p = db.writer.writeValue(args, key, old, head, expiryMs);
   if (p === 0) db.dropUnlinked(shard, head);
   return p;
 }

@@ -112,10 +112,10 @@ function storeCombined(
       reply.error(OOM);
       return;
     }
-    db.changed(event, args, 1);
+    db.changes.key(event, args, 1);
   } else if (old !== 0) {
     db.remove(args, 1, old);
-    db.changed("del", args, 1);
+    db.changes.key("del", args, 1);
   }
   reply.integer(found.count);
 }

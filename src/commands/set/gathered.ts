@@ -9,7 +9,7 @@
 import type { Args } from "../../base/args.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { ENTRY_EXTRA_BYTES } from "../../structures/entry.ts";
 import { SET, SET_INTS, SET_PACK } from "../../structures/record.ts";
 import { writeInts, writeLarge, writePack } from "./build.ts";

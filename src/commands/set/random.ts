@@ -156,7 +156,7 @@ function popFromSmall(db: Database, args: Args, p: number, count: number, reply:
     at = next;
   }
   if (width === 0) view.setUint16(start, size - count, true);
-  db.splice(args, 1, p, to, end - to, 0);
+  db.writer.splice(args, 1, p, to, end - to, 0);
 }
 
 export const SPOP: CommandSpec = {
@@ -193,7 +193,7 @@ export const SPOP: CommandSpec = {
     } else {
       popFromSmall(db, args, p, count, reply);
     }
-    db.changed("spop", args, 1, count === size ? "del" : "");
-    db.changedMore(count - 1);
+    db.changes.key("spop", args, 1, count === size ? "del" : "");
+    db.changes.addCount(count - 1);
   },
 };

@@ -7,9 +7,9 @@ import { sealPayload } from "../../../test/support/payload.ts";
 import { parseReply, textOf } from "../../../test/support/resp-parser.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
-import { SAVED } from "../../keyspace/database.ts";
 import { V_COUNT, valueWord } from "../../keyspace/large-value.ts";
 import { LOAD_MORE, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
+import { SAVED } from "../../keyspace/value-type.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { RdbReader } from "../../rdb/reader.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
@@ -113,7 +113,7 @@ test("a large set is saved and loaded in steps", () => {
   t.call("SADD", "s", ...Array.from({ length: 5000 }, (_, i) => `member:${i}`));
   let p = 0;
   const slot = keySlot(latin1Bytes("s"), 0, 1);
-  eachRecord(context.table, db.rootOf(slot), (record) => {
+  eachRecord(context.table, db.tables.rootOf(slot), (record) => {
     p = record;
   });
   const writer = new RdbWriter();

@@ -9,7 +9,7 @@ import { moveBytes } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { addElement, removeElement } from "../../keyspace/elements.ts";
 import { V_COUNT, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
-import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { Entry, entryEnd } from "../../structures/entry.ts";
@@ -89,7 +89,7 @@ export function createSet(
   }
   if (kind === SET_PACK) {
     member.encode(entry);
-    const p = db.write(args, key, 0, SET_PACK, PACK_AT + entry.length, NO_EXPIRY_MS);
+    const p = db.writer.write(args, key, 0, SET_PACK, PACK_AT + entry.length, NO_EXPIRY_MS);
     if (p === 0) return 0;
     const at = db.valueAt(p);
     db.viewOf(p).setUint16(at, 1, true);
@@ -97,7 +97,7 @@ export function createSet(
     return p;
   }
   const width = intWidth(member.hi, member.lo);
-  const p = db.write(args, key, 0, SET_INTS, INTS_AT + width, NO_EXPIRY_MS);
+  const p = db.writer.write(args, key, 0, SET_INTS, INTS_AT + width, NO_EXPIRY_MS);
   if (p === 0) return 0;
   const at = db.valueAt(p);
   db.viewOf(p).setUint8(at, width);
@@ -154,7 +154,7 @@ function addToTable(db: Database, args: Args, key: number, p: number, member: Me
   const head = db.blockOf(p);
   const before = store.heap.balance;
   const element = addElement(store, store.shardOf(slot), head, MEMBER, 0);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   return element === 0 ? 0 : p;
 }
 
@@ -165,7 +165,7 @@ function addToPack(db: Database, args: Args, key: number, p: number, member: Mem
   if (!fitsPack(db.store.thresholds, count, end, member)) {
     return enlarge(db, args, key, p, member, count + 1);
   }
-  const q = db.splice(args, key, p, end, 0, entry.length);
+  const q = db.writer.splice(args, key, p, end, 0, entry.length);
   if (q === 0) return 0;
   const at = db.valueAt(q);
   db.viewOf(q).setUint16(at, count + 1, true);
@@ -201,7 +201,7 @@ function insertInt(
   const width = db.bytesOf(p)[db.valueAt(p)]!;
   const needed = intWidth(member.hi, member.lo);
   if (needed <= width) {
-    const q = db.splice(args, key, p, INTS_AT + index * width, 0, width);
+    const q = db.writer.splice(args, key, p, INTS_AT + index * width, 0, width);
     if (q !== 0) {
       writeInt(db.viewOf(q), db.valueAt(q) + INTS_AT, width, index, member.hi, member.lo);
     }
@@ -210,7 +210,7 @@ function insertInt(
   // An integer that needs more bytes than all others is the first or the last one.
   const count = setSize(db, p);
   const end = db.valueLength(p);
-  const q = db.splice(args, key, p, end, 0, count * (needed - width) + needed);
+  const q = db.writer.splice(args, key, p, end, 0, count * (needed - width) + needed);
   if (q === 0) return 0;
   const view = db.viewOf(q);
   const at = db.valueAt(q);
@@ -249,9 +249,9 @@ export function removeMember(
 function removeAt(db: Database, args: Args, key: number, p: number, at: number): number {
   const u8 = db.bytesOf(p);
   const start = db.valueAt(p);
-  if (db.kindOf(p) === SET_INTS) return db.splice(args, key, p, at, u8[start]!, 0);
+  if (db.kindOf(p) === SET_INTS) return db.writer.splice(args, key, p, at, u8[start]!, 0);
   const count = setSize(db, p);
-  const q = db.splice(args, key, p, at, entryEnd(u8, start + at) - start - at, 0);
+  const q = db.writer.splice(args, key, p, at, entryEnd(u8, start + at) - start - at, 0);
   db.viewOf(q).setUint16(db.valueAt(q), count - 1, true);
   return q;
 }
@@ -263,5 +263,5 @@ function removeFromTable(db: Database, slot: number, p: number, member: Member):
   const head = db.blockOf(p);
   const before = store.heap.balance;
   removeElement(store, store.shardOf(slot), head, element);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
 }

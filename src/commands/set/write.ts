@@ -32,8 +32,8 @@ function tellAdded(db: Database, args: Args, added: number, end: number): void {
     const words = db.store.effects?.command("SADD", end);
     for (let i = 1; i < end; i++) words?.word(args.source(i), args.start[i]!, args.end[i]!);
   }
-  db.changed("sadd", args, 1);
-  db.changedMore(added - 1);
+  db.changes.key("sadd", args, 1);
+  db.changes.addCount(added - 1);
 }
 
 export const SADD: CommandSpec = {
@@ -76,8 +76,8 @@ function moveMember(db: Database, args: Args, to: number): boolean {
   const p = removeMember(db, args, 1, db.find(args, 1), member);
   const isEmpty = setSize(db, p) === 0;
   if (isEmpty) db.remove(args, 1, p);
-  db.changed("srem", args, 1, isEmpty ? "del" : "");
-  if (isAdded) db.changed("sadd", args, 2);
+  db.changes.key("srem", args, 1, isEmpty ? "del" : "");
+  if (isAdded) db.changes.key("sadd", args, 2);
   return true;
 }
 
@@ -131,8 +131,8 @@ export const SREM: CommandSpec = {
     const removed = before - left;
     if (removed > 0) {
       if (left === 0) db.remove(args, 1, p);
-      db.changed("srem", args, 1, left === 0 ? "del" : "");
-      db.changedMore(removed - 1);
+      db.changes.key("srem", args, 1, left === 0 ? "del" : "");
+      db.changes.addCount(removed - 1);
     }
     reply.integer(removed);
   },

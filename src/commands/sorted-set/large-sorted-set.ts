@@ -50,7 +50,7 @@ export function addLarge(db: Database, args: Args, key: number, p: number, score
   const head = db.blockOf(p);
   const before = heap.balance;
   const isAdded = addTo(db.store, db.store.shardOf(slot), head, score);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   return isAdded;
 }
 
@@ -85,7 +85,7 @@ export function moveLarge(
   if (root === 0) return false;
   setValueWord(heap, head, V_TREE, root);
   elements.setScore(member, score);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   return true;
 }
 
@@ -112,7 +112,7 @@ function removeHere(db: Database, args: Args, key: number, p: number, member: nu
   const root = scoreTree.remove(shard, valueWord(heap, head, V_TREE));
   setValueWord(heap, head, V_TREE, root);
   removeElement(db.store, shard, head, member);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
 }
 
 /** Removes `count` members from an index on, not all that there are. */
@@ -211,7 +211,7 @@ export function writeLarge(
   const shard = db.store.shardOf(args.slot[key]!);
   const head = makeLarge(db, shard, members, last, room);
   if (head === 0) return 0;
-  const p = db.writeValue(args, key, old, head, expiryMs);
+  const p = db.writer.writeValue(args, key, old, head, expiryMs);
   if (p === 0) db.dropUnlinked(shard, head);
   return p;
 }

@@ -10,7 +10,7 @@
 import type { Args } from "../../base/args.ts";
 import { compareBytes, copyBytes, moveBytes } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { SMALL_BYTES_MAX } from "../../keyspace/thresholds.ts";
 import { Entry, EntryText, entryBefore, entryEnd } from "../../structures/entry.ts";
 import { ZSET_PACK } from "../../structures/record.ts";
@@ -132,7 +132,7 @@ export function createPacked(
   score: Entry,
 ): number {
   const length = FIRST_PLACE + name.length + score.length;
-  const p = db.write(args, key, 0, ZSET_PACK, length, NO_EXPIRY_MS);
+  const p = db.writer.write(args, key, 0, ZSET_PACK, length, NO_EXPIRY_MS);
   if (p === 0) return 0;
   setCount(db, p, 1);
   writePair(db, p, FIRST_PLACE, name, score);
@@ -162,7 +162,7 @@ export function putPacked(
   const hole = from === 0 ? to : from;
   const removed = from === 0 ? 0 : packedNext(db, p, from) - from;
   const length = name.length + score.length;
-  const q = removed === length ? p : db.splice(args, key, p, hole, removed, length);
+  const q = removed === length ? p : db.writer.splice(args, key, p, hole, removed, length);
   if (q === 0) return 0;
   const u8 = db.bytesOf(q);
   const view = db.viewOf(q);
@@ -205,7 +205,7 @@ export function writePacked(
   expiryMs: number,
 ): number {
   const length = packMembers(stage, stageView, members);
-  const p = db.write(args, key, old, ZSET_PACK, length, expiryMs);
+  const p = db.writer.write(args, key, old, ZSET_PACK, length, expiryMs);
   if (p === 0) return 0;
   copyBytes(db.bytesOf(p), db.viewOf(p), db.valueAt(p), stage, stageView, 0, length);
   return p;
@@ -222,7 +222,7 @@ export function removePacked(
 ): number {
   let end = place;
   for (let i = 0; i < count; i++) end = packedNext(db, p, end);
-  const q = db.splice(args, key, p, place, end - place, 0);
+  const q = db.writer.splice(args, key, p, place, end - place, 0);
   setCount(db, q, packedCount(db, q) - count);
   return q;
 }

@@ -101,7 +101,7 @@ export function removePart(
   const isAll = count === sortedSetSize(db, p);
   if (isAll) db.remove(args, key, p);
   else removeRange(db, args, key, p, part.start, count);
-  db.changed(event, args, key, isAll ? "del" : "");
-  db.changedMore(count - 1);
+  db.changes.key(event, args, key, isAll ? "del" : "");
+  db.changes.addCount(count - 1);
   return count;
 }

@@ -6,7 +6,7 @@
  */
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { SET } from "../../structures/record.ts";
@@ -141,10 +141,10 @@ export function storeOrReply(
       reply.error(OOM);
       return false;
     }
-    db.changed(event, args, key);
+    db.changes.key(event, args, key);
   } else if (old !== 0) {
     db.remove(args, key, old);
-    db.changed("del", args, key);
+    db.changes.key("del", args, key);
   }
   reply.integer(count);
   return count > 0;

@@ -7,9 +7,9 @@ import { sealPayload } from "../../../test/support/payload.ts";
 import { parseReply, textOf, textsOf } from "../../../test/support/resp-parser.ts";
 import { latin1Bytes, toHex } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
-import { SAVED } from "../../keyspace/database.ts";
 import { V_COUNT, valueWord } from "../../keyspace/large-value.ts";
 import { LOAD_MORE, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
+import { SAVED } from "../../keyspace/value-type.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { ziplist } from "../../rdb/old-encodings-test-support.ts";
 import { RdbReader } from "../../rdb/reader.ts";
@@ -151,7 +151,7 @@ test("a large sorted set is saved and loaded in steps", () => {
   t.call("ZADD", "z", ...Array.from({ length: 5000 }, (_, i) => [`${i % 999}`, `m${i}`]).flat());
   let p = 0;
   const slot = keySlot(latin1Bytes("z"), 0, 1);
-  eachRecord(context.table, db.rootOf(slot), (record) => {
+  eachRecord(context.table, db.tables.rootOf(slot), (record) => {
     p = record;
   });
   const writer = new RdbWriter();

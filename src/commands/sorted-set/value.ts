@@ -10,7 +10,7 @@
  */
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { SMALL_BYTES_MAX } from "../../keyspace/thresholds.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

@@ -128,8 +128,8 @@ function tellScores(db: Database, args: Args, end: number, changed: number, opti
     const words = db.store.effects?.command(upperText(args.text(0)), end);
     for (let i = 1; i < end; i++) words?.word(args.source(i), args.start[i]!, args.end[i]!);
   }
-  db.changed(options & INCR ? "zincr" : "zadd", args, 1);
-  db.changedMore(changed - 1);
+  db.changes.key(options & INCR ? "zincr" : "zadd", args, 1);
+  db.changes.addCount(changed - 1);
 }
 
 /** ZADD with these options beside those in the request, which ZINCRBY takes too. */
@@ -222,8 +222,8 @@ export const ZREM: CommandSpec = {
       else p = removeMember(db, args, 1, p, place);
     }
     if (removed > 0) {
-      db.changed("zrem", args, 1, removed === size ? "del" : "");
-      db.changedMore(removed - 1);
+      db.changes.key("zrem", args, 1, removed === size ? "del" : "");
+      db.changes.addCount(removed - 1);
     }
     reply.integer(removed);
   },

@@ -38,8 +38,8 @@ export const XACK: CommandSpec = {
       removePending(db, db.store.shardOf(slot), head, group, pending);
       acknowledged++;
     }
-    db.settle(slot, head, before);
+    db.writer.settle(slot, head, before);
     reply.integer(acknowledged);
-    if (acknowledged > 0) db.changedBeside("", args, 1, acknowledged);
+    if (acknowledged > 0) db.changes.streamGroups("", args, 1, acknowledged);
   },
 };

@@ -4,7 +4,7 @@ import type { Args } from "../../base/args.ts";
 import { fromNumber, int64 } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { settleValue } from "../../keyspace/large-value.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import { OOM, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -132,7 +132,7 @@ function add(db: Database, args: Args, reply: Reply): void {
     (wanted !== "nothing" || options.isRough || options.policy !== undefined)
   )
     tellAdd(db, args, from, name);
-  db.changed("xadd", args, 1, trimmed > 0 ? "xtrim" : "");
+  db.changes.key("xadd", args, 1, trimmed > 0 ? "xtrim" : "");
 }
 
 function tokenNameOf(args: Args, from: number): TokenName | null {
@@ -162,7 +162,7 @@ function countDuplicate(
   setFigure(db, head, DUPLICATES, figureOf(db, head, DUPLICATES) + 1);
   options.strategy = "none";
   tellAdd(db, args, from, name);
-  db.changedBeside("", args, 1);
+  db.changes.streamGroups("", args, 1);
 }
 
 /** Tells the journal which ID the entry got, and how many entries were left. */
@@ -210,11 +210,11 @@ function addEntry(
   if (isAdded && options.followsReferences) tellAdd(db, args, from, name);
   const trimmed = isAdded ? trim(db, args, head, options) : -1;
   if (p !== 0) {
-    db.settle(slot, head, before);
+    db.writer.settle(slot, head, before);
     return trimmed;
   }
   settleValue(heap, head, before);
-  if (isAdded && db.writeValue(args, 1, 0, head, NO_EXPIRY_MS) !== 0) return trimmed;
+  if (isAdded && db.writer.writeValue(args, 1, 0, head, NO_EXPIRY_MS) !== 0) return trimmed;
   db.dropUnlinked(shard, head);
   return -1;
 }

@@ -127,5 +127,5 @@ export function tellAll(db: Database, args: Args, terms: Terms, more: number): v
   tellClaim(db, args, NAMES, claimed, unixMs, deliveries, !isQuiet);
   tellClaim(db, args, NAMES, deleted, unixMs, deliveries, !isQuiet);
   const changes = Math.max(claimed.count + deleted.count, more);
-  if (changes > 0) db.changedBeside("", args, NAMES.key, changes);
+  if (changes > 0) db.changes.streamGroups("", args, NAMES.key, changes);
 }

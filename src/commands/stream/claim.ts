@@ -97,7 +97,7 @@ function claimIds(db: Database, args: Args, reply: Reply): void {
     isId(args, i, id);
     isFull = claim(db, shard, head, group, consumer, id, terms) === "full";
   }
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   // Without memory for more, what was claimed is answered.
   if (isFull && claimed.count === 0) reply.error(OOM);
   else replyClaimed(db, head, terms.isQuiet, reply);
@@ -150,7 +150,7 @@ function claimOld(db: Database, args: Args, reply: Reply): void {
     if (!isFull)
       pending = from.increment() ? pendingFrom(db, valueWord(heap, group, V_TREE), from) : 0;
   }
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   if (isFull && claimed.count + deleted.count === 0) {
     reply.error(OOM);
     return;

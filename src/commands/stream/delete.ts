@@ -75,14 +75,14 @@ function deleteEntries(db: Database, args: Args, acknowledges: boolean, reply: R
     else if (!references.release(policy, id)) reply.integer(STILL_NEEDED);
     else reply.integer(references.delete(id) || acknowledges ? DELETED : MISSING);
   }
-  db.settle(args.slot[1]!, head, before);
+  db.writer.settle(args.slot[1]!, head, before);
   const deleted = length - streamLength(heap, head);
   if (deleted > 0) {
     renewFirstId(db, head);
-    db.changed("xdel", args, 1);
-    db.changedMore(deleted - 1);
+    db.changes.key("xdel", args, 1);
+    db.changes.addCount(deleted - 1);
   } else if (references.acknowledged > 0) {
-    db.changedBeside("", args, 1, references.acknowledged);
+    db.changes.streamGroups("", args, 1, references.acknowledged);
   }
 }
 

@@ -61,7 +61,7 @@ export function askingConsumer(
   const consumer = addConsumer(db, shard, head, group);
   if (consumer === 0) return 0;
   tellConsumer(db, args, names);
-  db.changedBeside("xgroup-createconsumer", args, names.key);
+  db.changes.streamGroups("xgroup-createconsumer", args, names.key);
   return consumer;
 }
 
@@ -129,7 +129,7 @@ export function deliver(
       replyOld(db, args, names, head, group, consumer, wish.after, wish.count, reply);
     else if (!replyNew(db, args, names, head, group, consumer, wish, reply)) outcome = "full";
   }
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   return outcome;
 }
 
@@ -228,7 +228,7 @@ function replyNew(
   tellClaim(db, args, names, idle, now, -1, true);
   tellClaim(db, args, names, ids, now, 1, true);
   if (replied > idle.count) tellProgress(db, args, names, group);
-  db.changedBeside("", args, names.key);
+  db.changes.streamGroups("", args, names.key);
   return true;
 }
 
@@ -277,5 +277,5 @@ function replyOld(
   }
   reply.endArray(mark, replied);
   tellClaim(db, args, names, ids, now, -1, true);
-  if (ids.count > 0) db.changedBeside("", args, names.key, 0);
+  if (ids.count > 0) db.changes.streamGroups("", args, names.key, 0);
 }

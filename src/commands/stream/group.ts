@@ -128,7 +128,7 @@ function create(db: Database, args: Args, reply: Reply): void {
   }
   const before = heap.balance;
   const group = head === 0 ? 0 : addGroup(db, db.store.shardOf(args.slot[KEY]!), head);
-  if (head !== 0) db.settle(args.slot[KEY]!, head, before);
+  if (head !== 0) db.writer.settle(args.slot[KEY]!, head, before);
   if (group === 0) {
     if (found === 0 && p !== 0) db.remove(args, KEY, p);
     reply.error(OOM);
@@ -137,8 +137,8 @@ function create(db: Database, args: Args, reply: Reply): void {
   writeId(heap, group, V_DELIVERED, id);
   setEntriesRead(heap, group, Math.min(options.entriesRead, entriesAdded(heap, head)));
   reply.ok();
-  if (found === 0) db.changed("xgroup-create", args, KEY);
-  else db.changedBeside("xgroup-create", args, KEY);
+  if (found === 0) db.changes.key("xgroup-create", args, KEY);
+  else db.changes.streamGroups("xgroup-create", args, KEY);
 }
 
 function setId(db: Database, args: Args, reply: Reply): void {
@@ -157,7 +157,7 @@ function setId(db: Database, args: Args, reply: Reply): void {
   writeId(heap, group, V_DELIVERED, id);
   setEntriesRead(heap, group, Math.min(options.entriesRead, entriesAdded(heap, head)));
   reply.ok();
-  db.changedBeside("xgroup-setid", args, KEY);
+  db.changes.streamGroups("xgroup-setid", args, KEY);
 }
 
 function destroy(db: Database, args: Args, reply: Reply): void {
@@ -169,10 +169,10 @@ function destroy(db: Database, args: Args, reply: Reply): void {
   const slot = args.slot[KEY]!;
   const before = db.store.heap.balance;
   removeGroup(db, db.store.shardOf(slot), head, element);
-  db.settle(slot, head, before);
-  db.changedBeside("xgroup-destroy", args, KEY);
+  db.writer.settle(slot, head, before);
+  db.changes.streamGroups("xgroup-destroy", args, KEY);
   // Consumers that wait are told that their group is gone.
-  db.wake(args, KEY);
+  db.changes.wake(args, KEY);
 }
 
 function createConsumer(db: Database, args: Args, reply: Reply): void {
@@ -186,13 +186,13 @@ function createConsumer(db: Database, args: Args, reply: Reply): void {
   const slot = args.slot[KEY]!;
   const before = db.store.heap.balance;
   const consumer = addConsumer(db, db.store.shardOf(slot), head, group);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   if (consumer === 0) {
     reply.error(OOM);
     return;
   }
   reply.integer(1);
-  db.changedBeside("xgroup-createconsumer", args, KEY);
+  db.changes.streamGroups("xgroup-createconsumer", args, KEY);
 }
 
 function deleteConsumer(db: Database, args: Args, reply: Reply): void {
@@ -207,8 +207,8 @@ function deleteConsumer(db: Database, args: Args, reply: Reply): void {
   const slot = args.slot[KEY]!;
   const before = db.store.heap.balance;
   reply.integer(removeConsumer(db, db.store.shardOf(slot), head, group, consumer));
-  db.settle(slot, head, before);
-  db.changedBeside("xgroup-delconsumer", args, KEY);
+  db.writer.settle(slot, head, before);
+  db.changes.streamGroups("xgroup-delconsumer", args, KEY);
 }
 
 export const XGROUP: CommandSpec = {

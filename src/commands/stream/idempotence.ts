@@ -108,7 +108,7 @@ function configure(db: Database, args: Args, reply: Reply): void {
   }
   addParts(heap, head, -forgetProducers(db, shard, head, Number.MAX_SAFE_INTEGER));
   for (const [n, { figure }] of LIMITS.entries()) setFigure(db, head, figure, values[n]!);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   // Both limits, since a replica's directives may differ.
   tellRequest(
     db,
@@ -117,7 +117,7 @@ function configure(db: Database, args: Args, reply: Reply): void {
     2,
     LIMITS.flatMap(({ word }, n) => [word, String(values[n])]),
   );
-  db.changed("", args, 1);
+  db.changes.key("", args, 1);
   reply.ok();
 }
 
@@ -167,8 +167,8 @@ function record(db: Database, args: Args, reply: Reply): void {
   const before = db.store.heap.balance;
   const hasRoom = reserve(db, shard, head, name) !== 0;
   if (hasRoom) remember(db, shard, head, name, id);
-  db.settle(slot, head, before);
-  if (hasRoom) db.changed("", args, 1);
+  db.writer.settle(slot, head, before);
+  if (hasRoom) db.changes.key("", args, 1);
   if (hasRoom) reply.ok();
   else reply.error(OOM);
 }

@@ -9,9 +9,9 @@ import { type Random, seeded } from "../../../test/support/random.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { checkHeap } from "../../keyspace/check/heap-check.ts";
-import { SAVED } from "../../keyspace/database.ts";
 import { linkLoaded } from "../../keyspace/link-loaded.ts";
 import { LOAD_MORE, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
+import { SAVED } from "../../keyspace/value-type.ts";
 import { RdbReader } from "../../rdb/reader.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
@@ -126,7 +126,7 @@ test("a large stream is saved and loaded in steps", () => {
   fill(t, 6000);
   const slot = keySlot(latin1Bytes("s"), 0, 1);
   let p = 0;
-  eachRecord(context.table, db.rootOf(slot), (record) => {
+  eachRecord(context.table, db.tables.rootOf(slot), (record) => {
     p = record;
   });
   const writer = new RdbWriter();

@@ -124,13 +124,13 @@ function release(db: Database, args: Args, reply: Reply): void {
     if (outcome === "full") break;
     if (outcome === "released") released++;
   }
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   if (done < count) reply.error(OOM);
   else reply.integer(released);
   if (released === 0) return;
   if (done < count) tellPart(db, args, options, done);
-  db.changedBeside("", args, 1, released);
-  db.wake(args, 1);
+  db.changes.streamGroups("", args, 1, released);
+  db.changes.wake(args, 1);
 }
 
 export const XNACK: CommandSpec = {

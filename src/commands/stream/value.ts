@@ -22,7 +22,7 @@ import {
   V_TREE,
   valueWord,
 } from "../../keyspace/large-value.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
@@ -104,7 +104,7 @@ export function createStream(db: Database, args: Args, i: number): number {
   const shard = db.store.shardOf(args.slot[i]!);
   const head = makeStream(db.store.heap, shard);
   if (head === 0) return 0;
-  const p = db.writeValue(args, i, 0, head, NO_EXPIRY_MS);
+  const p = db.writer.writeValue(args, i, 0, head, NO_EXPIRY_MS);
   if (p === 0) db.dropUnlinked(shard, head);
   return p;
 }

@@ -62,12 +62,12 @@ function deleteIds(db: Database, args: Args, reply: Reply): void {
     isId(args, i, id);
     if (deleteById(db, db.store.shardOf(slot), head, id)) deleted++;
   }
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   reply.integer(deleted);
   if (deleted === 0) return;
   renewFirstId(db, head);
-  db.changed("xdel", args, 1);
-  db.changedMore(deleted - 1);
+  db.changes.key("xdel", args, 1);
+  db.changes.addCount(deleted - 1);
 }
 
 export const XDEL: CommandSpec = {
@@ -120,7 +120,7 @@ function setId(db: Database, args: Args, reply: Reply): void {
   if (added >= 0) setEntriesAdded(heap, head, added);
   if (!deleted.isZero()) writeId(heap, head, V_MAX_DELETED, deleted);
   reply.ok();
-  db.changed("xsetid", args, 1);
+  db.changes.key("xsetid", args, 1);
 }
 
 /**
@@ -171,7 +171,7 @@ function trimKey(db: Database, args: Args, reply: Reply): void {
   const head = db.blockOf(p);
   const before = heap.balance;
   const trimmed = trim(db, args, head, options);
-  db.settle(slot, head, before);
+  db.writer.settle(slot, head, before);
   reply.integer(trimmed);
   if (trimmed === 0) return;
   const { effects } = db.store;
@@ -184,8 +184,8 @@ function trimKey(db: Database, args: Args, reply: Reply): void {
     words.word(args.source(1), args.start[1]!, args.end[1]!);
     tellLength(words, streamLength(heap, head));
   }
-  db.changed("xtrim", args, 1);
-  db.changedMore(trimmed - 1);
+  db.changes.key("xtrim", args, 1);
+  db.changes.addCount(trimmed - 1);
 }
 
 export const XTRIM: CommandSpec = {

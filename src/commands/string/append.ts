@@ -8,7 +8,7 @@ import { copyLong, copyShort } from "../../base/bytes.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import { NO_MEMORY, PUT_OFF, WRITTEN } from "../../keyspace/big-string-copy.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import {
   NOT_AN_INTEGER,
   OFFSET_OUT_OF_RANGE,
@@ -73,7 +73,7 @@ export const APPEND: CommandSpec = {
       reply.error(OOM);
       return;
     }
-    db.changed("append", args, 1);
+    db.changes.key("append", args, 1);
     reply.integer(total);
   },
 };
@@ -128,6 +128,6 @@ function setRange(
     return;
   }
   put(db, args, 3, offset);
-  db.changed("setrange", args, 1);
+  db.changes.key("setrange", args, 1);
   reply.integer(total);
 }

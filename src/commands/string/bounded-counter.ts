@@ -9,7 +9,7 @@ import {
   type LongDouble,
 } from "../../base/long-double.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import {
   NOT_A_FLOAT,
   NOT_AN_INTEGER,
@@ -214,7 +214,7 @@ function store<T>(
     if (old === 0) return true;
     db.remove(args, 1, old);
     tellDeletion(db, args, 1);
-    db.changed("del", args, 1);
+    db.changes.key("del", args, 1);
     return true;
   }
   const persists = expiryMs === NO_EXPIRY_MS && old !== 0 && db.expiryOf(old) !== 0;
@@ -222,7 +222,7 @@ function store<T>(
   const life = isTimed ? ["PXAT", String(expiryMs)] : expiryMs === KEEP_EXPIRY ? ["KEEPTTL"] : [];
   tellRequest(db, args, "SET", 2, [numbers.text(n), ...life]);
   const event = typeof n === "bigint" ? "incrby" : "incrbyfloat";
-  db.changed(event, args, 1, isTimed ? "expire" : persists ? "persist" : "");
+  db.changes.key(event, args, 1, isTimed ? "expire" : persists ? "persist" : "");
   return true;
 }
 

@@ -67,7 +67,7 @@ function deleteIf(
   if (verdict) {
     db.remove(args, 1, p);
     tellDeletion(db, args, 1);
-    db.changed("del", args, 1);
+    db.changes.key("del", args, 1);
   }
   reply.integer(verdict ? 1 : 0);
 }

@@ -15,7 +15,7 @@ import {
   parseLongDouble,
 } from "../../base/long-double.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
 import {
   NAN_OR_INFINITY,
   NOT_A_FLOAT,
@@ -57,7 +57,7 @@ function increment(db: Database, args: Args, reply: Reply, hi: number, lo: numbe
     reply.error(OOM);
     return;
   }
-  db.changed("incrby", args, 1);
+  db.changes.key("incrby", args, 1);
   reply.int64(sumHi, sumLo);
 }
 
@@ -154,7 +154,7 @@ export const INCRBYFLOAT: CommandSpec = {
     }
     // The sum, since another machine may round otherwise.
     tellText(db, args, 1, text);
-    db.changed("incrbyfloat", args, 1);
+    db.changes.key("incrbyfloat", args, 1);
     reply.text(text);
   },
 };

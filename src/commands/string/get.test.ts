@@ -195,7 +195,7 @@ onShards("GETRANGE takes any pair of ends", (t) => {
 function onlyRecord(t: TestStore): number {
   let found = 0;
   for (let slot = 0; slot < 16384; slot++) {
-    eachRecord(t.store.table, t.db.rootOf(slot), (p) => {
+    eachRecord(t.store.table, t.db.tables.rootOf(slot), (p) => {
       found = p;
     });
   }

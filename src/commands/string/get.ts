@@ -7,7 +7,7 @@
 import type { Args } from "../../base/args.ts";
 import { compareInt64, int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { NOT_AN_INTEGER, OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { EXPIRATION_OR_PERSIST } from "../expiration-argument.ts";
@@ -95,7 +95,7 @@ export const GETDEL: CommandSpec = {
     if (!getOrReply(db, p, reply) || p === 0) return;
     db.remove(args, 1, p);
     tellDeletion(db, args, 1);
-    db.changed("del", args, 1);
+    db.changes.key("del", args, 1);
   },
 };
 
@@ -119,7 +119,7 @@ export const GETSET: CommandSpec = {
       reply.error(OOM);
       return;
     }
-    db.changed("set", args, 1);
+    db.changes.key("set", args, 1);
   },
 };
 
@@ -153,18 +153,18 @@ export const GETEX: CommandSpec = {
     if (timeAt !== 0 && (flags & ABSOLUTE) !== 0 && expiryMs <= db.store.now) {
       db.remove(args, 1, p);
       tellDeletion(db, args, 1);
-      db.changed("del", args, 1);
+      db.changes.key("del", args, 1);
       return;
     }
     if (timeAt === 0 && db.expiryOf(p) === 0) return;
-    if (db.setExpiry(args, 1, p, expiryMs) === 0) {
+    if (db.writer.setExpiry(args, 1, p, expiryMs) === 0) {
       reply.truncate(mark);
       reply.error(OOM);
       return;
     }
     if (timeAt === 0) tellPersistence(db, args, 1);
     else tellExpiry(db, args, 1, expiryMs);
-    db.changed(timeAt === 0 ? "persist" : "expire", args, 1);
+    db.changes.key(timeAt === 0 ? "persist" : "expire", args, 1);
   },
 };
 

@@ -12,7 +12,7 @@ import { copyLong, copyShort } from "../../base/bytes.ts";
 import { bigCapacity, bigStart, isPinned, makeBigBlock } from "../../keyspace/big-string.ts";
 import { NO_MEMORY, PUT_OFF, WRITTEN } from "../../keyspace/big-string-copy.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
@@ -48,14 +48,14 @@ export function stretch(
     return moveToBlock(db, args, i, old, length, filledTo, total);
   }
   if (kind === STRING_BYTES || kind === STRING_RAW) {
-    const isInPlace = db.resizeInPlace(old, STRING_RAW, total);
-    const p = isInPlace ? old : db.lengthen(args, i, old, STRING_RAW, total);
+    const isInPlace = db.writer.resizeInPlace(old, STRING_RAW, total);
+    const p = isInPlace ? old : db.writer.lengthen(args, i, old, STRING_RAW, total);
     if (p === 0) return NO_MEMORY;
     pointAt(db.bytesOf(p), db.valueAt(p), total);
   } else {
     // The text of a number, which is in a buffer of its own.
     if (length > 0) readString(db, old);
-    const p = db.write(args, i, old, STRING_RAW, total, KEEP_EXPIRY);
+    const p = db.writer.write(args, i, old, STRING_RAW, total, KEEP_EXPIRY);
     if (p === 0) return NO_MEMORY;
     pointAt(db.bytesOf(p), db.valueAt(p), total);
     if (length > 0)
@@ -78,7 +78,7 @@ function stretchBlock(
   if (bigCapacity(heap, block) < total || isPinned(heap, block)) return false;
   // So much is filled where no lock is held, in another block.
   if (filledTo - length > BIG_STRING_BYTES) return false;
-  db.setBigLength(p, total);
+  db.writer.setBigLength(p, total);
   pointAt(heap.u8[block >>> CHUNK_SHIFT]!, bigStart(block), total);
   fill(db, length, filledTo);
   return true;
@@ -112,13 +112,13 @@ function moveToBlock(
     copy(db, stretched.source, stretched.start, found.source, found.start, length);
   }
   if (!isMade) fill(db, length, filledTo);
-  const p = db.write(args, i, old, STRING_BIG, total, KEEP_EXPIRY);
+  const p = db.writer.write(args, i, old, STRING_BIG, total, KEEP_EXPIRY);
   if (p === 0) {
     if (!isMade) heap.freeLarge(block);
     return NO_MEMORY;
   }
   if (isMade) blockCopy.take();
-  db.adoptBig(args, i, p, block);
+  db.writer.adoptBig(args, i, p, block);
   return WRITTEN;
 }
 

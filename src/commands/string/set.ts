@@ -7,7 +7,7 @@
  */
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-storage.ts";
+import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { OOM, SYNTAX_ERROR, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { block, int, key, multiple, oneOf, opt, since, str, token, unixTime } from "../grammar.ts";
@@ -90,7 +90,7 @@ export const SET: CommandSpec = {
       return;
     }
     if (setString(db, args, 1, 2, db.findWrite(args, 1), NO_EXPIRY_MS)) {
-      db.changed("set", args, 1);
+      db.changes.key("set", args, 1);
       reply.ok();
     } else {
       reply.error(OOM);
@@ -128,7 +128,7 @@ function setWithOptions(db: Database, args: Args, reply: Reply): void {
     if (old !== 0) {
       db.remove(args, 1, old);
       tellDeletion(db, args, 1);
-      db.changed("del", args, 1);
+      db.changes.key("del", args, 1);
     }
     if (!isGet) reply.ok();
     return;
@@ -140,7 +140,7 @@ function setWithOptions(db: Database, args: Args, reply: Reply): void {
   }
   if (timeAt !== 0) tellTimedString(db, args, 1, 2, expiryMs);
   else if (comparedAt !== 0) tellString(db, args, 1, 2, expiryMs === KEEP_EXPIRY);
-  db.changed("set", args, 1, timeAt === 0 ? "" : "expire");
+  db.changes.key("set", args, 1, timeAt === 0 ? "" : "expire");
   if (!isGet) reply.ok();
 }
 
@@ -158,7 +158,7 @@ export const SETNX: CommandSpec = {
     if (old !== 0) {
       reply.integer(0);
     } else if (setString(db, args, 1, 2, old, NO_EXPIRY_MS)) {
-      db.changed("set", args, 1);
+      db.changes.key("set", args, 1);
       reply.integer(1);
     } else {
       reply.error(OOM);
@@ -171,7 +171,7 @@ function setWithTime(db: Database, args: Args, reply: Reply, flag: number, name:
   if (expiryMs === 0) return;
   if (setString(db, args, 1, 3, db.findWrite(args, 1), expiryMs)) {
     tellTimedString(db, args, 1, 3, expiryMs);
-    db.changed("set", args, 1, "expire");
+    db.changes.key("set", args, 1, "expire");
     reply.ok();
   } else {
     reply.error(OOM);
@@ -215,7 +215,7 @@ function setPairsOrReply(db: Database, args: Args, reply: Reply): boolean {
       reply.error(OOM);
       return false;
     }
-    db.changed("set", args, i);
+    db.changes.key("set", args, i);
   }
   return true;
 }
@@ -291,8 +291,8 @@ function setPairsWithOptions(db: Database, args: Args, reply: Reply): void {
     if (timeAt !== 0) tellTimedString(db, args, i, i + 1, expiryMs);
     else tellString(db, args, i, i + 1, expiryMs === KEEP_EXPIRY);
     // Redis: unlike SET, it announces the expiry first.
-    if (timeAt === 0) db.changed("set", args, i);
-    else db.changed("expire", args, i, "set");
+    if (timeAt === 0) db.changes.key("set", args, i);
+    else db.changes.key("expire", args, i, "set");
   }
   reply.integer(1);
 }

@@ -279,7 +279,7 @@ not ${JSON.stringify(expected.slice(0, 80))} of ${expected.length}`);
       this.expect(entry === undefined ? NIL : bulk(entry.text), ["GET", key]);
     }
     for (let slot = 0; slot < 16384; slot++) {
-      const root = t.db.rootOf(slot);
+      const root = t.db.tables.rootOf(slot);
       if (root === 0) continue;
       eachRecord(t.store.table, root, (p) => {
         const at = t.db.keyAt(p);
@@ -303,7 +303,7 @@ not ${JSON.stringify(expected.slice(0, 80))} of ${expected.length}`);
     this.compare();
     for (const key of this.keys) {
       const bytes = Uint8Array.from(key, (letter) => letter.charCodeAt(0));
-      assert.equal(this.t.db.rootOf(keySlot(bytes, 0, bytes.length)), 0);
+      assert.equal(this.t.db.tables.rootOf(keySlot(bytes, 0, bytes.length)), 0);
     }
   }
 }

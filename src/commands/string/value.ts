@@ -177,7 +177,7 @@ export function setString(
     return setInteger(db, args, key, old, int64.hi, int64.lo, expiryMs);
   }
   if (length > BIG_STRING_BYTES) return setBig(db, args, key, value, old, expiryMs);
-  const p = db.write(args, key, old, STRING_BYTES, length, expiryMs);
+  const p = db.writer.write(args, key, old, STRING_BYTES, length, expiryMs);
   if (p === 0) return false;
   copyArgument(db, p, args, value);
   return true;
@@ -199,14 +199,14 @@ export function setBytes(
   const isBig = length > BIG_STRING_BYTES;
   const block = isBig ? makeBigBlock(heap, length) : 0;
   if (isBig && block === 0) return false;
-  const p = db.write(args, key, old, isBig ? STRING_BIG : kind, length, expiryMs);
+  const p = db.writer.write(args, key, old, isBig ? STRING_BIG : kind, length, expiryMs);
   if (p === 0) {
     if (isBig) heap.freeLarge(block);
     return false;
   }
   if (isBig) {
     copyLong(heap.u8[block >>> CHUNK_SHIFT]!, bigStart(block), bytes, 0, length);
-    db.adoptBig(args, key, p, block);
+    db.writer.adoptBig(args, key, p, block);
   } else {
     copyLong(db.bytesOf(p), db.valueAt(p), bytes, 0, length);
   }
@@ -224,8 +224,8 @@ export function setInteger(
 ): boolean {
   const isShort = isInt32(hi, lo);
   const p = isShort
-    ? db.write(args, key, old, STRING_INT32, INT32_BYTES, expiryMs)
-    : db.write(args, key, old, STRING_INT64, INT64_BYTES, expiryMs);
+    ? db.writer.write(args, key, old, STRING_INT32, INT32_BYTES, expiryMs)
+    : db.writer.write(args, key, old, STRING_INT64, INT64_BYTES, expiryMs);
   if (p === 0) return false;
   const view = db.viewOf(p);
   const at = db.valueAt(p);
@@ -249,7 +249,7 @@ function setBig(
   const given = big === null ? 0 : big.block;
   const block = given !== 0 ? given : makeBigBlock(heap, length);
   if (block === 0) return false;
-  const p = db.write(args, key, old, STRING_BIG, length, expiryMs);
+  const p = db.writer.write(args, key, old, STRING_BIG, length, expiryMs);
   if (p === 0) {
     if (given === 0) heap.freeLarge(block);
     return false;
@@ -262,7 +262,7 @@ function setBig(
     heap.work.copied(length);
     copyLong(to, bigStart(block), args.source(value), start, length);
   }
-  db.adoptBig(args, key, p, block);
+  db.writer.adoptBig(args, key, p, block);
   return true;
 }
 

@@ -38,7 +38,7 @@ function newStore(checked = true): TestStore {
 function records(t: TestStore): number[] {
   const found: number[] = [];
   for (let slot = 0; slot < SLOTS; slot++) {
-    eachRecord(t.store.table, t.db.rootOf(slot), (p) => found.push(p));
+    eachRecord(t.store.table, t.db.tables.rootOf(slot), (p) => found.push(p));
   }
   return found;
 }
@@ -198,7 +198,7 @@ describe("damage", () => {
     for (let i = 0; i < 3; i++) t.call("SET", `{one}${i}`, "v");
     let segment = 0;
     for (let slot = 0; slot < SLOTS; slot++) {
-      eachSegment(t.store.table, t.db.rootOf(slot), (one) => {
+      eachSegment(t.store.table, t.db.tables.rootOf(slot), (one) => {
         if (segmentInfo(t.store.table, one).count >= 2) segment = one;
       });
     }
@@ -242,7 +242,7 @@ describe("damage", () => {
     m[at + BIG_BLOCK_LOOSE] = 1;
     found(t, /has a block that does not know of it$/);
     m[at + BIG_BLOCK_LOOSE] = 0;
-    t.db.setBigLength(p, 200_000);
+    t.db.writer.setBigLength(p, 200_000);
     found(t, /is longer than its block$/);
   });
 

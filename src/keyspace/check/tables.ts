@@ -76,14 +76,14 @@ function attempt(check: HeapCheck, what: string, run: () => void): void {
 
 export function checkDatabase(check: HeapCheck, db: Database): void {
   const { store } = db;
-  const row = db.row;
+  const row = db.tables.row;
   const pointer = store.control[row]!;
   if (pointer === 0) return;
   if (reach(check, pointer, `database ${db.index}`) === 0) return;
   const keys = new Int32Array(store.shards);
   const expires = new Int32Array(store.shards);
   for (let slot = 0; slot < SLOTS; slot++) {
-    if (db.rootOf(slot) === 0 && db.slotBytes(slot) === 0) continue;
+    if (db.tables.rootOf(slot) === 0 && db.tables.slotBytes(slot) === 0) continue;
     const what = `db ${db.index} slot ${slot}`;
     attempt(check, what, () => {
       const found = checkSlot(check, db, slot, what);
@@ -94,8 +94,8 @@ export function checkDatabase(check: HeapCheck, db: Database): void {
   }
   for (let shard = 0; shard < store.shards; shard++) {
     const what = `db ${db.index} shard ${shard}`;
-    expect(check, `${what} keys`, db.shardKeys(shard), keys[shard]!);
-    expect(check, `${what} expires`, db.shardExpires(shard), expires[shard]!);
+    expect(check, `${what} keys`, db.tables.shardKeys(shard), keys[shard]!);
+    expect(check, `${what} expires`, db.tables.shardExpires(shard), expires[shard]!);
   }
 }
 
@@ -104,16 +104,16 @@ function expect(check: HeapCheck, what: string, counted: number, found: number):
 }
 
 function checkSlot(check: HeapCheck, db: Database, slot: number, what: string): Found {
-  const root = db.rootOf(slot);
+  const root = db.tables.rootOf(slot);
   const { table } = db.store;
   if (root === 0) {
-    expect(check, `${what} bytes`, db.slotBytes(slot), 0);
+    expect(check, `${what} bytes`, db.tables.slotBytes(slot), 0);
     return { keys: 0, expires: 0, units: 0 };
   }
   const found = walk(check, db, root, what);
   expect(check, `${what} keys`, table.count(root), found.keys);
   expect(check, `${what} expires`, table.expires(root), found.expires);
-  expect(check, `${what} bytes`, db.slotBytes(slot), found.units * 8);
+  expect(check, `${what} bytes`, db.tables.slotBytes(slot), found.units * 8);
   eachRecord(table, root, (p) => checkPlace(check, db, slot, p, what));
   return found;
 }
@@ -296,7 +296,7 @@ function checkPlace(check: HeapCheck, db: Database, slot: number, p: number, wha
   const right = keySlot(u8, start, end);
   if (right !== slot) {
     check.findings.add(`${what}: record ${hex(p)} belongs to slot ${right}`);
-  } else if (table.find(db.rootOf(slot), table.hashOf(p), db.viewOf(p), start, end) !== p) {
+  } else if (table.find(db.tables.rootOf(slot), table.hashOf(p), db.viewOf(p), start, end) !== p) {
     check.findings.add(`${what}: record ${hex(p)} is not found by its key`);
   }
 }

@@ -198,7 +198,7 @@ test("shards whose locks are taken are left alone, and nobody waits for them", (
     for (let failures = 0; failures < 100; ) if (eviction.removeSome(1) === NOT_NOW) failures++;
     assert.equal(eviction.removeSome(1), NOT_NOW);
     for (let shard = 0; shard < 16; shard++) {
-      assert.equal(t.db.shardKeys(shard) > 0, taken.has(shard), `${policy}, shard ${shard}`);
+      assert.equal(t.db.tables.shardKeys(shard) > 0, taken.has(shard), `${policy}, shard ${shard}`);
     }
     taken.clear();
     evictAll(eviction);

@@ -219,7 +219,7 @@ export class Eviction {
   /** Hash of a key, if its table needs that. */
   private hashOf(db: Database, slot: number, p: number): number {
     const { table } = this.store;
-    return table.needsHash(db.rootOf(slot)) ? table.hashOf(p) : 0;
+    return table.needsHash(db.tables.rootOf(slot)) ? table.hashOf(p) : 0;
   }
 
   /** Removes a key whose time has passed. */
@@ -277,7 +277,7 @@ export class Eviction {
     const slot = pool.slots[entry]!;
     const hash = pool.hashes[entry]!;
     const segment = pool.segments[entry]!;
-    const root = db.rootOf(slot);
+    const root = db.tables.rootOf(slot);
     const place = pool.places[entry]!;
     if (!this.store.table.findPlaced(root, hash, segment, place, p)) return;
     // Its block may have gone to another key since.
@@ -296,7 +296,7 @@ export class Eviction {
     for (let n = 0; n < drawn.count && this.goesOn(); n++) {
       const p = found.records[n]!;
       const slot = slots[n]!;
-      const root = db.rootOf(slot);
+      const root = db.tables.rootOf(slot);
       const hash = this.hashOf(db, slot, p);
       const segment = found.segments[n]!;
       // It may have been drawn twice.

@@ -88,7 +88,7 @@ export class EvictionSamples {
         const keys = counts[n]!;
         if (keys > 0) {
           const part = Math.min(left, Math.max((keys + 1) >>> SLOT_PART_SHIFT, SLOT_PART), keys);
-          const root = db.rootOf(at);
+          const root = db.tables.rootOf(at);
           const run = randomRun(store.table, root, this.isExpiring, this.below, part, found, drawn);
           for (const to = drawn + run; drawn < to; drawn++) slots[drawn] = at;
           left -= part;
@@ -115,7 +115,7 @@ export class EvictionSamples {
     let drawn = 0;
     for (let n = 0; n < most; n++) {
       const slot = slots[n]!;
-      const root = db.rootOf(slot);
+      const root = db.tables.rootOf(slot);
       const isFound = this.isExpiring
         ? drawExpiring(store.table, root, this.below, found, drawn)
         : drawRecord(store.table, root, this.below, found, drawn);

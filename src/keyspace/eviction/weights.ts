@@ -71,7 +71,7 @@ export class KeyWeights {
   private addUp(): void {
     const { databases, shards } = this.store;
     let count = 0;
-    for (const db of databases) if (db.isMade()) this.databases[count++] = db.index;
+    for (const db of databases) if (db.tables.attach()) this.databases[count++] = db.index;
     this.pairs = count * shards;
     if (this.sums.length < this.pairs) this.sums = new Float64Array(this.pairs);
     this.total = 0;
@@ -79,7 +79,10 @@ export class KeyWeights {
       const db = databases[this.databases[n]!]!;
       for (let shard = 0; shard < shards; shard++) {
         // No lock is held: of roots that are being freed anything may be read.
-        this.total += Math.max(0, this.isExpiring ? db.shardExpires(shard) : db.shardKeys(shard));
+        this.total += Math.max(
+          0,
+          this.isExpiring ? db.tables.shardExpires(shard) : db.tables.shardKeys(shard),
+        );
         this.sums[n * shards + shard] = this.total;
       }
     }
@@ -126,7 +129,7 @@ export class KeyWeights {
   /** Keys of a slot that count. Its shard is locked. */
   countOf(db: Database, slot: number): number {
     const { table } = this.store;
-    const root = db.rootOf(slot);
+    const root = db.tables.rootOf(slot);
     return this.isExpiring ? table.expires(root) : table.count(root);
   }
 }

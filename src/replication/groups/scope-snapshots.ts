@@ -91,7 +91,10 @@ export class ScopeSnapshots {
 
   private saveIfSmall(changes: number): boolean {
     const { files, services, store } = this.files.context;
-    const bytes = store.databases.reduce((sum, db) => sum + db.slotRangeBytes(0, SLOTS - 1), 0);
+    const bytes = store.databases.reduce(
+      (sum, db) => sum + db.tables.slotRangeBytes(0, SLOTS - 1),
+      0,
+    );
     if (bytes > LOCKED_BYTES_MAX) return false;
     const saves = files.get("saves");
     services.persistence.flushed();

@@ -62,7 +62,8 @@ export class EachShard {
     while (progress.shard <= last) {
       const { shard } = progress;
       // Timing such a part would cost more than running it.
-      const isBrief = !session.isNested && (isFast || (isRead && db.shardKeys(shard) <= FEW_KEYS));
+      const isBrief =
+        !session.isNested && (isFast || (isRead && db.tables.shardKeys(shard) <= FEW_KEYS));
       each.prepare?.(state);
       if (isBrief && !locks.holds(shard) && locks.brief.tryShard(shard, recorded)) {
         locks.taken++;

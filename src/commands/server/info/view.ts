@@ -117,7 +117,7 @@ export class InfoView {
   #dataset(first: number, last: number): number {
     let bytes = 0;
     for (const db of this.server.store.databases) {
-      if (db.hasKeys()) bytes += db.slotRangeBytes(first, last);
+      if (db.tables.hasKeys()) bytes += db.tables.slotRangeBytes(first, last);
     }
     return bytes;
   }
@@ -126,7 +126,7 @@ export class InfoView {
   keyspace(): Keyspace[] {
     const { databases } = this.server.store;
     return databases
-      .filter((db) => db.hasKeys())
+      .filter((db) => db.tables.hasKeys())
       .map((db) => this.#keyspaceOf(db))
       .filter(({ keys }) => keys > 0);
   }
@@ -139,7 +139,7 @@ export class InfoView {
     const last = db.store.shardOf(this.lastSlot);
     for (let shard = db.store.shardOf(this.firstSlot); shard <= last; shard++) {
       this.#addShard(db, shard, found);
-      if (db.elementExpiry(shard) === NONE_EXPIRE) continue;
+      if (db.tables.elementExpiry(shard) === NONE_EXPIRE) continue;
       this.server.services.shards.withShard(shard, () => {
         found.timedHashes += countTimedValues(db, shard);
       });
@@ -155,19 +155,19 @@ export class InfoView {
     const slots = store.firstSlot(shard + 1) - store.firstSlot(shard);
     const part = (last - first + 1) / slots;
     if (part === 1) {
-      found.keys += db.shardKeys(shard);
-      found.expires += db.shardExpires(shard);
+      found.keys += db.tables.shardKeys(shard);
+      found.expires += db.tables.shardExpires(shard);
       return;
     }
     const counted = this.server.services.shards.withShard(shard, () => {
       for (let slot = first; slot <= last; slot++) {
         found.keys += keysOfSlot(db, slot);
-        found.expires += store.table.expires(db.rootOf(slot));
+        found.expires += store.table.expires(db.tables.rootOf(slot));
       }
     });
     if (counted) return;
     // Its lock is held for long: keys spread evenly over slots.
-    found.keys += Math.round(db.shardKeys(shard) * part);
-    found.expires += Math.round(db.shardExpires(shard) * part);
+    found.keys += Math.round(db.tables.shardKeys(shard) * part);
+    found.expires += Math.round(db.tables.shardExpires(shard) * part);
   }
 }

@@ -1,0 +1,198 @@
+import {
+  CHUNK_SHIFT,
+  DATABASE_ROW_WORDS,
+  DATABASES_AT,
+  DB_ROOTS,
+  UNIT_MASK,
+} from "../memory/layout.ts";
+import type { StoreContext } from "./context.ts";
+import {
+  C_ELEMENTS,
+  C_EXPIRES,
+  C_KEYS,
+  COUNTER_WORDS,
+  freeRoots,
+  makeRoots,
+  ROOT_COUNTERS_AT,
+  ROOT_UNITS_AT,
+} from "./roots.ts";
+
+const NO_CELLS = new Int32Array(0);
+
+export class SlotTables {
+  private readonly store: StoreContext;
+  private readonly i32: Int32Array[];
+  /** The word of the control memory that points to the roots. */
+  row: number;
+  private rootsPointer = 0;
+  /** View and first word of the roots block; meaningless while the pointer is 0. */
+  cells: Int32Array = NO_CELLS;
+  base = 0;
+
+  constructor(store: StoreContext, index: number) {
+    this.store = store;
+    this.i32 = store.heap.i32;
+    this.row = DATABASES_AT + index * DATABASE_ROW_WORDS + DB_ROOTS;
+  }
+
+  /** True if the database has had a key since its last flush. Updates `cells` and `base`. */
+  attach(): boolean {
+    const pointer = this.store.control[this.row]!;
+    // The view is compared too: roots may come again at the same place of a chunk made anew.
+    const cells = this.i32[pointer >>> CHUNK_SHIFT]!;
+    if (pointer !== this.rootsPointer || cells !== this.cells) this.attachTo(pointer);
+    return pointer !== 0;
+  }
+
+  private attachTo(pointer: number): void {
+    const { heap } = this.store;
+    // Another thread may have made the roots, and their chunk, since this one took its lock.
+    heap.pool.sync();
+    this.rootsPointer = pointer;
+    this.cells = heap.i32[pointer >>> CHUNK_SHIFT]!;
+    this.base = (pointer & UNIT_MASK) << 1;
+  }
+
+  /** Lets go of the view of the roots; it is taken again when needed. */
+  forgetViews(): void {
+    this.rootsPointer = 0;
+    this.cells = NO_CELLS;
+  }
+
+  addRoots(): boolean {
+    const { heap, control, shards } = this.store;
+    const block = makeRoots(heap, shards);
+    if (block === 0) return false;
+    // Another thread may make the first key of another shard at this moment.
+    if (Atomics.compareExchange(control, this.row, 0, block) !== 0) freeRoots(heap, block);
+    return this.attach();
+  }
+
+  /** Root of a slot's table. */
+  rootOf(slot: number): number {
+    return this.attach() ? this.cells[this.base + slot]! : 0;
+  }
+
+  /** The first slot from `first` to `last` that has a table, else `last + 1`. */
+  nextSlot(first: number, last: number): number {
+    if (!this.attach()) return last + 1;
+    const { base, cells } = this;
+    const end = base + last;
+    let at = base + first;
+    if (at <= end && cells[at] !== 0) return first;
+    while (at + 3 <= end && (cells[at]! | cells[at + 1]! | cells[at + 2]! | cells[at + 3]!) === 0)
+      at += 4;
+    while (at <= end && cells[at] === 0) at++;
+    return at - base;
+  }
+
+  /** As `rootOf` for several slots; a slot of -1 has none. */
+  rootsOf(slots: Int32Array, roots: Int32Array, count: number): void {
+    const isMade = this.attach();
+    const { base, cells } = this;
+    for (let i = 0; i < count; i++) {
+      const slot = slots[i]!;
+      roots[i] = isMade && slot >= 0 ? cells[base + slot]! : 0;
+    }
+  }
+
+  count(shard: number, keys: number, expires: number): void {
+    const at = this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS;
+    this.cells[at + C_KEYS] = this.cells[at + C_KEYS]! + keys;
+    this.cells[at + C_EXPIRES] = this.cells[at + C_EXPIRES]! + expires;
+  }
+
+  /** The slot holds so many units more. */
+  addUnits(slot: number, units: number): void {
+    if (units === 0) return;
+    const at = this.base + ROOT_UNITS_AT + slot;
+    this.cells[at] = this.cells[at]! + units;
+  }
+
+  /** Keys of a shard, expired ones that nobody met included. */
+  shardKeys(shard: number): number {
+    if (!this.attach()) return 0;
+    return this.cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_KEYS]!;
+  }
+
+  hasKeys(): boolean {
+    if (!this.attach()) return false;
+    for (let shard = 0; shard < this.store.shards; shard++) {
+      if (this.shardKeys(shard) > 0) return true;
+    }
+    return false;
+  }
+
+  shardExpires(shard: number): number {
+    if (!this.attach()) return 0;
+    return this.cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_EXPIRES]!;
+  }
+
+  /** Whether elements of values in a shard expire: see roots.ts. */
+  elementExpiry(shard: number): number {
+    if (!this.attach()) return 0;
+    return this.cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_ELEMENTS]!;
+  }
+
+  setElementExpiry(shard: number, state: number): void {
+    this.cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_ELEMENTS] = state;
+  }
+
+  /** Bytes of all records of a slot. */
+  slotBytes(slot: number): number {
+    if (!this.attach()) return 0;
+    return (this.cells[this.base + ROOT_UNITS_AT + slot]! >>> 0) * 8;
+  }
+
+  /** Bytes of the records in slots `first` to `last`, both included. */
+  slotRangeBytes(first: number, last: number): number {
+    if (!this.attach()) return 0;
+    const { cells, store } = this;
+    const at = this.base + ROOT_UNITS_AT;
+    let units = 0;
+    for (let shard = store.shardOf(first); shard <= store.shardOf(last); shard++) {
+      if (cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_KEYS] === 0) continue;
+      const end = Math.min(last + 1, store.firstSlot(shard + 1));
+      for (let slot = Math.max(first, store.firstSlot(shard)); slot < end; slot++)
+        units += cells[at + slot]! >>> 0;
+    }
+    return units * 8;
+  }
+
+  /** Takes all keys out of the database. All shards are locked. Returns the block of roots. */
+  detachRoots(): number {
+    return Atomics.exchange(this.store.control, this.row, 0);
+  }
+
+  /** Exchanges the keys of two databases. All shards are locked. */
+  swapWith(other: SlotTables): void {
+    const { control } = this.store;
+    const roots = control[this.row]!;
+    control[this.row] = control[other.row]!;
+    control[other.row] = roots;
+  }
+
+  /** View and index of a slot's root, for walks that change tables. The database has roots. */
+  cell(slot: number): { cells: Int32Array; cell: number } {
+    this.attach();
+    return { cells: this.cells, cell: this.base + slot };
+  }
+
+  /** Makes room for so many keys in a slot that has some, as far as memory allows. */
+  reserveKeys(slot: number, keys: number): void {
+    if (!this.attach()) return;
+    this.store.table.reserve(this.store.shardOf(slot), this.cells, this.base + slot, keys);
+  }
+
+  /** Empties one slot's table into the hands of the caller: returns its root. */
+  detachSlot(slot: number): number {
+    if (!this.attach()) return 0;
+    const root = this.cells[this.base + slot]!;
+    if (root === 0) return 0;
+    const { table } = this.store;
+    this.count(this.store.shardOf(slot), -table.count(root), -table.expires(root));
+    this.cells[this.base + slot] = 0;
+    this.cells[this.base + ROOT_UNITS_AT + slot] = 0;
+    return root;
+  }
+}
