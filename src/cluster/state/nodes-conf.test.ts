@@ -104,3 +104,9 @@ test("a file that is cut within a line is refused, but an editor may drop the la
   }
   assert.equal(parse(FILE_74.trimEnd()).lastVoteEpoch, 4);
 });
+
+test("a hand-written file needs no last newline if it is evidently whole", () => {
+  const node = `${"a".repeat(40)} :0@0 myself,master - 0 0 0 connected`;
+  assert.equal(parse(`${node} 0-16383`).nodes.length, 1);
+  assert.equal(parse(`vars currentEpoch 1 lastVoteEpoch 1\n${node} 0-99`).nodes.length, 1);
+});

@@ -183,10 +183,16 @@ export function parseNodesConf(text: string, tlsCluster: boolean): SavedCluster 
     const wrong = isVars ? readVars(fields, saved) : readNode(fields, saved, tlsCluster);
     if (wrong !== null) return `line ${index + 1}: ${wrong}`;
   }
-  const unended = text.slice(text.lastIndexOf("\n") + 1).trim();
-  if (unended !== "" && !/lastVoteEpoch/i.test(unended)) return "its last line is cut off";
+  if (isCutOff(text)) return "its last line is cut off";
   const selves = saved.nodes.filter(({ flags }) => (flags & NODE_MYSELF) !== 0).length;
   return selves === 1 ? saved : `${selves} nodes are marked as myself`;
+}
+
+/** A hand-written file may lack the last newline, and the `vars` line with which a server's ends. */
+function isCutOff(text: string): boolean {
+  const unended = text.slice(text.lastIndexOf("\n") + 1).trim();
+  const isWholeCluster = unended === text.trim() && unended.endsWith(` 0-${SLOTS - 1}`);
+  return unended !== "" && !isWholeCluster && !/lastVoteEpoch/i.test(text);
 }
 
 function readVars(fields: readonly string[], saved: SavedCluster): string | null {
