@@ -1,7 +1,7 @@
 /** Tunes V8's compilers for a server process. An embedded store leaves its host's flags alone. */
 import { setFlagsFromString } from "node:v8";
 
-/** V8 stops inlining at 920 bytes of bytecode. A command's path is a twentieth faster in one piece. */
+/** V8 stops inlining at 920 bytes of bytecode. A command's path is 5% faster in one piece. */
 const INLINING = [
   "--max-inlined-bytecode-size-cumulative=3000",
   "--max-inlined-bytecode-size=1000",

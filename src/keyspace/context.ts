@@ -40,7 +40,7 @@ export const EXACT_KEYS_MAX = 256;
 /** No record remembers this. */
 const NEVER_TOUCHED = -1;
 
-/** Hears of every change; see `Database.changed`. */
+/** Hears of every change; see `Changes.key`. */
 export type ChangeListener = {
   changed(
     database: number,

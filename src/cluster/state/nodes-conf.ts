@@ -188,7 +188,7 @@ export function parseNodesConf(text: string, tlsCluster: boolean): SavedCluster 
   return selves === 1 ? saved : `${selves} nodes are marked as myself`;
 }
 
-/** A hand-written file may lack the last newline, and the `vars` line with which a server's ends. */
+/** A hand-written file may lack the last newline, and the final `vars` line. */
 function isCutOff(text: string): boolean {
   const unended = text.slice(text.lastIndexOf("\n") + 1).trim();
   const isWholeCluster = unended === text.trim() && unended.endsWith(` 0-${SLOTS - 1}`);

@@ -9,15 +9,9 @@
  */
 import { int64 } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { addElement, beginLoadedElements } from "../../keyspace/elements.ts";
-import { makeValue, settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
-import {
-  LOAD_BAD,
-  LOAD_NO_MEMORY,
-  LOADED,
-  type LoadedValue,
-  loadFailure,
-} from "../../keyspace/loaded-value.ts";
+import { addElement } from "../../keyspace/elements.ts";
+import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
+import { LOAD_BAD, LOADED, type LoadedValue, loadFailure } from "../../keyspace/loaded-value.ts";
 import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
 import { SAVED } from "../../keyspace/value-type.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
@@ -28,6 +22,7 @@ import { readInt } from "../../structures/intset.ts";
 import { MEMBER, SET, SET_INTS, SET_PACK } from "../../structures/record.ts";
 import { HASH_END, scanTable } from "../../structures/table-walks.ts";
 import { fitsInts, hasTooMany } from "./encoding.ts";
+import { LoadedMembers } from "./loaded-members.ts";
 import { Member } from "./member.ts";
 import { loadEntry, loadMember, PACK_AT, SetMembers } from "./members.ts";
 import { SortedInts } from "./sorted-ints.ts";
@@ -46,6 +41,10 @@ const member = new Member();
 /** One that was loaded before, while `member` is on its way. */
 const early = new Member();
 const entry = new Entry();
+const large = new LoadedMembers(
+  SET,
+  (store, shard, head) => addElement(store, shard, head, MEMBER, 0) !== 0,
+);
 
 export function setRdbType(db: Database, p: number): number {
   return db.kindOf(p) === SET_INTS ? TYPE_INTSET : TYPE_SET;
@@ -158,36 +157,16 @@ function add(db: Database, shard: number, into: LoadedValue): number {
     const outcome = enlarge(db, shard, into);
     if (outcome !== LOADED) return outcome;
   }
-  return addToLarge(db, shard, into, member);
-}
-
-function addToLarge(db: Database, shard: number, into: LoadedValue, added: Member): number {
-  const { elements, heap } = db.store;
-  const root = valueWord(heap, into.block, V_TABLE);
-  added.toText();
-  if (elements.find(root, added.source, added.view, added.start, added.end) !== 0) return LOAD_BAD;
-  const before = heap.balance;
-  const element = addElement(db.store, shard, into.block, MEMBER, 0);
-  settleValue(heap, into.block, before);
-  return element === 0 ? LOAD_NO_MEMORY : LOADED;
+  return large.add(db.store, shard, into, member);
 }
 
 /** Makes the small set that was loaded so far a large one. */
 function enlarge(db: Database, shard: number, into: LoadedValue): number {
-  const { heap } = db.store;
   const { small, view, length } = into;
-  const block = makeValue(heap, shard, SET);
-  if (block === 0) return LOAD_NO_MEMORY;
-  into.kind = SET;
-  into.block = block;
-  const before = heap.balance;
-  const room = view.getUint16(0, true) + Math.max(into.left, 0);
-  const hasRoom = beginLoadedElements(db.store, shard, block, room);
-  settleValue(heap, block, before);
-  let outcome = hasRoom ? LOADED : LOAD_NO_MEMORY;
+  let outcome = large.begin(db.store, shard, into);
   for (let at = PACK_AT; at < length && outcome === LOADED; at = entryEnd(small, at)) {
     loadEntry(small, view, at, early);
-    outcome = addToLarge(db, shard, into, early);
+    outcome = large.add(db.store, shard, into, early);
   }
   return outcome;
 }

@@ -3,23 +3,19 @@
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sealPayload } from "../../../test/support/payload.ts";
-import { parseReply, textOf, textsOf } from "../../../test/support/resp-parser.ts";
-import { latin1Bytes, toHex } from "../../base/bytes.ts";
-import { keySlot } from "../../base/crc16.ts";
-import { V_COUNT, valueWord } from "../../keyspace/large-value.ts";
-import { LOAD_MORE, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
-import { SAVED } from "../../keyspace/value-type.ts";
-import { OOM } from "../../protocol/errors.ts";
+import {
+  assertRefused,
+  assertRoundTrip,
+  assertSavedInSteps,
+  dump,
+  restore,
+  store,
+} from "../../../test/support/rdb-values.ts";
+import { parseReply, textsOf } from "../../../test/support/resp-parser.ts";
+import { toHex } from "../../base/bytes.ts";
 import { ziplist } from "../../rdb/old-encodings-test-support.ts";
-import { RdbReader } from "../../rdb/reader.ts";
-import { RdbWriter } from "../../rdb/writer.ts";
-import { eachRecord } from "../../structures/table-walks.ts";
-import { COMMANDS } from "../all.ts";
-import { bulk, error, OK, TestStore } from "../test-store.ts";
-import { loadSortedSet, saveSortedSet } from "./rdb-value.ts";
+import { bulk, OK, type TestStore } from "../test-store.ts";
 
-const BAD_FORMAT = error("ERR Bad data format");
 const LONG = "x".repeat(70);
 
 /** Type 12 with these elements, in hex. */
@@ -57,14 +53,6 @@ const UNSOUND: readonly string[] = [
   old("a", "1", "a", "2"),
 ];
 
-function store(): TestStore {
-  return new TestStore({ commands: COMMANDS });
-}
-
-function restore(t: TestStore, hex: string): string {
-  return t.call("RESTORE", "z", "0", sealPayload(Buffer.from(hex, "hex"), 12), "REPLACE");
-}
-
 function membersOf(t: TestStore, key: string): string[] {
   return textsOf(parseReply(Buffer.from(t.callBytes("ZRANGE", key, "0", "-1", "WITHSCORES"))));
 }
@@ -73,7 +61,7 @@ describe("a sorted set in a payload", () => {
   test("of any Redis is read", () => {
     for (const [hex, members, encoding] of PAYLOADS) {
       const t = store();
-      assert.equal(restore(t, hex), OK, hex);
+      assert.equal(restore(t, "z", hex), OK, hex);
       assert.deepEqual(membersOf(t, "z"), members.split(" "));
       assert.equal(t.call("OBJECT", "ENCODING", "z"), bulk(encoding));
       t.check();
@@ -83,8 +71,7 @@ describe("a sorted set in a payload", () => {
   test("keeps a score of -0", () => {
     const t = store();
     t.calls(`ZADD z -0 ${LONG}`);
-    const payload = textOf(parseReply(Buffer.from(t.callBytes("DUMP", "z"))));
-    assert.equal(t.call("RESTORE", "copy", "0", Buffer.from(payload, "latin1")), OK);
+    assert.equal(t.call("RESTORE", "copy", "0", dump(t, "z")), OK);
     assert.deepEqual(membersOf(t, "copy"), [LONG, "-0"]);
   });
 
@@ -97,8 +84,7 @@ describe("a sorted set in a payload", () => {
       const t = store();
       t.store.rdbCompression = false;
       t.calls(`ZADD z ${members}`);
-      const payload = textOf(parseReply(Buffer.from(t.callBytes("DUMP", "z"))));
-      assert.equal(Buffer.from(payload, "latin1").toString("hex").slice(0, -20), hex);
+      assert.equal(dump(t, "z").toString("hex").slice(0, -20), hex);
     }
   });
 
@@ -106,10 +92,7 @@ describe("a sorted set in a payload", () => {
     for (const zsetEntries of [0, 128]) {
       const t = store();
       t.store.thresholds.zsetEntries = zsetEntries;
-      for (const hex of UNSOUND) {
-        assert.equal(restore(t, hex), BAD_FORMAT, hex);
-        t.check();
-      }
+      assertRefused(t, UNSOUND);
     }
   });
 
@@ -120,24 +103,11 @@ describe("a sorted set in a payload", () => {
       Array.from({ length: 40 }, (_, i) => [String(i % 7), `m${i}`]).flat(),
       ["1", "x".repeat(300), "1", "y".repeat(70_000), "0.5", "5"],
     ]) {
-      t.heap.refuseEvery = 0;
       t.call("DEL", "from", "to");
       t.call("ZADD", "from", ...members);
-      const reply = parseReply(Buffer.from(t.callBytes("DUMP", "from")));
-      const payload = Buffer.from(textOf(reply), "latin1");
       for (const zsetEntries of [0, 128]) {
         t.store.thresholds.zsetEntries = zsetEntries;
-        let refusals = 0;
-        for (let every = 1; every < 60; every++) {
-          t.call("DEL", "to");
-          t.heap.refuseEvery = every;
-          t.heap.allocations = 0;
-          const answer = t.call("RESTORE", "to", "0", payload, "REPLACE");
-          if (answer === error(OOM)) refusals++;
-          else assert.equal(answer, OK);
-        }
-        assert.ok(refusals > 0);
-        t.heap.refuseEvery = 0;
+        assertRoundTrip(t);
         assert.deepEqual(membersOf(t, "to"), membersOf(t, "from"));
         t.check();
       }
@@ -147,32 +117,6 @@ describe("a sorted set in a payload", () => {
 
 test("a large sorted set is saved and loaded in steps", () => {
   const t = store();
-  const { db, heap, store: context } = t;
   t.call("ZADD", "z", ...Array.from({ length: 5000 }, (_, i) => [`${i % 999}`, `m${i}`]).flat());
-  let p = 0;
-  const slot = keySlot(latin1Bytes("z"), 0, 1);
-  eachRecord(context.table, db.tables.rootOf(slot), (record) => {
-    p = record;
-  });
-  const writer = new RdbWriter();
-  const pieces: Buffer[] = [];
-  for (let at = 0; at !== SAVED; ) {
-    at = saveSortedSet(db, p, writer, at);
-    pieces.push(Buffer.from(writer.bytes.subarray(0, writer.length)));
-    writer.drain();
-  }
-  assert.ok(pieces.length > 5, `${pieces.length} steps`);
-  const object = Buffer.concat(pieces);
-  const view = new DataView(object.buffer, object.byteOffset, object.length);
-  const reader = new RdbReader();
-  const value = new LoadedValue();
-  let outcome = LOAD_MORE;
-  let steps = 0;
-  for (; outcome === LOAD_MORE; steps++) {
-    reader.open(object, view, value.next, Math.min(value.next + 5000, object.length));
-    outcome = loadSortedSet(db, 0, 5, reader, value);
-  }
-  assert.equal(outcome, LOADED);
-  assert.ok(steps > 5, `${steps} steps`);
-  assert.equal(valueWord(heap, value.block, V_COUNT), 5000);
+  assertSavedInSteps(t, "z", 5, 5000);
 });

@@ -13,15 +13,7 @@
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { parseDouble } from "../../base/double.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { beginLoadedElements } from "../../keyspace/elements.ts";
-import { makeValue, settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
-import {
-  LOAD_BAD,
-  LOAD_NO_MEMORY,
-  LOADED,
-  type LoadedValue,
-  loadFailure,
-} from "../../keyspace/loaded-value.ts";
+import { LOAD_BAD, LOADED, type LoadedValue, loadFailure } from "../../keyspace/loaded-value.ts";
 import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
 import { SAVED } from "../../keyspace/value-type.ts";
 import { OldElements } from "../../rdb/old-encodings.ts";
@@ -30,6 +22,7 @@ import type { RdbWriter } from "../../rdb/writer.ts";
 import { Entry, entryEnd } from "../../structures/entry.ts";
 import { countEntries } from "../../structures/entry-check.ts";
 import { ZSET, ZSET_PACK } from "../../structures/record.ts";
+import { LoadedMembers } from "../set/loaded-members.ts";
 import { Member } from "../set/member.ts";
 import { loadEntry } from "../set/members.ts";
 import { mayHave } from "./encoding.ts";
@@ -59,6 +52,7 @@ const member = new Member();
 const early = new Member();
 const scoreText = new Member();
 const entry = new Entry();
+const large = new LoadedMembers(ZSET, addTo);
 const old = new OldElements();
 
 export function sortedSetRdbType(db: Database, p: number): number {
@@ -188,43 +182,17 @@ function add(db: Database, shard: number, into: LoadedValue, score: number): num
     const outcome = enlarge(db, shard, into);
     if (outcome !== LOADED) return outcome;
   }
-  return addToLarge(db, shard, into, member, score);
-}
-
-function addToLarge(
-  db: Database,
-  shard: number,
-  into: LoadedValue,
-  added: Member,
-  score: number,
-): number {
-  const { elements, heap } = db.store;
-  const root = valueWord(heap, into.block, V_TABLE);
-  added.toText();
-  if (elements.find(root, added.source, added.view, added.start, added.end) !== 0) return LOAD_BAD;
-  const before = heap.balance;
-  const isAdded = addTo(db.store, shard, into.block, score);
-  settleValue(heap, into.block, before);
-  return isAdded ? LOADED : LOAD_NO_MEMORY;
+  return large.add(db.store, shard, into, member, score);
 }
 
 /** Makes the small sorted set that was loaded so far a large one. */
 function enlarge(db: Database, shard: number, into: LoadedValue): number {
-  const { heap } = db.store;
   const { small, view, length } = into;
-  const block = makeValue(heap, shard, ZSET);
-  if (block === 0) return LOAD_NO_MEMORY;
-  into.kind = ZSET;
-  into.block = block;
-  const before = heap.balance;
-  const room = view.getUint16(0, true) + Math.max(into.left, 0);
-  const hasRoom = beginLoadedElements(db.store, shard, block, room);
-  settleValue(heap, block, before);
-  let outcome = hasRoom ? LOADED : LOAD_NO_MEMORY;
+  let outcome = large.begin(db.store, shard, into);
   for (let at = FIRST_PLACE; at < length && outcome === LOADED; at = entryEnd(small, at)) {
     loadEntry(small, view, at, early);
     at = entryEnd(small, at);
-    outcome = addToLarge(db, shard, into, early, readScore(small, at));
+    outcome = large.add(db.store, shard, into, early, readScore(small, at));
   }
   return outcome;
 }
