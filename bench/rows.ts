@@ -15,6 +15,7 @@ import { json } from "./rows/json.ts";
 import { memory } from "./rows/memory.ts";
 import { owners } from "./rows/owners.ts";
 import { populations } from "./rows/populations.ts";
+import { replay } from "./rows/replay.ts";
 import { rest } from "./rows/rest.ts";
 import { scripts } from "./rows/scripts.ts";
 import { search } from "./rows/search.ts";
@@ -47,5 +48,6 @@ export const ROWS: readonly Row[] = [
   embedded,
   commit,
   durable,
+  replay,
   bulk,
 ];

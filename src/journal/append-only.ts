@@ -118,6 +118,7 @@ export class AppendOnly {
       noted: (line, end) => notes.readLine(line, end),
       dispatcher,
       session: new ApplySession(context, dispatcher),
+      parallel: () => this.parts.replay,
       mayDiffer: () => true,
       failed: (command, error, offset) =>
         log("warning", `${name}: ${command} at offset ${offset} has failed: ${error}`),

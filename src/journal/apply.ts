@@ -17,6 +17,7 @@ import { Ahead } from "../server/dispatch/ahead.ts";
 import type { Dispatcher } from "../server/dispatch/dispatcher.ts";
 import { AGAIN, DONE } from "../server/dispatch/outcome.ts";
 import type { ApplySession } from "./apply-session.ts";
+import { type ParallelReplay, RUN_BYTES_MIN } from "./parallel-replay.ts";
 import { replayErrorOf } from "./replay-errors.ts";
 
 const UNEXPECTED = statIndex("unexpected_errors");
@@ -27,6 +28,10 @@ const SHOWN_BYTES = 128;
 export type ApplyParts = {
   readonly session: ApplySession;
   readonly dispatcher: Dispatcher;
+  /** Unless null, it runs batches. For `mustWait` and `ran`, a batch is one request. */
+  parallel?(): ParallelReplay | null;
+  /** The replay has stopped within a batch, whose later writes have run. Its locks are held. */
+  overran?(): void;
   /** Whether the data may differ from the log writer's, in which case data errors are tolerated. */
   mayDiffer(): boolean;
   /** A command that succeeded when it was logged has failed on replay. */
@@ -55,6 +60,8 @@ export class LogApplier {
   private readonly limits: ParserLimits;
   /** Bytes consumed by earlier calls. */
   private before = 0;
+  /** Up to this offset, requests run one by one. */
+  private serialEnd = 0;
   /** The parser holds a request that could not be run yet. */
   private hasRequest = false;
   private isInNote = false;
@@ -140,6 +147,12 @@ export class LogApplier {
         if (!this.isInNote) this.parts.noted?.(this.lastNote, this.before + at - start);
         continue;
       }
+      const batchEnd = this.takeBatch(chunk, at, end, this.before + at - start);
+      if (this.problem !== "") return at;
+      if (batchEnd > at) {
+        at = batchEnd;
+        continue;
+      }
       const count = parser.idle ? ahead.read(chunk, at, end, this.parts.session.db) : 0;
       for (let n = 0; n < count; n++) {
         const after = ahead.take(n);
@@ -169,6 +182,30 @@ export class LogApplier {
       if (!this.run(parser.args, at - start)) return at;
     }
     return at;
+  }
+
+  /** Runs a batch from `at`, which is `offset` in the log. Returns its end, or `at` for none. */
+  private takeBatch(chunk: Uint8Array, at: number, end: number, offset: number): number {
+    const { parts } = this;
+    if (end - at < RUN_BYTES_MIN || offset < this.serialEnd || !this.isWhole) return at;
+    const parallel = parts.parallel?.() ?? null;
+    if (parallel === null || parts.mustWait?.()) return at;
+    const bytes = parallel.frame(chunk, at, end) - at;
+    let hasFailed = false;
+    const hasRun = parallel.run(chunk, at, parts.session.db, (request, error, within) => {
+      if (this.problem !== "") return;
+      hasFailed = true;
+      if (within > 0) this.applied = offset + within;
+      this.fail(request, error);
+      if (this.problem !== "") parts.overran?.();
+    });
+    // The next request has ended the run. A log of short runs must not be scanned twice throughout.
+    this.serialEnd = offset + bytes + (hasRun ? 1 : RUN_BYTES_MIN);
+    if (!hasRun) return at;
+    parts.ran?.(hasFailed);
+    this.lastNote = "";
+    if (this.problem === "") this.applied = offset + bytes;
+    return at + bytes;
   }
 
   /** A block that never reached the disk reads as zeros, which a client's parser lets pass. */

@@ -1,18 +1,22 @@
 import { type Barrier, barrier, type Locked } from "../server/dispatch/barrier.ts";
 import type { PersistenceParts } from "../server/persistence.ts";
+import { ParallelReplay } from "./parallel-replay.ts";
 
 export type JournalDeps = PersistenceParts &
   Barrier & {
+    readonly replay: ParallelReplay;
     /** Absolute path of a file in `dir`. */
     pathOf(name: string): string;
     unixSeconds(): number;
   };
 
+/** Once for each thread. */
 export function journalDeps(parts: PersistenceParts): JournalDeps {
   const { config, store } = parts.context;
   return {
     ...parts,
     ...barrier({ ...parts, store }),
+    replay: new ParallelReplay(parts),
     pathOf: (name) => config.host.resolvePath(config.dir, name),
     unixSeconds: () => Math.floor(store.clock.unixMs / 1000),
   };

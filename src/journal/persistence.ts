@@ -36,7 +36,7 @@ export class FilePersistence implements Persistence {
   /** Set on the thread that keeps the journal. */
   locate: Locate | null = null;
   readonly journals: JournalOwner;
-  private readonly parts: JournalDeps;
+  readonly parts: JournalDeps;
   private readonly snapshot: SnapshotFile;
   private readonly appendOnly: AppendOnly;
   private readonly producer: Producer;
@@ -256,7 +256,12 @@ export class FilePersistence implements Persistence {
     this.loadHelper.join(load);
   }
 
+  joinReplay(batch: SharedArrayBuffer): void {
+    this.parts.replay.attach(batch);
+  }
+
   rung(): void {
+    this.parts.replay.help();
     this.loadHelper.wake();
     this.journals.current?.wake();
     this.shutdown.flushIfAsked();

@@ -21,6 +21,8 @@ const NAMES = [
   "was_writable",
   /** 1 if one of those writes was a flush. */
   "was_flushed",
+  /** 1 if writes after a failed one have run, so the data matches no offset of the stream. */
+  "has_gap",
   /** Replicas whose last word is no older than `min-replicas-max-lag`. */
   "good_replicas",
   /** Unix milliseconds: the primary was last heard of, the link to it went down (0: it is up). */

@@ -283,7 +283,8 @@ export class Follower implements UpstreamHost {
         offset: this.host.log().end,
         isFailover: this.host.switchover.isPromoting,
       };
-      if (this.hasDiverged && !has.isFailover) has.id = "?";
+      const hasGap = context.replicationStatus.get("has_gap") !== 0;
+      if ((this.hasDiverged || hasGap) && !has.isFailover) has.id = "?";
       this.offer = null;
       this.promiseKey = this.host.terms.promiseKey;
       const tlsPort = config.flag("tls-replication") ? config.number("tls-port") : 0;

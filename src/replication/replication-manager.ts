@@ -350,9 +350,11 @@ export class ReplicationManager {
   /** The end of the log, as a file that ends there must record it. */
   private filePosition(): FiledPosition {
     const { follower, journal } = this;
+    const { random, replication, replicationStatus } = this.parts.context;
     journal?.merge.forgetDatabase();
     return {
-      id: this.parts.context.replication.id,
+      // Data with a gap belongs to no history: resuming would repeat the writes after the gap.
+      id: replicationStatus.get("has_gap") === 0 ? replication.id : newHistoryId(random),
       offset: this.logEnd(),
       database: follower.database < 0 ? follower.lastDatabase : follower.database,
       notes: journal?.notes?.text,
@@ -563,14 +565,16 @@ export class ReplicationManager {
     journal.merge.forgetDatabase();
     this.generations.isLeading = true;
     this.renameHistory(this.generations.newId());
-    // The flush is in no stream, so a node that resumed would keep the keys.
-    if (context.cluster !== null && isFlushedReplica(context))
+    const hasGap = context.replicationStatus.get("has_gap") !== 0;
+    // The log lacks the flush, or the writes after the gap, so a node that resumed would differ.
+    if (hasGap || (context.cluster !== null && isFlushedReplica(context)))
       this.changeHistory({ previousId: NO_ID, previousEnd: -1 });
     this.follower.setSource(null);
     settings.setJournal(journal.ring, context.thread);
     settings.publishConfig([{ name: "replicaof", text: "" }]);
     this.changeHistory({ primary: null });
-    if (this.hasUnloggedWrites) this.persistence.outdated();
+    context.replicationStatus.set("has_gap", 0);
+    if (hasGap || this.hasUnloggedWrites) this.persistence.outdated();
     this.persistence.refilled();
     context.log("notice", "MASTER MODE enabled");
   }
@@ -579,6 +583,7 @@ export class ReplicationManager {
     const { config, replicationStatus, stats } = this.parts.context;
     replicationStatus.set("was_writable", Number(!config.flag("replica-read-only")));
     replicationStatus.set("was_flushed", 0);
+    replicationStatus.set("has_gap", 0);
     replicationStatus.set("dirty_logged", stats.sum("dirty"));
   }
 

@@ -12,7 +12,6 @@ import type {
 } from "../commands/server/replication-host.ts";
 import { RelayedLink } from "../env/sockets/relay.ts";
 import { type AcceptedHandle, SocketLink } from "../env/sockets/socket-link.ts";
-import { journalDeps } from "../journal/journal-deps.ts";
 import { FilePersistence } from "../journal/persistence.ts";
 import type { Replication, ReplicationParts } from "../server/replication.ts";
 import type { Topic } from "../server/threads/rpc.ts";
@@ -178,7 +177,7 @@ function makeManager(parts: ReplicationParts): ReplicationManager {
     const refusal = manager.attach(session, replica.wanted, replica.options);
     if (refusal !== null) session.refuse(refusal);
   };
-  const manager = new ReplicationManager(parts, journalDeps(parts), persistence, connect);
+  const manager = new ReplicationManager(parts, persistence.parts, persistence, connect);
   return manager;
 }
 

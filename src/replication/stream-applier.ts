@@ -59,6 +59,12 @@ export class StreamApplier {
       session: this.session,
       // A replicated write may fail only if this replica's own clients can change the data.
       mayDiffer: () => !context.config.flag("replica-read-only"),
+      // Writes of the replica's own clients could make a batch fail halfway.
+      parallel: () => (context.replicationStatus.get("was_writable") === 0 ? parts.replay : null),
+      overran: () => {
+        context.replicationStatus.set("has_gap", 1);
+        parts.settings.changeReplication({});
+      },
       mustWait: () => this.awaitsOwnWrites,
       ran: () => this.ran(),
       failed: (command, error, offset) => {
@@ -188,16 +194,22 @@ export class StreamApplier {
       status.set("level_at", status.get("primary_heard_at"));
   }
 
+  /** Changes by this thread, and by others on its behalf. */
+  private get dirty(): number {
+    return this.parts.context.stats.own(DIRTY) + this.parts.replay.helpersChanges;
+  }
+
   /** Returns the delay in milliseconds before continuing, or -1 if everything has run. */
   private runPieces(endMs: number): number {
-    const { replicationStatus: status, stats, store } = this.parts.context;
+    const { replicationStatus: status, store } = this.parts.context;
     const { clock } = store;
+    this.parts.context.countFor(-1);
     while (this.next < this.pieces.length && (this.state as string) !== "over") {
       const piece = this.pieces[this.next]!;
       const { bytes, end, run, view } = piece;
-      const dirty = stats.own(DIRTY);
+      const { dirty } = this;
       piece.run = this.applier.takeLive(bytes, view, run, end);
-      status.set("dirty_logged", status.get("dirty_logged") + stats.own(DIRTY) - dirty);
+      status.set("dirty_logged", status.get("dirty_logged") + this.dirty - dirty);
       this.waitingBytes -= piece.run - run;
       if (this.applier.problem !== "") return -1;
       // A lock was not available.

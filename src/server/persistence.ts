@@ -33,6 +33,7 @@ export type Persistence = PersistenceHost & {
   /** On the journal's thread: calls back once the append-only file, if any, is on the disk. */
   syncLog(done: (error: string | null) => void): void;
   joinLoad(load: SharedLoad): void;
+  joinReplay(batch: SharedArrayBuffer): void;
   /** The doorbell of this thread rang. */
   rung(): void;
 };
@@ -43,6 +44,7 @@ export type SharedReasons = {
   setReason(reason: number, on: boolean, text?: string): void;
   setJournal(ring: SharedArrayBuffer | null, thread: number): void;
   shareLoad(load: SharedLoad, thread: number): void;
+  shareReplay(batch: SharedArrayBuffer): void;
   /** This thread has changed a reason of its own gate. */
   careChanged(): void;
   freeze(on: boolean): void;

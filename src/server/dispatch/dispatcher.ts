@@ -138,6 +138,11 @@ export class Dispatcher implements ShardsHost {
     this.isSlowPath = isWatching || this.isSpecial;
   }
 
+  /** MONITOR or HOTKEYS must see every command. */
+  get isObserved(): boolean {
+    return this.monitors.isOn || this.hotKeys.active !== null;
+  }
+
   careFor(isSpecial: boolean): void {
     this.isSpecial = isSpecial;
     this.isSlowPath = this.isWatching || isSpecial;
@@ -397,6 +402,21 @@ export class Dispatcher implements ShardsHost {
       this.times.log(caller?.inSlowLog ?? session, ms, shownWords(command, args, bigHeads));
     }
     if (isShown) monitors.ran(session, caller?.inMonitor);
+  }
+
+  /** Runs a logged write of one key, whose shard the leader of its batch has locked. */
+  runInBatch(session: Session, command: Command, args: Args, reply: Reply): void {
+    const before = reply.errors;
+    const isTimed = this.isTimed(command);
+    const began = isTimed ? this.waiting.now() : 0;
+    this.locked.runInBatch(session, command, args, reply);
+    this.counts.ran(command, reply.errors - before);
+    if (!isTimed) return;
+    const ms = this.waiting.now() - began;
+    const weight = this.weightOf(command, false);
+    this.times.sampleKey(command, args, ms, weight);
+    if (this.times.record(command, ms, weight))
+      this.times.log(session, ms, shownWords(command, args, null));
   }
 
   show(session: Session, command: Command, args: Args): void {

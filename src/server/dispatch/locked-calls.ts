@@ -7,6 +7,7 @@
  */
 
 import type { Args } from "../../base/args.ts";
+import { assert } from "../../base/assert.ts";
 import { keySlot } from "../../base/crc16.ts";
 import {
   type Command,
@@ -25,7 +26,7 @@ import type { Database } from "../../keyspace/database.ts";
 import { isKeyHeld } from "../../keyspace/held.ts";
 import { KEEPING } from "../../keyspace/kept-values.ts";
 import { Prefetch } from "../../keyspace/prefetch.ts";
-import { H_HELD, S_INTEREST, shardRow } from "../../memory/layout.ts";
+import { H_HELD, LOCK_OWNER, S_INTEREST, shardRow } from "../../memory/layout.ts";
 import { acquireAlone, releaseAlone, tryAcquire, type Waiting } from "../../memory/lock.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { OOM } from "../../protocol/errors.ts";
@@ -129,7 +130,7 @@ export class LockedCalls {
     if (alone) {
       acquireAlone(control, line);
     } else if (!tryAcquire(control, line, context.thread)) {
-      if (!locks.acquireSlowly(shard)) return this.wait(session, command, reply, shard);
+      if (!locks.acquireForCommand(shard)) return this.wait(session, command, reply, shard);
     }
     if (!alone && context.controlLog.isBehind()) {
       locks.releaseOne(shard);
@@ -165,6 +166,19 @@ export class LockedCalls {
     this.counts.keyedRun++;
     locks.taken++;
     return this.copy.isDue ? this.runWithCopy(session, command, args, reply) : DONE;
+  }
+
+  /** The batch's leader has the lock, and has made the checks of `runOneKey`. */
+  runInBatch(session: Session, command: Command, args: Args, reply: Reply): void {
+    const { store } = this.context;
+    if (!args.isPlaced) this.nested.findKeys(command, args);
+    const slot = args.slot[1]!;
+    const line = shardRow(store.shardOf(slot));
+    assert(this.control[line + LOCK_OWNER] !== 0, "a batch writes to a shard that is not locked");
+    store.heap.pool.sync();
+    this.locks.record(line, command.id, slot);
+    command.runData(store.databases[session.db]!, args, reply, session);
+    this.counts.keyedRun++;
   }
 
   private runObserved(

@@ -215,6 +215,11 @@ export class MemoryGate {
     return this.used() + this.host.receivedBytes();
   }
 
+  /** Whether writes may allocate this much without admission: nothing need be freed or evicted. */
+  hasRoom(bytes: number): boolean {
+    return (this.isPaused || this.room() >= bytes) && this.store.heap.pool.reserve(bytes);
+  }
+
   /** Admits a command; `bytes` is the size of its arguments that are not in the heap yet. */
   admit(bytes: number): number {
     return this.isImporting ? this.admitImport(bytes, false) : this.admitCommand(bytes);

@@ -64,6 +64,8 @@ export class DispatchLocks implements ShardLocks {
   isAlone: boolean;
   /** Locks taken since the dispatcher last counted. */
   taken = 0;
+  /** See journal/parallel-replay.ts. */
+  batch: { readonly hasUnclaimed: boolean } | null = null;
   /**
    * Untimed locks, for steps so short that timing would cost more than the step. A caller that
    * takes many steps times them together.
@@ -165,7 +167,7 @@ export class DispatchLocks implements ShardLocks {
       const line = shardRow(shard);
       if (this.isAlone && control[line] === FREE) {
         acquireAlone(control, line);
-      } else if (!tryAcquire(control, line, context.thread) && !this.acquireSlowly(shard)) {
+      } else if (!tryAcquire(control, line, context.thread) && !this.acquireForCommand(shard)) {
         this.releaseFirst(n);
         this.releaseScriptLines(scriptLines.length);
         if (this.count > 1 && scriptLines !== this.ownScriptLine) this.serializeScripts();
@@ -247,6 +249,11 @@ export class DispatchLocks implements ShardLocks {
   /** Waits for a contended lock; false if it is not acquired within PATIENCE_MS. */
   acquireSlowly(shard: number): boolean {
     return this.waitFor(shardRow(shard));
+  }
+
+  /** Like `acquireSlowly`, but the thread does not sleep behind a batch that it could help with. */
+  acquireForCommand(shard: number): boolean {
+    return this.batch?.hasUnclaimed !== true && this.acquireSlowly(shard);
   }
 
   private waitFor(line: number): boolean {

@@ -32,6 +32,8 @@ export type ControlEntry =
   | { kind: "journal"; ring: SharedArrayBuffer | null; thread: number }
   /** Asks the other threads to help `thread` with a load. */
   | { kind: "load"; load: SharedLoad; thread: number }
+  /** The memory through which all threads replay a log: see journal/parallel-replay.ts. */
+  | { kind: "replay"; batch: SharedArrayBuffer }
   /** Holds writes because the process is about to exit, or releases them. */
   | { kind: "freeze"; on: boolean }
   /** See `oom-score.ts`. */

@@ -408,6 +408,7 @@ export class ServerThread {
     if (controlLog.isBehind()) controlLog.take();
     this.settings.lookAtScript();
     this.replication.rung();
+    // Before the parked sessions: they wait for the locks of a batch only once it needs no help.
     this.persistence.rung();
     this.registry.held.rung();
     this.registry.resumeParked();

@@ -54,6 +54,7 @@ export type SettingsParts = {
 type JournalEnd = {
   careChanged(): void;
   joinLoad(load: SharedLoad): void;
+  joinReplay(batch: SharedArrayBuffer): void;
   attach(ring: SharedArrayBuffer | null, thread: number): void;
   attached(): { ring: SharedArrayBuffer | null; thread: number };
 };
@@ -109,10 +110,9 @@ export class ThreadSettings implements SettingsHost {
         this.careChanged();
         return;
       case "journal":
-        this.persistence.attach(entry.ring, entry.thread);
-        return;
       case "load":
-        if (entry.thread !== context.thread) this.persistence.joinLoad(entry.load);
+      case "replay":
+        this.persistenceChanged(entry);
         return;
       case "freeze":
         this.freezeChanged(entry.on);
@@ -148,6 +148,13 @@ export class ThreadSettings implements SettingsHost {
         this.careChanged();
         return;
     }
+  }
+
+  private persistenceChanged(entry: ControlEntry & { kind: "journal" | "load" | "replay" }): void {
+    const { persistence } = this;
+    if (entry.kind === "journal") persistence.attach(entry.ring, entry.thread);
+    else if (entry.kind === "replay") persistence.joinReplay(entry.batch);
+    else if (entry.thread !== this.parts.context.thread) persistence.joinLoad(entry.load);
   }
 
   private applyConfig(changes: Change[]): void {
@@ -298,13 +305,13 @@ export class ThreadSettings implements SettingsHost {
     this.findReasons();
     this.persistence?.careChanged();
     const { context, dispatcher, host, registry } = this.parts;
-    const { clientMemory, monitors, pause } = registry;
+    const { clientMemory, pause } = registry;
     const isReplica = context.replication.primary !== null;
     const isRefusing =
       context.gate.reasons !== 0 ||
       (context.cluster?.isHeld ?? null) !== null ||
       context.groups !== null;
-    const isObserved = monitors.isOn || dispatcher.hotKeys.active !== null;
+    const { isObserved } = dispatcher;
     dispatcher.watch(pause.isOn || pause.isFrozen || isObserved || context.keepsKeys || isRefusing);
     if (isReplica) context.store.ownKeys ??= new OwnKeys(context.store, dispatcher.locks);
     else context.store.ownKeys = null;
@@ -330,7 +337,8 @@ export class ThreadSettings implements SettingsHost {
     gate.hold(READONLY, primary !== null && config.flag("replica-read-only"));
     if (!config.flag("replica-read-only")) replicationStatus.set("was_writable", 1);
     gate.hold(AGING, primary !== null && config.number("replica-max-staleness-ms") > 0);
-    gate.hold(STALE, isStale && !config.flag("replica-serve-stale-data"));
+    const hasGap = primary !== null && replicationStatus.get("has_gap") !== 0;
+    gate.hold(STALE, hasGap || (isStale && !config.flag("replica-serve-stale-data")));
     gate.hold(
       NO_REPLICAS,
       primary === null &&
@@ -386,6 +394,10 @@ export class ThreadSettings implements SettingsHost {
 
   shareLoad(load: SharedLoad, thread: number): void {
     this.publish({ kind: "load", load, thread });
+  }
+
+  shareReplay(batch: SharedArrayBuffer): void {
+    this.publish({ kind: "replay", batch });
   }
 
   /** Holds or releases writes on every thread. */

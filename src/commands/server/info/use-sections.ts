@@ -150,6 +150,12 @@ export const THREADS: Section = {
     ),
     total("keyed_commands_local", "Commands with keys run by the thread that received them."),
     total("keyed_commands_forwarded", "Commands handed to another thread: 0."),
+    total(
+      "replay_batched_commands",
+      "Writes from a primary or the append-only file that were offered to all threads.",
+    ),
+    total("replay_helped_commands", "Of those, run by other threads than the first."),
+    total("replay_parallel_usec", "Microseconds for which such batches ran."),
     total("lock_acquisitions", "Locks of shards taken."),
     total("lock_contended", "Of those, not had at once."),
     total("lock_wait_usec", "Microseconds of waiting for locks."),
