@@ -101,12 +101,20 @@ async function withTool<T>(
   return result;
 }
 
-/** Runs `zerohop cluster VERB ADDRESS … --yes`. Returns the advice of a refusal, or "". */
-export async function runVerb(stage: Stage, [name, ...words]: readonly string[]): Promise<string> {
+/**
+ * Runs `zerohop cluster VERB ADDRESS … --yes`. Returns the advice of a refusal, or "". `planned`
+ * runs where a user would read the plan.
+ */
+export async function runVerb(
+  stage: Stage,
+  [name, ...words]: readonly string[],
+  planned?: () => void,
+): Promise<string> {
   const verb = VERBS.get(name!)!;
   stage.note(`=== zerohop cluster ${name} ${words.join(" ")}`);
   const result = await withTool(stage, words[0]!, async (context) => {
     const job = await verb.plan(context, new Flags("cluster", words, verb.flags));
+    planned?.();
     await runJob(context, job, ({ text }) => {
       stage.note(`tool: ${text}`);
       stage.count("steps");

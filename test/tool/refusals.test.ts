@@ -121,6 +121,12 @@ const CASES: [Fake[], string, string, string][] = [
   [
     [HALVES[0], { ...HALVES[1], flag: "master,fail" }],
     "fix @1",
+    "cache-2 answers here, but its peers say that it has failed.",
+    "If it has just started, wait for it. Otherwise open its bus port 1, or stop it.",
+  ],
+  [
+    [HALVES[0], { ...HALVES[1], flag: "master,fail,noaddr" }],
+    "fix @1",
     "1 of 2 primaries do not answer; they may be serving clients elsewhere.",
     "Start them. If they are gone for good: zerohop cluster fix @1 --force",
   ],

@@ -162,11 +162,14 @@ export class ImportTask extends Task {
     // With `min-sync-replicas`, such a replica cannot win.
     if (recorded.isOn) return [];
     const { view } = state;
-    // A failed replica may come back and stand, unless it has restarted or its data is too old.
+    // A failed replica may come back and stand, unless its data is too old. After a restart, the
+    // age is unknown.
     const mayReturn = (one: ClusterNode): boolean =>
-      !one.is(NODE_FAIL) || view.isRecent(view.nowMs - one.heardMs);
+      one.crashedMs !== 0
+        ? view.isRecent(Number.POSITIVE_INFINITY)
+        : !one.is(NODE_FAIL) || view.isRecent(view.nowMs - one.heardMs);
     const isEligible = (one: ClusterNode): boolean =>
-      one.says(MESSAGE_RECENT) && one.crashedMs === 0 && !one.is(NODE_NOFAILOVER) && mayReturn(one);
+      one.says(MESSAGE_RECENT) && !one.is(NODE_NOFAILOVER) && mayReturn(one);
     return view.myself.replicas.filter(isEligible).map(({ id }) => id);
   }
 

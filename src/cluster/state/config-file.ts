@@ -26,6 +26,7 @@ export class ConfigFile {
   /** The kind of operator commands that wait for the next write. Only SETSLOT is frequent. */
   #orders: "none" | "frequent" | "other" = "none";
   #isStale = false;
+  /** 0 unless the last write has failed. */
   #retryAtMs = 0;
   /** The last write. `part` stays the same while slots move between other nodes. */
   #saved = { atMs: 0, wasAwaited: false, place: "", part: "" };
@@ -33,6 +34,11 @@ export class ConfigFile {
   constructor(view: View, afterWrite: () => void) {
     this.#view = view;
     this.#afterWrite = afterWrite;
+  }
+
+  /** Meanwhile this node can neither vote nor stand. */
+  get isFailing(): boolean {
+    return this.#retryAtMs !== 0;
   }
 
   /** Calls `written` once the current view is synced to disk. */
@@ -90,6 +96,7 @@ export class ConfigFile {
     this.#orders = "none";
     host.save(formatNodesConf(this.#view), { mustSync, isFrequent }, (error) => {
       this.#isWriting = false;
+      this.#retryAtMs = 0;
       if (error !== null) {
         host.log("warning", `The cluster's configuration file cannot be written: ${error}`);
         this.#isStale = true;

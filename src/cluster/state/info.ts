@@ -26,6 +26,7 @@ export function infoText(state: ClusterState, overflows: number, migrations = 0)
   ];
   const { obstacle } = state.election;
   if (migrations > 0) lines.push(`cluster_slot_migration_active_tasks:${migrations}`);
+  if (state.file.isFailing) lines.push("cluster_config_save_status:err");
   if (obstacle !== "none") lines.push(`cluster_failover_obstacle:${obstacle}`);
   if (myself.primary?.isWorking === false) lines.push(...orphanLines(state));
   const awaited = [...view.recoveryAwaits, ...(state.sync?.term?.awaited ?? [])];
@@ -36,6 +37,7 @@ export function infoText(state: ClusterState, overflows: number, migrations = 0)
 /** For a tool that must choose among the replicas of a failed primary. */
 function orphanLines({ election, view }: ClusterState): string[] {
   const lines = [`cluster_better_replicas:${election.betterSiblings}`];
+  if (view.leadOf(view.myself.primary!) > 0) lines.push("cluster_behind_primary:1");
   const endedMs = view.host.isReplicating() ? 0 : view.host.linkEndedMs();
   // By the monotonic clock, like the ages of pongs and unlike the field of INFO.
   const seconds = Math.floor((view.nowMs - endedMs) / 1000);

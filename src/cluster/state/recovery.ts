@@ -16,6 +16,8 @@ export class Recovery {
   readonly #startedMs: number;
   /** When this node last could not reach a majority, and so perhaps not its replicas. */
   #cutOffMs = Number.NEGATIVE_INFINITY;
+  /** The awaited IDs that the log has last named. */
+  #explained = "";
 
   constructor(view: View, busSender: BusSender) {
     this.#view = view;
@@ -43,18 +45,19 @@ export class Recovery {
       replicas.filter((replica) => judgeCopy(copyOf(replica, view), self) === verdict);
     const [better] = judged("better");
     const awaited = judged("awaited");
-    if (self.waitedMs > self.nodeTimeoutMs) this.#explain(better ? [better] : awaited);
+    view.recoveryAwaits = (better ? [better] : awaited).map(({ id }) => id);
+    if (self.waitedMs > self.nodeTimeoutMs) this.#explain();
     if (better !== undefined) this.#yieldTo(better);
     else if (awaited.length === 0) this.#goOnWithout(judged("abandoned"));
   }
 
-  #explain(awaited: readonly ClusterNode[]): void {
+  #explain(): void {
     const view = this.#view;
-    const ids = awaited.map(({ id }) => id);
-    const what = `This primary waits for replicas that may have more data: ${ids.join(" ")}`;
-    if (ids.length > 0 && ids.join() !== view.recoveryAwaits.join())
+    const ids = view.recoveryAwaits.join(" ");
+    const what = `This primary waits for replicas that may have more data: ${ids}`;
+    if (ids !== "" && ids !== this.#explained)
       view.host.log("warning", `${what}. Start them, and let them reach the other primaries`);
-    view.recoveryAwaits = ids;
+    this.#explained = ids;
   }
 
   #describeSelf(): RestartedPrimary {

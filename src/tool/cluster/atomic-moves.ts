@@ -4,12 +4,14 @@
  */
 
 import { parseSlots, rangesOf } from "../../base/slot-ranges.ts";
-import { type Member, productOf } from "../../client/cluster-view.ts";
+import { figure, type Member, productOf } from "../../client/cluster-view.ts";
 import type { Peers, Request } from "../../client/peers.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
-import { checked, fieldsOf, itemsOf, stringOf } from "../../client/reply-values.ts";
-import { sleep } from "../../env/client-time.ts";
-import { type Context, order, Stopped, until } from "./job.ts";
+import { checked, type Fields, fieldsOf, itemsOf, stringOf } from "../../client/reply-values.ts";
+import { nowMs, sleep } from "../../env/client-time.ts";
+import { named } from "./findings.ts";
+import { type Context, EXPLAIN_AFTER_MS, order, Stopped, until } from "./job.ts";
+import type { Finding } from "./plan.ts";
 
 export type Way = "MIGRATION" | "MIGRATESLOTS" | "MIGRATE";
 
@@ -18,7 +20,8 @@ export type Task = {
   readonly slots: readonly number[];
   readonly fromId: string;
   readonly toId: string;
-  readonly state: "running" | "done" | "failed";
+  /** "retrying": an import has failed, and tries again until it is cancelled. */
+  readonly state: "running" | "retrying" | "done" | "failed";
   readonly error: string;
   readonly pauseMs: number | null;
 };
@@ -52,6 +55,11 @@ export async function tasksOf(peers: Peers, node: Member): Promise<Task[]> {
   return tasksIn(await peers.ask(node.address, "CLUSTER", ...words));
 }
 
+function stateOf({ operation, state = "", end_time: endMs }: Fields): Task["state"] {
+  if (operation === "import" && state === "failed" && endMs === "-1") return "retrying";
+  return ENDS[state] ?? "running";
+}
+
 function tasksIn(reply: ServerReply): Task[] {
   const tasks = itemsOf(reply).map(fieldsOf);
   return tasks.map((task) => ({
@@ -59,16 +67,41 @@ function tasksIn(reply: ServerReply): Task[] {
     slots: parseSlots(task["slots"] ?? task["slot_ranges"] ?? "") ?? [],
     fromId: task["source"] ?? task["source_node"] ?? "",
     toId: task["dest"] ?? task["target_node"] ?? "",
-    state: ENDS[task["state"] ?? ""] ?? "running",
+    state: stateOf(task),
     error: task["last_error"] || task["message"] || `it is ${task["state"]}`,
     pauseMs: "write_pause_ms" in task ? Number(task["write_pause_ms"]) : null,
   }));
 }
 
-export async function runningTasks(peers: Peers, nodes: readonly Member[]): Promise<Task[]> {
+export async function unfinishedTasks(peers: Peers, nodes: readonly Member[]): Promise<Task[]> {
   const tasks = (await Promise.all(nodes.map((node) => tasksOf(peers, node)))).flat();
-  const running = tasks.filter(({ state }) => state === "running");
-  return [...new Map(running.map((task) => [task.id, task])).values()];
+  const unfinished = tasks.filter(({ state }) => state === "running" || state === "retrying");
+  return [...new Map(unfinished.map((task) => [task.id, task])).values()];
+}
+
+export async function runningTasks(peers: Peers, nodes: readonly Member[]): Promise<Task[]> {
+  return (await unfinishedTasks(peers, nodes)).filter(({ state }) => state === "running");
+}
+
+/** Such an import keeps its node out of every other move. */
+export async function failingImports(
+  { peers, seed }: Context,
+  nodes: readonly Member[],
+): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  for (const node of nodes.filter(
+    (each) => figure(each, "cluster_slot_migration_active_tasks") > 0,
+  )) {
+    const task = (await tasksOf(peers, node)).find(({ state }) => state === "retrying");
+    if (task === undefined) continue;
+    findings.push({
+      level: "problem",
+      what: `The move of ${named(task.slots)} to ${node.name} keeps failing (${task.error}).`,
+      why: "It starts over until you remove the cause or cancel it.",
+      mend: ["fix", seed],
+    });
+  }
+  return findings;
 }
 
 /**
@@ -103,10 +136,17 @@ export async function moveAtomically(
   // Valkey does not return the id, so the task is the one that was not there before.
   const earlier = new Set((await tasksOf(peers, driver)).map(({ id }) => id));
   await order(context, driver, [request]);
+  let explainMs = nowMs() + EXPLAIN_AFTER_MS;
   for (let pauseMs = 5; ; pauseMs = Math.min(pauseMs * 2, 200)) {
     await sleep(pauseMs);
     const task = (await tasksOf(peers, driver)).find(({ id }) => !earlier.has(id));
     if (task?.state === "done") break;
+    if (nowMs() > explainMs) {
+      explainMs = Number.POSITIVE_INFINITY;
+      context.note(
+        `Still waiting: ${to.name} and its replicas do not have ${named(slots)} yet. To see whether a node holds that up: zerohop cluster check ${context.seed}`,
+      );
+    }
     // Redis retries a failed task for ever unless it is cancelled.
     if (context.isStopping || task?.state !== "running") await cancelTasks(peers, driver);
     if (task?.state === "running") continue;

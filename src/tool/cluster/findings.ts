@@ -16,7 +16,7 @@ import {
 import type { NodeLine } from "../../client/node-lines.ts";
 import { pairsOf } from "../../client/reply-values.ts";
 import { counted, size } from "../wording.ts";
-import { waiterFor } from "./last-copies.ts";
+import { deadPrimaryOf, holdsKeys, waiterFor } from "./last-copies.ts";
 import { hostOf } from "./placement.ts";
 import type { Finding } from "./plan.ts";
 import { syncFindings, syncState } from "./sync-findings.ts";
@@ -29,6 +29,11 @@ export type OpenSlots = {
   readonly marked: readonly Member[];
 };
 
+const DISK_FIELDS = [
+  "rdb_last_bgsave_status",
+  "aof_last_write_status",
+  "cluster_config_save_status",
+];
 const NEARLY_FULL = 0.9;
 const LAG_SECONDS_MAX = 10;
 /** INFO has whole seconds, and a primary's links do not all end in the same instant. */
@@ -185,7 +190,7 @@ export function* nodeFindings(view: View, node: Member): Generator<Finding> {
       `It holds ${size(used)}, and refuses writes at ${size(most)}.`,
     );
   }
-  if (info["rdb_last_bgsave_status"] === "err" || info["aof_last_write_status"] === "err") {
+  if (DISK_FIELDS.some((field) => info[field] === "err")) {
     yield problem(`${name} cannot write to its disk.`, "Its log says why.");
   }
   yield* syncFindings(view, node);
@@ -211,6 +216,8 @@ function* shardFindings(view: View, node: Member): Generator<Finding> {
       yield problem(what, `It owns ${counted(slots.length, "slot")}.`, "fix", view.seed);
     else if (waiter !== undefined)
       yield problem(what, `${waiter.name} waits for it. Start it if you can.`, "fix", view.seed);
+    else if (holdsKeys(view, node) || deadPrimaryOf(view, node) !== undefined)
+      yield problem(what, "It may have the last copy of some writes. Start it if you can.");
     else
       yield problem(
         what,

@@ -41,7 +41,7 @@ export class Stopped extends Error {}
 
 /** Long enough for one big key, or for a node that saves its configuration to a slow disk. */
 export const ORDER_PATIENCE_MS = 120_000;
-const EXPLAIN_AFTER_MS = 10_000;
+export const EXPLAIN_AFTER_MS = 10_000;
 const GIVE_UP_AFTER_MS = 60_000;
 
 export function planOf(job: Job): Plan {

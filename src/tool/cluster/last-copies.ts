@@ -7,13 +7,25 @@ export function waiterFor(view: View, { id }: Member): Member | undefined {
   return view.members.find(({ info }) => info["cluster_awaited_nodes"]?.includes(id));
 }
 
+/** A primary with slots, or with keys of a slot that is moving to it. */
+export function holdsKeys(view: View, { id, slots }: Member): boolean {
+  return (
+    slots.length > 0 || view.members.some(({ migrating }) => [...migrating.values()].includes(id))
+  );
+}
+
+/** This replica's primary, if that holds keys and does not answer. */
+export function deadPrimaryOf(view: View, { primaryId }: Member): Member | undefined {
+  const primary = memberById(view, primaryId);
+  return primary !== undefined && !isUp(primary) && holdsKeys(view, primary) ? primary : undefined;
+}
+
 /** Refuses to forget, reset or move such a node. */
 export function refuseLastCopy(view: View, node: Member): void {
-  const primary = memberById(view, node.primaryId);
-  const isOrphan = primary !== undefined && primary.slots.length > 0 && !isUp(primary);
-  if (!isOrphan && waiterFor(view, node) === undefined) return;
+  const primary = deadPrimaryOf(view, node);
+  if (primary === undefined && waiterFor(view, node) === undefined) return;
   throw new Refusal(
     `${node.name} may have the last copy of some writes.`,
-    `Start ${(isOrphan ? primary : node).name}, or: zerohop cluster fix ${view.seed}`,
+    `Start ${(primary ?? node).name}, or: zerohop cluster fix ${view.seed}`,
   );
 }

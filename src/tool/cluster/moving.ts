@@ -1,16 +1,17 @@
 /** Turns a list of moves into a step that runs them batch by batch, and reports how far it is. */
 
 import { slotsText } from "../../base/slot-ranges.ts";
-import { figure, type Member } from "../../client/cluster-view.ts";
+import { figure, type Member, type View } from "../../client/cluster-view.ts";
 import { nowMs, sleep } from "../../env/client-time.ts";
 import { Refusal } from "../flags.ts";
 import { counted, size, sum } from "../wording.ts";
 import { MOVER_NAME, untilAgreed } from "./agreement.ts";
-import { bestWay, moveAtomically, NotPermitted, type Way } from "./atomic-moves.ts";
+import { bestWay, failingImports, moveAtomically, NotPermitted, type Way } from "./atomic-moves.ts";
 import { type Context, type Step, stopIfAsked } from "./job.ts";
 import { KeyMover } from "./key-moves.ts";
 import type { PlannedMove, Progress } from "./plan.ts";
 import type { Loads } from "./slot-loads.ts";
+import { strayFindings } from "./strays.ts";
 
 export type Move = {
   readonly from: Member;
@@ -145,9 +146,37 @@ function refuseOverfull(
   }
 }
 
+/**
+ * Refuses if an earlier move has left a task in the way, or stray keys that would be deleted. An
+ * atomic import first empties its slots, and a primary that loses its last slot becomes a replica.
+ */
+async function refuseLeftovers(
+  context: Context,
+  view: View,
+  moves: readonly Move[],
+  ways: readonly Way[],
+): Promise<void> {
+  const nodes = [...new Set(moves.flatMap(({ from, to }) => [from, to]))];
+  const emptied = nodes.filter((node) => node.slots.length + gain(node, moves, () => 1) === 0);
+  const atomic = moves.filter((_, i) => ways[i] !== "MIGRATE");
+  const isDeleted = (id: string, slot: number): boolean =>
+    emptied.some((node) => node.id === id) ||
+    atomic.some(({ to, slots }) => to.id === id && slots.includes(slot));
+  const [finding] = [
+    ...(await failingImports(context, nodes)),
+    ...(await strayFindings(context, view, isDeleted)),
+  ];
+  if (finding !== undefined)
+    throw new Refusal(
+      finding.what.replace(/^The /, "the "),
+      `Run: zerohop cluster fix ${view.seed}`,
+    );
+}
+
 /** `advice` says what to do about a target that has no room. */
 export async function planMoves(
   context: Context,
+  view: View,
   moves: readonly Move[],
   loads: Loads,
   advice: (node: Member) => string,
@@ -163,6 +192,7 @@ export async function planMoves(
     );
   }
   const ways = await Promise.all(moves.map(({ from, to }) => bestWay(peers, from, to)));
+  if (moves.length > 0) await refuseLeftovers(context, view, moves, ways);
   const all = moves.flatMap(({ slots }) => slots);
   const run = async (): Promise<void> => {
     for (const { to } of moves) await peers.ask(to.address, "CLIENT", "SETNAME", MOVER_NAME);

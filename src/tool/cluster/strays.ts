@@ -21,6 +21,7 @@ import type { Finding } from "./plan.ts";
 import { countKeys } from "./slot-loads.ts";
 
 export type Stray = { readonly slot: number; readonly keys: number };
+type StrayFilter = (nodeId: string, slot: number) => boolean;
 
 /** A node that drops the keys of slots that it has lost gets on with it within this time. */
 const SECOND_POLL_MS = 1000;
@@ -64,8 +65,13 @@ async function unexplained(peers: Peers, view: View, node: Member): Promise<Stra
   }
 }
 
-async function findingOf(peers: Peers, view: View, node: Member): Promise<Finding | null> {
-  const strays = await unexplained(peers, view, node);
+async function findingOf(
+  peers: Peers,
+  view: View,
+  node: Member,
+  filter: StrayFilter,
+): Promise<Finding | null> {
+  const strays = (await unexplained(peers, view, node)).filter(({ slot }) => filter(node.id, slot));
   if (strays.length === 0) return null;
   const slots = strays.map(({ slot }) => slot);
   const keys = sum(strays, (stray) => stray.keys);
@@ -77,8 +83,10 @@ async function findingOf(peers: Peers, view: View, node: Member): Promise<Findin
   };
 }
 
-async function poll(peers: Peers, view: View): Promise<Finding[]> {
-  const all = await Promise.all(livePrimaries(view).map((node) => findingOf(peers, view, node)));
+async function poll(peers: Peers, view: View, filter: StrayFilter): Promise<Finding[]> {
+  const all = await Promise.all(
+    livePrimaries(view).map((node) => findingOf(peers, view, node, filter)),
+  );
   return all.filter((finding) => finding !== null);
 }
 
@@ -86,10 +94,14 @@ async function poll(peers: Peers, view: View): Promise<Finding[]> {
  * What two looks agree on. One would also find the keys that a node is dropping, and those of a
  * slot that has moved since the view was read.
  */
-export async function strayFindings({ peers, seed }: Context, view: View): Promise<Finding[]> {
-  const first = await poll(peers, view);
+export async function strayFindings(
+  { peers, seed }: Context,
+  view: View,
+  filter: StrayFilter = () => true,
+): Promise<Finding[]> {
+  const first = await poll(peers, view, filter);
   if (first.length === 0) return [];
   await sleep(SECOND_POLL_MS);
-  const second = await poll(peers, await readView(peers, seed));
+  const second = await poll(peers, await readView(peers, seed), filter);
   return second.filter(({ what }) => first.some((finding) => finding.what === what));
 }

@@ -10,6 +10,7 @@ import {
 } from "../../../client/cluster-view.ts";
 import { fieldsOf, itemsOf } from "../../../client/reply-values.ts";
 import { calmView } from "../agreement.ts";
+import { failingImports } from "../atomic-moves.ts";
 import { findingsOf, stateOf } from "../findings.ts";
 import type { Context } from "../job.ts";
 import type { Finding } from "../plan.ts";
@@ -69,6 +70,7 @@ export async function check(context: Context): Promise<Checkup> {
   );
   const all = [
     ...findingsOf(view),
+    ...(await failingImports(context, livePrimaries(view))),
     ...(await strayFindings(context, view)),
     ...(await functionFindings(context, view)),
   ];

@@ -6,7 +6,6 @@
 
 import { rangesOf, type SlotRange, slotsIn } from "../../../base/slot-ranges.ts";
 import {
-  figure,
   isLoading,
   isUp,
   livePrimaries,
@@ -16,7 +15,6 @@ import {
 } from "../../../client/cluster-view.ts";
 import type { Request } from "../../../client/peers.ts";
 import { type Flags, Refusal } from "../../flags.ts";
-import { counted } from "../../wording.ts";
 import {
   calmView,
   finishStep,
@@ -25,22 +23,20 @@ import {
   refuseSilent,
   untilAgreed,
 } from "../agreement.ts";
-import { cancelTasks, runningTasks } from "../atomic-moves.ts";
+import { cancelTasks, unfinishedTasks } from "../atomic-moves.ts";
 import {
   doubtfulImports,
   type Holding,
   hasInheritedKeys,
   refuseDoubtful,
 } from "../doubtful-keys.ts";
-import { named, openSlots, strangers, trailing } from "../findings.ts";
+import { named, openSlots, strangers } from "../findings.ts";
 import { type Context, type Job, order, type Step, until } from "../job.ts";
 import { KeyMover, setSlots, TURNED_REPLICA } from "../key-moves.ts";
-import { waiterFor } from "../last-copies.ts";
 import { countKeys } from "../slot-loads.ts";
 import { straysOf } from "../strays.ts";
+import { forgetAwaited, replaceDead, replaceDeadDestination } from "./dead-nodes.ts";
 import { askNew, meet, meetSteps } from "./join.ts";
-import { candidates, promoteStep } from "./promote.ts";
-import { farewellStep } from "./remove.ts";
 
 type Stage = (context: Context, view: View, flags: Flags) => Promise<Step[]>;
 
@@ -77,86 +73,6 @@ const repairLinks: Stage = async (context, view, flags) => {
       run,
     },
   ];
-};
-
-/** Why a forced failover to this replica of a dead primary may lose writes, or null. */
-function doubtOf(view: View, replica: Member): string | null {
-  if (figure(replica, "min_sync_replicas") > 0) return "may lack acknowledged writes";
-  const isOld = replica.info["cluster_failover_obstacle"] === "old-data";
-  return trailing(view, replica) ?? (isOld ? "has old data" : null);
-}
-
-function awaitElection(context: Context, replicas: readonly Member[], dead: Member): Step {
-  const isElected = (view: View): boolean =>
-    replicas.some(({ id }) => memberById(view, id)?.primaryId === null);
-  return {
-    text: `Wait until a replica is elected instead of ${dead.name}`,
-    run: () => untilAgreed(context, (view) => (isElected(view) ? null : "no replica is elected")),
-  };
-}
-
-/** `how` is the word for CLUSTER FAILOVER. */
-function replaceStep(context: Context, view: View, flags: Flags, dead: Member, how: string): Step {
-  const replicas = candidates(view, dead);
-  const target = replicas[0]!;
-  const step = promoteStep(context, target, dead, how);
-  const doubt = doubtOf(view, target);
-  if (doubt === null) return step;
-  const isStanding = ({ info }: Member): boolean =>
-    ["delay", "votes"].includes(info["cluster_failover_obstacle"] ?? "");
-  if (flags.has("force"))
-    return { ...step, text: `${step.text}, giving up the writes that it lacks` };
-  if (replicas.some(isStanding)) return awaitElection(context, replicas, dead);
-  throw new Refusal(
-    `${dead.name} does not answer, and its replica ${target.name} ${doubt}.`,
-    `Start it. To give up the writes that only it has: zerohop cluster fix ${view.seed} --force`,
-  );
-}
-
-const replaceDead: Stage = async (context, view, flags) => {
-  const voters = view.members.filter(({ slots }) => slots.length > 0);
-  const dead = voters.filter((node) => !isUp(node));
-  const hasMajority = dead.length * 2 < voters.length;
-  const forced = `zerohop cluster fix ${view.seed} --force`;
-  // Without slots of its own, it may have been given some.
-  const importing = view.members.filter(
-    (node) => node.slots.length === 0 && !isUp(node) && waiterFor(view, node) !== undefined,
-  );
-  const replaceable = importing.filter((node) => candidates(view, node).length > 0);
-  return [...dead, ...replaceable].flatMap((node) => {
-    if (!node.flags.some((flag) => flag.startsWith("fail"))) {
-      throw new Refusal(
-        `${node.name} does not answer here (${node.silence}), but its peers do not miss it.`,
-        `Wait for the node timeout, or name its address from here: --map ${node.address}=HOST:PORT`,
-      );
-    }
-    if (!hasMajority && !flags.has("force")) {
-      throw new Refusal(
-        `${dead.length} of ${voters.length} primaries do not answer; they may be serving clients elsewhere.`,
-        `Start them. If they are gone for good: ${forced}`,
-      );
-    }
-    if (candidates(view, node).length > 0)
-      return [replaceStep(context, view, flags, node, hasMajority ? "FORCE" : "TAKEOVER")];
-    if (flags.has("force")) return [];
-    throw new Refusal(
-      `${node.name} does not answer, and no replica has its ${counted(node.slots.length, "slot")}.`,
-      `Start it. To go on without its keys: ${forced}`,
-    );
-  });
-};
-
-const forgetAwaited: Stage = async (context, view, flags) => {
-  const awaited = view.members.filter((node) => !isUp(node) && waiterFor(view, node) !== undefined);
-  const [node] = awaited;
-  if (node === undefined) return [];
-  refuseLoading(awaited);
-  if (!flags.has("force"))
-    throw new Refusal(
-      `${waiterFor(view, node)!.name} waits for ${node.name}, which may have writes that it lacks.`,
-      `Start it. To give up those writes: zerohop cluster fix ${view.seed} --force`,
-    );
-  return [farewellStep(context, view, new Set(awaited))];
 };
 
 /** Gives each short run of ownerless slots to a neighbor, so that the ranges stay long. */
@@ -250,11 +166,11 @@ const settleOwners: Stage = async (context, view) => {
 const cancelMoves: Stage = async (context, view) => {
   const { peers } = context;
   const primaries = livePrimaries(view);
-  const slots = (await runningTasks(peers, primaries)).flatMap((task) => task.slots);
+  const slots = (await unfinishedTasks(peers, primaries)).flatMap((task) => task.slots);
   const run = async (): Promise<void> => {
     for (const node of primaries) await cancelTasks(peers, node);
     await until(context, async () =>
-      (await runningTasks(peers, primaries)).length > 0 ? "a move has not ended" : null,
+      (await unfinishedTasks(peers, primaries)).length > 0 ? "a move has not ended" : null,
     );
   };
   return slots.length === 0 ? [] : [{ text: `Cancel the running move of ${named(slots)}`, run }];
@@ -317,6 +233,7 @@ const STAGES: readonly (readonly [string, Stage])[] = [
   ["Give up dead nodes that others wait for", forgetAwaited],
   ["Give every slot one owner", settleOwners],
   ["End running moves", cancelMoves],
+  ["Replace the dead destination of a move", replaceDeadDestination],
   ["Close half-moved slots", closeSlots],
   ["Gather stray keys", gatherStrays],
 ];

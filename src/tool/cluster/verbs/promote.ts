@@ -1,10 +1,12 @@
 /** `failover`: swaps primaries with their replicas, without losing a write. */
 import {
   figure,
+  isLoading,
   isPrimary,
   isUp,
   type Member,
   memberById,
+  readView,
   replicasOf,
   type View,
 } from "../../../client/cluster-view.ts";
@@ -23,6 +25,21 @@ export function candidates(view: View, primary: Member): Member[] {
   return replicasOf(view, primary)
     .filter(isUp)
     .sort((a, b) => better(a) - better(b) || lags(a) - lags(b) || offset(b) - offset(a));
+}
+
+/** While the user read the plan, the primary may have returned, or another replica may have won. */
+async function isStillOrphaned(
+  { peers, seed }: Context,
+  { id, primaryId }: Member,
+): Promise<boolean> {
+  const view = await readView(peers, seed);
+  const primary = memberById(view, primaryId);
+  return (
+    memberById(view, id)?.primaryId === primaryId &&
+    primary !== undefined &&
+    !isUp(primary) &&
+    !isLoading(primary)
+  );
 }
 
 export function promoteStep(
@@ -44,6 +61,7 @@ export function promoteStep(
     async run() {
       // A node that takes the candidate for a primary would deny it its vote.
       await untilAgreed(context, unheard);
+      if (how.length > 0 && !(await isStillOrphaned(context, replica))) return;
       await order(
         context,
         replica,

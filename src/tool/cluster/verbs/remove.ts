@@ -11,7 +11,7 @@ import { stringOf } from "../../../client/reply-values.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { readyToMove } from "../agreement.ts";
 import { type Context, type Job, matching, order, pick, type Step, until } from "../job.ts";
-import { refuseLastCopy } from "../last-copies.ts";
+import { holdsKeys, refuseLastCopy } from "../last-copies.ts";
 import { planMoves } from "../moving.ts";
 import { closeness } from "../placement.ts";
 import { readLoads } from "../slot-loads.ts";
@@ -70,10 +70,9 @@ export async function remove(context: Context, flags: Flags): Promise<Job> {
     .map((word) => `${word} is not in the cluster.`);
   const title = `Remove ${asked.join(", ")}`;
   if (words.length === 0) return { title, steps: [], notes };
-  const open = first.members.flatMap((node) => [...node.migrating.values()]);
   const holdsData = words
     .map((word) => pick(context, first, word))
-    .some(({ id, slots, importing }) => slots.length + importing.size > 0 || open.includes(id));
+    .some((node) => holdsKeys(first, node) || node.importing.size > 0);
   const { view, steps } = holdsData
     ? await readyToMove(context)
     : { view: first, steps: [] as Step[] };
@@ -94,6 +93,7 @@ export async function remove(context: Context, flags: Flags): Promise<Job> {
   const loads = await readLoads(context.peers, [...leaving]);
   const planned = await planMoves(
     context,
+    view,
     moves,
     loads,
     () => "Add a node first, or raise its maxmemory.",

@@ -106,6 +106,7 @@ export async function reshard(context: Context, flags: Flags): Promise<Job> {
   );
   const planned = await planMoves(
     context,
+    view,
     moves,
     loads,
     () => "Move fewer slots, or raise its maxmemory.",
@@ -194,6 +195,7 @@ export async function rebalance(context: Context, flags: Flags): Promise<Job> {
   if (by !== "slots" && isSlight) moves = [];
   const planned = await planMoves(
     context,
+    view,
     moves,
     loads,
     (node) => `Add a node, or: --weight ${node.name}=${weightOf(node) / 2}`,
