@@ -331,7 +331,11 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   follow(primary: ClusterNode | null, dropsData = false): void {
     const isTls = this.parts.config.flag("tls-replication");
-    const endpoint = primary && { host: primary.ip, port: clientPort(primary, isTls) };
+    const endpoint = primary && {
+      host: primary.ip,
+      port: clientPort(primary, isTls),
+      id: primary.id,
+    };
     const isSameShard = primary !== null && primary.shardId === this.followed?.shardId;
     const linkMs = Math.max(this.earlierLinkMs, this.clock.unixMs - this.primarySilenceMs());
     this.earlierLinkMs = isSameShard ? linkMs : 0;

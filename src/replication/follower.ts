@@ -77,7 +77,12 @@ export type FollowerHost = {
   sourceChanged(source: Source | null): void;
 };
 
-type Endpoint = { readonly host: string; readonly port: number };
+/** In a cluster, `id` is the node that must answer at this address. */
+export type PrimaryEndpoint = {
+  readonly host: string;
+  readonly port: number;
+  readonly id?: string;
+};
 
 export class Follower implements UpstreamHost {
   /** Sends the offset without a request from the primary. */
@@ -85,7 +90,7 @@ export class Follower implements UpstreamHost {
   private readonly socketDrain: SocketDrain;
   private readonly parts: JournalDeps;
   private readonly host: FollowerHost;
-  private endpoint: Endpoint | null = null;
+  private endpoint: PrimaryEndpoint | null = null;
   private state: UpstreamState = "connect";
   private upstream: Upstream | null = null;
   /** Null until the stream runs, and on links that cannot be read by a timer. */
@@ -187,7 +192,7 @@ export class Follower implements UpstreamHost {
     if (!this.isLoading) this.connect();
   }
 
-  begin(endpoint: Endpoint): void {
+  begin(endpoint: PrimaryEndpoint): void {
     this.endpoint = endpoint;
     this.unsupported = null;
     this.backoff.reset();
@@ -295,6 +300,7 @@ export class Follower implements UpstreamHost {
           login: loginWords(config),
           name: config.text("replica-name") || config.text("quorum-node-id"),
           nodeId: context.cluster?.nodes[0]?.id,
+          primaryId: endpoint.id,
           port,
           address: config.text("replica-announce-ip"),
           has,

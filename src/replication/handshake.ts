@@ -16,8 +16,9 @@ export type Introduction = {
   /** This server's shard owners, and a callback for the primary's; null if it has none. */
   readonly owners: { readonly announced: string; heard(theirs: string): void } | null;
   readonly name: string;
-  /** Its ID in a cluster. */
+  /** In a cluster: its ID, and that of the primary that it expects at this address. */
   readonly nodeId?: string | undefined;
+  readonly primaryId?: string | undefined;
   /** For `min-sync-replicas`: this server's ID, and a check of the offer (null if refused). */
   readonly sync?: { readonly id: string; heard(offer: SyncOffer | null): boolean } | null;
   /** The history and offset that this server already has. */
@@ -66,13 +67,19 @@ export function loginWords(config: Config): string[] {
   return user === "" ? [password] : [user, password];
 }
 
-function stepsOf({ address, login, name, nodeId, owners, port, sync }: Introduction): Step[] {
+function stepsOf(about: Introduction): Step[] {
+  const { address, login, name, nodeId, owners, port, primaryId, sync } = about;
   const steps: Step[] = [{ words: ["PING"], check: isThere }];
   if (login.length > 0) steps.push({ words: ["AUTH", ...login], check: isLetIn });
   steps.push({ words: ["REPLCONF", "listening-port", String(port)], check: anything });
   if (address !== "") steps.push({ words: ["REPLCONF", "ip-address", address], check: anything });
   if (name !== "") steps.push({ words: ["REPLCONF", "zerohop-name", name], check: anything });
-  if (nodeId) steps.push({ words: ["REPLCONF", "zerohop-node", nodeId], check: anything });
+  // An older primary takes the first option before it rejects the second.
+  const ids = [
+    ...(nodeId ? ["zerohop-node", nodeId] : []),
+    ...(primaryId ? ["zerohop-primary", primaryId] : []),
+  ];
+  if (ids.length > 0) steps.push({ words: ["REPLCONF", ...ids], check: anything });
   steps.push({ words: ["REPLCONF", "capa", "eof", "capa", "psync2"], check: anything });
   // Valkey sends hash fields with an expiry only to a replica that can read its format 80.
   steps.push({ words: ["REPLCONF", "version", "9.0.0"], check: anything });

@@ -24,7 +24,7 @@ import { DRAIN, drain } from "./drain.ts";
 import { Durability } from "./durability.ts";
 import { Copies } from "./filtered/copies.ts";
 import { SlotImport } from "./filtered/slot-import.ts";
-import { Follower } from "./follower.ts";
+import { Follower, type PrimaryEndpoint } from "./follower.ts";
 import { Generations, type Recovered, SHARD } from "./generation.ts";
 import { EarlierScopes } from "./groups/earlier-scopes.ts";
 import { type GroupStream, serveGroups } from "./groups/group-data.ts";
@@ -42,11 +42,10 @@ import { Terms } from "./sync/terms.ts";
 import { Waiters } from "./waits.ts";
 
 const RECOVERING = "NOMASTERLINK Can't SYNC until the replicas have reported their offsets";
+const OTHER_NODE = "NOMASTERLINK Can't SYNC: another node has taken your primary's address";
 
 /** Follows another server; null stops following. */
-export const FOLLOW: Topic<{ readonly host: string; readonly port: number } | null, null> = {
-  name: "follow",
-};
+export const FOLLOW: Topic<PrimaryEndpoint | null, null> = { name: "follow" };
 
 /** Stops following at once and drops the rest of the stream: all keys are about to be deleted. */
 export const DETACH: Topic<null, null> = { name: "detach" };
@@ -300,7 +299,7 @@ export class ReplicationManager {
     status.set("may_serve_syncs", 1);
   }
 
-  private changeRole(endpoint: Endpoint | null, done: () => void): void {
+  private changeRole(endpoint: PrimaryEndpoint | null, done: () => void): void {
     this.orders.push(() => {
       if (endpoint === null) this.lead();
       else this.follow(endpoint);
@@ -402,6 +401,7 @@ export class ReplicationManager {
     client.login(user);
     const { cluster, replicationStatus: status } = this.parts.context;
     if (cluster !== null && status.get("may_serve_syncs") === 0) return RECOVERING;
+    if (options.primaryId !== "" && options.primaryId !== cluster?.nodes[0]?.id) return OTHER_NODE;
     if (options.subscription !== "") return this.copies.attach(client, options.subscription);
     if (!wanted?.isFailover) return this.primary.attach(client, wanted, options);
     const promote = (): void => {
@@ -519,7 +519,7 @@ export class ReplicationManager {
   }
 
   /** Becomes a replica, or switches to another primary. */
-  follow(endpoint: { readonly host: string; readonly port: number }): void {
+  follow(endpoint: PrimaryEndpoint): void {
     const { context, settings } = this.parts;
     const { follower } = this;
     const wasLeading = context.replication.primary === null;

@@ -22,6 +22,8 @@ export type ReplicaOptions = {
   name: string;
   /** Its ID in a cluster, or "". */
   nodeId: string;
+  /** The ID of the cluster node that it means to copy; empty for any server. */
+  primaryId: string;
   /** Its id, if it acknowledges unasked for `min-sync-replicas`, and the term that it was told. */
   syncId: string;
   syncTerm: number;
@@ -42,6 +44,7 @@ export function newReplicaOptions(): ReplicaOptions {
     subscription: "",
     name: "",
     nodeId: "",
+    primaryId: "",
     syncId: "",
     syncTerm: 0,
     user: "",

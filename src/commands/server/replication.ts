@@ -70,6 +70,9 @@ function takeOption(session: Session, args: Args, i: number, about: ReplicaOptio
     case "zerohop-node":
       about.nodeId = args.head(value, ADDRESS_BYTES_MAX);
       return null;
+    case "zerohop-primary":
+      about.primaryId = args.head(value, ADDRESS_BYTES_MAX);
+      return null;
     case "zerohop-sync":
       about.syncId = args.head(value, ADDRESS_BYTES_MAX);
       about.syncTerm = session.server.replicationStatus.get("sync_term");
