@@ -11,6 +11,7 @@ import { eviction } from "./rows/eviction.ts";
 import { floor } from "./rows/floor.ts";
 import { fresh } from "./rows/fresh.ts";
 import { http } from "./rows/http.ts";
+import { journal } from "./rows/journal-lock.ts";
 import { json } from "./rows/json.ts";
 import { memory } from "./rows/memory.ts";
 import { owners } from "./rows/owners.ts";
@@ -49,5 +50,6 @@ export const ROWS: readonly Row[] = [
   commit,
   durable,
   replay,
+  journal,
   bulk,
 ];

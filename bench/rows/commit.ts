@@ -32,7 +32,7 @@ type Case = {
   readonly reference?: { readonly isOurs: boolean; readonly measure: Measure };
 };
 
-function setsPerSecond(pipeline: number): Measure {
+export function setsPerSecond(pipeline: number): Measure {
   return async ({ port }, { keys, seconds }) => {
     const result = await runRedisBenchmark({
       port,
@@ -62,10 +62,10 @@ const medianWaitUsec: Measure = async ({ port }, { seconds }) => {
   return summarize(times).median;
 };
 
-const COMMON = "--auto-aof-rewrite-percentage 0 --repl-diskless-sync-delay 0";
+export const COMMON = "--auto-aof-rewrite-percentage 0 --repl-diskless-sync-delay 0";
 const SYNC = " --min-sync-replicas 1";
-const NO_FILE = "--appendonly no";
-const EVERYSEC = "--appendonly yes --appendfsync everysec";
+export const NO_FILE = "--appendonly no";
+export const EVERYSEC = "--appendonly yes --appendfsync everysec";
 const ALWAYS = "--appendonly yes --appendfsync always";
 
 const CASES: readonly Case[] = [
@@ -96,7 +96,7 @@ const CASES: readonly Case[] = [
   })),
 ];
 
-async function link(replica: RunningServer, primary: RunningServer): Promise<void> {
+export async function link(replica: RunningServer, primary: RunningServer): Promise<void> {
   const control = await Control.connect(replica.port);
   await control.call("REPLICAOF", "127.0.0.1", String(primary.port));
   await until(

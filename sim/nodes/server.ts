@@ -1,10 +1,12 @@
 /** One machine with its disk and its clock, and the whole server that runs on it. */
+
 import assert from "node:assert/strict";
 import { ReplyReader } from "../../src/client/reply-reader.ts";
 import { serverCommands } from "../../src/commands/all.ts";
 import { Config } from "../../src/config/config.ts";
 import { testConfigHost } from "../../src/config/test-host.ts";
 import type { Clock, LinkHandler } from "../../src/env/env.ts";
+import { MemoryDescriptors } from "../../src/env/memory-descriptors.ts";
 import { TakingLink } from "../../src/env/test-link.ts";
 import type { World } from "../../src/env/world.ts";
 import { budget } from "../../src/lua/budget.ts";
@@ -131,6 +133,8 @@ export class SimServer {
     this.name = machine?.host ?? `n${number}`;
     this.host = machine?.host ?? `10.0.0.${number}`;
     this.disk = new FaultyDisk(stage.random);
+    stage.network.descriptors ??= new MemoryDescriptors();
+    this.disk.descriptors = stage.network.descriptors;
     this.threads = threads ?? stage.random.pick([1, 1, 2]);
     this.directives = directives;
     if (machine === undefined) this.start();
@@ -163,6 +167,7 @@ export class SimServer {
       network: network.of(this),
       disk: this.disk.view((run) => time.after(this.disk.delayMs(), run)),
       lockedDisk: this.disk.view((run) => run()),
+      descriptors: network.descriptors!,
       // A turn takes time, or a task that polls would stop the world.
       soon: (run) => time.after(0.02, run),
     };

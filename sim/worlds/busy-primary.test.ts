@@ -35,7 +35,8 @@ for (const [cause, replace] of Object.entries(REPLACEMENTS)) {
   });
 
   test(`after ${cause}, a write that never reached the replica is not acknowledged`, () => {
-    const shard = cluster(6, {}, 2);
+    // With timestamps, only the first thread commits.
+    const shard = cluster(6, { "aof-timestamp-enabled": "yes" }, 2);
     const end = shard.primary.occupyFirstThread();
     const line = write(shard);
     replace(shard);
@@ -45,6 +46,27 @@ for (const [cause, replace] of Object.entries(REPLACEMENTS)) {
     assert.equal(shard.replica.ask("GET", "{b}"), "old");
     assert.deepEqual(line.values, []);
     assert(line.isDestroyed);
+  });
+
+  test(`after ${cause}, a thread that commits by itself acknowledges no late write`, () => {
+    const shard = cluster(6, { appendfsync: "everysec" }, 2);
+    const { primary, replica, stage } = shard;
+    const end = primary.occupyFirstThread();
+    const early = write(shard);
+    stage.time.run(10);
+    assert.deepEqual(early.values, ["OK"]);
+    const late = primary.open(1);
+    late.send([["SET", "{b}", "late"]]);
+    primary.node!.lives[1]!.pause();
+    replace(shard);
+    stage.time.run(1500);
+    primary.node!.lives[1]!.resume();
+    stage.time.run(500);
+    end();
+    shard.rest();
+    assert.equal(replica.ask("GET", "{b}"), "new");
+    assert.deepEqual(late.values, []);
+    assert(late.isDestroyed);
   });
 }
 

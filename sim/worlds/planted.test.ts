@@ -60,12 +60,12 @@ test("planted: an expiry that is logged in front of its transaction", async (t) 
 
 test("planted: a replica that resumes in database 0", async (t) => {
   t.mock.getter(StreamApplier.prototype, "database", () => 0);
-  await assertFound(t, "replication", 9, /differ|lack data/);
+  await assertFound(t, "replication", 10, /differ|lack data/);
 });
 
 test("planted: a barrier that does not wait for scripts", async (t) => {
   t.mock.method(DispatchLocks.prototype, "wantAllScripts", () => {});
-  await assertFound(t, "replication", 8, /differ|is lost/);
+  await assertFound(t, "replication", 11, /differ|is lost/);
 });
 
 test("planted: a primary that writes without a lease", async (t) => {

@@ -108,6 +108,10 @@ export class GuardedLink implements Link {
     return this.socket.unsent() + (this.output?.pending ?? 0);
   }
 
+  lend(recall: () => void): number {
+    return this.pending() === 0 ? (this.socket.lend?.(recall) ?? -1) : -1;
+  }
+
   inTransit(): number {
     return this.socket.inTransit?.() ?? 0;
   }

@@ -7,6 +7,7 @@
  * right before it is released, so one that is held by nobody for long counts as held by the dead.
  */
 
+import { JournalLock } from "../journal/journal-lock.ts";
 import { HANDLES_MAX } from "../limits.ts";
 import { H_ATTENTION, H_BROKEN, H_LEASE } from "../memory/layout.ts";
 import { NOT_STARVING, STARVING } from "../memory/lock.ts";
@@ -80,6 +81,7 @@ function reap(world: Reaper, row: number): void {
 /** True if the thread held no lock, wherever it ended: in a call, in open() or keeping house. */
 function wasHarmless(world: Reaper, row: number): boolean {
   const { locks, members } = world;
+  if (!new JournalLock(world.control, row).recover()) return false;
   if (locks.isHeldBy(row)) return false;
   // The journal cannot pass a place that nobody will fill.
   if (members.isUnflushed(row)) return false;

@@ -12,7 +12,7 @@ import type { ConfigSource } from "../config/host.ts";
 import { load } from "../config/load.ts";
 import { evictionLimit, heapLimit } from "../config/memory-budget.ts";
 import { applyOomScore } from "../config/oom-score.ts";
-import { errorText, machineProcessors, systemConfigHost, toPath } from "../env/config-host.ts";
+import { errorText, systemConfigHost, toPath } from "../env/config-host.ts";
 import { entropy } from "../env/entropy.ts";
 import { writeLog, writeLogPicture } from "../env/log.ts";
 import { systemOomScore } from "../env/oom-score.ts";
@@ -45,7 +45,6 @@ import { type Bootstrapped, bootstrap, lockFiles, StartError } from "../node/boo
 import { planMember } from "../node/member.ts";
 import { BindError } from "../server/threads/listeners.ts";
 import { logo } from "../server/threads/logo.ts";
-import { isShortOfProcessors } from "../server/threads/placement.ts";
 import { type Chunks, firstChunk, type SharedState } from "../server/threads/shared-state.ts";
 import { type AdminPort, type AdminView, Supervisor } from "../server/threads/supervisor.ts";
 import { fillSlots, ownerNodes } from "../topology/shard-owners.ts";
@@ -394,7 +393,6 @@ export async function main(bundles: Bundles): Promise<void> {
     chunks,
     threadUrl: bundles.url("thread.cjs"),
     renames: names.renames(),
-    isShortOfProcessors: isShortOfProcessors(config, machineProcessors),
     spareDescriptors: places.most - config.maxclients,
     isPortable: !hasFastPath(),
     status: (tcpPort, ownerPorts, acceptMode) =>

@@ -14,7 +14,7 @@ import {
   unlinkSync,
   writeFileSync,
 } from "node:fs";
-import { availableParallelism, cpus } from "node:os";
+import { availableParallelism } from "node:os";
 import { dirname, resolve } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { cpuQuota, memoryLimit } from "./cgroup.ts";
@@ -130,9 +130,4 @@ export function systemConfigHost(): SystemConfigHost {
       return names.ok ? names.value : null;
     },
   };
-}
-
-/** Those that this process may not use included. */
-export function machineProcessors(): number {
-  return cpus().length;
 }

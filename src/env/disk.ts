@@ -5,6 +5,7 @@
  *
  * Text is binary: one character per byte. Errors are the system's words.
  */
+
 import {
   close,
   closeSync,
@@ -29,6 +30,7 @@ import {
 import { dirname } from "node:path";
 import { performance } from "node:perf_hooks";
 import { errorText, toPath } from "./config-host.ts";
+import { type Lendable, systemDescriptors } from "./descriptors.ts";
 import { syncFolder } from "./sync-folder.ts";
 
 export type Done = (error: string | null) => void;
@@ -45,14 +47,15 @@ export type OutputFile = {
 };
 
 /** An `OutputFile` on a disk. Its blocking calls may overlap a `sync`. */
-export type DiskFile = OutputFile & {
-  /** Like `append`, but blocks until the kernel has the bytes. Returns the error, or null. */
-  appendNow(bytes: Uint8Array): string | null;
-  /** Like `sync`, but blocks. Returns the error, or null. */
-  syncNow(): string | null;
-  /** The last sync was so fast that blocking for the next one will hardly be noticed. */
-  syncsFast(): boolean;
-};
+export type DiskFile = OutputFile &
+  Lendable & {
+    /** Like `append`, but blocks until the kernel has the bytes. Returns the error, or null. */
+    appendNow(bytes: Uint8Array): string | null;
+    /** Like `sync`, but blocks. Returns the error, or null. */
+    syncNow(): string | null;
+    /** The last sync was so fast that blocking for the next one will hardly be noticed. */
+    syncsFast(): boolean;
+  };
 
 /** A file that is read from its start on. */
 export type InputFile = {
@@ -137,11 +140,13 @@ function errorOf(run: () => void): string | null {
   }
 }
 
-const FAST_SYNC_MS = 2;
+export const FAST_SYNC_MS = 2;
 
 class SystemOutput implements DiskFile {
   readonly size: number;
   private lastSyncMs: number = Number.POSITIVE_INFINITY;
+  private recall: (() => void) | null = null;
+  private isOpen = true;
   private readonly file: number;
   private readonly calls: Calls;
 
@@ -152,6 +157,7 @@ class SystemOutput implements DiskFile {
   }
 
   append(bytes: Uint8Array, done: Done): void {
+    this.recall?.();
     this.calls.write(this.file, bytes, (error, written) => {
       if (error !== null) done(errorText(error));
       else if (written < bytes.length) this.append(bytes.subarray(written), done);
@@ -168,17 +174,13 @@ class SystemOutput implements DiskFile {
   }
 
   appendNow(bytes: Uint8Array): string | null {
-    try {
-      for (let at = 0; at < bytes.length; ) at += writeSync(this.file, bytes, at);
-      return null;
-    } catch (error) {
-      return errorText(error);
-    }
+    this.recall?.();
+    return systemDescriptors.append(this.file, bytes, 0, bytes.length);
   }
 
   syncNow(): string | null {
     const beganMs = performance.now();
-    const error = errorOf(() => fdatasyncSync(this.file));
+    const error = systemDescriptors.sync(this.file);
     this.lastSyncMs = performance.now() - beganMs;
     return error;
   }
@@ -187,7 +189,14 @@ class SystemOutput implements DiskFile {
     return this.lastSyncMs <= FAST_SYNC_MS;
   }
 
+  lend(recall: () => void): number {
+    this.recall = recall;
+    return this.isOpen ? this.file : -1;
+  }
+
   close(): void {
+    this.recall?.();
+    this.isOpen = false;
     this.calls.close(this.file);
   }
 }
@@ -315,6 +324,7 @@ export function deferredDisk(disk: Disk, later: (run: () => void) => void): Disk
         appendNow: (bytes) => file.appendNow(bytes),
         syncNow: () => file.syncNow(),
         syncsFast: () => file.syncsFast(),
+        lend: (recall) => file.lend(recall),
         close: () => file.close(),
       })),
   };

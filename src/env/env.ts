@@ -80,6 +80,8 @@ export type Link = {
   deliverNow?(): void;
   /** Sends what the system takes at once, and returns how many bytes. Needs a `descriptor`. */
   writeNow?(source: Uint8Array, start: number, end: number): number;
+  /** See `Lendable`. Only a link that sends its bytes unchanged has it. */
+  lend?(recall: () => void): number;
   readonly remote: string;
   readonly local: string;
   /** The file descriptor, -1 if there is none. */

@@ -1,5 +1,7 @@
 /** Files in memory. They outlive a node that is killed, as those of a real disk do. */
+
 import type { Disk, DiskFile, InputFile, Opened } from "./disk.ts";
+import type { MemoryDescriptors } from "./memory-descriptors.ts";
 
 const MISSING = { ok: false, error: "No such file or directory", isMissing: true } as const;
 
@@ -32,6 +34,8 @@ type Later = (run: () => void) => void;
 
 export class MemoryDisk {
   files: Map<string, MemoryFile> = new Map();
+  /** Null if its files cannot be lent. */
+  descriptors: MemoryDescriptors | null = null;
 
   /** The disk as a node sees it. `later` runs the slow calls, and so decides how long they take. */
   view(later: Later): Disk {
@@ -91,10 +95,12 @@ export class MemoryDisk {
     this.files.set(path, file);
     file.truncate(kept);
     let isOpen = true;
+    let descriptor = -1;
+    let recall = (): void => {};
     // A call of a killed node must not reach the file after the next node has opened it.
     const slow = (work: () => string | null, done: (error: string | null) => void): void =>
       later(() => done(isOpen ? work() : CLOSED));
-    return {
+    const output: DiskFile = {
       size: file.size,
       append: (bytes, done) => slow(() => this.append(file, bytes), done),
       sync: (done) => {
@@ -105,10 +111,19 @@ export class MemoryDisk {
       appendNow: (bytes) => (isOpen ? this.append(file, bytes) : CLOSED),
       syncNow: () => (isOpen ? this.sync(file, file.size) : CLOSED),
       syncsFast: () => this.syncsFast(file),
-      close() {
+      lend: (given) => {
+        recall = given;
+        if (isOpen && descriptor < 0) descriptor = this.descriptors?.open(output) ?? -1;
+        return descriptor;
+      },
+      close: () => {
+        recall();
+        this.descriptors?.close(descriptor);
+        descriptor = -1;
         isOpen = false;
       },
     };
+    return output;
   }
 
   private move(from: string, to: string): string | null {

@@ -1,4 +1,5 @@
 /** Everything that a node needs from outside, in one object: the system's, or a simulated one. */
+import { type Descriptors, systemDescriptors } from "./descriptors.ts";
 import { backgroundDisk, type Disk, waitingDisk } from "./disk.ts";
 import { entropy } from "./entropy.ts";
 import type { Clock, RandomSource, Timers } from "./env.ts";
@@ -10,6 +11,8 @@ export type Devices = {
   readonly disk: Disk;
   /** The same files, but it calls back before it returns: for work under the shards' locks. */
   readonly lockedDisk: Disk;
+  /** Without it, only the thread that has opened a file or link writes to it. */
+  readonly descriptors?: Descriptors | undefined;
 };
 
 export type World = Devices & {
@@ -26,6 +29,7 @@ export function systemWorld(keepAliveSeconds: number): World {
     network: systemNetwork(keepAliveSeconds),
     disk: backgroundDisk,
     lockedDisk: waitingDisk,
+    descriptors: systemDescriptors,
     clock: new SystemClock(),
     random: entropy,
     timers: systemTimers,

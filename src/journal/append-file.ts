@@ -14,11 +14,11 @@
 
 import { assert } from "../base/assert.ts";
 import { latin1Bytes } from "../base/bytes.ts";
-import type { Disk, DiskFile, Done } from "../env/disk.ts";
+import { type Disk, type DiskFile, type Done, FAST_SYNC_MS } from "../env/disk.ts";
 import type { LogReader, StreamLog } from "./stream-log.ts";
 
 export const RETRY_MS = 1000;
-const SYNC_EVERY_MS = 1000;
+export const SYNC_EVERY_MS = 1000;
 
 export type SyncPolicy = "always" | "everysec" | "no";
 
@@ -76,6 +76,8 @@ export class AppendFile implements LogReader {
   private reported: string | null = null;
   private triedMs = 0;
   private syncedMs: number;
+  /** The last sync was made by another thread, and was slow. */
+  private wasSlow = false;
   private readonly notes: Note[] = [];
   /** Writes so far, and how many of them are synced. */
   private writes = 0;
@@ -120,7 +122,7 @@ export class AppendFile implements LogReader {
     this.file = null;
   }
 
-  private get isDirty(): boolean {
+  get isDirty(): boolean {
     return this.writes !== this.syncedWrites;
   }
 
@@ -160,7 +162,40 @@ export class AppendFile implements LogReader {
   }
 
   private get mayBlock(): boolean {
-    return this.state === "idle" && this.host.policy === "always" && !!this.file?.syncsFast();
+    return this.state === "idle" && this.host.policy === "always" && this.syncsFast;
+  }
+
+  get syncsFast(): boolean {
+    return !this.wasSlow && !!this.file?.syncsFast();
+  }
+
+  /** See `Lendable`. It is -1 unless the next bytes of the log can simply be appended. */
+  lend(recall: () => void): number {
+    const isPlain = this.hasAll && this.error === null && this.turnover === null;
+    return isPlain && this.file !== null ? this.file.lend(recall) : -1;
+  }
+
+  /** Other threads have written the log up to `offset`, in so many bytes. */
+  adoptWrites(offset: number, bytes: number): void {
+    this.offset = offset;
+    this.size += bytes;
+    if (bytes > 0) this.writes++;
+  }
+
+  /** Another thread has synced all writes. */
+  adoptSync(tookMs: number): void {
+    if (this.file === null) return;
+    this.synced(this.offset, this.writes, this.writtenNotes);
+    this.wasSlow = tookMs > FAST_SYNC_MS;
+  }
+
+  /** Another thread's call has failed; without an error, the thread has ended within it. */
+  repair(error: string | null): void {
+    if (error !== null) this.fail(error);
+    else if (this.file !== null) {
+      this.letGoOfFile();
+      this.open();
+    }
   }
 
   private isSyncDue(): boolean {
@@ -222,6 +257,7 @@ export class AppendFile implements LogReader {
 
   /** Like `note`, but the bytes wait for the next `take` or `advance`. */
   insert(bytes: Uint8Array): void {
+    this.log.claim();
     this.notes.push({ offset: this.log.end, bytes });
   }
 
@@ -295,6 +331,7 @@ export class AppendFile implements LogReader {
     this.syncedOffset = Math.max(this.syncedOffset, offset);
     this.syncedWrites = writes;
     this.syncedNotes = notes;
+    this.wasSlow = false;
     this.error = null;
   }
 
@@ -322,6 +359,7 @@ export class AppendFile implements LogReader {
 
   /** Switches to a new file at a log offset that this file has not passed yet. */
   turnOverAt(turnover: Turnover): void {
+    this.log.claim();
     const isAhead = this.turnover === null && turnover.offset >= this.offset;
     assert(isAhead, "a file ends before what it has");
     this.turnover = turnover;
@@ -376,6 +414,7 @@ export class AppendFile implements LogReader {
 
   /** Calls back once everything that the log has is on the disk, or cannot be written. */
   whenSynced(done: Done): void {
+    this.log.claim();
     this.waiters.push({ offset: this.log.end, notes: this.noteCount, done });
     this.advance();
   }

@@ -11,8 +11,8 @@
  *   aof            the file has it; `always`: the disk      closed if the file fails
  *   lease          the lease is seen to hold after that     closed if the lease is lost
  *
- * `server/session/held-replies.ts` closes the clients. One stall precedes all limits: the journal's
- * thread of an embedded store may not run at all (`embed/node/first-thread.ts`).
+ * `server/session/held-replies.ts` closes the clients. Any thread can pass `sockets`, `aof` and
+ * `lease` (`committer.ts`); while another limit applies, only the journal's owner commits.
  */
 import { assert } from "../base/assert.ts";
 import type { CommitLimit } from "../observe/replication-status.ts";
@@ -25,6 +25,8 @@ import type { StreamLog } from "./stream-log.ts";
 export type ReplicationLimits = {
   noticedOffset(logEnd: number): number;
   confirmedOffset(logEnd: number): number;
+  /** The next write needs a lag notice, even if all sockets take it. */
+  readonly owesNotice: boolean;
   /** For the assertion: recounts whether `min-sync-replicas` replicas have this offset. */
   isConfirmed(offset: number): boolean;
 };
@@ -72,6 +74,13 @@ export class CommitLimits {
     if (leaseCheck.allowsCommit(this.offset)) return;
     this.offset = -1;
     this.heldBy = "lease";
+  }
+
+  /** Only the sinks and the lease can hold up the next writes, unless the settings change. */
+  get areDelegable(): boolean {
+    const { awaitsBase, context, leaseCheck } = this.parts;
+    if (context.syncGuard.needed > 0 || context.replication.primary !== null) return false;
+    return !awaitsBase(true) && !this.replication?.owesNotice && leaseCheck.settledLosses >= 0;
   }
 
   private lower(limit: CommitLimit, offset: number): void {

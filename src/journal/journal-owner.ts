@@ -30,6 +30,7 @@ export class JournalOwner {
   /** Creates the journal if there is none, and tells every thread to write to it. */
   subscribe(subscriber: Subscriber): Journal {
     const { context, settings } = this.parts;
+    this.current?.log.claim();
     this.subscribers.add(subscriber);
     if (this.current !== null) return this.current;
     const journal = this.make(this.lastEnd);
@@ -42,8 +43,10 @@ export class JournalOwner {
   unsubscribe(subscriber: Subscriber): void {
     const { afterInFlightWrites, settings } = this.parts;
     const journal = this.current;
+    journal?.log.claim();
     this.subscribers.delete(subscriber);
     if (journal === null || this.subscribers.size > 0) return;
+    journal.endDelegation();
     this.current = null;
     this.lastEnd = journal.log.end;
     settings.setJournal(null, 0);

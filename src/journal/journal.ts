@@ -3,17 +3,18 @@
  * to the append-only file.
  *
  * It works in turns, and each ends with a commit: the place in the ring up to which writes may be
- * acknowledged (see `commit.ts`). A thread that holds replies asks for a turn. For changes that no
- * client waits for, the journal polls while it has read something recently; after that it sleeps
- * until a writer wakes it.
+ * acknowledged (see `commit.ts`). Between turns, other threads commit by themselves if they can
+ * (`delegation.ts`), and otherwise ask for a turn. For changes that no client waits for, the journal
+ * polls while it has read something recently; after that it sleeps until a writer wakes it.
  */
 
+import { assert } from "../base/assert.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import type { Disk, Done } from "../env/disk.ts";
 import { requestBytes } from "../protocol/request.ts";
-import type { ThreadContext } from "../server/context.ts";
 import { AppendFile, type SyncPolicy } from "./append-file.ts";
 import { CommitLimits } from "./commit.ts";
+import { Delegation, type DelegationHost, FOREVER } from "./delegation.ts";
 import { LeaseCheck } from "./lease-check.ts";
 import { Merge } from "./merge.ts";
 import { OwnWrites } from "./own-writes.ts";
@@ -30,17 +31,16 @@ const POLL_MS_MAX = 16;
 const FILE_LAG_MAX: number = 64 << 20;
 /** Beyond this many turns that wait for a commit, further ones join the last. */
 const PENDING_TURNS_MAX = 4096;
+/** How long work that can be done later waits for a commit on another thread. */
+const LOCK_WAIT_MS = 20;
 
 export const NO_BASE = "the append-only file has no base";
 
-export type JournalHost = {
-  readonly context: ThreadContext;
+export type JournalHost = DelegationHost & {
   /** Runs a callback on this thread after the current turn (`soon`) or a delay (`after`). */
   soon(run: () => void): void;
   after(ms: number, run: () => void): void;
   afterInFlightWrites(next: () => void): void;
-  /** Threads of this mask (modulo 32) must look at the ring again. */
-  ringAll(mask: number): void;
   /** Reports why the append-only file cannot be written, or null once it has recovered. */
   failed(error: string | null): void;
   /** More of the log may be in the append-only file, or on the disk. */
@@ -73,6 +73,11 @@ export class Journal implements Interleaving {
   private stampedAt = 0;
   private readonly reader: RingReader;
   private readonly host: JournalHost;
+  /** Null if no other thread can commit. */
+  private delegation: Delegation | null = null;
+  /** The nesting of `enter`, and when the outermost call was made. */
+  private depth = 0;
+  private enteredMs = 0;
   /** `due`: a turn follows this turn of the event loop. */
   private state: "idle" | "due" | "running" | "stopped" = "idle";
   private isPolling = false;
@@ -110,7 +115,72 @@ export class Journal implements Interleaving {
     const { leaseCheck, log, merge, reader } = this;
     const { awaitsBase, context } = host;
     this.limits = new CommitLimits({ awaitsBase, context, leaseCheck, log, merge, reader });
+    if (reader.hasSharedLog)
+      this.delegation = new Delegation(host, { log, merge, reader, wake: () => this.wake() });
+    log.claim = () => this.claim();
     this.wake();
+  }
+
+  /** The end of the log, including what other threads have added since the last turn. */
+  get end(): number {
+    return this.delegation?.end ?? this.log.end;
+  }
+
+  /** Runs something while `log` is the whole log, and no other thread commits. */
+  exclusively<T>(run: () => T): T {
+    this.enter(FOREVER);
+    const result = run();
+    this.leave();
+    return result;
+  }
+
+  /** Like `exclusively`, for periodic work: it is skipped if another thread's commit takes long. */
+  unlessBusy(run: () => void): void {
+    if (!this.enter(LOCK_WAIT_MS)) return;
+    run();
+    this.leave();
+  }
+
+  private enter(waitMs: number): boolean {
+    const { delegation } = this;
+    if (delegation?.close(waitMs) === false) return false;
+    if (this.depth++ > 0 || delegation === null) return true;
+    this.enteredMs = this.nowMs;
+    const turns = delegation.isActive ? delegation.adopt(this.file) : 0;
+    if (turns === 0) return true;
+    this.lastMs = this.enteredMs;
+    this.busyTurns += turns;
+    this.wake();
+    return true;
+  }
+
+  /** Delegates at once, since this thread's next command may be a long one. */
+  private leave(): void {
+    const { delegation, leaseCheck, limits, merge, reader } = this;
+    if (--this.depth > 0 || delegation === null) return;
+    const { nowMs } = this;
+    this.host.context.replicationStatus.countLocked(nowMs - this.enteredMs);
+    const isInterleaved = this.gap !== null || this.fence !== null;
+    if (reader.isAllCommitted && merge.isIdle && !isInterleaved && limits.areDelegable)
+      delegation.open(this.file, leaseCheck.settledLosses, nowMs);
+  }
+
+  private claim(): void {
+    if (!this.delegation?.isActive) return;
+    this.enter(FOREVER);
+    this.depth--;
+    this.wake();
+  }
+
+  /** From now on only this thread commits. */
+  endDelegation(): void {
+    this.claim();
+    this.delegation = null;
+  }
+
+  /** Another thread has read entries that it could not commit. */
+  private get hasLeftovers(): boolean {
+    return this.places.length === 0 && !this.reader.isAllCommitted;
   }
 
   private get nowMs(): number {
@@ -157,13 +227,19 @@ export class Journal implements Interleaving {
 
   /** Returns the number of entries read. */
   private read(): number {
+    if (!this.enterTurn()) return 0;
     const { controlLog } = this.host.context;
     const taken = this.take(this.fence === null);
     // The entries may have been made under a stricter `appendfsync` than this thread knows of.
     if (controlLog.isBehind()) controlLog.take();
     this.file?.advance();
     this.commit();
+    this.leave();
     return taken;
+  }
+
+  private enterTurn(): boolean {
+    return this.enter(this.delegation?.isOverdue ? LOCK_WAIT_MS : 0);
   }
 
   /**
@@ -171,22 +247,24 @@ export class Journal implements Interleaving {
    * I/O only, and stops at a mark.
    */
   turnWithinScript(): void {
-    if (this.state === "stopped" || this.state === "running") return;
+    if (this.state === "stopped" || this.state === "running" || !this.enterTurn()) return;
     this.take(false);
     if (this.needsSync) this.file?.syncNow();
     this.commit();
+    this.leave();
     this.wake();
   }
 
   private take(runsMarks: boolean): number {
     const { file, gap, log, merge, reader } = this;
+    assert(!this.delegation?.isActive, "two threads read the ring");
     const isFileBehind = file !== null && gap === null && file.lag > FILE_LAG_MAX;
     if (!reader.isEmpty && runsMarks) this.stamp();
     const taken = isFileBehind
       ? 0
       : merge.take(ENTRIES_PER_TURN, runsMarks, gap?.end ?? this.fence);
     if (this.gap?.end === reader.next) this.closeGap(this.gap);
-    if (taken > 0) {
+    if (taken > 0 || this.hasLeftovers) {
       const at = Math.min(this.places.length, PENDING_TURNS_MAX);
       this.places[at] = reader.next;
       this.offsets[at] = log.end;
@@ -284,6 +362,12 @@ export class Journal implements Interleaving {
 
   /** Moves the commit point as far as the limits allow. */
   commit(): void {
+    if (!this.enter(0)) return;
+    this.commitTurns();
+    this.leave();
+  }
+
+  private commitTurns(): void {
     const { limits, noteCounts, offsets, places } = this;
     this.host.logged();
     if (places.length === 0) return;
@@ -315,6 +399,7 @@ export class Journal implements Interleaving {
    * that wait for it are closed. Own writes alone are no reason for that.
    */
   abandon(): void {
+    this.claim();
     const { reader } = this;
     if (!this.merge.hasLogged) return;
     reader.abandon();
@@ -338,6 +423,7 @@ export class Journal implements Interleaving {
 
   /** Starts appending future log bytes after the first `size` bytes of a file. */
   openFile(disk: Disk, path: string, size: number): void {
+    this.enter(FOREVER);
     const { context, failed } = this.host;
     this.file = new AppendFile(disk, this.log, path, size, {
       get policy() {
@@ -353,13 +439,16 @@ export class Journal implements Interleaving {
     });
     this.log.add(this.file);
     this.beginPart();
+    this.leave();
   }
 
   /** The file's next command must not depend on an earlier SELECT. */
   beginPart(): void {
+    this.enter(FOREVER);
     this.stampedAt = 0;
     if (this.selectStream()) this.file?.advance();
     if (this.notes !== null) this.file?.note(this.notes.text);
+    this.leave();
   }
 
   /** True if the file gets a SELECT now, as on a replica; else the log gets one when it needs it. */
@@ -373,7 +462,8 @@ export class Journal implements Interleaving {
   /** `aof-timestamp-enabled`: commands are about to be logged. */
   stamp(): void {
     const { config, store } = this.host.context;
-    if (this.file === null || this.merge.isWithin || !config.flag("aof-timestamp-enabled")) return;
+    if (this.file === null || this.merge.pieces.isWithin || !config.flag("aof-timestamp-enabled"))
+      return;
     store.clock.refresh();
     const seconds = Math.floor(store.clock.unixMs / 1000);
     if (seconds !== this.stampedAt) this.file.note(`#TS:${seconds}\r\n`);
@@ -382,6 +472,8 @@ export class Journal implements Interleaving {
 
   closeFile(): void {
     if (this.file === null) return;
+    this.claim();
+    this.host.context.replicationStatus.set("log_synced_ahead", -1);
     const { file } = this;
     this.log.remove(file);
     this.file = null;
@@ -394,15 +486,19 @@ export class Journal implements Interleaving {
 
   /** Calls `run` when the log holds all earlier changes and no later ones. */
   mark(run: () => void): void {
+    this.enter(FOREVER);
     this.merge.whenAt(this.reader.tail, run);
     // The log of a replica has changes that never were in the ring.
     if (this.reader.isEmpty && this.fence === null) this.merge.runMarks();
     else this.wake();
+    this.leave();
   }
 
   tick(): void {
-    this.file?.tick();
-    this.commit();
+    this.unlessBusy(() => {
+      this.file?.tick();
+      this.commit();
+    });
   }
 
   /** Calls back once all changes so far are written, synced or not, or writing has failed. */
@@ -417,11 +513,15 @@ export class Journal implements Interleaving {
 
   /** Calls back once all changes so far are synced, or syncing has failed. */
   flush(done: Done): void {
+    this.enter(FOREVER);
+    if (this.hasLeftovers) this.turnWithinScript();
     this.mark(() => (this.file === null ? done(null) : this.file.whenSynced(done)));
     while (!this.reader.isEmpty && this.merge.hasMarks && this.read() > 0);
+    this.leave();
   }
 
   stop(): void {
+    this.endDelegation();
     this.state = "stopped";
     this.closeFile();
     if (this.host.context.syncGuard.isOn && this.reader.owesCommit) this.reader.abandon();

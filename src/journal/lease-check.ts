@@ -30,6 +30,11 @@ export class LeaseCheck {
     this.seenLosses = this.tenure.losses;
   }
 
+  /** The count of lost leases, none of which concerns a later write; -1 while one may. */
+  get settledLosses(): number {
+    return this.openLosses === 0 ? this.seenLosses : -1;
+  }
+
   /** False while replies must wait. Closes the clients whose replies must never be sent. */
   allowsCommit(sentOffset: number): boolean {
     const { store, syncGuard } = this.context;

@@ -1,15 +1,9 @@
-/**
- * Moves all threads' entries from the ring to the log in order, adding a SELECT where the database
- * changes.
- */
+/** Moves all threads' entries from the ring to the owner's log in order, and runs the marks. */
 
-import { latin1Bytes } from "../base/bytes.ts";
-import { MULTI } from "./journal-writer.ts";
 import type { OwnWrites } from "./own-writes.ts";
-import { ASIDE, GROUP, MORE, OWN, type RingReader, SELECTS } from "./ring.ts";
+import { PieceMerge, UNKNOWN_DATABASE } from "./piece-merge.ts";
+import { OWN, type RingReader } from "./ring.ts";
 import type { StreamLog } from "./stream-log.ts";
-
-const UNKNOWN = -1;
 
 /** A callback that runs once all entries before a ring place are in the log. */
 type Mark = { readonly place: number; readonly run: () => void };
@@ -18,10 +12,7 @@ export class Merge {
   private readonly ring: RingReader;
   private readonly log: StreamLog;
   private readonly own: OwnWrites;
-  /** The database of the last command in the log. */
-  private database: number = UNKNOWN;
-  /** The last piece that was read is not the end of its entry. */
-  isWithin = false;
+  readonly pieces: PieceMerge;
   /** Set by each entry that goes into the log, unlike own writes. The journal clears it. */
   hasLogged = false;
   private readonly marks: Mark[] = [];
@@ -32,16 +23,19 @@ export class Merge {
     this.ring = ring;
     this.log = log;
     this.own = own;
+    this.pieces = new PieceMerge(ring, log);
   }
 
   /** Forces a SELECT before the next command, so that a reader can start there. */
   forgetDatabase(): void {
-    this.database = UNKNOWN;
+    this.log.claim();
+    this.pieces.database = UNKNOWN_DATABASE;
   }
 
   /** Appends replica-only text to the log, between two entries. */
   say(text: Uint8Array): void {
-    if (this.isWithin) this.unsaid.push(text);
+    this.log.claim();
+    if (this.pieces.isWithin) this.unsaid.push(text);
     else this.log.appendAside(text);
   }
 
@@ -52,6 +46,11 @@ export class Merge {
 
   get hasMarks(): boolean {
     return this.marks.length > 0;
+  }
+
+  /** Nothing waits for a later entry. */
+  get isIdle(): boolean {
+    return this.marks.length === 0 && this.unsaid.length === 0;
   }
 
   /** Runs the marks that the reader has reached. */
@@ -79,9 +78,8 @@ export class Merge {
       if (this.isAtMark || ring.next === until || !ring.read()) break;
       if ((ring.flags & OWN) === OWN) own.add(ring);
       else this.append();
-      this.isWithin = (ring.flags & MORE) !== 0;
-      ring.drop();
-      if (!this.isWithin && this.unsaid.length > 0)
+      this.pieces.pass();
+      if (!this.pieces.isWithin && this.unsaid.length > 0)
         for (const text of this.unsaid.splice(0)) this.log.appendAside(text);
       taken++;
     }
@@ -90,29 +88,8 @@ export class Merge {
   }
 
   private append(): void {
-    const { log, own, ring } = this;
-    own.flush();
+    this.own.flush();
     this.hasLogged = true;
-    const start =
-      this.isWithin || ring.database === this.database ? ring.start : this.selectFirst();
-    log.append(ring.source, ring.view, start, ring.end);
-    if ((ring.flags & ASIDE) !== 0) log.setAside(ring.end - start);
-    if ((ring.flags & SELECTS) !== 0) this.database = UNKNOWN;
-  }
-
-  /** Selects the entry's database, after its MULTI as in Redis. Returns where the rest begins. */
-  private selectFirst(): number {
-    const { database, flags, source, start, view } = this.ring;
-    const rest = (flags & (GROUP | ASIDE)) === GROUP ? start + MULTI.length : start;
-    this.log.append(source, view, start, rest);
-    this.select(database);
-    return rest;
-  }
-
-  private select(database: number): void {
-    const digits = String(database);
-    const text = latin1Bytes(`*2\r\n$6\r\nSELECT\r\n$${digits.length}\r\n${digits}\r\n`);
-    this.log.append(text, new DataView(text.buffer), 0, text.length);
-    this.database = database;
+    this.pieces.append();
   }
 }

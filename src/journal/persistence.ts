@@ -6,6 +6,7 @@
 import type { EndOptions } from "../commands/server/host.ts";
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
+import { nodeThread } from "../env/thread-life.ts";
 import { ringEach } from "../memory/doorbell.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
@@ -18,9 +19,10 @@ import { LoadHelper } from "./load-helper.ts";
 import { ALONE_LINE, NoteReader, PositionNotes } from "./position-notes.ts";
 import { Producer } from "./producer.ts";
 import { emptyStore } from "./rdb-file.ts";
-import { makeRing } from "./ring.ts";
+import { makeRing, RING_UNITS } from "./ring.ts";
 import type { Locate } from "./saved-position.ts";
 import { setDatasetAside } from "./set-aside.ts";
+import { SHARED_LOG_BYTES } from "./shared-log.ts";
 import { Shutdown } from "./shutdown.ts";
 import { SnapshotFile } from "./snapshot-file.ts";
 
@@ -139,7 +141,14 @@ export class FilePersistence implements Persistence {
 
   private makeJournal(offset: number | null): Journal {
     const { after, afterInFlightWrites, context, ring, settings, soon } = this.parts;
-    const journal = new Journal(makeRing(), offset ?? this.loadedOffset, {
+    const { descriptors, isBlocking, waiting } = this.parts;
+    const isShared = context.threads > 1 && descriptors !== undefined;
+    const buffer = makeRing(RING_UNITS, isShared ? SHARED_LOG_BYTES : 0);
+    const journal = new Journal(buffer, offset ?? this.loadedOffset, {
+      isBlocking,
+      waiting,
+      mayLend: !isBlocking || nodeThread === 0,
+      hasBacklog: () => this.journals.of("replication") !== null,
       filed: () => this.showFiled(),
       logged: () => context.replicationStatus.set("log_changed", this.journals.changedEnd),
       awaitsBase: (needsSync) =>

@@ -2,8 +2,10 @@
  * Connects one thread to the journal's ring: gives the store its writer and the sessions their
  * commit point, and makes writes wait while the ring has no room.
  */
+import { ringEach } from "../memory/doorbell.ts";
 import { JOURNAL_FULL } from "../server/dispatch/gate.ts";
 import { AcrossScopes } from "./across-scopes.ts";
+import { Committer } from "./committer.ts";
 import type { JournalDeps } from "./journal-deps.ts";
 import type { JournalOwner } from "./journal-owner.ts";
 import { JournalWriter } from "./journal-writer.ts";
@@ -21,6 +23,8 @@ export class Producer {
   private readonly journals: JournalOwner;
   /** It outlives `ring`, which may be attached again. */
   private writer: JournalWriter | null = null;
+  /** Null on the thread that owns the journal. */
+  private committer: Committer | null = null;
   /** Writers of this ring or earlier ones whose entries are waiting for room. */
   private readonly unflushed: Set<RingWriter> = new Set();
 
@@ -83,11 +87,25 @@ export class Producer {
       flushed: () => this.flushed(),
     });
     if (context.groups?.isDivided) writer.across = new AcrossScopes(context);
+    const isOwner = reader === context.thread;
+    this.committer = end.hasSharedLog && !isOwner ? this.openCommitter(ring, reader) : null;
     context.commitPoint = new RingCommitPoint(end, waiting, {
+      committer: this.committer,
       journal: () => (journals.current?.ring === ring ? journals.current : null),
       ringReader: () => parts.ring(reader),
     });
     return writer;
+  }
+
+  private openCommitter(buffer: SharedArrayBuffer, owner: number): Committer {
+    const { context, descriptors, ring } = this.parts;
+    return new Committer(buffer, {
+      context,
+      descriptors: descriptors!,
+      isAttached: () => this.ring === buffer && context.replication.primary === null,
+      ringOwner: () => ring(owner),
+      ringAll: (mask) => ringEach(mask, context.threads, ring),
+    });
   }
 
   private wakeReader(): void {
@@ -125,7 +143,11 @@ export class Producer {
       // The reader may have made room before it could see the request.
       if (end.flush()) unflushed.delete(end);
     }
-    if (unflushed.size > 0) return;
+    if (unflushed.size > 0) {
+      // This makes room, and then rings this thread.
+      this.committer?.commit(false);
+      return;
+    }
     this.setFlushing(false);
     this.parts.resume();
   }

@@ -1,6 +1,8 @@
 /** One thread's view of how far the journal has committed, and its way to ask for more. */
+
 import type { Waiting } from "../memory/lock.ts";
 import type { CommitPoint } from "../server/commit-point.ts";
+import type { Committer } from "./committer.ts";
 import type { Journal } from "./journal.ts";
 import type { RingWriter } from "./ring.ts";
 
@@ -9,6 +11,8 @@ export type CommitHost = {
   journal(): Journal | null;
   /** Wakes the thread that does. */
   ringReader(): void;
+  /** Null on that thread, and if it is the only one that can commit. */
+  readonly committer: Committer | null;
 };
 
 export class RingCommitPoint implements CommitPoint {
@@ -58,6 +62,7 @@ export class RingCommitPoint implements CommitPoint {
   tick(): void {
     this.settledAbandons = this.lastAbandons;
     this.lastAbandons = this.ring.abandons;
+    this.host.committer?.tick();
   }
 
   request(place: number, isWithinScript: boolean): boolean {
@@ -68,10 +73,11 @@ export class RingCommitPoint implements CommitPoint {
     const journal = host.journal();
     if (isWithinScript) journal?.turnWithinScript();
     else journal?.turn();
+    const isUnderWay = journal !== null || host.committer?.commit(!isWithinScript) === true;
     if (ring.isCommitted(place)) return true;
     ring.wantCommit();
     // Group commit: writes that arrive during a commit are requested when it wakes this thread.
-    if (journal === null && !ring.isRead(place) && ring.isCommitted(this.asked)) {
+    if (!isUnderWay && !ring.isRead(place) && ring.isCommitted(this.asked)) {
       this.asked = place;
       host.ringReader();
     }

@@ -1,18 +1,20 @@
 /**
  * Carries all changes to the journal: a ring in shared memory that every thread writes and one
- * thread reads. A place is a position in an endless stream, in 8-byte units, wrapping as an int32.
+ * at a time reads. A place is a position in an endless stream: a wrapping int32, in 8-byte units.
  *
  *   word 0    TAIL: where the next entry begins
  *   word 32   HEAD: up to here everything was read, and is zero again
  *   word 33   COMMITTED: writes before this place may be acknowledged
  *   word 34   1 once the journal has ended, after which nothing waits for it
  *   word 35   how many times uncommitted writes were abandoned
+ *   word 36   the size of the ring, in units
  *   word 64   1 while the reader sleeps, and must be rung
  *   word 65   bit per thread (modulo 32) that waits for room
  *   word 66   bit per thread (modulo 32) that waits for a commit
  *   word 96   with `min-sync-replicas`, the place after the last change: of anything, of several
  *             slots, and of each slot
  *   then      the ring, and after it room for an entry that begins at its end
+ *   last      with several threads, the shared log (`shared-log.ts`)
  *
  * An entry is one or more pieces: i32 length (17 bits), flags, database (11 bits), never 0; i32
  * slot + 1, or 0; then the bytes, padded to 8. The first word is written last.
@@ -31,6 +33,7 @@ const HEAD = 32;
 const COMMITTED = 33;
 const ENDED = 34;
 const ABANDONS = 35;
+const UNITS = 36;
 const ASLEEP = 64;
 const WANTED = 65;
 const COMMIT_WANTED = 66;
@@ -41,7 +44,7 @@ const RING_AT: number = 128 + SLOTS;
 /** The maximum size of a piece. */
 export const PIECE_BYTES: number = 1 << 16;
 const PIECE_UNITS: number = PIECE_BYTES / 8 + 1;
-const RING_UNITS: number = 1 << 19;
+export const RING_UNITS: number = 1 << 19;
 
 /** Above this many units, `fill` is faster than a loop. */
 const FILLED_FROM = 64;
@@ -63,10 +66,15 @@ const DATABASE_MASK = 0x7ff;
 /** Places start just before the wraparound, so all but the shortest runs exercise it. */
 const FIRST_PLACE: number = 2 ** 31 - 1024;
 
-export function makeRing(units: number = RING_UNITS): SharedArrayBuffer {
-  const buffer = new SharedArrayBuffer(RING_AT * 4 + (units + PIECE_UNITS) * 8);
+function ringBytes(units: number): number {
+  return RING_AT * 4 + (units + PIECE_UNITS) * 8;
+}
+
+export function makeRing(units: number = RING_UNITS, sharedLogBytes = 0): SharedArrayBuffer {
+  const buffer = new SharedArrayBuffer(ringBytes(units) + sharedLogBytes);
   const words = new Int32Array(buffer);
   for (const word of [TAIL, HEAD, COMMITTED, CHANGED]) words[word] = FIRST_PLACE;
+  words[UNITS] = units;
   return buffer;
 }
 
@@ -83,7 +91,16 @@ class RingEnd {
     this.words = new Int32Array(buffer);
     this.u8 = new Uint8Array(buffer);
     this.view = new DataView(buffer);
-    this.units = (buffer.byteLength - RING_AT * 4) / 8 - PIECE_UNITS;
+    this.units = this.words[UNITS]!;
+  }
+
+  /** Where the ring ends in its buffer. */
+  get byteLength(): number {
+    return ringBytes(this.units);
+  }
+
+  get hasSharedLog(): boolean {
+    return this.buffer.byteLength > this.byteLength;
   }
 
   /** The current end of the stream, after all entries so far. */
@@ -289,6 +306,17 @@ export class RingReader extends RingEnd {
   /** Place of the next entry. */
   get next(): number {
     return this.place;
+  }
+
+  /** Goes on where the last reader has stopped. */
+  rejoin(): void {
+    assert(this.told === this.place, "a reader has left the ring without releasing it");
+    this.place = Atomics.load(this.words, HEAD);
+    this.told = this.place;
+  }
+
+  isBefore(place: number): boolean {
+    return ((place - this.place) | 0) > 0;
   }
 
   /** Everything that was given a place has been read. */

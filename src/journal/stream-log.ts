@@ -7,8 +7,10 @@
  * reused unless a reader may still refer to it: allocating a new one for each megabyte would make
  * V8 collect the whole heap every few seconds.
  */
+
 import { assert } from "../base/assert.ts";
 import { copyBytes } from "../base/bytes.ts";
+import type { StreamClient } from "../server/session/stream-client.ts";
 
 /** Bytes per allocation. */
 const PIECE_BYTES = 1 << 20;
@@ -27,6 +29,10 @@ export type LogReader = {
    * handed to the kernel. Replies to writes from there on are held.
    */
   unsentFrom?(): number;
+  /** False if writes are acknowledged without it. A change counts from the next commit. */
+  readonly isAwaited?: boolean;
+  /** Its connection, if that gets the bytes of the log as they are. */
+  readonly socket?: StreamClient | undefined;
   /** The reader's next bytes were dropped, and it has been removed from the log. */
   lost(): void;
 };
@@ -65,8 +71,10 @@ export class StreamLog {
   isFiledWhole = false;
   /** Set by the journal. */
   interleaving: Interleaving | null = null;
+  /** Set by the journal: makes this the whole log until the next commit. See `delegation.ts`. */
+  claim: () => void = () => {};
   private readonly pieces: Piece[] = [];
-  private readonly readers: Set<LogReader> = new Set();
+  readonly readers: Set<LogReader> = new Set();
   /** Parts that are for replicas alone, in ascending order; see `asideAt`. */
   private readonly asides: { readonly start: number; readonly end: number }[] = [];
   private last: Piece;
@@ -117,6 +125,7 @@ export class StreamLog {
 
   /** Discards everything and continues at an offset in another history. */
   restart(offset: number): void {
+    this.claim();
     this.pieces.length = 0;
     this.asides.length = 0;
     this.saidEnd = -1;
@@ -126,6 +135,15 @@ export class StreamLog {
       assert(!reader.mustHaveAll, "a reader of the log lacks what is forgotten");
       reader.offset = offset;
     }
+  }
+
+  /** Continues at a later offset, which all readers have reached. */
+  skipTo(offset: number): void {
+    for (const reader of this.readers)
+      assert(reader.offset >= offset, "a reader lacks what is skipped");
+    this.last = newPiece(offset, this.last.isLent ? undefined : this.last.bytes);
+    this.pieces.splice(0, this.pieces.length, this.last);
+    this.asides.length = 0;
   }
 
   /** `view` has the same indices as `source`. */
@@ -180,11 +198,13 @@ export class StreamLog {
 
   /** Adds a reader, whose offset must still be within the log. */
   add(reader: LogReader): void {
+    this.claim();
     assert(reader.offset >= this.start && reader.offset <= this.end, "a reader outside of the log");
     this.readers.add(reader);
   }
 
   remove(reader: LogReader): void {
+    this.claim();
     this.readers.delete(reader);
   }
 

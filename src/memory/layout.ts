@@ -95,8 +95,10 @@ export const H_CLOSING = 139;
 
 /** Six doubles: see `topology/lease.ts`. */
 export const H_LEASES = 192;
-/** See `topology/tenure.ts`. Each commit writes it, so it has a cache line of its own. */
+/** See `topology/tenure.ts`. Each commit writes it, so only the next word shares its cache line. */
 export const H_LOST_LEASES = 224;
+/** See `journal/journal-lock.ts`. */
+export const H_JOURNAL_LOCK = 225;
 /** Raised after every change of the rows of slots. */
 export const H_SLOT_ROWS = 142;
 /** Clients that subscribe to something, in all threads. */

@@ -1,6 +1,6 @@
 /**
  * Figures of replication that change all the time: doubles in shared memory, written by the thread
- * that keeps the journal and read by INFO, ROLE, WAIT and the gate of every thread.
+ * that keeps the journal or holds its lock, and read by INFO, ROLE, WAIT and every thread's gate.
  */
 import { QUORUM_MEMBERS_MAX } from "../limits.ts";
 import { WAIT_REQUESTS_BYTES, WaitRequests } from "./wait-requests.ts";
@@ -54,6 +54,10 @@ const NAMES = [
   "sync_received",
   /** Up to here the append-only file is on the disk; -1 without one. */
   "log_synced",
+  /** The offset of the last sync by another thread, which `log_synced` may not show yet. */
+  "log_synced_ahead",
+  /** The time for which one thread has had the journal to itself. */
+  "journal_lock_ms",
   /** Replicas that count for `min-sync-replicas`, and answer in time. */
   "sync_replicas",
   /** Monotonic milliseconds at which they last became too few. */
@@ -106,6 +110,10 @@ export class ReplicationStatus {
 
   set(name: ReplicationFact, value: number): void {
     this.values[INDEX.get(name)!] = value;
+  }
+
+  countLocked(ms: number): void {
+    this.set("journal_lock_ms", this.get("journal_lock_ms") + ms);
   }
 
   get commitHeldBy(): CommitLimit {

@@ -27,6 +27,14 @@ export class LagNotice {
     this.lost = [...new Set([...this.lost, replica.sentOffset])];
   }
 
+  /** A replica that gets no stream has not been told yet that it lags. */
+  get isOwed(): boolean {
+    const announced = this.status.get("announced_offset");
+    for (const { isStreaming, offset } of this.replicas.values())
+      if (!isStreaming && offset >= announced) return true;
+    return this.lost.some((offset) => offset >= announced);
+  }
+
   /** Writes before the returned offset may be acknowledged. Requests a notice for the others. */
   noticedOffset(logEnd: number): number {
     const announced = this.status.get("announced_offset");

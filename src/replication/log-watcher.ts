@@ -6,6 +6,7 @@ export class LogWatcher implements LogReader {
   offset = 0;
   readonly mustHaveAll = false;
   readonly hasCopied = true;
+  readonly isAwaited = false;
   private readonly status: ReplicationStatus;
   private log: StreamLog | null = null;
 

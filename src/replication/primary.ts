@@ -72,7 +72,7 @@ export class Primary implements ReplicationLimits {
   constructor(parts: JournalDeps, host: PrimaryHost) {
     this.parts = parts;
     this.host = host;
-    this.progress = new Progress(parts, () => this.journal?.log.end ?? 0);
+    this.progress = new Progress(parts, () => this.journal?.end ?? 0);
     this.watcher = new LogWatcher(parts.context.replicationStatus);
     this.lagNotice = new LagNotice(parts.context.replicationStatus, this.replicas);
     this.syncReplicas = new SyncReplicas(
@@ -102,8 +102,22 @@ export class Primary implements ReplicationLimits {
     return this.parts.context.store.clock.monotonicMs();
   }
 
+  /** See `Journal.exclusively`. */
+  private exclusively<T>(run: () => T): T {
+    const journal = this.host.journals.current;
+    return journal === null ? run() : journal.exclusively(run);
+  }
+
   /** Returns why the client cannot be a replica, or null. */
   attach(client: StreamClient, wanted: WantedPart | null, options: ReplicaOptions): string | null {
+    return this.exclusively(() => this.add(client, wanted, options));
+  }
+
+  private add(
+    client: StreamClient,
+    wanted: WantedPart | null,
+    options: ReplicaOptions,
+  ): string | null {
     const { context } = this.parts;
     if (this.replicas.has(client.id)) return null;
     if (wanted?.isFailover) this.host.lead();
@@ -123,7 +137,7 @@ export class Primary implements ReplicationLimits {
     client.beginStream({
       drained: () => this.drained(replica),
       heard: () => this.hear(replica, -1, -1),
-      closed: () => this.gone(replica),
+      closed: () => this.exclusively(() => this.gone(replica)),
     });
     if (resumes) {
       this.resume(replica, wanted.offset);
@@ -249,6 +263,10 @@ export class Primary implements ReplicationLimits {
     return this.isInCluster ? this.lagNotice.noticedOffset(logEnd) : logEnd;
   }
 
+  get owesNotice(): boolean {
+    return this.isInCluster && this.lagNotice.isOwed;
+  }
+
   confirmedOffset(logEnd: number): number {
     if (this.parts.context.syncGuard.needed === 0) return logEnd;
     return this.isUnelected ? -1 : (this.scopeSync ?? this.syncReplicas).confirmedOffset();
@@ -296,9 +314,11 @@ export class Primary implements ReplicationLimits {
   private drained(replica: Replica): void {
     replica.tookMs = this.nowMs;
     replica.transfer?.advance();
-    if (!replica.isStreaming) return;
-    this.journal!.log.feed(replica);
-    this.journal!.commit();
+    if (!replica.isAwaited) return;
+    this.exclusively(() => {
+      this.journal!.log.feed(replica);
+      this.journal!.commit();
+    });
   }
 
   private synced(replica: Replica): void {
@@ -420,11 +440,14 @@ export class Primary implements ReplicationLimits {
     return this.parts.context.replication.primary === null;
   }
 
-  private say(text: Uint8Array): void {
+  private ping(): void {
     const { journal } = this;
-    if (journal === null || !this.ownsStream) return;
-    journal.merge.say(text);
-    journal.log.feedAll();
+    journal?.unlessBusy(() => {
+      this.pingedMs = this.nowMs;
+      if (this.isLeaving || this.parts.context.isFrozen || !this.ownsStream) return;
+      journal.merge.say(PING);
+      journal.log.feedAll();
+    });
   }
 
   tick(): void {
@@ -446,10 +469,7 @@ export class Primary implements ReplicationLimits {
     const periodMs = this.givesHeartbeats
       ? HEARTBEAT_MS
       : config.number("repl-ping-replica-period") * 1000;
-    if (nowMs - this.pingedMs >= periodMs) {
-      this.pingedMs = nowMs;
-      if (!this.isLeaving && !this.parts.context.isFrozen) this.say(PING);
-    }
+    if (nowMs - this.pingedMs >= periodMs) this.ping();
     const silentMs = config.number("repl-timeout") * 1000;
     for (const replica of [...this.replicas.values()]) this.check(replica, silentMs);
     store.clock.refresh();

@@ -78,6 +78,14 @@ export class Replica implements LogReader, Downstream {
     return { name, nodeId, address, port, owners, state, row };
   }
 
+  get isAwaited(): boolean {
+    return this.state === "online";
+  }
+
+  get socket(): StreamClient | undefined {
+    return this.isStreaming ? this.client : undefined;
+  }
+
   say(text: string): void {
     this.client.stream(latin1Bytes(text), 0, text.length);
   }

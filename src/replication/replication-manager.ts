@@ -471,7 +471,7 @@ export class ReplicationManager {
   }
 
   logEnd(): number {
-    return this.journal?.log.end ?? 0;
+    return this.journal?.end ?? 0;
   }
 
   rankedOffset(): number {
@@ -512,10 +512,12 @@ export class ReplicationManager {
 
   /** Continues the history under a new ID. The old ID stays valid up to the current offset. */
   private renameHistory(id: string): void {
-    const previousEnd = this.journal!.log.end + 1;
-    this.changeHistory({ id, previousId: this.parts.context.replication.id, previousEnd });
-    // The replicas must learn the new name.
-    this.primary.closeAll();
+    this.journal!.exclusively(() => {
+      const previousEnd = this.journal!.log.end + 1;
+      this.changeHistory({ id, previousId: this.parts.context.replication.id, previousEnd });
+      // The replicas must learn the new name.
+      this.primary.closeAll();
+    });
   }
 
   /** Becomes a replica, or switches to another primary. */
@@ -599,7 +601,7 @@ export class ReplicationManager {
     this.journal?.notes?.tick();
     if (syncGuard.needed > 0 && replication.primary !== null) this.journal?.abandon();
     this.primary.tick();
-    this.primary.watcher.show();
+    this.journal?.unlessBusy(() => this.primary.watcher.show());
     this.generations.checkRank();
     this.follower.tick();
     this.copies.tick();

@@ -46,7 +46,9 @@ export function countReplicas(context: ThreadContext, offset: number, ofFiles: b
 
 /** 1 if the append-only file is synced up to this offset, otherwise 0. */
 export function countFiles({ config, replicationStatus }: ThreadContext, offset: number): number {
-  return config.flag("appendonly") && replicationStatus.get("log_synced") >= offset ? 1 : 0;
+  const synced = replicationStatus.get("log_synced");
+  if (!config.flag("appendonly") || synced < 0) return 0;
+  return Math.max(synced, replicationStatus.get("log_synced_ahead")) >= offset ? 1 : 0;
 }
 
 function isAnyBehind({ replication, replicationStatus }: ThreadContext, offset: number): boolean {

@@ -92,6 +92,8 @@ test("a damaged log is refused with its offset", async (t) => {
 test("a thread that ends while its change waits for room in the journal breaks the store", async (t) => {
   const options = logged(t);
   const store = open(options);
+  // With timestamps, only this thread makes room.
+  store.call("CONFIG", "SET", "aof-timestamp-enabled", "yes");
   store.set("before", "kept");
   const { handle } = store;
   const seen = new Int32Array(new SharedArrayBuffer(4));

@@ -142,7 +142,7 @@ for (const [writer, code] of Object.entries(WRITERS)) {
   });
 }
 
-test("with a file, an awaited write fails while the creator blocks for it", async (t) => {
+test("a write that only the creator can log fails while the creator blocks for it", async (t) => {
   const dir = temporaryFolder();
   t.after(() => removeFolder(dir));
   const program = `
@@ -150,6 +150,7 @@ test("with a file, an awaited write fails while the creator blocks for it", asyn
     const { open } = await import(${INDEX});
     const flag = new Int32Array(new SharedArrayBuffer(4));
     const store = open({ dir: ${JSON.stringify(dir)}, appendonly: true });
+    store.call("CONFIG", "SET", "aof-timestamp-enabled", "yes");
     ${inWorker(`
       console.log(await store.callAsync("INCR", "n").catch(({ code }) => code));
       Atomics.store(flag, 0, 1);

@@ -1,7 +1,7 @@
 /**
  * What makes a store a node among others: its files, its links and its member. The handle that made
  * the store does this work, as the first thread of a server does, and is its main thread too; every
- * other handle only feeds the journal.
+ * other handle only feeds the journal and commits.
  */
 
 import { StoreError } from "../../api/errors.ts";
@@ -73,6 +73,8 @@ export class StoreNode {
   /** Holds the reply of a call while other work uses the thread's. */
   private spare: Reply | null = null;
   private turnMs = 0;
+  /** The journal's tail at the last read. */
+  private seenTail = 0;
 
   constructor(handle: NodeHandle, shared: SharedState) {
     const guarded = (run: () => void): void => void handle.guarded(run);
@@ -175,7 +177,11 @@ export class StoreNode {
   private finishLog(): void {
     const { config, controlLog, replication } = this.handle.server.context;
     if (!this.handle.guarded(() => controlLog.take())) return;
-    if (replication.replicas.length > 0) this.commit();
+    if (replication.replicas.length > 0) {
+      // Commits of other threads may have left a replica behind.
+      this.aside(() => void this.turn());
+      this.commit();
+    }
     if (!config.flag("appendonly")) return;
     this.writeBase();
     this.sync();
@@ -275,9 +281,7 @@ export class StoreNode {
       this.hurry(() => !persistence.isFlushing);
       if (persistence.isFlushing) return NOT_TAKEN;
     }
-    let error: string | null = null;
-    if (this.awaitsCommit) error = this.commit();
-    else if (context.replication.replicas.length > 0) this.firstThread.awaitReplicas();
+    const error = this.awaitsCommit ? this.commit() : null;
     if (context.groups !== null && this.tenure.losses !== losses) return LAPSED;
     if (error === null) this.turnIfDue();
     return error;
@@ -294,8 +298,8 @@ export class StoreNode {
 
   /** Whether a write fails unless it is committed. */
   private get awaitsCommit(): boolean {
-    if (this.firstThread.isRequired) return true;
-    return this.handle.server.context.replication.replicas.length > 0 && this.isOnFirstThread;
+    const { config, groups, replication } = this.handle.server.context;
+    return groups !== null || config.flag("appendonly") || replication.replicas.length > 0;
   }
 
   private get isOnFirstThread(): boolean {
@@ -308,14 +312,17 @@ export class StoreNode {
     return this.tenure.hasLapsed(this.world.clock) && this.isOnFirstThread;
   }
 
-  /** Replicas and other threads wait for the first thread, which may do nothing but read. */
+  /** Replicas, rewrites and some commits wait for the first thread, which may do nothing but read. */
   private afterRead(): null {
     const { handle } = this;
     const { commitPoint: point, replication } = handle.server.context;
-    const isBehind = point !== null && !point.isCommitted(point.tail);
+    const tail = point?.tail ?? 0;
+    const hasGrown = tail !== this.seenTail;
+    this.seenTail = tail;
+    const isBehind = point !== null && !point.isCommitted(tail);
     if (isBehind && handle.row === 0 && this.awaitsCommit) this.aside(() => void this.turn());
     const isFollowed = replication.replicas.length > 0 || this.links.streams.length > 0;
-    if (isBehind || (isFollowed && replication.primary === null)) this.turnIfDue();
+    if (isBehind || hasGrown || (isFollowed && replication.primary === null)) this.turnIfDue();
     return null;
   }
 
@@ -323,6 +330,7 @@ export class StoreNode {
   feedReplicas(): void {
     const { row, server } = this.handle;
     if (row > 0 || server.context.store.effects === null || !this.handle.guarded(() => {})) return;
+    this.aside(() => void this.turn());
     this.finish((done) => server.journal.ask(OFFSET, null, () => done(null)));
   }
 

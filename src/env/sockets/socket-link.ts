@@ -76,6 +76,7 @@ export class SocketLink implements Link {
   private input: "paused" | "reading" | "ended" = "paused";
   /** `onData` is under way: what `readNow` would read must not overtake its chunk. */
   private isDelivering = false;
+  private recall: (() => void) | null = null;
 
   /** `path` is the unix socket's own, null for TCP. */
   constructor(handle: AcceptedHandle, path: string | null, keepAliveSeconds: number) {
@@ -146,6 +147,7 @@ export class SocketLink implements Link {
 
   /** Gives bytes to the handle. True if the system took them all. */
   private send(bytes: Buffer, done: (() => void) | null): boolean {
+    this.recall?.();
     const request = spare;
     const error = lastWriteError(this.handle.writeBuffer(request, bytes));
     if (error !== 0) {
@@ -225,6 +227,7 @@ export class SocketLink implements Link {
   writeNow(source: Uint8Array, start: number, end: number): number {
     if (this.state !== "open") return end - start;
     if (this.isWriting) return 0;
+    this.recall?.();
     try {
       return writeSync(this.descriptor, source, start, end - start);
     } catch (error) {
@@ -233,12 +236,18 @@ export class SocketLink implements Link {
     }
   }
 
+  lend(recall: () => void): number {
+    this.recall = recall;
+    return this.state === "open" && !this.isWriting && !this.isEnding ? this.descriptor : -1;
+  }
+
   giveAway(): AcceptedHandle {
     this.pause();
     return this.handle;
   }
 
   end(): void {
+    this.recall?.();
     this.isEnding = true;
     if (this.pendingBytes === 0) this.finish();
   }
@@ -271,6 +280,7 @@ export class SocketLink implements Link {
 
   destroy(): void {
     if (this.state !== "open") return;
+    this.recall?.();
     this.state = "closing";
     this.handle.close(() => this.closed());
   }
@@ -288,7 +298,7 @@ export function isReset(code: string | undefined): boolean {
 }
 
 /** The peer's address of a TCP connection. */
-export function remoteOf(handle: AcceptedHandle): string {
+function remoteOf(handle: AcceptedHandle): string {
   const remote: SocketName = {};
   (handle as StreamHandle).getpeername(remote);
   return addressText(remote.address, remote.port);

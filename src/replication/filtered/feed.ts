@@ -94,6 +94,7 @@ export class Feed implements LogReader, Downstream {
 
   begin(from: Position | null): void {
     if (this.state === "closed") return;
+    this.journal.log.claim();
     const { start, end } = this.journal.log;
     if (this.parts.context.syncGuard.hasScopes) this.currentAt = end;
     const isKept = from !== null && from.offset >= start && from.offset <= end;

@@ -84,8 +84,6 @@ export class HeldReplies {
   private passedBarrier = 0;
   /** When the first entry of this turn was held. */
   private turnMs = 0;
-  /** See `waive`. */
-  private waiver: { readonly point: CommitPoint; readonly place: number } | null = null;
 
   constructor(context: ThreadContext, host: HeldHost) {
     this.context = context;
@@ -100,27 +98,11 @@ export class HeldReplies {
     return this.isCommitDue || !point.isCommitted(point.tail) || point.hasAbandoned;
   }
 
-  /** The place of the oldest reply, if the journal has yet to read that far. */
-  get unreadPlace(): number | null {
+  /** The place of the oldest reply, if that waits for a commit. */
+  get awaitedPlace(): number | null {
     if (this.count === 0) return null;
     const { place, point } = this.entries[0]!;
-    return point === null || point.isRead(place) ? null : place;
-  }
-
-  get isWaived(): boolean {
-    const { waiver } = this;
-    if (waiver === null) return false;
-    if (waiver.point !== this.context.commitPoint || waiver.point.isCommitted(waiver.place))
-      this.waiver = null;
-    return this.waiver !== null;
-  }
-
-  /** No reply waits for the journal until it has caught up. Only an embedded store does this. */
-  waive(): void {
-    const point = this.context.commitPoint;
-    this.waiver = point === null ? null : { point, place: point.tail };
-    for (let i = 0; i < this.count; i++) this.entries[i]!.point = null;
-    this.commitSoon();
+    return point === null || point.isCommitted(place) ? null : place;
   }
 
   /** What a push message must wait for. */
@@ -159,7 +141,7 @@ export class HeldReplies {
     if (this.count === entries.length) entries.push(new Entry());
     const entry = entries[this.count++]!;
     entry.target = target;
-    entry.point = awaited === "nothing" || this.isWaived ? null : context.commitPoint;
+    entry.point = awaited === "nothing" ? null : context.commitPoint;
     entry.place = entry.point === null ? 0 : entry.point.tail;
     entry.barrier = 0;
     entry.sinceMs = -1;

@@ -262,8 +262,16 @@ export abstract class SessionStatus extends SessionState {
   stream(bytes: Uint8Array, start: number, end: number): boolean {
     // CLIENT KILL on another thread takes effect with its reply, even if this thread wakes later.
     if (this.phase !== "open" || this.server.clients.isKilled(this.row, this.id)) return true;
-    this.server.countFor(this.ownerPort);
-    this.server.stats.add(REPLICA_OUTPUT, end - start);
+    this.countStreamed(end - start);
     return this.link.write(bytes, start, end);
+  }
+
+  countStreamed(bytes: number): void {
+    this.server.countFor(this.ownerPort);
+    this.server.stats.add(REPLICA_OUTPUT, bytes);
+  }
+
+  lend(recall: () => void): number {
+    return this.phase === "open" && this.outputBytes === 0 ? (this.link.lend?.(recall) ?? -1) : -1;
   }
 }

@@ -1,11 +1,15 @@
 /** Replication's view of a session. */
+
 import type { SessionUser } from "../../commands/server/host.ts";
+import type { Lendable } from "../../env/descriptors.ts";
 import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
 import type { Phase } from "./phase.ts";
 
 /** A connection that has become a stream to a replica. It still takes requests without a reply. */
-export type StreamClient = {
+export type StreamClient = Lendable & {
   readonly id: number;
+  /** Its row in the table of clients. */
+  readonly row: number;
   readonly remote: string;
   /** Bytes that the link has not sent yet. */
   readonly outputBytes: number;
@@ -13,6 +17,8 @@ export type StreamClient = {
   readonly transitBytes: number;
   /** True if `bytes` may be changed afterwards. */
   stream(bytes: Uint8Array, start: number, end: number): boolean;
+  /** Counts bytes that other threads have written to its descriptor. */
+  countStreamed(bytes: number): void;
   /** `kind` is its class in CLIENT LIST; replica by default. */
   beginStream(events: StreamEvents, kind?: number): void;
   /** Detaches the descriptor for use on another thread. Null if there is none. */

@@ -1,7 +1,6 @@
 /**
  * The main thread's part in taking connections: owns the listeners for clients, and passes what
- * they accept to the thread of the owner, or to the one with the fewest connections (but see
- * `placement.ts`).
+ * they accept to the thread of the owner, or to the one with the fewest connections.
  *
  * A listener that belongs to one thread (an owner's port, or the only thread's) is given to that
  * thread as well, as a descriptor of its own. Main goes on accepting there, so that a client can
@@ -21,7 +20,7 @@ import {
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
 } from "../../env/sockets/handle-pipe.ts";
-import { type AcceptedHandle, remoteOf, SocketLink } from "../../env/sockets/socket-link.ts";
+import { type AcceptedHandle, SocketLink } from "../../env/sockets/socket-link.ts";
 import { systemTimers } from "../../env/system.ts";
 import { Stats, statIndex } from "../../observe/counters.ts";
 import { allRows } from "../../observe/rows.ts";
@@ -39,7 +38,6 @@ import {
   closeAll,
   type Purpose,
 } from "./listeners.ts";
-import { belongsOnFirstThread } from "./placement.ts";
 import type { SharedState } from "./shared-state.ts";
 
 /** How many 1 ms waits for a script a connection makes before the thread counts as stuck. */
@@ -66,8 +64,6 @@ export type Adoption = {
 export type AcceptorParts = {
   readonly config: Config;
   readonly shared: SharedState;
-  readonly isShortOfProcessors: boolean;
-  hasJournal(): boolean;
   /** Descriptors available beyond `maxclients`. */
   readonly spareDescriptors: number;
   adopt(thread: number, adoption: Adoption): void;
@@ -203,9 +199,9 @@ export class Acceptor {
       this.parts.relay(purpose, handle);
       return;
     }
-    const { isUnix, owner } = purpose;
+    const { owner } = purpose;
     const isStuck = waits === SCRIPT_WAITS_MAX;
-    const thread = owner >= 0 ? owner % senders.length : this.choose(handle, isUnix, isStuck);
+    const thread = owner >= 0 ? owner % senders.length : this.choose(isStuck);
     const run = scriptRunOn(control, thread);
     const isInScript = run !== 0 && (waits === 0 || run === lastRun);
     if (isInScript && !isStuck) {
@@ -247,11 +243,7 @@ export class Acceptor {
     });
   }
 
-  private choose(handle: AcceptedHandle, isUnix: boolean, avoidsScript: boolean): number {
-    const { hasJournal, isShortOfProcessors } = this.parts;
-    if (isShortOfProcessors && !avoidsScript) {
-      if (belongsOnFirstThread(hasJournal(), isUnix ? null : remoteOf(handle))) return 0;
-    }
+  private choose(avoidsScript: boolean): number {
     const loads = this.senders.map((_, thread) =>
       avoidsScript && scriptRunOn(this.control, thread) !== 0
         ? Number.POSITIVE_INFINITY

@@ -212,9 +212,10 @@ export class ServerThread {
 
   private persistenceParts(waiting: ThreadParts["waiting"]): PersistenceParts {
     const { context, dispatcher, host, registry, settings } = this;
-    const { disk, lockedDisk, network } = host.devices;
+    const { descriptors, disk, lockedDisk, network } = host.devices;
     return {
       context,
+      descriptors,
       disk,
       lockedDisk,
       network: secured(network, context.config, "tls-replication", context.log),

@@ -13,8 +13,6 @@ export class Standing {
   nodes: readonly ClusterRow[] | null = null;
   /** Null outside a quorum. */
   groups: GroupsView | null = null;
-  /** The replies to writes wait for a file or for replicas. */
-  hasJournal = false;
   /** The link to a primary has been up at least once since startup. */
   hasLinked = false;
   /** Its files say that it belonged to a cluster or quorum before this start. */
@@ -27,7 +25,6 @@ export class Standing {
     if (entry.kind === "replication") this.replication = { ...this.replication, ...entry.changes };
     else if (entry.kind === "cluster") this.nodes = entry.nodes;
     else if (entry.kind === "groups") this.groups = entry.view;
-    else if (entry.kind === "journal") this.hasJournal = entry.ring !== null;
     this.hasLinked ||= this.replication.primary?.state === "connected";
   }
 }

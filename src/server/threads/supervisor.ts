@@ -68,7 +68,6 @@ export type Plan = {
   chunks: { version: number; chunks: ChunkMessage[] };
   threadUrl: URL;
   renames: Renames;
-  isShortOfProcessors: boolean;
   /** Descriptors available beyond `maxclients`. */
   spareDescriptors: number;
   /** The portable I/O path, which has one thread. */
@@ -140,7 +139,6 @@ export class Supervisor {
     this.acceptor = new Acceptor({
       ...plan,
       relay,
-      hasJournal: () => this.standing.hasJournal,
       adopt: (thread, adoption) =>
         this.order(this.threads[thread]!, { kind: "adopt", ...adoption }),
       closePlainOfThreads: () => this.closePlainOfThreads(),
@@ -244,7 +242,9 @@ export class Supervisor {
         stackSizeMb: THREAD_STACK_MB,
       };
       const transferList = Object.values(ports ?? {});
-      const worker = new Worker(threadUrl, { workerData: start, resourceLimits, transferList });
+      // A thread that dies must not close the append-only file, which the others write to.
+      const options = { resourceLimits, transferList, trackUnmanagedFds: false };
+      const worker = new Worker(threadUrl, { workerData: start, ...options });
       this.threads.push(worker);
       this.watchWorker(worker, thread);
     }

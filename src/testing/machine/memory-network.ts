@@ -2,7 +2,9 @@
  * TCP between machines that share a thread. A link keeps its order and loses nothing: bytes that
  * meet a cut wait for its end, as retransmitted ones do, and the sender notices only the silence.
  */
+
 import type { Link, LinkHandler } from "../../env/env.ts";
+import type { MemoryDescriptors } from "../../env/memory-descriptors.ts";
 import type { Endpoint, Network } from "../../env/network.ts";
 import type { Scheduler } from "./scheduler.ts";
 
@@ -20,6 +22,8 @@ type Segment = Uint8Array | "fin" | "reset";
 export class MemoryNetwork {
   readonly scheduler: Scheduler;
   readonly links: Set<MemoryLink> = new Set();
+  /** Null if its links cannot be lent. */
+  descriptors: MemoryDescriptors | null = null;
   /** How long the next delivery takes. */
   delayMs: () => number = () => 0;
   /** How many of the bytes that wait the next read gets. */
@@ -121,6 +125,7 @@ export class MemoryLink implements Link {
   private segments: Segment[] = [];
   private bytes = 0;
   private isCarrying = false;
+  private loan: { readonly descriptor: number; recall(): void } | null = null;
   private phase: "reading" | "paused" | "closed" = "reading";
 
   constructor(network: MemoryNetwork, machine: Machine, local: string, remote: string) {
@@ -138,9 +143,26 @@ export class MemoryLink implements Link {
 
   write(source: Uint8Array, start: number, end: number): boolean {
     if (this.phase === "closed" || start === end) return true;
-    this.bytes += end - start;
-    this.send(new Uint8Array(source.subarray(start, end)));
+    this.loan?.recall();
+    this.sendBytes(source.subarray(start, end));
     return this.pending() === 0;
+  }
+
+  private sendBytes(bytes: Uint8Array): void {
+    this.bytes += bytes.length;
+    this.send(new Uint8Array(bytes));
+  }
+
+  lend(recall: () => void): number {
+    const { descriptors } = this.network;
+    if (descriptors === null || this.phase === "closed" || this.pending() > 0) return -1;
+    const writeNow = (source: Uint8Array, start: number, end: number): number => {
+      const length = Math.min(end - start, WINDOW_BYTES - this.bytes);
+      if (length > 0) this.sendBytes(source.subarray(start, start + length));
+      return length;
+    };
+    this.loan = { descriptor: this.loan?.descriptor ?? descriptors.open({ writeNow }), recall };
+    return this.loan.descriptor;
   }
 
   writeShared(chunk: Uint8Array, done: () => void): void {
@@ -191,6 +213,10 @@ export class MemoryLink implements Link {
 
   private close(): boolean {
     if (this.phase === "closed") return false;
+    if (this.loan !== null) {
+      this.loan.recall();
+      this.network.descriptors!.close(this.loan.descriptor);
+    }
     this.phase = "closed";
     this.network.links.delete(this);
     this.network.scheduler.after(0, () => this.handler?.onClose());

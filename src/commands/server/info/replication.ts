@@ -121,6 +121,12 @@ export const REPLICATION: Section = {
       ({ server }) => server.replicationStatus.commitHeldBy,
     ),
     field(
+      "journal_lock_usec",
+      "With several threads, the microseconds for which one has had the journal to itself. " +
+        "Writes stop scaling as this nears a million a second.",
+      ({ server }) => Math.round(1000 * server.replicationStatus.get("journal_lock_ms")),
+    ),
+    field(
       "master_failover_state",
       "How far a FAILOVER is.",
       ({ server }) => server.replication.failover,
