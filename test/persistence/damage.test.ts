@@ -71,13 +71,13 @@ test("the commands of a Redis primary's slot migration are replayed", needsOurs(
 test("a damaged manifest is kept when a new log is begun", needsOurs(), async (t) => {
   const folder = folderWith(t, { [PART]: SET, [MANIFEST]: "damaged" });
   const server = await start(folder);
-  t.after(() => server.stop());
   const client = await server.connect();
   await client.call("CONFIG", "SET", "appendonly", "yes");
   await until(
     "a new manifest",
     async () => textIn(folder, "appendonlydir", MANIFEST) !== "damaged",
   );
+  await server.stop();
   assert.equal(textIn(folder, "appendonlydir", `${MANIFEST}.damaged`), "damaged");
   assert.equal(textIn(folder, "appendonlydir", PART), SET);
 });
