@@ -27,8 +27,10 @@ const TIMED = statIndex("clients_in_timeout_table");
 export type BlockedClient = {
   readonly id: number;
   readonly row: number;
-  /** Ends the block; `write` writes the answer. */
-  unblock(write: (reply: Reply) => void): void;
+  readonly waits: {
+    /** Ends the block; `write` writes the answer. */
+    unblock(write: (reply: Reply) => void): void;
+  };
   closeAfterReply(): void;
 };
 
@@ -188,13 +190,13 @@ export class BlockedSessions {
     }
     // A successful CLIENT UNBLOCK ERROR must deliver the error, even if the timeout also expired.
     if (entry.isDismissed) {
-      session.unblock((reply: Reply) => {
+      session.waits.unblock((reply: Reply) => {
         reply.error(DEMOTED);
         session.closeAfterReply();
       });
     } else if (asked === UNBLOCK_BY_ERROR)
-      session.unblock((reply: Reply) => reply.error(UNBLOCKED));
-    else if (entry.failure) session.unblock((reply: Reply) => reply.error(entry.failure!));
-    else session.unblock((reply: Reply) => block.timedOut(reply));
+      session.waits.unblock((reply: Reply) => reply.error(UNBLOCKED));
+    else if (entry.failure) session.waits.unblock((reply: Reply) => reply.error(entry.failure!));
+    else session.waits.unblock((reply: Reply) => block.timedOut(reply));
   }
 }

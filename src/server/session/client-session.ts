@@ -2,38 +2,53 @@
  * One connection: takes bytes from its link, runs the requests in them in order, and writes all
  * replies of a turn at once.
  *
- * `phase` holds its lifecycle state, and `waitsFor` the reason it is not running requests. It also
+ * `phase` holds its lifecycle state, and `waits` the reason it is not running requests. It also
  * stops while it has too much pending output. It keeps reading meanwhile, up to
  * client-query-buffer-limit, both to notice a disconnect and because a client may send a whole
  * pipeline before reading. It stops reading early only while it waits for the server.
  */
 
+import { assert } from "../../base/assert.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
+import { clientLine } from "../../commands/connection/client-line.ts";
 import type { TrackingOptions } from "../../commands/connection/host.ts";
-import { listeningBytes } from "../../commands/pubsub/host.ts";
-import type { Block, Session } from "../../commands/session.ts";
+import { listeningBytes, Subscriptions } from "../../commands/pubsub/host.ts";
+import type { SessionUser } from "../../commands/server/host.ts";
+import type { ReplicaOptions } from "../../commands/server/replication-host.ts";
+import type { Block, ReplySetting, Session } from "../../commands/session.ts";
+import { Transaction } from "../../commands/transactions/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import { quote } from "../../config/quoting.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
+import {
+  CLASS_NORMAL,
+  CLASS_PUBSUB,
+  CLASS_REPLICA,
+  type ClientTotals,
+} from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { PARKED } from "../dispatch/outcome.ts";
+import type { ThreadContext } from "../context.ts";
 import { mustLogIn } from "../dispatch/permissions.ts";
 import type { MemoryClient } from "./client-memory.ts";
 import { SessionRow, type ShownSession } from "./client-row.ts";
+import { SessionInput } from "./input.ts";
 import { type OutputOwner, SessionOutput } from "./output.ts";
+import { comesAfter, type Phase, type WaitsFor } from "./phase.ts";
 import { Pushes } from "./pushes.ts";
+import { ReplyMode } from "./reply-mode.ts";
 import type { RequestSession } from "./requests.ts";
 import type { SessionHost, SessionStart } from "./session-host.ts";
-import { SessionStatus } from "./session-status.ts";
-import type { StreamClient } from "./stream-client.ts";
+import type { StreamClient, StreamEvents } from "./stream-client.ts";
+import { SessionWaits } from "./waits.ts";
 
+const DENIED_CERTIFICATES = statIndex("acl_denied_certificate");
+const REPLICA_OUTPUT = statIndex("net_repl_output_bytes");
 const NET_INPUT = statIndex("net_input_bytes");
 const READS = statIndex("reads_processed");
 const QUERY_LIMIT = statIndex("query_limit_disconnections");
 const PROTOCOL_ERRORS = statIndex("protocol_errors");
-const BLOCKED = statIndex("blocked_clients");
 const EVICTED = statIndex("evicted_clients");
 /** How long an idle client keeps its request buffer, as in Redis. */
 const KEEP_BUFFER_MS = 2000;
@@ -41,11 +56,8 @@ const KEEP_BUFFER_MS = 2000;
 const SHOWN_BYTES = 64;
 /** Input buffered by a waiting session before reading stops. Small, since many may wait at once. */
 const INPUT_KEPT_BYTES = 128 << 10;
-/** `hasLeft` looks for the end of the input after at most this many bytes. */
-const lookAhead = new Uint8Array(16 << 10);
 
 export class ClientSession
-  extends SessionStatus
   implements
     LinkHandler,
     MemoryClient,
@@ -55,18 +67,99 @@ export class ClientSession
     ShownSession,
     StreamClient
 {
+  readonly id: number;
+  readonly server: ThreadContext;
+  readonly row: number;
+  readonly ownerPort: number;
+  readonly node: number;
+  readonly createdMs: number;
+  readonly remote: string;
+  readonly local: string;
+  readonly isUnix: boolean;
+  readonly isLocal: boolean;
+  readonly isSecure: boolean;
+  readonly isHttp: boolean;
+  readonly isSentinel: boolean;
+  private mayHaveCertificate: boolean;
+  db = 0;
+  proto = 2;
+  name = "";
+  libName = "";
+  libVersion = "";
+  readonlyMode = false;
+  isAsking = false;
+  noTouch = false;
+  noEvict = false;
+  takesRedirects = false;
+  readonly totals: ClientTotals;
+  /** One of the CLASS constants. */
+  kind: number = CLASS_NORMAL;
+  isMonitoring = false;
+  readonly isApplying: boolean = false;
+  isPausable = true;
+  replica: ReplicaOptions | null = null;
+  user: SessionUser;
+  isAuthenticated: boolean;
+  tracking: TrackingOptions | null = null;
+  caching: boolean | null = null;
+  readonly transaction: Transaction = new Transaction();
+  readonly subscriptions: Subscriptions = new Subscriptions();
+  isNested = false;
+  failedLogins = 0;
+  progress: unknown = null;
+  lastUseMs: number;
+  /** Id of the last command, -1 for none or an unknown one. */
+  lastCommand = -1;
+  phase: Phase = "open";
+  readonly waits: SessionWaits = new SessionWaits(this);
+  /** Reading has stopped because too much input is waiting to run. */
+  isReadingPaused = false;
+  /** It waits, is muted, or listens. */
+  hasAfterRequestWork = false;
+  /** It subscribes, tracks or monitors: pushes take their place among its replies. */
+  private isListening = false;
+  readonly input: SessionInput;
+  /** The session's commands need the slow path. */
+  private isSpecial = false;
+  /** Its turn is under way. */
+  isRunning = false;
+  /** The listener for a replication stream's events. */
+  private streamEvents: StreamEvents | null = null;
+  readonly link: Link;
+  private readonly replies: ReplyMode = new ReplyMode();
   /** The session lasts only until the first thread has taken its connection. */
   isGivenAway = false;
   memoryBytes = 0;
   requestBytes = 0;
-  private readonly pushes: Pushes = new Pushes();
-  protected readonly host: SessionHost<ClientSession>;
-  protected readonly output: SessionOutput;
-  protected readonly shown: SessionRow;
+  readonly pushes: Pushes = new Pushes();
+  readonly host: SessionHost<ClientSession>;
+  readonly output: SessionOutput;
+  readonly shown: SessionRow;
 
   constructor(host: SessionHost<ClientSession>, link: Link, start: SessionStart) {
-    super(host.context, link, start);
-    const { clientMemory } = host;
+    const { clientMemory, context } = host;
+    this.server = context;
+    this.id = start.id;
+    this.row = start.row;
+    this.totals = context.clients.totals(start.row);
+    this.ownerPort = start.ownerPort;
+    this.node = context.cluster === null ? start.ownerPort : 0;
+    this.isUnix = start.isUnix;
+    this.isSecure = link.isSecure === true;
+    this.isHttp = link.isHttp === true;
+    const sentinelPort = context.groups === null ? 0 : context.config.number("sentinel-port");
+    this.isSentinel = sentinelPort !== 0 && link.local.endsWith(`:${sentinelPort}`);
+    this.mayHaveCertificate = this.isSecure;
+    this.remote = link.remote;
+    this.local = link.local;
+    this.isLocal = start.isUnix || isLoopback(link.remote);
+    this.createdMs = context.store.clock.unixMs;
+    const { initial } = context.services.users;
+    this.user = initial;
+    this.isAuthenticated = initial.isOpen;
+    this.link = link;
+    this.lastUseMs = this.createdMs;
+    this.input = new SessionInput(context.store.heap);
     this.host = host;
     this.output = new SessionOutput(this, link, host.held);
     this.shown = new SessionRow(this, clientMemory, link);
@@ -151,7 +244,7 @@ export class ClientSession
   }
 
   /** Ends the session if this was its last turn. */
-  private turnDone(): void {
+  turnDone(): void {
     if (this.phase === "linkGone") {
       if (this.isBlocked || !this.hasWork) this.finish();
       return;
@@ -202,92 +295,16 @@ export class ClientSession
     return this.output.flush();
   }
 
-  hold(): (write: (reply: Reply) => void) => void {
-    if (this.isNested) return this.transaction.hold(this.server.reply);
-    this.wait("reply");
-    this.hasAfterRequestWork = true;
-    return (write) => {
-      this.wait("nothing");
-      // An immediate answer joins the current turn's replies.
-      if (this.isRunning) {
-        write(this.server.reply);
-        return;
-      }
-      // Changes that the thread has made since are not this client's.
-      this.server.store.needsCommit = false;
-      this.answer(write);
-    };
+  get waitsFor(): WaitsFor {
+    return this.waits.reason;
   }
 
-  /** Sends a deferred reply and resumes. */
-  private answer(write: (reply: Reply) => void): void {
-    const { reply } = this.server;
-    this.server.countFor(this.ownerPort);
-    this.output.limitReply();
-    reply.proto = this.proto;
-    write(reply);
-    this.requestDone(reply, 0);
-    this.output.flush();
-    this.turnDone();
-    this.resume();
+  hold(): (write: (reply: Reply) => void) => void {
+    return this.waits.hold();
   }
 
   block(block: Block): void {
-    this.wait("event");
-    this.hasAfterRequestWork = true;
-    this.showHeldUp();
-    this.host.blocked.add(this, block);
-  }
-
-  /** Ends a block with the reply from `write`. Do not call it within a turn: it flushes replies. */
-  unblock(write: (reply: Reply) => void): void {
-    this.host.events.take();
-    this.sendDue();
-    this.endBlock(write);
-  }
-
-  endBlock(write: (reply: Reply) => void): void {
-    if (!this.isBlocked || this.isClosing) return;
-    this.server.countFor(this.ownerPort);
-    this.server.store.needsCommit = false;
-    this.leaveBlock();
-    this.answer((reply) => {
-      const before = reply.errors;
-      write(reply);
-      this.host.dispatcher.unblocked(this, reply.errors - before);
-      this.totals[2]++;
-    });
-  }
-
-  /**
-   * Ends a block with a finished reply, which is sent when no turn is under way. False if the block
-   * has ended otherwise.
-   */
-  serve(reply: Uint8Array): boolean {
-    if (!this.isBlocked || this.isClosing || this.pushes.served !== null) return false;
-    if (!this.host.blocked.claim(this)) return false;
-    this.pushes.serve(reply);
-    this.host.due(this);
-    return true;
-  }
-
-  /**
-   * True if a blocked client has closed its connection. The event loop reports connections in no
-   * particular order, so it may not have said so yet.
-   */
-  hasLeft(): boolean {
-    if (this.phase !== "open") return true;
-    // What is read here runs when the block ends. Without a block nothing would run it.
-    if (!this.isBlocked || this.isRunning || this.isReadingPaused) return false;
-    for (let room = lookAhead.length; room > 0; ) {
-      const length = this.link.readNow?.(lookAhead) ?? 0;
-      if (length <= 0) return length < 0;
-      this.server.stats.add(NET_INPUT, length);
-      this.totals[0] += length;
-      this.input.backlog.keep(lookAhead, 0, length);
-      room -= length;
-    }
-    return false;
+    this.waits.block(block);
   }
 
   /** Queues a push message. Queued messages are sent together, before the next turn. */
@@ -312,57 +329,19 @@ export class ClientSession
     this.pushes.sendTo(this);
   }
 
-  private leaveBlock(): void {
-    if (!this.isBlocked) return;
-    this.wait("nothing");
-    this.shown.publishFlags();
-    this.host.blocked.remove(this);
-  }
-
-  stopHere(outcome: number): void {
-    if (this.phase === "closed") return;
-    if (outcome === PARKED) {
-      this.wait("lock");
-      this.host.parked(this);
-    } else if (this.phase !== "open") {
-      // As in Redis, a client that leaves during a pause does not get its request run.
-      this.giveUp();
-    } else {
-      this.wait("pause");
-      this.showHeldUp();
-      this.server.stats.add(BLOCKED, 1);
-      this.host.postponed(this);
-    }
-  }
-
   /** Abandons the requests that have not run yet. */
-  private giveUp(): void {
+  giveUp(): void {
     if (this.phase === "leaving") {
       this.advance("closing");
     } else if (this.phase === "peerEnded" && this.output.isHolding) {
       // The client may still read, and the replies to its earlier writes wait for the journal.
       this.server.countFor(this.ownerPort);
-      this.leavePostponed();
-      this.leaveBlock();
+      this.waits.leavePostponed();
+      this.waits.leaveBlock();
       this.advance("closing");
     } else {
       this.destroy();
     }
-  }
-
-  /** The pause has ended or changed. */
-  endPostponed(): void {
-    if (this.waitsFor !== "pause") return;
-    this.server.countFor(this.ownerPort);
-    this.leavePostponed();
-    this.resume();
-  }
-
-  private leavePostponed(): void {
-    if (this.waitsFor !== "pause") return;
-    this.wait("nothing");
-    this.shown.publishFlags();
-    this.server.stats.add(BLOCKED, -1);
   }
 
   protocolError(reply: Reply): void {
@@ -408,7 +387,7 @@ export class ClientSession
   /** Runs the buffered requests, unless the session is still stopped. */
   resume(): void {
     if (this.isClosing) return;
-    if (this.waitsFor === "lock") this.wait("nothing");
+    if (this.waitsFor === "lock") this.waits.set("nothing");
     if (this.isStopped || this.isRunning) return;
     this.sendDue();
     if (this.input.isEmpty) {
@@ -491,8 +470,8 @@ export class ClientSession
     this.advance("closed");
     this.input.release();
     this.server.countFor(this.ownerPort);
-    this.leavePostponed();
-    this.leaveBlock();
+    this.waits.leavePostponed();
+    this.waits.leaveBlock();
     if (this.isMonitoring) this.host.monitors.leave(this);
     endTransaction(this);
     this.server.services.channels.leave(this);
@@ -565,7 +544,238 @@ export class ClientSession
   giveAway(): AcceptedHandle | string | null {
     const handle = this.link.giveAway?.() ?? null;
     this.isGivenAway = handle !== null;
-    if (this.isGivenAway) this.hold();
+    if (this.isGivenAway) this.waits.hold();
     return handle;
   }
+
+  private advance(to: Phase): void {
+    assert(comesAfter(to, this.phase), "a session went back in its life");
+    this.phase = to;
+  }
+
+  /** Nothing more is run. */
+  get isClosing(): boolean {
+    return this.phase === "closing" || this.phase === "closed";
+  }
+
+  get mayBlock(): boolean {
+    return !this.isNested;
+  }
+
+  /** The command under way waits for an event. */
+  get isBlocked(): boolean {
+    return this.waitsFor === "event";
+  }
+
+  /** The wait may be long, so it is abandoned if the client leaves. */
+  private get isHeldUp(): boolean {
+    return this.waitsFor === "pause" || this.waitsFor === "event";
+  }
+
+  private get isStopped(): boolean {
+    return this.waitsFor !== "nothing" || this.output.isPaused;
+  }
+
+  private resumeReading(): void {
+    if (!this.isReadingPaused) return;
+    this.isReadingPaused = false;
+    this.link.resume();
+    this.shown.publishFlags();
+  }
+
+  /** Some received request has not finished. */
+  private get hasWork(): boolean {
+    return this.waitsFor !== "nothing" || !this.input.isEmpty;
+  }
+
+  get isMuted(): boolean {
+    return this.replies.isMuted;
+  }
+
+  /** As in Redis, replies to the SUBSCRIBE family are pushes, which CLIENT REPLY does not mute. */
+  private get hasPushed(): boolean {
+    const command = this.server.commands.list[this.host.dispatcher.lastCommand];
+    return this.isRunning && command?.changesSubscriptions === true;
+  }
+
+  /** Its next request can be read and answered outside of a turn: see busy-responder.ts. */
+  get isBetweenRequests(): boolean {
+    const { input, waitsFor } = this;
+    const isFree =
+      !this.isRunning && (waitsFor === "nothing" || waitsFor === "lock") && this.progress === null;
+    return (
+      isFree &&
+      this.phase === "open" &&
+      !this.isMonitoring &&
+      !this.replies.isUnusual &&
+      this.streamEvents === null &&
+      input.parser.idle &&
+      !input.hasRequest
+    );
+  }
+
+  /** As in Redis, the idle timeout does not apply to clients that only listen. */
+  private get mayBeIdle(): boolean {
+    return !this.isMonitoring && this.subscriptions.isEmpty && this.streamEvents === null;
+  }
+
+  /** Bytes allocated for input that has not run yet. */
+  get inputBytes(): number {
+    return this.input.capacity;
+  }
+
+  get outputBytes(): number {
+    return this.output.pending;
+  }
+
+  get transitBytes(): number {
+    return this.link.inTransit?.() ?? 0;
+  }
+
+  subscriptionsChanged(): void {
+    this.kind = this.subscriptions.isEmpty ? CLASS_NORMAL : CLASS_PUBSUB;
+    this.careChanged();
+    this.publish();
+  }
+
+  careChanged(): void {
+    const { isAuthenticated, subscriptions, transaction, user } = this;
+    const mayAll = user.isFree && isAuthenticated;
+    const isTracking = this.tracking !== null;
+    this.isSpecial =
+      !mayAll ||
+      this.isSentinel ||
+      isTracking ||
+      this.takesRedirects ||
+      this.isAsking ||
+      transaction.isOpen ||
+      !subscriptions.isEmpty ||
+      this.isStream;
+    this.findAfterRequestWork();
+    this.shown.publishCounts();
+    if (!this.isRunning) return;
+    this.host.dispatcher.careFor(this.isSpecial);
+    this.host.parserLimits.unauthenticated = mustLogIn(this);
+  }
+
+  /** With the first bytes over TLS, when the handshake is done: see `tls-auth-clients-user`. */
+  private loginByCertificate(): void {
+    const { config, services } = this.server;
+    this.mayHaveCertificate = false;
+    const name = config.text("tls-auth-clients-user") === "CN" ? this.link.peerName?.() : undefined;
+    if (name === undefined) return;
+    if (services.users.info(name)?.flags.includes("on")) this.login(services.users.find(name)!);
+    else this.server.stats.add(DENIED_CERTIFICATES, 1);
+  }
+
+  login(user: SessionUser): void {
+    this.user = user;
+    this.isAuthenticated = true;
+    this.careChanged();
+    this.publish();
+  }
+
+  setReply(setting: ReplySetting): void {
+    this.replies.set(setting);
+    this.findAfterRequestWork();
+  }
+
+  private findAfterRequestWork(): void {
+    const { isMonitoring, replies, subscriptions, tracking, waitsFor } = this;
+    this.isListening = isMonitoring || tracking !== null || !subscriptions.isEmpty;
+    this.hasAfterRequestWork =
+      waitsFor !== "nothing" || this.isListening || replies.isUnusual || this.isStream;
+  }
+
+  publish(): void {
+    this.shown.publish();
+  }
+
+  /** The CLIENT LIST line, for the log. `unwritten` adds reply bytes not yet given to the link. */
+  describe(unwritten = 0): string {
+    const own = this.server.clients.read(this.row);
+    if (own === null) return `id=${this.id}`;
+    // The row does not reflect the current turn yet.
+    own.command = this.isRunning ? this.host.dispatcher.lastCommand : this.lastCommand;
+    own.outputBytes = this.link.pending() + unwritten;
+    own.queryBytes = this.input.unparsed;
+    return clientLine(this.server, own);
+  }
+
+  /** Logs an event about this client, if the log level is verbose enough. */
+  private tell(line: (client: string) => string): void {
+    if (this.server.isTalkative) this.server.log("verbose", line(this.describe()));
+  }
+
+  /** Sends push messages. True if the bytes may be reused at once. */
+  send(bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.isClosing || this.phase === "linkGone" || this.isStream) return true;
+    this.server.countFor(this.ownerPort);
+    const isFree = this.output.push(bytes, start, end);
+    this.lastUseMs = this.server.store.clock.unixMs;
+    this.shown.publishUse();
+    return isFree;
+  }
+
+  closeOverLimit(): void {
+    if (this.phase === "closed") return;
+    this.server.countFor(this.ownerPort);
+    this.output.closeOverLimit();
+  }
+
+  beginStream(events: StreamEvents, kind: number = CLASS_REPLICA): void {
+    this.streamEvents = events;
+    this.kind = kind;
+    this.isPausable = false;
+    this.careChanged();
+    this.findAfterRequestWork();
+    this.publish();
+  }
+
+  get isStream(): boolean {
+    return this.streamEvents !== null;
+  }
+
+  stream(bytes: Uint8Array, start: number, end: number): boolean {
+    // CLIENT KILL on another thread takes effect with its reply, even if this thread wakes later.
+    if (this.phase !== "open" || this.server.clients.isKilled(this.row, this.id)) return true;
+    this.countStreamed(end - start);
+    return this.link.write(bytes, start, end);
+  }
+
+  countStreamed(bytes: number): void {
+    this.server.countFor(this.ownerPort);
+    this.server.stats.add(REPLICA_OUTPUT, bytes);
+  }
+
+  lend(recall: () => void): number {
+    return this.phase === "open" && this.outputBytes === 0 ? (this.link.lend?.(recall) ?? -1) : -1;
+  }
+
+  /** An owner's port shows the keys of that owner only. */
+  seesSlot(slot: number): boolean {
+    const { config, topology } = this.server;
+    if (this.ownerPort < 0 || config.ownersSeeAll) return true;
+    const { firstSlot, lastSlot } = topology!.nodes[this.ownerPort]!;
+    return slot >= firstSlot && slot <= lastSlot;
+  }
+
+  /** RESET: restores a new client's state, except for the library name. */
+  private resetState(): void {
+    this.kind = CLASS_NORMAL;
+    const { initial } = this.server.services.users;
+    this.user = initial;
+    this.isAuthenticated = initial.isOpen;
+    this.isAsking = false;
+    this.db = 0;
+    this.proto = 2;
+    this.name = "";
+    this.readonlyMode = false;
+    this.noTouch = false;
+    this.noEvict = false;
+  }
+}
+
+function isLoopback(remote: string): boolean {
+  return remote.startsWith("127.") || remote.startsWith("[::1]");
 }

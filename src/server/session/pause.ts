@@ -9,7 +9,7 @@
 import { FLAG_MAY_REPLICATE, FLAG_WRITE } from "../../commands/flags.ts";
 
 /** A session that is waiting for a pause to end. */
-export type Postponed = { endPostponed(): void };
+export type Postponed = { readonly waits: { endPostponed(): void } };
 
 export type PauseHost = {
   nowMs(): number;
@@ -112,6 +112,6 @@ export class Pause {
   release(): void {
     const sessions = [...this.waiting];
     this.waiting.clear();
-    for (const session of sessions) session.endPostponed();
+    for (const session of sessions) session.waits.endPostponed();
   }
 }

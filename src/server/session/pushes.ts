@@ -12,8 +12,10 @@ export type PushTarget = {
   readonly outputBytes: number;
   /** True if the bytes may be used again at once. */
   send(bytes: Uint8Array, start: number, end: number): boolean;
-  /** Ends the block with the reply that `write` writes. */
-  endBlock(write: (reply: Reply) => void): void;
+  readonly waits: {
+    /** Ends the block with the reply that `write` writes. */
+    endBlock(write: (reply: Reply) => void): void;
+  };
   /** The reply that is being written has messages in it. */
   carriesMessages(): void;
   closeOverLimit(): void;
@@ -47,7 +49,7 @@ export class Pushes {
     } else if (served !== null) {
       sendAll(served.earlier, target);
       const bytes = served.reply;
-      target.endBlock((reply) => {
+      target.waits.endBlock((reply) => {
         if (bytes[0] === MINUS) reply.error(latin1(bytes, 1, bytes.length - 2));
         else reply.raw(bytes);
       });

@@ -266,15 +266,15 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     const putBack = PUT_BACK[view.getInt32(ID_BYTES + 4, true)];
     const reply = bytes.subarray(SERVED_AT);
     if (putBack === undefined) {
-      session?.serve(reply);
-    } else if (session === undefined || session.hasLeft() || !session.serve(reply)) {
+      session?.waits.serve(reply);
+    } else if (session === undefined || session.waits.hasLeft() || !session.waits.serve(reply)) {
       this.host.soon(() => session?.destroy());
       this.unclaimed.add({ database: view.getInt32(ID_BYTES, true), putBack }, reply);
     }
   }
 
   hasLeft(id: number): boolean {
-    return this.sessions.get(id)?.hasLeft() ?? false;
+    return this.sessions.get(id)?.waits.hasLeft() ?? false;
   }
 
   private receiveMail(): void {

@@ -34,8 +34,10 @@ export type RequestSession = Session & {
   readonly hasAfterRequestWork: boolean;
   /** False if nothing may be run now. `mark` is where the request's reply begins. */
   requestDone(reply: Reply, mark: number): boolean;
-  /** The request under way cannot be run now. */
-  stopHere(outcome: number): void;
+  readonly waits: {
+    /** The request under way cannot be run now. */
+    stopHere(outcome: number): void;
+  };
   /** Writes the replies so far. True if the session must stop until they have drained. */
   flush(): boolean;
   protocolError(reply: Reply): void;
@@ -96,7 +98,7 @@ export class RequestRunner {
           const outcome = dispatcher.execute(session, request, reply);
           if (outcome !== DONE) {
             if (outcome === AGAIN) continue;
-            session.stopHere(outcome);
+            session.waits.stopHere(outcome);
             return at;
           }
           if (isAhead) next++;
@@ -114,7 +116,7 @@ export class RequestRunner {
         return end;
       }
       if (result === NO_ROOM) {
-        session.stopHere(PARKED);
+        session.waits.stopHere(PARKED);
         return at;
       }
       if (result === COMPLETE && !this.runParsed(session, reply)) return at;
@@ -151,7 +153,7 @@ export class RequestRunner {
         if (outcome === AGAIN) return this.runParsed(session, reply);
         if (outcome !== DONE) {
           input.hasRequest = true;
-          session.stopHere(outcome);
+          session.waits.stopHere(outcome);
           return false;
         }
         this.dispatcher.measured(session, args, bigHeads, requestBytes(args), sizeOf(reply) - sent);

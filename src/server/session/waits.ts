@@ -1,0 +1,176 @@
+/** Starts and ends a session's waits: for a lock, a pause, a deferred reply or an event. */
+import { assert } from "../../base/assert.ts";
+import type { Block } from "../../commands/session.ts";
+import { statIndex } from "../../observe/counters.ts";
+import type { Reply } from "../../protocol/reply.ts";
+import { PARKED } from "../dispatch/outcome.ts";
+import type { ClientSession } from "./client-session.ts";
+import type { WaitsFor } from "./phase.ts";
+
+const BLOCKED = statIndex("blocked_clients");
+const NET_INPUT = statIndex("net_input_bytes");
+/** `hasLeft` looks for the end of the input after at most this many bytes. */
+const lookAhead = new Uint8Array(16 << 10);
+
+export class SessionWaits {
+  reason: WaitsFor = "nothing";
+  private readonly session: ClientSession;
+
+  constructor(session: ClientSession) {
+    this.session = session;
+  }
+
+  /** Starts a wait, or ends it with "nothing". */
+  set(what: WaitsFor): void {
+    const isFree = this.reason === "nothing";
+    assert(isFree !== (what === "nothing"), "a session waits for one thing at a time");
+    this.reason = what;
+  }
+
+  hold(): (write: (reply: Reply) => void) => void {
+    const { session } = this;
+    if (session.isNested) return session.transaction.hold(session.server.reply);
+    this.set("reply");
+    session.hasAfterRequestWork = true;
+    return (write) => {
+      this.set("nothing");
+      // An immediate answer joins the current turn's replies.
+      if (session.isRunning) {
+        write(session.server.reply);
+        return;
+      }
+      // Changes that the thread has made since are not this client's.
+      session.server.store.needsCommit = false;
+      this.answer(write);
+    };
+  }
+
+  /** Sends a deferred reply and resumes. */
+  private answer(write: (reply: Reply) => void): void {
+    const { session } = this;
+    const { reply } = session.server;
+    session.server.countFor(session.ownerPort);
+    session.output.limitReply();
+    reply.proto = session.proto;
+    write(reply);
+    session.requestDone(reply, 0);
+    session.output.flush();
+    session.turnDone();
+    session.resume();
+  }
+
+  block(block: Block): void {
+    const { session } = this;
+    this.set("event");
+    session.hasAfterRequestWork = true;
+    this.showHeldUp();
+    session.host.blocked.add(session, block);
+  }
+
+  /** Ends a block with the reply from `write`. Do not call it within a turn: it flushes replies. */
+  unblock(write: (reply: Reply) => void): void {
+    const { session } = this;
+    session.host.events.take();
+    session.sendDue();
+    this.endBlock(write);
+  }
+
+  endBlock(write: (reply: Reply) => void): void {
+    const { session } = this;
+    if (!session.isBlocked || session.isClosing) return;
+    session.server.countFor(session.ownerPort);
+    session.server.store.needsCommit = false;
+    this.leaveBlock();
+    this.answer((reply) => {
+      const before = reply.errors;
+      write(reply);
+      session.host.dispatcher.unblocked(session, reply.errors - before);
+      session.totals[2]++;
+    });
+  }
+
+  /**
+   * Ends a block with a finished reply, which is sent when no turn is under way. False if the block
+   * has ended otherwise.
+   */
+  serve(reply: Uint8Array): boolean {
+    const { session } = this;
+    if (!session.isBlocked || session.isClosing || session.pushes.served !== null) return false;
+    if (!session.host.blocked.claim(session)) return false;
+    session.pushes.serve(reply);
+    session.host.due(session);
+    return true;
+  }
+
+  /**
+   * True if a blocked client has closed its connection. The event loop reports connections in no
+   * particular order, so it may not have said so yet.
+   */
+  hasLeft(): boolean {
+    const { session } = this;
+    if (session.phase !== "open") return true;
+    // What is read here runs when the block ends. Without a block nothing would run it.
+    if (!session.isBlocked || session.isRunning || session.isReadingPaused) return false;
+    for (let room = lookAhead.length; room > 0; ) {
+      const length = session.link.readNow?.(lookAhead) ?? 0;
+      if (length <= 0) return length < 0;
+      session.server.stats.add(NET_INPUT, length);
+      session.totals[0] += length;
+      session.input.backlog.keep(lookAhead, 0, length);
+      room -= length;
+    }
+    return false;
+  }
+
+  leaveBlock(): void {
+    const { session } = this;
+    if (!session.isBlocked) return;
+    this.set("nothing");
+    session.shown.publishFlags();
+    session.host.blocked.remove(session);
+  }
+
+  stopHere(outcome: number): void {
+    const { session } = this;
+    if (session.phase === "closed") return;
+    if (outcome === PARKED) {
+      this.set("lock");
+      session.host.parked(session);
+    } else if (session.phase !== "open") {
+      // As in Redis, a client that leaves during a pause does not get its request run.
+      session.giveUp();
+    } else {
+      this.set("pause");
+      this.showHeldUp();
+      session.server.stats.add(BLOCKED, 1);
+      session.host.postponed(session);
+    }
+  }
+
+  /** The pause has ended or changed. */
+  endPostponed(): void {
+    const { session } = this;
+    if (this.reason !== "pause") return;
+    session.server.countFor(session.ownerPort);
+    this.leavePostponed();
+    session.resume();
+  }
+
+  leavePostponed(): void {
+    const { session } = this;
+    if (this.reason !== "pause") return;
+    this.set("nothing");
+    session.shown.publishFlags();
+    session.server.stats.add(BLOCKED, -1);
+  }
+
+  /**
+   * Call this before counting the session as blocked, so its command is visible when the count is.
+   */
+  private showHeldUp(): void {
+    const { session } = this;
+    session.lastCommand = session.host.dispatcher.lastCommand;
+    session.shown.publishUse();
+    session.shown.publishFlags();
+  }
+}
