@@ -1,3 +1,7 @@
+/**
+ * One database's hash tables, one for each slot, and their counts of keys and bytes. The layout is
+ * in roots.ts. The caller holds the lock of the shard.
+ */
 import {
   CHUNK_SHIFT,
   DATABASE_ROW_WORDS,
