@@ -60,8 +60,12 @@ function duringMove(fault: Fault): Fault {
       `    slot ${slot} to ${dest.name}: ${dest.ask("CLUSTER", "MIGRATION", "IMPORT", slot, slot)}`,
     );
     const stateOf = (): string => String(dest.ask("CLUSTER", "MIGRATION", "STATUS", "ALL"));
-    for (let ms = 0; ms < 400 && !/wait-stream-eof|takeover/.test(stateOf()); ms += 2)
+    // A stalled node takes a second for each question that it does not answer.
+    const endMs = stage.time.nowMs + 5 * TIMEOUT_MS;
+    for (let ms = 0; ms < 400 && stage.time.nowMs < endMs; ms += 2) {
+      if (/wait-stream-eof|takeover/.test(stateOf())) break;
       stage.time.run(2);
+    }
     stage.time.run(stage.random.float() * stage.random.pick([5, 30, 100]));
     return server.phase === "running" ? fault(server, stage, servers) : nothing;
   };
