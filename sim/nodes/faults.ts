@@ -115,6 +115,7 @@ export const OF_MEMBERS: Faults = {
     const { files } = server.disk;
     const last = files.get([...files.keys()].findLast((path) => path.endsWith(".incr.aof")) ?? "");
     last?.truncate(random.below(last.size + 1));
+    server.logCutAfterStart = server.starts;
     time.run(random.below(100));
     server.start();
     return nothing;

@@ -109,6 +109,8 @@ export class SimServer {
   /** Its last process has ended by SHUTDOWN. */
   hasExited = false;
   starts = 0;
+  /** The last start after which a fault cut its log; -1 if none has. */
+  logCutAfterStart = -1;
   node: InlineNode | null = null;
   private readonly stage: Stage;
   private readonly machine: CustomMachine | undefined;

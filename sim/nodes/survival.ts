@@ -177,22 +177,27 @@ export class Survival {
         copies.set(server, { atMs: this.stage.time.nowMs, starts, numbers: new Set() });
         continue;
       }
-      const copy = this.read(client, server);
+      const before = copies.get(server);
+      const copy = this.read(
+        client,
+        server,
+        before !== undefined && before.starts <= server.logCutAfterStart,
+      );
       if (copy === null) continue;
       // Only a fault destroys a copy. What a running server drops, it was told to drop.
-      const before = copies.get(server);
       const dropped = before?.starts === copy.starts ? before.numbers : [];
       copies.set(server, { ...copy, numbers: new Set([...dropped, ...copy.numbers]) });
     }
   }
 
-  /** Null if the server cannot tell. */
-  private read({ plan }: SimClient, server: SimServer): Copy | null {
+  /** Null if the server cannot tell. A log that is cut within a copy of a scope has lost it. */
+  private read({ plan }: SimClient, server: SimServer, wasLogCut = false): Copy | null {
     server.askWithin(0, ["READONLY"]);
     server.askWithin(0, ["SELECT", plan.db]);
     const reply = server.askWithin(0, ["LRANGE", `${plan.prefix}a`, 0, -1]);
     server.askWithin(0, ["READWRITE"]);
-    const list = String(reply).startsWith("-MOVED") ? [] : reply;
+    const isTorn = wasLogCut && String(reply).startsWith("-LOADING This member is copying");
+    const list = isTorn || String(reply).startsWith("-MOVED") ? [] : reply;
     if (!Array.isArray(list)) return null;
     const { starts } = server;
     return { atMs: this.stage.time.nowMs, starts, numbers: new Set(list.map(Number)) };
